@@ -10,6 +10,9 @@
 #define FOLLOWER      2u
 #define MESSAGE_BYTES 8192u
 
+#define HEARTBEAT_SAMPLES 200u
+#define HEARTBEATS        1000u /* each */
+
 struct follower {
     struct octo_config config;
     struct octo_node *node;
@@ -23,7 +26,7 @@ struct follower {
 };
 
 /* A disk that is empty, fast and good. */
-static struct octo_event completion(const struct octo_disk_op *op)
+struct octo_event bench_completion(const struct octo_disk_op *op)
 {
     struct octo_event event = {.kind = OCTO_EVENT_DISK,
                                .disk = {.id = op->id, .result = OCTO_ERR_OK}};
@@ -78,7 +81,7 @@ static uint64_t drain(struct follower *follower)
 {
     uint64_t spent = 0;
     while (follower->queued > 0) {
-        struct octo_event event = completion(&follower->queue[0]);
+        struct octo_event event = bench_completion(&follower->queue[0]);
         follower->queued--;
         memmove(follower->queue, follower->queue + 1, follower->queued * sizeof *follower->queue);
         spent += timed_step(follower, &event);
@@ -169,6 +172,32 @@ static bool rounds_run(struct follower *follower, uint32_t rounds, uint64_t *sam
     return follower->acked == (octo_index)rounds * BENCH_APPEND_ENTRIES;
 }
 
+/* Heartbeats, many at a time: a look at the clock takes as long as a step. */
+static uint64_t heartbeats_run(struct follower *follower, octo_index last)
+{
+    uint64_t samples[HEARTBEAT_SAMPLES];
+    uint8_t bytes[128];
+    struct octo_message message = {
+        .type = OCTO_MESSAGE_APPEND_REQUEST,
+        .from = LEADER,
+        .to = FOLLOWER,
+        .term = 1,
+        .append_request = {.prev_index = last, .prev_term = 1, .round = 1},
+    };
+    const uint32_t size = octo_message_encode(&message, CLUSTER_ID, bytes, sizeof bytes);
+
+    for (uint32_t sample = 0; sample < HEARTBEAT_SAMPLES; sample++) {
+        const uint64_t begin = bench_clock_ns();
+        for (uint32_t i = 0; i < HEARTBEATS; i++) {
+            struct octo_event event = {.kind = OCTO_EVENT_MESSAGE,
+                                       .message = {.bytes = bytes, .size = size}};
+            step(follower, &event);
+        }
+        samples[sample] = (bench_clock_ns() - begin) / HEARTBEATS;
+    }
+    return bench_median(samples, HEARTBEAT_SAMPLES);
+}
+
 bool bench_append_run(uint32_t rounds, struct bench_append *result)
 {
     struct follower follower;
@@ -179,6 +208,7 @@ bool bench_append_run(uint32_t rounds, struct bench_append *result)
         (void)timed_step(&follower, &boot);
         (void)drain(&follower);
         good = rounds_run(&follower, rounds, samples, result);
+        result->heartbeat_ns = heartbeats_run(&follower, follower.acked);
     }
     follower_free(&follower);
     free(samples);

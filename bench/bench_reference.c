@@ -10,18 +10,22 @@
 #define WARM_UP       10u
 #define RUNS_MAX      1000000u
 #define APPEND_ROUNDS 20000u
+#define BATCHES       2000u
 #define TIMED_PART    4u /* one run in so many is made again to see where time goes */
 
 static const char help[] =
     "usage: octo-bench [--runs N] [--seed N] [--nodes N] [--ops N] [--json]\n"
+    "       octo-bench --steps\n"
     "\n"
     "Times the reference run (5 nodes, 1000 operations, every fault kind and every oracle on)\n"
-    "over many seeds on one core, then a follower's append of 16 x 64 bytes.\n"
+    "over many seeds on one core, then steps of nodes: a follower's append of 16 x 64 bytes,\n"
+    "a heartbeat, and proposals in batches of 64 through three nodes.\n"
     "\n"
     "  --runs N   runs to time, after a warm-up of 10 (default 200)\n"
     "  --seed N   seed of the first run (default 1)\n"
     "  --nodes N  voters, 1 to 9 (default 5)\n"
     "  --ops N    client operations, 1 to 100000 (default 1000)\n"
+    "  --steps    only the steps\n"
     "  --json     one JSON object instead of the report\n"
     "  --help     show this text\n"
     "\n"
@@ -31,6 +35,7 @@ struct bench {
     struct octo_sim_options options;
     uint32_t runs;
     bool json;
+    bool steps; /* only these */
     void *block;
     size_t block_bytes;
     uint64_t *create_ns; /* one a run */
@@ -41,6 +46,7 @@ struct bench {
     size_t used_bytes; /* the most of any run */
     uint64_t share_ns[OCTO_SHARE_COUNT];
     struct bench_append append;
+    uint64_t batch_ns;
 };
 
 static const char *const share_texts[OCTO_SHARE_COUNT] = {
@@ -152,6 +158,21 @@ static double mebibytes(size_t bytes)
     return (double)bytes / (1024.0 * 1024.0);
 }
 
+static void steps_report(const struct bench *bench)
+{
+    printf("follower's append of %u x %u bytes, with encoding and log\n", BENCH_APPEND_ENTRIES,
+           BENCH_APPEND_BYTES);
+    printf("  the step with the message  %12llu ns (median), %llu ns (99th percentile)\n",
+           (unsigned long long)bench->append.step_ns, (unsigned long long)bench->append.p99_ns);
+    printf("  to its acknowledgement     %12llu ns in %u steps\n",
+           (unsigned long long)bench->append.round_ns, bench->append.steps);
+    printf("follower's heartbeat          %10llu ns, with its answer\n",
+           (unsigned long long)bench->append.heartbeat_ns);
+    printf("proposals of %u bytes in batches of %u, three nodes on one core\n", BENCH_APPEND_BYTES,
+           BENCH_BATCH);
+    printf("  a second                   %12.0f\n", per_second(BENCH_BATCH, bench->batch_ns));
+}
+
 static void report(const struct bench *bench)
 {
     printf("reference run: %u nodes, %u operations, all faults, all oracles; seeds %llu..%llu, "
@@ -177,12 +198,7 @@ static void report(const struct bench *bench)
     printf("  time spent in\n");
     for (size_t share = 0; share < OCTO_SHARE_COUNT; share++)
         printf("    %-24s %12.1f %%\n", share_texts[share], 100.0 * share_of(bench, share));
-    printf("follower's append of %u x %u bytes, with encoding and log\n", BENCH_APPEND_ENTRIES,
-           BENCH_APPEND_BYTES);
-    printf("  the step with the message  %12llu ns (median), %llu ns (99th percentile)\n",
-           (unsigned long long)bench->append.step_ns, (unsigned long long)bench->append.p99_ns);
-    printf("  to its acknowledgement     %12llu ns in %u steps\n",
-           (unsigned long long)bench->append.round_ns, bench->append.steps);
+    steps_report(bench);
 }
 
 static void report_json(const struct bench *bench)
@@ -204,9 +220,11 @@ static void report_json(const struct bench *bench)
     for (size_t share = 0; share < OCTO_SHARE_COUNT; share++)
         printf("%s\"%s\":%.4f", share == 0 ? "" : ",", share_texts[share], share_of(bench, share));
     printf("},\"append_step_ns\":%llu,\"append_step_p99_ns\":%llu,\"append_round_ns\":%llu,"
-           "\"append_round_steps\":%u}\n",
+           "\"append_round_steps\":%u,\"heartbeat_ns\":%llu,\"proposals_per_second\":%.0f}\n",
            (unsigned long long)bench->append.step_ns, (unsigned long long)bench->append.p99_ns,
-           (unsigned long long)bench->append.round_ns, bench->append.steps);
+           (unsigned long long)bench->append.round_ns, bench->append.steps,
+           (unsigned long long)bench->append.heartbeat_ns,
+           per_second(BENCH_BATCH, bench->batch_ns));
 }
 
 /* ---- Command line -----------------------------------------------------------------------------
@@ -236,6 +254,10 @@ static int take(struct bench *bench, char **words)
     uint64_t value = 0;
     if (strcmp(words[0], "--json") == 0) {
         bench->json = true;
+        return 1;
+    }
+    if (strcmp(words[0], "--steps") == 0) {
+        bench->steps = true;
         return 1;
     }
     if (strcmp(words[0], "--seed") == 0) {
@@ -287,12 +309,20 @@ int main(int argc, char **argv)
         fprintf(stderr, "octo-bench: no memory\n");
         return 3;
     }
-    measure(&bench);
+    if (!bench.steps)
+        measure(&bench);
+    static uint64_t samples[BATCHES];
+    if (!bench_proposals_run(BATCHES, samples, &bench.batch_ns)) {
+        fprintf(stderr, "octo-bench: three nodes did not answer all proposals\n");
+        return 3;
+    }
     if (!bench_append_run(APPEND_ROUNDS, &bench.append)) {
         fprintf(stderr, "octo-bench: the follower did not acknowledge its appends\n");
         return 3;
     }
-    if (bench.json)
+    if (bench.steps)
+        steps_report(&bench);
+    else if (bench.json)
         report_json(&bench);
     else
         report(&bench);

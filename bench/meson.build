@@ -1,4 +1,4 @@
-octo_bench = executable('octo-bench', 'bench_reference.c', 'append.c', dependencies: sim, c_args: strict + ['-D_GNU_SOURCE'])
+octo_bench = executable('octo-bench', 'bench_reference.c', 'append.c', 'proposals.c', dependencies: sim, c_args: strict + ['-D_GNU_SOURCE'])
 octo_bench_resp = executable('octo-bench-resp', 'resp.c', dependencies: resp,
   c_args: strict + ['-D_GNU_SOURCE'])
 octo_bench_transport = executable('octo-bench-transport', 'transport.c', dependencies: transport,

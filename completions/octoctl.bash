@@ -4,7 +4,7 @@ _octoctl()
     local word=${COMP_WORDS[COMP_CWORD]}
     COMPREPLY=()
     if [ "$COMP_CWORD" -eq 1 ]; then
-        mapfile -t COMPREPLY < <(compgen -W 'keygen init status stop snapshot backup restore wal --help --version' -- "$word")
+        mapfile -t COMPREPLY < <(compgen -W 'keygen init status stop transfer campaign members snapshot backup restore recover wal --help --version' -- "$word")
         return
     fi
     case ${COMP_WORDS[1]} in
@@ -15,7 +15,7 @@ _octoctl()
             mapfile -t COMPREPLY < <(compgen -f -- "$word")
         fi
         ;;
-    backup)
+    backup | recover)
         if [[ $word == -* ]]; then
             mapfile -t COMPREPLY < <(compgen -W '--output --help' -- "$word")
         else
@@ -31,7 +31,7 @@ _octoctl()
             mapfile -t COMPREPLY < <(compgen -d -- "$word")
         fi
         ;;
-    status | stop | snapshot)
+    status | stop | transfer | campaign | members | snapshot)
         if [[ $word == -* ]]; then
             mapfile -t COMPREPLY < <(compgen -W '--json --help' -- "$word")
         else

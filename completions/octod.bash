@@ -23,7 +23,8 @@ _octod()
     esac
     mapfile -t COMPREPLY < <(compgen -W '--config --cluster-id --node-id --directory --client-listen --node-listen --metrics-listen --key-file --keys
         --password-file --memory-bytes --sessions-max --clients-max --request-bytes-max --output-bytes-max
-        --request-timeout --idle-timeout --election-timeout --stop-timeout --log-level --log-format -c -h --help
+        --request-timeout --idle-timeout --election-timeout --priority --never-leads --lease-drift
+        --follower-reads --joins --stop-timeout --log-level --log-format -c -h --help
         --version' -- "$word")
 }
 complete -F _octod octod

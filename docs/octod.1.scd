@@ -93,6 +93,34 @@ folder of the file; those of flags, from where the program was started.
 	Without a word from the leader for so long, and up to twice as long, another
 	is elected; 500ms by default. Many times the way between the nodes and back.
 
+*--priority* _N_
+	Who is to lead, 0 (default) to 1000: a leader hands over to a node with a
+	higher priority than its own that has been up to date for ten election
+	time-outs without a break. So does a leader that was chosen by *octoctl
+	transfer*: that holds for as long.
+
+*--never-leads*
+	This node votes and keeps the data, and never leads. Some others have to.
+
+*--lease-drift* _N_
+	The leader answers reads without asking the others, as long as they have
+	promised to elect nobody else. Safe where no node's clock gains or loses more
+	than _N_ millionths of the time: 1000 is plenty for clocks that NTP steers. A
+	clock that is seen to do so is not relied upon, and the others are asked. To be
+	set on all nodes: those without it promise nothing. Not for virtual machines
+	that may be paused or moved while they run: their clocks stand still meanwhile.
+	0, the default: off. With it a node votes for nobody for an election time-out
+	after its start.
+
+*--follower-reads*
+	Reads of this node's clients are answered by this node, as of now, whoever
+	leads: the leader is only asked how far it has to be. By default the leader
+	answers them.
+
+*--joins*
+	For *octoctl init* alone: the node joins a cluster that runs, of which
+	*octoctl members* has made it a member.
+
 *--stop-timeout* _TIME_
 	A stop takes no longer than this; 5s by default.
 
@@ -110,8 +138,9 @@ folder of the file; those of flags, from where the program was started.
 	Show the version.
 
 Two sections stand in the file alone. _nodes_ says where each node listens for the
-others, _id: HOST:PORT_ a line, the same in every node's file; _clients_ where
-clients reach each, which _INFO_ then tells.
+others, _id: HOST:PORT_ a line; _clients_ where clients reach each, which _INFO_ then
+tells. The nodes that begin a cluster all name each other. One that joins names itself
+and a member that runs; members that are not named are known from the log.
 
 # EXIT STATUS
 

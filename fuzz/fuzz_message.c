@@ -80,7 +80,8 @@ static void try_message(const uint8_t *bytes, uint32_t size)
     octo_assert(name.type == message.type);
     octo_assert(name.term == message.term);
     octo_assert(octo_message_text(&message, text, sizeof text) < sizeof text);
-    if (message.entries != NULL && message.type != OCTO_MESSAGE_SNAPSHOT_REQUEST)
+    if (message.entries != NULL && message.type != OCTO_MESSAGE_SNAPSHOT_REQUEST &&
+        message.type != OCTO_MESSAGE_CHUNK_REQUEST)
         octo_assert(try_entries(message.entries, message.entries_bytes) == message.entries_bytes);
     uint8_t *again = malloc(size);
     if (again == NULL)
@@ -262,7 +263,7 @@ static uint32_t sample_entries(uint8_t *out, uint32_t capacity)
 /* What the name of a seed with a tail ends in; a FETCH_RESPONSE always has one. */
 static const char *tail_text(enum octo_message_type type)
 {
-    if (type == OCTO_MESSAGE_SNAPSHOT_REQUEST)
+    if (type == OCTO_MESSAGE_SNAPSHOT_REQUEST || type == OCTO_MESSAGE_CHUNK_REQUEST)
         return "-bytes";
     return type == OCTO_MESSAGE_APPEND_REQUEST ? "-entries" : "";
 }
@@ -293,6 +294,19 @@ static int corpus_messages(const char *directory)
         {.type = OCTO_MESSAGE_CONFIRM_REQUEST, .confirm_request = {5}},
         {.type = OCTO_MESSAGE_CONFIRM_RESPONSE,
          .confirm_response = {5, 1700000000000000000, 1, 128, 4112, 131072, 3600000, 1}},
+        {.type = OCTO_MESSAGE_TIMEOUT_NOW, .timeout_now = {7}},
+        {.type = OCTO_MESSAGE_TRANSFER_VOTE_REQUEST, .transfer_vote_request = {7, 2}},
+        {.type = OCTO_MESSAGE_STANDING, .standing = {10, 1}},
+        {.type = OCTO_MESSAGE_LEASE_REQUEST, .lease_request = {5}},
+        {.type = OCTO_MESSAGE_LEASE_RESPONSE, .lease_response = {5, 1000000000, 150000000}},
+        {.type = OCTO_MESSAGE_READ_INDEX_REQUEST, .read_index_request = {5}},
+        {.type = OCTO_MESSAGE_READ_INDEX_RESPONSE, .read_index_response = {5, 7}},
+        {.type = OCTO_MESSAGE_CHUNK_REQUEST, .chunk_request = {7, 2, 99, 98, 4096, 0, 11}},
+        {.type = OCTO_MESSAGE_CHUNK_REQUEST,
+         .chunk_request = {7, 2, 99, 98, 4096, 1024, 11},
+         .bytes = snapshot,
+         .bytes_size = sizeof snapshot},
+        {.type = OCTO_MESSAGE_CHUNK_RESPONSE, .chunk_response = {7, 98, 1024, 3072, 8192, 11}},
         {.type = OCTO_MESSAGE_APPEND_REQUEST,
          .append_request = {7, 2, 6, 11, SAMPLES},
          .entries = entries,

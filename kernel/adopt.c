@@ -69,6 +69,8 @@ static bool header_give(struct adopt *adopt, const struct octo_snapshot_header *
     struct octo_snapshot_header header = *old;
     uint8_t bytes[OCTO_SNAPSHOT_HEADER_BYTES];
 
+    header.first = false;
+    header.members = false; /* the new cluster has those that it is formatted with */
     header.position.chain = octo_mix(old->position.chain ^ octo_mix(adopt->adoption->cluster));
     octo_snapshot_header_encode(bytes, adopt->adoption->cluster, &header);
     adopt->seed = octo_snapshot_seed(bytes);

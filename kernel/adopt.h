@@ -23,7 +23,8 @@ size_t octo_adopt_bytes(void);
 
 /* octo_snapshot_look verifies a whole file of `size` bytes, which may go on behind the snapshot.
  * TRUNCATED, CHECKSUM, MALFORMED: it is damaged, or no snapshot. VERSION: of a format that this
- * code does not know, or version 1, which has no limits. */
+ * code does not know, or version 1, which has no limits: a node writes it while its cluster's log
+ * has neither time nor limits. */
 enum octo_err octo_snapshot_look(const uint8_t *file, uint64_t size, void *room,
                                  struct octo_snapshot_facts *facts) OCTO_MUST_USE;
 

@@ -36,34 +36,42 @@ typedef uint64_t octo_client_id; /* names a session; 0 is invalid */
 
 /* Errors. Zero is success; every other code is negative and stands for a refusal of outside input
  * or for an exhausted capacity. Broken internal invariants are asserts, never errors (K5). */
-#define OCTO_ERRORS(E)                                                           \
-    E(OK, 0, "ok")                                                               \
-    E(FULL, -1, "capacity exhausted")                                            \
-    E(TRUNCATED, -2, "input ends too early")                                     \
-    E(CHECKSUM, -3, "checksum does not match")                                   \
-    E(VERSION, -4, "unknown format version")                                     \
-    E(RANGE, -5, "value out of range")                                           \
-    E(CLUSTER, -6, "belongs to another cluster")                                 \
-    E(IDENTITY, -7, "belongs to another node")                                   \
-    E(NOT_FOUND, -8, "not found")                                                \
-    E(IO, -9, "input/output error")                                              \
-    E(NO_SPACE, -10, "no space left on the disk")                                \
-    E(NOT_LEADER, -11, "this node is not the leader")                            \
-    E(NOT_READY, -12, "the node is still starting")                              \
-    E(STALE, -13, "an older request of the session")                             \
-    E(SESSIONS_FULL, -14, "no room for another session")                         \
-    E(MALFORMED, -15, "malformed input")                                         \
-    E(WRONG_TYPE, -16, "unknown message type")                                   \
-    E(TRAILING, -17, "bytes left over at the end")                               \
-    E(VOTE_UNKNOWN, -18, "both copies of the newest term and vote are damaged")  \
-    E(UNFORMATTED, -19, "the directory was never formatted for this node")       \
-    E(DAMAGED, -20, "acknowledged records are damaged in both topics")           \
-    E(LOCKED, -21, "the directory is in use by another process")                 \
-    E(SESSION_GONE, -22, "the session is closed, or expired")                    \
-    E(ROOM_SESSIONS, -23, "sessions_max is below the cluster's: raise it here")  \
-    E(ROOM_RESULTS, -24, "result_bytes_max is below the cluster's: raise it")    \
-    E(ROOM_MEMORY, -25, "machine_memory_bytes is below the cluster's: raise it") \
-    E(LIST_CUT, -26, "the host's LIST ignores its offset: segments are left out")
+#define OCTO_ERRORS(E)                                                            \
+    E(OK, 0, "ok")                                                                \
+    E(FULL, -1, "capacity exhausted")                                             \
+    E(TRUNCATED, -2, "input ends too early")                                      \
+    E(CHECKSUM, -3, "checksum does not match")                                    \
+    E(VERSION, -4, "unknown format version")                                      \
+    E(RANGE, -5, "value out of range")                                            \
+    E(CLUSTER, -6, "belongs to another cluster")                                  \
+    E(IDENTITY, -7, "belongs to another node")                                    \
+    E(NOT_FOUND, -8, "not found")                                                 \
+    E(IO, -9, "input/output error")                                               \
+    E(NO_SPACE, -10, "no space left on the disk")                                 \
+    E(NOT_LEADER, -11, "this node is not the leader")                             \
+    E(NOT_READY, -12, "the node is still starting")                               \
+    E(STALE, -13, "an older request of the session")                              \
+    E(SESSIONS_FULL, -14, "no room for another session")                          \
+    E(MALFORMED, -15, "malformed input")                                          \
+    E(WRONG_TYPE, -16, "unknown message type")                                    \
+    E(TRAILING, -17, "bytes left over at the end")                                \
+    E(VOTE_UNKNOWN, -18, "both copies of the newest term and vote are damaged")   \
+    E(UNFORMATTED, -19, "the directory was never formatted for this node")        \
+    E(DAMAGED, -20, "acknowledged records are damaged in both topics")            \
+    E(LOCKED, -21, "the directory is in use by another process")                  \
+    E(SESSION_GONE, -22, "the session is closed, or expired")                     \
+    E(ROOM_SESSIONS, -23, "sessions_max is below the cluster's: raise it here")   \
+    E(ROOM_RESULTS, -24, "result_bytes_max is below the cluster's: raise it")     \
+    E(ROOM_MEMORY, -25, "machine_memory_bytes is below the cluster's: raise it")  \
+    E(LIST_CUT, -26, "the host's LIST ignores its offset: segments are left out") \
+    E(NOT_CONNECTED, -27, "the leader has not heard of that node of late")        \
+    E(CANNOT_LEAD, -28, "that node cannot lead, or is not to")                    \
+    E(TIMED_OUT, -29, "it was not done in time")                                  \
+    E(ID_USED, -30, "the id of a new member must be above all before")            \
+    E(LAST_VOTER, -31, "nobody would be left to vote")                            \
+    E(CHANGING, -32, "another change of the members is under way")                \
+    E(BEHIND, -33, "the learner has not caught up yet")                           \
+    E(OLD_RELEASE, -34, "a member cannot read changes of members: upgrade it")
 
 enum octo_err {
 #define OCTO_ERR_ENUM(name, value, text) OCTO_ERR_##name = (value),

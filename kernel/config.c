@@ -18,8 +18,13 @@ static bool within(uint64_t value, uint64_t minimum, uint64_t maximum)
 
 static bool identity_ok(const struct octo_config *config)
 {
-    return config->cluster_id != 0 && within(config->node_count, 1, OCTO_NODES_MAX) &&
-           within(config->node_id, 1, config->node_count);
+    const bool joins = config->node_count == 0 && config->members_max != 0;
+    const uint32_t slots = octo_config_slots(config);
+
+    return config->cluster_id != 0 && within(slots, 1, OCTO_NODES_MAX) &&
+           config->node_count <= slots &&
+           within(config->node_id, 1, joins ? slots : config->node_count) &&
+           (!config->never_leads || slots > 1);
 }
 
 static bool times_ok(const struct octo_config *config)
@@ -27,7 +32,8 @@ static bool times_ok(const struct octo_config *config)
     return within(config->election_timeout_ns, 1, INTERVAL_MAX) &&
            within(config->heartbeat_ns, 1, INTERVAL_MAX) &&
            3 * config->heartbeat_ns < config->election_timeout_ns &&
-           within(config->disk_retry_ns, 1, INTERVAL_MAX);
+           within(config->disk_retry_ns, 1, INTERVAL_MAX) &&
+           config->lease_drift_ppm <= OCTO_LEASE_DRIFT_MAX;
 }
 
 static bool messages_ok(const struct octo_config *config)
@@ -63,7 +69,8 @@ static bool storage_ok(const struct octo_config *config)
            within(config->snapshot_chunk_bytes, 512,
                   config->message_bytes_max - MESSAGE_OVERHEAD_BYTES) &&
            within(config->snapshot_reserve_bytes, 512, BYTES_MAX) &&
-           config->snapshot_reserve_bytes % 512 == 0 && config->snapshot_write_bytes <= BYTES_MAX;
+           config->snapshot_reserve_bytes % 512 == 0 && config->snapshot_write_bytes <= BYTES_MAX &&
+           config->snapshot_window_bytes <= BYTES_MAX;
 }
 
 bool octo_config_limits_ok(uint32_t sessions_max, uint32_t result_bytes_max,

@@ -14,9 +14,11 @@ OCTO_C_BEGIN
 
 struct octo_config {
     uint64_t cluster_id;  /* names the cluster; not 0 */
-    octo_node_id node_id; /* this node: 1 .. node_count */
-    uint32_t node_count;  /* voters 1 .. node_count; at most OCTO_NODES_MAX */
-    uint32_t machine;     /* index in the host's registry of machines */
+    octo_node_id node_id; /* this node: 1 .. node_count, or its slot if it joins */
+    /* The voters that the cluster begins with are 1 .. node_count; at most OCTO_NODES_MAX. 0, with
+     * members_max: this node joins a cluster, and learns from its log who belongs to it. */
+    uint32_t node_count;
+    uint32_t machine; /* index in the host's registry of machines */
 
     octo_time_ns election_timeout_ns; /* minimum; the jitter adds 0 .. 1 times this */
     octo_time_ns heartbeat_ns;        /* leader's interval; below a third of the above */
@@ -86,9 +88,42 @@ struct octo_config {
      * much; 0: one by one. No command is applied before the last is made, and each write is a round
      * trip. */
     uint32_t snapshot_write_bytes;
+
+    /* Of nodes that can lead, those with the highest priority should: a leader hands over to one
+     * with a higher priority than its own that has been up to date for ten election time-outs. */
+    uint32_t priority;
+    bool never_leads; /* votes and keeps the log, but never stands for election; not for the only
+                         node of a cluster */
+
+    /* A batch is begun while others are being written, up to batches_max. For hosts whose writes
+     * take as long as a sync, since they return when they are durable. Else it waits until those
+     * before it are written, and gathers more. */
+    bool batches_overlap;
+
+    /* Members may come to have the slots 1 .. members_max (kernel/members.h), at most
+     * OCTO_NODES_MAX; this node has room for as many peers. 0: the voters never change. */
+    uint32_t members_max;
+
+    /* A leader answers reads without asking the others while they have promised to elect nobody
+     * else. Safe where no clock gains or loses more than so many parts in a million of true time;
+     * kernel/raft/lease.c says what is done about clocks that do. 0: no such promise is given or
+     * relied upon; at most OCTO_LEASE_DRIFT_MAX. A node that gives it votes for nobody for an
+     * election time-out after its boot. */
+    uint32_t lease_drift_ppm;
+    /* Of a snapshot that this node is sent: so many bytes may be on their way, or wait for those
+     * before them or for the disk. 0: four chunks. What takes a tenth of a second to be answered
+     * brings ten times as much a second. */
+    uint32_t snapshot_window_bytes;
 };
 
+#define OCTO_LEASE_DRIFT_MAX  200000u
 #define OCTO_SESSION_IDLE_MAX (30 * 24 * 3600 * OCTO_SECOND)
+
+/* octo_config_slots: all that this node talks to are 1 .. so many. */
+static inline uint32_t octo_config_slots(const struct octo_config *config)
+{
+    return config->members_max != 0 ? config->members_max : config->node_count;
+}
 
 /* octo_config_check says whether config is consistent: OCTO_ERR_OK or OCTO_ERR_RANGE. */
 enum octo_err octo_config_check(const struct octo_config *config) OCTO_MUST_USE;

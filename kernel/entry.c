@@ -40,6 +40,8 @@ bool octo_entry_ok(const struct octo_entry *entry)
         return client && !sequence && entry->size == 0;
     case OCTO_ENTRY_LIMITS:
         return !client && !sequence && entry->size == OCTO_LIMITS_BYTES;
+    case OCTO_ENTRY_MEMBERS:
+        return !client && !sequence && entry->size >= OCTO_MEMBERS_HEADER_BYTES;
     }
     return false;
 }

@@ -4,6 +4,7 @@
 
 #include "kernel/format.h"
 #include "kernel/limits.h"
+#include "kernel/members.h"
 #include "kernel/node.h"
 
 /* octo_entry_ok: whether the fields but for index, term and chain are as docs/formats.md says of

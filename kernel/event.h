@@ -68,6 +68,8 @@ struct octo_disk_op {
 
 /* ---- Events -------------------------------------------------------------------------------- */
 
+struct octo_members_change;
+
 enum octo_event_kind {
     OCTO_EVENT_BOOT = 1,    /* first event of an incarnation, and only then */
     OCTO_EVENT_TIMER = 2,   /* the deadline has passed; harmless when it has not */
@@ -79,6 +81,10 @@ enum octo_event_kind {
     /* Whoever looks after the node wants a snapshot of all that is applied by now. The view's
      * `snapshot` says when there is one: later, if the disk fails or a peer is being sent one. */
     OCTO_EVENT_SNAPSHOT = 8,
+    /* Whoever looks after the cluster wants another leader. A LEAD effect answers both. */
+    OCTO_EVENT_TRANSFER = 9,  /* this node, which leads, is to hand over */
+    OCTO_EVENT_CAMPAIGN = 10, /* this node is to stand for election without waiting any longer */
+    OCTO_EVENT_MEMBERS = 11,  /* the members are to change: a MEMBERS effect answers */
 };
 
 struct octo_event {
@@ -112,12 +118,22 @@ struct octo_event {
         } request;
         struct {
             uint64_t id; /* the host's, not 0; comes back in the effect, need not be unique */
+            /* A follower answers, too: it asks the leader how far it has to be. */
+            bool anywhere;
         } read;
         struct {
             uint64_t token;       /* opens one: not 0, the host's, comes back with the answer. The
                                      same one again while nothing has come of it is a retry */
             octo_client_id close; /* closes one: the session; the token is 0 then */
         } session;
+        struct {
+            uint64_t id;     /* the host's, not 0; comes back in the effect */
+            octo_node_id to; /* TRANSFER: who is to lead; 0: whoever can do so best */
+        } lead;
+        struct {
+            uint64_t token; /* not 0, the host's: comes back with the answer */
+            const struct octo_members_change *change; /* kernel/members.h; valid during the step */
+        } members;
     };
     octo_time_ns wall; /* the host's wall clock: ns since 1970; it may be wrong, and step. 0: the
                           host has none */
@@ -136,7 +152,9 @@ enum octo_effect_kind {
      * by it. Each may still take effect, or not: repeat it, same client and sequence, at any node.
      */
     OCTO_EFFECT_ABANDONED = 7,
-    OCTO_EFFECT_SESSION = 8, /* answer to an OCTO_EVENT_SESSION */
+    OCTO_EFFECT_SESSION = 8,  /* answer to an OCTO_EVENT_SESSION */
+    OCTO_EFFECT_LEAD = 9,     /* answers a TRANSFER or a CAMPAIGN event */
+    OCTO_EFFECT_MEMBERS = 10, /* answer to an OCTO_EVENT_MEMBERS */
 };
 
 struct octo_effect {
@@ -183,6 +201,29 @@ struct octo_effect {
             octo_node_id leader;   /* a hint with NOT_LEADER, 0 if unknown */
             octo_client_id client; /* the session; 0 if none was opened */
         } session;
+        struct {
+            uint64_t id;
+            /* OK: TRANSFER: `leader` leads now; CAMPAIGN: this node stands for election, or leads.
+             * NOT_LEADER: another one does, `leader` if it is known. RANGE: the id is 0, or a
+             * leader is to hand over to itself. NOT_FOUND: the cluster has no such node.
+             * NOT_CONNECTED, CANNOT_LEAD: that one cannot take over now. FULL: another transfer is
+             * under way. NOT_READY: the node is starting. TIMED_OUT: nobody has taken over within
+             * an election time-out; this node leads on if it still does. */
+            enum octo_err status;
+            octo_node_id leader;
+        } lead;
+        struct {
+            uint64_t token;
+            /* OK: it is done, and committed. NOT_LEADER, NOT_READY, FULL, NO_SPACE: not here, or
+             * not now. CHANGING: another change is under way. BEHIND: a learner that would vote has
+             * not caught up. OLD_RELEASE: a member could not read the entry. ID_USED, NOT_FOUND,
+             * LAST_VOTER, RANGE: as octo_members_change; RANGE, too, where members never change
+             * (config.members_max). Nothing has changed then. Without an answer it may or may not
+             * be done: octo_node_members tells. */
+            enum octo_err status;
+            octo_node_id leader; /* a hint with NOT_LEADER, 0 if unknown */
+            octo_index index;    /* OK: of the entry that brought the members in force */
+        } members;
     };
 };
 

@@ -31,9 +31,11 @@ static inline uint64_t octo_segment_place(uint32_t segment, uint64_t offset)
     return (uint64_t)segment << 32 | offset;
 }
 
-#define OCTO_SNAPSHOT_MAGIC        0x5354434fu /* "OCTS" */
-#define OCTO_SNAPSHOT_VERSION      2u
-#define OCTO_SNAPSHOT_VERSION_MIN  1u /* still read */
+#define OCTO_SNAPSHOT_MAGIC   0x5354434fu /* "OCTS" */
+#define OCTO_SNAPSHOT_VERSION 2u
+#define OCTO_SNAPSHOT_VERSION_MIN \
+    1u /* of one in which nothing is that the first release cannot read */
+#define OCTO_SNAPSHOT_MEMBERS      3u /* the version of one that says who the members are */
 #define OCTO_SNAPSHOT_HEADER_BYTES 64u
 #define OCTO_BLOCK_MAGIC           0x4254434fu /* "OCTB" */
 #define OCTO_BLOCK_HEADER_BYTES    32u

@@ -10,6 +10,7 @@
 #include "kernel/kv_calls.h"
 #include "kernel/limits.h"
 #include "kernel/machine.h"
+#include "kernel/members.h"
 #include "kernel/memory.h"
 #include "kernel/node.h"
 #include "kernel/rpc/rpc.h"

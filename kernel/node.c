@@ -11,8 +11,9 @@
 /* What the log may emit in one step: its disk operations and their traces. */
 #define WAL_ITEMS 48u
 
-/* Of the node itself: REFUSE, READY, HALT, the HALT effect, and one reply to a request. */
-#define NODE_ITEMS 5u
+/* Of the node itself: REFUSE, READY, HALT, the HALT effect, one reply to a request, one to who
+ * asked for another leader before, and two about a change of members. */
+#define NODE_ITEMS 8u
 
 /* ---- Memory and limits --------------------------------------------------------------------- */
 
@@ -84,6 +85,8 @@ enum octo_err octo_node_init(void *block, size_t size, const struct octo_config 
         .applied = &made->applied,
         .limits = &made->limits,
         .wanted = &made->wanted,
+        .members = &made->members,
+        .newer = &made->newer,
     };
     made->snapshots = octo_snapshots_init(&made->config, &content, &arena);
     octo_raft_init(&made->raft, &made->config, made->wal, made->snapshots, &arena);
@@ -108,7 +111,7 @@ static void node_disk(struct octo_node *node, struct octo_step *step)
 static bool addressed(const struct octo_node *node, const struct octo_message *message)
 {
     return message->to == node->config.node_id && message->from != node->config.node_id &&
-           message->from <= node->config.node_count;
+           message->from <= octo_config_slots(&node->config);
 }
 
 static void node_message(struct octo_node *node, struct octo_step *step,
@@ -154,13 +157,22 @@ static void node_event(struct octo_node *node, struct octo_step *step,
         octo_node_request(node, step, event);
         break;
     case OCTO_EVENT_READ:
-        octo_node_read(node, step, event->read.id);
+        octo_node_read(node, step, event);
         break;
     case OCTO_EVENT_SESSION:
         octo_node_session(node, step, event);
         break;
     case OCTO_EVENT_SNAPSHOT:
         node->snapshot_asked = node->applied;
+        break;
+    case OCTO_EVENT_TRANSFER:
+        octo_node_transfer(node, step, event);
+        break;
+    case OCTO_EVENT_CAMPAIGN:
+        octo_node_campaign(node, step, event);
+        break;
+    case OCTO_EVENT_MEMBERS:
+        octo_node_change(node, step, event);
         break;
     }
 }
@@ -171,6 +183,7 @@ static void node_halt(struct octo_node *node, struct octo_step *step, enum octo_
 {
     octo_raft_halt(&node->raft, step);
     octo_node_reads_follow(node, step);
+    octo_node_lead_follow(node, step);
     octo_step_trace(step, OCTO_TRACE_HALT, (uint64_t) - (int64_t)reason, 0, 0, 0);
     node->unfit = reason == OCTO_ERR_ROOM_SESSIONS || reason == OCTO_ERR_ROOM_RESULTS ||
                   reason == OCTO_ERR_ROOM_MEMORY;
@@ -188,7 +201,7 @@ static void node_start(struct octo_node *node, struct octo_step *step)
     octo_node_time_set(node, step, octo_snapshots_newest(node->snapshots)->position.time);
     octo_step_trace(step, OCTO_TRACE_READY, octo_wal_term(node->wal), octo_wal_vote(node->wal),
                     log->last, octo_log_sequence(log, log->last));
-    octo_raft_start(&node->raft, step, node->seed);
+    octo_raft_start(&node->raft, step, node->seed, &node->members, &node->applied);
     octo_assert(node->raft.commit >= node->applied);
 }
 
@@ -261,9 +274,11 @@ void octo_node_step(struct octo_node *node, const struct octo_event *event,
         return;
     }
     octo_node_limits_consider(node, &step);
+    octo_node_members_consider(node, &step);
     octo_node_time_tick(node, &step);
     octo_node_snapshot_consider(node, &step);
     octo_node_reads_follow(node, &step);
+    octo_node_lead_follow(node, &step);
     /* The chunk of a snapshot is the event's own bytes: it leaves in this step or never. */
     if (node->config.gathers && event->kind != OCTO_EVENT_TIMER &&
         octo_snapshots_chunk(node->snapshots) == NULL) {
@@ -345,6 +360,14 @@ uint64_t octo_node_digest(const struct octo_node *node, const struct octo_machin
 void octo_node_limits(const struct octo_node *node, struct octo_limits *limits)
 {
     *limits = node->unfit ? node->wanted : *octo_sessions_limits(node->sessions);
+}
+
+void octo_node_members(const struct octo_node *node, struct octo_members *members)
+{
+    if (node->raft.role == OCTO_ROLE_STARTING)
+        octo_members_first(members, 0);
+    else
+        *members = node->raft.members;
 }
 
 const uint32_t *octo_node_marks(const struct octo_node *node)

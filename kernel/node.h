@@ -14,6 +14,7 @@
 #include "kernel/event.h"
 #include "kernel/limits.h"
 #include "kernel/machine.h"
+#include "kernel/members.h"
 
 OCTO_C_BEGIN
 
@@ -76,15 +77,16 @@ void octo_node_look(const struct octo_node *node, struct octo_node_view *view);
 
 /* Entries. A NOOP opens a leader's term; a COMMAND carries a client's command. The kinds from TIMED
  * on carry their *log time* as well: leaders write them whose hosts have a wall clock. */
-#define OCTO_ENTRIES(E)                                                                        \
-    E(NOOP, 1, "no-op")                                                                        \
-    E(COMMAND, 2, "command")                                                                   \
-    E(TIMED, 3, "timed")   /* a command; its session opens itself, as a COMMAND's */           \
-    E(CALL, 4, "call")     /* a command of a session that was opened */                        \
-    E(OPEN, 5, "open")     /* opens a session: its id is OCTO_CLIENT_OPENED + the index */     \
-    E(CLOSE, 6, "close")   /* ends one */                                                      \
-    E(LIMITS, 7, "limits") /* what apply decides by from here on: docs/formats.md, "Limits" */ \
-    E(TICK, 8, "tick")     /* nothing but its time: something fell due */
+#define OCTO_ENTRIES(E)                                                                          \
+    E(NOOP, 1, "no-op")                                                                          \
+    E(COMMAND, 2, "command")                                                                     \
+    E(TIMED, 3, "timed")     /* a command; its session opens itself, as a COMMAND's */           \
+    E(CALL, 4, "call")       /* a command of a session that was opened */                        \
+    E(OPEN, 5, "open")       /* opens a session: its id is OCTO_CLIENT_OPENED + the index */     \
+    E(CLOSE, 6, "close")     /* ends one */                                                      \
+    E(LIMITS, 7, "limits")   /* what apply decides by from here on: docs/formats.md, "Limits" */ \
+    E(TICK, 8, "tick")       /* nothing but its time: something fell due */                      \
+    E(MEMBERS, 9, "members") /* who belongs to the cluster from here on: kernel/members.h */
 
 enum octo_entry_kind {
 #define OCTO_ENTRY_ENUM(name, value, text) OCTO_ENTRY_##name = (value),
@@ -140,6 +142,25 @@ bool octo_node_readable(const struct octo_node *node);
 void octo_node_query(const struct octo_node *node, const struct octo_machine *machine,
                      const uint8_t *command, uint32_t size, struct octo_buffer *result);
 
+/* Why a node stands for election. */
+#define OCTO_CAUSES(C)                                                                         \
+    C(NO_LEADER, "no-leader") /* it has known none since its start, or since the term began */ \
+    C(LEADER_SILENT, "leader-silent") /* for an election time-out */                           \
+    C(UNDECIDED, "undecided")         /* its last election was neither won nor lost */         \
+    C(ASKED, "asked")                 /* by a CAMPAIGN event */                                \
+    C(TRANSFER, "transfer")           /* the leader hands over to it */
+
+enum octo_cause {
+#define OCTO_CAUSE_ENUM(name, text) OCTO_CAUSE_##name,
+    OCTO_CAUSES(OCTO_CAUSE_ENUM)
+#undef OCTO_CAUSE_ENUM
+        OCTO_CAUSE_COUNT,
+};
+
+/* octo_node_cause: why the node stood when it last did. octo_cause_text gives the texts above. */
+enum octo_cause octo_node_cause(const struct octo_node *node);
+const char *octo_cause_text(enum octo_cause cause);
+
 /* For people who look after a node: what its machine holds (see octo_machine.usage), how disks do,
  * and how far the others' logs agree with this one. A leader knows of the others; else all about
  * them is 0. */
@@ -151,6 +172,8 @@ struct octo_node_report {
     struct {
         octo_index match;
         uint8_t disk;
+        bool caught_up;      /* a learner that may be promoted */
+        uint32_t inflight;   /* messages with entries that it has not acknowledged */
     } nodes[OCTO_NODES_MAX]; /* [id - 1] */
 };
 
@@ -161,6 +184,14 @@ void octo_node_tell(const struct octo_node *node, const struct octo_machine *mac
 /* octo_node_limits gives the limits in force. Of a node that has halted with ROOM_SESSIONS,
  * ROOM_RESULTS or ROOM_MEMORY: those that its configuration has no room for. */
 void octo_node_limits(const struct octo_node *node, struct octo_limits *limits);
+
+/* octo_node_members gives the members by which this node counts now: those of the newest MEMBERS
+ * entry in its log, committed or not. Nobody while it is STARTING, or has joined and not heard yet.
+ */
+void octo_node_members(const struct octo_node *node, struct octo_members *members);
+
+/* octo_node_removed: the slots whose removal this node has applied, as bits. */
+uint32_t octo_node_removed(const struct octo_node *node);
 
 /* octo_node_marks points at OCTO_MARK_COUNT counters in the node's block, counted since init. */
 const uint32_t *octo_node_marks(const struct octo_node *node);

@@ -130,6 +130,7 @@ static void entry_apply(struct octo_node *node, struct octo_step *step,
     octo_step_trace(step, OCTO_TRACE_APPLY, entry->index, entry->term, entry->client,
                     entry->sequence);
     octo_node_time_apply(node, step, entry);
+    node->newer = node->newer || entry->kind > OCTO_ENTRY_COMMAND;
     step->marks[OCTO_MARK_SESSION_EXPIRED] += octo_sessions_advance(node->sessions, entry->time);
     switch (entry->kind) {
     case OCTO_ENTRY_NOOP:
@@ -151,6 +152,9 @@ static void entry_apply(struct octo_node *node, struct octo_step *step,
     case OCTO_ENTRY_LIMITS:
         limits_apply(node, step, entry);
         break;
+    case OCTO_ENTRY_MEMBERS:
+        octo_node_members_apply(node, entry);
+        break;
     }
 }
 
@@ -161,7 +165,8 @@ enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step)
 
     if (octo_snapshots_freezes(node->snapshots))
         return OCTO_ERR_OK; /* until its bytes are out, or in */
-    while (node->applied < node->raft.commit && count < node->config.apply_max) {
+    const octo_index end = octo_min_u64(node->raft.commit, octo_node_snapshot_next(node));
+    while (node->applied < end && count < node->config.apply_max) {
         struct octo_entry entry;
         const bool found = octo_log_entry(log, node->applied + 1, &entry);
         octo_assert(found);

@@ -35,9 +35,11 @@ static struct octo_limits limits_raised(const struct octo_limits *present,
 /* What all have room for that are waited for; false as long as one of these has not said. */
 static bool limits_told(const struct octo_node *node, bool all, struct octo_limits *room)
 {
-    for (octo_node_id id = 1; id <= node->config.node_count; id++) {
+    const uint32_t members = octo_members_all(&node->raft.members);
+
+    for (octo_node_id id = 1; id <= octo_config_slots(&node->config); id++) {
         const struct octo_confirm_response *told = &node->raft.peers[id - 1].told;
-        if (id == node->config.node_id)
+        if (id == node->config.node_id || (members & octo_members_bit(id)) == 0)
             continue;
         const bool said = told->formats != 0 && told->round >= node->limits_round;
         if (!said && all)

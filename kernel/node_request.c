@@ -34,10 +34,7 @@ struct octo_proposals {
 
 static uint32_t hashes_count(const struct octo_config *config)
 {
-    uint32_t count = 1;
-    while (2 * count <= config->log_entries_max)
-        count *= 2;
-    return count;
+    return 1u << (31 - __builtin_clz(config->log_entries_max));
 }
 
 size_t octo_node_proposals_bytes(const struct octo_config *config)

@@ -54,6 +54,7 @@ void octo_node_snapshot_follow(struct octo_node *node, struct octo_step *step)
     case OCTO_SNAPSHOT_INSTALLED:
         octo_raft_installed(&node->raft, step, position);
         node->applied = position->index;
+        octo_raft_members_settle(&node->raft, &node->members);
         octo_node_time_set(node, step, position->time);
         break;
     }
@@ -72,6 +73,19 @@ static bool log_pressed(const struct octo_log *log, octo_index snapshot, octo_in
            octo_log_span(log, snapshot, applied) > log->bytes_max / 16;
 }
 
+/* Nodes take theirs at the same indexes, the multiples of so many entries: of these all have the
+ * same file, and whoever leads next can go on with what a follower has a part of. */
+octo_index octo_node_snapshot_next(struct octo_node *node)
+{
+    const uint32_t entries = node->config.snapshot_entries;
+
+    if (entries == 0)
+        return OCTO_NEVER;
+    if (node->applied >= node->snapshot_next) /* else no step has to divide */
+        node->snapshot_next = (node->applied / entries + 1) * entries;
+    return node->snapshot_next;
+}
+
 /* Takes one after so many entries, or when it was asked for, when space for the log runs out, or
  * when a peer has refused the present one, be it of the same state. Not while somebody is being
  * sent that, who would have to begin anew, unless it is about space, or of no use. */
@@ -88,7 +102,9 @@ void octo_node_snapshot_consider(struct octo_node *node, struct octo_step *step)
         return;
     octo_assert(node->applied >= newest); /* behind it only while it is restored: not idle */
     const bool asked = node->snapshot_asked > newest;
-    const bool due = asked || node->applied - newest >= node->config.snapshot_entries;
+    const bool due =
+        asked || node->applied + node->config.snapshot_entries == octo_node_snapshot_next(node) ||
+        node->applied - newest >= 2 * (uint64_t)node->config.snapshot_entries;
     const bool pressed =
         log_pressed(log, newest, node->applied) || octo_wal_pressed(node->wal, node->applied);
     if (!doubted && !pressed && (!due || octo_snapshots_sending(node->snapshots, step->now)))

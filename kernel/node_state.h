@@ -12,11 +12,21 @@
 struct octo_proposals;
 struct octo_read;
 
+/* Somebody waits to hear of another leader. */
+struct octo_handover {
+    uint64_t id;     /* 0: nobody does */
+    octo_node_id to; /* 0: whoever leads then */
+    octo_term term;  /* of this node's lead */
+    octo_time_ns until;
+};
+
 struct octo_node {
     struct octo_config config;
-    struct octo_limits limits; /* in force before the first entry; later: octo_sessions_limits */
-    struct octo_limits wanted; /* what this node has no room for, if that is why it halted */
-    bool unfit;                /* it is */
+    struct octo_limits limits;   /* in force before the first entry; later: octo_sessions_limits */
+    struct octo_limits wanted;   /* what this node has no room for, if that is why it halted */
+    bool unfit;                  /* it is */
+    struct octo_members members; /* as of `applied`; while a snapshot is restored, its */
+    bool newer; /* an entry was applied that the first release cannot read; likewise */
     struct octo_raft raft;
     struct octo_wal *wal; /* these pointers stay within the block (K2) */
     struct octo_snapshots *snapshots;
@@ -36,11 +46,15 @@ struct octo_node {
     octo_index limits_index;   /* of the last LIMITS entry that this leader appended */
     octo_time_ns limits_after; /* when to ask again */
     octo_time_ns limits_asked; /* when that round was asked for */
+    uint64_t change_token;     /* of the change of members that is under way; 0: nobody waits */
     octo_term led;             /* the term that this node led when the last step ended; 0: none */
     struct octo_read *reads;   /* a ring: those that wait, in the order in which they came */
     uint32_t reads_first;
     uint32_t reads_count;
+    bool reads_follow;         /* they wait for the leader's read index: this node follows */
     octo_index snapshot_asked; /* a snapshot of at least this is wanted */
+    octo_index snapshot_next;  /* octo_node_snapshot_next as last computed */
+    struct octo_handover handover;
 };
 
 /* node_time.c. octo_node_time_apply: log time is that of an entry which is about to be applied;
@@ -85,20 +99,38 @@ void octo_node_refuse(struct octo_step *step, enum octo_err err, enum octo_event
 /* octo_node_limits_consider has a leader raise the limits when every node has room for more. */
 void octo_node_limits_consider(struct octo_node *node, struct octo_step *step);
 
+/* octo_node_change takes a MEMBERS event. octo_node_members_apply: so does an entry. _consider,
+ * after what is committed was applied, has a leader go on with a change: a joint state is finished,
+ * who asked is answered, and a leader that is no voter any more steps down. */
+void octo_node_change(struct octo_node *node, struct octo_step *step,
+                      const struct octo_event *event);
+void octo_node_members_apply(struct octo_node *node, const struct octo_entry *entry);
+void octo_node_members_consider(struct octo_node *node, struct octo_step *step);
+
 /* octo_node_snapshot_boot finds the snapshot that the waiting log goes on from, and tells it.
  * octo_node_snapshot_follow takes up one that counts from now on: the log before it may go, but for
- * what slow followers may still want and what is not applied yet. octo_node_snapshot_consider takes
- * a new one where that is due. */
+ * what slow followers may still want and what is not applied yet. octo_node_snapshot_next: of the
+ * next one, if nothing calls for it before: a step applies no further. octo_node_snapshot_consider
+ * takes a new one where that is due. */
 void octo_node_snapshot_boot(struct octo_node *node, struct octo_step *step);
 void octo_node_snapshot_follow(struct octo_node *node, struct octo_step *step);
+octo_index octo_node_snapshot_next(struct octo_node *node);
 void octo_node_snapshot_consider(struct octo_node *node, struct octo_step *step);
+
+/* octo_node_transfer and octo_node_campaign take these events; octo_node_lead_follow answers the
+ * first when it is over. */
+void octo_node_transfer(struct octo_node *node, struct octo_step *step,
+                        const struct octo_event *event);
+void octo_node_campaign(struct octo_node *node, struct octo_step *step,
+                        const struct octo_event *event);
+void octo_node_lead_follow(struct octo_node *node, struct octo_step *step);
 
 /* octo_node_read takes a READ event. octo_node_reads_follow answers the reads that waited for what
  * this step brought, and says that the node no longer leads: after all that may change its role. */
 size_t octo_node_reads_bytes(const struct octo_config *config);
 void octo_node_reads_limits(const struct octo_config *config, uint64_t *items);
 void octo_node_reads_init(struct octo_node *node, struct octo_arena *arena);
-void octo_node_read(struct octo_node *node, struct octo_step *step, uint64_t id);
+void octo_node_read(struct octo_node *node, struct octo_step *step, const struct octo_event *event);
 void octo_node_reads_follow(struct octo_node *node, struct octo_step *step);
 void octo_node_reads_check(const struct octo_node *node);
 

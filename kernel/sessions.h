@@ -92,12 +92,14 @@ uint32_t octo_sessions_count(const struct octo_sessions *sessions);
 uint64_t octo_sessions_digest(const struct octo_sessions *sessions);
 
 /* octo_sessions_image_bytes is the size of what octo_sessions_snapshot writes in all. */
-uint64_t octo_sessions_image_bytes(const struct octo_sessions *sessions);
+uint64_t octo_sessions_image_bytes(const struct octo_sessions *sessions, uint8_t version);
 
 /* octo_sessions_snapshot writes the table (docs/formats.md, "Session table") from *cursor on, as
  * much as fits, and moves *cursor; true when the last byte is out. *cursor starts at 0, and the
- * table must not change in between. Equal tables give equal bytes. */
-bool octo_sessions_snapshot(const struct octo_sessions *sessions, uint64_t *cursor,
+ * table must not change in between. Equal tables give equal bytes. `version` is 2; or 1, for the
+ * first release, if no session was opened and the limits have not risen (asserted as far as it
+ * shows). */
+bool octo_sessions_snapshot(const struct octo_sessions *sessions, uint8_t version, uint64_t *cursor,
                             struct octo_buffer *out);
 
 /* octo_sessions_restore takes the next piece of such bytes into a table that was empty; `last` with

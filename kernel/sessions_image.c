@@ -27,9 +27,14 @@ static uint32_t session_after(const struct octo_sessions *sessions, uint32_t num
     return next != 0 ? next : PART_END;
 }
 
-uint64_t octo_sessions_image_bytes(const struct octo_sessions *sessions)
+static uint32_t session_bytes(uint8_t version)
 {
-    uint64_t bytes = HEADER_BYTES + (uint64_t)sessions->count * SESSION_BYTES;
+    return version == 1 ? OLD_SESSION_BYTES : SESSION_BYTES;
+}
+
+uint64_t octo_sessions_image_bytes(const struct octo_sessions *sessions, uint8_t version)
+{
+    uint64_t bytes = HEADER_BYTES + (uint64_t)sessions->count * session_bytes(version);
     uint32_t at = session_after(sessions, 0);
 
     for (; at != PART_END; at = session_after(sessions, at))
@@ -37,8 +42,27 @@ uint64_t octo_sessions_image_bytes(const struct octo_sessions *sessions)
     return bytes;
 }
 
-static void header_put(const struct octo_sessions *sessions, uint8_t *head)
+/* Version 1 has the limits that it was written under instead of what follows from them. */
+static void old_header_put(const struct octo_sessions *sessions, uint8_t *head)
 {
+    const uint32_t ring = session_ring_bytes(&sessions->limits);
+
+    octo_assert(sessions->lists[true].first == 0 && sessions->gone_before == 0);
+    octo_assert(sessions->kept_from == (sessions->stream > ring ? sessions->stream - ring : 0));
+    octo_put_u32(head, sessions->count);
+    octo_put_u32(head + 4, sessions->limits.sessions_max);
+    octo_put_u32(head + 8, ring);
+    octo_put_u32(head + 12, sessions->limits.result_bytes_max);
+    octo_put_u64(head + 16, sessions->stream);
+    octo_put_u64(head + 24, 0);
+}
+
+static void header_put(const struct octo_sessions *sessions, uint8_t version, uint8_t *head)
+{
+    if (version == 1) {
+        old_header_put(sessions, head);
+        return;
+    }
     octo_put_u32(head, sessions->count);
     octo_put_u32(head + 4, 0);
     octo_put_u64(head + 8, sessions->stream);
@@ -47,12 +71,17 @@ static void header_put(const struct octo_sessions *sessions, uint8_t *head)
 }
 
 static void session_put(const struct octo_sessions *sessions, const struct session *session,
-                        uint8_t *head)
+                        uint8_t version, uint8_t *head)
 {
     octo_put_u64(head, session->client);
     octo_put_u64(head + 8, session->sequence);
     octo_put_u64(head + 16, session->hash);
     octo_put_u64(head + 24, session->position);
+    if (version == 1) {
+        octo_put_u32(head + 32, session->size);
+        octo_put_u32(head + 36, session_result_kept(sessions, session));
+        return;
+    }
     octo_put_u64(head + 32, session->used);
     octo_put_u32(head + 40, session->size);
     octo_put_u16(head + 44, session_result_kept(sessions, session));
@@ -73,7 +102,7 @@ static bool part_copy(const uint8_t *source, uint32_t size, uint32_t *at, struct
 
 /* The cursor: the part in its upper half (0 the header, else a session's number), in its lower one
  * the bytes of the part that are out. */
-bool octo_sessions_snapshot(const struct octo_sessions *sessions, uint64_t *cursor,
+bool octo_sessions_snapshot(const struct octo_sessions *sessions, uint8_t version, uint64_t *cursor,
                             struct octo_buffer *out)
 {
     uint32_t part = (uint32_t)(*cursor >> 32);
@@ -86,11 +115,11 @@ bool octo_sessions_snapshot(const struct octo_sessions *sessions, uint64_t *curs
         uint32_t result_bytes = 0;
         const uint8_t *result = NULL;
         if (part == 0) {
-            header_put(sessions, head);
+            header_put(sessions, version, head);
         } else {
             struct session *session = session_at(sessions, part);
-            session_put(sessions, session, head);
-            head_bytes = SESSION_BYTES;
+            session_put(sessions, session, version, head);
+            head_bytes = session_bytes(version);
             result_bytes = kept_bytes(sessions, session);
             result = session_result(sessions, session);
         }
@@ -111,7 +140,6 @@ bool octo_sessions_snapshot(const struct octo_sessions *sessions, uint64_t *curs
 
 /* ---- In: heads ----------------------------------------------------------------------------- */
 
-/* Version 1 has the limits that it was written under instead of what follows from them. */
 static enum octo_err old_header_take(struct octo_sessions *sessions, const uint8_t *head)
 {
     struct octo_limits limits = sessions->limits;
@@ -244,8 +272,7 @@ static enum octo_err head_take(struct octo_sessions *sessions, uint8_t version,
                                const uint8_t *bytes, uint32_t size, uint32_t *used)
 {
     struct session_restore *restore = &sessions->restore;
-    const uint32_t session_bytes = version == 1 ? OLD_SESSION_BYTES : SESSION_BYTES;
-    const uint32_t whole = restore->headed ? session_bytes : HEADER_BYTES;
+    const uint32_t whole = restore->headed ? session_bytes(version) : HEADER_BYTES;
     const uint32_t run = (uint32_t)octo_min_u64(whole - restore->have, size);
 
     memcpy(restore->head + restore->have, bytes, run);

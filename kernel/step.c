@@ -139,10 +139,29 @@ void octo_step_read_refuse(struct octo_step *step, uint64_t id, enum octo_err st
     effect->read.leader = leader;
 }
 
+void octo_step_lead(struct octo_step *step, uint64_t id, enum octo_err status, octo_node_id leader)
+{
+    struct octo_effect *effect = effect_add(step, OCTO_EFFECT_LEAD);
+    effect->lead.id = id;
+    effect->lead.status = status;
+    effect->lead.leader = leader;
+}
+
 void octo_step_abandoned(struct octo_step *step, octo_term term)
 {
     octo_assert(term != 0);
     effect_add(step, OCTO_EFFECT_ABANDONED)->abandoned.term = term;
+}
+
+void octo_step_members(struct octo_step *step, uint64_t token, enum octo_err status,
+                       octo_node_id leader, octo_index index)
+{
+    struct octo_effect *effect = effect_add(step, OCTO_EFFECT_MEMBERS);
+
+    effect->members.token = token;
+    effect->members.status = status;
+    effect->members.leader = leader;
+    effect->members.index = index;
 }
 
 void octo_step_deadline(struct octo_step *step, octo_time_ns at)

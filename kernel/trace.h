@@ -35,7 +35,8 @@ OCTO_C_BEGIN
     T(SNAPSHOT_FAILED, "snapshot-failed", "index", "error", "number", "")           \
     T(SNAPSHOT_INSTALLED, "snapshot-installed", "index", "term", "number", "bytes") \
     T(CONFIRMED, "confirmed", "round", "term", "", "")                              \
-    T(LIMITS, "limits", "sessions", "result-bytes", "machine-bytes", "idle")
+    T(LIMITS, "limits", "sessions", "result-bytes", "machine-bytes", "idle")        \
+    T(MEMBERS, "members", "index", "voters", "outgoing", "learners")
 
 enum octo_trace_kind {
     OCTO_TRACE_NONE = 0,
@@ -49,6 +50,7 @@ enum octo_trace_kind {
  * entries are not on their way to the disk. RECOVERING: entries from lost-from on are known to have
  * existed, up to the floor, and are not readable any more. SNAPSHOT_SAVED: durable, verified, and
  * the one that counts. SNAPSHOT_INSTALLED: likewise, one that a leader has sent; the state is its.
+ * MEMBERS: sets of nodes are bits, 1 << id.
  */
 
 struct octo_trace {
@@ -126,7 +128,23 @@ struct octo_trace {
     M(LIMITS_RAISED, "limits-raised")                                                              \
     M(SNAPSHOT_ASKED, "snapshot-asked") /* by who looks after the node, and taken for that */      \
     M(SNAPSHOT_KEPT, "snapshot-kept")   /* replaced by a newer one while it was being sent */      \
-    M(ENTRIES_READ_BACK, "entries-read-back") /* sent from segments: memory had dropped them */
+    M(ENTRIES_READ_BACK, "entries-read-back") /* sent from segments: memory had dropped them */    \
+    M(TRANSFER_BEGUN, "transfer-begun")                                                            \
+    M(TRANSFER_MADE, "transfer-made")     /* the other one leads, and the former leader knows */   \
+    M(TRANSFER_FAILED, "transfer-failed") /* given up: the leader goes on */                       \
+    M(TRANSFER_REFUSED, "transfer-refused")                                                        \
+    M(TRANSFER_PREFERRED, "transfer-preferred")   /* begun for the sake of a higher priority */    \
+    M(CAMPAIGN_ASKED, "campaign-asked")           /* and begun */                                  \
+    M(MEMBERS_CHANGED, "members-changed")         /* others count from here on */                  \
+    M(NOT_A_MEMBER, "not-a-member")               /* a removed node has asked for votes */         \
+    M(CHANGE_REFUSED, "change-refused")           /* of the members */                             \
+    M(STEPPED_DOWN_MEMBER, "stepped-down-member") /* a leader that has removed itself */           \
+    M(READ_LEASED, "read-leased")                 /* answered without asking anybody */            \
+    M(READ_FOLLOWED, "read-followed")             /* by a follower */                              \
+    M(LEASE_DOUBTED, "lease-doubted")             /* a clock has gained or lost too much */        \
+    M(VOTE_REFUSED_LEASE, "vote-refused-lease")   /* promised to a leader that was heard */        \
+    M(CHUNK_RESENT, "chunk-resent")         /* a later one had come, or an answer without it */    \
+    M(SNAPSHOT_RESUMED, "snapshot-resumed") /* another leader had sent the beginning */
 
 enum octo_mark {
 #define OCTO_MARK_ENUM(name, text) OCTO_MARK_##name,

@@ -7,8 +7,9 @@ enum octo_lane octo_lane_of(const uint8_t *message, uint32_t size)
     struct octo_message_name name;
     if (!octo_message_peek(message, size, &name))
         return OCTO_LANE_KERNEL;
-    const bool bulk =
-        name.type == OCTO_MESSAGE_SNAPSHOT_REQUEST || name.type == OCTO_MESSAGE_FETCH_RESPONSE;
+    const bool bulk = name.type == OCTO_MESSAGE_SNAPSHOT_REQUEST ||
+                      name.type == OCTO_MESSAGE_CHUNK_REQUEST ||
+                      name.type == OCTO_MESSAGE_FETCH_RESPONSE;
     return bulk ? OCTO_LANE_BULK : OCTO_LANE_KERNEL;
 }
 

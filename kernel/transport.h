@@ -109,6 +109,8 @@ struct octo_transport_config {
     octo_time_ns silence_ns;   /* a connection that brings nothing for so long is broken; 0: 4 s */
     octo_time_ns redial_ns;    /* longest pause between attempts to connect; 0: 1 s */
     uint32_t lanes;            /* also wanted, as bits: 1u << OCTO_LANE_RPC, 1u << OCTO_LANE_SHIP */
+    uint32_t later; /* nodes that `allow` may add to the list, as bits: 1u << id. The block has room
+                       for them, which is not touched before */
 };
 
 typedef uint32_t octo_stream; /* 0 .. streams() - 1, given anew after it closed */
@@ -221,6 +223,13 @@ struct octo_transport {
     bool (*up)(const struct octo_endpoint *endpoint, octo_node_id node, enum octo_lane lane);
 
     const struct octo_transport_counts *(*counts)(const struct octo_endpoint *endpoint);
+
+    /* Replaces the allow-list. Nodes that are new in it are called; connections of a node that has
+     * lost a key are closed, and no others. RANGE: a list that cannot be, or a node that was
+     * neither in the first one nor among `later`; IDENTITY as of init. Then nothing has changed.
+     * (*) */
+    enum octo_err (*allow)(struct octo_endpoint *endpoint, octo_time_ns now,
+                           const struct octo_transport_peer *peers, uint32_t peer_count);
 };
 
 OCTO_C_END

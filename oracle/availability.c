@@ -11,6 +11,11 @@
 #define STEP_DOWN   4u /* election time-outs: of yield.c in kernel/raft/ */
 #define ROUND_TRIPS 4u /* messages of a pre-vote and a vote */
 
+/* Who measures time too fast wins elections, and gives up before anybody can answer. It has done so
+ * this often when it waits for longer than all others (IN_VAIN_USUAL, DOUBLINGS_MAX in
+ * kernel/raft/election.c: two of them for each lead). */
+#define LEADS_AWAY 5u
+
 octo_time_ns octo_service_bound(const struct octo_service *service)
 {
     const octo_time_ns boot =
@@ -27,6 +32,7 @@ void octo_oracles_sound(struct octo_oracles *oracles, const struct octo_service 
 {
     oracles->sound_since = since;
     oracles->sound_leaders = 0;
+    oracles->sound_leaders_max = ELECTIONS + LEADS_AWAY * service->clocks_away;
     oracles->service_bound = octo_service_bound(service);
 }
 

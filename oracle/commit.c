@@ -97,11 +97,12 @@ static bool would_vote(const struct oracle_log *candidate, const struct oracle_n
  * and by the rules it cannot be. */
 static bool could_lead(const struct octo_oracles *oracles, const struct oracle_log *log)
 {
+    const struct oracle_members *members = oracle_members_of(oracles, log);
     uint32_t votes = 0;
 
     for (octo_node_id id = 1; id <= oracles->config.node_count; id++)
-        votes += !oracles->nodes[id].wiped && would_vote(log, &oracles->nodes[id]);
-    return votes >= oracle_majority(oracles);
+        votes |= !oracles->nodes[id].wiped && would_vote(log, &oracles->nodes[id]) ? 1u << id : 0;
+    return oracle_majority(members, votes);
 }
 
 static bool lacks(const struct oracle_log *log, octo_index index, uint64_t chain)
@@ -165,7 +166,9 @@ static void committed_held(struct octo_oracles *oracles, const struct oracle_ste
 {
     const uint64_t chain = oracle_log_chain(&step->node->log, index);
     const octo_term term = oracle_log_term(&step->node->log, index);
-    uint32_t holders = 0;
+    const struct oracle_members *members = oracle_members_of(oracles, &step->node->log);
+    const uint32_t voters = oracle_voters(members);
+    uint32_t holders = 0; /* as bits */
     uint32_t sure = 0;
     octo_node_id without = 0;
 
@@ -174,24 +177,26 @@ static void committed_held(struct octo_oracles *oracles, const struct oracle_ste
         if (!node->wiped)
             oracle_image_refresh(oracles, node, step->images);
         if (counts_as_holder(oracles, step, node, index, chain)) {
-            holders++;
-            sure += would_miss(oracles, node, index, chain);
-        } else if (!node->lied && !node->wiped) {
+            holders |= 1u << id;
+            sure |= would_miss(oracles, node, index, chain) ? 1u << id : 0;
+        } else if (!node->lied && !node->wiped && (voters & 1u << id) != 0) {
             without = id;
         }
     }
-    if (sure < oracle_majority(oracles) && without != 0) {
+    if (!oracle_majority(members, sure) && without != 0) {
         oracle_break(oracles, OCTO_PROPERTY_DURABLE_ACK,
                      "n%u commits entry %" PRIu64 " (term %" PRIu64
                      "), which only %u of %u nodes have marked, and n%u does not hold",
-                     step->node->id, index, term, sure, oracles->config.node_count, without);
+                     step->node->id, index, term, oracle_count(sure & voters), oracle_count(voters),
+                     without);
         return;
     }
-    if (holders < oracle_majority(oracles)) {
+    if (!oracle_majority(members, holders)) {
         oracle_break(oracles, OCTO_PROPERTY_DURABLE_ACK,
                      "n%u commits entry %" PRIu64 " (term %" PRIu64
                      "), which only %u of %u nodes hold durably",
-                     step->node->id, index, term, holders, oracles->config.node_count);
+                     step->node->id, index, term, oracle_count(holders & voters),
+                     oracle_count(voters));
         return;
     }
     const octo_node_id eraser = eraser_find(oracles, index, chain);

@@ -256,6 +256,7 @@ static bool message_promises(const struct octo_effect *effect)
 
     switch ((enum octo_message_type)bytes[ORACLE_MESSAGE_TYPE]) {
     case OCTO_MESSAGE_VOTE_REQUEST:
+    case OCTO_MESSAGE_TRANSFER_VOTE_REQUEST:
     case OCTO_MESSAGE_CONFIRM_RESPONSE:
         return true;
     case OCTO_MESSAGE_PRE_VOTE_RESPONSE:
@@ -272,6 +273,14 @@ static bool message_promises(const struct octo_effect *effect)
     case OCTO_MESSAGE_FETCH_REQUEST:
     case OCTO_MESSAGE_FETCH_RESPONSE:
     case OCTO_MESSAGE_CONFIRM_REQUEST:
+    case OCTO_MESSAGE_TIMEOUT_NOW:
+    case OCTO_MESSAGE_STANDING:
+    case OCTO_MESSAGE_LEASE_REQUEST:
+    case OCTO_MESSAGE_LEASE_RESPONSE:
+    case OCTO_MESSAGE_READ_INDEX_REQUEST:
+    case OCTO_MESSAGE_READ_INDEX_RESPONSE:
+    case OCTO_MESSAGE_CHUNK_REQUEST:
+    case OCTO_MESSAGE_CHUNK_RESPONSE:
         break;
     }
     return false;
@@ -296,7 +305,7 @@ void oracle_send(struct octo_oracles *oracles, const struct oracle_step *step,
                      step->node->id, effect->send.to, term);
         return;
     }
-    if (type == OCTO_MESSAGE_VOTE_REQUEST) {
+    if (type == OCTO_MESSAGE_VOTE_REQUEST || type == OCTO_MESSAGE_TRANSFER_VOTE_REQUEST) {
         vote_promised(oracles, step, term, step->node->id);
         oracle_candidate_says(oracles, step, bytes);
     } else if (type == OCTO_MESSAGE_VOTE_RESPONSE) {

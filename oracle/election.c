@@ -64,14 +64,15 @@ void oracle_voted(struct octo_oracles *oracles, octo_node_id voter, octo_node_id
     item->vote_events[voter] = oracles->event;
 }
 
+/* The nodes that have voted for it, as bits. */
 static uint32_t votes_for(const struct octo_oracles *oracles, const struct oracle_term *item,
                           octo_node_id candidate)
 {
-    uint32_t count = 0;
+    uint32_t set = 0;
 
     for (octo_node_id voter = 1; voter <= oracles->config.node_count; voter++)
-        count += item->votes[voter] == candidate;
-    return count;
+        set |= item->votes[voter] == candidate ? 1u << voter : 0;
+    return set;
 }
 
 void oracle_elected(struct octo_oracles *oracles, const struct oracle_step *step)
@@ -98,10 +99,12 @@ void oracle_elected(struct octo_oracles *oracles, const struct oracle_step *step
         return;
     }
     const uint32_t votes = votes_for(oracles, item, leader);
-    if (votes < oracle_majority(oracles)) {
+    const struct oracle_members *members = oracle_members_of(oracles, &step->node->log);
+    if (!oracle_majority(members, votes)) {
+        const uint32_t voters = oracle_voters(members);
         oracle_break(oracles, OCTO_PROPERTY_ELECTION_SAFETY,
-                     "n%u leads term %" PRIu64 " with %u of %u votes", leader, term, votes,
-                     oracles->config.node_count);
+                     "n%u leads term %" PRIu64 " with %u of %u votes", leader, term,
+                     oracle_count(votes & voters), oracle_count(voters));
         return;
     }
     item->leader = leader;

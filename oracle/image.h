@@ -36,7 +36,8 @@ struct oracle_slot {
     octo_term term;
     uint64_t chain;         /* of this entry and all before it */
     octo_sequence sequence; /* images only: of its record */
-    uint64_t place;         /* images only: where that stands */
+    uint64_t place : 63;    /* images only: where that stands */
+    uint64_t again : 1;     /* likewise: and once more further on, as a boot writes the tail */
 };
 
 /* A log: a node's, or one that a topic holds. Entries base + 1 .. last. */

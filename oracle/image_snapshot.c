@@ -27,7 +27,7 @@ static bool header_read(struct oracle_reader *reader, struct oracle_snapshot *sn
     const struct octo_oracles_config *config = &reader->oracles->config;
     const uint8_t *at = oracle_reader_bytes(reader, 0, OCTO_SNAPSHOT_HEADER_BYTES);
 
-    if (octo_get_u32(at) != OCTO_SNAPSHOT_MAGIC || at[4] < 1 || at[4] > 2)
+    if (octo_get_u32(at) != OCTO_SNAPSHOT_MAGIC || at[4] < 1 || at[4] > 3)
         return false;
     if (at[5] != 0 || octo_get_u16(at + 6) != 0)
         return false;

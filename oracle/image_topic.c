@@ -10,6 +10,8 @@
  */
 #include "oracle/oracle_state.h"
 
+#define PLACE_MAX (UINT64_MAX >> 1) /* of a slot */
+
 struct scan {
     const struct oracle_reading *reading;
     struct octo_oracles *oracles;
@@ -47,8 +49,13 @@ static void entry_found(struct scan *scan, const struct oracle_record *record, u
     struct oracle_log *log = &topic->log;
     const octo_index index = record->index;
 
-    if (record->sequence <= topic->accepted || index == 0)
+    if (record->sequence <= topic->accepted || index == 0) {
+        if (index > log->base.index && index <= log->last) {
+            struct oracle_slot *slot = oracle_slot(log, index);
+            slot->again |= slot->sequence == record->sequence && place > slot->place;
+        }
         return;
+    }
     if (index <= scan->foundation->index) {
         log_restart(scan, scan->foundation);
         topic->accepted = record->sequence;
@@ -67,7 +74,7 @@ static void entry_found(struct scan *scan, const struct oracle_record *record, u
         .term = record->term,
         .chain = oracle_chain(record->chain, &record->entry),
         .sequence = record->sequence,
-        .place = place,
+        .place = place & PLACE_MAX,
     };
 }
 

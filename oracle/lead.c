@@ -3,7 +3,8 @@
  *
  * Each rule speaks of one node and of its own clock, so it holds under any faults:
  *
- *     who has heard its leader within an election time-out    does not stand for election
+ *     who has heard its leader within an election time-out    does not stand for election, unless
+ *                                                             that leader hands over to it
  *     ... or leads itself                                     does not help another one to
  *     a leader whom a majority has answered within one        does not give up for want of it
  *     a term in which nobody has stood                        is taken over by nobody
@@ -12,8 +13,6 @@
  * other one. A sound majority (availability.c) has a few rounds to find one, and then keeps it.
  */
 #include "oracle/oracle_state.h"
-
-#define LEADERS_MAX 12u /* of a sound majority: the rounds that its bound allows */
 
 static bool within(const struct octo_oracles *oracles, const struct oracle_step *step,
                    octo_time_ns then)
@@ -31,15 +30,20 @@ void oracle_lead_message(const struct oracle_step *step, const uint8_t *bytes)
     struct oracle_node *node = step->node;
     const octo_node_id from = octo_get_u32(bytes + ORACLE_MESSAGE_FROM);
     const uint8_t type = bytes[ORACLE_MESSAGE_TYPE];
+    const octo_term term = octo_get_u64(bytes + ORACLE_MESSAGE_TERM);
 
-    if (step->refused != 0 || from > OCTO_NODES_MAX ||
-        octo_get_u64(bytes + ORACLE_MESSAGE_TERM) != step->view.term)
+    if (step->refused != 0 || from > OCTO_NODES_MAX)
         return;
-    if (type == OCTO_MESSAGE_APPEND_REQUEST || type == OCTO_MESSAGE_SNAPSHOT_REQUEST) {
+    if (type == OCTO_MESSAGE_TIMEOUT_NOW && term >= node->term)
+        node->heard = 0; /* the leader itself wants this one to stand */
+    if (term != step->view.term)
+        return;
+    if (type == OCTO_MESSAGE_APPEND_REQUEST || type == OCTO_MESSAGE_SNAPSHOT_REQUEST ||
+        type == OCTO_MESSAGE_CHUNK_REQUEST) {
         if (step->view.leader == from)
             node->heard = step->seen->input->now;
     } else if (type == OCTO_MESSAGE_APPEND_RESPONSE || type == OCTO_MESSAGE_SNAPSHOT_RESPONSE ||
-               type == OCTO_MESSAGE_CONFIRM_RESPONSE) {
+               type == OCTO_MESSAGE_CONFIRM_RESPONSE || type == OCTO_MESSAGE_CHUNK_RESPONSE) {
         if (node->leading && step->view.role == OCTO_ROLE_LEADER)
             node->answered[from] = step->seen->input->now;
     }
@@ -51,16 +55,20 @@ static void lead_given_up(struct octo_oracles *oracles, const struct oracle_step
     struct oracle_node *node = step->node;
     const uint32_t yields = octo_node_marks(step->seen->node)[OCTO_MARK_STEPPED_DOWN_DISK];
     const bool disk = yields != node->yields;
-    uint32_t heard = 1; /* itself */
+    const struct oracle_members *members = oracle_members_of(oracles, &node->log);
+    const uint32_t voters = oracle_voters(members);
+    uint32_t heard = 1u << node->id;
 
     node->yields = yields;
     for (octo_node_id id = 1; id <= oracles->config.node_count; id++)
-        heard += within(oracles, step, node->answered[id]);
-    if (!disk && heard >= oracle_majority(oracles))
+        heard |= within(oracles, step, node->answered[id]) ? 1u << id : 0;
+    if ((members->voters & 1u << node->id) == 0)
+        return; /* it has removed itself */
+    if (!disk && oracle_majority(members, heard))
         oracle_break(oracles, OCTO_PROPERTY_STEADY_LEAD,
                      "n%u gives up its lead of term %" PRIu64
                      ", although %u of %u nodes have answered it within an election time-out",
-                     node->id, node->term, heard, oracles->config.node_count);
+                     node->id, node->term, oracle_count(heard & voters), oracle_count(voters));
 }
 
 static bool role_stands(enum octo_role role)
@@ -126,7 +134,7 @@ void oracle_lead_begins(struct octo_oracles *oracles, const struct oracle_step *
     if (oracles->service_bound == 0 || step->seen->time < oracles->sound_since)
         return;
     oracles->sound_leaders++;
-    if (oracles->sound_leaders > LEADERS_MAX)
+    if (oracles->sound_leaders > oracles->sound_leaders_max)
         oracle_break(oracles, OCTO_PROPERTY_STEADY_LEAD,
                      "n%u leads term %" PRIu64 ": the %uth leader beside a majority that has been "
                      "sound for %" PRIu64 " ms",

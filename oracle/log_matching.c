@@ -197,6 +197,8 @@ void oracle_log_read(struct octo_oracles *oracles, const struct oracle_step *ste
             return;
         log->last = index;
         position_match(oracles, step, index, slot);
+        if (entry.kind == OCTO_ENTRY_MEMBERS && !oracles->stopped)
+            oracle_members_read(oracles, &entry);
         if (entry.time != 0 && entry.term == step->view.term && !oracles->stopped &&
             step->view.role == OCTO_ROLE_LEADER)
             oracle_time_stamped(oracles, step, &entry);

@@ -48,19 +48,24 @@ void oracle_time_elected(struct octo_oracles *oracles)
     oracles->time_begun = false;
 }
 
-/* The latest that a majority of clocks can have reached. */
-static octo_time_ns majority_high(const struct octo_oracles *oracles, octo_time_ns now)
+/* The latest that a majority of clocks can have reached, by the members before an entry. */
+static octo_time_ns majority_high(const struct octo_oracles *oracles,
+                                  const struct oracle_step *step, octo_index index)
 {
-    octo_time_ns sorted[OCTO_NODES_MAX] = {0}; /* falling */
+    const struct oracle_members *members = oracle_members_at(oracles, &step->node->log, index - 1);
+    octo_time_ns high[OCTO_NODES_MAX + 1];
+    octo_time_ns highest = 0;
 
-    for (uint32_t i = 0; i < oracles->config.node_count; i++) {
-        const octo_time_ns high = high_now(oracles, &oracles->nodes[i + 1], now);
-        uint32_t at = i;
-        for (; at > 0 && sorted[at - 1] < high; at--)
-            sorted[at] = sorted[at - 1];
-        sorted[at] = high;
+    for (octo_node_id id = 1; id <= oracles->config.node_count; id++)
+        high[id] = high_now(oracles, &oracles->nodes[id], step->seen->time);
+    for (octo_node_id id = 1; id <= oracles->config.node_count; id++) {
+        uint32_t reached = 0;
+        for (octo_node_id other = 1; other <= oracles->config.node_count; other++)
+            reached |= high[other] >= high[id] ? 1u << other : 0;
+        if (high[id] > highest && oracle_majority(members, reached))
+            highest = high[id];
     }
-    return sorted[oracles->config.node_count / 2];
+    return highest;
 }
 
 static octo_time_ns least_low(const struct octo_oracles *oracles)
@@ -75,14 +80,24 @@ static octo_time_ns least_low(const struct octo_oracles *oracles)
 void oracle_time_stamped(struct octo_oracles *oracles, const struct oracle_step *step,
                          const struct octo_entry *entry)
 {
-    const octo_time_ns high = majority_high(oracles, step->seen->time);
+    octo_time_ns high = majority_high(oracles, step, entry->index);
 
+    /* Who belongs to the majority may change; log time goes on from where any before has let it
+     * come. A leader that was replaced without knowing may be ahead of its successor. */
+    const octo_time_ns gone_on =
+        oracles->stamped + passed_at_most(oracles, step->seen->time - oracles->stamped_at);
+    if (oracles->members.count > 0)
+        high = octo_max_u64(high, gone_on);
     if (entry->time > high) {
         oracle_break(oracles, OCTO_PROPERTY_LOG_TIME,
                      "n%u dates entry %" PRIu64 " %" PRIu64
                      " ns later than a majority's clocks can have reached",
                      step->node->id, entry->index, entry->time - high);
         return;
+    }
+    if (entry->time > gone_on) {
+        oracles->stamped = entry->time;
+        oracles->stamped_at = step->seen->time;
     }
     if (oracles->time_begun || step->view.term != oracles->led)
         return;

@@ -22,6 +22,7 @@ oracle_sources = files(
   'linearizable_vain.c',
   'log_matching.c',
   'log_time.c',
+  'members.c',
   'memory.c',
   'names.c',
   'oracles.c',

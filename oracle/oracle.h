@@ -40,7 +40,8 @@ OCTO_C_BEGIN
     P(STEADY_LEAD,            "steady-lead",            "nobody replaces a leader that it hears, and none gives up without cause") \
     P(MACHINE,                "machine",                "the machine does what kernel/machine.h says, and what its own tests do") \
     P(SHIPMENT,               "shipment",               "bulk data arrives as it was sent, once, and every shipment ends") \
-    P(REQUESTS,               "requests",               "what nodes ask each other runs once at most, and ends once, with its answer")
+    P(REQUESTS,               "requests",               "what nodes ask each other runs once at most, and ends once, with its answer") \
+    P(CONFIG_SAFETY,          "config-safety",          "members change one at a time, and majorities before and after meet")
 /* clang-format on */
 
 enum octo_property {
@@ -123,6 +124,10 @@ void octo_oracles_drift(struct octo_oracles *oracles, uint32_t drift_ppm);
  * without it: those of the configuration, which are the most that there is room for, and sessions
  * that never expire. */
 void octo_oracles_limits(struct octo_oracles *oracles, const struct octo_limits *limits);
+
+/* octo_oracles_members says that only the nodes 1 .. node_count vote before the first entry. Before
+ * the first step; without it all do. */
+void octo_oracles_members(struct octo_oracles *oracles, uint32_t node_count);
 
 /* What one step of one node was. */
 struct octo_observation {
@@ -231,6 +236,7 @@ struct octo_service {
     octo_time_ns disk_ns;     /* what a disk operation takes at most */
     octo_time_ns retry_ns;    /* the pause after one that failed: a sector may be unreadable */
     octo_time_ns timeout_ns;  /* after which a client asks another node */
+    uint32_t clocks_away;     /* nodes beside the majority whose clocks run away */
 };
 octo_time_ns octo_service_bound(const struct octo_service *service);
 

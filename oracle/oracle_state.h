@@ -197,6 +197,23 @@ struct oracle_operation {
     struct octo_history_operation history; /* its times are in any case those of the call */
 };
 
+/* ---- Members (members.c) ------------------------------------------------------------------- */
+
+/* Sets of nodes as bits, 1 << id. */
+struct oracle_members {
+    octo_index index; /* of the entry that brought them; 0: the cluster began so */
+    octo_term term;
+    uint32_t voters, outgoing, learners;
+};
+
+struct oracle_changes {
+    struct oracle_members first;
+    struct oracle_members *items; /* of every such entry that any log has shown */
+    uint32_t count;
+    uint32_t judged;
+    uint32_t capacity;
+};
+
 /* ---- The whole ----------------------------------------------------------------------------- */
 
 #define ORACLE_UNJUDGED_MAX 64u
@@ -213,10 +230,13 @@ struct octo_oracles {
     octo_term stood;    /* the highest one in which anybody stood for election */
     uint32_t drift_ppm; /* of clocks, at most */
     octo_time_ns time;  /* log time as of the committed entries */
-    bool time_begun;    /* the leader of `led` has dated an entry */
+    octo_time_ns stamped, stamped_at; /* the date that was furthest ahead, and when; virtual */
+    bool time_begun;                  /* the leader of `led` has dated an entry */
     octo_time_ns sound_since, service_bound; /* availability.c; virtual, and 0: not judged */
     uint32_t sound_leaders;                  /* elected since */
+    uint32_t sound_leaders_max;
     struct oracle_terms terms;
+    struct oracle_changes members;
     struct oracle_table positions; /* struct oracle_position by index - 1 */
     octo_index position_count;
     struct oracle_table committed; /* struct oracle_committed by index - 1 */
@@ -289,11 +309,6 @@ static inline bool oracle_may_lose(const struct oracle_node *node)
     return node->impaired && node->lied;
 }
 
-static inline uint32_t oracle_majority(const struct octo_oracles *oracles)
-{
-    return oracles->config.node_count / 2 + 1;
-}
-
 static inline bool oracle_judges(const struct octo_oracles *oracles, enum octo_property property)
 {
     return (oracles->config.unjudged >> property & 1) == 0;
@@ -316,6 +331,19 @@ bool oracle_thorough(const struct octo_oracles *oracles, octo_node_id id);
 /* oracle_voted: a vote of voter for candidate in term has left. */
 void oracle_voted(struct octo_oracles *oracles, octo_node_id voter, octo_node_id candidate,
                   octo_term term);
+
+/* oracle_members_of: those by which a node with this log has to count; valid until another entry is
+ * read. oracle_members_at: as of an index. oracle_majority: whether the nodes in set are one.
+ * oracle_members_read: a log has such an entry. oracle_members_followed: after every step. */
+const struct oracle_members *oracle_members_of(const struct octo_oracles *oracles,
+                                               const struct oracle_log *log);
+const struct oracle_members *oracle_members_at(const struct octo_oracles *oracles,
+                                               const struct oracle_log *log, octo_index index);
+bool oracle_majority(const struct oracle_members *members, uint32_t set);
+uint32_t oracle_voters(const struct oracle_members *members);
+uint32_t oracle_count(uint32_t set); /* how many nodes it holds */
+void oracle_members_read(struct octo_oracles *oracles, const struct octo_entry *entry);
+void oracle_members_followed(struct octo_oracles *oracles, const struct oracle_step *step);
 
 /* oracle_elected: the node leads its term, which it did not before. */
 void oracle_elected(struct octo_oracles *oracles, const struct oracle_step *step);
@@ -472,12 +500,14 @@ void oracle_repair_failed(struct oracle_node *node, const struct octo_trace *tra
 /* ---- snapshots.c --------------------------------------------------------------------------- */
 
 /* oracle_snapshot_saved: the node says that its snapshot is durable; oracle_snapshot_installed: and
- * that it is its state now, which a leader of its term has sent. oracle_snapshot_restored: it is
- * READY with the state of one. */
+ * that it is its state now, which a leader of its term has sent. oracle_snapshot_failed: it is none
+ * after all. oracle_snapshot_restored: it is READY with the state of one. */
 void oracle_snapshot_saved(struct octo_oracles *oracles, const struct oracle_step *step,
                            const struct octo_trace *trace);
 void oracle_snapshot_installed(struct octo_oracles *oracles, const struct oracle_step *step,
                                const struct octo_trace *trace);
+void oracle_snapshot_failed(struct octo_oracles *oracles, const struct oracle_step *step,
+                            const struct octo_trace *trace);
 void oracle_snapshot_restored(struct octo_oracles *oracles, const struct oracle_step *step);
 
 /* oracle_snapshot_replayed holds the machine of the replay, which has applied all up to index,

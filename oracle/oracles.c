@@ -150,6 +150,7 @@ struct octo_oracles *octo_oracles_create(struct octo_arena *arena,
         .machine_memory_bytes = config->machine_memory_bytes,
         .session_idle_ns = OCTO_NEVER,
     };
+    octo_oracles_members(oracles, config->node_count);
     if (config->index_max == 0)
         oracles->config.index_max = config->log_entries_max;
     const uint32_t index_max = oracles->config.index_max;
@@ -190,7 +191,8 @@ static bool send_is_promise(const struct octo_effect *effect)
 
     return type == OCTO_MESSAGE_PRE_VOTE_RESPONSE || type == OCTO_MESSAGE_VOTE_REQUEST ||
            type == OCTO_MESSAGE_VOTE_RESPONSE || type == OCTO_MESSAGE_APPEND_RESPONSE ||
-           type == OCTO_MESSAGE_SNAPSHOT_RESPONSE || type == OCTO_MESSAGE_CONFIRM_RESPONSE;
+           type == OCTO_MESSAGE_SNAPSHOT_RESPONSE || type == OCTO_MESSAGE_CONFIRM_RESPONSE ||
+           type == OCTO_MESSAGE_TRANSFER_VOTE_REQUEST;
 }
 
 static void trace_find(struct findings *found, struct oracle_step *step,
@@ -208,6 +210,7 @@ static void trace_find(struct findings *found, struct oracle_step *step,
     case OCTO_TRACE_APPLY:
     case OCTO_TRACE_DURABLE:
     case OCTO_TRACE_SNAPSHOT_SAVED:
+    case OCTO_TRACE_SNAPSHOT_FAILED:
         found->closer = true;
         break;
     case OCTO_TRACE_SNAPSHOT_INSTALLED:
@@ -233,9 +236,9 @@ static void trace_find(struct findings *found, struct oracle_step *step,
     case OCTO_TRACE_NO_SPACE:
     case OCTO_TRACE_COMPACT:
     case OCTO_TRACE_SNAPSHOT_BEGUN:
-    case OCTO_TRACE_SNAPSHOT_FAILED:
     case OCTO_TRACE_CONFIRMED:
     case OCTO_TRACE_LIMITS:
+    case OCTO_TRACE_MEMBERS:
     case OCTO_TRACE_COUNT:
         break;
     }
@@ -273,6 +276,8 @@ static void trace_look_closer(struct octo_oracles *oracles, const struct oracle_
         oracle_snapshot_saved(oracles, step, trace);
     else if (trace->kind == OCTO_TRACE_SNAPSHOT_INSTALLED)
         oracle_snapshot_installed(oracles, step, trace);
+    else if (trace->kind == OCTO_TRACE_SNAPSHOT_FAILED)
+        oracle_snapshot_failed(oracles, step, trace);
 }
 
 static void reply_look(struct octo_oracles *oracles, const struct oracle_step *step,
@@ -470,6 +475,8 @@ bool octo_oracles_step(struct octo_oracles *oracles, const struct octo_observati
         effects_look_closer(oracles, &step);
     if (step.node->ready && !oracles->stopped)
         oracle_applied(oracles, &step);
+    if (step.node->ready && oracles->members.count != 0 && !oracles->stopped)
+        oracle_members_followed(oracles, &step);
     if ((found.reads || observation->input->kind == OCTO_EVENT_READ) && !oracles->stopped)
         oracle_reads(oracles, &step);
     return holds(oracles);

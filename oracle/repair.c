@@ -1,6 +1,7 @@
 /* durable-ack, the part of the disk that a start mends: when a node is READY, both topics hold all
  * that the marker covered with which it began. What rotted in one of them before was copied from
- * its twin, or the next rot takes the last copy of what was acknowledged.
+ * its twin, or the next rot takes the last copy of what was acknowledged. What a boot has written
+ * once more, further on, the topic holds there.
  */
 #include "oracle/oracle_state.h"
 
@@ -78,7 +79,7 @@ static octo_index entry_owed(struct octo_oracles *oracles, const struct oracle_n
             break;
         if (slot->sequence > node->covered || oracle_slot(twin, index)->place != slot->place)
             return 0;
-        if (reads_otherwise(&reader, rotten, slot->place - segment, end))
+        if (!slot->again && reads_otherwise(&reader, rotten, slot->place - segment, end))
             owed = index;
     }
     return owed;

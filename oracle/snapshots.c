@@ -145,6 +145,23 @@ void oracle_snapshot_installed(struct octo_oracles *oracles, const struct oracle
         base_judge(oracles, step, index);
 }
 
+/* What was written is read back, and is no snapshot: a disk has lied, here or where it came from,
+ * or it was put together of parts that do not belong together. */
+void oracle_snapshot_failed(struct octo_oracles *oracles, const struct oracle_step *step,
+                            const struct octo_trace *trace)
+{
+    if (trace->words[1] != (uint64_t) - (int64_t)OCTO_ERR_CHECKSUM)
+        return;
+    for (octo_node_id id = 1; id <= oracles->config.node_count; id++) {
+        if (oracles->nodes[id].lied)
+            return;
+    }
+    oracle_break(oracles, OCTO_PROPERTY_SNAPSHOT_EQUALS_PREFIX,
+                 "n%u has written a snapshot at index %" PRIu64
+                 " that is damaged, and no disk has ever lied",
+                 step->node->id, trace->words[0]);
+}
+
 void oracle_snapshot_restored(struct octo_oracles *oracles, const struct oracle_step *step)
 {
     struct oracle_node *node = step->node;

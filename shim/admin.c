@@ -1,5 +1,6 @@
 #include "shim/admin.h"
 #include "shim/log.h"
+#include "shim/transport/transport.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,7 +11,6 @@
 #include <unistd.h>
 
 #define CONNECTIONS_MAX 8u
-#define REQUEST_BYTES   64u
 #define BACKLOG         8
 
 struct admin_connection {
@@ -18,9 +18,9 @@ struct admin_connection {
     struct admin_connection *next;
     uv_pipe_t pipe;
     uv_write_t write;
-    bool waits; /* for a snapshot */
+    bool waits; /* for a snapshot, another leader, or other members */
     uint32_t size;
-    char request[REQUEST_BYTES];
+    char request[OCTO_ADMIN_REQUEST_BYTES];
     uint8_t *answer;
 };
 
@@ -105,11 +105,118 @@ void octo_admin_snapshot(void *asker, octo_index index, const char *why)
         send_text(connection, "{\"error\":\"%s\"}", why);
 }
 
-/* Answers a line, at once or when there is a snapshot. */
+void octo_admin_leader(void *asker, enum octo_err status, octo_node_id leader)
+{
+    struct admin_connection *connection = asker;
+
+    connection->waits = false;
+    if (status == OCTO_ERR_OK)
+        send_text(connection, "{\"leader\":%u}", leader);
+    else
+        send_text(connection, "{\"leader\":%u,\"code\":%d,\"error\":\"%s\"}", leader, status,
+                  octo_err_text(status));
+}
+
+void octo_admin_changed(void *asker, enum octo_err status, octo_node_id leader, uint64_t last)
+{
+    struct admin_connection *connection = asker;
+
+    connection->waits = false;
+    if (status == OCTO_ERR_OK)
+        send_text(connection, "{\"last\":%llu}", (unsigned long long)last);
+    else
+        send_text(connection, "{\"leader\":%u,\"code\":%d,\"error\":\"%s\"}", leader, status,
+                  octo_err_text(status));
+}
+
+void octo_admin_refuse(void *asker, enum octo_err status, const char *why)
+{
+    struct admin_connection *connection = asker;
+    char text[OCTO_SHIM_WHY_BYTES];
+
+    (void)snprintf(text, sizeof text, "%s", why);
+    for (char *at = text; *at != '\0'; at++) { /* a path may be among them */
+        if ((uint8_t)*at < ' ' || *at == '"' || *at == '\\')
+            *at = '?';
+    }
+    connection->waits = false;
+    send_text(connection, "{\"leader\":0,\"code\":%d,\"error\":\"%s\"}", status, text);
+}
+
+/* "KEY ADDRESS", or "KEY ADDRESS CLIENT-ADDRESS"; the words are ended where they stand. */
+static bool node_parse(char *words, struct octo_shim_node *node)
+{
+    const char *key = strsep(&words, " ");
+    const char *error;
+
+    node->address = strsep(&words, " ");
+    node->client_address = words;
+    return octo_key_parse(OCTO_KEY_PUBLIC, key, strlen(key), node->public_key, &error);
+}
+
+/* "add" and a node, or "promote N", "demote N", "remove N". */
+static bool change_parse(char *request, struct octo_admin_change *change)
+{
+    static const struct {
+        const char *format;
+        enum octo_members_change_kind kind;
+    } changes[] = {{"promote %2u%c", OCTO_MEMBERS_PROMOTE},
+                   {"demote %2u%c", OCTO_MEMBERS_DEMOTE},
+                   {"remove %2u%c", OCTO_MEMBERS_REMOVE}};
+    char rest;
+
+    *change = (struct octo_admin_change){.kind = OCTO_MEMBERS_ADD};
+    if (strncmp(request, "add ", 4) == 0)
+        return node_parse(request + 4, &change->node);
+    for (uint32_t i = 0; i < sizeof changes / sizeof *changes; i++) {
+        change->kind = changes[i].kind;
+        if (sscanf(request, changes[i].format, &change->node.id, &rest) == 1)
+            return true;
+    }
+    return false;
+}
+
+static void change(struct admin_connection *connection, const struct octo_admin_change *wanted)
+{
+    const struct octo_admin_host *host = &connection->admin->host;
+
+    connection->waits = true;
+    if (!host->change(host->context, connection, wanted))
+        octo_admin_refuse(connection, OCTO_ERR_NOT_READY, "the node does not run, or stops");
+}
+
+/* "campaign", "transfer", or "transfer N". */
+static bool lead_parse(const char *request, enum octo_event_kind *kind, octo_node_id *to)
+{
+    char rest;
+
+    *to = 0;
+    *kind = OCTO_EVENT_CAMPAIGN;
+    if (strcmp(request, "campaign") == 0)
+        return true;
+    *kind = OCTO_EVENT_TRANSFER;
+    return strcmp(request, "transfer") == 0 || sscanf(request, "transfer %2u%c", to, &rest) == 1;
+}
+
+static void lead(struct admin_connection *connection, enum octo_event_kind kind, octo_node_id to)
+{
+    const struct octo_admin_host *host = &connection->admin->host;
+
+    connection->waits = true;
+    if (host->lead(host->context, connection, kind, to))
+        return;
+    connection->waits = false;
+    send_text(connection, "{\"error\":\"the node does not run, or stops\"}");
+}
+
+/* Answers a line, at once or when what it asks for has come about. */
 static void answer(struct admin_connection *connection)
 {
     const struct octo_admin_host *host = &connection->admin->host;
     struct octo_buffer out = {.capacity = OCTO_ADMIN_ANSWER_BYTES};
+    struct octo_admin_change wanted;
+    enum octo_event_kind event;
+    octo_node_id to;
 
     connection->answer = malloc(OCTO_ADMIN_ANSWER_BYTES + 1);
     if (connection->answer == NULL) {
@@ -127,8 +234,14 @@ static void answer(struct admin_connection *connection)
         connection->waits = host->snapshot(host->context, connection);
         if (!connection->waits)
             send_text(connection, "{\"error\":\"too many ask for one, or the node stops\"}");
+    } else if (lead_parse(connection->request, &event, &to)) {
+        lead(connection, event, to);
+    } else if (change_parse(connection->request, &wanted)) {
+        change(connection, &wanted);
     } else {
-        send_text(connection, "{\"error\":\"requests are: status, snapshot, stop\"}");
+        send_text(connection,
+                  "{\"error\":\"requests are: status, snapshot, stop, transfer, campaign, add, "
+                  "promote, demote, remove\"}");
     }
 }
 
@@ -137,8 +250,8 @@ static void on_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
     struct admin_connection *connection = handle->data;
 
     (void)suggested;
-    *buffer =
-        uv_buf_init(connection->request + connection->size, REQUEST_BYTES - 1 - connection->size);
+    *buffer = uv_buf_init(connection->request + connection->size,
+                          OCTO_ADMIN_REQUEST_BYTES - 1 - connection->size);
 }
 
 static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)

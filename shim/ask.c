@@ -79,14 +79,15 @@ enum octo_err octo_shim_ask(const char *directory, const char *request, uint32_t
                             struct octo_buffer *answer, char *why, size_t why_bytes)
 {
     const struct question question = {directory, why, why_bytes};
-    char line[64];
+    char line[OCTO_ADMIN_REQUEST_BYTES];
     int connection = -1;
     const int size = snprintf(line, sizeof line, "%s\n", request);
-    enum octo_err err = connect_to(&question, &connection);
 
+    if ((size_t)size >= sizeof line)
+        return complain(&question, OCTO_ERR_FULL, "the request is too long");
+    enum octo_err err = connect_to(&question, &connection);
     if (err != OCTO_ERR_OK)
         return err;
-    octo_assert(size > 0 && (size_t)size < sizeof line);
     if (send(connection, line, (size_t)size, MSG_NOSIGNAL) != size)
         err = complain(&question, OCTO_ERR_IO, strerror(errno));
     else

@@ -278,8 +278,7 @@ static enum octo_err part_write(const char *directory, octo_index least, int par
     return err;
 }
 
-/* The new name is durable. */
-static bool name_sync(const char *file)
+bool octo_backup_named(const char *file)
 {
     char folder[PATH_BYTES];
     const char *slash = strrchr(file, '/');
@@ -312,7 +311,7 @@ enum octo_err octo_backup_write(const char *directory, octo_index least, const c
     if (err == OCTO_ERR_OK) {
         *told = backup.told;
         octo_backup_close(&backup);
-        if (rename(path, file) != 0 || !name_sync(file))
+        if (rename(path, file) != 0 || !octo_backup_named(file))
             err = octo_complain_system(&complaint);
     }
     if (err != OCTO_ERR_OK)

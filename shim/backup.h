@@ -29,4 +29,7 @@ enum octo_err octo_backup_write(const char *directory, octo_index least, const c
                                 struct octo_shim_backup *told, char *why,
                                 size_t why_bytes) OCTO_MUST_USE;
 
+/* octo_backup_named: whether the name that the file was just given is durable; else errno. */
+bool octo_backup_named(const char *file) OCTO_MUST_USE;
+
 #endif

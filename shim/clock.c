@@ -12,7 +12,8 @@ static octo_time_ns clock_read(clockid_t clock)
 
 octo_time_ns octo_clock(void)
 {
-    return clock_read(CLOCK_MONOTONIC);
+    return clock_read(
+        CLOCK_BOOTTIME); /* as CLOCK_MONOTONIC, which stops while the machine sleeps */
 }
 
 octo_time_ns octo_clock_wall(void)

@@ -1,51 +1,23 @@
 #include "shim/claim.h"
 #include "shim/clock.h"
 #include "shim/core.h"
+#include "shim/node_files.h"
+#include "shim/pages.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #define DISK_PENDING_MAX 1024u
+#define DISK_THREADS     12u /* all batches of the log in both topics, and what is beside them */
 
 /* ---- Memory ---------------------------------------------------------------------------------- */
 
-static void *map(size_t size)
-{
-    void *block = mmap(NULL, size, PROT_READ | PROT_WRITE,
-                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-
-    if (block == MAP_FAILED)
-        return NULL;
-    (void)madvise(block, size, MADV_HUGEPAGE); /* fewer misses where the system has them */
-    return block;
-}
-
-/* What is free in the node's block is poisoned under AddressSanitizer (kernel/memory.h), and the
- * next mapping there may be a thread's stack. */
-#if defined(__SANITIZE_ADDRESS__)
-#define SANITIZED 1
-#elif defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define SANITIZED 1
-#endif
-#endif
-#ifdef SANITIZED
-void __asan_unpoison_memory_region(const volatile void *at, size_t size);
-#define UNPOISON(at, size) __asan_unpoison_memory_region((at), (size))
-#else
-#define UNPOISON(at, size) ((void)0)
-#endif
-
 static void memory_free(struct octo_core *core)
 {
-    if (core->block != NULL) {
-        UNPOISON(core->block, core->block_bytes);
-        munmap(core->block, core->block_bytes);
-    }
-    if (core->effects.bytes != NULL)
-        munmap(core->effects.bytes, core->effects.bytes_capacity);
+    octo_pages_free(core->block, core->block_bytes);
+    octo_pages_free(core->effects.bytes, core->effects.bytes_capacity);
     free(core->effects.items);
     core->block = NULL;
     core->effects = (struct octo_effects){.items = NULL};
@@ -58,10 +30,10 @@ static bool memory_take(struct octo_core *core)
 
     octo_effects_limits(&core->config, &items, &bytes);
     core->block_bytes = octo_node_bytes(&core->config);
-    core->block = map(core->block_bytes);
+    core->block = octo_pages_take(core->block_bytes, true);
     core->effects = (struct octo_effects){.items = calloc(items, sizeof(struct octo_effect)),
                                           .capacity = items,
-                                          .bytes = map(bytes),
+                                          .bytes = octo_pages_take(bytes, true),
                                           .bytes_capacity = bytes,
                                           .machine = core->machine};
     if (core->block != NULL && core->effects.items != NULL && core->effects.bytes != NULL)
@@ -72,15 +44,35 @@ static bool memory_take(struct octo_core *core)
 
 /* ---- Life ------------------------------------------------------------------------------------ */
 
+/* How many nodes the cluster began with says the directory. Where it does not, what is wrong shows
+ * when it is opened. */
+static void voters_find(struct octo_core *core)
+{
+    const int directory = open(core->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    struct octo_owner owner;
+
+    if (directory < 0)
+        return;
+    if (octo_node_owner(directory, &owner) && owner.nodes <= OCTO_NODES_MAX &&
+        (owner.nodes == 0 || core->config.node_id <= owner.nodes))
+        core->config.node_count = owner.nodes;
+    close(directory);
+}
+
 enum octo_err octo_core_open(struct octo_core *core, bool create, char *why, size_t why_bytes)
 {
-    const struct octo_posixdisk_options options = {
-        .create = create, .pending_max = DISK_PENDING_MAX, .log_synced = true};
+    const struct octo_posixdisk_options options = {.create = create,
+                                                   .direct = true,
+                                                   .threads = DISK_THREADS,
+                                                   .pending_max = DISK_PENDING_MAX,
+                                                   .log_synced = true};
 
     core->disk = NULL;
     core->disk_busy = 0;
     core->halted = OCTO_ERR_OK;
     core->deadline = OCTO_NEVER;
+    if (!create)
+        voters_find(core);
     if (octo_config_check(&core->config) != OCTO_ERR_OK) {
         (void)snprintf(why, why_bytes, "the kernel does not take this configuration");
         return OCTO_ERR_RANGE;

@@ -93,12 +93,17 @@ static void put_elections(struct octo_buffer *out, const struct octo_host *host,
         const char *why;
     } ends[] = {{OCTO_MARK_STEPPED_DOWN_TERM, "newer-term"},
                 {OCTO_MARK_STEPPED_DOWN_QUORUM, "no-majority"},
-                {OCTO_MARK_STEPPED_DOWN_DISK, "disk"}};
+                {OCTO_MARK_STEPPED_DOWN_DISK, "disk"},
+                {OCTO_MARK_STEPPED_DOWN_MEMBER, "no-voter"}};
     const struct octo_meter *meter = &host->core.meter;
 
     counter(out, "octo_elections_started_total",
             octo_meter_mark(meter, marks, OCTO_MARK_ELECTION_STARTED),
-            "Elections that this node began, having heard no leader.");
+            "Elections that this node began.");
+    about(out, "octo_election_causes_total", "counter", "Why it began them.");
+    for (uint32_t cause = 0; cause < OCTO_CAUSE_COUNT; cause++)
+        labelled(out, "octo_election_causes_total", "cause",
+                 octo_cause_text((enum octo_cause)cause), meter->elections[cause]);
     counter(out, "octo_elections_won_total", octo_meter_mark(meter, marks, OCTO_MARK_ELECTION_WON),
             "Elections that it won.");
     about(out, "octo_leads_lost_total", "counter",
@@ -116,16 +121,21 @@ static void put_peers(struct octo_buffer *out, const struct octo_host *host,
     if (host->peers == NULL)
         return;
     about(out, "octo_peer_connected", "gauge", "1 for nodes that this one is connected to.");
-    for (octo_node_id id = 1; id <= host->options.node_count; id++)
-        if (id != self)
+    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++)
+        if (id != self && octo_contacts_has(host, id))
             of_peer(out, "octo_peer_connected", id, octo_peers_up(host->peers, id));
     if (host->core.view.role != OCTO_ROLE_LEADER)
         return;
     about(out, "octo_peer_match_index", "gauge",
           "The last entry that is safe on a follower's disk; the leader knows.");
-    for (octo_node_id id = 1; id <= host->options.node_count; id++)
-        if (id != self)
+    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++)
+        if (id != self && octo_contacts_has(host, id))
             of_peer(out, "octo_peer_match_index", id, report->nodes[id - 1].match);
+    about(out, "octo_peer_inflight", "gauge",
+          "Messages with entries that a follower has not acknowledged; the leader knows.");
+    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++)
+        if (id != self && octo_contacts_has(host, id))
+            of_peer(out, "octo_peer_inflight", id, report->nodes[id - 1].inflight);
 }
 
 static void put_transport(struct octo_buffer *out, const struct octo_host *host)
@@ -211,6 +221,8 @@ static void put_disk(struct octo_buffer *out, const struct octo_host *host,
         gauge(out, "octo_disk_size_bytes", (uint64_t)system.f_blocks * system.f_frsize,
               "Its size.");
     }
+    gauge(out, "octo_disk_operations_waiting", host->core.disk_busy,
+          "Operations of the disk on their way.");
     counter(out, "octo_disk_errors_total", host->core.meter.disk_errors,
             "Operations of the disk that failed.");
     histogram(out, "octo_disk_sync_seconds", &host->core.meter.syncs,

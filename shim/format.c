@@ -80,7 +80,7 @@ struct octo_core *octo_format_core(const struct octo_shim_options *options, char
 
 enum octo_err octo_shim_format(const struct octo_shim_options *options, char *why, size_t why_bytes)
 {
-    enum octo_err err = octo_shim_check(options, why, why_bytes);
+    enum octo_err err = octo_shim_check_new(options, false, why, why_bytes);
 
     if (err != OCTO_ERR_OK)
         return err;

@@ -27,7 +27,7 @@ static const struct {
       "Start that version, or a newer one, on this directory.", false}},
     {OCTO_ERR_RANGE,
      {"the data were written with other limits than the configuration has",
-      "Set the number of nodes, memory-bytes, request-bytes-max and sessions-max as they were, or "
+      "Set memory-bytes, request-bytes-max and sessions-max as they were, or "
       "higher.",
       false}},
     {OCTO_ERR_ROOM_SESSIONS,

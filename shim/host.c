@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #define ASKS_MAX      65536u
-#define FRAME_EXTRA   64u
 #define SESSION_IDLE  OCTO_SECOND
 #define ATTEMPT_TIMES 2u /* the least election time-out: who does not answer is asked again */
 #define RESTART_PAUSE OCTO_SECOND
@@ -20,30 +19,6 @@
 #define CLOSE_TURNS   100 /* of the loop, a millisecond each, until all handles are closed */
 
 /* ---- What the parts say to each other -------------------------------------------------------- */
-
-static void on_message(void *context, octo_time_ns now, const uint8_t *bytes, uint32_t size)
-{
-    struct octo_event event = {.kind = OCTO_EVENT_MESSAGE,
-                               .message = {.bytes = bytes, .size = size}};
-
-    (void)now;
-    octo_host_step(context, &event);
-}
-
-static void on_request(void *context, octo_time_ns now, octo_node_id from, const uint8_t *bytes,
-                       uint32_t size)
-{
-    const struct octo_host *host = context;
-
-    octo_gateway_received(host->gateway, now, from, bytes, size);
-}
-
-static void on_down(void *context, octo_time_ns now, octo_node_id node)
-{
-    const struct octo_host *host = context;
-
-    octo_gateway_lost(host->gateway, now, node);
-}
 
 static bool send_request(void *context, octo_node_id to, const uint8_t *bytes, uint32_t size)
 {
@@ -147,11 +122,23 @@ static bool on_ask_snapshot(void *context, void *asker)
     return !host->stopping && octo_keeper_ask(host->keeper, octo_clock(), asker);
 }
 
+static bool on_lead(void *context, void *asker, enum octo_event_kind kind, octo_node_id to)
+{
+    return octo_host_lead(context, asker, kind, to);
+}
+
+static bool on_change(void *context, void *asker, const struct octo_admin_change *change)
+{
+    return octo_host_change(context, asker, change);
+}
+
 static void on_forget(void *context, void *asker)
 {
-    const struct octo_host *host = context;
+    struct octo_host *host = context;
 
     octo_keeper_forget(host->keeper, octo_clock(), asker);
+    octo_askers_forget(&host->leader_askers, asker);
+    octo_askers_forget(&host->member_askers, asker);
 }
 
 static void loop_fill(struct octo_host *host)
@@ -181,6 +168,7 @@ static bool gateway_make(struct octo_host *host, char *why, size_t why_bytes)
         .timeout_ns = host->options.request_timeout_ms * OCTO_MS,
         .attempt_ns = ATTEMPT_TIMES * config->election_timeout_ns,
         .session_idle_ns = SESSION_IDLE,
+        .reads_here = host->options.follower_reads,
     };
     const struct octo_gateway_host callbacks = {
         .context = host, .send = send_request, .done = on_done, .query = query};
@@ -196,43 +184,14 @@ static bool gateway_make(struct octo_host *host, char *why, size_t why_bytes)
     return host->keeper != NULL;
 }
 
-static bool peers_make(struct octo_host *host, char *why, size_t why_bytes)
-{
-    const struct octo_peers_host callbacks = {.context = host,
-                                              .message = on_message,
-                                              .request = on_request,
-                                              .down = on_down,
-                                              .lanes = octo_tenants_lanes(host),
-                                              .lane_message = octo_tenants_message,
-                                              .lane_up = octo_tenants_up};
-    const struct octo_config *config = &host->core.config;
-    const uint32_t frame =
-        FRAME_EXTRA + (uint32_t)octo_max_u64(config->command_bytes_max, config->result_bytes_max);
-    uint8_t secret[OCTO_TRANSPORT_KEY_BYTES];
-    char path[4096];
-    char error[OCTO_KEY_ERROR_BYTES];
-
-    if (host->options.node_count == 1)
-        return true;
-    (void)snprintf(path, sizeof path, "%s/key", host->options.directory);
-    const char *key_file = host->options.key_file != NULL ? host->options.key_file : path;
-    if (!octo_key_read(OCTO_KEY_PRIVATE, key_file, secret, error)) {
-        (void)snprintf(why, why_bytes, "%s", error);
-        return false;
-    }
-    host->peers = octo_peers_open(&host->loop, &host->options, secret,
-                                  (uint32_t)octo_max_u64(frame, config->message_bytes_max),
-                                  &callbacks, why, why_bytes);
-    explicit_bzero(secret, sizeof secret);
-    return host->peers != NULL;
-}
-
 static bool admin_make(struct octo_host *host, char *why, size_t why_bytes)
 {
     const struct octo_admin_host callbacks = {.context = host,
                                               .status = on_status,
                                               .stop = on_stop,
                                               .snapshot = on_ask_snapshot,
+                                              .lead = on_lead,
+                                              .change = on_change,
                                               .forget = on_forget};
 
     host->admin = octo_admin_open(&host->loop, host->options.directory, &callbacks, why, why_bytes);
@@ -263,6 +222,7 @@ struct octo_host *octo_host_create(const struct octo_shim_options *options, char
     }
     host->options = octo_shim_filled(options);
     host->options.cluster_id = octo_cluster_of(host->options.directory, host->options.cluster_id);
+    octo_contacts_init(host);
     octo_log_level(host->options.log_level);
     octo_log_json(host->options.log_json);
     octo_shim_config(&host->options, &host->core.config);
@@ -286,7 +246,9 @@ enum octo_err octo_host_open(struct octo_host *host, char *why, size_t why_bytes
     const enum octo_err err = octo_host_start(host, why, why_bytes);
     if (err != OCTO_ERR_OK)
         return err;
-    return peers_make(host, why, why_bytes) ? OCTO_ERR_OK : OCTO_ERR_RANGE;
+    return host->options.node_count == 1 || octo_contacts_open(host, why, why_bytes)
+               ? OCTO_ERR_OK
+               : OCTO_ERR_RANGE;
 }
 
 /* What the file system under the directory cannot promise. */

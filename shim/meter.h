@@ -23,6 +23,7 @@ struct octo_meter {
     struct octo_histogram syncs;     /* until what was written is durable */
     struct octo_histogram commits;   /* of a leader's entries, from its log to a majority's disks */
     uint64_t fates[OCTO_FATE_COUNT]; /* what became of this node's clients' requests */
+    uint64_t elections[OCTO_CAUSE_COUNT]; /* that this node began */
     uint64_t disk_errors;
     uint64_t marks[OCTO_MARK_COUNT]; /* of earlier incarnations in this process */
 

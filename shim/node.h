@@ -9,6 +9,9 @@ OCTO_C_BEGIN
 #define OCTO_SHIM_KEY_BYTES 32u  /* of a public key */
 #define OCTO_SHIM_WHY_BYTES 512u /* room for any complaint of this header, its end included */
 
+/* Bytes of a member's two addresses, with one between them, that its cluster can keep. */
+#define OCTO_SHIM_ADDRESSES_MAX 96u
+
 enum octo_shim_level {
     OCTO_SHIM_ERROR = 1, /* somebody has to do something */
     OCTO_SHIM_WARNING = 2,
@@ -19,7 +22,7 @@ enum octo_shim_level {
 /* A node of the cluster, as every other node knows it. Addresses are text everywhere: HOST:PORT,
  * an IPv6 address in brackets. */
 struct octo_shim_node {
-    octo_node_id id;                         /* 1 .. the number of nodes */
+    octo_node_id id;                         /* 1 .. 15 */
     const char *address;                     /* where it listens for the other nodes */
     uint8_t public_key[OCTO_SHIM_KEY_BYTES]; /* it is who holds this key, and nobody else is */
     const char *client_address;              /* where clients reach it, for INFO; NULL: not told */
@@ -32,7 +35,10 @@ struct octo_shim_options {
     uint64_t cluster_id;   /* needed */
     octo_node_id node_id;  /* needed */
 
-    const struct octo_shim_node *nodes; /* needed: all nodes of the cluster, this one included */
+    /* Needed. The nodes that begin a cluster all name each other and themselves, as 1 ..
+     * node_count. One that joins names itself and a member that runs, or more. Members that are not
+     * named here are known from the log; what is said here goes before that. */
+    const struct octo_shim_node *nodes;
     uint32_t node_count;
     const char *key_file; /* this node's private key; NULL: "key" in the directory */
 
@@ -60,6 +66,21 @@ struct octo_shim_options {
      * of one machine for good: its name is kept there. Its `init` has 16 MiB, `apply` memory_bytes,
      * which are then 16 MiB or more. */
     const struct octo_machine *machine;
+
+    /* Who is to lead. Of nodes that can, one with the highest priority does, as soon as it has been
+     * up to date for ten election time-outs; one that never leads votes, and keeps the data. */
+    uint32_t priority; /* 0 .. 1000 */
+    bool never_leads;
+    /* The leader answers reads without asking the others, as long as they have promised to elect
+     * nobody else. Safe where no clock gains or loses more than so many millionths, 1 .. 200000; on
+     * all nodes, or it has no effect. 0: it asks. */
+    uint32_t lease_drift_ppm;
+    bool follower_reads; /* this node answers its clients' reads from its own state, when the leader
+                            has said how far that has to be; else the leader answers them */
+
+    /* octo_shim_format: the node joins a cluster that runs, of which it is a member by the time
+     * that it starts (octo_shim_add). Without, it is one of those that begin one. */
+    bool joins;
 };
 
 /* octo_shim_defaults clears options and fills in every default that the comments above tell. */

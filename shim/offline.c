@@ -30,6 +30,7 @@ struct offline {
     const char *directory, *scratch;
     int from, to; /* both of them */
     struct octo_owner owner;
+    uint32_t voters; /* as of the last entry */
     char *why;
     size_t why_bytes;
 };
@@ -116,13 +117,27 @@ static octo_term last_term(const struct octo_core *core)
     return octo_node_entry(core->node, core->view.last, &entry) ? entry.term : core->view.base_term;
 }
 
+/* Another voter; 0: this node is the only one, and elects itself. */
+static octo_node_id other_voter(const struct octo_core *core)
+{
+    struct octo_members members;
+
+    octo_node_members(core->node, &members);
+    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++) {
+        if (id != core->config.node_id &&
+            (octo_members_voting(&members) & octo_members_bit(id)) != 0)
+            return id;
+    }
+    return 0;
+}
+
 /* What a leader says to a follower that has all of its log: it is committed. */
-static void commit(struct octo_core *core)
+static void commit(struct octo_core *core, octo_node_id leader)
 {
     const struct octo_config *config = &core->config;
     const struct octo_message message = {
         .type = OCTO_MESSAGE_APPEND_REQUEST,
-        .from = config->node_id % config->node_count + 1,
+        .from = leader,
         .to = config->node_id,
         .term = core->view.role == OCTO_ROLE_FOLLOWER && core->view.leader != 0
                     ? core->view.term
@@ -169,8 +184,9 @@ static enum octo_err run(const struct offline *offline, struct octo_core *core, 
         }
         if (runs && now >= told + HEARTBEAT) {
             told = now;
-            if (core->config.node_count > 1 && view->commit < view->last)
-                commit(core);
+            const octo_node_id leader = other_voter(core);
+            if (leader != 0 && view->commit < view->last)
+                commit(core, leader);
             else if (view->applied == view->last)
                 octo_core_step(core, &snapshot);
         }
@@ -189,22 +205,23 @@ static enum octo_err run(const struct offline *offline, struct octo_core *core, 
 
 /* Runs the copy with room for data of these limits. It may find that they were raised since: they
  * are then what it needs. */
-static enum octo_err attempt(const struct offline *offline, struct octo_limits *limits,
-                             octo_index *index)
+static enum octo_err attempt(struct offline *offline, struct octo_limits *limits, octo_index *index)
 {
     const struct octo_shim_options options = octo_shim_room(limits);
     struct octo_core *core = octo_format_core(&options, offline->why, offline->why_bytes);
+    struct octo_members members;
 
     if (core == NULL)
         return OCTO_ERR_FULL;
     core->directory = offline->scratch;
     core->config.cluster_id = offline->owner.cluster;
     core->config.node_id = offline->owner.node;
-    core->config.node_count = offline->owner.nodes;
     enum octo_err err = octo_core_open(core, false, offline->why, offline->why_bytes);
     if (err == OCTO_ERR_OK) {
         err = run(offline, core, index);
         octo_node_limits(core->node, limits);
+        octo_node_members(core->node, &members);
+        offline->voters = members.outgoing != 0 ? 0 : members.voters;
         octo_core_close(core);
     }
     free(core);
@@ -235,7 +252,7 @@ static enum octo_err state_make(struct offline *offline, octo_index *index)
 }
 
 enum octo_err octo_offline_state(const char *directory, const char *scratch, octo_index *index,
-                                 char *why, size_t why_bytes)
+                                 uint32_t *voters, char *why, size_t why_bytes)
 {
     struct offline offline = {.directory = directory,
                               .scratch = scratch,
@@ -262,6 +279,7 @@ enum octo_err octo_offline_state(const char *directory, const char *scratch, oct
         if (err != OCTO_ERR_OK)
             octo_offline_remove(scratch);
     }
+    *voters = offline.voters;
     if (offline.to >= 0)
         close(offline.to);
     if (lock >= 0)

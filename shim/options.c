@@ -12,6 +12,7 @@
 #define COMMAND_EXTRA      16384u /* what a machine's command needs beside the client's bytes */
 #define MESSAGE_EXTRA      512u   /* what a message needs beside a command (kernel/config.h) */
 #define HEARTBEATS         5u     /* in the least election time-out: two lost ones disturb nobody */
+#define BATCHES            4u     /* of the log, on their way to the disk at a time */
 #define PASSWORD_BYTES     512u
 #define MACHINE_NAME_BYTES 64u
 
@@ -110,6 +111,8 @@ static enum octo_err bounds_check(const struct octo_shim_options *options,
         {"request-timeout-ms", options->request_timeout_ms, 100, 3600000},
         {"election-timeout-ms", options->election_timeout_ms, 50, 60000},
         {"stop-timeout-ms", options->stop_timeout_ms, 100, 600000},
+        {"priority", options->priority, 0, 1000},
+        {"lease-drift", options->lease_drift_ppm, 0, OCTO_LEASE_DRIFT_MAX},
         {"log-level", options->log_level, OCTO_SHIM_ERROR, OCTO_SHIM_DEBUG},
     };
 
@@ -143,9 +146,8 @@ static enum octo_err node_check(const struct octo_shim_options *options, uint32_
     const struct octo_shim_node *node = &options->nodes[at];
     struct octo_address address;
 
-    if (node->id == 0 || node->id > options->node_count)
-        return complain(complaint, "nodes: id %u: the ids of %u nodes are 1 .. %u", node->id,
-                        options->node_count, options->node_count);
+    if (node->id == 0 || node->id > OCTO_NODES_MAX)
+        return complain(complaint, "nodes: id %u is not within 1 .. %u", node->id, OCTO_NODES_MAX);
     if (node->address == NULL || octo_address_parse(node->address, &address) != OCTO_ERR_OK ||
         address.port == 0)
         return complain(complaint, "nodes: node %u: \"%s\" is not HOST:PORT", node->id,
@@ -166,6 +168,14 @@ static enum octo_err node_check(const struct octo_shim_options *options, uint32_
     return OCTO_ERR_OK;
 }
 
+static bool named(const struct octo_shim_options *options, octo_node_id id)
+{
+    for (uint32_t i = 0; i < options->node_count; i++)
+        if (options->nodes[i].id == id)
+            return true;
+    return false;
+}
+
 static enum octo_err cluster_check(const struct octo_shim_options *options,
                                    const struct complaint *complaint)
 {
@@ -176,9 +186,8 @@ static enum octo_err cluster_check(const struct octo_shim_options *options,
     if (options->node_count > OCTO_NODES_MAX)
         return complain(complaint, "nodes: %u of them; a cluster has at most %u",
                         options->node_count, OCTO_NODES_MAX);
-    if (options->node_id == 0 || options->node_id > options->node_count)
-        return complain(complaint, "node-id: %u is not one of the nodes 1 .. %u", options->node_id,
-                        options->node_count);
+    if (!named(options, options->node_id))
+        return complain(complaint, "node-id: %u is not one of the nodes", options->node_id);
     for (uint32_t i = 0; i < options->node_count; i++) {
         const enum octo_err err = node_check(options, i, complaint);
         if (err != OCTO_ERR_OK)
@@ -247,7 +256,30 @@ enum octo_err octo_shim_check(const struct octo_shim_options *options, char *why
         err = listening_check(&filled, &complaint);
     if (err == OCTO_ERR_OK)
         err = machine_check(&filled, &complaint);
+    if (err == OCTO_ERR_OK && filled.never_leads && filled.node_count == 1)
+        err = complain(&complaint, "never-leads: the only node of a cluster has to lead");
     return err;
+}
+
+enum octo_err octo_shim_check_new(const struct octo_shim_options *options, bool restored, char *why,
+                                  size_t why_bytes)
+{
+    const struct complaint complaint = {why, why_bytes};
+    const enum octo_err err = octo_shim_check(options, why, why_bytes);
+
+    if (err != OCTO_ERR_OK)
+        return err;
+    if (options->joins && restored)
+        return complain(&complaint, "joins: a node that is restored begins a new cluster");
+    if (options->joins && options->node_count == 1)
+        return complain(&complaint, "nodes: a node that joins has to know a member");
+    for (octo_node_id id = 1; !options->joins && id <= options->node_count; id++)
+        if (!named(options, id))
+            return complain(
+                &complaint,
+                "nodes: there are %u, but no node %u: those that begin a cluster count from 1",
+                options->node_count, id);
+    return OCTO_ERR_OK;
 }
 
 struct octo_shim_options octo_shim_room(const struct octo_limits *limits)
@@ -275,7 +307,8 @@ void octo_shim_config(const struct octo_shim_options *options, struct octo_confi
     *config = (struct octo_config){
         .cluster_id = filled.cluster_id,
         .node_id = filled.node_id,
-        .node_count = filled.node_count,
+        .node_count = filled.joins || filled.node_id > filled.node_count ? 0 : filled.node_count,
+        .members_max = OCTO_NODES_MAX,
         .election_timeout_ns = filled.election_timeout_ms * OCTO_MS,
         .heartbeat_ns = filled.election_timeout_ms * OCTO_MS / HEARTBEATS,
         .disk_retry_ns = 100 * OCTO_MS,
@@ -289,7 +322,7 @@ void octo_shim_config(const struct octo_shim_options *options, struct octo_confi
         .sector_bytes = SECTOR_BYTES,
         .flush_bytes_max = flush,
         .read_bytes = (uint32_t)octo_max_u64(flush, 4 * MIB),
-        .batches_max = 2,
+        .batches_max = BATCHES,
         .segment_bytes = SEGMENT_BYTES,
         .segments_max = 256,
         .snapshot_entries = 1u << 19,
@@ -299,6 +332,9 @@ void octo_shim_config(const struct octo_shim_options *options, struct octo_confi
         .sessions_max = filled.sessions_max,
         .result_bytes_max = command,
         .machine_memory_bytes = memory,
+        .priority = filled.priority,
+        .never_leads = filled.never_leads,
+        .lease_drift_ppm = filled.lease_drift_ppm,
         .pre_vote = true,
         .check_quorum = true,
         .limits_from_log = true,
@@ -307,5 +343,7 @@ void octo_shim_config(const struct octo_shim_options *options, struct octo_confi
         .session_idle_ns = (octo_time_ns)SESSION_TIMEOUTS * filled.request_timeout_ms * OCTO_MS,
         .gathers = true,
         .snapshot_write_bytes = MIB,
+        .batches_overlap = true,
+        .snapshot_window_bytes = 4 * MIB,
     };
 }

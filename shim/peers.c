@@ -2,6 +2,7 @@
 #include "shim/peers.h"
 #include "shim/listen.h"
 #include "shim/log.h"
+#include "shim/pages.h"
 #include "shim/transport/transport.h"
 
 #include <stdio.h>
@@ -32,6 +33,7 @@ struct octo_peers {
     const struct octo_transport *transport;
     struct octo_endpoint *endpoint;
     void *block;
+    size_t block_bytes;
     struct peer_socket **sockets; /* by stream */
     uint32_t streams;
     bool full; /* some socket is */
@@ -235,10 +237,9 @@ static void socket_look_up(struct peer_socket *socket, const struct octo_address
 
 static const char *address_of(const struct octo_peers *peers, octo_node_id node)
 {
-    for (uint32_t i = 0; i < peers->options->node_count; i++)
-        if (peers->options->nodes[i].id == node)
-            return peers->options->nodes[i].address;
-    return "";
+    const struct octo_roster *roster = peers->host.roster;
+
+    return octo_roster_has(roster, node) ? roster->nodes[node - 1].address : "";
 }
 
 static void call(struct octo_peers *peers, const struct octo_transport_event *event)
@@ -339,8 +340,7 @@ static void change(struct octo_peers *peers, const struct octo_transport_event *
     }
     octo_log(up ? OCTO_SHIM_INFO : OCTO_SHIM_WARNING, up ? "node-up" : "node-down", "node=%u",
              event->node);
-    if (!up)
-        peers->host.down(peers->host.context, octo_clock(), event->node);
+    peers->host.up(peers->host.context, octo_clock(), event->node, up);
 }
 
 static void message(struct octo_peers *peers, const struct octo_transport_event *event)
@@ -443,6 +443,30 @@ const struct octo_transport_counts *octo_peers_counts(const struct octo_peers *p
 
 /* ---- Life ------------------------------------------------------------------------------------ */
 
+static uint32_t allowed_list(const struct octo_roster *roster,
+                             struct octo_transport_peer allowed[OCTO_NODES_MAX])
+{
+    uint32_t count = 0;
+
+    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++) {
+        if (!octo_roster_has(roster, id))
+            continue;
+        allowed[count].node_id = id;
+        memcpy(allowed[count++].key, roster->nodes[id - 1].public_key, OCTO_TRANSPORT_KEY_BYTES);
+    }
+    return count;
+}
+
+void octo_peers_renew(struct octo_peers *peers)
+{
+    struct octo_transport_peer allowed[OCTO_NODES_MAX];
+    const uint32_t count = allowed_list(peers->host.roster, allowed);
+    const enum octo_err err =
+        peers->transport->allow(peers->endpoint, octo_clock(), allowed, count);
+
+    octo_assert(err == OCTO_ERR_OK); /* a roster has no key twice */
+}
+
 static enum octo_err endpoint_make(struct octo_peers *peers,
                                    const uint8_t secret[OCTO_TRANSPORT_KEY_BYTES],
                                    uint32_t message_bytes_max)
@@ -451,18 +475,16 @@ static enum octo_err endpoint_make(struct octo_peers *peers,
     struct octo_transport_config config = {.cluster_id = peers->options->cluster_id,
                                            .node_id = peers->options->node_id,
                                            .peers = allowed,
-                                           .peer_count = peers->options->node_count,
+                                           .peer_count = allowed_list(peers->host.roster, allowed),
                                            .message_bytes_max = message_bytes_max,
-                                           .lanes = peers->host.lanes};
+                                           .lanes = peers->host.lanes,
+                                           .later = (2u << OCTO_NODES_MAX) - 2};
 
-    for (uint32_t i = 0; i < peers->options->node_count; i++) {
-        allowed[i].node_id = peers->options->nodes[i].id;
-        memcpy(allowed[i].key, peers->options->nodes[i].public_key, sizeof allowed[i].key);
-    }
     memcpy(config.secret, secret, sizeof config.secret);
     octo_key_random(config.random, sizeof config.random);
     const size_t bytes = peers->transport->bytes(&config);
-    peers->block = aligned_alloc(64, octo_align_up(bytes + (bytes == 0), 64));
+    peers->block_bytes = bytes + (bytes == 0);
+    peers->block = octo_pages_take(peers->block_bytes, false);
     const enum octo_err err =
         peers->block == NULL
             ? OCTO_ERR_FULL
@@ -473,6 +495,11 @@ static enum octo_err endpoint_make(struct octo_peers *peers,
     peers->streams = peers->transport->streams(peers->endpoint);
     peers->sockets = calloc(peers->streams, sizeof(struct peer_socket *));
     return peers->sockets == NULL ? OCTO_ERR_FULL : OCTO_ERR_OK;
+}
+
+static void on_not_listening(uv_handle_t *listener)
+{
+    octo_peers_free(listener->data);
 }
 
 struct octo_peers *octo_peers_open(uv_loop_t *loop, const struct octo_shim_options *options,
@@ -502,9 +529,10 @@ struct octo_peers *octo_peers_open(uv_loop_t *loop, const struct octo_shim_optio
     else if (octo_listen(loop, &peers->listener, options->node_listen, on_connection, why,
                          why_bytes))
         return peers;
-    octo_peers_close(peers);
-    (void)uv_run(loop, UV_RUN_NOWAIT);
-    octo_peers_free(peers);
+    if (peers->listener.type == UV_TCP)
+        uv_close((uv_handle_t *)&peers->listener, on_not_listening);
+    else
+        octo_peers_free(peers);
     return NULL;
 }
 
@@ -521,7 +549,7 @@ void octo_peers_free(struct octo_peers *peers)
 {
     if (peers == NULL)
         return;
-    free(peers->block);
+    octo_pages_free(peers->block, peers->block_bytes);
     free(peers->sockets);
     free(peers);
 }

@@ -3,6 +3,7 @@
 #define OCTO_SHIM_PEERS_H
 
 #include "kernel/kernel.h"
+#include "shim/roster.h"
 #include "shim/shim.h"
 
 #include <uv.h>
@@ -17,7 +18,9 @@ struct octo_peers_host {
     /* A frame of another gateway, likewise. */
     void (*request)(void *context, octo_time_ns now, octo_node_id from, const uint8_t *bytes,
                     uint32_t size);
-    void (*down)(void *context, octo_time_ns now, octo_node_id node);
+    /* Whether those go out to a node from now on. */
+    void (*up)(void *context, octo_time_ns now, octo_node_id node, bool up);
+    const struct octo_roster *roster; /* who the others are */
     /* Lanes that are used besides, as bits of enum octo_lane: RPC, SHIP. A message of one of them,
      * likewise; and whether messages to a node go out by it from now on. Not needed without lanes.
      */
@@ -34,6 +37,9 @@ struct octo_peers *octo_peers_open(uv_loop_t *loop, const struct octo_shim_optio
                                    const uint8_t secret[OCTO_TRANSPORT_KEY_BYTES],
                                    uint32_t message_bytes_max, const struct octo_peers_host *host,
                                    char *why, size_t why_bytes) OCTO_MUST_USE;
+
+/* octo_peers_renew: the roster has changed. */
+void octo_peers_renew(struct octo_peers *peers);
 
 /* octo_peers_send sends a copy; false: it is lost. octo_peers_try tells why: as `send` of struct
  * octo_transport. */

@@ -8,6 +8,7 @@
 #include "shim/complaint.h"
 #include "shim/format.h"
 #include "shim/node_files.h"
+#include "shim/options.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -188,7 +189,7 @@ enum octo_err octo_shim_restore(const struct octo_shim_options *options, const c
                                 struct octo_shim_backup *told, char *why, size_t why_bytes)
 {
     struct octo_backup backup;
-    enum octo_err err = octo_shim_check(options, why, why_bytes);
+    enum octo_err err = octo_shim_check_new(options, true, why, why_bytes);
 
     if (err == OCTO_ERR_OK)
         err = octo_backup_open(file, &backup, why, why_bytes);

@@ -99,7 +99,7 @@ static enum octo_err post_send(struct octo_rpc_desk *desk, const struct post *li
 static bool can_be(const struct octo_rpc_desk *desk, octo_node_id to, uint32_t handler,
                    uint32_t size)
 {
-    return to >= 1 && to <= desk->host->options.node_count && handler < OCTO_RPC_HANDLERS_MAX &&
+    return octo_contacts_has(desk->host, to) && handler < OCTO_RPC_HANDLERS_MAX &&
            size <= desk->host->options.request_bytes_max;
 }
 

@@ -190,7 +190,7 @@ static void tell_counts(struct octo_rpc_desk *desk)
 {
     uint32_t reached = 0;
 
-    for (octo_node_id node = 1; node <= desk->host->options.node_count; node++)
+    for (octo_node_id node = 1; node <= OCTO_NODES_MAX; node++)
         reached |= (uint32_t)octo_rpc_reached(desk->rpc, node) << node;
     pthread_mutex_lock(&desk->lock);
     desk->reached = reached;

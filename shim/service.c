@@ -34,7 +34,6 @@ struct request {
 
 struct octo_service {
     struct octo_host *host;
-    struct octo_ships *ships; /* NULL: none */
     struct octo_service_options options;
     struct request *requests; /* requests_max of them */
     pthread_t thread;
@@ -316,29 +315,13 @@ static void leader_tell(struct octo_service *service)
 static void measure(struct octo_service *service)
 {
     const struct octo_host *host = service->host;
-    const struct octo_node_view *view = &host->core.view;
-    struct octo_node_report report = {.things = 0};
-    uint32_t connected = 0;
+    struct octo_service_metrics metrics;
 
-    if (host->core.node != NULL)
-        octo_node_tell(host->core.node, host->core.machine, &report);
-    for (octo_node_id node = 1; host->peers != NULL && node <= host->options.node_count; node++)
-        connected += node != host->options.node_id && octo_peers_up(host->peers, node);
+    octo_host_measure(host, &metrics);
+    metrics.leader = service->leader;
+    metrics.requests_waiting = service->carried;
     pthread_mutex_lock(&service->lock);
-    service->metrics = (struct octo_service_metrics){.role = view->role,
-                                                     .leader = service->leader,
-                                                     .term = view->term,
-                                                     .last = view->last,
-                                                     .commit = view->commit,
-                                                     .applied = view->applied,
-                                                     .snapshot = view->snapshot,
-                                                     .nodes_connected = connected,
-                                                     .requests_waiting = service->carried,
-                                                     .things = report.things,
-                                                     .things_bytes = report.things_bytes,
-                                                     .disk_errors = host->core.meter.disk_errors,
-                                                     .restarts = host->restarts};
-    memcpy(service->metrics.fates, host->core.meter.fates, sizeof service->metrics.fates);
+    service->metrics = metrics;
     service->syncs = host->core.meter.syncs;
     service->commits = host->core.meter.commits;
     pthread_mutex_unlock(&service->lock);
@@ -437,7 +420,6 @@ static void end(struct octo_service *service)
     char why[OCTO_SHIM_WHY_BYTES];
 
     rest_tell(service);
-    octo_ships_close(service->ships);
     measure(service);
     octo_host_close(service->host);
     service->over = true;
@@ -460,12 +442,10 @@ static void *run(void *context)
 
 static void destroy(struct octo_service *service)
 {
-    octo_ships_close(service->ships);
     if (service->host != NULL) {
         octo_tenants_free(service->host);
         octo_host_free(service->host);
     }
-    octo_ships_free(service->ships);
     for (uint32_t i = 0; service->requests != NULL && i < service->options.requests_max; i++)
         free(service->requests[i].bytes);
     free(service->requests);
@@ -490,11 +470,6 @@ void octo_service_free(struct octo_service *service)
 }
 
 /* ---- The program's own loop ------------------------------------------------------------------ */
-
-struct octo_ships *octo_ships_of(struct octo_service *service)
-{
-    return service->ships;
-}
 
 int octo_service_descriptor(const struct octo_service *service)
 {
@@ -544,7 +519,7 @@ static enum octo_err start(struct octo_service *service, char *why, size_t why_b
     if (service->options.rpc != NULL)
         err = octo_rpc_desk_open(service, host, service->options.rpc, why, why_bytes);
     if (err == OCTO_ERR_OK && service->options.ships != NULL)
-        err = octo_ships_open(host, service->options.ships, &service->ships, why, why_bytes);
+        err = octo_ships_open(service, host, service->options.ships, why, why_bytes);
     if (err == OCTO_ERR_OK)
         err = octo_host_open(host, why, why_bytes);
     if (err == OCTO_ERR_OK)

@@ -108,6 +108,11 @@ struct octo_service_metrics {
     octo_time_ns sync_usual, sync_slow; /* until what was written is durable: half of all take no */
     octo_time_ns commit_usual, commit_slow; /* longer, and 99 in 100. Likewise from a leader's log
                                                to a majority's disks. OCTO_NEVER: more than 10 s */
+
+    uint32_t voters, learners;            /* as this node's log has them: bit n is node n */
+    octo_index match[OCTO_NODES_MAX];     /* [id - 1]: how far the others' logs are; leaders know */
+    uint64_t elections[OCTO_CAUSE_COUNT]; /* that it began, by enum octo_cause */
+    uint32_t disk_waiting;                /* operations on their way */
 };
 
 /* octo_service_metrics tells how the node was a moment ago. */

@@ -33,6 +33,39 @@ OCTO_C_BEGIN
 enum octo_err octo_shim_snapshot(const char *directory, octo_index *index, char *why,
                                  size_t why_bytes) OCTO_MUST_USE;
 
+/* octo_shim_transfer has the node that runs on directory hand its lead over: to node `to`, 0: to
+ * the one that can take over best. OK: *leader leads now. NOT_LEADER: it is another one that leads,
+ * *leader, 0 if that is not known. NOT_FOUND: no node runs there, or there is no node `to`; RANGE:
+ * it is that node itself, which leads; NOT_CONNECTED, CANNOT_LEAD: `to` cannot take over now;
+ * TIMED_OUT: it has not within an election time-out, and the node leads on; FULL: another transfer
+ * is under way; NOT_READY: the node starts, or stops; IO as octo_shim_ask. */
+enum octo_err octo_shim_transfer(const char *directory, octo_node_id to, octo_node_id *leader,
+                                 char *why, size_t why_bytes) OCTO_MUST_USE;
+
+/* octo_shim_campaign has that node stand for election at once, without waiting any longer for a
+ * leader. OK: it does, or leads (*leader). NOT_LEADER: a leader was heard within an election
+ * time-out, *leader, 0 if the next one is being elected; CANNOT_LEAD; NOT_FOUND, NOT_READY, IO as
+ * above. */
+enum octo_err octo_shim_campaign(const char *directory, octo_node_id *leader, char *why,
+                                 size_t why_bytes) OCTO_MUST_USE;
+
+/* octo_shim_add has the leader, which runs on directory, make a learner of `node`, and waits until
+ * that is committed. node->id is not read: *id is the number that it was given, to be formatted
+ * with (`joins`). All members learn its key and addresses. RANGE: one of these is none, they are
+ * longer than OCTO_SHIM_ADDRESSES_MAX, or the leader was alone and cannot listen for others;
+ * IDENTITY: a member has that key or address; FULL: all numbers were given; else as
+ * octo_shim_change. */
+enum octo_err octo_shim_add(const char *directory, const struct octo_shim_node *node,
+                            octo_node_id *id, char *why, size_t why_bytes) OCTO_MUST_USE;
+
+/* octo_shim_change likewise has node `id` vote (OCTO_MEMBERS_PROMOTE), learn (DEMOTE) or leave for
+ * good (REMOVE). Nothing has changed after NOT_LEADER; NOT_READY, CHANGING, FULL, NO_SPACE: not
+ * now; BEHIND: it has not caught up; NOT_FOUND: no node runs there, or `id` is no such member;
+ * LAST_VOTER; OLD_RELEASE; RANGE: another kind. It may be done or not after TIMED_OUT: the node
+ * leads no more; and IO: no answer within a minute. Not from a callback of that node. */
+enum octo_err octo_shim_change(const char *directory, enum octo_members_change_kind kind,
+                               octo_node_id id, char *why, size_t why_bytes) OCTO_MUST_USE;
+
 /* What is known of a backup. Times in ns since 1970. */
 struct octo_shim_backup {
     uint64_t cluster;  /* whose state it is */
@@ -43,6 +76,8 @@ struct octo_shim_backup {
     octo_time_ns taken; /* when the backup was made */
     uint64_t bytes;     /* of the snapshot in it */
     uint64_t restored;  /* octo_shim_restore: the new cluster's identity */
+    uint32_t voters;    /* octo_shim_backup of a node that does not run: who voted, bit n is node n;
+                           0: not known, or that was changing */
 };
 
 /* octo_shim_backup makes `file`, which it may replace, of the state of the node on directory. All
@@ -53,6 +88,15 @@ struct octo_shim_backup {
 enum octo_err octo_shim_backup(const char *directory, const char *file,
                                struct octo_shim_backup *told, char *why,
                                size_t why_bytes) OCTO_MUST_USE;
+
+/* octo_shim_recover is for a cluster that has lost its majority for good: `file` becomes a backup
+ * of the node that lacks the least, of those that are left. `places` are directories of nodes that
+ * do not run, and backups of others; told[i] says what places[i] holds, and *best which one it was.
+ * RANGE: the directories are a majority, which has lost nothing; CLUSTER: they are of several
+ * clusters; else as octo_shim_backup and, of a backup, octo_shim_restore. */
+enum octo_err octo_shim_recover(const char *const *places, uint32_t count, const char *file,
+                                struct octo_shim_backup *told, uint32_t *best, char *why,
+                                size_t why_bytes) OCTO_MUST_USE;
 
 /* octo_shim_restore makes a new node's directory of a backup, as octo_shim_format does of nothing.
  * The node is of a new cluster, with all others that are restored from the same file under the same
@@ -70,10 +114,11 @@ int octo_shim_run(const struct octo_shim_options *options);
 
 /* octo_shim_ask sends one request to the node that runs on directory, and writes its answer, one
  * JSON object without the newline, to `answer`, ended by a zero byte. Requests are "status",
- * "snapshot" (takes one of all that clients were told is done; answered when it is durable) and
- * "stop" (answered at once; the node has ended when its pid file is gone). NOT_FOUND: no node runs
- * there; IO: no answer within timeout_ms, or what the system says; FULL: it does not fit (64 KiB is
- * plenty). `why` tells which. */
+ * "snapshot" (takes one of all that clients were told is done; answered when it is durable),
+ * "transfer" or "transfer N" (answered when another node leads, or none has taken over), "campaign"
+ * and "stop" (answered at once; the node has ended when its pid file is gone). NOT_FOUND: no node
+ * runs there; IO: no answer within timeout_ms, or what the system says; FULL: it does not fit (64
+ * KiB is plenty). `why` tells which. */
 enum octo_err octo_shim_ask(const char *directory, const char *request, uint32_t timeout_ms,
                             struct octo_buffer *answer, char *why, size_t why_bytes) OCTO_MUST_USE;
 

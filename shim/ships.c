@@ -30,11 +30,11 @@ struct task {
     uint8_t *room;
 };
 
-void ships_wake(void *context)
+static void wake(void *context)
 {
-    struct octo_ships *ships = context;
+    const struct octo_ships *ships = context;
 
-    (void)uv_async_send(&ships->wake);
+    octo_service_wake(ships->service);
 }
 
 /* ---- Cargoes and their files ----------------------------------------------------------------- */
@@ -298,11 +298,6 @@ static octo_time_ns on_deadline(const void *context)
     return ships->more ? 0 : octo_ship_deadline(ships->ship);
 }
 
-static void on_wake(uv_async_t *handle)
-{
-    (void)handle; /* a turn follows */
-}
-
 /* ---- Life ------------------------------------------------------------------------------------ */
 
 static bool options_fill(struct octo_ships_options *options, char *why, size_t why_bytes)
@@ -344,34 +339,6 @@ static bool ship_make(struct octo_ships *ships)
            octo_ship_init(ships->block, bytes, &options, octo_clock(), &ships->ship) == OCTO_ERR_OK;
 }
 
-enum octo_err octo_ships_open(struct octo_host *host, const struct octo_ships_options *options,
-                              struct octo_ships **made, char *why, size_t why_bytes)
-{
-    struct octo_ships *const ships = calloc(1, sizeof *ships);
-
-    *made = ships;
-    (void)snprintf(why, why_bytes, "no memory or thread for shipments");
-    if (ships == NULL)
-        return OCTO_ERR_FULL;
-    (void)pthread_mutex_init(&ships->lock, NULL);
-    ships->host = host;
-    ships->options = *options;
-    if (!options_fill(&ships->options, why, why_bytes))
-        return OCTO_ERR_RANGE;
-    if (!ship_make(ships) || uv_async_init(&host->loop, &ships->wake, on_wake) != 0)
-        return OCTO_ERR_FULL;
-    ships->reader = octo_worker_start(ships_wake, ships);
-    ships->writer = octo_worker_start(ships_wake, ships);
-    if (ships->reader == NULL || ships->writer == NULL)
-        return OCTO_ERR_FULL;
-    host->tenants[OCTO_LANE_SHIP] = (struct octo_tenant){.context = ships,
-                                                         .message = on_message,
-                                                         .up = on_up,
-                                                         .turn = on_turn,
-                                                         .deadline = on_deadline};
-    return OCTO_ERR_OK;
-}
-
 /* What the workers did last counts no more. */
 static void tasks_forget(struct octo_worker *worker)
 {
@@ -384,9 +351,12 @@ static void tasks_forget(struct octo_worker *worker)
     }
 }
 
-void octo_ships_close(struct octo_ships *ships)
+/* Ends all shipments here, with their last callbacks; the other nodes wait for the next start. */
+static void on_end(void *context)
 {
-    if (ships == NULL || ships->closed)
+    struct octo_ships *ships = context;
+
+    if (ships->closed)
         return;
     pthread_mutex_lock(&ships->lock);
     ships->closed = true;
@@ -412,14 +382,51 @@ void octo_ships_close(struct octo_ships *ships)
     }
 }
 
-void octo_ships_free(struct octo_ships *ships)
+static void on_free(void *context)
 {
-    octo_ships_close(ships);
-    if (ships == NULL || ships->hangs)
+    struct octo_ships *ships = context;
+
+    on_end(ships);
+    if (ships->hangs)
         return;
     octo_worker_free(ships->reader);
     octo_worker_free(ships->writer);
     pthread_mutex_destroy(&ships->lock);
     free(ships->block);
     free(ships);
+}
+
+enum octo_err octo_ships_open(struct octo_service *service, struct octo_host *host,
+                              const struct octo_ships_options *options, char *why, size_t why_bytes)
+{
+    struct octo_ships *const ships = calloc(1, sizeof *ships);
+    enum octo_err err = OCTO_ERR_OK;
+
+    (void)snprintf(why, why_bytes, "no memory or thread for shipments");
+    if (ships == NULL)
+        return OCTO_ERR_FULL;
+    (void)pthread_mutex_init(&ships->lock, NULL);
+    ships->service = service;
+    ships->host = host;
+    ships->options = *options;
+    if (!options_fill(&ships->options, why, why_bytes)) {
+        err = OCTO_ERR_RANGE;
+    } else if (ship_make(ships)) {
+        ships->reader = octo_worker_start(wake, ships);
+        ships->writer = octo_worker_start(wake, ships);
+    }
+    if (err == OCTO_ERR_OK && (ships->reader == NULL || ships->writer == NULL))
+        err = OCTO_ERR_FULL;
+    if (err != OCTO_ERR_OK) {
+        on_free(ships);
+        return err;
+    }
+    host->tenants[OCTO_LANE_SHIP] = (struct octo_tenant){.context = ships,
+                                                         .message = on_message,
+                                                         .up = on_up,
+                                                         .turn = on_turn,
+                                                         .deadline = on_deadline,
+                                                         .end = on_end,
+                                                         .free = on_free};
+    return OCTO_ERR_OK;
 }

@@ -41,12 +41,12 @@ struct cargo {
 };
 
 struct octo_ships {
+    struct octo_service *service;
     struct octo_host *host;
     struct octo_ships_options options;
     void *block;
     struct octo_ship *ship;
-    struct octo_worker *reader, *writer; /* what is sent; what is received */
-    uv_async_t wake;
+    struct octo_worker *reader, *writer;           /* what is sent; what is received */
     struct cargo *places[2 * OCTO_SHIP_TABLE_MAX]; /* by octo_ship's */
     bool more;                                     /* the last turn did not end */
     bool hangs;                                    /* a thread has not ended, and uses all this */
@@ -63,8 +63,5 @@ struct octo_ships {
 struct cargo *cargo_make(const struct octo_ship_offer *offer) OCTO_MUST_USE;
 void cargo_add(struct octo_ships *ships, struct cargo *cargo);
 void cargo_remove(struct octo_ships *ships, const struct cargo *cargo);
-
-/* ships.c: the loop takes a turn. */
-void ships_wake(void *context);
 
 #endif

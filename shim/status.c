@@ -1,4 +1,5 @@
-/* How a node is: for clients (INFO), and as JSON for octoctl. */
+/* How a node is: for clients (INFO), for the program that it is a part of, and as JSON for octoctl.
+ */
 #include "shim/clock.h"
 #include "shim/address.h"
 #include "shim/host.h"
@@ -19,12 +20,13 @@ void octo_host_facts(struct octo_host *host)
     facts->memory_bytes_max = host->options.memory_bytes;
     if (octo_address_listen(host->options.client_listen, &address) == OCTO_ERR_OK)
         facts->port = address.port;
-    for (uint32_t i = 0; i < host->options.node_count; i++) {
-        const struct octo_shim_node *node = &host->options.nodes[i];
+    facts->node_count = 0;
+    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++) {
+        const struct octo_shim_node *node = &host->contacts.roster.nodes[id - 1];
         struct octo_resp_node *told = &facts->nodes[facts->node_count];
-        if (node->id == host->options.node_id)
+        if (id == host->options.node_id || !octo_roster_has(&host->contacts.roster, id))
             continue;
-        told->id = node->id;
+        *told = (struct octo_resp_node){.id = id};
         if (node->client_address != NULL &&
             octo_address_parse(node->client_address, &address) == OCTO_ERR_OK) {
             memcpy(told->host, address.host, sizeof told->host);
@@ -32,6 +34,37 @@ void octo_host_facts(struct octo_host *host)
         }
         facts->node_count++;
     }
+}
+
+void octo_host_measure(const struct octo_host *host, struct octo_service_metrics *metrics)
+{
+    const struct octo_node_view *view = &host->core.view;
+    struct octo_node_report report = {.things = 0};
+    struct octo_members members = {.index = 0};
+
+    if (host->core.node != NULL) {
+        octo_node_tell(host->core.node, host->core.machine, &report);
+        octo_node_members(host->core.node, &members);
+    }
+    *metrics = (struct octo_service_metrics){.role = view->role,
+                                             .term = view->term,
+                                             .last = view->last,
+                                             .commit = view->commit,
+                                             .applied = view->applied,
+                                             .snapshot = view->snapshot,
+                                             .things = report.things,
+                                             .things_bytes = report.things_bytes,
+                                             .disk_errors = host->core.meter.disk_errors,
+                                             .restarts = host->restarts,
+                                             .voters = octo_members_voting(&members),
+                                             .learners = members.learners,
+                                             .disk_waiting = host->core.disk_busy};
+    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++) {
+        metrics->nodes_connected += host->peers != NULL && octo_peers_up(host->peers, id);
+        metrics->match[id - 1] = report.nodes[id - 1].match;
+    }
+    memcpy(metrics->fates, host->core.meter.fates, sizeof metrics->fates);
+    memcpy(metrics->elections, host->core.meter.elections, sizeof metrics->elections);
 }
 
 /* ---- JSON ------------------------------------------------------------------------------------ */
@@ -73,24 +106,42 @@ const char *octo_host_disk_text(uint8_t disk)
 static void put_nodes(struct octo_buffer *out, const struct octo_host *host,
                       const struct octo_node_report *report)
 {
+    struct octo_members members = {.index = 0};
+
+    if (host->core.node != NULL)
+        octo_node_members(host->core.node, &members);
     octo_put(out, "\"nodes\":[");
-    for (uint32_t i = 0; i < host->options.node_count; i++) {
-        const struct octo_shim_node *node = &host->options.nodes[i];
-        const bool self = node->id == host->options.node_id;
+    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++) {
+        const bool known = octo_roster_has(&host->contacts.roster, id);
+        const bool self = id == host->options.node_id;
+        if (!known && (octo_members_all(&members) & octo_members_bit(id)) == 0)
+            continue;
         octo_put(out, "{");
-        put_number(out, "id", node->id);
-        put_text(out, "address", node->address);
+        put_number(out, "id", id);
+        if (known)
+            put_text(out, "address", host->contacts.roster.nodes[id - 1].address);
+        put_text(out, "member", octo_member_text(&members, id));
         octo_put(out, "\"connected\":%s,",
-                 self || (host->peers != NULL && octo_peers_up(host->peers, node->id)) ? "true"
-                                                                                       : "false");
+                 self || (host->peers != NULL && octo_peers_up(host->peers, id)) ? "true"
+                                                                                 : "false");
         if (!self && host->core.view.role == OCTO_ROLE_LEADER) {
-            put_number(out, "match", report->nodes[node->id - 1].match);
-            put_text(out, "disk", octo_host_disk_text(report->nodes[node->id - 1].disk));
+            put_number(out, "match", report->nodes[id - 1].match);
+            put_number(out, "inflight", report->nodes[id - 1].inflight);
+            put_text(out, "disk", octo_host_disk_text(report->nodes[id - 1].disk));
         }
         put_end(out, '}');
         octo_put(out, ",");
     }
     put_end(out, ']');
+    octo_put(out, ",");
+}
+
+static void put_elections(struct octo_buffer *out, const struct octo_meter *meter)
+{
+    octo_put(out, "\"elections\":{");
+    for (uint32_t cause = 0; cause < OCTO_CAUSE_COUNT; cause++)
+        put_number(out, octo_cause_text((enum octo_cause)cause), meter->elections[cause]);
+    put_end(out, '}');
     octo_put(out, ",");
 }
 
@@ -203,6 +254,8 @@ void octo_host_status(struct octo_host *host, struct octo_buffer *out)
     put_number(out, "memory", report.things_bytes);
     put_number(out, "memory_max", host->options.memory_bytes);
     put_nodes(out, host, &report);
+    put_elections(out, &host->core.meter);
+    put_number(out, "disk_waiting", host->core.disk_busy);
     put_clients(out, host);
     put_times(out, "disk_syncs", &host->core.meter.syncs);
     put_times(out, "commits", &host->core.meter.commits);

@@ -1,11 +1,27 @@
 /* A turn of the loop: events to the node, its effects to everybody else. */
 #include "shim/clock.h"
 #include "shim/host.h"
+#include "shim/log.h"
 #include "shim/trace_log.h"
 
 #define ROUNDS_MOST 16u /* of a turn, before sockets and disk are looked at again */
 
 /* ---- Effects --------------------------------------------------------------------------------- */
+
+static void trace_take(struct octo_host *host, const struct octo_trace *trace)
+{
+    octo_trace_log(trace);
+    /* An entry that is replaced may bring other members under the same index. */
+    if (trace->kind == OCTO_TRACE_READY || trace->kind == OCTO_TRACE_MEMBERS ||
+        trace->kind == OCTO_TRACE_TRUNCATE || trace->kind == OCTO_TRACE_SNAPSHOT_INSTALLED)
+        host->contacts.logged = true;
+    if (trace->kind == OCTO_TRACE_TERM && trace->words[2] == host->options.node_id) {
+        const enum octo_cause cause = octo_node_cause(host->core.node);
+        host->core.meter.elections[cause]++;
+        octo_log(OCTO_SHIM_INFO, "election", "term=%llu cause=%s",
+                 (unsigned long long)trace->words[1], octo_cause_text(cause));
+    }
+}
 
 void octo_host_effect(void *context, octo_time_ns now, const struct octo_effect *effect)
 {
@@ -19,13 +35,19 @@ void octo_host_effect(void *context, octo_time_ns now, const struct octo_effect 
                                   effect->send.bytes, effect->send.size);
         break;
     case OCTO_EFFECT_TRACE:
-        octo_trace_log(&effect->trace);
+        trace_take(host, &effect->trace);
         break;
     case OCTO_EFFECT_REPLY:
     case OCTO_EFFECT_READ:
     case OCTO_EFFECT_SESSION:
     case OCTO_EFFECT_ABANDONED:
         octo_gateway_effect(host->gateway, now, effect);
+        break;
+    case OCTO_EFFECT_LEAD:
+        octo_host_led(host, effect);
+        break;
+    case OCTO_EFFECT_MEMBERS:
+        octo_host_changed(host, effect);
         break;
     case OCTO_EFFECT_DISK:
     case OCTO_EFFECT_HALT: /* the core has noted both */
@@ -78,10 +100,10 @@ static octo_node_id leader(struct octo_host *host)
         host->guess = 0;
         return knows ? host->core.view.leader : 0;
     }
-    for (uint32_t i = 0; i < host->options.node_count; i++) {
+    for (uint32_t i = 0; i <= OCTO_NODES_MAX; i++) {
         if (host->guess != 0 && octo_peers_up(host->peers, host->guess))
             return host->guess;
-        host->guess = host->guess % host->options.node_count + 1;
+        host->guess = host->guess % OCTO_NODES_MAX + 1;
     }
     return 0;
 }
@@ -159,7 +181,8 @@ static void facts_update(struct octo_host *host)
     facts->keys = report.things;
     facts->memory_bytes = report.things_bytes;
     for (uint32_t i = 0; i < facts->node_count; i++) {
-        facts->nodes[i].connected = octo_peers_up(host->peers, facts->nodes[i].id);
+        facts->nodes[i].connected =
+            host->peers != NULL && octo_peers_up(host->peers, facts->nodes[i].id);
         facts->nodes[i].match = report.nodes[facts->nodes[i].id - 1].match;
     }
 }
@@ -181,11 +204,13 @@ void octo_host_turn(struct octo_host *host)
         busy = timer_step(host) || busy;
         /* What that has submitted may be over: a sync of what is durable already. */
         busy = octo_host_disk(host) || busy;
+        octo_contacts_follow(host);
         if (host->peers != NULL)
             octo_peers_turn(host->peers);
         if (host->gateway_due == OCTO_NEVER)
             host->gateway_due = octo_gateway_deadline(host->gateway, now);
     }
+    octo_host_change_follow(host);
     if (host->clients != NULL)
         facts_update(host);
     arm(host, busy);

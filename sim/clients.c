@@ -135,6 +135,8 @@ static octo_node_id target_choose(struct octo_world *world, uint32_t number)
     const struct client *client = &world->clients->clients[number];
     const uint32_t nodes = world->options.node_count;
 
+    if (client->reads && client->attempt == 1 && leadership_follower_reads(world, number))
+        return 1 + number % nodes;
     if (client->hint != 0)
         return client->hint;
     if (world->stage.begun && client->target != 0) /* the bound counts each node once */
@@ -314,7 +316,7 @@ static void opening_end(struct octo_world *world, uint32_t number)
 
 static bool may_give_up(const struct octo_world *world, const struct client *client)
 {
-    if (world->quiet || world->stage.begun || world->now < client->give_up_at)
+    if (world_healed(world) || world->now < client->give_up_at)
         return false;
     return client->opening || client->opened != 0 ||
            world->clients->sessions + SESSIONS_SPARE < world->drawing.limits.sessions_max;
@@ -458,7 +460,7 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
          * effect, or the session would be known. */
         if (client->opening)
             opening_end(world, number);
-        else
+        else if (!room_rises(world)) /* if it does, the time-out asks again */
             hears_refusal(world, number,
                           only ||
                               (world->drawing.open_ppm == 0 && world->drawing.room_from_ns == 0));
@@ -525,7 +527,7 @@ void clients_item(struct octo_world *world, uint32_t number, uint64_t generation
 
     if (generation != client->generation)
         return;
-    if (client->crash_at <= world->now && !world->quiet) {
+    if (client->crash_at <= world->now && !world_rests(world)) {
         client_crash(world, number);
         return;
     }
@@ -567,7 +569,9 @@ uint32_t clients_ended(const struct octo_world *world)
 uint32_t clients_allowed(const struct octo_world *world)
 {
     const bool kept = world->stage.drawn && !world->stage.begun && !world->quiet;
-    return world->options.operations - (kept ? world->stage.kept : 0);
+    const uint32_t allowed = world->options.operations - (kept ? world->stage.kept : 0);
+
+    return lull_ahead(world) ? world->lull.operations : allowed;
 }
 
 void clients_go_on(struct octo_world *world)
@@ -594,7 +598,8 @@ octo_time_ns clients_waiting(const struct octo_world *world)
 
 bool clients_done(const struct octo_world *world)
 {
-    return clients_ended(world) == world->options.operations;
+    return clients_ended(world) ==
+           (world->lull.on ? clients_allowed(world) : world->options.operations);
 }
 
 octo_time_ns clients_progress(const struct octo_world *world)

@@ -3,6 +3,8 @@
 
 #define FORMAT_CRASH_PPM  500000u
 #define FORMAT_OPERATIONS 6u /* formatting takes about so long, in disk latencies */
+#define OUTLAST_ELECTIONS 8u /* time-outs: for so long the next term is waited for */
+#define OUTLAST_LOOK_NS   (20 * OCTO_MS)
 
 static bool power_chosen(const struct octo_world *world, uint64_t bits)
 {
@@ -153,17 +155,57 @@ static void crash_again_later(struct octo_world *world, octo_node_id id, octo_ti
              WHAT_AGAIN | (uint64_t)id << 8 | ((uint64_t)world->hosts[id].incarnation + 1) << 16);
 }
 
+/* Some stay down until the next term has begun without them. Not where somebody has said how long
+ * nodes are down, or how often they crash. */
+static void crash_outlast(struct octo_world *world, octo_node_id id, octo_term term)
+{
+    const struct octo_key key = {.purpose = OCTO_DECIDE_CRASH,
+                                 .detail = OCTO_CRASH_OUTLASTS,
+                                 .actor = (uint8_t)id,
+                                 .incarnation = world->hosts[id].incarnation};
+    const bool told = tuning_has(&world->options.tuning, OCTO_TUNE_DOWN) ||
+                      world->options.tuning.crash_target != OCTO_SIM_TARGET_DRAWN ||
+                      world->options.crash_cycles > 0;
+    uint64_t bits;
+
+    if (told || !world_chance(world, &key, world->drawing.outlast_ppm, false, &bits))
+        return;
+    world->hosts[id].outlasts = term;
+    world->hosts[id].outlasts_to =
+        world->now + OUTLAST_ELECTIONS * world->config.election_timeout_ns;
+}
+
+bool crash_outlasts(struct octo_world *world, const struct octo_item *item)
+{
+    const struct octo_host_node *host = &world->hosts[item->subject];
+    const octo_node_id leader = host_leader(world);
+    struct octo_node_view view = {0};
+
+    if (world->now >= host->outlasts_to)
+        return false;
+    if (leader != 0)
+        octo_node_look(world->hosts[leader].node, &view);
+    if (view.term > host->outlasts)
+        return false;
+    world_at(world, world->now + OUTLAST_LOOK_NS, OCTO_ITEM_START, item->subject, item->token);
+    return true;
+}
+
 static void crash_one(struct octo_world *world, enum octo_fault kind, uint64_t bits)
 {
+    struct octo_node_view view;
     const octo_node_id id = crash_target(world, bits);
     if (id == 0)
         return;
     bool power_loss = kind == OCTO_FAULT_POWER_LOSS;
     if (kind == OCTO_FAULT_CRASH_IN_RECOVERY)
         power_loss = power_chosen(world, schedule_part(bits, PART_POWER));
+    octo_node_look(world->hosts[id].node, &view);
     const octo_time_ns start = crash(world, id, power_loss, schedule_part(bits, PART_LENGTH));
     if (kind == OCTO_FAULT_CRASH_IN_RECOVERY)
         crash_again_later(world, id, start, bits);
+    else
+        crash_outlast(world, id, view.term);
 }
 
 void crash_strike(struct octo_world *world)

@@ -13,40 +13,48 @@
 OCTO_C_BEGIN
 
 /* Every purpose: name, text. */
-#define OCTO_DECISIONS(D)                                                                      \
-    D(DRAWING, "drawing")                 /* swarm: which kinds are on, and how much */        \
-    D(MESSAGE_LATENCY, "message-latency") /* ns on top of the base latency */                  \
-    D(MESSAGE_LOST, "message-lost")                                                            \
-    D(MESSAGE_DUPLICATED, "message-duplicated")                                                \
-    D(MESSAGE_DELAYED, "message-delayed")                                                      \
-    D(MESSAGE_CORRUPTED, "message-corrupted")                                                  \
-    D(DISK, "disk")                     /* the disk's own questions; kind rides in identity */ \
-    D(TIE, "tie")                       /* order among events of one instant */                \
-    D(JITTER, "jitter")                 /* the boot seed of a node */                          \
-    D(CLOCK, "clock")                   /* offset and drift of a node's incarnation */         \
-    D(PARTITION, "partition")           /* schedule: window -> shape, members, length */       \
-    D(CRASH, "crash")                   /* schedule: window -> node, kind, downtime */         \
-    D(CRASH_AT_IO, "crash-at-io")       /* at a disk operation */                              \
-    D(PAUSE, "pause")                   /* schedule */                                         \
-    D(DAMAGE, "damage")                 /* schedule: window -> what befalls a disk */          \
-    D(CLIENT_COMMAND, "client-command") /* what a client asks */                               \
-    D(CLIENT_TARGET, "client-target")   /* whom it asks */                                     \
-    D(CLIENT_THINK, "client-think")     /* how long it waits between operations */             \
-    D(CLIENT_CRASH, "client-crash")                                                            \
-    D(CLIENT_DUPLICATE, "client-duplicate")                                                    \
-    D(CLIENT_READ, "client-read")         /* it reads without a log entry */                   \
-    D(CLIENT_TOLD, "client-told")         /* its node leads no more, and says so */            \
-    D(CLIENT_OPENS, "client-opens")       /* its session is opened by the cluster */           \
-    D(CLIENT_CLOSES, "client-closes")     /* and closed when it is left */                     \
-    D(ROOM, "room")                       /* nodes begin with less room than they get later */ \
-    D(SECTOR, "sector")                   /* their sectors have 4096 bytes, and not 512 */     \
-    D(STAGE, "stage")                     /* what breaks for good beside a sound majority */   \
-    D(SNAPSHOT, "snapshot")               /* somebody asks a node for one */                   \
-    D(TURN, "turn")                       /* they gather what comes in a turn of their loop */ \
-    D(STEP, "step")                       /* a scenario's: it takes place */                   \
-    D(NO_PRE_VOTE, "no-pre-vote")         /* nodes stand for election without asking before */ \
-    D(NO_CHECK_QUORUM, "no-check-quorum") /* a leader that hears nobody stays one */           \
-    D(NODE_ASKS, "node-asks")             /* a node asks another one for something */
+#define OCTO_DECISIONS(D)                                                                          \
+    D(DRAWING, "drawing")                 /* swarm: which kinds are on, and how much */            \
+    D(MESSAGE_LATENCY, "message-latency") /* ns on top of the base latency */                      \
+    D(MESSAGE_LOST, "message-lost")                                                                \
+    D(MESSAGE_DUPLICATED, "message-duplicated")                                                    \
+    D(MESSAGE_DELAYED, "message-delayed")                                                          \
+    D(MESSAGE_CORRUPTED, "message-corrupted")                                                      \
+    D(DISK, "disk")                     /* the disk's own questions; kind rides in identity */     \
+    D(TIE, "tie")                       /* order among events of one instant */                    \
+    D(JITTER, "jitter")                 /* the boot seed of a node */                              \
+    D(CLOCK, "clock")                   /* offset and drift of a node's incarnation */             \
+    D(PARTITION, "partition")           /* schedule: window -> shape, members, length */           \
+    D(CRASH, "crash")                   /* schedule: window -> node, kind, downtime */             \
+    D(CRASH_AT_IO, "crash-at-io")       /* at a disk operation */                                  \
+    D(PAUSE, "pause")                   /* schedule */                                             \
+    D(DAMAGE, "damage")                 /* schedule: window -> what befalls a disk */              \
+    D(CLIENT_COMMAND, "client-command") /* what a client asks */                                   \
+    D(CLIENT_TARGET, "client-target")   /* whom it asks */                                         \
+    D(CLIENT_THINK, "client-think")     /* how long it waits between operations */                 \
+    D(CLIENT_CRASH, "client-crash")                                                                \
+    D(CLIENT_DUPLICATE, "client-duplicate")                                                        \
+    D(CLIENT_READ, "client-read")         /* it reads without a log entry */                       \
+    D(CLIENT_TOLD, "client-told")         /* its node leads no more, and says so */                \
+    D(CLIENT_OPENS, "client-opens")       /* its session is opened by the cluster */               \
+    D(CLIENT_CLOSES, "client-closes")     /* and closed when it is left */                         \
+    D(ROOM, "room")                       /* nodes begin with less room than they get later */     \
+    D(SECTOR, "sector")                   /* their sectors have 4096 bytes, and not 512 */         \
+    D(STAGE, "stage")                     /* what breaks for good beside a sound majority */       \
+    D(SNAPSHOT, "snapshot")               /* somebody asks a node for one */                       \
+    D(TURN, "turn")                       /* they gather what comes in a turn of their loop */     \
+    D(STEP, "step")                       /* a scenario's: it takes place */                       \
+    D(NO_PRE_VOTE, "no-pre-vote")         /* nodes stand for election without asking before */     \
+    D(NO_CHECK_QUORUM, "no-check-quorum") /* a leader that hears nobody stays one */               \
+    D(NODE_ASKS, "node-asks")             /* a node asks another one for something */              \
+    D(SMALL_LOG, "small-log")             /* its segments are, and there is little room for it */  \
+    D(LULL, "lull")                       /* half way faults pause, and all has to come to rest */ \
+    D(MEMBERS, "members")                 /* who is to belong to the cluster */                    \
+    D(CHUNK, "chunk")                     /* snapshots travel in small pieces */                   \
+    D(TRANSFERS, "transfers")             /* leaders are asked to hand over, and nodes to stand */ \
+    D(LEASES, "leases")                   /* leaders answer reads without asking */                \
+    D(NEAR_READS, "near-reads")           /* clients read at a node of their own, whoever leads */ \
+    D(CHURN, "churn")                     /* not all nodes vote at first, and members change */
 
 enum octo_decision {
     OCTO_DECIDE_NONE = 0,
@@ -75,6 +83,7 @@ enum octo_crash_detail {
     OCTO_CRASH_FORMAT = 8,     /* while it formats its directory */
     OCTO_CRASH_ELECTED = 16,   /* as a new leader */
     OCTO_CRASH_TRUNCATED = 17, /* while it writes entries in place of others */
+    OCTO_CRASH_OUTLASTS = 18,  /* no crash: it stays down until the next term has begun */
 };
 
 /* Of messages between a client and a node; among nodes the detail is the message's type. */

@@ -14,7 +14,9 @@
 #define BURST_MAX_NS (3 * OCTO_SECOND)
 
 #define LATENCY_MOST_NS (12 * OCTO_MS)
+#define DELAY_MOST_NS   (4 * OCTO_SECOND) /* the answer comes some elections later */
 #define GUARD_OFF_PPM   62500u
+#define OUTLAST_PPM     250000u
 
 #define STEPS_AFTER_NS (2 * OCTO_SECOND) /* clients go on after the last step */
 
@@ -192,6 +194,15 @@ static bool kind_possible(enum octo_fault fault, uint32_t nodes)
     return false;
 }
 
+/* What only impaired nodes suffer is for as many as are a minority of those that vote at first. */
+static uint32_t nodes_for(const struct octo_world *world, enum octo_fault fault)
+{
+    const bool impairs = fault == OCTO_FAULT_DISK_ROT_DOUBLE || fault == OCTO_FAULT_DISK_WIPE ||
+                         fault == OCTO_FAULT_DISK_SWAP;
+
+    return impairs ? churn_voters(world) : world->options.node_count;
+}
+
 /* A majority crash and a crash in recovery need a way to crash; sectors and directory entries are
  * only lost with the power, entries only at a certain moment. */
 static void kinds_complete(bool on[OCTO_FAULT_COUNT], uint32_t nodes)
@@ -242,7 +253,7 @@ static void kinds_draw(struct octo_world *world)
     if (faults == OCTO_SIM_FAULTS_SWARM && draw_chance(world, ITEM_FAULTLESS, 200000))
         return;
     for (uint32_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
-        if (!kind_possible((enum octo_fault)fault, world->options.node_count))
+        if (!kind_possible((enum octo_fault)fault, nodes_for(world, (enum octo_fault)fault)))
             continue;
         on[fault] = kind_drawn(world, fault);
     }
@@ -255,7 +266,7 @@ static void kinds_tune(struct octo_world *world)
         const uint8_t kind = world->options.tuning.kinds[fault];
         if (kind == OCTO_SIM_KIND_ON)
             world->drawing.on[fault] =
-                kind_possible((enum octo_fault)fault, world->options.node_count);
+                kind_possible((enum octo_fault)fault, nodes_for(world, (enum octo_fault)fault));
         else if (kind == OCTO_SIM_KIND_OFF)
             world->drawing.on[fault] = false;
     }
@@ -276,7 +287,7 @@ static void draw_kinds(struct octo_world *world)
     }
     if (world->options.crash_cycles > 0)
         on[OCTO_FAULT_POWER_LOSS] = true;
-    kinds_complete(on, world->options.node_count);
+    kinds_complete(on, churn_voters(world));
     kinds_tune(world);
 }
 
@@ -292,7 +303,7 @@ static void draw_network(struct octo_world *world)
     drawing->loss_ppm = (uint32_t)draw_scaled(world, ITEM_LOSS, 1000, 100000);
     drawing->duplicate_ppm = (uint32_t)draw_scaled(world, ITEM_DUPLICATE, 1000, 100000);
     drawing->delay_ppm = (uint32_t)draw_scaled(world, ITEM_DELAY_RATE, 1000, 50000);
-    drawing->delay_ns = draw_scaled(world, ITEM_DELAY, 10 * OCTO_MS, 1000 * OCTO_MS);
+    drawing->delay_ns = draw_scaled(world, ITEM_DELAY, 10 * OCTO_MS, DELAY_MOST_NS);
     drawing->corrupt_ppm = (uint32_t)draw_scaled(world, ITEM_CORRUPT, 1000, 50000);
 }
 
@@ -332,6 +343,25 @@ static void draw_storage(struct octo_world *world)
     uint64_t bits;
     if (world_chance(world, &key, 125000, false, &bits))
         world->drawing.sector_bytes = 4096;
+    const struct octo_key chunk = {.purpose = OCTO_DECIDE_CHUNK};
+    if (world_chance(world, &chunk, 250000, false, &bits))
+        config->snapshot_chunk_bytes = 512u << octo_range(bits, 4);
+}
+
+#define SMALL_LOG_PPM     125000u
+#define SMALL_LOG_SECTORS 28u /* of a segment, on top of the 4 that it has at least */
+
+/* Small segments: batches are longer than one, some failures in a row leave one empty, nearly every
+ * batch begins another, and memory (tuning.c) and disk run full. A strike for the same reason. */
+static void draw_small_log(struct octo_world *world)
+{
+    const struct octo_key key = {.purpose = OCTO_DECIDE_SMALL_LOG};
+    uint64_t bits;
+
+    if (world_chance(world, &key, SMALL_LOG_PPM, false, &bits))
+        world->config.segment_bytes =
+            (4 + (uint32_t)octo_range(octo_mix(bits), SMALL_LOG_SECTORS)) *
+            world->config.sector_bytes;
 }
 
 #define SNAPSHOT_WRITE_BYTES 32768u
@@ -347,6 +377,7 @@ static void draw_turn(struct octo_world *world)
     if (!world->config.gathers)
         return;
     world->config.snapshot_write_bytes = SNAPSHOT_WRITE_BYTES;
+    world->config.batches_overlap = true;
     world->drawing.turn_ns = 1 + octo_range(octo_mix(bits), TURN_MAX_NS);
 }
 
@@ -404,6 +435,7 @@ static void draw_windows(struct octo_world *world)
     drawing->partition_ppm = (uint32_t)draw_scaled(world, ITEM_PARTITION, 50000, 600000);
     drawing->pause_ppm = (uint32_t)draw_scaled(world, ITEM_PAUSE_RATE, 50000, 400000);
     drawing->down_ns = draw_scaled(world, ITEM_DOWN, 5 * OCTO_MS, 1000 * OCTO_MS);
+    drawing->outlast_ppm = OUTLAST_PPM;
     drawing->cut_ns = draw_scaled(world, ITEM_CUT, 50 * OCTO_MS, 1000 * OCTO_MS);
     drawing->pause_ns = draw_scaled(world, ITEM_PAUSE, 10 * OCTO_MS, 600 * OCTO_MS);
     if (drawing->on[OCTO_FAULT_POWER_LOSS] && draw_chance(world, ITEM_CRASH_ELECTED, 400000))
@@ -533,6 +565,7 @@ static void limits_grow(struct octo_world *world)
 void drawing_make(struct octo_world *world)
 {
     world->drawing = (struct octo_drawing){.faults_to_ns = OCTO_NEVER, .crash_count = 1};
+    churn_draw(world);
     draw_kinds(world);
     if (world->options.faults == OCTO_SIM_FAULTS_ALL) {
         reference_rates(&world->drawing);
@@ -541,6 +574,7 @@ void drawing_make(struct octo_world *world)
         draw_disk(world);
         draw_limits(world);
         draw_storage(world);
+        draw_small_log(world);
         draw_turn(world);
         draw_windows(world);
         draw_clients(world);
@@ -563,5 +597,7 @@ void drawing_make(struct octo_world *world)
     room_draw(world);
     ledger_draw(world);
     stage_draw(world);
+    lull_draw(world);
     draw_guards(world);
+    leadership_draw(world);
 }

@@ -4,12 +4,13 @@
  * Faults stop when every operation has ended and every scheduled kind has struck, or at the
  * drawing's end. Then all is healed, and the cluster has to come to rest: a leader, no operation
  * pending, every node ready with the same log applied. What takes longer than heal_ns without any
- * operation ending is a breach of liveness.
+ * operation ending, or a node that is behind coming nearer, is a breach of liveness.
  */
 #include <stdio.h>
 
 #include "sim/guard.h"
 #include "sim/rpc.h"
+#include "sim/shipping.h"
 
 #define LOOK_NS           (20 * OCTO_MS)
 #define EXPECTED_AT_LEAST 40u  /* strikes: that none comes then has a chance of one in 10^17 */
@@ -182,6 +183,10 @@ static bool did_as_asked(struct octo_world *world)
     else if (world->options.tuning.values[OCTO_TUNE_SHIPMENTS] > 0 && world->shipping == NULL)
         octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
                            "the scenario wants shipments, and there is one node");
+    else if (tuning_has(&world->options.tuning, OCTO_TUNE_LULL) && !world->lull.over)
+        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
+                           "the scenario wants a lull, and there was none: liveness is not judged, "
+                           "or there is one operation");
     else if (!schedule_cycles_over(world))
         octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
                            "the faults ended before every node had crashed %u times",
@@ -208,14 +213,15 @@ static bool did_as_asked(struct octo_world *world)
     return false;
 }
 
-/* Where nothing fails, a leader leads until it is restarted. */
+/* Where nothing fails, a leader leads until it is restarted, or is to hand over. */
 static bool leaders_changed(const struct octo_world *world)
 {
     uint64_t faults = 0;
 
     for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++)
         faults += world->faults[i] + world->drawing.on[i];
-    return faults == 0 && world->options.tuning.set == 0 && world->elections > 1 + world->restarts;
+    return faults == 0 && world->options.tuning.set == 0 &&
+           world->elections > 1 + world->restarts + world->lead_asks;
 }
 
 static bool did_something(struct octo_world *world)
@@ -302,12 +308,12 @@ static bool at_rest(const struct octo_world *world, char *why, size_t size)
                        world->options.operations, leader);
         return false;
     }
-    if (!shipping_rests(world, why, size))
+    if (world->quiet && !shipping_rests(world, why, size))
         return false;
     octo_node_look(world->hosts[leader].node, &first);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const struct octo_host_node *host = &world->hosts[id];
-        if (excused(world, id))
+        if (excused(world, id) || churn_outside(world, id))
             continue;
         if (!host->up || !host->ready_seen) {
             (void)snprintf(why, size, "n%u is %s", id,
@@ -334,7 +340,7 @@ static bool at_rest(const struct octo_world *world, char *why, size_t size)
             return false;
         }
     }
-    return rpc_at_rest(world, why, size);
+    return !world->quiet || rpc_at_rest(world, why, size);
 }
 
 /* Judges the end: nodes as octo_oracles_finish takes them. */
@@ -381,6 +387,7 @@ static const char *too_slow(const struct octo_world *world)
 
 static void restless(struct octo_world *world, const char *why, octo_time_ns since)
 {
+    const octo_time_ns calm_since = world->quiet ? world->quiet_since : world->lull.began;
     const struct octo_node *nodes[OCTO_SIM_NODES_MAX];
     char detail[OCTO_WHY_BYTES / 2];
 
@@ -391,7 +398,7 @@ static void restless(struct octo_world *world, const char *why, octo_time_ns sin
                            "%s%s, %llu ms after faults stopped and %llu ms after the last "
                            "progress%s",
                            why, too_slow(world),
-                           (unsigned long long)((world->now - world->quiet_since) / OCTO_MS),
+                           (unsigned long long)((world->now - calm_since) / OCTO_MS),
                            (unsigned long long)((world->now - since) / OCTO_MS), detail);
     else
         judge_restless(world);
@@ -420,29 +427,84 @@ void finish_endless(struct octo_world *world)
                            "operations, or a longer 'timeout', need less");
 }
 
-static void look_quiet(struct octo_world *world)
+/* When a node that is behind last got on. One that was away for long, and is sent an entry at a
+ * time, may take as long as it likes, as long as it comes nearer; the way has an end. */
+static octo_time_ns caught_up_at(struct octo_world *world)
 {
-    const struct octo_node *nodes[OCTO_SIM_NODES_MAX + 1] = {0};
-    const octo_time_ns since =
-        octo_max_u64(octo_max_u64(world->quiet_since, host_late(world)), clients_progress(world));
+    struct octo_catching_up *up = &world->catching_up;
+    uint64_t reached = 0;
+
+    if (!clients_done(world))
+        return 0;
+    if (up->to == 0)
+        up->to = octo_oracles_committed(world->oracles);
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        struct octo_node_view view = {0};
+        if (world->hosts[id].up)
+            octo_node_look(world->hosts[id].node, &view);
+        reached += octo_min_u64(view.applied, up->to);
+    }
+    if (reached > up->reached) {
+        up->reached = reached;
+        up->at = world->now;
+    }
+    return up->at;
+}
+
+/* Whether the cluster has come to rest, now that nothing ails it. What takes too long ends the run.
+ */
+static bool comes_to_rest(struct octo_world *world, octo_time_ns calm_since)
+{
+    const octo_time_ns progress = octo_max_u64(clients_progress(world), caught_up_at(world));
+    const octo_time_ns since = octo_max_u64(octo_max_u64(calm_since, host_late(world)), progress);
     char why[OCTO_WHY_BYTES / 2];
 
-    if (!at_rest(world, why, sizeof why)) {
-        if (world->now > since + world->drawing.heal_ns) {
-            world->over = true;
-            restless(world, why, since);
-        }
-        return;
+    if (at_rest(world, why, sizeof why))
+        return true;
+    if (world->now > since + world->drawing.heal_ns) {
+        world->over = true;
+        restless(world, why, since);
     }
+    return false;
+}
+
+/* Judges a cluster that has come to rest; returns how many nodes are excused, in *excuses. */
+static bool rest_judged(struct octo_world *world, uint32_t *excuses)
+{
+    const struct octo_node *nodes[OCTO_SIM_NODES_MAX + 1] = {0};
+
+    *excuses = 0;
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if (excused(world, id))
-            world->excuses[OCTO_EXCUSE_NODE_HALTED]++;
-        else
+            (*excuses)++;
+        else if (!churn_outside(world, id))
             nodes[id - 1] = world->hosts[id].node;
     }
-    if (end_judged(world, nodes))
+    return end_judged(world, nodes);
+}
+
+static void look_quiet(struct octo_world *world)
+{
+    uint32_t excuses;
+
+    if (!comes_to_rest(world, world->quiet_since))
+        return;
+    if (rest_judged(world, &excuses))
         (void)(marks_hit(world) && (plan_calm(world) || did_something(world)));
+    world->excuses[OCTO_EXCUSE_NODE_HALTED] += excuses;
     world->over = true;
+}
+
+static void look_lull(struct octo_world *world)
+{
+    uint32_t excuses;
+
+    if (!comes_to_rest(world, world->lull.began))
+        return;
+    if (rest_judged(world, &excuses))
+        lull_end(world);
+    else
+        world->over = true;
 }
 
 /* A kind that still has not struck is waited for, but not for ever; likewise what a scenario
@@ -487,6 +549,10 @@ static void look_loud(struct octo_world *world)
         stage_judge(world);
     if (world->over)
         return;
+    if (lull_due(world)) {
+        lull_begin(world);
+        return;
+    }
     const bool quiet = quiet_due(world);
     if (!quiet && !stage_due(world))
         return;
@@ -502,6 +568,8 @@ void finish_look(struct octo_world *world)
 {
     if (world->quiet)
         look_quiet(world);
+    else if (world->lull.on)
+        look_lull(world);
     else
         look_loud(world);
     if (!world->over)

@@ -1,6 +1,8 @@
 /* Hosts: a node's life (boot, steps, crash, pause), its clock and its timer. */
+#include "sim/streams.h"
 #include "sim/guard.h"
 #include "sim/rpc.h"
+#include "sim/shipping.h"
 
 #define CLOCK_START_NS OCTO_SECOND /* so that no clock begins at 0 or runs back below it */
 #define PPM            1000000
@@ -149,7 +151,7 @@ static void clock_draw(struct octo_world *world, octo_node_id id)
 
     host->clock_offset_ns = 0;
     host->clock_drift_ppm = 0;
-    if (world->quiet)
+    if (world_rests(world))
         return;
     if (drawing->on[OCTO_FAULT_CLOCK_OFFSET]) {
         key.detail = CLOCK_OFFSET;
@@ -342,6 +344,7 @@ void host_start(struct octo_world *world, octo_node_id id)
     host->paused = false;
     host->ready_seen = false;
     host->booted_at = world->now;
+    host->outlasts_to = 0;
     host->lies_before = host_lies(host);
     timer_forget(host);
     clock_draw(world, id);

@@ -1,5 +1,5 @@
 /* What a step asked for: sends, disk operations with their chances, replies, traces, a halt. */
-#include "sim/world.h"
+#include "sim/network.h"
 
 #define ELECTED_CRASH_NS    (10 * OCTO_MS)
 #define TRUNCATED_CRASH_NS  (4 * OCTO_MS)
@@ -427,6 +427,9 @@ void host_execute(struct octo_world *world, octo_node_id id)
             break;
         case OCTO_EFFECT_SESSION:
             clients_session(world, id, effect);
+            break;
+        case OCTO_EFFECT_LEAD:
+        case OCTO_EFFECT_MEMBERS:
             break;
         }
     }

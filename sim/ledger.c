@@ -23,7 +23,7 @@ void ledger_draw(struct octo_world *world)
 {
     const bool *const on = world->drawing.on;
     const uint32_t nodes = world->options.node_count;
-    const uint32_t most = (nodes - 1) / 2;
+    const uint32_t most = (churn_voters(world) - 1) / 2;
 
     world->ledger = (struct octo_ledger){0};
     if (world->options.unbounded) {

@@ -1,6 +1,7 @@
 sim_sources = files(
   'asking.c',
   'attempts.c',
+  'churn.c',
   'clients.c',
   'crashes.c',
   'damage.c',
@@ -23,8 +24,10 @@ sim_sources = files(
   'main/scenarios.c',
   'main/single.c',
   'main/watching.c',
+  'leadership.c',
   'ledger.c',
   'locks.c',
+  'lull.c',
   'models.c',
   'names.c',
   'network.c',

@@ -3,7 +3,10 @@
  * A message in flight is a slot and a recycled buffer. Slots come in chunks and buffers in a few
  * sizes, all from the world's arena, so that a world holds no more than its busiest moment needed.
  */
-#include "sim/world.h"
+#include "sim/network.h"
+#include "sim/streams.h"
+#include "sim/rpc.h"
+#include "sim/shipping.h"
 
 #define CHUNK_SLOTS 256u
 #define CHUNKS_MAX  64u
@@ -18,6 +21,7 @@ struct network_slot {
     uint8_t size_class;
     uint8_t from;
     uint8_t to;
+    uint8_t lane; /* enum octo_lane: whom it is for, there */
     struct network_name name;
 };
 
@@ -194,22 +198,19 @@ uint32_t network_loss(const struct octo_world *world, const struct octo_key *key
     return (uint32_t)octo_min_u64(ppm, 1000000);
 }
 
-static struct octo_key message_key(struct octo_world *world, octo_node_id from, octo_node_id to,
-                                   const uint8_t *bytes, uint32_t size)
+static struct octo_key message_key(const struct octo_world *world, octo_node_id from,
+                                   octo_node_id to, const uint8_t *bytes, uint32_t size)
 {
     struct octo_message_name name = {0};
     const bool known = octo_message_peek(bytes, size, &name);
     octo_assert(known);
-    struct octo_key key = {
-        .purpose = OCTO_DECIDE_MESSAGE_LATENCY,
+    return (struct octo_key){
         .detail = (uint8_t)name.type,
         .actor = (uint8_t)from,
         .target = (uint8_t)to,
         .incarnation = world->hosts[from].incarnation,
         .identity = {name.term, name.index},
     };
-    key.attempt = world_attempt(world, &key);
-    return key;
 }
 
 void network_corrupt(struct octo_world *world, octo_node_id from, octo_node_id to, uint8_t *bytes,
@@ -254,8 +255,8 @@ octo_time_ns network_late(struct octo_world *world, struct octo_key *key, uint32
 }
 
 /* One copy goes on its way. */
-static void launch(struct octo_world *world, struct octo_key *key, const uint8_t *bytes,
-                   uint32_t size)
+static void launch(struct octo_world *world, enum octo_lane lane, struct octo_key *key,
+                   const uint8_t *bytes, uint32_t size)
 {
     uint64_t bits = 0;
     const struct octo_drawing *const drawing = &world->drawing;
@@ -268,6 +269,7 @@ static void launch(struct octo_world *world, struct octo_key *key, const uint8_t
     struct network_slot *const slot = slot_at(world->network, number);
     slot->from = key->actor;
     slot->to = key->target;
+    slot->lane = (uint8_t)lane;
     slot->name = world->network->sending;
     if (network_strikes(world, key, OCTO_DECIDE_MESSAGE_CORRUPTED, drawing->corrupt_ppm, &bits))
         network_corrupt(world, slot->from, slot->to, slot->bytes, slot->size, bits);
@@ -275,6 +277,30 @@ static void launch(struct octo_world *world, struct octo_key *key, const uint8_t
     key->purpose = OCTO_DECIDE_MESSAGE_LATENCY;
     const octo_time_ns when = world->now + late + network_latency(world, key);
     world_at(world, when, OCTO_ITEM_MESSAGE, number, octo_key_hash(0, key));
+}
+
+void network_carry(struct octo_world *world, enum octo_lane lane, struct octo_key key,
+                   const uint8_t *bytes, uint32_t size)
+{
+    uint64_t bits = 0;
+
+    key.purpose = OCTO_DECIDE_MESSAGE_LATENCY;
+    key.attempt = world_attempt(world, &key);
+    if (network_is_cut(world, key.actor, key.target))
+        return;
+    if (network_strikes(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key), &bits)) {
+        record_fault(world, OCTO_FAULT_MESSAGE_LOST, key.actor, key.target, octo_key_hash(0, &key));
+        return;
+    }
+    const bool twice = network_strikes(world, &key, OCTO_DECIDE_MESSAGE_DUPLICATED,
+                                       world->drawing.duplicate_ppm, &bits);
+    launch(world, lane, &key, bytes, size);
+    if (!twice)
+        return;
+    record_fault(world, OCTO_FAULT_MESSAGE_DUPLICATED, key.actor, key.target,
+                 octo_key_hash(0, &key));
+    key.detail |= OCTO_MESSAGE_COPY;
+    launch(world, lane, &key, bytes, size);
 }
 
 void network_send(struct octo_world *world, octo_node_id from, octo_node_id to,
@@ -285,29 +311,33 @@ void network_send(struct octo_world *world, octo_node_id from, octo_node_id to,
     const enum octo_sim_share share = world_share(world, OCTO_SHARE_NETWORK);
     if (world->streams != NULL) {
         streams_send(world, from, to, bytes, size);
-        world_share(world, share);
+    } else {
+        name_next(world);
+        network_carry(world, OCTO_LANE_KERNEL, message_key(world, from, to, bytes, size), bytes,
+                      size);
+    }
+    world_share(world, share);
+}
+
+static void arrive(struct octo_world *world, const struct network_slot *slot)
+{
+    struct octo_event event = {
+        .kind = OCTO_EVENT_MESSAGE,
+        .message = {.bytes = slot->bytes, .size = slot->size},
+    };
+
+    world->deliveries++;
+    if (slot->lane == OCTO_LANE_RPC) {
+        rpc_received(world, slot->to, slot->from, slot->bytes, slot->size);
         return;
     }
-    struct octo_key key = message_key(world, from, to, bytes, size);
-    uint64_t bits = 0;
-
-    name_next(world);
-    if (network_is_cut(world, from, to))
-        goto done;
-    if (network_strikes(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key), &bits)) {
-        record_fault(world, OCTO_FAULT_MESSAGE_LOST, from, to, octo_key_hash(0, &key));
-        goto done;
+    if (slot->lane == OCTO_LANE_SHIP) {
+        shipping_received(world, slot->to, slot->from, slot->bytes, slot->size);
+        return;
     }
-    const bool twice = network_strikes(world, &key, OCTO_DECIDE_MESSAGE_DUPLICATED,
-                                       world->drawing.duplicate_ppm, &bits);
-    launch(world, &key, bytes, size);
-    if (twice) {
-        record_fault(world, OCTO_FAULT_MESSAGE_DUPLICATED, from, to, octo_key_hash(0, &key));
-        key.detail |= OCTO_MESSAGE_COPY;
-        launch(world, &key, bytes, size);
-    }
-done:
-    world_share(world, share);
+    world->network->arriving = slot->name;
+    host_step(world, slot->to, &event);
+    world->network->arriving = (struct network_name){0};
 }
 
 void network_arrive(struct octo_world *world, const struct octo_item *item)
@@ -320,14 +350,7 @@ void network_arrive(struct octo_world *world, const struct octo_item *item)
             world_put_off(world, host->paused_until, item);
             return;
         }
-        world->deliveries++;
-        struct octo_event event = {
-            .kind = OCTO_EVENT_MESSAGE,
-            .message = {.bytes = slot->bytes, .size = slot->size},
-        };
-        world->network->arriving = slot->name;
-        host_step(world, slot->to, &event);
-        world->network->arriving = (struct network_name){0};
+        arrive(world, slot);
     }
     slot_give(world->network, item->subject);
 }

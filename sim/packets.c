@@ -2,6 +2,7 @@
  *
  * A request carries no bytes: the command is made again from its two random words when it arrives.
  * A pool that is full loses the packet, as a network may. */
+#include "sim/network.h"
 #include "sim/clients.h"
 #include "sim/guard.h"
 
@@ -242,7 +243,8 @@ static void read_arrives(struct octo_world *world, uint32_t slot)
     struct client_packet *packet = packet_at(&world->clients->packets, slot);
     struct octo_event event = {
         .kind = OCTO_EVENT_READ,
-        .read = {.id = packet->session << READ_SLOT_BITS | (slot + 1)},
+        .read = {.id = packet->session << READ_SLOT_BITS | (slot + 1),
+                 .anywhere = leadership_follower_reads(world, client_number(packet->session))},
     };
 
     packet->waits = true;

@@ -229,6 +229,14 @@ static uint64_t calm_bits(const struct octo_key *key)
     case OCTO_DECIDE_NO_PRE_VOTE:
     case OCTO_DECIDE_NO_CHECK_QUORUM:
     case OCTO_DECIDE_NODE_ASKS:
+    case OCTO_DECIDE_SMALL_LOG:
+    case OCTO_DECIDE_LULL:
+    case OCTO_DECIDE_MEMBERS:
+    case OCTO_DECIDE_CHUNK:
+    case OCTO_DECIDE_TRANSFERS:
+    case OCTO_DECIDE_LEASES:
+    case OCTO_DECIDE_NEAR_READS:
+    case OCTO_DECIDE_CHURN:
     case OCTO_DECISION_COUNT:
         break;
     }

@@ -70,6 +70,8 @@ static const char *crash_word(uint8_t detail)
         return "elected";
     case OCTO_CRASH_TRUNCATED:
         return "truncated";
+    case OCTO_CRASH_OUTLASTS:
+        return "outlasts";
     default:
         return NULL;
     }

@@ -182,12 +182,12 @@ void world_at(struct octo_world *world, octo_time_ns time, enum octo_item_kind k
     case OCTO_ITEM_STREAM:
     case OCTO_ITEM_ENDPOINT:
     case OCTO_ITEM_ROOM:
+    case OCTO_ITEM_CHURN:
     case OCTO_ITEM_STEP:
-    case OCTO_ITEM_SHIP_FRAME:
     case OCTO_ITEM_SHIP_JOB:
     case OCTO_ITEM_SHIP_TIMER:
     case OCTO_ITEM_RPC:
-    case OCTO_ITEM_FRAME:
+    case OCTO_ITEM_LEAD:
         identity = octo_mix(subject) ^ token;
         break;
     }

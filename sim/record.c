@@ -67,6 +67,14 @@ static uint64_t event_chain(struct octo_world *world, uint64_t hash, const struc
         return chain(hash, event->read.id, 0);
     case OCTO_EVENT_SNAPSHOT:
         return hash;
+    case OCTO_EVENT_TRANSFER:
+    case OCTO_EVENT_CAMPAIGN:
+        return chain(hash, event->lead.id, event->lead.to);
+    case OCTO_EVENT_MEMBERS:
+        hash = chain(hash, event->members.token, event->members.change->id);
+        return chain(hash, event->members.change->kind,
+                     (uint64_t)event->members.change->learners << 32 |
+                         event->members.change->voters);
     }
     octo_assert(false); /* an event of an unknown kind */
     return hash;
@@ -135,6 +143,12 @@ static uint64_t effect_chain(uint64_t hash, const struct octo_effect *effect,
         return chain(hash, effect->read.time, 0);
     case OCTO_EFFECT_ABANDONED:
         return chain(hash, first, effect->abandoned.term);
+    case OCTO_EFFECT_LEAD:
+        return chain(hash, first | (uint64_t)effect->lead.leader << 16,
+                     (uint64_t)effect->lead.id << 32 | (uint32_t)effect->lead.status);
+    case OCTO_EFFECT_MEMBERS:
+        hash = chain(hash, first | (uint64_t)effect->members.leader << 16, effect->members.token);
+        return chain(hash, (uint32_t)effect->members.status, effect->members.index);
     }
     octo_assert(false); /* an effect of an unknown kind */
     return hash;

@@ -88,6 +88,9 @@ struct octo_config room_config(const struct octo_world *world, octo_node_id id)
     struct octo_config config = world->config;
 
     config.node_id = id;
+    config.node_count = id <= churn_voters(world) ? churn_voters(world) : 0; /* it joins */
+    if (tuning_has(&world->options.tuning, OCTO_TUNE_PRIORITIES))
+        config.priority = (id - 1) % (uint32_t)world->options.tuning.values[OCTO_TUNE_PRIORITIES];
     const bool begins = world->now < drawing->room_from_ns || !world->hosts[id].formatted;
     if (begins && config.limits_from_log) {
         config_apart(world, &config);
@@ -99,11 +102,24 @@ struct octo_config room_config(const struct octo_world *world, octo_node_id id)
     return config;
 }
 
+/* The last one is restarted, starts, and a leader says so in the log. */
+bool room_rises(const struct octo_world *world)
+{
+    const octo_time_ns from = world->drawing.room_from_ns;
+
+    return from != 0 && !world_healed(world) &&
+           world->now < from + (world->options.node_count + 2) * EACH_NS;
+}
+
 void room_item(struct octo_world *world, octo_node_id id)
 {
     const struct octo_host_node *host = &world->hosts[id];
 
-    if (!host->up || !host->formatted || world->quiet || world->stage.begun)
+    if (world->lull.on) {
+        world_at(world, world->now + EACH_NS, OCTO_ITEM_ROOM, id, 0);
+        return;
+    }
+    if (!host->up || !host->formatted || world_healed(world))
         return;
     if (host->roomy)
         return;
@@ -118,7 +134,8 @@ bool room_halted(struct octo_world *world, octo_node_id id, enum octo_err reason
     if (reason != OCTO_ERR_ROOM_SESSIONS && reason != OCTO_ERR_ROOM_RESULTS &&
         reason != OCTO_ERR_ROOM_MEMORY)
         return false;
-    if (world->config.limits_from_log) /* others said first what holds: it gets room, and returns */
+    /* Others said what holds before it came: it gets room, and returns. */
+    if (world->config.limits_from_log || churn_on(world))
         return true;
     octo_node_limits(world->hosts[id].node, &limits);
     octo_oracles_break(world->oracles, OCTO_PROPERTY_BOUNDED, world->events,

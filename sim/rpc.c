@@ -2,8 +2,10 @@
  *
  * Every request and every answer begins with a number of the simulator's, which the node's program
  * never sees: so it is known which request a handler runs for, and whose answer came. */
+#include "sim/network.h"
 #include "sim/rpc.h"
 #include "sim/rpc_tests.h"
+#include "sim/streams.h"
 
 #include <stdio.h>
 
@@ -11,9 +13,8 @@
 #define CONTENT_BYTES (NUMBER_BYTES + OCTO_RPC_TESTS_BYTES)
 #define FRAME_BYTES   (OCTO_RPC_HEADER_BYTES + CONTENT_BYTES)
 
-#define REQUESTS_MAX 32u   /* of a node, on their way */
-#define TASKS_MAX    24u   /* that wait at a node */
-#define PACKETS_MAX  8192u /* under way; more are lost */
+#define REQUESTS_MAX 32u /* of a node, on their way */
+#define TASKS_MAX    24u /* that wait at a node */
 
 #define TICK_NS     (4 * OCTO_MS) /* a node may ask something so often */
 #define ASKS_PPM    600000u       /* and does */
@@ -28,13 +29,6 @@
 
 #define SEED_SALT 0x6173632072706371ull
 #define NONE      UINT32_MAX
-
-struct packet {
-    octo_node_id from, to;
-    uint32_t size;
-    uint32_t next; /* free */
-    uint8_t bytes[FRAME_BYTES];
-};
 
 /* What the oracle knows of a request. */
 struct asked {
@@ -70,8 +64,6 @@ struct octo_world_rpc {
     const struct octo_rpc_tests *tests; /* a constant of the program */
     struct octo_rpc_config config;
     struct asker askers[OCTO_SIM_NODES_MAX + 1];
-    struct packet *packets[PACKETS_MAX];
-    uint32_t packet_count, free_packet;
     uint32_t asked_max, asked_count; /* numbers begin at 1 */
     uint32_t no_handler;             /* a number that has none */
     struct asked *asked;
@@ -170,8 +162,7 @@ size_t rpc_bytes(const struct octo_sim_options *options)
     const struct octo_rpc_config config = config_of(options, 1);
     if (asked_max(options) == 0)
         return 0;
-    return sizeof(struct octo_world_rpc) + PACKETS_MAX * sizeof(struct packet) +
-           asked_max(options) * sizeof(struct asked) +
+    return sizeof(struct octo_world_rpc) + asked_max(options) * sizeof(struct asked) +
            options->node_count * (octo_rpc_bytes(&config) + used->state_bytes) + 4096;
 }
 
@@ -186,7 +177,6 @@ bool rpc_create(struct octo_world *world)
     memset(rpc, 0, sizeof *rpc);
     rpc->tests = used;
     rpc->config = config_of(&world->options, 1);
-    rpc->free_packet = NONE;
     rpc->asked_max = max;
     rpc->asked = octo_arena_alloc(&world->arena, max * sizeof *rpc->asked);
     while (handler_find(rpc->tests, rpc->no_handler) != NULL)
@@ -204,77 +194,22 @@ bool rpc_create(struct octo_world *world)
 
 /* ---- The network ----------------------------------------------------------------------------- */
 
-/* A free packet's number; NONE: too many are under way. */
-static uint32_t packet_take(struct octo_world *world)
-{
-    struct octo_world_rpc *const rpc = world->rpc;
-    const uint32_t number = rpc->free_packet;
-    if (number != NONE) {
-        rpc->free_packet = rpc->packets[number]->next;
-        return number;
-    }
-    if (rpc->packet_count == PACKETS_MAX)
-        return NONE;
-    rpc->packets[rpc->packet_count] = octo_arena_alloc(&world->arena, sizeof(struct packet));
-    octo_assert(rpc->packets[rpc->packet_count] != NULL);
-    return rpc->packet_count++;
-}
-
-static void launch(struct octo_world *world, struct octo_key *key, const uint8_t *bytes,
-                   uint32_t size)
-{
-    uint64_t bits = 0;
-    const octo_time_ns late = network_late(world, key, size);
-    const uint32_t number = packet_take(world);
-    if (number == NONE) {
-        record_fault(world, OCTO_FAULT_MESSAGE_LOST, key->actor, key->target, size);
-        return;
-    }
-    struct packet *const packet = world->rpc->packets[number];
-    packet->from = key->actor;
-    packet->to = key->target;
-    packet->size = size;
-    memcpy(packet->bytes, bytes, size);
-    if (network_strikes(world, key, OCTO_DECIDE_MESSAGE_CORRUPTED, world->drawing.corrupt_ppm,
-                        &bits))
-        network_corrupt(world, packet->from, packet->to, packet->bytes, size, bits);
-    key->purpose = OCTO_DECIDE_MESSAGE_LATENCY;
-    const octo_time_ns when = world->now + late + network_latency(world, key);
-    world_at_named(world, when, OCTO_ITEM_FRAME, number, 0, octo_key_hash(0, key));
-}
-
 /* struct octo_rpc_link's. */
 static enum octo_err frame_send(void *context, octo_node_id to, const uint8_t *bytes, uint32_t size)
 {
     const struct sender *const sender = context;
     struct octo_world *const world = sender->world;
-    uint64_t bits = 0;
-    struct octo_key key = {
-        .purpose = OCTO_DECIDE_MESSAGE_LATENCY,
+    const struct octo_key key = {
         .detail = (uint8_t)(DETAIL_RPC + bytes[KIND_AT]),
         .actor = (uint8_t)sender->id,
         .target = (uint8_t)to,
         .incarnation = world->hosts[sender->id].incarnation,
         .identity = {octo_get_u64(bytes + NUMBER_AT)},
     };
-    octo_assert(size <= FRAME_BYTES);
+
     if (world->streams != NULL && to != sender->id)
         return streams_send_lane(world, sender->id, to, OCTO_LANE_RPC, bytes, size);
-    key.attempt = world_attempt(world, &key);
-    if (network_is_cut(world, sender->id, to))
-        return OCTO_ERR_OK;
-    if (network_strikes(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key), &bits)) {
-        record_fault(world, OCTO_FAULT_MESSAGE_LOST, sender->id, to, octo_key_hash(0, &key));
-        return OCTO_ERR_OK;
-    }
-    const bool twice = network_strikes(world, &key, OCTO_DECIDE_MESSAGE_DUPLICATED,
-                                       world->drawing.duplicate_ppm, &bits);
-    launch(world, &key, bytes, size);
-    if (twice) {
-        record_fault(world, OCTO_FAULT_MESSAGE_DUPLICATED, sender->id, to, octo_key_hash(0, &key));
-        key.detail |= OCTO_MESSAGE_COPY;
-        launch(world, &key, bytes, size);
-    }
+    network_carry(world, OCTO_LANE_RPC, key, bytes, size);
     return OCTO_ERR_OK;
 }
 
@@ -576,22 +511,6 @@ void rpc_received(struct octo_world *world, octo_node_id id, octo_node_id from,
     record_answer(world, bytes, size);
     octo_rpc_received(world->rpc->askers[id].rpc, &link, host_clock(world, id), from, bytes, size);
     drain(world, id);
-}
-
-void rpc_arrive(struct octo_world *world, const struct octo_item *item)
-{
-    struct octo_world_rpc *const rpc = world->rpc;
-    struct packet *const packet = rpc->packets[item->subject];
-    const octo_node_id to = packet->to;
-    if (rpc->askers[to].rpc != NULL && !network_is_cut(world, packet->from, to)) {
-        if (host_is_paused(world, to)) {
-            world_put_off(world, world->hosts[to].paused_until, item);
-            return;
-        }
-        rpc_received(world, to, packet->from, packet->bytes, packet->size);
-    }
-    packet->next = rpc->free_packet;
-    rpc->free_packet = item->subject;
 }
 
 void rpc_connected(struct octo_world *world, octo_node_id id, octo_node_id other, bool up)

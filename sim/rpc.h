@@ -13,11 +13,10 @@ bool rpc_create(struct octo_world *world) OCTO_MUST_USE; /* false: arena full */
 void rpc_start(struct octo_world *world, octo_node_id id);
 void rpc_stop(struct octo_world *world, octo_node_id id);
 
-/* Items of the queue: a node's turn, and a frame that arrives. */
-void rpc_turn(struct octo_world *world, const struct octo_item *item);
-void rpc_arrive(struct octo_world *world, const struct octo_item *item);
+void rpc_turn(struct octo_world *world, const struct octo_item *item); /* OCTO_ITEM_RPC */
 
-/* Over byte streams: what they bring, and whether they are connected. */
+/* rpc_received: a frame arrives at a node that is up. rpc_connected: over byte streams, whether
+ * frames can go. */
 void rpc_received(struct octo_world *world, octo_node_id id, octo_node_id from,
                   const uint8_t *bytes, uint32_t size);
 void rpc_connected(struct octo_world *world, octo_node_id id, octo_node_id other, bool up);

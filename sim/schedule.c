@@ -6,6 +6,7 @@
  * yet is forced, in every second window or in each, so that no run ends before each has struck
  * (finish.c waits for it).
  */
+#include "sim/network.h"
 #include "sim/schedule.h"
 
 #define FLAPS 6u /* of a flapping partition, about */
@@ -401,6 +402,7 @@ void schedule_end(struct octo_world *world)
     octo_assert(!world->quiet);
     world->quiet = true;
     world->quiet_since = world->now;
+    world->catching_up = (struct octo_catching_up){0};
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         host_clock_away(world, id, 0);
     schedule_heal(world, UINT32_MAX);

@@ -2,6 +2,8 @@
  * who are on every side unless a shape says otherwise. */
 #include "sim/world.h"
 
+#define COMPANY_PPM 400000u
+
 /* Sets of endpoints: bit n is endpoint n. */
 static uint16_t set_of_nodes(const struct octo_world *world)
 {
@@ -68,14 +70,18 @@ static void split_one_way(const struct octo_world *world, uint64_t bits, octo_no
         cut_all(side, other, links);
 }
 
-/* Alone, for the others; the clients still reach it, or do not. */
-static void isolate(const struct octo_world *world, uint64_t bits, octo_node_id node,
+/* The leader is cut off by itself or, where that leaves a majority, together with followers, who go
+ * on to take its entries; the clients still reach it, or do not. */
+static void isolate(const struct octo_world *world, uint64_t bits, octo_node_id leader,
                     uint16_t *links)
 {
-    const uint16_t alone = (uint16_t)(1u << node);
+    const uint32_t spared = (world->options.node_count - 1) / 2; /* by a majority */
     const uint16_t clients = octo_strikes(part(bits, 22), 300000) ? 1 : 0;
+    uint16_t side = (uint16_t)(1u << leader);
 
-    cut_both(alone, (uint16_t)((set_of_nodes(world) & ~alone) | clients), links);
+    if (spared > 1 && octo_strikes(part(bits, 28), COMPANY_PPM))
+        side |= some_nodes(world, part(bits, 29), spared - 1);
+    cut_both(side, (uint16_t)((set_of_nodes(world) & ~side) | clients), links);
 }
 
 /* Two halves that meet in one node; or, from five nodes on, a ring in which every node hears its

@@ -5,7 +5,8 @@
  * has arrived, whatever happens to either node; some are cancelled under way.
  */
 #include "kernel/ship/ship.h"
-#include "sim/world.h"
+#include "sim/network.h"
+#include "sim/shipping.h"
 
 #include <stdio.h>
 
@@ -25,15 +26,6 @@
 
 /* What is drawn for a cargo: identity[1] of its decisions. */
 enum { DRAW_FROM = 1, DRAW_TO, DRAW_SIZE, DRAW_CANCEL, DRAW_DAMAGE /* and the incarnation */ };
-
-#define FRAME_BYTES (PIECE_BYTES + OCTO_SHIP_FRAME_EXTRA)
-
-struct frame_slot {
-    struct frame_slot *next;
-    uint32_t size;
-    octo_node_id from, to;
-    uint8_t bytes[FRAME_BYTES];
-};
 
 enum cancel { CANCEL_NOBODY = 0, CANCEL_SENDER, CANCEL_RECEIVER };
 
@@ -67,7 +59,6 @@ struct octo_shipping {
     struct octo_ship_options options;
     size_t block_bytes;
     struct dock docks[OCTO_SIM_NODES_MAX + 1];
-    struct frame_slot *free_frames;
     uint32_t count;
     struct cargo *cargoes;
 };
@@ -111,60 +102,16 @@ static void wrong(struct octo_world *world, const struct cargo *cargo, const cha
 
 /* ---- Frames ---------------------------------------------------------------------------------- */
 
-static void launch(struct octo_world *world, struct octo_key *key, const uint8_t *bytes,
-                   uint32_t size)
-{
-    struct octo_shipping *const shipping = world->shipping;
-    struct frame_slot *slot = shipping->free_frames;
-    uint64_t bits = 0;
-    const octo_time_ns late = network_late(world, key, size);
-
-    if (slot != NULL)
-        shipping->free_frames = slot->next;
-    else
-        slot = octo_arena_alloc(&world->arena, sizeof *slot);
-    octo_assert(slot != NULL);
-    octo_assert(size <= sizeof slot->bytes);
-    slot->from = key->actor;
-    slot->to = key->target;
-    slot->size = size;
-    memcpy(slot->bytes, bytes, size);
-    if (network_strikes(world, key, OCTO_DECIDE_MESSAGE_CORRUPTED, world->drawing.corrupt_ppm,
-                        &bits))
-        network_corrupt(world, slot->from, slot->to, slot->bytes, slot->size, bits);
-    key->purpose = OCTO_DECIDE_MESSAGE_LATENCY;
-    const octo_time_ns when = world->now + late + network_latency(world, key);
-    world_at_named(world, when, OCTO_ITEM_SHIP_FRAME, 0,
-                   (uint64_t)((const uint8_t *)slot - (const uint8_t *)world),
-                   octo_key_hash(0, key));
-}
-
 static void frame_send(struct octo_world *world, octo_node_id from,
                        const struct octo_ship_event *event)
 {
-    struct octo_key key = {.purpose = OCTO_DECIDE_MESSAGE_LATENCY,
-                           .detail = DETAIL_FRAME,
-                           .actor = (uint8_t)from,
-                           .target = (uint8_t)event->node,
-                           .incarnation = world->hosts[from].incarnation,
-                           .identity = {octo_hash(event->bytes, event->size, 0)}};
-    uint64_t bits = 0;
+    const struct octo_key key = {.detail = DETAIL_FRAME,
+                                 .actor = (uint8_t)from,
+                                 .target = (uint8_t)event->node,
+                                 .incarnation = world->hosts[from].incarnation,
+                                 .identity = {octo_hash(event->bytes, event->size, 0)}};
 
-    key.attempt = world_attempt(world, &key);
-    if (network_is_cut(world, from, event->node))
-        return;
-    if (network_strikes(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key), &bits)) {
-        record_fault(world, OCTO_FAULT_MESSAGE_LOST, from, event->node, key.identity[0]);
-        return;
-    }
-    const bool twice = network_strikes(world, &key, OCTO_DECIDE_MESSAGE_DUPLICATED,
-                                       world->drawing.duplicate_ppm, &bits);
-    launch(world, &key, event->bytes, event->size);
-    if (!twice)
-        return;
-    record_fault(world, OCTO_FAULT_MESSAGE_DUPLICATED, from, event->node, key.identity[0]);
-    key.detail |= OCTO_MESSAGE_COPY;
-    launch(world, &key, event->bytes, event->size);
+    network_carry(world, OCTO_LANE_SHIP, key, event->bytes, event->size);
 }
 
 /* ---- What ships want ------------------------------------------------------------------------- */
@@ -332,22 +279,11 @@ static void offer(struct octo_world *world, uint32_t number)
     }
 }
 
-static void frame_arrive(struct octo_world *world, const struct octo_item *item)
+void shipping_received(struct octo_world *world, octo_node_id id, octo_node_id from,
+                       const uint8_t *bytes, uint32_t size)
 {
-    struct octo_shipping *const shipping = world->shipping;
-    struct frame_slot *const slot = (struct frame_slot *)(void *)((uint8_t *)world + item->token);
-    const struct dock *const dock = &shipping->docks[slot->to];
-
-    if (dock->ship != NULL && host_is_paused(world, slot->to)) {
-        world_put_off(world, world->hosts[slot->to].paused_until, item);
-        return;
-    }
-    if (dock->ship != NULL && !network_is_cut(world, slot->from, slot->to)) {
-        octo_ship_received(dock->ship, world->now, slot->from, slot->bytes, slot->size);
-        drain(world, slot->to);
-    }
-    slot->next = shipping->free_frames;
-    shipping->free_frames = slot;
+    octo_ship_received(world->shipping->docks[id].ship, world->now, from, bytes, size);
+    drain(world, id);
 }
 
 static void job_end(struct octo_world *world, const struct octo_item *item)
@@ -372,10 +308,6 @@ void shipping_item(struct octo_world *world, const struct octo_item *item)
 {
     const octo_node_id id = item->subject;
 
-    if (item->kind == OCTO_ITEM_SHIP_FRAME) {
-        frame_arrive(world, item);
-        return;
-    }
     if (id != 0 && host_is_paused(world, id)) {
         world_put_off(world, world->hosts[id].paused_until, item);
         return;

@@ -133,7 +133,15 @@ const char *octo_fault_text(enum octo_fault fault);
     T(ANSWERED_WITHIN, "require", "answered-within", NS, OCTO_MS, 600 * OCTO_SECOND)         \
     T(MACHINE_MEMORY, "storage", "machine-memory", BYTES, 65536, 268435456)                  \
     T(SHIPMENTS, "workload", "shipments", COUNT, 0, 200)                                     \
-    T(NODE_REQUESTS, "workload", "node-requests", COUNT, 1, 100000)
+    T(NODE_REQUESTS, "workload", "node-requests", COUNT, 1, 100000)                          \
+    T(LULL, "schedule", "lull", PPM, 10000, 990000)                                          \
+    T(TRANSFER_EACH, "consensus", "transfer-each", NS, 10 * OCTO_MS, 60 * OCTO_SECOND)       \
+    T(CAMPAIGN_EACH, "consensus", "campaign-each", NS, 10 * OCTO_MS, 60 * OCTO_SECOND)       \
+    T(LEASE_DRIFT, "consensus", "lease-drift", PPM, 1, OCTO_LEASE_DRIFT_MAX)                 \
+    T(FOLLOWER_READS, "clients", "follower-reads", PPM, 0, 1000000)                          \
+    T(VOTERS, "consensus", "voters", COUNT, 1, OCTO_SIM_NODES_MAX)                           \
+    T(CHUNK_BYTES, "storage", "chunk-bytes", BYTES, 512, 8192)                               \
+    T(PRIORITIES, "consensus", "priorities", COUNT, 2, OCTO_SIM_NODES_MAX)
 
 enum octo_tune {
 #define OCTO_TUNE_ENUM(name, section, key, unit, least, most) OCTO_TUNE_##name,

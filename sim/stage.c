@@ -8,9 +8,9 @@
  * allows: clients do not give up meanwhile. The core is a majority without impaired nodes; the
  * leader is left out of it more often than not, as it is what clients would miss.
  */
-#include "sim/world.h"
+#include "sim/network.h"
 
-#define STAGE_PPM  125000u /* of the seeds that nobody has told anything */
+#define STAGE_PPM  200000u /* of the seeds that nobody has told anything */
 #define LEADER_PPM 800000u
 #define ALL_PPM    500000u /* all outside the core break, not one of them */
 #define RAGGED_PPM 400000u /* and some of their links to the core are cut as well */
@@ -103,7 +103,7 @@ void stage_draw(struct octo_world *world)
     uint8_t fault = OCTO_FAULT_COUNT;
 
     *stage = (struct octo_stage){.drawn = false};
-    if (world->options.unbounded || world->options.node_count < 3)
+    if (world->options.unbounded || world->options.node_count < 3 || churn_on(world))
         return;
     const enum plan_answer answer = world_planned(world, &key, &stage->bits, &fault);
     if (answer == PLAN_NOTHING)
@@ -229,7 +229,7 @@ static octo_time_ns sound_since(const struct octo_world *world)
     return since;
 }
 
-static struct octo_service service_of(const struct octo_world *world)
+static struct octo_service service_of(const struct octo_world *world, uint32_t struck)
 {
     const struct octo_drawing *drawing = &world->drawing;
     const uint64_t slowest = 1000000 - drawing->clock_drift_ppm;
@@ -241,15 +241,17 @@ static struct octo_service service_of(const struct octo_world *world)
         .disk_ns = drawing->disk_latency_ns + drawing->disk_jitter_ns,
         .retry_ns = world->config.disk_retry_ns,
         .timeout_ns = drawing->timeout_ns,
+        .clocks_away = world->stage.fault == OCTO_FAULT_CLOCK_RUNS_AWAY ? struck : 0,
     };
 }
 
 void stage_begin(struct octo_world *world)
 {
     struct octo_stage *stage = &world->stage;
-    const struct octo_service service = service_of(world);
     const octo_node_id leader = host_leader(world);
     const uint32_t outside = outside_draw(world, leader);
+    const bool all = octo_strikes(part(stage->bits, PART_ALL), ALL_PPM);
+    const struct octo_service service = service_of(world, all ? count_of(outside) : 1);
 
     octo_assert(stage->drawn);
     octo_assert(!stage->begun);
@@ -260,7 +262,6 @@ void stage_begin(struct octo_world *world)
     schedule_heal(world, stage->core);
     octo_oracles_sound(world->oracles, &service, sound_since(world));
 
-    const bool all = octo_strikes(part(stage->bits, PART_ALL), ALL_PPM);
     stage->ragged = octo_strikes(part(stage->bits, PART_RAGGED), RAGGED_PPM);
     octo_node_id first = leader;
     while (first == 0 || (outside & 1u << first) == 0)

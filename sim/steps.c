@@ -4,7 +4,7 @@
  * has come, by what the nodes declare; while there is none the step waits for one. What lasts, as a
  * cut, is what all steps together have begun and not ended: several may cut one link.
  */
-#include "sim/world.h"
+#include "sim/network.h"
 
 #define LOOK_NS    (10 * OCTO_MS) /* until a leader is looked for again */
 #define WAIT_NS    (10 * OCTO_SECOND)

@@ -6,6 +6,8 @@
  * patience. A process that is killed closes its connections; one that loses power says nothing, and
  * whoever writes to it learns that it is gone when its machine is there again.
  */
+#include "sim/network.h"
+#include "sim/streams.h"
 #include "sim/rpc.h"
 
 #define CONNECTIONS_MAX 1024u

@@ -1,5 +1,6 @@
 /* The trace as text: one line for each event, effect and fault, in fixed columns (docs/trace.md),
  * and the picture of one node. */
+#include "sim/network.h"
 #include "sim/guard.h"
 
 #include <inttypes.h>
@@ -232,6 +233,19 @@ static void line_event(const struct octo_world *world, octo_node_id id,
     case OCTO_EVENT_SNAPSHOT:
         begin(world, id, "snapshot", &line);
         break;
+    case OCTO_EVENT_TRANSFER:
+        begin(world, id, "transfer", &line);
+        add(&line, "to=%u", event->lead.to);
+        break;
+    case OCTO_EVENT_CAMPAIGN:
+        begin(world, id, "campaign", &line);
+        break;
+    case OCTO_EVENT_MEMBERS:
+        begin(world, id, "members", &line);
+        add(&line, "token=%" PRIu64 " change=%u id=%" PRIu64 " voters=%u learners=%u",
+            event->members.token, event->members.change->kind, event->members.change->id,
+            event->members.change->voters, event->members.change->learners);
+        break;
     }
     end(world, &line);
 }
@@ -284,6 +298,15 @@ static void line_effect(const struct octo_world *world, octo_node_id id,
         begin(world, id, "  session", &line);
         add(&line, "token=%" PRIu64 " client=%" PRIu64 " %s", effect->session.token,
             effect->session.client, octo_err_text(effect->session.status));
+        break;
+    case OCTO_EFFECT_LEAD:
+        begin(world, id, "  lead", &line);
+        add(&line, "%s leader=%u", octo_err_text(effect->lead.status), effect->lead.leader);
+        break;
+    case OCTO_EFFECT_MEMBERS:
+        begin(world, id, "  members", &line);
+        add(&line, "token=%" PRIu64 " %s", effect->members.token,
+            octo_err_text(effect->members.status));
         break;
     }
     end(world, &line);

@@ -307,8 +307,10 @@ void tuning_apply(struct octo_world *world)
         if (tuning->steps[i].action == OCTO_SIM_CLOCK)
             world->drawing.clockless = false;
     }
+    tune_small(tuning, OCTO_TUNE_LEASE_DRIFT, &config->lease_drift_ppm);
     tune_small(tuning, OCTO_TUNE_SNAPSHOT_ENTRIES, &config->snapshot_entries);
     tune_small(tuning, OCTO_TUNE_KEEP_ENTRIES, &config->log_keep_entries);
+    tune_small(tuning, OCTO_TUNE_CHUNK_BYTES, &config->snapshot_chunk_bytes);
     tune_small(tuning, OCTO_TUNE_SEGMENT_BYTES, &config->segment_bytes);
     tune_small(tuning, OCTO_TUNE_SECTOR_BYTES, &world->drawing.sector_bytes);
     sectors_grow(config, world->drawing.sector_bytes);

@@ -1,9 +1,12 @@
 /* The world: made in one block, stepped item by item, copied whole. */
+#include "sim/network.h"
+#include "sim/streams.h"
 #include "sim/guard.h"
 #include "sim/models.h"
 
 #include "sim/plan.h"
 #include "sim/rpc.h"
+#include "sim/shipping.h"
 
 #include <time.h>
 
@@ -163,10 +166,12 @@ static bool parts_make(struct octo_world *world)
         world->network == NULL || !streams_create(world) || !rpc_create(world))
         return false;
     drawing_make(world); /* the configuration's, too */
+    churn_begin(world);
     if (!effects_make(world) || !oracles_make(world))
         return false;
     octo_oracles_drift(world->oracles, world->drawing.clock_drift_ppm);
     octo_oracles_limits(world->oracles, &world->drawing.limits);
+    octo_oracles_members(world->oracles, churn_voters(world));
     room_begin(world);
     ledger_tell(world);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
@@ -210,6 +215,7 @@ static struct octo_world *world_create(void *block, size_t size,
     clients_begin(world);
     schedule_begin(world);
     steps_begin(world);
+    leadership_begin(world);
     return world;
 }
 
@@ -243,7 +249,7 @@ static void world_dispatch(struct octo_world *world, const struct octo_item *ite
         return;
     case OCTO_ITEM_START:
         if (!host->up && host->incarnation == item->token &&
-            !steps_ail(world, item->subject, OCTO_SIM_STOP))
+            !steps_ail(world, item->subject, OCTO_SIM_STOP) && !crash_outlasts(world, item))
             host_start(world, item->subject);
         return;
     case OCTO_ITEM_RESUME:
@@ -265,6 +271,9 @@ static void world_dispatch(struct octo_world *world, const struct octo_item *ite
     case OCTO_ITEM_FINISH:
         finish_look(world);
         return;
+    case OCTO_ITEM_CHURN:
+        churn_item(world, item->token);
+        return;
     case OCTO_ITEM_ROOM:
         room_item(world, item->subject);
         return;
@@ -281,7 +290,6 @@ static void world_dispatch(struct octo_world *world, const struct octo_item *ite
     case OCTO_ITEM_ENDPOINT:
         streams_timer(world, item);
         return;
-    case OCTO_ITEM_SHIP_FRAME:
     case OCTO_ITEM_SHIP_JOB:
     case OCTO_ITEM_SHIP_TIMER:
         shipping_item(world, item);
@@ -289,8 +297,8 @@ static void world_dispatch(struct octo_world *world, const struct octo_item *ite
     case OCTO_ITEM_RPC:
         rpc_turn(world, item);
         return;
-    case OCTO_ITEM_FRAME:
-        rpc_arrive(world, item);
+    case OCTO_ITEM_LEAD:
+        leadership_item(world, item->subject, item->token);
         return;
     }
     octo_assert(false); /* an item of an unknown kind */

@@ -11,11 +11,11 @@
  * chances), drawing.c (swarm: what is on, how much), schedule.c (crash, partition and pause
  * windows), shapes.c (what a partition cuts), tuning.c (what a scenario sets), ledger.c (which
  * damage is within the budget), damage.c (what befalls whole disks), clients.c and packets.c
- * (sessions, retries, history, what travels), stage.c (what breaks for good), steps.c (what happens
- * at named times), finish.c (quiet tail, liveness, non-vacuous), guard.c (a user's machine,
- * watched), own.c and models.c (by what its own tests say), asking.c (and asked as they do),
- * record.c (trace hash), wide.c (its XXH3), text.c (trace text, dump), result.c, names.c, panic.c
- * (a broken assert becomes a verdict).
+ * (sessions, retries, history, what travels), stage.c (what breaks for good), lull.c (a pause half
+ * way), steps.c (what happens at named times), finish.c (quiet tail, liveness, non-vacuous),
+ * guard.c (a user's machine, watched), own.c and models.c (by what its own tests say), asking.c
+ * (and asked as they do), record.c (trace hash), wide.c (its XXH3), text.c (trace text, dump),
+ * result.c, names.c, panic.c (a broken assert becomes a verdict).
  */
 #ifndef OCTO_SIM_WORLD_H
 #define OCTO_SIM_WORLD_H
@@ -44,11 +44,12 @@ enum octo_item_kind {
     OCTO_ITEM_ENDPOINT = 13, /* a transport's deadline; subject = node, token = its generation */
     OCTO_ITEM_ROOM = 14,     /* subject = node: it is restarted, to have more room */
     OCTO_ITEM_STEP = 15,     /* subject = number of a scenario's step, token = it ends */
-    OCTO_ITEM_SHIP_FRAME = 16, /* token: where the frame is in the block */
-    OCTO_ITEM_SHIP_JOB = 17,   /* subject = node; token = incarnation << 40 | job << 8 | place */
+    OCTO_ITEM_SHIP_JOB = 17, /* subject = node; token = incarnation << 40 | job << 8 | place */
     OCTO_ITEM_SHIP_TIMER = 18, /* subject = node, token = its generation; 0: cargo token begins */
+    OCTO_ITEM_LEAD =
+        20, /* somebody wants another leader; subject = how often, token = what is asked */
+    OCTO_ITEM_CHURN = 21, /* token = number of the change of members that is due */
     OCTO_ITEM_RPC = 19,   /* subject = node whose program asks others; token = its generation */
-    OCTO_ITEM_FRAME = 20, /* one of its frames arrives; subject = packet */
 };
 
 struct octo_item {
@@ -85,6 +86,7 @@ struct octo_drawing {
     octo_time_ns window_ns;       /* fault windows: one decision per kind and window */
     uint32_t crash_ppm, partition_ppm, pause_ppm; /* per window */
     octo_time_ns down_ns, cut_ns, pause_ns;       /* largest lengths */
+    uint32_t outlast_ppm; /* of crashes: the node stays down until the next term has begun */
     octo_time_ns clock_offset_ns;
     uint32_t clock_drift_ppm;
     bool clockless;        /* the hosts have no wall clocks */
@@ -107,7 +109,10 @@ struct octo_drawing {
     uint64_t bandwidth_bytes; /* a second, of each link between nodes; 0: no limit */
     uint32_t crash_count;     /* nodes that a scheduled crash strikes at once */
     struct octo_workload workload;
-    octo_node_id victim; /* OCTO_SIM_TARGET_SAME: whom; else 0 */
+    octo_time_ns lead_asked_ns[2]; /* how often for a transfer, for a campaign; 0: never */
+    uint32_t voters;               /* at first, where members change; else 0 */
+    uint32_t near_reads_ppm;       /* clients that read at a node of their own */
+    octo_node_id victim;           /* OCTO_SIM_TARGET_SAME: whom; else 0 */
 };
 
 /* ---- Hosts ------------------------------------------------------------------------------------
@@ -124,6 +129,8 @@ struct octo_host_node {
     bool
         ailed; /* its disk has failed, lied or been full; what a power loss does is no such thing */
     uint32_t crashes;
+    octo_term outlasts;        /* it stays down while nobody leads a later term than this one */
+    octo_time_ns outlasts_to;  /* or until then; 0: it does not wait for that */
     bool ready_seen;           /* READY came in this incarnation */
     uint64_t lies_before;      /* that its disk was given until this incarnation began */
     octo_time_ns paused_until; /* events for a paused node are put off to here, in order */
@@ -199,6 +206,22 @@ struct octo_stage {
     octo_time_ns began;
 };
 
+/* ---- The lull: half way faults pause, and the cluster is judged as in the end (lull.c) ----------
+ */
+
+struct octo_lull {
+    bool drawn, on, over;
+    uint32_t operations; /* that begin before it */
+    octo_time_ns began;
+};
+
+/* How far nodes have come that were behind when clients had nothing left to ask (finish.c). */
+struct octo_catching_up {
+    octo_index to;    /* what was committed then; 0: clients still ask */
+    uint64_t reached; /* by all nodes together */
+    octo_time_ns at;  /* when the last of it was */
+};
+
 /* ---- Steps: what a scenario does at named times (steps.c) ---------------------------------------
  */
 
@@ -253,13 +276,17 @@ struct octo_world {
     struct octo_schedule schedule;
     struct octo_ledger ledger;
     struct octo_stage stage;
+    struct octo_lull lull;
+    struct octo_catching_up catching_up;
     struct octo_steps steps;
+    octo_time_ns churn_ns; /* from one change of members to the next */
     struct octo_attempts *attempts;
     struct octo_world_plan *plan; /* NULL: the seed alone */
     struct octo_oracles *oracles;
     uint64_t faults[OCTO_FAULT_COUNT];
     uint64_t marks[OCTO_MARK_COUNT]; /* of incarnations that have ended */
     uint32_t elections, crashes, restarts;
+    uint32_t lead_asks; /* for a transfer or a campaign */
     uint64_t deliveries;
     uint64_t excuses[OCTO_EXCUSE_COUNT];
     uint64_t items, items_max; /* taken from the queue so far; a run that needs more does not end */
@@ -269,14 +296,20 @@ struct octo_world {
     struct guard *guard; /* NULL: the built-in machine, which goes without */
 };
 
+/* Nothing ails anybody, and the cluster has to come to rest: in a lull, and in the end. */
+static inline bool world_rests(const struct octo_world *world)
+{
+    return world->quiet || world->lull.on;
+}
+
 /* What had struck is over. */
 static inline bool world_healed(const struct octo_world *world)
 {
-    return world->quiet || world->stage.begun;
+    return world_rests(world) || world->stage.begun;
 }
 
-/* No fault strikes now: it is too early, too late, the stage or the quiet tail. What has struck
- * goes on. */
+/* No fault strikes now: it is too early, too late, a lull, the stage or the quiet tail. What has
+ * struck goes on. */
 static inline bool world_calm(const struct octo_world *world)
 {
     return world_healed(world) || world->now < world->drawing.faults_from_ns ||
@@ -348,59 +381,6 @@ uint32_t queue_count(const struct octo_queue *queue);
 
 struct octo_attempts *attempts_create(struct octo_arena *arena) OCTO_MUST_USE;
 
-/* network.c. Links are directed. Endpoints are nodes 1 .. n, and 0 for all clients. */
-void network_send(struct octo_world *world, octo_node_id from, octo_node_id to,
-                  const uint8_t *bytes, uint32_t size);
-void network_arrive(struct octo_world *world, const struct octo_item *item); /* OCTO_ITEM_MESSAGE */
-struct octo_network *network_create(struct octo_arena *arena, uint32_t message_bytes_max);
-bool network_is_cut(const struct octo_world *world, octo_node_id from, octo_node_id to);
-void network_cut(struct octo_world *world, octo_node_id from, octo_node_id to, bool cut);
-void network_heal(struct octo_world *world); /* removes every cut */
-/* Which of the messages of which event a message is. network_name: of the one that arrives, or that
- * is being sent; of none, and over byte streams, the number is 0. */
-struct network_name {
-    uint64_t event;
-    uint32_t number; /* from 1 */
-};
-struct network_name network_name(const struct octo_world *world, bool arriving);
-/* What a scenario says of the link of the key's two ends; how often it loses a message, in all. */
-const struct octo_sim_link *network_link(const struct octo_world *world,
-                                         const struct octo_key *key);
-uint32_t network_loss(const struct octo_world *world, const struct octo_key *key);
-/* latency of one message or client packet on a link: base + jitter, by the decision under key. */
-octo_time_ns network_latency(struct octo_world *world, const struct octo_key *key);
-
-/* network_strikes asks about one kind of fault of the message under key: false at once when it is
- * off. network_late: how much longer than usual it takes. network_corrupt flips one to three bits,
- * drawn from what the decision left over. */
-bool network_strikes(struct octo_world *world, struct octo_key *key, enum octo_decision purpose,
-                     uint32_t ppm, uint64_t *bits);
-octo_time_ns network_late(struct octo_world *world, struct octo_key *key, uint32_t size);
-void network_corrupt(struct octo_world *world, octo_node_id from, octo_node_id to, uint8_t *bytes,
-                     uint32_t size, uint64_t bits);
-
-/* streams.c, with options.transport; without, start and stop do nothing. streams_bytes: memory that
- * it needs besides. streams_start and streams_stop go with a node's process. */
-size_t streams_bytes(const struct octo_sim_options *options, const struct octo_config *config);
-bool streams_create(struct octo_world *world) OCTO_MUST_USE; /* false: arena full, no transport */
-void streams_start(struct octo_world *world, octo_node_id id);
-void streams_stop(struct octo_world *world, octo_node_id id, bool power_loss);
-void streams_send(struct octo_world *world, octo_node_id from, octo_node_id to,
-                  const uint8_t *bytes, uint32_t size);
-enum octo_err streams_send_lane(struct octo_world *world, octo_node_id from, octo_node_id to,
-                                enum octo_lane lane, const uint8_t *bytes, uint32_t size);
-void streams_item(struct octo_world *world, const struct octo_item *item);  /* OCTO_ITEM_STREAM */
-void streams_timer(struct octo_world *world, const struct octo_item *item); /* OCTO_ITEM_ENDPOINT */
-
-/* shipping.c, with OCTO_TUNE_SHIPMENTS; without, all do nothing. shipping_start and shipping_stop
- * go with a node's process. shipping_rests: every shipment between nodes that are up has ended, and
- * nothing is left of it; false: `why` says which has not. */
-bool shipping_create(struct octo_world *world) OCTO_MUST_USE; /* false: arena full */
-void shipping_start(struct octo_world *world, octo_node_id id);
-void shipping_stop(struct octo_world *world, octo_node_id id, bool power_loss);
-void shipping_item(struct octo_world *world, const struct octo_item *item); /* OCTO_ITEM_SHIP_... */
-bool shipping_rests(const struct octo_world *world, char *why, size_t size);
-
 /* host.c. host_start: a boot event of a new incarnation; counts a restart. host_stop: a crash; it
  * records POWER_LOSS or KILL, and CRASH_IN_RECOVERY, and counts; START is the caller's to schedule.
  * host_pause records PAUSE and schedules RESUME. A node that is down stays as it is. */
@@ -468,9 +448,10 @@ enum octo_fault schedule_missing(const struct octo_world *world);
 
 /* crashes.c. schedule_cycles_over: every node has crashed as often as the options ask.
  * schedule_crash: a crash that another fault brings along; the node starts again within the
- * drawing's down_ns. */
+ * drawing's down_ns. crash_outlasts: START, `item`, comes too early, and is put off. */
 bool schedule_cycles_over(const struct octo_world *world);
 void schedule_crash(struct octo_world *world, octo_node_id id, bool power_loss, uint64_t bits);
+bool crash_outlasts(struct octo_world *world, const struct octo_item *item);
 
 /* ledger.c */
 void ledger_draw(struct octo_world *world);
@@ -496,6 +477,18 @@ bool damage_possible(const struct octo_world *world, enum octo_fault kind);
  * one side by itself, of the shapes that have one; 0: as drawn. */
 void shape_links(const struct octo_world *world, enum octo_fault shape, uint64_t bits,
                  octo_node_id leader, octo_node_id alone, uint16_t links[OCTO_SIM_NODES_MAX + 1]);
+
+/* lull.c. lull_draw: whether there is one, after the stage's. lull_due: it is time; lull_begin, and
+ * lull_end when the cluster has come to rest. lull_ahead: operations wait for it, or for its end.
+ */
+void lull_draw(struct octo_world *world);
+bool lull_due(const struct octo_world *world);
+void lull_begin(struct octo_world *world);
+void lull_end(struct octo_world *world);
+static inline bool lull_ahead(const struct octo_world *world)
+{
+    return world->lull.drawn && !world->lull.over && !world->quiet && !world->stage.begun;
+}
 
 /* stage.c. stage_draw: whether there is one. stage_begin: now. stage_strikes: this is what ails the
  * node. stage_late, stage_crawl: how much longer what it says, and what its disk does, takes.
@@ -567,15 +560,34 @@ void clients_count(const struct octo_world *world, uint32_t *acked, uint32_t *fa
 /* result.c: the marks of every incarnation so far. */
 void world_marks(const struct octo_world *world, uint64_t marks[OCTO_MARK_COUNT]);
 
+/* churn.c. churn_draw, churn_on: whether members change. churn_voters: so many nodes vote at first.
+ * churn_begin sets the changes going, churn_item is one of them. churn_outside: the node is no
+ * member now. */
+void churn_draw(struct octo_world *world);
+bool churn_on(const struct octo_world *world);
+uint32_t churn_voters(const struct octo_world *world);
+void churn_begin(struct octo_world *world);
+void churn_item(struct octo_world *world, uint64_t turn);
+bool churn_outside(const struct octo_world *world, octo_node_id id);
+
 /* room.c. room_draw: which sessions the cluster opens, and how much room nodes begin with.
  * room_begin sets the restarts going that give them more, room_item is one of them. room_config is
- * what a node is started with now. room_halted judges a halt for want of room; false: it was
+ * what a node is started with now. room_rises: nodes are about to have more. room_halted judges a
+ * halt for want of room; false: it was
  * for something else. */
 void room_draw(struct octo_world *world);
 void room_begin(struct octo_world *world);
 void room_item(struct octo_world *world, octo_node_id id);
+bool room_rises(const struct octo_world *world);
 struct octo_config room_config(const struct octo_world *world, octo_node_id id);
 bool room_halted(struct octo_world *world, octo_node_id id, enum octo_err reason);
+
+/* leadership.c: OCTO_ITEM_LEAD. leadership_follower_reads: this client reads at a node of its own,
+ * whoever leads. */
+void leadership_draw(struct octo_world *world);
+void leadership_begin(struct octo_world *world);
+void leadership_item(struct octo_world *world, uint32_t number, uint64_t what);
+bool leadership_follower_reads(const struct octo_world *world, uint32_t client);
 
 /* finish.c: OCTO_ITEM_FINISH, looked at every few virtual ms of the quiet tail. */
 void finish_look(struct octo_world *world);

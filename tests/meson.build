@@ -17,6 +17,7 @@ unit_tests = {
   'config': [hook, kernel],
   'decision': [[], sim],
   'drawing': [[], sim],
+  'lull': [[], sim],
   'gateway': [hook, gateway],
   'history': [hook, history],
   'identity': [hook, vfs],
@@ -27,11 +28,14 @@ unit_tests = {
   'kv_calls': [hook, kernel],
   'kv_model': [hook, kernel],
   'kv_scan': [hook, kernel],
+  'lease': [hook, vfs],
   'limits': [hook, kernel],
   'linearizable': [hook, oracle],
   'load': [files('../tools/load/answer.c', '../tools/load/histogram.c', '../tools/load/pace.c'), kernel],
   'log': [hook, kernel],
   'log_time': [hook, vfs],
+  'members': [hook, kernel],
+  'membership': [hook, vfs],
   'memory': [hook, kernel],
   'noise': [hook, transport],
   'oracles': [hook, oracle],
@@ -63,6 +67,7 @@ unit_tests = {
   'simdisk_lies': [hook, vfs],
   'simdisk_model': [hook, vfs],
   'step': [hook, kernel],
+  'transfer': [hook, vfs],
   'transport': [hook, transport],
   'transport_refusals': [hook, transport],
   'view': [[], view],
@@ -89,11 +94,13 @@ if posixdisk_sources.length() > 0
     'posixdisk': [hook, posixdisk],
     'posixnode': [hook, posixdisk],
     'service': [hook, shim],
+    'service_members': [hook, shim],
     'ships': [hook, shim],
     'shim_keeper': [hook, shim],
     'shim_log': [hook, shim],
     'shim_meter': [hook, shim],
     'shim_options': [hook, shim],
+    'shim_roster': [hook, shim],
   }
 endif
 
@@ -147,6 +154,16 @@ test('own-machine', python, args: [files('cli/test_own_machine.py'), own_machine
   shim_sources.length() > 0 ? lease_example : 'none', octo_sim], suite: 'cli', timeout: 300, env: test_env)
 
 test('released', python, args: [files('cli/test_released.py'), octo_sim, octo_farm], suite: 'cli', env: test_env)
+# Nodes of the release and of this tree in one cluster.
+upgrade = executable('upgrade', 'upgrade/main.c', dependencies: cc.find_library('dl', required: false), kwargs: plain,
+  c_args: ['-D_GNU_SOURCE'])
+upgrade_new = shared_module('upgrade-new', 'upgrade/host.c', dependencies: kernel, name_prefix: '', kwargs: plain,
+  c_args: ['-D_GNU_SOURCE'])
+upgrade_old = custom_target('upgrade-1b6dbea.so', output: 'upgrade-1b6dbea.so', depend_files: files('upgrade/host.c', 'upgrade/host.h'),
+  input: ['upgrade/build.py', 'released/1b6dbea-kernel.tar.xz'],
+  command: [python, '@INPUT0@', '@INPUT1@', '@OUTPUT@', cc.cmd_array()])
+test('upgrade', upgrade, args: [upgrade_old, upgrade_new, '30'], suite: 'cli', timeout: 120, env: test_env)
+
 test('saved-files', python, args: [files('cli/test_saved_files.py'), octo_sim], suite: 'cli', env: test_env)
 
 test('octo-sim', python, args: [files('cli/test_octo_sim.py'), octo_sim], suite: 'cli', timeout: 300,

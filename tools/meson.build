@@ -86,7 +86,7 @@ if shim_sources.length() > 0
   octod = executable('octod', 'octod.c', 'octod/settings.c', dependencies: [shim, transport, command],
     c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
     install: true)
-  octoctl = executable('octoctl', 'octoctl.c', 'octoctl/backup.c', 'octod/settings.c',
+  octoctl = executable('octoctl', 'octoctl.c', 'octoctl/backup.c', 'octoctl/members.c', 'octoctl/transfer.c', 'octod/settings.c',
     'octod/status.c', dependencies: [shim, transport, command, wal_tool, dependency('jansson')],
     c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
     install: true)

@@ -19,10 +19,16 @@ static const char usage[] =
     "       octoctl init --config FILE     makes a node's directory, once\n"
     "       octoctl status [--json] DIR... shows how the nodes on these directories are\n"
     "       octoctl stop DIR...            stops them in order, and waits until they have ended\n"
+    "       octoctl transfer DIR [NODE]    has a leader hand over, before it is stopped\n"
+    "       octoctl members DIR [add|promote N|demote N|remove N]\n"
+    "                                      shows who belongs to the cluster, or changes it\n"
+    "       octoctl campaign DIR           has a node stand for election, if nobody leads\n"
     "       octoctl snapshot DIR...        has them take snapshots\n"
     "       octoctl backup DIR -o FILE     copies a node's state into a file\n"
     "       octoctl restore --config FILE BACKUP\n"
     "                                      makes a node's directory of a backup: a new cluster\n"
+    "       octoctl recover PLACE... -o FILE\n"
+    "                                      when a majority is lost: a backup of what is left\n"
     "       octoctl wal dump|verify|explain DIR\n"
     "                                      looks at a node's files: octo-wal\n"
     "\n"
@@ -222,9 +228,13 @@ int main(int argc, char **argv)
                     {"init", init},
                     {"status", status},
                     {"stop", stop},
+                    {"transfer", octoctl_transfer},
+                    {"campaign", octoctl_campaign},
+                    {"members", octoctl_members},
                     {"snapshot", octoctl_snapshot},
                     {"backup", octoctl_backup},
                     {"restore", octoctl_restore},
+                    {"recover", octoctl_recover},
                     {"wal", wal}};
     char quoted[80];
 

@@ -62,13 +62,27 @@ static void event_clear(struct octo_posixdisk *disk)
     disk->raised = false;
 }
 
+/* Notes that the write submitted last is to the other topic's same place, if it is. */
+static void twin_find(struct octo_posixdisk *disk, struct posixdisk_pending *pending)
+{
+    struct posixdisk_pending *last = disk->last;
+    if (last != NULL && last->twin == NULL && last->op.file.kind != pending->op.file.kind &&
+        last->op.file.number == pending->op.file.number && last->op.offset == pending->op.offset) {
+        last->twin = pending;
+        pending->twin = last;
+    }
+    disk->last = pending;
+}
+
 /* A batch goes to both topics, and the log waits for both: the owner is woken once. */
 static void done_add(struct octo_posixdisk *disk, struct posixdisk_pending *pending)
 {
-    if (posixdisk_log_write(disk, &pending->op))
-        disk->log_writing--;
+    if (disk->last == pending)
+        disk->last = NULL;
     list_add(&disk->done, pending);
-    if (disk->log_writing == 0 || !posixdisk_log_write(disk, &pending->op))
+    if (pending->twin != NULL)
+        pending->twin->twin = NULL;
+    else
         event_raise(disk);
 }
 
@@ -213,7 +227,7 @@ enum octo_err octo_posixdisk_submit(struct octo_posixdisk *disk, const struct oc
         *pending = (struct posixdisk_pending){.op = *op, .answer = answer};
         disk->in_flight++;
         if (posixdisk_log_write(disk, op))
-            disk->log_writing++;
+            twin_find(disk, pending);
         list_add(over ? &disk->done : &disk->todo, pending);
     }
     pthread_mutex_unlock(&disk->queue_lock);

@@ -42,9 +42,20 @@ struct posixdisk_buffer {
     uint32_t size;
 };
 
+/* Writes that are synced as well go through an open file description of their own. Linux tells of a
+ * failed write-back once in each: of two syncs under way in one, either could be told what is the
+ * other's, and both may have bytes in it. Some stay open for the next write. */
+#define POSIXDISK_WRITERS_MAX 16u
+
+struct posixdisk_writer {
+    struct posixdisk_file *file;
+    int descriptor;
+};
+
 /* An operation between submit and the return of its completion. */
 struct posixdisk_pending {
     struct posixdisk_pending *next; /* in whichever list it is */
+    struct posixdisk_pending *twin; /* the same batch's write to the other topic, if not done yet */
     struct octo_disk_op op;
     enum octo_err result;
     uint32_t length;
@@ -71,13 +82,15 @@ struct octo_posixdisk {
     pthread_mutex_t files_lock;
     struct posixdisk_file *files; /* most recently used first */
     uint32_t open_count;
+    struct posixdisk_writer writers[POSIXDISK_WRITERS_MAX]; /* idle, most recently used last */
+    uint32_t writer_count;
 
     pthread_mutex_t queue_lock;
     pthread_cond_t submitted;
     struct posixdisk_list free, todo, done;
-    uint32_t in_flight;   /* submitted and not yet returned */
-    uint32_t log_writing; /* WRITEs to the log that are synced as well, not yet done */
-    bool raised;          /* `event` is not 0 */
+    uint32_t in_flight;             /* submitted and not yet returned */
+    struct posixdisk_pending *last; /* submitted WRITE that is synced as well, if not done yet */
+    bool raised;                    /* `event` is not 0 */
     bool closing;
 
     struct posixdisk_pending *pending; /* all of them */
@@ -115,8 +128,13 @@ void posixdisk_file_release(struct octo_posixdisk *disk, struct posixdisk_file *
 /* posixdisk_file_direct: a descriptor of the file with O_DIRECT, -1 if the system has none. */
 int posixdisk_file_direct(struct octo_posixdisk *disk, struct posixdisk_file *file);
 
-/* posixdisk_file_changed counts a change before the use ends. */
-void posixdisk_file_changed(struct octo_posixdisk *disk, struct posixdisk_file *file);
+/* posixdisk_writer_take: a descriptor of the file for one write and its sync; else -errno. */
+int posixdisk_writer_take(struct octo_posixdisk *disk, struct posixdisk_file *file);
+
+/* posixdisk_writer_give takes it back. Not `good`: its content may have changed and is not durable,
+ * and no other descriptor that stayed open is to tell of that again. */
+void posixdisk_writer_give(struct octo_posixdisk *disk, struct posixdisk_file *file, int descriptor,
+                           bool good);
 
 /* posixdisk_durable: no change of the file called name waits for a sync. False if that is not known
  * at once. */
@@ -167,7 +185,7 @@ enum octo_err posixdisk_allocate(struct octo_posixdisk *disk, struct posixdisk_f
 
 /* posixdisk_write writes until all is done or an error comes (*error, else 0), and returns the
  * bytes written. What is aligned goes to `direct`, a posixdisk_file_direct, if that is not -1. */
-uint64_t posixdisk_write(struct octo_posixdisk *disk, const struct posixdisk_file *file, int direct,
+uint64_t posixdisk_write(struct octo_posixdisk *disk, int descriptor, int direct,
                          const uint8_t *data, uint64_t length, uint64_t offset, int *error);
 
 #endif

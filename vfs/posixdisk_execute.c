@@ -23,7 +23,7 @@ static bool is_aligned(const uint8_t *data, uint64_t length, uint64_t offset)
     return ((uint64_t)(uintptr_t)data | length | offset) % OCTO_POSIXDISK_ALIGNMENT == 0;
 }
 
-uint64_t posixdisk_write(struct octo_posixdisk *disk, const struct posixdisk_file *file, int direct,
+uint64_t posixdisk_write(struct octo_posixdisk *disk, int descriptor, int direct,
                          const uint8_t *data, uint64_t length, uint64_t offset, int *error)
 {
     uint64_t written = 0;
@@ -34,7 +34,7 @@ uint64_t posixdisk_write(struct octo_posixdisk *disk, const struct posixdisk_fil
         const uint64_t at = offset + written;
         const bool is_direct = direct >= 0 && is_aligned(rest, size, at);
         const int64_t result =
-            disk->calls->write_at(is_direct ? direct : file->descriptor, rest, size, at);
+            disk->calls->write_at(is_direct ? direct : descriptor, rest, size, at);
         octo_assert(result <= (int64_t)size);
         if (result > 0) {
             written += (uint64_t)result;
@@ -65,27 +65,49 @@ static enum octo_err execute_sync(struct octo_posixdisk *disk, struct posixdisk_
     return sync_result(result);
 }
 
+/* O_DIRECT is no default, for what was measured on ext4 over a virtual disk, in zeroed space. One
+ * file, a write and its fdatasync, took 0.93 (4 KiB), 0.90 (64 KiB) and 0.79 (1 MiB) of the time
+ * through the page cache. But two files written, waited for and synced together, as a log does with
+ * its topics, took 1.06, 1.02 and 1.00 of it: a write that waits for the device costs a round trip
+ * that the page cache saves. (Means of alternating runs; devices differ.) With log_synced, where
+ * one thread writes and syncs, there is no such round trip, and it pays: docs/performance.md. */
+static int direct_for(struct octo_posixdisk *disk, struct posixdisk_file *file)
+{
+    return disk->direct_writes ? posixdisk_file_direct(disk, file) : -1;
+}
+
 /* A write that failed within is a short one; only if nothing at all was written its error is the
  * result. So NO_SPACE means, here too, that nothing has changed. */
 static enum octo_err execute_write(struct octo_posixdisk *disk, struct posixdisk_file *file,
                                    struct posixdisk_pending *pending)
 {
+    const struct octo_disk_op *op = &pending->op;
     int error = 0;
-    /* O_DIRECT is no default, for what was measured on ext4 over a virtual disk, in zeroed space.
-     * One file, a write and its fdatasync, took 0.93 (4 KiB), 0.90 (64 KiB) and 0.79 (1 MiB) of the
-     * time through the page cache. But two files written, waited for and synced together, as a log
-     * does with its topics, took 1.06, 1.02 and 1.00 of it: a write that waits for the device costs
-     * a round trip that the page cache saves. (Means of alternating runs; devices differ.) */
-    const int direct = disk->direct_writes ? posixdisk_file_direct(disk, file) : -1;
-    pending->length = (uint32_t)posixdisk_write(disk, file, direct, pending->op.data,
-                                                pending->op.length, pending->op.offset, &error);
-    posixdisk_file_changed(disk, file);
-    if (pending->length == 0)
-        return posixdisk_error(error);
-    if (!posixdisk_log_write(disk, &pending->op))
-        return OCTO_ERR_OK;
-    atomic_fetch_add(&disk->log_written, pending->length);
-    return execute_sync(disk, file);
+
+    pending->length = (uint32_t)posixdisk_write(disk, file->descriptor, direct_for(disk, file),
+                                                op->data, op->length, op->offset, &error);
+    return pending->length > 0 ? OCTO_ERR_OK : posixdisk_error(error);
+}
+
+/* The same, and what was written is durable. */
+static enum octo_err execute_log_write(struct octo_posixdisk *disk, struct posixdisk_file *file,
+                                       struct posixdisk_pending *pending)
+{
+    const struct octo_disk_op *op = &pending->op;
+    const int writer = posixdisk_writer_take(disk, file);
+    int error = 0;
+
+    if (writer < 0)
+        return posixdisk_error(-writer);
+    pending->length = (uint32_t)posixdisk_write(disk, writer, direct_for(disk, file), op->data,
+                                                op->length, op->offset, &error);
+    enum octo_err err = posixdisk_error(error);
+    if (pending->length > 0) {
+        atomic_fetch_add(&disk->log_written, pending->length);
+        err = sync_result(disk->calls->sync_data(writer));
+    }
+    posixdisk_writer_give(disk, file, writer, err == OCTO_ERR_OK);
+    return err;
 }
 
 /* Reads up to the end, the file's or that of the bytes, or to an error; returns how much. What was
@@ -165,7 +187,10 @@ static enum octo_err execute_on_file(struct octo_posixdisk *disk, struct posixdi
         err = OCTO_ERR_IO; /* no file reaches there */
     } else if (op->kind == OCTO_DISK_READ) {
         err = execute_read(disk, file, pending);
+    } else if (posixdisk_log_write(disk, op)) {
+        err = execute_log_write(disk, file, pending);
     } else if (op->kind == OCTO_DISK_WRITE) {
+        changed = true;
         err = execute_write(disk, file, pending);
     } else if (op->kind == OCTO_DISK_SYNC) {
         err = execute_sync(disk, file);

@@ -36,8 +36,22 @@ static struct posixdisk_file *find(struct octo_posixdisk *disk, struct octo_file
     return NULL;
 }
 
+/* Closes the idle writers of the file. */
+static void writers_drop(struct octo_posixdisk *disk, const struct posixdisk_file *file)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < disk->writer_count; i++) {
+        if (disk->writers[i].file == file)
+            close(disk->writers[i].descriptor);
+        else
+            disk->writers[kept++] = disk->writers[i];
+    }
+    disk->writer_count = kept;
+}
+
 static void take_out(struct octo_posixdisk *disk, const struct posixdisk_file *file)
 {
+    writers_drop(disk, file);
     struct posixdisk_file **at = &disk->files;
     while (*at != file)
         at = &(*at)->next;
@@ -119,11 +133,56 @@ void posixdisk_file_release(struct octo_posixdisk *disk, struct posixdisk_file *
         file_close(file);
 }
 
-void posixdisk_file_changed(struct octo_posixdisk *disk, struct posixdisk_file *file)
+/* What another name has taken since is not written to. */
+static int writer_open(const struct octo_posixdisk *disk, const struct posixdisk_file *file)
+{
+    char text[POSIXDISK_NAME_BYTES];
+    if (file->name.kind == OCTO_FILE_NONE)
+        return -ENOENT;
+    posixdisk_name(file->name, text);
+    const int descriptor = open_in(disk, text, 0);
+    return descriptor >= 0 ? descriptor : -errno;
+}
+
+int posixdisk_writer_take(struct octo_posixdisk *disk, struct posixdisk_file *file)
 {
     pthread_mutex_lock(&disk->files_lock);
-    file->changes++;
+    uint32_t at = disk->writer_count;
+    while (at > 0 && disk->writers[at - 1].file != file)
+        at--;
+    int descriptor = 0;
+    if (at > 0) {
+        descriptor = disk->writers[at - 1].descriptor;
+        disk->writer_count--;
+        memmove(&disk->writers[at - 1], &disk->writers[at],
+                (disk->writer_count + 1 - at) * sizeof *disk->writers);
+    } else {
+        descriptor = writer_open(disk, file);
+    }
     pthread_mutex_unlock(&disk->files_lock);
+    return descriptor;
+}
+
+void posixdisk_writer_give(struct octo_posixdisk *disk, struct posixdisk_file *file, int descriptor,
+                           bool good)
+{
+    pthread_mutex_lock(&disk->files_lock);
+    if (!good) {
+        file->changes++;
+        writers_drop(disk, file);
+    } else if (file->name.kind != OCTO_FILE_NONE) {
+        if (disk->writer_count == POSIXDISK_WRITERS_MAX) {
+            close(disk->writers[0].descriptor);
+            disk->writer_count--;
+            memmove(&disk->writers[0], &disk->writers[1],
+                    disk->writer_count * sizeof *disk->writers);
+        }
+        disk->writers[disk->writer_count++] = (struct posixdisk_writer){file, descriptor};
+        descriptor = -1;
+    }
+    pthread_mutex_unlock(&disk->files_lock);
+    if (descriptor >= 0)
+        close(descriptor);
 }
 
 bool posixdisk_durable(struct octo_posixdisk *disk, struct octo_file name)
@@ -145,6 +204,8 @@ int posixdisk_file_direct(struct octo_posixdisk *disk, struct posixdisk_file *fi
         char text[POSIXDISK_NAME_BYTES];
         posixdisk_name(file->name, text);
         file->direct = open_in(disk, text, O_DIRECT);
+        if (file->direct < 0 && errno == EINVAL) /* not on this file system: nobody asks again */
+            atomic_store(&disk->direct_works, false);
     }
     const int direct = file->direct;
     pthread_mutex_unlock(&disk->files_lock);
@@ -236,6 +297,7 @@ void posixdisk_files_close(struct octo_posixdisk *disk)
     while (disk->files != NULL) {
         struct posixdisk_file *file = disk->files;
         disk->files = file->next;
+        writers_drop(disk, file);
         file_close(file);
     }
 }

@@ -99,6 +99,7 @@ static inline void *simdisk_slot(const struct simdisk_pool *pool, uint32_t slot)
  * whose size it knows, which costs as much to start as a sector to copy. */
 static inline void simdisk_slot_copy(void *to, const void *from)
 {
+#pragma GCC unroll 8
     for (size_t at = 0; at < SIMDISK_SLOT_BYTES; at += SIMDISK_SLOT_UNIT)
         memcpy((uint8_t *)to + at, (const uint8_t *)from + at, SIMDISK_SLOT_UNIT);
 }

@@ -193,9 +193,10 @@ static bool boot(struct host *host)
 }
 
 bool host_open(struct host *host, const struct octo_config *config, const char *directory,
-               uint64_t *boot_ns)
+               bool direct, uint64_t *boot_ns)
 {
-    const struct octo_posixdisk_options options = {.create = true, .log_synced = true};
+    const struct octo_posixdisk_options options = {
+        .create = true, .direct = direct, .log_synced = true};
 
     *host = (struct host){.config = *config, .next_op = 1, .block = MAP_FAILED};
     if (octo_config_check(config) != OCTO_ERR_OK)

@@ -243,11 +243,11 @@ static bool append_open(struct bench *bench, struct append_bench *append)
 
     host_config(&config, report->segment_bytes);
     path_in(bench, "log", path);
-    if (!host_open(&bench->host, &config, path, &unused))
+    if (!host_open(&bench->host, &config, path, true, &unused))
         return false;
     config.marker_lazy = true;
     path_in(bench, "lazy", path);
-    if (!host_open(&bench->lazy, &config, path, &unused))
+    if (!host_open(&bench->lazy, &config, path, true, &unused))
         return false;
     bench->floor = floor_open(bench->directory, report->segment_bytes);
     *append = (struct append_bench){

@@ -43,7 +43,7 @@ static bool log_recover(struct recovery *recovery, const struct octo_config *con
                         const char *directory, uint32_t round)
 {
     struct host host;
-    bool good = host_open(&host, config, directory, &recovery->boot_ns[round]);
+    bool good = host_open(&host, config, directory, false, &recovery->boot_ns[round]);
 
     if (good) {
         recovery->bytes_read = host.counts.bytes_read;
@@ -70,7 +70,7 @@ bool recovery_run(struct recovery *recovery, const char *directory, uint32_t seg
         return bench_wal_fail("no memory");
     bench_wal_noise(commands, (size_t)BATCH * ENTRY_BYTES);
     recovery_config(&config, recovery, segment_bytes);
-    bool good = host_open(&host, &config, directory, &unused);
+    bool good = host_open(&host, &config, directory, false, &unused);
     host.keeps = true;
     good = good && log_write(&host, recovery, commands);
     host_close(&host);

@@ -62,9 +62,10 @@ struct host {
 void host_config(struct octo_config *config, uint32_t segment_bytes);
 
 /* host_open opens directory, or makes it, and brings the log to READY; boot_ns: how long that took,
- * from octo_wal_boot on. On failure too the host must be closed. */
+ * from octo_wal_boot on. direct: it writes past the page cache, as a node does. On failure too the
+ * host must be closed. */
 bool host_open(struct host *host, const struct octo_config *config, const char *directory,
-               uint64_t *boot_ns);
+               bool direct, uint64_t *boot_ns);
 void host_close(struct host *host);
 
 /* host_flush ends a step: what is due goes to the disk. */

@@ -61,6 +61,8 @@ static octo_index entries_take(struct octo_raft *raft, struct octo_step *step,
         if (*err == OCTO_ERR_OK && entry.kind != OCTO_ENTRY_LIMITS &&
             entry.size > raft->config->command_bytes_max)
             *err = OCTO_ERR_RANGE; /* it could not be sent on */
+        if (*err == OCTO_ERR_OK && !octo_raft_members_fit(raft, &entry))
+            *err = OCTO_ERR_RANGE;
         if (*err != OCTO_ERR_OK)
             break;
         entry.index = index + 1;

@@ -29,9 +29,9 @@ octo_time_ns octo_raft_time(const struct octo_raft *raft, octo_time_ns now)
 /* The highest time that a majority of clocks has reached, as far as this leader knows; 0: none. */
 static octo_time_ns majority_time(const struct octo_raft *raft, const struct octo_step *step)
 {
-    octo_time_ns walls[OCTO_NODES_MAX];
+    octo_time_ns walls[OCTO_NODES_MAX] = {0};
 
-    for (uint32_t i = 0; i < raft->config->node_count; i++) {
+    for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
         const struct octo_peer *peer = &raft->peers[i];
         const bool self = i + 1 == raft->config->node_id;
         const bool told = peer->told.formats != 0 && peer->told.wall != 0;
@@ -39,7 +39,7 @@ static octo_time_ns majority_time(const struct octo_raft *raft, const struct oct
         if (self)
             walls[i] = step->wall;
     }
-    return octo_raft_majority_reach(walls, raft->config->node_count);
+    return octo_members_reach(&raft->members, walls);
 }
 
 void octo_raft_clock_learn(struct octo_raft *raft, const struct octo_step *step)

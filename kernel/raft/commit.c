@@ -12,23 +12,15 @@ void octo_raft_commit_raise(struct octo_raft *raft, struct octo_step *step, octo
     octo_wal_committed(raft->wal, commit);
 }
 
-uint64_t octo_raft_majority_reach(const uint64_t *values, uint32_t count)
+/* Whether there is one voter alone, in either half of a joint state. */
+static bool single(const struct octo_members *members)
 {
-    uint64_t sorted[OCTO_NODES_MAX]; /* falling */
-
-    octo_assert(count >= 1);
-    octo_assert(count <= OCTO_NODES_MAX);
-    for (uint32_t i = 0; i < count; i++) {
-        uint32_t at = i;
-        for (; at > 0 && sorted[at - 1] < values[i]; at--)
-            sorted[at] = sorted[at - 1];
-        sorted[at] = values[i];
-    }
-    return sorted[count / 2];
+    return (members->voters & (members->voters - 1)) == 0 ||
+           (members->outgoing != 0 && (members->outgoing & (members->outgoing - 1)) == 0);
 }
 
-/* What can be committed: the highest index that a majority has made durable, or that every node has
- * stored, this one with what its own disk has (B12).
+/* What can be committed: the highest index that a majority has made durable, or that every voter
+ * has stored, this node with what its own disk has (B12).
  *
  * What is stored and not marked yet a node may lose without notice, if its disk loses it. As many
  * nodes as that may happen to are fewer than a majority; all others have the entry, and whoever
@@ -36,18 +28,18 @@ uint64_t octo_raft_majority_reach(const uint64_t *values, uint32_t count)
  * for it. */
 static octo_index safe_match(const struct octo_raft *raft)
 {
-    const uint32_t count = raft->config->node_count;
-    octo_index matches[OCTO_NODES_MAX];
-    octo_index all = count == 1 ? 0 : octo_wal_stored(raft->wal);
+    const uint32_t voting = octo_members_voting(&raft->members);
+    octo_index matches[OCTO_NODES_MAX] = {0};
+    octo_index all = single(&raft->members) ? 0 : octo_wal_stored(raft->wal);
 
-    for (uint32_t i = 0; i < count; i++) {
+    for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
         const struct octo_peer *peer = &raft->peers[i];
         const bool self = i + 1 == raft->config->node_id;
         matches[i] = self ? octo_wal_durable(raft->wal) : peer->match;
-        if (!self)
+        if (!self && (voting & octo_raft_bit(i + 1)) != 0)
             all = octo_min_u64(all, octo_max_u64(peer->match, peer->stored));
     }
-    return octo_max_u64(all, octo_raft_majority_reach(matches, count));
+    return octo_max_u64(all, octo_members_reach(&raft->members, matches));
 }
 
 void octo_raft_commit_count(struct octo_raft *raft, struct octo_step *step)

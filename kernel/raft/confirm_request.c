@@ -17,6 +17,12 @@ uint64_t octo_raft_confirm(struct octo_raft *raft)
     return raft->confirm_round + 1;
 }
 
+bool octo_raft_confirm_waits(const struct octo_raft *raft)
+{
+    return raft->role == OCTO_ROLE_LEADER && raft->confirm_due &&
+           raft->confirm_round == raft->confirmed;
+}
+
 void octo_raft_confirm_reset(struct octo_raft *raft)
 {
     raft->confirm_round = 0;
@@ -35,8 +41,8 @@ static void round_begin(struct octo_raft *raft, struct octo_step *step)
     raft->confirm_due = false;
     raft->confirm_lost = false;
     message.confirm_request.round = raft->confirm_round;
-    for (octo_node_id id = 1; id <= raft->config->node_count; id++) {
-        if (id != raft->config->node_id)
+    for (octo_node_id id = 1; id <= octo_config_slots(raft->config); id++) {
+        if ((octo_raft_others(raft) & octo_raft_bit(id)) != 0)
             octo_raft_reply(raft, step, &message, id);
     }
     octo_raft_confirm_count(raft, step); /* the only voter has its majority */
@@ -58,9 +64,13 @@ void octo_raft_confirm_heartbeat(struct octo_raft *raft, const struct octo_step 
     raft->confirm_lost =
         under_way && step->now - raft->confirm_at >= raft->config->heartbeat_ns / 2;
     /* A peer that is back has something to tell. */
-    for (uint32_t i = 0; i < raft->config->node_count; i++) {
-        if (raft->peers[i].heard && raft->peers[i].told.formats == 0)
-            raft->confirm_due = true;
+    for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
+        struct octo_peer *peer = &raft->peers[i];
+        if (!peer->heard || peer->told.formats != 0)
+            continue;
+        raft->confirm_due = true;
+        if (peer->told_at == 0)
+            peer->told_at = step->now;
     }
 }
 

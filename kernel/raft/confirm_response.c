@@ -7,7 +7,7 @@ void octo_raft_tell(const struct octo_raft *raft, const struct octo_step *step,
     const struct octo_config *config = raft->config;
 
     told->wall = step->wall;
-    told->formats = 1;
+    told->formats = config->members_max != 0 ? OCTO_FORMATS_MEMBERS : OCTO_FORMATS_CHUNKS;
     told->sessions_max = config->sessions_max;
     told->result_bytes_max = config->result_bytes_max;
     told->machine_memory_bytes = config->machine_memory_bytes;
@@ -39,13 +39,13 @@ void octo_raft_confirm_answer_due(struct octo_raft *raft, struct octo_step *step
 
 void octo_raft_confirm_count(struct octo_raft *raft, struct octo_step *step)
 {
-    uint64_t rounds[OCTO_NODES_MAX];
+    uint64_t rounds[OCTO_NODES_MAX] = {0};
 
-    for (uint32_t i = 0; i < raft->config->node_count; i++) {
+    for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
         const bool self = i + 1 == raft->config->node_id;
         rounds[i] = self ? raft->confirm_round : raft->peers[i].told.round;
     }
-    const uint64_t confirmed = octo_raft_majority_reach(rounds, raft->config->node_count);
+    const uint64_t confirmed = octo_members_reach(&raft->members, rounds);
     if (confirmed <= raft->confirmed)
         return;
     octo_step_mark(step, OCTO_MARK_LEAD_CONFIRMED);

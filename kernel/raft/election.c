@@ -23,6 +23,24 @@ void octo_raft_election_reset(struct octo_raft *raft, const struct octo_step *st
     raft->election_at = step->now + timeout + random_draw(raft) % (timeout + 1);
 }
 
+bool octo_raft_able(const struct octo_raft *raft)
+{
+    const enum octo_disk_state disk = octo_wal_disk_state(raft->wal);
+    struct octo_position floor;
+
+    return !raft->config->never_leads && octo_raft_votes(raft) &&
+           !octo_wal_floor(raft->wal, &floor) && disk != OCTO_DISK_STATE_FULL &&
+           disk != OCTO_DISK_STATE_FAILED;
+}
+
+static void stand(struct octo_raft *raft, struct octo_step *step)
+{
+    if (raft->config->pre_vote)
+        octo_raft_pre_campaign(raft, step);
+    else
+        octo_raft_campaign(raft, step);
+}
+
 static void election_timeout(struct octo_raft *raft, struct octo_step *step)
 {
     /* A candidate whose own vote is not saved yet has asked nobody: a slow disk must not run up
@@ -39,14 +57,37 @@ static void election_timeout(struct octo_raft *raft, struct octo_step *step)
         octo_raft_fetch_ask(raft, step);
         return;
     }
+    if (raft->config->never_leads || !octo_raft_votes(raft)) {
+        octo_raft_follow(raft, step, 0);
+        octo_raft_election_reset(raft, step);
+        return;
+    }
     if (octo_raft_yields_election(raft)) {
         octo_raft_election_reset(raft, step);
         return;
     }
-    if (raft->config->pre_vote)
-        octo_raft_pre_campaign(raft, step);
-    else
-        octo_raft_campaign(raft, step);
+    if (raft->role == OCTO_ROLE_FOLLOWER)
+        raft->cause = raft->leader != 0 ? OCTO_CAUSE_LEADER_SILENT : OCTO_CAUSE_NO_LEADER;
+    else if (raft->role == OCTO_ROLE_CANDIDATE)
+        raft->cause = OCTO_CAUSE_UNDECIDED;
+    stand(raft, step);
+}
+
+enum octo_err octo_raft_stand(struct octo_raft *raft, struct octo_step *step)
+{
+    octo_assert(raft->role != OCTO_ROLE_LEADER);
+    if (!octo_raft_able(raft))
+        return OCTO_ERR_CANNOT_LEAD;
+    /* Nor while others elect the next one, which they may do sooner than by a time-out. */
+    if (raft->leader_heard != 0 &&
+        step->now < raft->leader_heard + raft->config->election_timeout_ns)
+        return OCTO_ERR_NOT_LEADER;
+    if (raft->role == OCTO_ROLE_CANDIDATE)
+        return OCTO_ERR_OK; /* it does */
+    octo_step_mark(step, OCTO_MARK_CAMPAIGN_ASKED);
+    raft->cause = OCTO_CAUSE_ASKED;
+    stand(raft, step);
+    return OCTO_ERR_OK;
 }
 
 /* A leader that hears no majority may have been replaced without knowing it, and keeps its clients
@@ -55,12 +96,13 @@ static void quorum_timeout(struct octo_raft *raft, struct octo_step *step)
 {
     const uint32_t self = octo_raft_bit(raft->config->node_id);
 
-    if (!octo_raft_majority(raft, raft->active | self)) {
+    if (!octo_members_majority(&raft->members, raft->active | self)) {
         octo_step_mark(step, OCTO_MARK_STEPPED_DOWN_QUORUM);
         raft->in_vain++;
         octo_raft_follow(raft, step, 0);
         return;
     }
+    raft->active_before = raft->active;
     raft->active = 0;
     raft->quorum_at = step->now + raft->config->election_timeout_ns;
 }
@@ -77,8 +119,11 @@ void octo_raft_timer(struct octo_raft *raft, struct octo_step *step)
     if (raft->role != OCTO_ROLE_LEADER || step->now < raft->heartbeat_at)
         return;
     octo_raft_yield_consider(raft, step);
-    if (raft->role == OCTO_ROLE_LEADER)
-        octo_raft_heartbeat(raft, step);
+    if (raft->role != OCTO_ROLE_LEADER)
+        return;
+    octo_raft_prefer(raft, step);
+    octo_raft_heartbeat(raft, step);
+    octo_raft_lease_ask(raft, step);
 }
 
 /* ---- Candidates ---------------------------------------------------------------------------- */
@@ -93,6 +138,7 @@ void octo_raft_campaign(struct octo_raft *raft, struct octo_step *step)
     octo_raft_role_set(raft, step, OCTO_ROLE_CANDIDATE, 0);
     raft->grants = 0;
     raft->requests_unsent = true; /* until the vote is saved (K3) */
+    raft->handed = false;
     octo_raft_election_reset(raft, step);
 }
 
@@ -106,12 +152,17 @@ void octo_raft_requests_send(struct octo_raft *raft, struct octo_step *step,
     if (type == OCTO_MESSAGE_VOTE_REQUEST) {
         message.vote_request.last_index = log->last;
         message.vote_request.last_term = octo_log_term(log, log->last);
+    } else if (type == OCTO_MESSAGE_TRANSFER_VOTE_REQUEST) {
+        message.transfer_vote_request.last_index = log->last;
+        message.transfer_vote_request.last_term = octo_log_term(log, log->last);
     } else {
         message.pre_vote_request.last_index = log->last;
         message.pre_vote_request.last_term = octo_log_term(log, log->last);
     }
-    for (octo_node_id id = 1; id <= raft->config->node_count; id++) {
-        if (id != raft->config->node_id)
+    const uint32_t voters =
+        octo_members_voting(&raft->members) & ~octo_raft_bit(raft->config->node_id);
+    for (octo_node_id id = 1; id <= octo_config_slots(raft->config); id++) {
+        if ((voters & octo_raft_bit(id)) != 0)
             octo_raft_reply(raft, step, &message, id);
     }
 }
@@ -138,13 +189,22 @@ bool octo_raft_tally(struct octo_raft *raft, struct octo_step *step, octo_node_i
     if (!granted)
         return false;
     raft->grants |= bit;
-    return octo_raft_majority(raft, raft->grants);
+    return octo_members_majority(&raft->members, raft->grants);
+}
+
+void octo_raft_timers_begin(struct octo_raft *raft, const struct octo_step *step)
+{
+    const bool alone = octo_raft_others(raft) == 0;
+
+    raft->heartbeat_at = alone ? OCTO_NEVER : step->now + raft->config->heartbeat_ns;
+    raft->quorum_at = alone || !raft->config->check_quorum
+                          ? OCTO_NEVER
+                          : step->now + raft->config->election_timeout_ns;
 }
 
 void octo_raft_lead(struct octo_raft *raft, struct octo_step *step)
 {
     const struct octo_log *log = octo_raft_log(raft);
-    const bool alone = raft->config->node_count == 1;
 
     octo_assert(raft->role == OCTO_ROLE_CANDIDATE);
     octo_step_mark(step, OCTO_MARK_ELECTION_WON);
@@ -153,12 +213,13 @@ void octo_raft_lead(struct octo_raft *raft, struct octo_step *step)
     octo_raft_confirm_reset(raft);
     octo_raft_clock_reset(raft);
     octo_raft_yield_reset(raft, step);
+    octo_raft_transfer_reset(raft, step);
+    octo_raft_lease_reset(raft);
+    raft->asked_by = 0;
+    raft->active_before = raft->grants; /* who has voted was heard */
     raft->active = 0;
     raft->term_first = log->last + 1;
-    raft->heartbeat_at = alone ? OCTO_NEVER : step->now + raft->config->heartbeat_ns;
-    raft->quorum_at = alone || !raft->config->check_quorum
-                          ? OCTO_NEVER
-                          : step->now + raft->config->election_timeout_ns;
+    octo_raft_timers_begin(raft, step);
 
     /* Entries of earlier terms are committed by one of our own only (section 5.4.2, 8). */
     const struct octo_entry noop = {

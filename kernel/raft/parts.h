@@ -26,8 +26,17 @@ static inline uint32_t octo_raft_bit(octo_node_id id)
     return 1u << id;
 }
 
-/* octo_raft_majority: whether the set of ids holds more than half of the voters. */
-bool octo_raft_majority(const struct octo_raft *raft, uint32_t set);
+/* members.c: _start: a node begins with these. octo_raft_others: all members but this node, as
+ * bits, and those that a change removes until it is applied: they learn of it. octo_raft_votes:
+ * whether this node may stand for election. octo_raft_disturbs: a node that was removed asks for
+ * votes; it may not know. octo_raft_learners_watch: after every event. */
+void octo_raft_members_start(struct octo_raft *raft, const struct octo_members *members);
+uint32_t octo_raft_others(const struct octo_raft *raft);
+/* octo_raft_members_fit: false if an entry brings members that this node cannot have. */
+bool octo_raft_members_fit(const struct octo_raft *raft, const struct octo_entry *entry);
+bool octo_raft_votes(const struct octo_raft *raft);
+bool octo_raft_disturbs(const struct octo_raft *raft, const struct octo_message *message);
+void octo_raft_learners_watch(struct octo_raft *raft, const struct octo_step *step);
 
 /* octo_raft_log_term_search: the last index at or below `index` whose term is at most `term`; 0 if
  * none. index is at most last. */
@@ -50,8 +59,12 @@ void octo_raft_reply(struct octo_raft *raft, struct octo_step *step, struct octo
 
 /* election.c */
 void octo_raft_election_reset(struct octo_raft *raft, const struct octo_step *step);
+/* octo_raft_able: whether this node can lead, and is to. */
+bool octo_raft_able(const struct octo_raft *raft);
 void octo_raft_campaign(struct octo_raft *raft, struct octo_step *step);
 void octo_raft_lead(struct octo_raft *raft, struct octo_step *step);
+/* octo_raft_timers_begin: a leader's, by who is there to be heard. */
+void octo_raft_timers_begin(struct octo_raft *raft, const struct octo_step *step);
 void octo_raft_requests_send(struct octo_raft *raft, struct octo_step *step,
                              enum octo_message_type type, octo_term term);
 bool octo_raft_candidate_current(const struct octo_raft *raft, octo_term last_term,
@@ -68,10 +81,47 @@ void octo_raft_pre_vote_request(struct octo_raft *raft, struct octo_step *step,
 void octo_raft_pre_vote_response(struct octo_raft *raft, struct octo_step *step,
                                  const struct octo_message *message);
 
+/* octo_raft_leader_alive: one was heard within the least election time-out, or this node is it. */
+bool octo_raft_leader_alive(const struct octo_raft *raft, const struct octo_step *step);
+
 /* vote_request.c */
 void octo_raft_vote_requests_due(struct octo_raft *raft, struct octo_step *step);
 void octo_raft_vote_request(struct octo_raft *raft, struct octo_step *step,
                             const struct octo_message *message);
+void octo_raft_transfer_vote_request(struct octo_raft *raft, struct octo_step *step,
+                                     const struct octo_message *message);
+
+/* transfer.c: octo_raft_transfer_reset: a new leader. _follow: after every event. _holds: nothing
+ * may be appended now. octo_raft_prefer: at a leader's heartbeats. */
+void octo_raft_transfer_reset(struct octo_raft *raft, const struct octo_step *step);
+void octo_raft_transfer_follow(struct octo_raft *raft, struct octo_step *step);
+bool octo_raft_transfer_holds(const struct octo_raft *raft);
+void octo_raft_prefer(struct octo_raft *raft, struct octo_step *step);
+enum octo_err octo_raft_timeout_now(struct octo_raft *raft, struct octo_step *step,
+                                    const struct octo_message *message) OCTO_MUST_USE;
+
+/* lease.c: _reset: a new leader. _ask: at its heartbeats. _end: for this term. _binds: this node
+ * has promised to vote for nobody. */
+void octo_raft_lease_reset(struct octo_raft *raft);
+void octo_raft_lease_ask(struct octo_raft *raft, struct octo_step *step);
+void octo_raft_lease_end(struct octo_raft *raft);
+bool octo_raft_lease_binds(const struct octo_raft *raft, const struct octo_step *step);
+enum octo_err octo_raft_lease_request(struct octo_raft *raft, struct octo_step *step,
+                                      const struct octo_message *message) OCTO_MUST_USE;
+enum octo_err octo_raft_lease_response(struct octo_raft *raft, struct octo_step *step,
+                                       const struct octo_message *message) OCTO_MUST_USE;
+
+/* read_index.c: _follow asks, and asks again; _answer_due answers what followers have asked. */
+void octo_raft_read_start(struct octo_raft *raft);
+void octo_raft_read_follow(struct octo_raft *raft, struct octo_step *step);
+void octo_raft_read_answer_due(struct octo_raft *raft, struct octo_step *step);
+void octo_raft_read_index_request(struct octo_raft *raft, const struct octo_step *step,
+                                  const struct octo_message *message);
+void octo_raft_read_index_response(struct octo_raft *raft, const struct octo_message *message);
+
+/* standing.c: octo_raft_standing_due tells the leader, if there is anything to tell. */
+void octo_raft_standing_due(struct octo_raft *raft, struct octo_step *step);
+void octo_raft_standing(struct octo_raft *raft, const struct octo_message *message);
 
 /* vote_response.c */
 void octo_raft_vote_grant_due(struct octo_raft *raft, struct octo_step *step);
@@ -95,16 +145,36 @@ enum octo_err octo_raft_append_response(struct octo_raft *raft, struct octo_step
                                         const struct octo_message *message) OCTO_MUST_USE;
 
 /* snapshot_request.c: octo_raft_snapshot_send sends the leader's snapshot to a peer that wants what
- * the log no longer has. */
+ * the log no longer has. octo_raft_snapshot_chunk: a chunk of that which was read for it in this
+ * step, NULL if none was. octo_raft_snapshot_refuse: a leader of an older term learns ours. */
 enum octo_err octo_raft_snapshot_request(struct octo_raft *raft, struct octo_step *step,
                                          const struct octo_message *message) OCTO_MUST_USE;
 void octo_raft_snapshot_send(struct octo_raft *raft, struct octo_step *step,
                              struct octo_peer *peer);
+const struct octo_snapshot_chunk *octo_raft_snapshot_chunk(const struct octo_raft *raft,
+                                                           const struct octo_peer *peer);
+void octo_raft_snapshot_refuse(struct octo_raft *raft, struct octo_step *step,
+                               const struct octo_message *request, octo_index index);
 
 /* snapshot_response.c */
 void octo_raft_snapshot_ack_due(struct octo_raft *raft, struct octo_step *step);
 enum octo_err octo_raft_snapshot_response(struct octo_raft *raft, struct octo_step *step,
                                           const struct octo_message *message) OCTO_MUST_USE;
+
+/* octo_raft_snapshot_had: a peer says that it has the file up to offset. */
+void octo_raft_snapshot_had(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer,
+                            uint64_t offset);
+
+/* chunk_request.c: octo_raft_chunks_send is octo_raft_snapshot_send for a peer that takes chunks in
+ * any order. */
+enum octo_err octo_raft_chunk_request(struct octo_raft *raft, struct octo_step *step,
+                                      const struct octo_message *message) OCTO_MUST_USE;
+void octo_raft_chunks_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer);
+
+/* chunk_response.c: octo_raft_chunk_answer says how far the snapshot is that this node is sent. */
+void octo_raft_chunk_answer(struct octo_raft *raft, struct octo_step *step);
+enum octo_err octo_raft_chunk_response(struct octo_raft *raft, struct octo_step *step,
+                                       const struct octo_message *message) OCTO_MUST_USE;
 
 /* fetch_request.c, fetch_response.c: octo_raft_fetch_ask asks everyone for the first lost entries.
  */

@@ -3,7 +3,8 @@
 
 size_t octo_raft_bytes(const struct octo_config *config)
 {
-    const size_t rings = (size_t)config->node_count * config->inflight_max * sizeof(octo_index);
+    const size_t rings =
+        (size_t)octo_config_slots(config) * config->inflight_max * sizeof(octo_index);
 
     return octo_align_up(rings, 64);
 }
@@ -20,7 +21,8 @@ void octo_raft_init(struct octo_raft *raft, const struct octo_config *config, st
     raft->role = OCTO_ROLE_STARTING;
 }
 
-void octo_raft_start(struct octo_raft *raft, struct octo_step *step, uint64_t seed)
+void octo_raft_start(struct octo_raft *raft, struct octo_step *step, uint64_t seed,
+                     const struct octo_members *members, const octo_index *applied)
 {
     octo_assert(raft->role == OCTO_ROLE_STARTING);
     octo_assert(octo_wal_stage(raft->wal) == OCTO_WAL_READY);
@@ -35,20 +37,17 @@ void octo_raft_start(struct octo_raft *raft, struct octo_step *step, uint64_t se
     const octo_term last_term = octo_log_term(log, log->last);
     if (last_term > octo_raft_term(raft))
         octo_raft_vote_set(raft, step, last_term, 0);
+    raft->applied = applied;
+    octo_raft_members_start(raft, members);
+    if (raft->config->lease_drift_ppm != 0)
+        raft->leader_heard = step->now; /* it may have promised a leader something before */
+    octo_raft_read_start(raft);
     octo_raft_follow(raft, step, 0);
 }
 
 void octo_raft_halt(struct octo_raft *raft, struct octo_step *step)
 {
     octo_raft_role_set(raft, step, OCTO_ROLE_HALTED, 0);
-}
-
-bool octo_raft_majority(const struct octo_raft *raft, uint32_t set)
-{
-    uint32_t count = 0;
-    for (; set != 0; set &= set - 1)
-        count++;
-    return count > raft->config->node_count / 2;
 }
 
 octo_index octo_raft_log_term_search(const struct octo_raft *raft, octo_index index, octo_term term)
@@ -85,8 +84,11 @@ void octo_raft_role_set(struct octo_raft *raft, struct octo_step *step, enum oct
         raft->round = 0;
         raft->ack_due = false;
         raft->receiving = (struct octo_position){.index = 0};
+        raft->receiving_content = 0;
         raft->snapshot_ack_due = false;
         raft->confirm_asked = 0;
+        raft->standing_at = 0;
+        raft->asking.asked = 0;
     }
     raft->role = role;
     raft->leader = leader;
@@ -160,11 +162,20 @@ enum octo_err octo_raft_message(struct octo_raft *raft, struct octo_step *step,
 {
     if (!term_ok(message))
         return OCTO_ERR_RANGE;
+    if (octo_raft_disturbs(raft, message)) { /* its term is not taken over either */
+        octo_step_mark(step, OCTO_MARK_NOT_A_MEMBER);
+        return OCTO_ERR_OK;
+    }
 
     const bool termless = message->type == OCTO_MESSAGE_PRE_VOTE_REQUEST ||
                           message->type == OCTO_MESSAGE_PRE_VOTE_RESPONSE ||
                           message->type == OCTO_MESSAGE_FETCH_REQUEST ||
                           message->type == OCTO_MESSAGE_FETCH_RESPONSE;
+    if (message->type == OCTO_MESSAGE_VOTE_REQUEST && octo_raft_lease_binds(raft, step) &&
+        !(message->term == octo_raft_term(raft) && octo_wal_vote(raft->wal) == message->from)) {
+        octo_step_mark(step, OCTO_MARK_VOTE_REFUSED_LEASE);
+        return OCTO_ERR_OK; /* nor is its term taken over: the lead would end by that */
+    }
     /* Pre-votes never raise the term by themselves (A22): their term is hypothetical. Nor does a
      * node that asks for what it lost, or one that gives it. */
     if (!termless) {
@@ -204,6 +215,28 @@ enum octo_err octo_raft_message(struct octo_raft *raft, struct octo_step *step,
         return octo_raft_confirm_request(raft, step, message);
     case OCTO_MESSAGE_CONFIRM_RESPONSE:
         return octo_raft_confirm_response(raft, step, message);
+    case OCTO_MESSAGE_TIMEOUT_NOW:
+        return octo_raft_timeout_now(raft, step, message);
+    case OCTO_MESSAGE_TRANSFER_VOTE_REQUEST:
+        octo_raft_transfer_vote_request(raft, step, message);
+        return OCTO_ERR_OK;
+    case OCTO_MESSAGE_STANDING:
+        octo_raft_standing(raft, message);
+        return OCTO_ERR_OK;
+    case OCTO_MESSAGE_LEASE_REQUEST:
+        return octo_raft_lease_request(raft, step, message);
+    case OCTO_MESSAGE_LEASE_RESPONSE:
+        return octo_raft_lease_response(raft, step, message);
+    case OCTO_MESSAGE_READ_INDEX_REQUEST:
+        octo_raft_read_index_request(raft, step, message);
+        return OCTO_ERR_OK;
+    case OCTO_MESSAGE_READ_INDEX_RESPONSE:
+        octo_raft_read_index_response(raft, message);
+        return OCTO_ERR_OK;
+    case OCTO_MESSAGE_CHUNK_REQUEST:
+        return octo_raft_chunk_request(raft, step, message);
+    case OCTO_MESSAGE_CHUNK_RESPONSE:
+        return octo_raft_chunk_response(raft, step, message);
     case OCTO_MESSAGE_NONE:
         break;
     }
@@ -229,6 +262,8 @@ static void durable_look(struct octo_raft *raft, struct octo_step *step)
 
 void octo_raft_advance(struct octo_raft *raft, struct octo_step *step)
 {
+    octo_raft_members_follow(raft, step);
+    octo_raft_learners_watch(raft, step);
     durable_look(raft, step);
     if (octo_wal_vote_saved(raft->wal)) { /* K3: every promise is made in a saved term */
         octo_raft_vote_requests_due(raft, step);
@@ -236,7 +271,11 @@ void octo_raft_advance(struct octo_raft *raft, struct octo_step *step)
         octo_raft_append_ack_due(raft, step);
         octo_raft_snapshot_ack_due(raft, step);
         octo_raft_confirm_answer_due(raft, step);
+        octo_raft_standing_due(raft, step);
     }
+    octo_raft_transfer_follow(raft, step);
+    octo_raft_read_follow(raft, step);
+    octo_raft_read_answer_due(raft, step);
     octo_raft_confirm_begin(raft, step);
     octo_raft_commit_count(raft, step);
 }
@@ -251,6 +290,8 @@ void octo_raft_send(struct octo_raft *raft, struct octo_step *step)
         octo_raft_peers_send(raft, step);
     octo_step_deadline(step, raft->heartbeat_at);
     octo_step_deadline(step, raft->quorum_at);
+    if (raft->transfer.to != 0)
+        octo_step_deadline(step, raft->transfer.until);
 }
 
 enum octo_err octo_raft_propose(struct octo_raft *raft, struct octo_step *step,
@@ -260,6 +301,8 @@ enum octo_err octo_raft_propose(struct octo_raft *raft, struct octo_step *step,
 
     if (raft->role != OCTO_ROLE_LEADER)
         return OCTO_ERR_NOT_LEADER;
+    if (octo_raft_transfer_holds(raft))
+        return OCTO_ERR_NOT_READY; /* the next leader takes it */
     if (log->last - log->base.index >= octo_log_entries_limit(log))
         return OCTO_ERR_FULL;
     if (octo_raft_clock_waits(raft, step))
@@ -282,13 +325,16 @@ enum octo_err octo_raft_propose(struct octo_raft *raft, struct octo_step *step,
 
 void octo_raft_limits(const struct octo_config *config, uint64_t *items, uint64_t *bytes)
 {
-    const uint64_t peers = config->node_count - 1;
+    const uint64_t peers = octo_config_slots(config) - 1;
     const uint64_t sends = OCTO_RAFT_SENDS_MAX * peers; /* a heartbeat only if none of these */
-    const uint64_t requests = 2 * peers; /* for votes, or for pre-votes; and to confirm the lead */
-    const uint64_t answers = 5; /* a refusal, a grant, an acknowledgement, one of a snapshot, one to
-                                   a confirm request */
-    const uint64_t traces = 18; /* two each of TERM, ROLE, VOTE_RECEIVED, APPEND, CONFIRMED; three
-                                   of COMMIT; one each of TRUNCATE, DURABLE, READY; one to spare */
+    const uint64_t requests = 4 * peers; /* for votes, in two ways, or for a lease, and to confirm
+                                            the lead; and read indexes */
+    const uint64_t answers = 8; /* a refusal, a grant, an acknowledgement, one of a snapshot, one to
+                                   a confirm request; a standing, a TIMEOUT_NOW, a question for a
+                                   read index */
+    const uint64_t traces = 22; /* two each of TERM, ROLE, VOTE_RECEIVED, APPEND, CONFIRMED,
+                                   MEMBERS; three of COMMIT; one each of TRUNCATE, DURABLE, READY;
+                                   some to spare */
 
     *items += sends + requests + answers + traces;
     *bytes += sends * config->message_bytes_max + (requests + answers) * OCTO_RAFT_SMALL_BYTES;

@@ -18,7 +18,24 @@
 enum octo_peer_mode {
     OCTO_PEER_PROBE = 1,     /* looking for the last common entry: one message at a time */
     OCTO_PEER_REPLICATE = 2, /* pipelining up to inflight_max messages from `next` on */
-    OCTO_PEER_SNAPSHOT = 3,  /* the log no longer has what it needs: one chunk at a time */
+    OCTO_PEER_SNAPSHOT = 3,  /* the log no longer has what it needs */
+};
+
+/* The snapshot that a peer is sent. */
+struct octo_peer_snapshot {
+    octo_index index; /* 0: none yet */
+    uint64_t offset;  /* of the first byte that it lacks, as last told */
+    uint32_t had;     /* so often it has had all of it */
+
+    /* Of one that takes chunks in any order: chunk_request.c. */
+    bool told;            /* it has said how far it is */
+    uint64_t told_round;  /* in which it said so last */
+    uint64_t room_end;    /* it has room for what lies before */
+    uint64_t next;        /* the first byte that was not sent yet */
+    uint64_t sent_round;  /* in which the last chunk was sent */
+    uint64_t again;       /* what is sent once more: from here to before again_end */
+    uint64_t again_end;   /* all gaps before this one were seen */
+    uint64_t again_round; /* and when */
 };
 
 struct octo_peer {
@@ -29,17 +46,22 @@ struct octo_peer {
     enum octo_peer_mode mode;
     uint32_t inflight_first; /* ring of the last indexes of messages under way */
     uint32_t inflight_count;
-    octo_index snapshot_index; /* SNAPSHOT: of the one that is being sent; 0: none yet */
-    uint64_t snapshot_offset;  /* of the chunk that it wants */
-    uint32_t snapshot_had;     /* so often it has had all of it */
-    uint64_t probe_round;      /* in which the probe or that chunk was sent */
-    octo_index probe_last;     /* PROBE: up to here it was sent entries */
-    bool probe_sent;           /* PROBE, SNAPSHOT: wait for the answer or for the next heartbeat */
-    bool heard;                /* since the last heartbeat round */
-    bool heartbeat_due;        /* in this step */
+    struct octo_peer_snapshot snapshot; /* SNAPSHOT */
+    uint64_t probe_round;               /* in which the probe, or the one chunk, was sent */
+    octo_index probe_last;              /* PROBE: up to here it was sent entries */
+    bool probe_sent;    /* PROBE, SNAPSHOT: wait for the answer or for the next heartbeat */
+    bool heard;         /* since the last heartbeat round */
+    bool heartbeat_due; /* in this step */
     struct octo_confirm_response told; /* its answer to the latest confirm round that it answered in
                                           this term; formats 0: none yet */
-    octo_time_ns told_at;              /* when that came */
+    octo_time_ns told_at; /* when that came; before: since when it is heard and has been asked */
+    bool unable;          /* it says that it cannot lead */
+    uint32_t priority;    /* of its configuration, as it says */
+    /* Learners, in rounds (thesis 4.2.1): one is over when it has what the log held at its
+     * beginning. */
+    octo_index chased;
+    octo_time_ns chased_at;
+    bool near; /* the last round took no longer than an election time-out */
 };
 
 /* Log time at a leader: `time` when its own clock showed `at`. */
@@ -50,12 +72,76 @@ struct octo_log_clock {
     octo_time_ns at;
 };
 
+/* A lead that is being handed over (transfer.c). */
+struct octo_transfer {
+    octo_node_id to;      /* 0: none is */
+    octo_time_ns until;   /* then it is given up */
+    octo_index floor;     /* what the target has to have before no more is appended */
+    octo_time_ns sent_at; /* TIMEOUT_NOW; 0: not yet */
+    enum octo_err failed; /* why the last one was given up */
+};
+
+/* When a leader may answer reads without asking (lease.c). Times are its own clock's, but `clock`.
+ */
+#define OCTO_LEASE_ROUNDS 8u /* answers to older questions count for nothing */
+
+struct octo_lease_sample {
+    octo_time_ns clock; /* what the peer's clock showed */
+    octo_time_ns asked; /* somewhen between these two; heard 0: there is no sample */
+    octo_time_ns heard;
+};
+
+struct octo_lease_peer {
+    octo_time_ns until; /* it elects nobody else before */
+    uint64_t round;     /* the latest that it has answered */
+    struct octo_lease_sample older;
+    struct octo_lease_sample newer;
+};
+
+struct octo_lease {
+    uint64_t round; /* the latest that was asked in this term */
+    octo_time_ns asked_at[OCTO_LEASE_ROUNDS];
+    bool ended; /* for this term: somebody was told to take over */
+    struct octo_lease_peer peers[OCTO_NODES_MAX]; /* [id - 1] */
+};
+
+/* What a follower asks its leader for, to answer reads (read_index.c). */
+struct octo_asking {
+    uint64_t number;   /* of the latest question */
+    uint64_t answered; /* the latest that was; it is the same if none is under way */
+    octo_index index;  /* the answer */
+    bool due;          /* another is wanted when none is under way */
+    octo_time_ns begun;
+    octo_time_ns asked; /* when it was sent last; 0: not yet, or to another leader */
+    octo_time_ns deaf_until;
+};
+
+/* What a leader is asked for. */
+struct octo_asked {
+    uint64_t number;
+    uint64_t round; /* of the confirm round that it waits for */
+    octo_index index;
+};
+
+/* Whom a leader would hand over to for its priority. */
+struct octo_preferred {
+    octo_node_id id; /* 0: nobody */
+    octo_time_ns since;
+    octo_index commit; /* at the last heartbeat: who has as much is up to date */
+};
+
 struct octo_raft {
     const struct octo_config *config; /* the node's, in its block */
     struct octo_wal *wal;             /* likewise */
     struct octo_snapshots *snapshots; /* likewise */
-    octo_index *inflight;             /* node_count rings of inflight_max */
+    octo_index *inflight;             /* a ring of inflight_max for each peer */
     uint64_t random;                  /* state of the election jitter (K6) */
+
+    const octo_index *applied;   /* the node's */
+    struct octo_members members; /* by which everything is counted */
+    struct octo_members settled; /* as of `applied` */
+    uint32_t stands;             /* who votes by these, or by an entry between them; as bits */
+    struct octo_position members_seen; /* the log was looked through for them up to here */
 
     enum octo_role role;
     octo_node_id leader; /* of the present term, 0 if unknown */
@@ -71,6 +157,8 @@ struct octo_raft {
     uint32_t yields;           /* elections in a row that were left to nodes with better disks */
     uint32_t in_vain;          /* campaigns and lost leads since anything was committed */
     bool requests_unsent;      /* CANDIDATE: its vote for itself is not saved yet */
+    bool handed;               /* CANDIDATE: the leader itself had it stand */
+    enum octo_cause cause;     /* why it stood last */
 
     /* Follower of `leader` in this term. */
     octo_index verified; /* our log equals the leader's up to here */
@@ -78,10 +166,14 @@ struct octo_raft {
     octo_index told;     /* and to be stored */
     uint64_t round;      /* follower: the latest seen; leader: the present heartbeat round */
     struct octo_position receiving; /* the snapshot that the leader sends; index 0: none */
-    uint64_t snapshot_acked;        /* the offset that the leader was told */
+    uint64_t receiving_content;     /* its content, if it comes as CHUNK_REQUESTs; else 0 */
+    uint64_t snapshot_acked;        /* how far the leader was told it is */
     bool snapshot_ack_due;          /* it awaits an answer although that has not changed */
     bool ack_due;                   /* the leader awaits an answer although `acked` has not risen */
-    uint64_t confirm_asked; /* the confirm round that the leader awaits an answer to; 0: none */
+    uint64_t confirm_asked;   /* the confirm round that the leader awaits an answer to; 0: none */
+    octo_time_ns standing_at; /* when to tell the leader again what this node would be as one */
+    struct octo_asking asking;
+    bool told_unable; /* the leader has heard, or is to hear, that this node cannot lead */
 
     /* Leader. */
     octo_time_ns heartbeat_at;
@@ -98,7 +190,13 @@ struct octo_raft {
     octo_time_ns serves_at;  /* when it last got on with what waits to be committed */
     uint64_t progress;       /* how far it had come then */
     struct octo_log_clock clock;
-    struct octo_peer peers[OCTO_NODES_MAX]; /* [id - 1] */
+    uint32_t active_before; /* `active` of the interval before */
+    struct octo_transfer transfer;
+    struct octo_preferred preferred;
+    struct octo_lease lease;
+    uint32_t asked_by;                       /* bit id = that follower waits for a read index */
+    struct octo_asked asked[OCTO_NODES_MAX]; /* [id - 1] */
+    struct octo_peer peers[OCTO_NODES_MAX];  /* [id - 1] */
 };
 
 size_t octo_raft_bytes(const struct octo_config *config);
@@ -108,8 +206,10 @@ size_t octo_raft_bytes(const struct octo_config *config);
 void octo_raft_init(struct octo_raft *raft, const struct octo_config *config, struct octo_wal *wal,
                     struct octo_snapshots *snapshots, struct octo_arena *arena);
 
-/* octo_raft_start makes a follower of a STARTING node whose wal is READY. */
-void octo_raft_start(struct octo_raft *raft, struct octo_step *step, uint64_t seed);
+/* octo_raft_start makes a follower of a STARTING node whose wal is READY. `members` are those of
+ * the state, which is as of *applied; that pointer is the node's, too. */
+void octo_raft_start(struct octo_raft *raft, struct octo_step *step, uint64_t seed,
+                     const struct octo_members *members, const octo_index *applied);
 
 /* octo_raft_halt ends all activity for good. */
 void octo_raft_halt(struct octo_raft *raft, struct octo_step *step);
@@ -125,7 +225,7 @@ enum octo_err octo_raft_message(struct octo_raft *raft, struct octo_step *step,
 /* octo_raft_propose appends an entry: index, term and log time are filled in, and a COMMAND becomes
  * TIMED where there is a log time. One that `frees` space finds room on a disk that is full for
  * others. NOT_LEADER, FULL or NO_SPACE if it was not appended; NOT_READY: this leader does not know
- * yet what time it is. */
+ * yet what time it is, or hands over. */
 enum octo_err octo_raft_propose(struct octo_raft *raft, struct octo_step *step,
                                 const struct octo_entry *command, bool frees) OCTO_MUST_USE;
 
@@ -134,14 +234,59 @@ enum octo_err octo_raft_propose(struct octo_raft *raft, struct octo_step *step,
  * and a majority has told of itself since (octo_peer.told). For leaders. */
 uint64_t octo_raft_confirm(struct octo_raft *raft);
 
+/* octo_raft_transfer begins to hand over to a node, 0: to the best one. While the target has not
+ * what the log held then, the leader goes on; then it appends nothing until the other one leads, or
+ * transfer.to is 0 again: given up. RANGE, NOT_FOUND, NOT_CONNECTED, CANNOT_LEAD, FULL as event.h
+ * says. For leaders. */
+enum octo_err octo_raft_transfer(struct octo_raft *raft, struct octo_step *step,
+                                 octo_node_id to) OCTO_MUST_USE;
+
+/* octo_raft_stand stands for election now, by pre-vote where that is on. NOT_LEADER: a leader was
+ * heard of late; CANNOT_LEAD. Not for leaders. */
+enum octo_err octo_raft_stand(struct octo_raft *raft, struct octo_step *step) OCTO_MUST_USE;
+
+/* octo_raft_read_index: all that is committed by now is at or below it. octo_raft_read_round gives
+ * the confirm round after which, and octo_raft_read_confirmed says whether, this node is known to
+ * have led since it was asked: also without one, while it has a lease. For leaders. */
+octo_index octo_raft_read_index(const struct octo_raft *raft);
+uint64_t octo_raft_read_round(struct octo_raft *raft, octo_time_ns now);
+bool octo_raft_read_confirmed(struct octo_raft *raft, uint64_t round, octo_time_ns now);
+
+/* octo_raft_leased: no other node leads a later term, as long as clocks keep their bound. */
+bool octo_raft_leased(const struct octo_raft *raft, octo_time_ns now);
+
+/* octo_raft_read_can: whether this follower can ask its leader for a read index.
+ * octo_raft_read_ask wants it to be asked from now on: when raft->asking.answered reaches the
+ * number that it returns, raft->asking.index is what the state has to hold. octo_raft_read_lost:
+ * that will not come about; ask elsewhere. */
+bool octo_raft_read_can(const struct octo_raft *raft, const struct octo_step *step);
+uint64_t octo_raft_read_ask(struct octo_raft *raft);
+bool octo_raft_read_lost(struct octo_raft *raft, const struct octo_step *step);
+
+/* octo_raft_confirm_waits: a confirm round is wanted, and none is under way: the next step begins
+ * it. */
+bool octo_raft_confirm_waits(const struct octo_raft *raft);
+
 /* octo_raft_tell says what this node tells a leader of itself, but for the round: peers[i].told of
  * the leader's own place. */
 void octo_raft_tell(const struct octo_raft *raft, const struct octo_step *step,
                     struct octo_confirm_response *told);
 
-/* octo_raft_majority_reach: the highest value that more than half of the nodes have reached, of one
- * value for each. */
-uint64_t octo_raft_majority_reach(const uint64_t *values, uint32_t count);
+/* octo_raft_members_settle: the state, which is as of *applied now or before the next
+ * octo_raft_advance, has these members. octo_raft_members_entry reads those that an entry brings;
+ * false: it brings none. octo_raft_members_follow takes up what the log says: after every event,
+ * and after an entry was appended that is to count at once. */
+void octo_raft_members_settle(struct octo_raft *raft, const struct octo_members *members);
+bool octo_raft_members_entry(const struct octo_entry *entry, struct octo_members *members);
+void octo_raft_members_follow(struct octo_raft *raft, struct octo_step *step);
+
+/* octo_raft_members_leave: a leader that votes no more hands over, or steps down if nobody takes
+ * it. After every event until it leads no more. */
+void octo_raft_members_leave(struct octo_raft *raft, struct octo_step *step);
+
+/* octo_raft_caught_up: whether a learner is near enough to this leader to vote: its last round took
+ * no longer than an election time-out, nor does the present one. */
+bool octo_raft_caught_up(const struct octo_raft *raft, octo_node_id id, octo_time_ns now);
 
 /* octo_raft_time is log time by now (`now` on the node's clock) at a leader whose log time runs;
  * else 0. */

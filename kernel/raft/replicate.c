@@ -7,7 +7,7 @@
  *
  * From either to SNAPSHOT when the log no longer has the entry before next (snapshot_request.c),
  * and back to PROBE when that is installed. What memory has dropped since may still be in segments:
- * it is read back, and sent by probes, until `next` is in memory again.
+ * it is read back until `next` is in memory again.
  */
 #include "kernel/raft/parts.h"
 
@@ -22,9 +22,7 @@ void octo_raft_peer_mode_set(struct octo_peer *peer, enum octo_peer_mode mode)
     peer->probe_sent = false;
     peer->inflight_first = 0;
     peer->inflight_count = 0;
-    peer->snapshot_index = 0;
-    peer->snapshot_offset = 0;
-    peer->snapshot_had = 0;
+    peer->snapshot = (struct octo_peer_snapshot){.index = 0};
     peer->probe_round = 0;
     peer->probe_last = 0;
 }
@@ -33,7 +31,7 @@ void octo_raft_peers_reset(struct octo_raft *raft, const struct octo_step *step)
 {
     const octo_index next = octo_raft_log(raft)->last + 1;
 
-    for (uint32_t i = 0; i < raft->config->node_count; i++) {
+    for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
         raft->peers[i] = (struct octo_peer){.next = next, .sent_at = step->now};
         octo_raft_peer_mode_set(&raft->peers[i], OCTO_PEER_PROBE);
     }
@@ -144,6 +142,20 @@ static void window_free(const struct octo_raft *raft, struct octo_peer *peer)
     }
 }
 
+/* Whether the entry at next is here: in memory, or read back from a segment. */
+static bool next_ready(struct octo_raft *raft, struct octo_step *step, const struct octo_peer *peer)
+{
+    const octo_node_id id = (octo_node_id)(peer - raft->peers) + 1;
+
+    if (next_in_memory(raft, peer))
+        return true;
+    if (!octo_wal_past_has(raft->wal, peer->next) ||
+        !octo_wal_past_seek(raft->wal, id, peer->next, peer->match + 1, step->now))
+        return false;
+    octo_step_mark(step, OCTO_MARK_ENTRIES_READ_BACK);
+    return true;
+}
+
 static void entries_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer)
 {
     const octo_index last = octo_raft_log(raft)->last;
@@ -153,6 +165,8 @@ static void entries_send(struct octo_raft *raft, struct octo_step *step, struct 
             octo_step_mark(step, OCTO_MARK_WINDOW_FULL);
             return;
         }
+        if (!next_ready(raft, step, peer))
+            return;
         const uint32_t count = append_send(raft, step, peer, raft->config->append_entries_max);
         octo_assert(count > 0); /* a message has room for the longest command */
         peer->next += count;
@@ -169,40 +183,26 @@ static void probe_send(struct octo_raft *raft, struct octo_step *step, struct oc
     peer->probe_last = peer->next - 1 + count;
 }
 
-/* A probe of what is read back, when it was read. */
-static void past_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer,
-                      octo_node_id id)
-{
-    if (!octo_wal_past_seek(raft->wal, id, peer->next, step->now))
-        return;
-    octo_step_mark(step, OCTO_MARK_ENTRIES_READ_BACK);
-    probe_send(raft, step, peer);
-}
-
 void octo_raft_peers_send(struct octo_raft *raft, struct octo_step *step)
 {
-    for (uint32_t i = 0; i < raft->config->node_count; i++) {
+    const uint32_t others = octo_raft_others(raft);
+
+    for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
         struct octo_peer *peer = &raft->peers[i];
-        if (i + 1 == raft->config->node_id)
+        if ((others & octo_raft_bit(i + 1)) == 0)
             continue;
-        const bool in_memory = next_in_memory(raft, peer);
-        if (!in_memory && !octo_wal_past_has(raft->wal, peer->next)) {
+        if (!next_in_memory(raft, peer) && !octo_wal_past_has(raft->wal, peer->next)) {
             if (peer->mode != OCTO_PEER_SNAPSHOT)
                 octo_raft_peer_mode_set(peer, OCTO_PEER_SNAPSHOT);
             octo_raft_snapshot_send(raft, step, peer);
             continue;
         }
-        /* Its log reaches ours by another way; or one message at a time has to do. */
-        if (peer->mode == (in_memory ? OCTO_PEER_SNAPSHOT : OCTO_PEER_REPLICATE))
+        if (peer->mode == OCTO_PEER_SNAPSHOT) /* its log reaches ours by another way */
             octo_raft_peer_mode_set(peer, OCTO_PEER_PROBE);
-        if (peer->mode == OCTO_PEER_REPLICATE) {
+        if (peer->mode == OCTO_PEER_REPLICATE)
             entries_send(raft, step, peer);
-        } else if (!peer->probe_sent) {
-            if (in_memory)
-                probe_send(raft, step, peer);
-            else
-                past_send(raft, step, peer, i + 1);
-        }
+        else if (!peer->probe_sent && next_ready(raft, step, peer))
+            probe_send(raft, step, peer);
         /* At next - 1, not at match: were all messages of a full window lost, the refusal of this
          * one says so, and nothing else would (L1). */
         if (peer->heartbeat_due)
@@ -217,7 +217,7 @@ void octo_raft_heartbeat(struct octo_raft *raft, const struct octo_step *step)
     octo_raft_confirm_heartbeat(raft, step);
     raft->round++;
     raft->heartbeat_at = step->now + interval;
-    for (uint32_t i = 0; i < raft->config->node_count; i++) {
+    for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
         struct octo_peer *peer = &raft->peers[i];
         /* Not to one that was just sent entries and answers: the heartbeat could overtake them, and
          * its refusal would stop the pipeline for nothing. */
@@ -300,7 +300,7 @@ void octo_raft_peers_check(const struct octo_raft *raft)
 {
     const octo_index last = octo_raft_log(raft)->last;
 
-    for (uint32_t i = 0; i < raft->config->node_count; i++) {
+    for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
         const struct octo_peer *peer = &raft->peers[i];
         if (i + 1 == raft->config->node_id)
             continue;

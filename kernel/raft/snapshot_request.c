@@ -1,5 +1,6 @@
 /* SNAPSHOT_REQUEST: a leader sends the snapshot itself to a follower that wants entries which are
- * no longer in the log (section 7), a chunk of its file at a time. */
+ * no longer in the log (section 7), a chunk of its file at a time. To one that can take more,
+ * chunk_request.c. */
 #include "kernel/raft/parts.h"
 
 /* ---- The leader ---------------------------------------------------------------------------- */
@@ -10,7 +11,7 @@ static void request_send(struct octo_raft *raft, struct octo_step *step, struct 
 {
     const struct octo_config *config = raft->config;
     const struct octo_position *position =
-        &octo_snapshots_of(raft->snapshots, peer->snapshot_index)->position;
+        &octo_snapshots_of(raft->snapshots, peer->snapshot.index)->position;
     const uint32_t capacity = chunk == NULL ? OCTO_RAFT_SMALL_BYTES : config->message_bytes_max;
     uint8_t *out = octo_step_bytes(step, capacity);
     struct octo_message message = {
@@ -21,7 +22,7 @@ static void request_send(struct octo_raft *raft, struct octo_step *step, struct 
         .snapshot_request = {.index = position->index,
                              .snapshot_term = position->term,
                              .chain = position->chain,
-                             .offset = peer->snapshot_offset,
+                             .offset = peer->snapshot.offset,
                              .round = raft->round},
     };
 
@@ -38,58 +39,72 @@ static void request_send(struct octo_raft *raft, struct octo_step *step, struct 
     peer->sent_at = step->now;
 }
 
-/* The chunk for this peer that was read in this step, if it is the one that it wants. */
-static const struct octo_snapshot_chunk *chunk_for(const struct octo_raft *raft,
-                                                   const struct octo_peer *peer)
+const struct octo_snapshot_chunk *octo_raft_snapshot_chunk(const struct octo_raft *raft,
+                                                           const struct octo_peer *peer)
 {
     const struct octo_snapshot_chunk *chunk = octo_snapshots_chunk(raft->snapshots);
 
     if (chunk == NULL || chunk->peer != (octo_node_id)(peer - raft->peers) + 1 ||
-        chunk->position.index != peer->snapshot_index || chunk->offset != peer->snapshot_offset)
+        chunk->position.index != peer->snapshot.index)
         return NULL;
     return chunk;
 }
 
-void octo_raft_snapshot_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer)
+/* What it can take is not known before it has told of itself. The first release does not know the
+ * question: who is heard, and has told nothing for an election time-out, is of it. */
+static bool unknown(const struct octo_raft *raft, const struct octo_step *step,
+                    const struct octo_peer *peer)
 {
-    const struct octo_snapshot_file *file =
-        octo_snapshots_of(raft->snapshots, peer->snapshot_index);
-    const octo_node_id id = (octo_node_id)(peer - raft->peers) + 1;
+    return peer->told.formats == 0 &&
+           (peer->told_at == 0 || step->now - peer->told_at < raft->config->election_timeout_ns);
+}
 
-    octo_assert(file->number != 0);                     /* what the log has dropped is in it */
-    if (peer->snapshot_index != file->position.index) { /* another one: from the beginning */
-        peer->snapshot_index = file->position.index;
-        peer->snapshot_offset = 0;
-        peer->snapshot_had = 0;
-        peer->probe_sent = false;
-    }
-    const struct octo_snapshot_chunk *chunk = chunk_for(raft, peer);
-    if (chunk != NULL) {
+/* One chunk at a time: nothing is sent before the one before is written there. */
+static void single_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer)
+{
+    const struct octo_snapshot_chunk *chunk = octo_raft_snapshot_chunk(raft, peer);
+
+    if (chunk != NULL && chunk->offset == peer->snapshot.offset) {
         request_send(raft, step, peer, chunk);
         peer->probe_round = raft->round;
     } else if (peer->heartbeat_due) { /* its answer says whether the chunk was lost */
         request_send(raft, step, peer, NULL);
     }
-    peer->heartbeat_due = false;
-    if (!peer->probe_sent) {
-        octo_snapshots_fetch(raft->snapshots, step, id, peer->snapshot_index,
-                             peer->snapshot_offset);
-        octo_wal_past_touch(raft->wal, step->now);
-        peer->probe_sent = true;
+    if (peer->probe_sent || unknown(raft, step, peer))
+        return;
+    octo_snapshots_fetch(raft->snapshots, step, (octo_node_id)(peer - raft->peers) + 1,
+                         peer->snapshot.index, peer->snapshot.offset, UINT32_MAX);
+    octo_wal_past_touch(raft->wal, step->now);
+    peer->probe_sent = true;
+}
+
+void octo_raft_snapshot_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer)
+{
+    const struct octo_snapshot_file *file =
+        octo_snapshots_of(raft->snapshots, peer->snapshot.index);
+
+    octo_assert(file->number != 0);                     /* what the log has dropped is in it */
+    if (peer->snapshot.index != file->position.index) { /* another one: from the beginning */
+        peer->snapshot = (struct octo_peer_snapshot){.index = file->position.index};
+        peer->probe_sent = false;
     }
+    if (peer->told.formats >= OCTO_FORMATS_CHUNKS)
+        octo_raft_chunks_send(raft, step, peer);
+    else
+        single_send(raft, step, peer);
+    peer->heartbeat_due = false;
 }
 
 /* ---- The follower -------------------------------------------------------------------------- */
 
 /* Its sender learns our term and steps down. */
-static void refuse(struct octo_raft *raft, struct octo_step *step,
-                   const struct octo_message *request)
+void octo_raft_snapshot_refuse(struct octo_raft *raft, struct octo_step *step,
+                               const struct octo_message *request, octo_index index)
 {
     struct octo_message response = {
         .type = OCTO_MESSAGE_SNAPSHOT_RESPONSE,
         .term = octo_raft_term(raft),
-        .snapshot_response = {.index = request->snapshot_request.index,
-                              .round = request->snapshot_request.round},
+        .snapshot_response = {.index = index},
     };
     octo_raft_reply(raft, step, &response, request->from);
 }
@@ -105,7 +120,7 @@ enum octo_err octo_raft_snapshot_request(struct octo_raft *raft, struct octo_ste
     };
 
     if (message->term < octo_raft_term(raft)) {
-        refuse(raft, step, message);
+        octo_raft_snapshot_refuse(raft, step, message, request->index);
         return OCTO_ERR_OK;
     }
     const enum octo_err err = octo_raft_leader_hear(raft, step, message->from, request->round);
@@ -113,6 +128,7 @@ enum octo_err octo_raft_snapshot_request(struct octo_raft *raft, struct octo_ste
         return err;
     const bool another = !octo_position_equal(&raft->receiving, &position);
     raft->receiving = position;
+    raft->receiving_content = 0;
     raft->snapshot_ack_due = raft->snapshot_ack_due || another || message->bytes_size == 0;
     if (position.index <= raft->commit || message->bytes_size == 0) {
         raft->snapshot_ack_due = true;

@@ -15,6 +15,10 @@ void octo_raft_snapshot_ack_due(struct octo_raft *raft, struct octo_step *step)
     if (raft->role != OCTO_ROLE_FOLLOWER || raft->leader == 0 || index == 0)
         return;
     const bool installed = covered(raft, index);
+    if (!installed && raft->receiving_content != 0) {
+        octo_raft_chunk_answer(raft, step);
+        return;
+    }
     const uint64_t wanted =
         installed ? 0 : octo_snapshots_wanted(raft->snapshots, raft->leader, &raft->receiving);
     if (!installed && !raft->snapshot_ack_due && wanted == raft->snapshot_acked)
@@ -41,19 +45,19 @@ void octo_raft_snapshot_ack_due(struct octo_raft *raft, struct octo_step *step)
 
 /* A follower that has all of the file for the second time has found it damaged the first time. It
  * may be the file here that is, and then it would be refused for ever. */
-static void snapshot_had(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer,
-                         uint64_t offset)
+void octo_raft_snapshot_had(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer,
+                            uint64_t offset)
 {
     const struct octo_snapshot_file *file =
-        octo_snapshots_of(raft->snapshots, peer->snapshot_index);
+        octo_snapshots_of(raft->snapshots, peer->snapshot.index);
 
-    if (offset < file->bytes || peer->snapshot_offset >= file->bytes)
+    if (offset < file->bytes || peer->snapshot.offset >= file->bytes)
         return;
-    peer->snapshot_had++;
-    if (peer->snapshot_had < 2)
+    peer->snapshot.had++;
+    if (peer->snapshot.had < 2)
         return;
     octo_snapshots_doubt(raft->snapshots, step, file->number);
-    peer->snapshot_had = 0;
+    peer->snapshot.had = 0;
 }
 
 enum octo_err octo_raft_snapshot_response(struct octo_raft *raft, struct octo_step *step,
@@ -79,10 +83,11 @@ enum octo_err octo_raft_snapshot_response(struct octo_raft *raft, struct octo_st
     }
     /* The same offset again is a reason to send the chunk again only in answer to a heartbeat after
      * it: the follower may be busy with it. And nothing is sent again to one that is silent. */
-    if (peer->mode == OCTO_PEER_SNAPSHOT && response->index == peer->snapshot_index &&
-        (response->offset != peer->snapshot_offset || response->round > peer->probe_round)) {
-        snapshot_had(raft, step, peer, response->offset);
-        peer->snapshot_offset = response->offset;
+    if (peer->mode == OCTO_PEER_SNAPSHOT && peer->told.formats < OCTO_FORMATS_CHUNKS &&
+        response->index == peer->snapshot.index &&
+        (response->offset != peer->snapshot.offset || response->round > peer->probe_round)) {
+        octo_raft_snapshot_had(raft, step, peer, response->offset);
+        peer->snapshot.offset = response->offset;
         peer->probe_sent = false;
     }
     return OCTO_ERR_OK;

@@ -10,6 +10,8 @@ void octo_raft_vote_requests_due(struct octo_raft *raft, struct octo_step *step)
 
     raft->requests_unsent = false;
     octo_raft_election_reset(raft, step); /* the answers' time begins now, not at the decision */
+    if (raft->handed)
+        octo_raft_requests_send(raft, step, OCTO_MESSAGE_TRANSFER_VOTE_REQUEST, term);
     octo_raft_requests_send(raft, step, OCTO_MESSAGE_VOTE_REQUEST, term);
     if (octo_raft_tally(raft, step, self, term, true))
         octo_raft_lead(raft, step); /* the only voter */
@@ -59,4 +61,15 @@ void octo_raft_vote_request(struct octo_raft *raft, struct octo_step *step,
         octo_raft_vote_set(raft, step, term, message->from);
     raft->grant_to = message->from; /* told when the vote is saved (K3, A12) */
     octo_raft_election_reset(raft, step);
+}
+
+void octo_raft_transfer_vote_request(struct octo_raft *raft, struct octo_step *step,
+                                     const struct octo_message *message)
+{
+    struct octo_message plain = *message;
+
+    plain.type = OCTO_MESSAGE_VOTE_REQUEST;
+    plain.vote_request.last_index = message->transfer_vote_request.last_index;
+    plain.vote_request.last_term = message->transfer_vote_request.last_term;
+    octo_raft_vote_request(raft, step, &plain);
 }

@@ -29,7 +29,7 @@ static uint64_t progress_of(const struct octo_raft *raft)
     const octo_index next = raft->commit + 1;
     uint64_t progress = octo_min_u64(octo_wal_durable(raft->wal), next);
 
-    for (uint32_t i = 0; i < raft->config->node_count; i++)
+    for (uint32_t i = 0; i < octo_config_slots(raft->config); i++)
         progress += octo_min_u64(raft->peers[i].match, next);
     return progress + raft->commit;
 }
@@ -37,7 +37,7 @@ static uint64_t progress_of(const struct octo_raft *raft)
 /* A snapshot on its way to somebody who answers may take any time. */
 static bool snapshot_under_way(const struct octo_raft *raft)
 {
-    for (uint32_t i = 0; i < raft->config->node_count; i++) {
+    for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
         if (raft->peers[i].mode == OCTO_PEER_SNAPSHOT && raft->peers[i].heard)
             return true;
     }
@@ -56,7 +56,7 @@ static uint32_t able(const struct octo_raft *raft, const struct octo_step *step,
 {
     uint32_t set = 0;
 
-    for (octo_node_id id = 1; id <= raft->config->node_count; id++) {
+    for (octo_node_id id = 1; id <= octo_config_slots(raft->config); id++) {
         const struct octo_peer *peer = &raft->peers[id - 1];
         const bool fresh = peer->told.formats != 0 &&
                            step->now - peer->told_at < raft->config->election_timeout_ns;
@@ -81,14 +81,14 @@ void octo_raft_yield_consider(struct octo_raft *raft, struct octo_step *step)
     }
     if (good && step->now - raft->serves_at < timeout)
         return;
-    if (!good && octo_raft_majority(raft, able(raft, step, false))) {
+    if (!good && octo_members_majority(&raft->members, able(raft, step, false))) {
         octo_step_mark(step, OCTO_MARK_STEPPED_DOWN_DISK);
         octo_raft_follow(raft, step, 0);
         return;
     }
     (void)octo_raft_confirm(raft); /* what they told is old, or not good: they are asked again */
     raft->silent = step->now - raft->serves_at >= SILENT_FROM * timeout &&
-                   octo_raft_majority(raft, able(raft, step, true));
+                   octo_members_majority(&raft->members, able(raft, step, true));
 }
 
 /* Those whose disks work go first. But it may be that nobody else has all that was committed, or

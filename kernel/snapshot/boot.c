@@ -175,6 +175,7 @@ static void loaded(struct octo_snapshots *snapshots, struct octo_step *step)
         .number = scan->number,
         .position = scan->header.position,
         .bytes = scan->offset,
+        .content = scan->content,
     };
     snapshots->file_count--;
     memmove(&snapshots->files[at], &snapshots->files[at + 1],

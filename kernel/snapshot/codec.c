@@ -47,7 +47,9 @@ void octo_snapshot_header_encode(uint8_t *at, uint64_t cluster,
     octo_assert(header->position.index > 0);
     memset(at, 0, HEADER_BYTES);
     octo_put_u32(at + HEADER_MAGIC, OCTO_SNAPSHOT_MAGIC);
-    at[HEADER_VERSION] = OCTO_SNAPSHOT_VERSION;
+    at[HEADER_VERSION] = header->members ? OCTO_SNAPSHOT_MEMBERS
+                         : header->first ? OCTO_SNAPSHOT_VERSION_MIN
+                                         : OCTO_SNAPSHOT_VERSION;
     octo_put_u64(at + HEADER_CLUSTER, cluster);
     octo_put_u64(at + HEADER_INDEX, header->position.index);
     octo_put_u64(at + HEADER_TERM, header->position.term);
@@ -77,7 +79,7 @@ enum octo_err octo_snapshot_header_decode(const uint8_t *at, uint64_t cluster,
     if (!all_zero(at + HEADER_VERSION + 1, 3))
         return OCTO_ERR_MALFORMED;
     if (at[HEADER_VERSION] < OCTO_SNAPSHOT_VERSION_MIN ||
-        at[HEADER_VERSION] > OCTO_SNAPSHOT_VERSION)
+        at[HEADER_VERSION] > OCTO_SNAPSHOT_MEMBERS)
         return OCTO_ERR_VERSION;
     if (octo_get_u64(at + HEADER_CLUSTER) != cluster)
         return OCTO_ERR_CLUSTER;
@@ -94,6 +96,8 @@ enum octo_err octo_snapshot_header_decode(const uint8_t *at, uint64_t cluster,
     header->position = position;
     header->machine_version = octo_get_u32(at + HEADER_MACHINE);
     header->version = at[HEADER_VERSION];
+    header->first = at[HEADER_VERSION] == OCTO_SNAPSHOT_VERSION_MIN;
+    header->members = at[HEADER_VERSION] == OCTO_SNAPSHOT_MEMBERS;
     return OCTO_ERR_OK;
 }
 
@@ -193,7 +197,8 @@ enum octo_err octo_block_decode(const uint8_t *at, uint32_t size, uint32_t numbe
     block->raw = raw_bytes;
     if (size < block->bytes)
         return OCTO_ERR_TRUNCATED;
-    if (octo_get_u64(at + BLOCK_CHECKSUM) != block_checksum(at, stored, seed))
+    block->checksum = octo_get_u64(at + BLOCK_CHECKSUM);
+    if (block->checksum != block_checksum(at, stored, seed))
         return OCTO_ERR_CHECKSUM;
     if (!all_zero(at + BLOCK_DATA + stored, block->bytes - BLOCK_DATA - stored))
         return OCTO_ERR_MALFORMED;

@@ -12,7 +12,9 @@
 struct octo_snapshot_header {
     struct octo_position position; /* of the last entry applied */
     uint32_t machine_version;
-    uint8_t version; /* decoded: of the file's format, 1 or 2 */
+    uint8_t version; /* decoded: of the file's format, 1 to 3 */
+    bool first;      /* as the first release has it: version 1 */
+    bool members;    /* the content says who the members are: version 3 */
 };
 
 /* octo_snapshot_header_encode writes OCTO_SNAPSHOT_HEADER_BYTES bytes at `at`. */
@@ -49,6 +51,7 @@ uint32_t octo_block_encode_last(uint8_t *at, uint32_t number, uint64_t raw_bytes
 struct octo_block {
     uint32_t bytes;     /* in the file, header and padding included */
     uint32_t raw;       /* bytes that it stands for; 0: it is the last */
+    uint64_t checksum;  /* of what is in the file, its place and the header's */
     uint64_t raw_bytes; /* the last: of the whole snapshot */
     uint64_t raw_hash;
 };

@@ -1,5 +1,5 @@
-/* The raw bytes of a snapshot: limits and session table, preceded by their size, and the machine.
- */
+/* The raw bytes of a snapshot: limits, members and session table, preceded by their size, and the
+ * machine. */
 #include "kernel/snapshot/state.h"
 
 void octo_snapshot_stream_begin(struct octo_snapshots *snapshots)
@@ -10,26 +10,64 @@ void octo_snapshot_stream_begin(struct octo_snapshots *snapshots)
 
 /* ---- Out ----------------------------------------------------------------------------------- */
 
+/* The part MEMBERS; none if they are those that the cluster was formatted with. */
+static uint32_t members_bytes(const struct octo_members *members,
+                              uint8_t at[OCTO_SNAPSHOT_MEMBERS_BYTES_MAX])
+{
+    if (members->index == 0)
+        return 0;
+    const uint32_t size = octo_members_encode(members, at + OCTO_SNAPSHOT_MEMBERS_HEAD);
+    octo_put_u64(at, members->index);
+    octo_put_u64(at + 8, size);
+    return OCTO_SNAPSHOT_MEMBERS_HEAD + size;
+}
+
+static bool members_read(const struct octo_members *members, uint64_t *cursor,
+                         struct octo_buffer *out)
+{
+    uint8_t bytes[OCTO_SNAPSHOT_MEMBERS_BYTES_MAX];
+    const uint32_t size = members_bytes(members, bytes);
+
+    out->size = (uint32_t)octo_min_u64(size - *cursor, out->capacity);
+    memcpy(out->bytes, bytes + *cursor, out->size);
+    *cursor += out->size;
+    return *cursor == size;
+}
+
+static uint64_t kernel_bytes(const struct octo_snapshots *snapshots)
+{
+    uint8_t members[OCTO_SNAPSHOT_MEMBERS_BYTES_MAX];
+    const bool newer = *snapshots->content.newer;
+
+    return (newer ? OCTO_LIMITS_BYTES : 0) + members_bytes(snapshots->content.members, members) +
+           octo_sessions_image_bytes(snapshots->content.sessions, newer ? 2 : 1);
+}
+
 /* Fills out from the present part; true when that part is at its end. */
 static bool part_read(struct octo_snapshots *snapshots, const struct octo_step *step,
                       struct octo_buffer *out)
 {
     struct octo_snapshot_stream *stream = &snapshots->stream;
     const struct octo_sessions *sessions = snapshots->content.sessions;
+    const bool newer = *snapshots->content.newer;
 
     switch ((enum octo_snapshot_part)stream->part) {
     case OCTO_SNAPSHOT_PART_SIZE:
         octo_assert(out->capacity >= 8);
-        octo_put_u64(out->bytes, OCTO_LIMITS_BYTES + octo_sessions_image_bytes(sessions));
+        octo_put_u64(out->bytes, kernel_bytes(snapshots));
         out->size = 8;
         return true;
     case OCTO_SNAPSHOT_PART_LIMITS:
+        if (!newer)
+            return true;
         octo_assert(out->capacity >= OCTO_LIMITS_BYTES);
         octo_limits_encode(out->bytes, octo_sessions_limits(sessions));
         out->size = OCTO_LIMITS_BYTES;
         return true;
+    case OCTO_SNAPSHOT_PART_MEMBERS:
+        return members_read(snapshots->content.members, &stream->cursor, out);
     case OCTO_SNAPSHOT_PART_SESSIONS:
-        return octo_sessions_snapshot(sessions, &stream->cursor, out);
+        return octo_sessions_snapshot(sessions, newer ? 2 : 1, &stream->cursor, out);
     case OCTO_SNAPSHOT_PART_MACHINE:
         return step->effects->machine->snapshot(snapshots->content.machine, &stream->cursor, out);
     case OCTO_SNAPSHOT_PART_END:
@@ -75,6 +113,8 @@ static enum octo_err state_clear(struct octo_snapshots *snapshots, const struct 
         *content->wanted = *limits;
         return err;
     }
+    octo_members_first(content->members, snapshots->config->node_count);
+    *content->newer = false;
     octo_sessions_clear(content->sessions, limits);
     content->machine->allocator =
         octo_allocator_init(content->machine_memory, limits->machine_memory_bytes);
@@ -121,18 +161,48 @@ static enum octo_err limits_take(struct octo_snapshots *snapshots, const struct 
     struct octo_limits limits;
     const enum octo_err err = octo_limits_decode(snapshots->stream.head, &limits);
 
-    snapshots->stream.part = OCTO_SNAPSHOT_PART_SESSIONS;
+    snapshots->stream.part =
+        snapshots->scan.header.members ? OCTO_SNAPSHOT_PART_MEMBERS : OCTO_SNAPSHOT_PART_SESSIONS;
     return err == OCTO_ERR_OK ? state_clear(snapshots, step, &limits) : err;
+}
+
+/* Takes bytes of the members: first those that say how many there are, then all. */
+static enum octo_err members_take(struct octo_snapshots *snapshots, const uint8_t *raw,
+                                  uint32_t size, uint32_t *used)
+{
+    struct octo_snapshot_stream *stream = &snapshots->stream;
+    struct octo_members *members = snapshots->content.members;
+    const uint32_t whole = stream->members != 0 ? stream->members : OCTO_SNAPSHOT_MEMBERS_HEAD;
+
+    if (!head_take(stream, whole, raw, size, used))
+        return OCTO_ERR_OK;
+    const uint64_t bytes = octo_get_u64(stream->head + 8);
+    if (stream->members == 0) {
+        if (bytes == 0 || bytes > OCTO_MEMBERS_BYTES_MAX || stream->left <= whole + bytes)
+            return OCTO_ERR_MALFORMED;
+        stream->have = whole;
+        stream->members = whole + (uint32_t)bytes;
+        return OCTO_ERR_OK;
+    }
+    const enum octo_err err =
+        octo_members_decode(stream->head + OCTO_SNAPSHOT_MEMBERS_HEAD, (uint32_t)bytes, members);
+    members->index = octo_get_u64(stream->head);
+    stream->left -= whole;
+    stream->part = OCTO_SNAPSHOT_PART_SESSIONS;
+    return members->index == 0 || members->index > snapshots->scan.header.position.index
+               ? OCTO_ERR_MALFORMED
+               : err;
 }
 
 static enum octo_err sessions_take(struct octo_snapshots *snapshots, const uint8_t *raw,
                                    uint32_t size)
 {
     const struct octo_snapshot_content *content = &snapshots->content;
-    const uint8_t version = snapshots->scan.header.version;
+    const uint8_t version = snapshots->scan.header.version == 1 ? 1 : 2; /* of the table */
     const enum octo_err err =
         octo_sessions_restore(content->sessions, version, raw, size, snapshots->stream.left == 0);
 
+    *content->newer = version != 1;
     if (err == OCTO_ERR_ROOM_SESSIONS || err == OCTO_ERR_ROOM_RESULTS)
         *content->wanted = *octo_sessions_limits(content->sessions);
     return err;
@@ -151,6 +221,8 @@ static enum octo_err part_write(struct octo_snapshots *snapshots, const struct o
     case OCTO_SNAPSHOT_PART_LIMITS:
         return head_take(stream, OCTO_LIMITS_BYTES, raw, size, used) ? limits_take(snapshots, step)
                                                                      : OCTO_ERR_OK;
+    case OCTO_SNAPSHOT_PART_MEMBERS:
+        return members_take(snapshots, raw, size, used);
     case OCTO_SNAPSHOT_PART_SESSIONS:
         *used = (uint32_t)octo_min_u64(stream->left, size);
         stream->left -= *used;

@@ -81,7 +81,7 @@ static enum octo_scan_verdict header_read(struct octo_snapshots *snapshots, stru
         return OCTO_SCAN_REFUSED;
     if (*err != OCTO_ERR_OK)
         return damage(snapshots);
-    scan->seed = octo_snapshot_seed(snapshots->stored);
+    scan->seed = scan->content = octo_snapshot_seed(snapshots->stored);
     scan->headed = true;
     verified(scan, step, OCTO_SNAPSHOT_HEADER_BYTES);
     return OCTO_SCAN_GOES_ON;
@@ -96,6 +96,7 @@ static enum octo_scan_verdict block_take(struct octo_snapshots *snapshots, struc
 
     octo_hash_add(&snapshots->hash, snapshots->raw, block->raw);
     scan->raw_bytes += block->raw;
+    scan->content = octo_max_u64(octo_mix(scan->content ^ block->checksum), 1);
     if (last &&
         (block->raw_bytes != scan->raw_bytes || block->raw_hash != octo_hash_end(&snapshots->hash)))
         return OCTO_SCAN_DAMAGED; /* no block is; so it was written so */

@@ -20,26 +20,37 @@ const struct octo_snapshot_file *octo_snapshots_of(const struct octo_snapshots *
                                                                  : &snapshots->newest;
 }
 
+const struct octo_snapshot_file *octo_snapshots_find(const struct octo_snapshots *snapshots,
+                                                     octo_index index, uint64_t content)
+{
+    const struct octo_snapshot_file *file = octo_snapshots_of(snapshots, index);
+
+    return file->number != 0 && file->position.index == index && file->content == content ? file
+                                                                                          : NULL;
+}
+
 void octo_snapshots_fetch(struct octo_snapshots *snapshots, struct octo_step *step,
-                          octo_node_id peer, octo_index index, uint64_t offset)
+                          octo_node_id peer, octo_index index, uint64_t offset, uint64_t most)
 {
     struct octo_snapshot_send *send = &snapshots->sends[peer - 1];
     const struct octo_snapshot_file *file = octo_snapshots_of(snapshots, index);
 
     octo_assert(peer >= 1);
-    octo_assert(peer <= snapshots->config->node_count);
+    octo_assert(peer <= octo_config_slots(snapshots->config));
     octo_assert(file->number != 0);
-    if (send->op != 0 || offset >= file->bytes)
+    octo_assert(most > 0);
+    if (send->op != 0 || offset >= file->bytes || step->now < send->again_at)
         return;
+    most = octo_min_u64(most, snapshots->config->snapshot_chunk_bytes);
     const struct octo_disk_op op = {
         .kind = OCTO_DISK_READ,
         .file = octo_snapshot_name(file->number),
         .offset = offset,
-        .length =
-            (uint32_t)octo_min_u64(snapshots->config->snapshot_chunk_bytes, file->bytes - offset),
+        .length = (uint32_t)octo_min_u64(most, file->bytes - offset),
     };
     send->op = octo_step_disk(step, &op);
     send->offset = offset;
+    send->length = op.length;
     send->number = file->number;
     snapshots->sent = true;
     snapshots->sent_at = step->now;
@@ -71,13 +82,14 @@ bool octo_snapshot_send_completion(struct octo_snapshots *snapshots, struct octo
 {
     uint32_t at = 0;
 
-    while (at < snapshots->config->node_count && snapshots->sends[at].op != event->disk.id)
+    while (at < octo_config_slots(snapshots->config) && snapshots->sends[at].op != event->disk.id)
         at++;
-    if (at == snapshots->config->node_count)
+    if (at == octo_config_slots(snapshots->config))
         return false;
     struct octo_snapshot_send *send = &snapshots->sends[at];
     send->op = 0;
     if (event->disk.result != OCTO_ERR_OK) { /* the peer is served again at the next heartbeat */
+        send->again_at = step->now + snapshots->config->disk_retry_ns;
         octo_step_mark(step, OCTO_MARK_READ_FAILED);
         octo_snapshot_refused(step, event->disk.result, OCTO_DISK_READ);
         if (++send->failures == OCTO_READ_FAILURES_MAX) { /* it will never be whole there */
@@ -95,9 +107,7 @@ bool octo_snapshot_send_completion(struct octo_snapshots *snapshots, struct octo
         octo_snapshots_doubt(snapshots, step, send->number);
         return true;
     }
-    const uint32_t size = (uint32_t)octo_min_u64(
-        event->disk.length,
-        octo_min_u64(snapshots->config->snapshot_chunk_bytes, file->bytes - send->offset));
+    const uint32_t size = (uint32_t)octo_min_u64(event->disk.length, send->length);
     snapshots->chunk = (struct octo_snapshot_chunk){
         .peer = at + 1,
         .position = file->position,
@@ -105,6 +115,8 @@ bool octo_snapshot_send_completion(struct octo_snapshots *snapshots, struct octo
         .bytes = event->disk.data,
         .size = size,
         .last = send->offset + size == file->bytes,
+        .content = file->content,
+        .file_bytes = file->bytes,
     };
     snapshots->chunk_read = true;
     return true;
@@ -117,7 +129,7 @@ const struct octo_snapshot_chunk *octo_snapshots_chunk(const struct octo_snapsho
 
 bool octo_snapshot_being_read(const struct octo_snapshots *snapshots, uint32_t number)
 {
-    for (uint32_t i = 0; i < snapshots->config->node_count; i++) {
+    for (uint32_t i = 0; i < octo_config_slots(snapshots->config); i++) {
         if (snapshots->sends[i].op != 0 && snapshots->sends[i].number == number)
             return true;
     }

@@ -31,6 +31,8 @@ struct octo_snapshot_content {
     const octo_index *applied;        /* what the state is as of */
     const struct octo_limits *limits; /* in force before the first entry */
     struct octo_limits *wanted;       /* set when there is no room for them: what was needed */
+    struct octo_members *members;     /* as of `applied`, like the state */
+    bool *newer; /* an entry was applied that the first release cannot read; likewise */
 };
 
 size_t octo_snapshots_bytes(const struct octo_config *config);
@@ -75,7 +77,8 @@ void octo_snapshots_check(const struct octo_snapshots *snapshots);
 struct octo_snapshot_file {
     uint32_t number;
     struct octo_position position;
-    uint64_t bytes; /* through its last block */
+    uint64_t bytes;   /* through its last block */
+    uint64_t content; /* stands for all its bytes, and is never 0: equal in files that are equal */
 };
 const struct octo_snapshot_file *octo_snapshots_newest(const struct octo_snapshots *snapshots);
 
@@ -113,19 +116,36 @@ struct octo_snapshot_chunk {
     const uint8_t *bytes;
     uint32_t size;
     bool last;
+    uint64_t content;    /* of the file; 0: of a leader that sends it chunk by chunk, in order */
+    uint64_t file_bytes; /* likewise */
 };
 
-/* octo_snapshots_receive takes a chunk into file 0 if it is the one wanted and nothing is in the
+/* octo_snapshots_receive takes a chunk into file 0 if there is room for it and nothing is in the
  * way; a first chunk (offset 0) of another snapshot begins anew. What was not taken is to be sent
  * again. A snapshot that reaches no further than what is applied when it is complete counts, but is
  * not restored. MALFORMED, CHECKSUM, VERSION: no such chunk is ever sent by a node like this. */
 enum octo_err octo_snapshots_receive(struct octo_snapshots *snapshots, struct octo_step *step,
                                      const struct octo_snapshot_chunk *chunk) OCTO_MUST_USE;
 
-/* octo_snapshots_wanted is the offset of the chunk of this snapshot that is wanted next: all before
- * it was written. 0 if it is not being received. */
+/* octo_snapshots_wanted is the offset of the chunk of this snapshot that is wanted next, of a
+ * leader that sends one at a time: all before it was written. 0 if it is not being received. */
 uint64_t octo_snapshots_wanted(const struct octo_snapshots *snapshots, octo_node_id peer,
                                const struct octo_position *position);
+
+/* How far a reception is. */
+struct octo_snapshot_progress {
+    octo_index index; /* of which snapshot */
+    uint64_t content;
+    uint64_t offset; /* of the first byte that has not come */
+    uint64_t ahead;  /* where those begin that have come after it; offset: nowhere */
+    uint32_t room;   /* so many bytes are taken from offset on; 0 also if something is in the way */
+};
+
+/* octo_snapshots_progress: of the one that is received in part, whoever sent that; if there is
+ * none, of the one of index and content. */
+struct octo_snapshot_progress octo_snapshots_progress(const struct octo_snapshots *snapshots,
+                                                      octo_time_ns now, octo_index index,
+                                                      uint64_t content);
 
 /* ---- Sending ------------------------------------------------------------------------------- */
 
@@ -145,10 +165,15 @@ void octo_snapshots_doubt(struct octo_snapshots *snapshots, struct octo_step *st
                           uint32_t number);
 bool octo_snapshots_doubted(const struct octo_snapshots *snapshots);
 
-/* octo_snapshots_fetch has the chunk at `offset` of octo_snapshots_of(index) read for peer, unless
- * one is being read for it. The answer is octo_snapshots_chunk of a later step, or never comes. */
+/* octo_snapshots_find: the file of this index and content, if it can be sent; else NULL. */
+const struct octo_snapshot_file *octo_snapshots_find(const struct octo_snapshots *snapshots,
+                                                     octo_index index, uint64_t content);
+
+/* octo_snapshots_fetch has the chunk at `offset` of octo_snapshots_of(index) read for peer, `most`
+ * bytes of it at most, unless one is being read for it. The answer is octo_snapshots_chunk of a
+ * later step, or never comes. */
 void octo_snapshots_fetch(struct octo_snapshots *snapshots, struct octo_step *step,
-                          octo_node_id peer, octo_index index, uint64_t offset);
+                          octo_node_id peer, octo_index index, uint64_t offset, uint64_t most);
 
 /* octo_snapshots_chunk is the chunk that was read in this step, NULL if none was. Its bytes are
  * those of the event. */

@@ -40,7 +40,7 @@ struct octo_snapshots *octo_snapshots_init(const struct octo_config *config,
 
 void octo_snapshots_limits(const struct octo_config *config, uint64_t *items)
 {
-    *items += ITEMS + config->node_count; /* a read for each peer */
+    *items += ITEMS + octo_config_slots(config); /* a read for each peer */
 }
 
 /* ---- What the parts share ------------------------------------------------------------------ */

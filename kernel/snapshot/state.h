@@ -38,17 +38,23 @@ enum octo_snapshot_work {
 enum octo_snapshot_part {
     OCTO_SNAPSHOT_PART_SIZE = 0, /* of limits and session table */
     OCTO_SNAPSHOT_PART_LIMITS,
+    OCTO_SNAPSHOT_PART_MEMBERS, /* version 3 only */
     OCTO_SNAPSHOT_PART_SESSIONS,
     OCTO_SNAPSHOT_PART_MACHINE,
     OCTO_SNAPSHOT_PART_END,
 };
 
+/* The part MEMBERS: index of their entry, size of what follows, and that. */
+#define OCTO_SNAPSHOT_MEMBERS_HEAD      16u
+#define OCTO_SNAPSHOT_MEMBERS_BYTES_MAX (OCTO_SNAPSHOT_MEMBERS_HEAD + OCTO_MEMBERS_BYTES_MAX)
+
 struct octo_snapshot_stream {
-    uint32_t part;                   /* enum octo_snapshot_part */
-    uint32_t have;                   /* restore: bytes of head */
-    uint64_t cursor;                 /* writing: of the part */
-    uint64_t left;                   /* restore: bytes of the session table to come */
-    uint8_t head[OCTO_LIMITS_BYTES]; /* the size, then the limits */
+    uint32_t part;                                 /* enum octo_snapshot_part */
+    uint32_t have;                                 /* restore: bytes of head */
+    uint64_t cursor;                               /* writing: of the part */
+    uint64_t left;                                 /* restore: bytes of the session table to come */
+    uint32_t members;                              /* restore: size of the part */
+    uint8_t head[OCTO_SNAPSHOT_MEMBERS_BYTES_MAX]; /* the size, then the limits, then the members */
 };
 
 /* A file that is being read from its beginning, verified, and restored if that is wanted. */
@@ -65,31 +71,54 @@ struct octo_snapshot_scan {
     uint32_t block;  /* number of the next one */
     uint64_t offset; /* in the file, of the first byte in `stored` */
     uint64_t seed;
+    uint64_t content; /* of octo_snapshot_file, as far as it was read */
     uint64_t raw_bytes;
     struct octo_snapshot_header header;
+};
+
+/* Bytes of a file, from `begin` to before `end`. */
+struct octo_snapshot_piece {
+    uint64_t begin;
+    uint64_t end;
+};
+
+#define OCTO_SNAPSHOT_PIECES_MAX 16u
+
+/* What has come of a snapshot that is received: all before `held`, and pieces behind the first gap.
+ * `stored` is a ring then: byte n of the file lies at n modulo its size, from `offset` of the job
+ * on. */
+struct octo_snapshot_reception {
+    uint64_t content;    /* of octo_snapshot_file; 0: its leader does not say */
+    uint64_t file_bytes; /* 0: not known yet */
+    uint64_t held;
+    uint32_t piece_count;
+    struct octo_snapshot_piece pieces[OCTO_SNAPSHOT_PIECES_MAX]; /* apart, in order */
+    octo_time_ns heard_at;                                       /* a chunk last came */
 };
 
 /* The snapshot that is being written. */
 struct octo_snapshot_job {
     octo_node_id leader; /* who sends it; 0: it is this node's own */
     bool active;
-    bool complete;         /* own: all blocks are made; received: the last chunk is here */
-    octo_time_ns heard_at; /* received: a chunk last came */
-    uint32_t number;       /* that it will have */
-    uint32_t block;        /* own: number of the next one */
-    uint32_t pending;      /* bytes in `stored` that wait to be written, or are being */
-    uint64_t offset;       /* bytes written */
+    bool complete;    /* own: all blocks are made; received: all of it is here */
+    uint32_t number;  /* that it will have */
+    uint32_t block;   /* own: number of the next one */
+    uint32_t pending; /* bytes in `stored` that are being written */
+    uint64_t offset;  /* bytes written */
     uint64_t seed;
     uint64_t raw_bytes;
     struct octo_position position;
+    struct octo_snapshot_reception reception;
 };
 
 /* A chunk that is being read for a peer. */
 struct octo_snapshot_send {
     uint64_t op; /* 0: none */
     uint64_t offset;
-    uint32_t number;   /* of the file */
-    uint32_t failures; /* in a row */
+    uint32_t length;
+    uint32_t number;       /* of the file */
+    uint32_t failures;     /* in a row */
+    octo_time_ns again_at; /* after one: no sooner */
 };
 
 struct octo_snapshots {
@@ -137,9 +166,18 @@ static inline uint32_t octo_snapshot_stored_bytes(const struct octo_config *conf
     return OCTO_SNAPSHOT_HEADER_BYTES + OCTO_BLOCK_BYTES_MAX + config->snapshot_chunk_bytes;
 }
 
+#define OCTO_SNAPSHOT_WINDOW_CHUNKS 4u
+
 static inline uint32_t octo_snapshot_buffer_bytes(const struct octo_config *config)
 {
-    return (uint32_t)octo_max_u64(octo_snapshot_stored_bytes(config), config->snapshot_write_bytes);
+    const uint64_t least =
+        octo_max_u64(octo_snapshot_stored_bytes(config), config->snapshot_write_bytes);
+    const uint64_t window =
+        config->snapshot_window_bytes != 0
+            ? config->snapshot_window_bytes
+            : OCTO_SNAPSHOT_WINDOW_CHUNKS * (uint64_t)config->snapshot_chunk_bytes;
+
+    return (uint32_t)octo_min_u64(octo_max_u64(least, window), UINT32_MAX / 2);
 }
 
 static inline struct octo_file octo_snapshot_name(uint32_t number)
@@ -194,12 +232,20 @@ void octo_snapshot_boot_completion(struct octo_snapshots *snapshots, struct octo
 
 /* write.c */
 void octo_snapshot_prepare(struct octo_snapshots *snapshots); /* a spare, if there is none */
+/* octo_snapshot_job_begin begins one of this node (leader 0), or one that a leader sends. */
+void octo_snapshot_job_begin(struct octo_snapshots *snapshots, struct octo_step *step,
+                             const struct octo_position *position, octo_node_id leader);
 /* octo_snapshot_kept_goes begins to remove the one that was kept for a peer, if that is due. REST
  * only. */
 bool octo_snapshot_kept_goes(struct octo_snapshots *snapshots);
 void octo_snapshot_write_drive(struct octo_snapshots *snapshots, struct octo_step *step);
 void octo_snapshot_write_completion(struct octo_snapshots *snapshots, struct octo_step *step,
                                     const struct octo_event *event);
+
+/* receive.c. octo_snapshot_reception_stale: nobody goes on with it, and it must not keep others
+ * waiting. octo_snapshot_reception_next: what is to be written next; false: it has not come yet. */
+bool octo_snapshot_reception_stale(const struct octo_snapshots *snapshots, octo_time_ns now);
+bool octo_snapshot_reception_next(struct octo_snapshots *snapshots, struct octo_disk_op *op);
 
 /* send.c */
 bool octo_snapshot_send_completion(struct octo_snapshots *snapshots, struct octo_step *step,

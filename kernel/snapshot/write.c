@@ -19,8 +19,8 @@ void octo_snapshot_prepare(struct octo_snapshots *snapshots)
     octo_snapshot_work_set(snapshots, work);
 }
 
-static void job_begin(struct octo_snapshots *snapshots, struct octo_step *step,
-                      const struct octo_position *position, octo_node_id leader)
+void octo_snapshot_job_begin(struct octo_snapshots *snapshots, struct octo_step *step,
+                             const struct octo_position *position, octo_node_id leader)
 {
     snapshots->number_max++;
     snapshots->job = (struct octo_snapshot_job){
@@ -28,7 +28,6 @@ static void job_begin(struct octo_snapshots *snapshots, struct octo_step *step,
         .leader = leader,
         .number = snapshots->number_max,
         .position = *position,
-        .heard_at = step->now,
     };
     octo_step_trace(step, OCTO_TRACE_SNAPSHOT_BEGUN, position->index, position->term,
                     snapshots->job.number, 0);
@@ -37,21 +36,11 @@ static void job_begin(struct octo_snapshots *snapshots, struct octo_step *step,
         octo_snapshot_prepare(snapshots);
 }
 
-/* A reception that nobody goes on with must not keep others waiting. */
-static bool reception_stale(const struct octo_snapshots *snapshots, octo_time_ns now)
-{
-    const struct octo_snapshot_job *job = &snapshots->job;
-
-    return job->active && job->leader != 0 && !job->complete && job->pending == 0 &&
-           snapshots->work == OCTO_SNAPSHOT_WRITE &&
-           now - job->heard_at > 4 * snapshots->config->election_timeout_ns;
-}
-
 bool octo_snapshots_idle(const struct octo_snapshots *snapshots, octo_time_ns now)
 {
     if (snapshots->stage != OCTO_SNAPSHOTS_READY || now < snapshots->again_at)
         return false;
-    return snapshots->work == OCTO_SNAPSHOT_REST || reception_stale(snapshots, now);
+    return snapshots->work == OCTO_SNAPSHOT_REST || octo_snapshot_reception_stale(snapshots, now);
 }
 
 void octo_snapshots_take(struct octo_snapshots *snapshots, struct octo_step *step,
@@ -63,7 +52,7 @@ void octo_snapshots_take(struct octo_snapshots *snapshots, struct octo_step *ste
         (position->index == snapshots->newest.position.index && octo_snapshots_doubted(snapshots)));
     octo_assert(step->effects->machine->snapshot != NULL);
     octo_assert(step->effects->machine->restore != NULL);
-    job_begin(snapshots, step, position, 0);
+    octo_snapshot_job_begin(snapshots, step, position, 0);
     octo_snapshot_stream_begin(snapshots);
 }
 
@@ -83,6 +72,8 @@ static void header_make(struct octo_snapshots *snapshots, const struct octo_step
     const struct octo_snapshot_header header = {
         .position = job->position,
         .machine_version = step->effects->machine->version,
+        .first = !*snapshots->content.newer,
+        .members = snapshots->content.members->index != 0,
     };
 
     octo_snapshot_header_encode(snapshots->stored, snapshots->config->cluster_id, &header);
@@ -125,102 +116,21 @@ static void blocks_make(struct octo_snapshots *snapshots, const struct octo_step
     octo_assert(job->pending <= octo_snapshot_buffer_bytes(snapshots->config));
 }
 
-/* False: the next chunk has not come yet. */
+/* False: what comes next has not come yet. */
 static bool write_due(struct octo_snapshots *snapshots, const struct octo_step *step,
                       struct octo_disk_op *op)
 {
     struct octo_snapshot_job *job = &snapshots->job;
 
     octo_assert(job->active);
-    if (job->leader == 0)
-        blocks_make(snapshots, step);
-    if (job->pending == 0)
-        return false;
     op->kind = OCTO_DISK_WRITE;
     op->offset = job->offset;
+    if (job->leader != 0)
+        return octo_snapshot_reception_next(snapshots, op);
+    blocks_make(snapshots, step);
     op->length = job->pending;
     op->data = snapshots->stored;
     return true;
-}
-
-/* ---- Receiving ----------------------------------------------------------------------------- */
-
-static bool receives(const struct octo_snapshots *snapshots, octo_node_id peer,
-                     const struct octo_position *position)
-{
-    const struct octo_snapshot_job *job = &snapshots->job;
-
-    return job->active && job->leader != 0 && job->leader == peer &&
-           octo_position_equal(&job->position, position);
-}
-
-uint64_t octo_snapshots_wanted(const struct octo_snapshots *snapshots, octo_node_id peer,
-                               const struct octo_position *position)
-{
-    return receives(snapshots, peer, position) ? snapshots->job.offset : 0;
-}
-
-/* The first chunk says what the file is. */
-static enum octo_err first_check(const struct octo_snapshots *snapshots,
-                                 const struct octo_step *step,
-                                 const struct octo_snapshot_chunk *chunk)
-{
-    struct octo_snapshot_header header;
-
-    if (chunk->size < OCTO_SNAPSHOT_HEADER_BYTES)
-        return OCTO_ERR_MALFORMED;
-    const enum octo_err err =
-        octo_snapshot_header_decode(chunk->bytes, snapshots->config->cluster_id, &header);
-    if (err != OCTO_ERR_OK)
-        return err;
-    if (!octo_position_equal(&header.position, &chunk->position))
-        return OCTO_ERR_MALFORMED;
-    return header.machine_version == step->effects->machine->version ? OCTO_ERR_OK
-                                                                     : OCTO_ERR_VERSION;
-}
-
-/* Whether a reception may begin: nothing else goes on, but for the making of the spare and for a
- * reception that waits for its next chunk. */
-static bool reception_begins(const struct octo_snapshots *snapshots, octo_time_ns now)
-{
-    const struct octo_snapshot_job *job = &snapshots->job;
-
-    if (snapshots->stage != OCTO_SNAPSHOTS_READY || now < snapshots->again_at)
-        return false;
-    if (job->active)
-        return job->leader != 0 && !job->complete && job->pending == 0 &&
-               snapshots->work == OCTO_SNAPSHOT_WRITE;
-    return snapshots->work == OCTO_SNAPSHOT_REST || snapshots->work == OCTO_SNAPSHOT_CREATE ||
-           snapshots->work == OCTO_SNAPSHOT_ALLOCATE;
-}
-
-enum octo_err octo_snapshots_receive(struct octo_snapshots *snapshots, struct octo_step *step,
-                                     const struct octo_snapshot_chunk *chunk)
-{
-    struct octo_snapshot_job *job = &snapshots->job;
-
-    if (chunk->peer == 0 || chunk->size == 0 || chunk->position.index == 0 ||
-        chunk->size > octo_snapshot_stored_bytes(snapshots->config))
-        return OCTO_ERR_MALFORMED;
-    if (step->effects->machine->restore == NULL)
-        return OCTO_ERR_VERSION;
-    if (chunk->offset == 0) {
-        const enum octo_err err = first_check(snapshots, step, chunk);
-        if (err != OCTO_ERR_OK)
-            return err;
-    }
-    if (!receives(snapshots, chunk->peer, &chunk->position)) {
-        if (chunk->offset != 0 || !reception_begins(snapshots, step->now))
-            return OCTO_ERR_OK;
-        job_begin(snapshots, step, &chunk->position, chunk->peer);
-    }
-    job->heard_at = step->now;
-    if (job->complete || job->pending != 0 || chunk->offset != job->offset)
-        return OCTO_ERR_OK;
-    memcpy(snapshots->stored, chunk->bytes, chunk->size);
-    job->pending = chunk->size;
-    job->complete = chunk->last;
-    return OCTO_ERR_OK;
 }
 
 /* ---- Operations ---------------------------------------------------------------------------- */
@@ -344,7 +254,7 @@ static void written(struct octo_snapshots *snapshots, struct octo_step *step,
     }
     job->offset += job->pending;
     job->pending = 0;
-    if (job->complete)
+    if (job->complete && (job->leader == 0 || job->offset == job->reception.file_bytes))
         octo_snapshot_work_set(snapshots, OCTO_SNAPSHOT_SYNC);
 }
 
@@ -360,6 +270,14 @@ static void synced(struct octo_snapshots *snapshots, struct octo_step *step, enu
     job_fail_discard(snapshots, step, err, OCTO_SNAPSHOT_SPARE);
 }
 
+/* What was read back is what its leader sends, whoever sent the parts. */
+static bool as_announced(const struct octo_snapshots *snapshots)
+{
+    const uint64_t content = snapshots->job.reception.content;
+
+    return content == 0 || content == snapshots->scan.content;
+}
+
 static void verify_goes_on(struct octo_snapshots *snapshots, struct octo_step *step,
                            const struct octo_event *event)
 {
@@ -370,7 +288,7 @@ static void verify_goes_on(struct octo_snapshots *snapshots, struct octo_step *s
         return;
     if (verdict == OCTO_SCAN_WHOLE &&
         octo_position_equal(&snapshots->scan.header.position, &snapshots->job.position) &&
-        snapshots->scan.offset == snapshots->job.offset) {
+        snapshots->scan.offset == snapshots->job.offset && as_announced(snapshots)) {
         snapshots->job.position = snapshots->scan.header.position; /* chunks do not tell log time */
         octo_snapshot_work_set(snapshots, OCTO_SNAPSHOT_RENAME);
         return;
@@ -430,6 +348,7 @@ static void name_synced(struct octo_snapshots *snapshots, struct octo_step *step
         .number = job->number,
         .position = job->position,
         .bytes = job->offset,
+        .content = snapshots->scan.content, /* it was just read back */
     };
     if (job->leader != 0 && job->position.index > *snapshots->content.applied) {
         octo_snapshot_work_set(snapshots, OCTO_SNAPSHOT_RESTORE);

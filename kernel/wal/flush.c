@@ -4,8 +4,9 @@
  * time, and it covers the batches whose writes had returned when it was submitted (K4). A batch is
  * done when both topics have it durably and all before it are done: its entries are then *due* a
  * marker, and the marker that it carried is durable. A new batch is begun while others are on their
- * way only when their writes have all returned: so at any time one batch is being written while
- * those before it are being synced, and what is appended meanwhile gathers for the next.
+ * way only when their writes have all returned, unless the configuration says that batches overlap:
+ * so at any time one batch is being written while those before it are being synced, and what is
+ * appended meanwhile gathers for the next.
  *
  *   F1  A marker is never for more than is durable in both topics.
  *   F2  Records reach the disk in the order of their sequences. An entry gets its sequence when it
@@ -108,11 +109,18 @@ static void topics_sync(struct octo_wal *wal, struct octo_step *step)
     }
 }
 
-/* Whether every batch's writes have returned: another may be begun. */
-static bool all_written(struct wal_flush *flush)
+/* Whether another batch may be begun beside those that are on their way. One that is to be written
+ * again takes its place first: the next one's is behind it. */
+static bool may_begin(struct octo_wal *wal)
 {
+    struct wal_flush *flush = &wal->flush;
+
+    if (flush->count == flush->places)
+        return false;
     for (uint32_t i = 0; i < flush->count; i++) {
-        if (batch_at(flush, i)->written != WAL_BOTH)
+        const struct wal_batch *batch = batch_at(flush, i);
+        if (wal->config.batches_overlap ? batch->stage == WAL_BATCH_FILLED
+                                        : batch->written != WAL_BOTH)
             return false;
     }
     return true;
@@ -143,8 +151,8 @@ void octo_wal_flush_drive(struct octo_wal *wal, struct octo_step *step)
 
     if (flush->failed)
         return;
-    if (flush->count < flush->places && octo_wal_fill_waits(wal) && all_written(flush) &&
-        !marker_put_off(wal, step) && octo_wal_fill(wal, step, batch_at(flush, flush->count))) {
+    if (octo_wal_fill_waits(wal) && may_begin(wal) && !marker_put_off(wal, step) &&
+        octo_wal_fill(wal, step, batch_at(flush, flush->count))) {
         if (flush->count > 0)
             octo_step_mark(step, OCTO_MARK_PIPELINED);
         flush->count++;

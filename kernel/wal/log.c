@@ -6,9 +6,19 @@
  * wasted until the stream has passed them. */
 #include "kernel/wal/log.h"
 
+/* A power of two. */
+static uint64_t slot_count(const struct octo_config *config)
+{
+    uint64_t count = 1;
+
+    while (count < config->log_entries_max)
+        count *= 2;
+    return count;
+}
+
 static size_t slots_bytes(const struct octo_config *config)
 {
-    return octo_align_up((uint64_t)config->log_entries_max * sizeof(struct octo_log_slot), 64);
+    return slot_count(config) * sizeof(struct octo_log_slot);
 }
 
 static size_t payload_bytes(const struct octo_config *config)
@@ -26,6 +36,7 @@ void octo_log_init(struct octo_log *log, const struct octo_config *config, struc
     *log = (struct octo_log){
         .entries_max = config->log_entries_max,
         .bytes_max = (uint32_t)octo_max_u64(config->log_bytes_max, OCTO_LIMITS_BYTES),
+        .slot_mask = slot_count(config) - 1,
         .slots = octo_arena_alloc(arena, slots_bytes(config)),
         .bytes = octo_arena_alloc(arena, payload_bytes(config)),
     };
@@ -57,10 +68,9 @@ static uint64_t stream_first(const struct octo_log *log, octo_index last)
                                    : octo_log_slot(log, log->base.index + 1)->offset;
 }
 
-/* The oldest entry is another one, or the first command begins at `offset`. */
-static void rounds_begin(struct octo_log *log, uint64_t offset)
+/* The first command begins at `offset`. */
+static void round_begin(struct octo_log *log, uint64_t offset)
 {
-    log->round = log->base.index - log->base.index % log->entries_max;
     log->bytes_round = offset - offset % log->bytes_max;
 }
 
@@ -90,7 +100,7 @@ enum octo_err octo_log_append(struct octo_log *log, const struct octo_entry *ent
     const octo_time_ns time =
         octo_entry_dated(entry->kind) ? entry->time : octo_log_time(log, log->last);
     if (log->last == log->base.index)
-        rounds_begin(log, offset);
+        round_begin(log, offset);
     /* The command may be one that was just truncated out of this very log. */
     if (entry->size > 0)
         memmove(log->bytes + bytes_at(log, offset), entry->command, entry->size);
@@ -123,7 +133,7 @@ void octo_log_truncate(struct octo_log *log, octo_index from)
 void octo_log_compact(struct octo_log *log, octo_index index)
 {
     log->base = octo_log_position(log, index);
-    rounds_begin(log, stream_first(log, log->last));
+    round_begin(log, stream_first(log, log->last));
 }
 
 void octo_log_reset(struct octo_log *log, const struct octo_position *base)
@@ -131,7 +141,7 @@ void octo_log_reset(struct octo_log *log, const struct octo_position *base)
     log->base = *base;
     log->last = base->index;
     log->bytes_end = 0; /* from there on everything fits that did before, nothing being wasted */
-    rounds_begin(log, 0);
+    round_begin(log, 0);
 }
 
 struct octo_position octo_log_position(const struct octo_log *log, octo_index index)

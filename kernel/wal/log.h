@@ -6,8 +6,9 @@
  * configuration's; nothing is cleared at init.
  *
  * Where an index, or an offset in the stream of payload, stands in its ring is a remainder. Every
- * step asks for several, and a division takes as long as dozens of other instructions: so the start
- * of the round that the oldest entry is in is kept, and all others are in that one or in the next.
+ * step asks for several, and a division takes as long as dozens of other instructions: so there is
+ * a power of two of slots, and the start of the round that the oldest command is in is kept: all
+ * others are in that one or in the next.
  */
 #ifndef OCTO_KERNEL_WAL_LOG_H
 #define OCTO_KERNEL_WAL_LOG_H
@@ -48,10 +49,10 @@ struct octo_log {
     octo_index last;           /* equal to base.index: empty */
     uint32_t entries_max;
     uint32_t bytes_max;
-    octo_index round;            /* a multiple of entries_max: the last one up to base.index */
+    uint64_t slot_mask;
     uint64_t bytes_round;        /* a multiple of bytes_max: the last one up to the first command */
     uint64_t bytes_end;          /* in the stream: where the next command goes, if it fits there */
-    struct octo_log_slot *slots; /* slots[index % entries_max] */
+    struct octo_log_slot *slots; /* slots[index & slot_mask] */
     uint8_t *bytes;
 };
 
@@ -95,8 +96,7 @@ static inline struct octo_log_slot *octo_log_slot(const struct octo_log *log, oc
 {
     octo_assert(index > log->base.index);
     octo_assert(index <= log->last);
-    const uint64_t at = index - log->round;
-    return &log->slots[at < log->entries_max ? at : at - log->entries_max];
+    return &log->slots[index & log->slot_mask];
 }
 
 /* octo_log_term, octo_log_chain, octo_log_sequence of an index that the log has (asserted). The

@@ -248,7 +248,7 @@ bool octo_wal_past_entry(struct octo_wal *wal, octo_index index, struct octo_ent
 }
 
 bool octo_wal_past_seek(struct octo_wal *wal, octo_node_id reader, octo_index index,
-                        octo_time_ns now)
+                        octo_index settled, octo_time_ns now)
 {
     struct wal_past *past = &wal->past;
     struct octo_entry entry;
@@ -266,7 +266,12 @@ bool octo_wal_past_seek(struct octo_wal *wal, octo_node_id reader, octo_index in
                   past->from.next != 0 && index >= past->from.next ? past->from : beginning(wal));
     if (!octo_wal_past_entry(wal, index, &entry))
         return false;
-    past->from = past->now;
+    if (past->from.next == 0 || past->from.next > index)
+        past->from = past->later = past->now;
+    if (past->later.next <= settled) {
+        past->from = past->later;
+        past->later = past->now;
+    }
     return true;
 }
 

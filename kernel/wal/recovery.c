@@ -68,6 +68,8 @@ static void other_found(struct wal_scan *scan, const struct octo_record *record)
     const struct octo_position *snapshot = &scan->snapshot;
     octo_index *last = &scan->other_last;
 
+    if (entry.index < snapshot->index)
+        return;
     entry.chain = octo_entry_chain(record->chain, &entry);
     if (entry.index == snapshot->index && entry.chain != snapshot->chain) {
         *last = entry.index;

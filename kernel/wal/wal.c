@@ -13,12 +13,19 @@ static size_t lacking_bytes(const struct octo_config *config)
     return config->read_bytes / config->sector_bytes;
 }
 
+/* With room to begin on a sector of the node's block: a host whose block begins on one can write
+ * them past the page cache. */
+static size_t batches_bytes(const struct octo_config *config)
+{
+    return (size_t)config->batches_max * config->flush_bytes_max + config->sector_bytes;
+}
+
 size_t octo_wal_bytes(const struct octo_config *config)
 {
     return rounded(sizeof(struct octo_wal)) + octo_log_bytes(config) +
            rounded(config->sector_bytes) +                               /* identity */
            rounded(OCTO_VOTE_SLOTS * config->sector_bytes) +             /* vote */
-           config->batches_max * rounded(config->flush_bytes_max) +      /* batches */
+           batches_bytes(config) +                                       /* batches */
            rounded(wal_files_max(config) * sizeof(struct wal_segment)) + /* segments */
            rounded(wal_files_max(config) * sizeof(uint32_t)) +           /* old ones */
            2 * rounded(lacking_bytes(config)) +                          /* scan */
@@ -45,8 +52,10 @@ struct octo_wal *octo_wal_init(const struct octo_config *config, struct octo_are
     wal->boot.identity = buffer_take(arena, config->sector_bytes);
     wal->votes.buffer = buffer_take(arena, OCTO_VOTE_SLOTS * config->sector_bytes);
     wal->flush.places = config->batches_max;
+    const size_t gap = octo_align_up(arena->used, config->sector_bytes) - arena->used;
+    uint8_t *const batches = buffer_take(arena, batches_bytes(config)) + gap;
     for (uint32_t i = 0; i < config->batches_max; i++)
-        wal->flush.batches[i].buffer = buffer_take(arena, config->flush_bytes_max);
+        wal->flush.batches[i].buffer = batches + (size_t)i * config->flush_bytes_max;
     wal->segments.items =
         (void *)buffer_take(arena, wal_files_max(config) * sizeof(struct wal_segment));
     wal->segments.old = (void *)buffer_take(arena, wal_files_max(config) * sizeof(uint32_t));

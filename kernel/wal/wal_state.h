@@ -342,7 +342,8 @@ struct wal_past {
     bool missed;         /* the other one lacks the next entry */
     struct wal_place now;
     struct wal_place sought; /* where looking for the next entry began */
-    struct wal_place from;   /* where the last message began: it may have been lost */
+    struct wal_place from;   /* what is before is there: reading begins anew here after a loss */
+    struct wal_place later;  /* and here when all before this one is */
     uint32_t window_segment; /* 0: there is no window */
     uint64_t window_base;
     octo_index window_known; /* `known` when it was read */

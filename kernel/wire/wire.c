@@ -173,12 +173,16 @@ static bool carries_entries(enum octo_message_type type)
 
 static bool carries_tail(enum octo_message_type type)
 {
-    return carries_entries(type) || type == OCTO_MESSAGE_SNAPSHOT_REQUEST;
+    return carries_entries(type) || type == OCTO_MESSAGE_SNAPSHOT_REQUEST ||
+           type == OCTO_MESSAGE_CHUNK_REQUEST;
 }
 
-/* The last bytes of a snapshot are at least one. */
+/* The last bytes of a snapshot are at least one, and none lie behind its end. */
 static bool tail_ok(const struct octo_message *message)
 {
+    if (message->type == OCTO_MESSAGE_CHUNK_REQUEST)
+        return message->chunk_request.offset + message->bytes_size <=
+               message->chunk_request.file_bytes;
     return message->type != OCTO_MESSAGE_SNAPSHOT_REQUEST || message->bytes_size > 0 ||
            message->snapshot_request.last == 0;
 }
@@ -198,6 +202,9 @@ static bool fields_ok(const struct octo_message *message)
                            message->pre_vote_request.last_term);
     case OCTO_MESSAGE_VOTE_REQUEST:
         return position_ok(message->vote_request.last_index, message->vote_request.last_term);
+    case OCTO_MESSAGE_TRANSFER_VOTE_REQUEST:
+        return position_ok(message->transfer_vote_request.last_index,
+                           message->transfer_vote_request.last_term);
     case OCTO_MESSAGE_APPEND_REQUEST:
         return position_ok(message->append_request.prev_index, message->append_request.prev_term);
     case OCTO_MESSAGE_FETCH_RESPONSE:
@@ -205,6 +212,10 @@ static bool fields_ok(const struct octo_message *message)
     case OCTO_MESSAGE_SNAPSHOT_REQUEST: /* what is committed was appended in a term before, or now
                                          */
         return message->snapshot_request.snapshot_term <= message->term;
+    case OCTO_MESSAGE_CHUNK_REQUEST:
+        return message->chunk_request.snapshot_term <= message->term;
+    case OCTO_MESSAGE_CHUNK_RESPONSE:
+        return message->chunk_response.offset <= message->chunk_response.ahead;
     case OCTO_MESSAGE_NONE:
     case OCTO_MESSAGE_PRE_VOTE_RESPONSE:
     case OCTO_MESSAGE_VOTE_RESPONSE:
@@ -213,6 +224,12 @@ static bool fields_ok(const struct octo_message *message)
     case OCTO_MESSAGE_FETCH_REQUEST:
     case OCTO_MESSAGE_CONFIRM_REQUEST:
     case OCTO_MESSAGE_CONFIRM_RESPONSE:
+    case OCTO_MESSAGE_TIMEOUT_NOW:
+    case OCTO_MESSAGE_STANDING:
+    case OCTO_MESSAGE_LEASE_REQUEST:
+    case OCTO_MESSAGE_LEASE_RESPONSE:
+    case OCTO_MESSAGE_READ_INDEX_REQUEST:
+    case OCTO_MESSAGE_READ_INDEX_RESPONSE:
         break;
     }
     return true;
@@ -258,7 +275,7 @@ enum octo_err octo_entry_decode(const uint8_t *bytes, uint32_t size, struct octo
     const uint32_t kind = octo_get_u32(bytes + ENTRY_KIND); /* with the three zeros above it */
     if (payload > size - OCTO_WIRE_ENTRY_BYTES)
         return OCTO_ERR_TRUNCATED;
-    if (kind < OCTO_ENTRY_NOOP || kind > OCTO_ENTRY_TICK)
+    if (kind < OCTO_ENTRY_NOOP || kind > OCTO_ENTRY_MEMBERS)
         return OCTO_ERR_MALFORMED;
     const uint32_t time_bytes = octo_entry_payload((enum octo_entry_kind)kind, 0);
     if (payload < time_bytes)
@@ -429,6 +446,23 @@ static octo_index main_index(const struct octo_message *message)
         return message->confirm_request.round;
     case OCTO_MESSAGE_CONFIRM_RESPONSE:
         return message->confirm_response.round;
+    case OCTO_MESSAGE_CHUNK_REQUEST:
+        return message->chunk_request.index;
+    case OCTO_MESSAGE_CHUNK_RESPONSE:
+        return message->chunk_response.index;
+    case OCTO_MESSAGE_TIMEOUT_NOW:
+        return message->timeout_now.last_index;
+    case OCTO_MESSAGE_TRANSFER_VOTE_REQUEST:
+        return message->transfer_vote_request.last_index;
+    case OCTO_MESSAGE_LEASE_REQUEST:
+        return message->lease_request.round;
+    case OCTO_MESSAGE_LEASE_RESPONSE:
+        return message->lease_response.round;
+    case OCTO_MESSAGE_READ_INDEX_REQUEST:
+        return message->read_index_request.number;
+    case OCTO_MESSAGE_READ_INDEX_RESPONSE:
+        return message->read_index_response.number;
+    case OCTO_MESSAGE_STANDING:
     case OCTO_MESSAGE_NONE:
     case OCTO_MESSAGE_PRE_VOTE_RESPONSE:
     case OCTO_MESSAGE_VOTE_RESPONSE:
@@ -488,6 +522,24 @@ const char *octo_message_type_text(enum octo_message_type type)
         return "confirm-request";
     case OCTO_MESSAGE_CONFIRM_RESPONSE:
         return "confirm-response";
+    case OCTO_MESSAGE_CHUNK_REQUEST:
+        return "chunk-request";
+    case OCTO_MESSAGE_CHUNK_RESPONSE:
+        return "chunk-response";
+    case OCTO_MESSAGE_TIMEOUT_NOW:
+        return "timeout-now";
+    case OCTO_MESSAGE_TRANSFER_VOTE_REQUEST:
+        return "transfer-vote-request";
+    case OCTO_MESSAGE_STANDING:
+        return "standing";
+    case OCTO_MESSAGE_LEASE_REQUEST:
+        return "lease-request";
+    case OCTO_MESSAGE_LEASE_RESPONSE:
+        return "lease-response";
+    case OCTO_MESSAGE_READ_INDEX_REQUEST:
+        return "read-index-request";
+    case OCTO_MESSAGE_READ_INDEX_RESPONSE:
+        return "read-index-response";
     }
     return "unknown";
 }

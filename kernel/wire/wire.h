@@ -42,8 +42,8 @@ struct octo_message {
         OCTO_MESSAGES(OCTO_MESSAGE_MEMBER)
 #undef OCTO_MESSAGE_MEMBER
     };
-    /* The tail. APPEND_REQUEST, FETCH_RESPONSE: entry_count encoded entries. SNAPSHOT_REQUEST:
-     * bytes of the snapshot's file. Else NULL. */
+    /* The tail. APPEND_REQUEST, FETCH_RESPONSE: entry_count encoded entries. SNAPSHOT_REQUEST,
+     * CHUNK_REQUEST: bytes of the snapshot's file. Else NULL. */
     union {
         const uint8_t *entries;
         const uint8_t *bytes;

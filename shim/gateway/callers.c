@@ -106,7 +106,8 @@ static void phase_begin(struct octo_gateway *gateway, octo_time_ns now, struct c
         caller->token = octo_mix(gateway->options.seed + ++gateway->tokens) >> 1 | 1;
     if (phase == PHASE_ASKING && !caller->request.reads)
         caller->sequence++;
-    attempt(gateway, now, caller, gateway->leader);
+    const bool here = phase == PHASE_ASKING && caller->request.reads && gateway->options.reads_here;
+    attempt(gateway, now, caller, here ? gateway->options.node_id : gateway->leader);
 }
 
 /* ---- Ends ------------------------------------------------------------------------------------ */

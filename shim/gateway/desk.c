@@ -216,7 +216,8 @@ static bool round_begin(struct octo_gateway *gateway, struct octo_event *event)
                    DESK_ROUNDS + at);
     gateway->last_round = round;
     gateway->rounds[at] = round;
-    *event = (struct octo_event){.kind = OCTO_EVENT_READ, .read = {.id = round}};
+    *event = (struct octo_event){.kind = OCTO_EVENT_READ,
+                                 .read = {.id = round, .anywhere = gateway->options.reads_here}};
     return true;
 }
 
@@ -345,6 +346,8 @@ void octo_gateway_effect(struct octo_gateway *gateway, octo_time_ns now,
     case OCTO_EFFECT_DISK:
     case OCTO_EFFECT_TRACE:
     case OCTO_EFFECT_HALT:
+    case OCTO_EFFECT_MEMBERS:
+    case OCTO_EFFECT_LEAD:
         break;
     }
 }

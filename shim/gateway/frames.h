@@ -5,7 +5,8 @@
  *   answer = 2 u8 | status u8, negated | doubt u8 | leader u8 | attempt u32 | id u64 | session u64
  *            | result
  *
- * Integers are little-endian. The transport says who sent a frame, and keeps its bytes.
+ * Integers are little-endian. The transport says who sent a frame, and keeps its bytes. Frames
+ * that begin with 3 are the host's (shim/contacts.c).
  */
 #ifndef OCTO_SHIM_GATEWAY_FRAMES_H
 #define OCTO_SHIM_GATEWAY_FRAMES_H

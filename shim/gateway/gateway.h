@@ -47,6 +47,7 @@ struct octo_gateway_options {
     octo_time_ns attempt_ns;      /* the leader is asked again if it has not answered after this */
     octo_time_ns session_idle_ns; /* a session without a connection waits so long for the next one,
                                      before it is closed */
+    bool reads_here;              /* reads are asked at this node first, whoever leads */
 };
 
 struct octo_gateway_counts {

@@ -73,7 +73,7 @@ static bool config_ok(const struct octo_transport_config *config)
            full.unproven_max <= UNPROVEN_MAX && full.handshake_ns < OCTO_NEVER / 4 &&
            full.silence_ns >= SILENCE_MIN_NS && full.silence_ns < OCTO_NEVER / 4 / BULK_PATIENCE &&
            full.redial_ns < OCTO_NEVER / 4 && (config->lanes & ~LANES_WANTED) == 0 &&
-           peers_ok(config);
+           (config->later & ~((2u << OCTO_NODES_MAX) - 2)) == 0 && peers_ok(config);
 }
 
 static uint16_t others(const struct octo_transport_config *config)
@@ -145,7 +145,7 @@ static void peer_place(struct octo_endpoint *endpoint, struct places *places,
 static size_t layout(uint8_t *base, const struct octo_transport_config *full)
 {
     struct places places = {.base = base};
-    const uint16_t nodes = others(full);
+    const uint16_t nodes = (uint16_t)(others(full) | (full->later & ~(1u << full->node_id)));
     const uint32_t count = (uint32_t)__builtin_popcount(nodes);
     const uint32_t kinds = (uint32_t)__builtin_popcount(full->lanes) - 1; /* two share one */
     const uint32_t links = 2 * kinds * count + full->unproven_max + SPARE_LINKS;
@@ -158,6 +158,7 @@ static size_t layout(uint8_t *base, const struct octo_transport_config *full)
         endpoint->links = table;
         endpoint->link_count = links;
         endpoint->plain = plain;
+        endpoint->placed = nodes;
     }
     for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++) {
         if ((nodes >> id & 1) != 0)
@@ -178,11 +179,12 @@ static size_t noise_bytes(const struct octo_transport_config *config)
  * ------------------------------------------------------------------------------------
  */
 
-static enum octo_err own_key_ok(const struct octo_transport_config *config)
+static enum octo_err own_key_ok(const struct octo_transport_config *config,
+                                const uint8_t secret[NOISE_KEY_BYTES])
 {
     uint8_t own[NOISE_KEY_BYTES];
     bool listed = false, ours = false;
-    noise_public(config->secret, own);
+    noise_public(secret, own);
     for (uint32_t i = 0; i < config->peer_count; i++) {
         const bool same = memcmp(config->peers[i].key, own, sizeof own) == 0;
         if (same && config->peers[i].node_id != config->node_id)
@@ -191,6 +193,31 @@ static enum octo_err own_key_ok(const struct octo_transport_config *config)
         ours = ours || same;
     }
     return listed && !ours ? OCTO_ERR_IDENTITY : OCTO_ERR_OK;
+}
+
+/* The nodes that have a key in the endpoint's list which they have not in this one. */
+static uint32_t revoked(const struct octo_endpoint *endpoint,
+                        const struct octo_transport_config *config)
+{
+    uint32_t nodes = 0;
+    for (uint32_t i = 0; i < endpoint->key_count; i++) {
+        const struct octo_transport_peer *const old = &endpoint->keys[i];
+        bool kept = false;
+        for (uint32_t j = 0; !kept && j < config->peer_count; j++)
+            kept = config->peers[j].node_id == old->node_id &&
+                   memcmp(config->peers[j].key, old->key, sizeof old->key) == 0;
+        nodes |= kept ? 0 : 1u << old->node_id;
+    }
+    return nodes;
+}
+
+static void list_take(struct octo_endpoint *endpoint, octo_time_ns now,
+                      const struct octo_transport_config *config)
+{
+    pool_know(endpoint, now, others(config), revoked(endpoint, config));
+    if (config->peer_count > 0)
+        memcpy(endpoint->keys, config->peers, config->peer_count * sizeof *config->peers);
+    endpoint->key_count = config->peer_count;
 }
 
 static enum octo_err noise_init(void *block, size_t size,
@@ -205,7 +232,7 @@ static enum octo_err noise_init(void *block, size_t size,
         return OCTO_ERR_FULL;
     if (sodium_init() < 0) /* picks the code for this processor */
         return OCTO_ERR_IO;
-    const enum octo_err err = own_key_ok(config);
+    const enum octo_err err = own_key_ok(config, config->secret);
     if (err != OCTO_ERR_OK)
         return err;
 
@@ -216,9 +243,6 @@ static enum octo_err noise_init(void *block, size_t size,
     made->node_id = full.node_id;
     memcpy(made->secret, full.secret, sizeof made->secret);
     memcpy(made->random, full.random, sizeof made->random);
-    if (full.peer_count > 0)
-        memcpy(made->keys, full.peers, full.peer_count * sizeof *full.peers);
-    made->key_count = full.peer_count;
     made->message_bytes_max = full.message_bytes_max;
     made->record_bytes_max = record_bytes(&full);
     made->unproven_max = full.unproven_max;
@@ -226,15 +250,27 @@ static enum octo_err noise_init(void *block, size_t size,
     made->silence_ns = full.silence_ns;
     made->redial_ns = full.redial_ns;
     made->lanes = full.lanes;
-    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++)
-        made->peers[id].known = (others(&full) >> id & 1) != 0;
     for (octo_stream i = made->dialed_count; i < made->link_count; i++) {
         made->links[i].out = made->links[i].hand_out;
         made->links[i].out_capacity = sizeof made->links[i].hand_out;
     }
     pool_begin(made, now);
+    list_take(made, now, &full);
     *endpoint = made;
     return OCTO_ERR_OK;
+}
+
+static enum octo_err noise_allow(struct octo_endpoint *endpoint, octo_time_ns now,
+                                 const struct octo_transport_peer *peers, uint32_t peer_count)
+{
+    const struct octo_transport_config list = {
+        .node_id = endpoint->node_id, .peers = peers, .peer_count = peer_count};
+    if (!peers_ok(&list) || (others(&list) & ~endpoint->placed) != 0)
+        return OCTO_ERR_RANGE;
+    const enum octo_err err = own_key_ok(&list, endpoint->secret);
+    if (err == OCTO_ERR_OK)
+        list_take(endpoint, now, &list);
+    return err;
 }
 
 static uint32_t noise_streams(const struct octo_endpoint *endpoint)
@@ -476,4 +512,5 @@ const struct octo_transport octo_transport_noise = {
     .deadline = noise_deadline,
     .up = noise_up,
     .counts = noise_counts,
+    .allow = noise_allow,
 };

@@ -131,7 +131,8 @@ struct octo_endpoint {
     uint32_t record_bytes_max; /* header included */
     uint32_t unproven_max;
     octo_time_ns handshake_ns, silence_ns, redial_ns;
-    uint32_t lanes; /* those that this node has, as bits */
+    uint32_t lanes;  /* those that this node has, as bits */
+    uint16_t placed; /* nodes that have memory and links, in the list or not */
 
     octo_time_ns due; /* no link has anything to do before */
     struct peer peers[OCTO_NODES_MAX + 1];
@@ -174,11 +175,13 @@ static inline bool lanes_have(uint32_t lanes, enum link_kind kind)
     return (lanes >> kind_lane(kind) & 1) != 0;
 }
 
-/* pool.c. pool_tick does what is due. link_tell puts a link on the list of
+/* pool.c. pool_know: these are the nodes of the list from now on, and links to `revoked` end.
+ * pool_tick does what is due. link_tell puts a link on the list of
  * those that `next` tells of; link_write does if it has output that the host
  * does not know of. link_refuse closes a link and counts why (NONE: it is
  * merely not needed any more); link_end is for one that the host closed. */
 void pool_begin(struct octo_endpoint *endpoint, octo_time_ns now);
+void pool_know(struct octo_endpoint *endpoint, octo_time_ns now, uint32_t nodes, uint32_t revoked);
 void pool_tick(struct octo_endpoint *endpoint, octo_time_ns now);
 void pool_due(struct octo_endpoint *endpoint, octo_time_ns time);
 void pool_takes(struct octo_endpoint *endpoint, octo_node_id node, octo_time_ns now,

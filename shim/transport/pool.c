@@ -57,7 +57,9 @@ static octo_time_ns link_due(const struct octo_endpoint *endpoint, const struct 
 {
     switch (link->state) {
     case LINK_FREE:
-        return link->dialed ? endpoint->peers[link->node].redial_at[link->kind] : OCTO_NEVER;
+        return link->dialed && endpoint->peers[link->node].known
+                   ? endpoint->peers[link->node].redial_at[link->kind]
+                   : OCTO_NEVER;
     case LINK_UP: {
         const octo_time_ns silent = link->heard + patience(endpoint, link);
         return link->dialed ? octo_min_u64(silent, link->ping_at) : silent;
@@ -334,17 +336,32 @@ void pool_begin(struct octo_endpoint *endpoint, octo_time_ns now)
         for (uint32_t kind = 0; kind < LINK_KINDS; kind++) {
             peer->accepted[kind] = peer->dialed[kind] = OCTO_STREAM_NONE;
             peer->redial_at[kind] = OCTO_NEVER;
-            if (!peer->known || !lanes_have(endpoint->lanes, (enum link_kind)kind))
+            if ((endpoint->placed >> id & 1) == 0 ||
+                !lanes_have(endpoint->lanes, (enum link_kind)kind))
                 continue;
             struct link *const link = &endpoint->links[stream];
             link->dialed = true;
             link->kind = (enum link_kind)kind;
             link->node = id;
             peer->dialed[kind] = stream++;
-            if (kind < LINK_RPC)
-                peer->redial_at[kind] = now;
         }
     }
     octo_assert(stream == endpoint->dialed_count);
     endpoint->due = now;
+}
+
+void pool_know(struct octo_endpoint *endpoint, octo_time_ns now, uint32_t nodes, uint32_t revoked)
+{
+    for (octo_stream i = 0; i < endpoint->link_count; i++) {
+        if ((revoked >> endpoint->links[i].node & 1) != 0)
+            link_refuse(endpoint, &endpoint->links[i], now, OCTO_REFUSAL_NONE, 0);
+    }
+    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++) {
+        struct peer *const peer = &endpoint->peers[id];
+        const bool known = (nodes >> id & 1) != 0;
+        for (uint32_t kind = 0; known && !peer->known && kind < LINK_KINDS; kind++)
+            peer->redial_at[kind] = kind < LINK_RPC ? now : OCTO_NEVER;
+        peer->known = known;
+    }
+    pool_due(endpoint, now);
 }

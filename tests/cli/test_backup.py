@@ -266,6 +266,39 @@ class Backup(unittest.TestCase):
         self.assertTrue((other / "main-0000000001").exists())
         self.refused("backup", self.path / "nowhere", "-o", self.path / "x", why="No such file")
 
+    def test_a_majority_is_lost(self):
+        """The node that lacks the least is taken, said so, and becomes a cluster of its own."""
+        cluster = self.cluster(5)
+        left = [cluster.path / "n4", cluster.path / "n5"]
+        file = cluster.path / "left"
+        with cluster.client(5) as client:
+            client("SET", "a", "1")
+            cluster.end(4)
+            client("SET", "b", "2")
+        last = cluster.status(cluster.leader())["last"]
+        cluster.wait(lambda: cluster.status(5)["durable"] >= last, "node 5 has it")
+        for node in (1, 2, 3):
+            cluster.end(node)
+        self.refused("recover", *left, "-o", file, why="no leader")
+        cluster.end(5)
+        self.refused("recover", cluster.path / "n1", *left, "-o", file, why="start them")
+        self.refused("recover", left[0], cluster.path / "n9", "-o", file, why="No such file")
+        elsewhere = cluster.path / "of4"  # from another machine
+        cluster.control("backup", left[0], "-o", elsewhere)
+        for places in (left, left[::-1], [elsewhere, left[1]]):
+            with self.subTest(places):
+                said = cluster.control("recover", *places, "-o", file)
+                self.assertRegex(said, rf"{left[1]}: node 5, up to entry \d+ \(term \d+\), taken\n")
+                self.assertEqual(said.count("taken"), 1)
+                self.assertRegex(said, r"acknowledged after entry \d+ of term \d+, if anything, is lost")
+                self.assertEqual([path.name for path in cluster.path.glob("left.*")], [])
+        again = self.again(cluster, {node: file for node in (1, 2, 3)}, start=(1, 2, 3))
+        with again.client(again.leader()) as client:
+            self.assertEqual(client("GET", "b"), b"2")
+        of_new = cluster.path / "new"
+        again.control("backup", again.directory(1), "-o", of_new)
+        self.refused("recover", left[1], of_new, "-o", file, why="another cluster")
+
     def test_limits_that_have_risen_and_another_number_of_nodes(self):
         cluster = self.cluster(start=False)
         cluster.start(flags=["--memory-bytes", "32MiB"])
@@ -308,6 +341,7 @@ class Backup(unittest.TestCase):
 
     def test_usage(self):
         for words in (["backup"], ["backup", "x"], ["backup", "-o", "x"], ["restore"], ["snapshot"],
+                      ["recover"], ["recover", "x"], ["recover", "-o", "x"],
                       ["restore", "--config", "/nothing", "x"], ["wal"], ["wal", "what", "x"]):
             with self.subTest(words):
                 done = octoctl(*words)

@@ -52,7 +52,7 @@ class Usage(unittest.TestCase):
                 (GOOD.replace("node-id: 1", "node-id: 16"), ":2: 'node-id' wants a whole number"),
                 (GOOD + "election-timeout: 5\n", ":6: 'election-timeout' wants a time"),
                 (GOOD + "log-level: loud\n", "log-level wants error, warning, info or debug"),
-                (GOOD + "  3: 127.0.0.1:7102\n", "no node 2"),
+                (GOOD + "  16: 127.0.0.1:7102\n", "is no node"),
                 (GOOD + "  2: 127.0.0.1:7102\n", "1.pub"),
                 (GOOD + "client-listen: 0.0.0.0:7001\n", "password"),
                 (GOOD.replace("nodes:", "notes:"), "section"),

@@ -147,7 +147,7 @@ class BuiltIn(unittest.TestCase):
                                min(row["ops"], 1000))
                 self.assertEqual((run["verdict"], run["scenario"]), ("ok", row["scenario"]),
                                  run["why"])
-                several = {"even-clusters": (2, 4, 6), "shipments": (2, 3, 5)}
+                several = {"changes": (3, 5, 7), "even-clusters": (2, 4, 6), "shipments": (2, 3, 5)}
                 self.assertIn(run["nodes"], several.get(row["scenario"], (row["nodes"],)))
 
     def test_a_name_and_its_file_are_the_same_run(self):
@@ -345,7 +345,7 @@ class Files(unittest.TestCase):
         for wants, seeds, unmet in (
                 ("kill: 1 in 4 seeds", 4, "requires kill 1 times in 4 seeds; there were 0 in 4"),
                 ("kill: 1 in 4 seeds", 3, None),
-                ("election-won: ..1 in 2 seeds", 4, "allows election-won 1 times in 2 seeds; there were 4"),
+                ("election-won: ..1 in 2 seeds", 4, "allows election-won 1 times in 2 seeds; there were 5"),
                 ("election-won: 4..2000 in 4 seeds", 4, None)):
             with self.subTest(wants, seeds=seeds):
                 self.path.write_text(HEAD + f"mix: none\nrequire:\n  {wants}\n")
@@ -572,7 +572,7 @@ class Files(unittest.TestCase):
                     self.assertEqual(one | other, nodes, cut)
                     self.assertIn("|", cut)
                 elif name == "leader":
-                    self.assertIn({who}, (one, other), cut)
+                    self.assertTrue(any(who in side and len(side) <= 2 for side in (one, other)), cut)
                 elif name == "one-way":
                     self.assertIn(">", cut)
                 elif name == "clients":

@@ -129,6 +129,7 @@ class Ship(unittest.TestCase):
         self.nodes[2].kill()
         there = self.part()
         self.assertGreater(there, 0)
+        self.assertEqual(self.nodes[3].ask("nothing"), "nobody has it")  # if node 2 led, another one does by now
         self.start(2)
         # Node 3 is asked meanwhile: the leader answers it in time, and stays.
         waits = []

@@ -9,6 +9,9 @@ FAILOVER = 2 * 2 * ELECTION_TIMEOUT
 # theirs waits for a processor for long, busy.py says so.
 BUSY = 3.0
 
+# A leader that hands over keeps clients waiting for no longer than it would try to.
+TRANSFERRED = ELECTION_TIMEOUT + BUSY
+
 # Nodes that nothing is wrong with answer within this, whatever happens to the others.
 SERVED = FAILOVER + BUSY
 

@@ -34,10 +34,11 @@ def same_everywhere(cluster: Cluster) -> str:
     cluster.leader()
     cluster.wait(lambda: len({cluster.status(node)["applied"] for node in cluster.nodes()}) == 1,
                  "nodes that have applied the same")
-    first = state(cluster, 1)
-    for node in (2, 3):
+    one, *others = cluster.nodes()
+    first = state(cluster, one)
+    for node in others:
         other = state(cluster, node)
         for key in sorted(first.keys() | other.keys()):
             if first.get(key) != other.get(key):
-                return f"node 1 has {key!r} = {first.get(key)!r}, node {node} {other.get(key)!r}"
+                return f"node {one} has {key!r} = {first.get(key)!r}, node {node} {other.get(key)!r}"
     return ""

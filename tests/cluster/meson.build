@@ -9,6 +9,8 @@ cluster_needs = [octod, octoctl, octo_load, octo_check, faulty]
 foreach name, args : {
   'cluster-faults': [files('suite.py'), meson.project_build_root(), '--seconds', '20'],
   'cluster-by-name': [files('test_by_name.py'), meson.project_build_root()],
+  'cluster-members': [files('test_members.py'), meson.project_build_root()],
+  'cluster-transfer': [files('test_transfer.py'), meson.project_build_root()],
   'cluster-leaks': [files('leaks.py'), meson.project_build_root()],
 }
   test(name, python, args: args, suite: 'cluster', depends: cluster_needs, env: test_env,

@@ -8,10 +8,10 @@ import typing
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cli"))
 
-from octo_cluster import Client, Cluster, Failure  # noqa: E402
+from octo_cluster import Client, Cluster, Failure, free_ports  # noqa: E402
 from ways import End, Ways  # noqa: E402
 
-__all__ = ["CLIENT", "Client", "Cluster", "Failure", "Machine", "Programs", "Rig"]
+__all__ = ["CLIENT", "Client", "Cluster", "Failure", "Machine", "Programs", "Rig", "free_ports"]
 
 CLIENT = "client"
 

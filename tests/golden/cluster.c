@@ -175,6 +175,13 @@ static void execute(octo_node_id id)
             line(id, "session token=%llu client=%llu %s", (unsigned long long)effect->session.token,
                  (unsigned long long)effect->session.client, octo_err_text(effect->session.status));
             break;
+        case OCTO_EFFECT_LEAD:
+            line(id, "answer  id=%llu %s leader=n%u", (unsigned long long)effect->lead.id,
+                 octo_err_text(effect->lead.status), effect->lead.leader);
+            break;
+        case OCTO_EFFECT_MEMBERS:
+            line(id, "members: %s", octo_err_text(effect->members.status));
+            break;
         }
     }
     member->deadline = cluster.effects.deadline;
@@ -219,7 +226,7 @@ static void boot(octo_node_id id)
     step(id, &event);
 }
 
-void cluster_open(uint32_t node_count, uint32_t entries_max, FILE *out)
+static void nodes_open(uint32_t node_count, uint32_t entries_max, bool changing, FILE *out)
 {
     memset(&cluster, 0, sizeof cluster);
     cluster.out = out;
@@ -230,6 +237,10 @@ void cluster_open(uint32_t node_count, uint32_t entries_max, FILE *out)
         struct member *member = &cluster.members[id];
         octo_config_small(&member->config, 1, id, node_count, 100);
         member->config.append_entries_max = entries_max;
+        if (changing) {
+            member->config.members_max = node_count;
+            member->config.node_count = id < node_count ? node_count - 1 : 0;
+        }
         member->block = must(octo_arena_alloc(&cluster.arena, octo_node_bytes(&member->config)));
         member->disk = must(octo_simdisk_create(&cluster.arena, DISK_QUEUE));
         member->now = OCTO_SECOND;
@@ -244,6 +255,16 @@ void cluster_open(uint32_t node_count, uint32_t entries_max, FILE *out)
     for (octo_node_id id = 1; id <= node_count; id++) {
         boot(id);
     }
+}
+
+void cluster_open(uint32_t node_count, uint32_t entries_max, FILE *out)
+{
+    nodes_open(node_count, entries_max, false, out);
+}
+
+void cluster_open_changing(uint32_t node_count, FILE *out)
+{
+    nodes_open(node_count, 64, true, out);
 }
 
 void cluster_close(void)
@@ -393,6 +414,33 @@ void ask(octo_node_id node, uint64_t id)
     struct octo_event event = {.kind = OCTO_EVENT_READ, .read = {.id = id}};
 
     line(node, "client reads, id=%llu", (unsigned long long)id);
+    step(node, &event);
+}
+
+void ask_anywhere(octo_node_id node, uint64_t id)
+{
+    struct octo_event event = {.kind = OCTO_EVENT_READ, .read = {.id = id, .anywhere = true}};
+
+    line(node, "client reads, id=%llu", (unsigned long long)id);
+    step(node, &event);
+}
+
+void change(octo_node_id node, enum octo_members_change_kind kind, uint64_t id)
+{
+    static const char *const verbs[] = {NULL, "add", "promote", "demote", "remove"};
+    const struct octo_members_change wanted = {.kind = kind, .id = id};
+    struct octo_event event = {.kind = OCTO_EVENT_MEMBERS,
+                               .members = {.token = 1, .change = &wanted}};
+
+    line(node, "is to %s n%llu", verbs[kind], (unsigned long long)id);
+    step(node, &event);
+}
+
+void transfer(octo_node_id node, uint64_t id, octo_node_id to)
+{
+    struct octo_event event = {.kind = OCTO_EVENT_TRANSFER, .lead = {.id = id, .to = to}};
+
+    line(node, "is to hand over to n%u, id=%llu", to, (unsigned long long)id);
     step(node, &event);
 }
 

@@ -17,6 +17,11 @@
 void cluster_open(uint32_t node_count, uint32_t entries_max, FILE *out);
 void cluster_close(void);
 
+/* cluster_open_changing likewise, for members that may change: all but the last node vote, which is
+ * formatted to join. change asks node for a change that is about member `id`. */
+void cluster_open_changing(uint32_t node_count, FILE *out);
+void change(octo_node_id node, enum octo_members_change_kind kind, uint64_t id);
+
 /* say writes a comment line of the script's author. */
 void say(const char *text);
 
@@ -48,9 +53,13 @@ void clock_set(octo_node_id node, uint64_t seconds);
 /* times writes the kinds and log times of node's entries. */
 void times(octo_node_id node);
 
-/* crash is a power loss; restart boots the node again from its disk. */
-/* ask: a client wants to read. */
+/* ask: a client wants to read; ask_anywhere: and a follower may answer. transfer: node is to hand
+ * its lead over. */
 void ask(octo_node_id node, uint64_t id);
+void ask_anywhere(octo_node_id node, uint64_t id);
+void transfer(octo_node_id node, uint64_t id, octo_node_id to);
+
+/* crash is a power loss; restart boots the node again from its disk. */
 void crash(octo_node_id node);
 void restart(octo_node_id node);
 

@@ -281,6 +281,85 @@ static void read_deposed_leader(void)
     show();
 }
 
+static void transfer_episode(void)
+{
+    cluster_open(3, 64, stdout);
+    say("n1 leads; n2 has not heard of the last command.");
+    elect(1);
+    set(1, "x", "1");
+    drop(1, 2);
+    deliver_all();
+    say("n1 is to hand over to n2, and brings it up to date first: it is still served.");
+    transfer(1, 5, 2);
+    set(1, "x", "2");
+    timeout(1);
+    deliver_all();
+    say("What n2 has taken is durable: it has the whole log.");
+    timeout(2);
+    deliver_all();
+    say("n2 has stood at once, with nobody's pre-vote, and leads; whoever asked n1 knows.");
+    show();
+    say("n3 is gone when n2 is to hand over to it: after an election time-out n2 goes on.");
+    cut(3);
+    transfer(2, 6, 3);
+    set(2, "x", "3");
+    deliver_all();
+    elapse();
+    timeout(2);
+    deliver_all();
+    set(2, "x", "3");
+    deliver_all();
+    show();
+}
+
+static void read_follower(void)
+{
+    cluster_open(3, 64, stdout);
+    say("n1 leads, and commits x=1 with n3: n2 has not heard of it.");
+    elect(1);
+    set(1, "x", "1");
+    drop(1, 2);
+    deliver_all();
+    show();
+    say("A client reads at n2, which asks how far it has to be. n1 makes sure that it leads, and "
+        "says.");
+    ask_anywhere(2, 7);
+    deliver_all();
+    say("n2 answers only when it has applied that much.");
+    timeout(1);
+    deliver_all();
+    show();
+}
+
+static void replace(void)
+{
+    cluster_open_changing(4, stdout);
+    say("n1, n2 and n3 vote. n4 belongs to nobody yet, and does not stand.");
+    timeout(4);
+    elect(1);
+    ask(1, 1);
+    deliver_all();
+    say("n4 becomes a learner, by one entry. Until that is committed no other change begins.");
+    cut(4);
+    change(1, OCTO_MEMBERS_ADD, 4);
+    change(1, OCTO_MEMBERS_REMOVE, 3);
+    deliver_all();
+    say("It may vote when it has caught up, and not before.");
+    change(1, OCTO_MEMBERS_PROMOTE, 4);
+    join(4);
+    timeout(1);
+    deliver_all();
+    timeout(4);
+    deliver_all();
+    say("That takes two entries: a joint one, which both majorities commit, and the final one.");
+    change(1, OCTO_MEMBERS_PROMOTE, 4);
+    deliver_all();
+    say("n1 removes itself. It leads until that is committed without it, and then hands over.");
+    change(1, OCTO_MEMBERS_REMOVE, 1);
+    deliver_all();
+    show();
+}
+
 static const struct {
     const char *name;
     void (*run)(void);
@@ -293,6 +372,9 @@ static const struct {
     {"read-new-leader", read_new_leader},
     {"read-deposed-leader", read_deposed_leader},
     {"slow-clock", slow_clock},
+    {"transfer", transfer_episode},
+    {"read-follower", read_follower},
+    {"replace", replace},
 };
 
 int main(int argc, char **argv)

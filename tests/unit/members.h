@@ -8,7 +8,9 @@
 
 #include <criterion/criterion.h>
 
-#define NODES   3u
+#ifndef NODES
+#define NODES 3u
+#endif
 #define PACKETS 4096u
 #define OPS     64u
 #define TURNS   200000u
@@ -47,6 +49,7 @@ struct world {
     octo_time_ns wall;          /* of all hosts, when now was 0; 0: they have none */
     struct octo_effect reply;   /* the last one */
     struct octo_effect session; /* likewise */
+    struct octo_effect change;  /* likewise, about members */
     uint32_t replies[2];        /* OK; others */
 };
 
@@ -153,6 +156,8 @@ static void member_step(struct world *world, octo_node_id id, struct octo_event 
             member->ops[member->op_count++] = effect->disk;
         if (effect->kind == OCTO_EFFECT_SESSION)
             world->session = *effect;
+        if (effect->kind == OCTO_EFFECT_MEMBERS)
+            world->change = *effect;
         if (effect->kind != OCTO_EFFECT_REPLY)
             continue;
         world->reply = *effect;

@@ -71,6 +71,12 @@ uint64_t octo_node_digest(const struct octo_node *node, const struct octo_machin
     return node->digest;
 }
 
+void octo_node_members(const struct octo_node *node, struct octo_members *members)
+{
+    (void)node;
+    octo_members_first(members, OCTO_NODES_MAX);
+}
+
 const uint32_t *octo_node_marks(const struct octo_node *node)
 {
     return node->marks;

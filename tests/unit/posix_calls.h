@@ -20,9 +20,12 @@ static struct {
     atomic_bool direct;         /* whether the last write was O_DIRECT */
     atomic_uintptr_t data;      /* of the last write */
     atomic_bool gate_closed;    /* syncs and allocations wait while it is */
+    atomic_uint gate_from;      /* syncs before this call do not */
     atomic_uint meet;           /* a sync waits until this many are under way */
     atomic_uint under_way;
-    atomic_uint alone; /* syncs that waited in vain */
+    atomic_uint alone;         /* syncs that waited in vain */
+    atomic_uint syncing[1024]; /* under way, by descriptor */
+    atomic_uint shared;        /* syncs that began while another was under way in theirs */
 } fake;
 
 /* From the n-th call on, `count` calls fail. */
@@ -69,11 +72,15 @@ static inline void nap(void)
 static inline int fake_sync(int file)
 {
     const int error = fake_call(CALL_SYNC);
+    const bool waits = fake.calls[CALL_SYNC] >= fake.gate_from;
+    if (fake.syncing[file % 1024]++ > 0)
+        fake.shared++;
     fake.under_way++;
-    for (int i = 0; fake.gate_closed || (fake.under_way < fake.meet && i < 50000); i++)
+    for (int i = 0; (waits && fake.gate_closed) || (fake.under_way < fake.meet && i < 50000); i++)
         nap();
     if (fake.under_way < fake.meet)
         fake.alone++;
+    fake.syncing[file % 1024]--;
     return error != 0 ? error : octo_posix_calls.sync_data(file);
 }
 

@@ -18,6 +18,8 @@ struct node {
     struct octo_config config;
     struct octo_limits limits;
     struct octo_limits wanted;
+    struct octo_members members;
+    bool newer;
     struct octo_machine_context machine;
     uint8_t *memory;
     struct octo_sessions *sessions;
@@ -77,6 +79,8 @@ static inline struct node *node_new(struct snapdisk *disk)
         .applied = &node->applied,
         .limits = &node->limits,
         .wanted = &node->wanted,
+        .members = &node->members,
+        .newer = &node->newer,
     };
     node->limits = octo_limits_of(config);
     node->snapshots = octo_snapshots_init(config, &content, &arena);

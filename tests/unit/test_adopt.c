@@ -5,6 +5,7 @@
 
 #define NEW_CLUSTER 0xfedcba9876543210ull
 #define FILE_BYTES  65536u
+#define WALL        (1800000000 * OCTO_SECOND)
 
 struct file {
     uint8_t bytes[FILE_BYTES];
@@ -59,10 +60,11 @@ static void disk_do(struct bench *bench, uint8_t kind, const struct file *file)
     cr_assert_eq(event.disk.result, OCTO_ERR_OK);
 }
 
-static struct bench *leader_with(uint32_t commands)
+static struct bench *leader_with(uint32_t commands, octo_time_ns wall)
 {
     struct bench *bench = bench_open(1, 1);
 
+    bench->wall = wall;
     bench_lead(bench);
     for (uint32_t i = 0; i < commands; i++) {
         bench_request(bench, 7, i + 1, 20);
@@ -81,7 +83,7 @@ static void snapshot_ask(struct bench *bench)
 
 Test(adopt, a_snapshot_is_taken_when_it_is_asked_for_and_not_twice)
 {
-    struct bench *bench = leader_with(5);
+    struct bench *bench = leader_with(5, WALL);
 
     cr_assert_eq(bench_view(bench).snapshot, 0);
     snapshot_ask(bench);
@@ -94,7 +96,7 @@ Test(adopt, a_snapshot_is_taken_when_it_is_asked_for_and_not_twice)
 
 Test(adopt, a_disk_that_fails_does_not_make_it_forget)
 {
-    struct bench *bench = leader_with(5);
+    struct bench *bench = leader_with(5, WALL);
 
     bench->disk->fails_ppm = 1000000;
     struct octo_event event = {.kind = OCTO_EVENT_SNAPSHOT};
@@ -116,7 +118,7 @@ Test(adopt, a_disk_that_fails_does_not_make_it_forget)
 Test(adopt, a_new_node_of_another_cluster_goes_on_from_it)
 {
     static struct file old, new, again;
-    struct bench *bench = leader_with(5);
+    struct bench *bench = leader_with(5, WALL);
     struct octo_snapshot_facts facts, adopted;
     struct octo_adoption adoption = {.cluster = NEW_CLUSTER, .context = &new, .write = file_write};
     void *room = aligned_alloc(64, octo_align_up(octo_adopt_bytes(), 64));
@@ -143,6 +145,7 @@ Test(adopt, a_new_node_of_another_cluster_goes_on_from_it)
 
     bench = bench_new(1, 1);
     bench->config.cluster_id = NEW_CLUSTER;
+    bench->wall = WALL;
     disk_do(bench, OCTO_DISK_CREATE, &new);
     disk_do(bench, OCTO_DISK_WRITE, &new);
     disk_do(bench, OCTO_DISK_SYNC, &new);
@@ -170,10 +173,24 @@ Test(adopt, a_new_node_of_another_cluster_goes_on_from_it)
     bench_free(bench);
 }
 
+Test(adopt, without_log_time_there_are_no_limits_to_go_by)
+{
+    static struct file old;
+    struct bench *bench = leader_with(5, 0);
+    struct octo_snapshot_facts facts;
+    void *room = aligned_alloc(64, octo_align_up(octo_adopt_bytes(), 64));
+
+    snapshot_ask(bench);
+    file_read(bench, &old);
+    bench_free(bench);
+    cr_assert_eq(octo_snapshot_look(old.bytes, old.size, room, &facts), OCTO_ERR_VERSION);
+    free(room);
+}
+
 Test(adopt, what_is_damaged_anywhere_is_refused)
 {
     static struct file old;
-    struct bench *bench = leader_with(5);
+    struct bench *bench = leader_with(5, WALL);
     struct octo_snapshot_facts facts;
     void *room = aligned_alloc(64, octo_align_up(octo_adopt_bytes(), 64));
 

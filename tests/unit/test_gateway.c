@@ -12,6 +12,7 @@
 #define FRAMES      4096u
 #define PROPOSALS   512u
 #define FIRST       (1ull << 63)
+#define NEAR        3u /* its clients read there, whoever leads */
 
 /* What a command did: which one it is stands in its 4 bytes. */
 struct request {
@@ -69,6 +70,7 @@ static struct {
     uint32_t results[SESSIONS];
     bool closed[SESSIONS];
     uint32_t session_count;
+    uint32_t near;  /* reads that a follower has taken */
     uint64_t value; /* counts what was applied: reads see it */
     uint32_t fates[16];
 } world;
@@ -223,9 +225,16 @@ static void node_step(struct node *node, const struct octo_event *event)
     const bool full =
         chance(2) || node->proposal_count == PROPOSALS || node->read_count == PROPOSALS;
 
-    if (!leads || full) {
+    /* A follower has to ask the leader, which may not answer. */
+    const bool near =
+        !leads && event->kind == OCTO_EVENT_READ && event->read.anywhere && !chance(25);
+
+    cr_assert(event->kind != OCTO_EVENT_READ ||
+              event->read.anywhere == (node == &world.nodes[NEAR]));
+    world.near += near && !full;
+    if ((!leads && !near) || full) {
         const struct octo_effect effect =
-            refusal(event, leads ? OCTO_ERR_FULL : OCTO_ERR_NOT_LEADER);
+            refusal(event, full && (leads || near) ? OCTO_ERR_FULL : OCTO_ERR_NOT_LEADER);
         octo_gateway_effect(node->gateway, world.now, &effect);
         return;
     }
@@ -348,7 +357,8 @@ static void world_make(uint64_t seed)
                                                      .result_bytes_max = 8,
                                                      .timeout_ns = OCTO_SECOND,
                                                      .attempt_ns = 100 * OCTO_MS,
-                                                     .session_idle_ns = 50 * OCTO_MS};
+                                                     .session_idle_ns = 50 * OCTO_MS,
+                                                     .reads_here = i == NEAR};
         const struct octo_gateway_host host = {
             .context = &world.nodes[i], .send = send_frame, .done = done, .query = query};
         world.nodes[i].gateway = octo_gateway_create(&options, &host);
@@ -403,6 +413,7 @@ static void world_turn(void)
 Test(gateway, every_fate_is_true)
 {
     uint32_t fates[16] = {0};
+    uint32_t near = 0;
 
     for (uint64_t seed = 1; seed <= 60; seed++) {
         world_make(seed);
@@ -427,9 +438,11 @@ Test(gateway, every_fate_is_true)
         }
         for (uint32_t i = 0; i < 16; i++)
             fates[i] += world.fates[i];
+        near += world.near;
         world_free();
     }
     cr_assert(fates[OCTO_FATE_DONE] > 100000, "%u", fates[OCTO_FATE_DONE]);
+    cr_assert(near > 1000, "%u", near);
     cr_assert(fates[OCTO_FATE_UNKNOWN] > 0);
     cr_assert(fates[OCTO_FATE_UNKNOWN] < fates[OCTO_FATE_DONE] / 100);
 }

@@ -13,11 +13,12 @@ Test(image, the_kernel_writes_the_same_records)
     static const struct {
         enum octo_entry_kind kind;
         uint32_t size;
-    } rows[] = {{OCTO_ENTRY_NOOP, 0},    {OCTO_ENTRY_COMMAND, 0}, {OCTO_ENTRY_COMMAND, 1},
-                {OCTO_ENTRY_COMMAND, 7}, {OCTO_ENTRY_COMMAND, 8}, {OCTO_ENTRY_COMMAND, 1000},
-                {OCTO_ENTRY_TIMED, 0},   {OCTO_ENTRY_TIMED, 100}, {OCTO_ENTRY_TIMED, 1000},
-                {OCTO_ENTRY_CALL, 3},    {OCTO_ENTRY_OPEN, 0},    {OCTO_ENTRY_CLOSE, 0},
-                {OCTO_ENTRY_LIMITS, 24}, {OCTO_ENTRY_TICK, 0}};
+    } rows[] = {{OCTO_ENTRY_NOOP, 0},     {OCTO_ENTRY_COMMAND, 0}, {OCTO_ENTRY_COMMAND, 1},
+                {OCTO_ENTRY_COMMAND, 7},  {OCTO_ENTRY_COMMAND, 8}, {OCTO_ENTRY_COMMAND, 1000},
+                {OCTO_ENTRY_TIMED, 0},    {OCTO_ENTRY_TIMED, 100}, {OCTO_ENTRY_TIMED, 1000},
+                {OCTO_ENTRY_CALL, 3},     {OCTO_ENTRY_OPEN, 0},    {OCTO_ENTRY_CLOSE, 0},
+                {OCTO_ENTRY_LIMITS, 24},  {OCTO_ENTRY_TICK, 0},    {OCTO_ENTRY_MEMBERS, 16},
+                {OCTO_ENTRY_MEMBERS, 100}};
     static uint8_t ours[2048], theirs[2048];
     static uint8_t command[1000];
     uint64_t seed = 3;

@@ -1,5 +1,6 @@
 /* Snapshots between nodes: a follower that was away is sent one, crashes at every operation on the
  * way, and catches up all the same. */
+#include "kernel/wire/wire.h"
 #include "members.h"
 
 static struct world *world_new(uint32_t chunk_bytes)
@@ -194,5 +195,55 @@ Test(install, a_cluster_lives_on_its_snapshots)
     }
     caught_up_await(world);
     cr_assert_gt(restored, 10);
+    world_free(world);
+}
+
+/* Takes a copy of what the node tells its leader of a snapshot that it has a part of. */
+static void answer_overhear(const struct world *world, octo_node_id from, struct packet *heard)
+{
+    struct octo_message message;
+
+    for (uint32_t i = 0; i < world->count && heard->bytes == NULL; i++) {
+        const struct packet *packet = &world->packets[(world->first + i) % PACKETS];
+        if (packet->from != from ||
+            octo_message_decode(packet->bytes, packet->size, world->members[from].config.cluster_id,
+                                &message) != OCTO_ERR_OK ||
+            message.type != OCTO_MESSAGE_CHUNK_RESPONSE || message.chunk_response.offset == 0)
+            continue;
+        *heard = *packet;
+        heard->bytes = malloc(packet->size);
+        memcpy(heard->bytes, packet->bytes, packet->size);
+    }
+}
+
+/* An answer about a snapshot that was sent before comes late, and again and again: it says nothing
+ * of the one that is sent now. */
+Test(install, an_answer_about_an_earlier_snapshot)
+{
+    struct world *world = world_new(512);
+    struct packet late = {0};
+
+    commands(world, 5);
+    const octo_node_id leader = leader_of(world);
+    const octo_node_id away = leader % NODES + 1;
+    for (uint64_t sequence = 90; sequence <= 180; sequence += 90) {
+        world->members[away].away = true;
+        commands(world, sequence);
+        world->members[away].away = false;
+        for (uint32_t turn = 0; turn < 20000; turn++) {
+            struct octo_event event = {.kind = OCTO_EVENT_MESSAGE,
+                                       .message = {.bytes = late.bytes, .size = late.size}};
+            if (sequence == 90)
+                answer_overhear(world, away, &late);
+            else
+                member_step(world, leader, &event);
+            world_turn(world);
+        }
+        cr_assert_eq(leader_of(world), leader);
+        cr_assert(late.bytes != NULL);
+        cr_assert_geq(view_of(world, away).applied, sequence, "%u", (unsigned)sequence);
+        cr_assert_eq(mark_of(world, away, OCTO_MARK_SNAPSHOT_INSTALLED), sequence / 90);
+    }
+    free(late.bytes);
     world_free(world);
 }

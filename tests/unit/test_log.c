@@ -140,6 +140,17 @@ static void change(struct octo_log *log, struct model *model, uint64_t word)
     }
 }
 
+/* The entry that comes next, with what the log is to say of it. */
+static void next_make(struct model_entry *next, const struct octo_log *log, uint64_t word,
+                      octo_sequence sequence)
+{
+    *next = entry_make(word, sequence, log->last + 1);
+    next->entry.command = next->command;
+    next->time =
+        next->entry.kind >= OCTO_ENTRY_TIMED ? next->entry.time : octo_log_time(log, log->last);
+    next->entry.chain = chain_of(octo_log_chain(log, log->last), &next->entry);
+}
+
 Test(log, against_a_model)
 {
     static struct model model;
@@ -152,11 +163,8 @@ Test(log, against_a_model)
     for (octo_sequence sequence = 1; sequence < 100000; sequence++) {
         const uint64_t word = octo_mix(random += 0x9e3779b97f4a7c15ull);
         change(&log, &model, octo_mix(word));
-        struct model_entry next = entry_make(word, sequence, model.last + 1);
-        next.entry.command = next.command;
-        next.time =
-            next.entry.kind >= OCTO_ENTRY_TIMED ? next.entry.time : octo_log_time(&log, model.last);
-        next.entry.chain = chain_of(octo_log_chain(&log, model.last), &next.entry);
+        struct model_entry next;
+        next_make(&next, &log, word, sequence);
         const bool fits = octo_log_fits(&log, &next.entry);
         const enum octo_err err = octo_log_append(&log, &next.entry, next.sequence);
         cr_assert((err == OCTO_ERR_OK) == fits);
@@ -170,6 +178,26 @@ Test(log, against_a_model)
     }
     check(&log, &model);
     cr_assert(full > 0 && model.last > ENTRIES);
+    free(block);
+}
+
+/* A ring that is always as full as can be: no command lies over another one. */
+Test(log, always_full)
+{
+    static struct model model;
+    struct octo_log log;
+    void *block = log_make(&log, ENTRIES, 1000);
+
+    for (octo_sequence sequence = 1; sequence < 20000; sequence++) {
+        struct model_entry next;
+        next_make(&next, &log, octo_mix(sequence), sequence);
+        while (octo_log_append(&log, &next.entry, next.sequence) != OCTO_ERR_OK) {
+            model.base = octo_log_position(&log, log.base.index + 1);
+            octo_log_compact(&log, model.base.index);
+        }
+        model.items[++model.last % MODEL_MAX] = next;
+        check(&log, &model);
+    }
     free(block);
 }
 

@@ -533,6 +533,49 @@ Test(posixdisk, a_batch_wakes_its_owner_once)
     disk_rig_close(rig);
 }
 
+static void batch_submit(struct disk_rig *rig, uint64_t offset)
+{
+    for (unsigned i = 0; i < 2; i++)
+        disk_rig_submit(rig, (struct octo_disk_op){.kind = OCTO_DISK_WRITE,
+                                                   .file = i == 0 ? first : twin,
+                                                   .offset = offset,
+                                                   .data = (const uint8_t *)"x",
+                                                   .length = 1});
+}
+
+/* Batches that overlap: each wakes the owner when it is there, whatever the next one does, and each
+ * has a descriptor that tells of its own failures. */
+Test(posixdisk, a_batch_does_not_wait_for_the_next)
+{
+    struct disk_rig *rig = disk_rig_open_posix(
+        (struct octo_posixdisk_options){.calls = &fake_calls, .log_synced = true, .threads = 6});
+    struct octo_event event;
+
+    cr_assert_eq(disk_rig_op(rig, OCTO_DISK_CREATE, first), OCTO_ERR_OK);
+    cr_assert_eq(disk_rig_op(rig, OCTO_DISK_CREATE, twin), OCTO_ERR_OK);
+    fake.gate_closed = true;
+    fake.meet = 2;
+    fake.gate_from = 3;
+    batch_submit(rig, 0);
+    cr_assert(is_readable(rig, 60000));
+    for (unsigned i = 0; i < 2; i++)
+        cr_assert(octo_posixdisk_wait(rig->posixdisk, 0, &event));
+    fake.under_way = 0;
+    fake.meet = 4;
+    batch_submit(rig, PAGE);
+    batch_submit(rig, 2ull * PAGE);
+    cr_assert_not(is_readable(rig, 20));
+    fake.gate_closed = false;
+    for (unsigned i = 0; i < 4; i++) {
+        cr_assert(octo_posixdisk_wait(rig->posixdisk, OCTO_NEVER, &event));
+        cr_assert_eq(event.disk.result, OCTO_ERR_OK);
+    }
+    cr_assert_eq(fake.alone, 0);
+    cr_assert_eq(fake.shared, 0);
+    rig->in_flight = 0;
+    disk_rig_close(rig);
+}
+
 Test(posixdisk, files_are_synced_in_parallel)
 {
     struct disk_rig *rig = fake_open();

@@ -2,6 +2,7 @@
  * node is its own majority. */
 #include <criterion/criterion.h>
 #include <errno.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
@@ -181,6 +182,17 @@ static void host_make(struct host *host)
     host->config.snapshot_entries = 0;
 }
 
+static bool host_has(const struct host *host, const char *pattern)
+{
+    char path[128];
+    glob_t found;
+
+    snprintf(path, sizeof path, "%s/%s", host->directory, pattern);
+    const bool has = glob(path, 0, NULL, &found) == 0;
+    globfree(&found);
+    return has;
+}
+
 static void host_remove(const struct host *host)
 {
     char command[128];
@@ -293,7 +305,13 @@ Test(posixnode, a_snapshot_that_cannot_be_read_is_as_good_as_damaged)
     host.config.segment_bytes = 65536;
     host.config.log_keep_entries = 5;
     host_boot(&host, true);
+    cr_assert(host_has(&host, "main-0000000001*"));
     host_set(&host, 100);
+    /* Snapshots are made beside the writes. A log that has its beginning needs none. */
+    while (host_has(&host, "main-0000000001*") || host_has(&host, "recovery-0000000001*")) {
+        cr_assert_lt(host.replies, 1500, "the first segment stays");
+        host_set(&host, 1);
+    }
     const struct octo_node_view before = look(&host);
     host_close(&host);
     bad[0].file = "/snapshot-";

@@ -26,6 +26,7 @@ static const struct octo_record samples[] = {
     {OCTO_RECORD_ENTRY, 9, 8, 2, 83, OCTO_CLIENT_OPENED + 7, 0, OCTO_ENTRY_CLOSE, NULL, 0, 8},
     {OCTO_RECORD_ENTRY, 10, 9, 2, 84, 0, 0, OCTO_ENTRY_LIMITS, command, 24, 9},
     {OCTO_RECORD_ENTRY, 11, 10, 2, 85, 0, 0, OCTO_ENTRY_TICK, NULL, 0, 10},
+    {OCTO_RECORD_ENTRY, 12, 11, 2, 86, 0, 0, OCTO_ENTRY_MEMBERS, command, 16, 11},
     {OCTO_RECORD_CUT, 18, 900, 8, 0xfedcba, 0, 0, 0, NULL, 0, 0},
 };
 #define SAMPLES (sizeof samples / sizeof samples[0])

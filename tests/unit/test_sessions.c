@@ -265,11 +265,11 @@ static uint32_t image_take(const struct table *table, uint64_t *random, uint8_t 
 
     while (!ended) {
         struct octo_buffer out = {.bytes = image + size, .capacity = 1 + draw_below(random, 100)};
-        ended = octo_sessions_snapshot(table->sessions, &cursor, &out);
+        ended = octo_sessions_snapshot(table->sessions, 2, &cursor, &out);
         size += out.size;
         cr_assert_leq(size, capacity);
     }
-    cr_assert_eq(size, octo_sessions_image_bytes(table->sessions));
+    cr_assert_eq(size, octo_sessions_image_bytes(table->sessions, 2));
     return size;
 }
 
@@ -546,6 +546,26 @@ static bool entry_random(struct opened_model *model, struct octo_sessions *const
     return full;
 }
 
+/* Nor those that have expired and still take up a place: two are cleared away at a time. */
+Test(sessions, a_longer_idle_time_brings_none_back)
+{
+    const struct octo_config config = config_idle(SESSIONS);
+    struct octo_limits limits = octo_limits_of(&config);
+    struct table table = table_new(&config, 0);
+
+    octo_sessions_advance(table.sessions, OCTO_SECOND);
+    for (octo_client_id client = 1; client <= 5; client++)
+        cr_assert(octo_sessions_open(table.sessions, client));
+    octo_sessions_advance(table.sessions, 2 * OCTO_SECOND + IDLE);
+    cr_assert_eq(octo_sessions_count(table.sessions), 3);
+    limits.session_idle_ns = 100 * IDLE;
+    cr_assert_eq(octo_sessions_raise(table.sessions, &limits), OCTO_ERR_OK);
+    octo_sessions_advance(table.sessions, 3 * OCTO_SECOND + IDLE);
+    for (octo_client_id client = 1; client <= 5; client++)
+        cr_assert_eq(look_opened(&table, client, 1), OCTO_SESSION_GONE);
+    table_free(&table);
+}
+
 Test(sessions, opened_ones_equal_a_naive_model_and_survive_restoring)
 {
     const struct octo_config configs[] = {config_idle(12), config_idle(40)};
@@ -604,6 +624,13 @@ Test(sessions, a_table_of_version_1_brings_its_limits)
     cr_assert_eq(octo_sessions_restore(table.sessions, 1, image, sizeof image, true), OCTO_ERR_OK);
     octo_sessions_check(table.sessions);
     cr_assert_eq(look(&table, 77, 5), OCTO_SESSION_DUPLICATE);
+    uint8_t again[sizeof image];
+    struct octo_buffer out = {.bytes = again, .capacity = sizeof again};
+    uint64_t cursor = 0;
+    cr_assert_eq(octo_sessions_image_bytes(table.sessions, 1), sizeof image);
+    cr_assert(octo_sessions_snapshot(table.sessions, 1, &cursor, &out));
+    cr_assert_eq(out.size, sizeof image);
+    cr_assert_arr_eq(again, image, sizeof image);
     cr_assert_eq(octo_sessions_limits(table.sessions)->sessions_max, 3);
     cr_assert_eq(octo_sessions_limits(table.sessions)->result_bytes_max, 100);
 

@@ -231,3 +231,31 @@ Test(transport_refusals, who_does_not_listen_is_let_go)
     cr_assert(noise->up(rig->endpoints[3], 1, OCTO_LANE_BULK));
     rig_free(rig);
 }
+
+Test(transport_refusals, the_list_changes_and_other_connections_stay)
+{
+    struct rig *const rig = rig_make(4, 4096);
+    rig->configs[1].peer_count = 2;
+    rig->configs[1].later = 1u << 3;
+    for (octo_node_id id = 1; id <= 4; id++)
+        rig_start(rig, id);
+    struct octo_endpoint *const one = rig->endpoints[1];
+    rig_settle(rig);
+    cr_assert_eq(noise->allow(one, rig->now, rig->peers, 4), OCTO_ERR_RANGE, "no room for 4");
+    for (uint32_t round = 0; round < 2; round++) {
+        cr_assert_eq(rig_say(rig, 1, 3, 0), OCTO_ERR_RANGE);
+        cr_assert_eq(rig_say(rig, 3, 1, 0), OCTO_ERR_NOT_READY);
+        cr_assert_eq(noise->allow(one, rig->now, rig->peers, 3), OCTO_ERR_OK);
+        rig_pass(rig, 2 * OCTO_SECOND);
+        cr_assert_eq(rig_say(rig, 1, 3, 0), OCTO_ERR_OK);
+        cr_assert_eq(rig_say(rig, 3, 1, 0), OCTO_ERR_OK);
+        rig_settle(rig);
+        cr_assert(rig->received[1] == round + 1 && rig->received[3] == round + 1);
+        cr_assert_eq(noise->allow(one, rig->now, rig->peers, 2), OCTO_ERR_OK);
+        rig_pass(rig, 2 * OCTO_SECOND);
+        cr_assert_eq(rig->down[1], round + 1);
+    }
+    cr_assert_eq(rig_counts(rig, 1)->refusals[OCTO_REFUSAL_WRONG_KEY], 0, "3 is called no more");
+    cr_assert_eq(rig->down[2], 0);
+    rig_free(rig);
+}

@@ -45,6 +45,7 @@ static void draw_config(struct world *world)
     config->log_bytes_max = 4000 + below(world, 28000);
     config->log_keep_entries = 8;
     config->marker_lazy = below(world, 12) == 0;
+    config->batches_overlap = below(world, 3) == 0;
     world->model.lazy = config->marker_lazy;
     if (!config->marker_lazy && below(world, 3) == 0)
         world->liar = below(world, 2) == 0 ? OCTO_FILE_MAIN : OCTO_FILE_RECOVERY;

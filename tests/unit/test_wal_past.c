@@ -66,9 +66,10 @@ static void compact(struct world *world, const struct committed *committed)
     world_step_end(world, &step);
 }
 
-/* Reads the entry at index and some behind it, as a leader does for a message. Returns how many
- * there were. */
-static uint32_t message(struct world *world, const struct committed *committed, octo_index index)
+/* Reads the entry at index and some behind it, as a leader does for a message to a follower that
+ * has all before `settled`. Returns how many there were. */
+static uint32_t message(struct world *world, const struct committed *committed, octo_index index,
+                        octo_index settled)
 {
     struct octo_entry entry;
     uint32_t count = 0;
@@ -77,7 +78,7 @@ static uint32_t message(struct world *world, const struct committed *committed, 
         cr_assert(i < 1000);
         if (!octo_wal_past_has(world->wal, index))
             return 0; /* space ran out */
-        if (octo_wal_past_seek(world->wal, 2, index, world->now))
+        if (octo_wal_past_seek(world->wal, 2, index, settled, world->now))
             break;
         struct octo_step step = world_step_begin(world);
         world_step_end(world, &step);
@@ -131,11 +132,15 @@ static uint32_t schedule(struct world *world, struct committed *committed, uint6
         compact(world, committed);
     }
     rot(world, below(world, 4) * 4);
-    for (octo_index next = after + 1; octo_wal_past_has(world->wal, next);) {
-        const uint32_t count = message(world, committed, next);
+    octo_index settled = after + 1;
+    for (octo_index next = settled; octo_wal_past_has(world->wal, next);) {
+        const uint32_t count = message(world, committed, next, settled);
         read += count;
-        if (below(world, 6) > 0) /* else it was lost, and goes again */
-            next += count;
+        next += count;
+        if (below(world, 2) == 0) /* some have arrived */
+            settled += below(world, next - settled + 1);
+        if (below(world, 12) == 0) /* the others are lost, and go again */
+            next = settled;
         if (below(world, 10) == 0) {
             writes(world, committed, below(world, 20));
             compact(world, committed);

@@ -1,6 +1,7 @@
 /* A log whose segments are all in use. */
 #include <criterion/criterion.h>
 
+#include "kernel/wal/wal_state.h"
 #include "tests/unit/wal_life.h"
 
 static void append(struct world *world, enum octo_entry_kind kind, uint32_t size)
@@ -89,5 +90,99 @@ Test(wal_room, of_what_was_replaced)
         cr_assert(all_durable(world), "%u", i);
     }
     cr_assert(world->model.complaint == NULL, "%s", world->model.complaint);
+    free(world);
+}
+
+/* Files go, or are recycled, while writes hang: up to so many operations. */
+static void all_but_writes(struct world *world, uint32_t operations)
+{
+    for (uint32_t i = 0; i < operations; i++) {
+        uint32_t which = 0;
+        while (which < world->pending_count && world->pending[which].kind == OCTO_DISK_WRITE)
+            which++;
+        if (which == world->pending_count)
+            return;
+        (void)world_event(world, which);
+    }
+}
+
+/* Before that a power loss finds what the newest marker speaks of, and nothing has been lost. */
+Test(wal_room, not_of_what_is_being_replaced)
+{
+    struct world *world = world_make();
+    struct octo_position floor;
+
+    for (uint32_t done = 0; done < 20; done++) {
+        fill(world);
+        struct octo_step step = world_step_begin(world);
+        world->term++;
+        cr_assert(world_append(world, 3, 100) == OCTO_ERR_OK);
+        world_compact(world, &step, 2, 2);
+        world_step_end(world, &step);
+        all_but_writes(world, done);
+        world_power_loss(world, LOSE_ALL);
+        boot(world);
+        cr_assert(world->model.complaint == NULL, "%u: %s", done, world->model.complaint);
+        cr_assert(!octo_wal_floor(world->wal, &floor), "%u", done);
+    }
+    free(world);
+}
+
+/* Nor of a log that a snapshot replaces, until the new one says where it begins: were the snapshot
+ * lost as well, the node would have all that it ever promised. */
+Test(wal_room, not_of_a_log_before_the_next_one_begins)
+{
+    static struct model before;
+    struct world *world = world_make();
+
+    for (uint32_t done = 0; done < 20; done++) {
+        fill(world);
+        before = world->model;
+        struct octo_step step = world_step_begin(world);
+        const struct octo_position snapshot = {
+            .index = octo_wal_last(world->wal) + 5, .term = octo_wal_term(world->wal), .chain = 7};
+        world_install(world, &step, &snapshot, true);
+        world_step_end(world, &step);
+        all_but_writes(world, done);
+        cr_assert_eq(octo_wal_durable(world->wal), 0);
+        world_power_loss(world, LOSE_ALL);
+        world->model = before;
+        boot(world);
+        cr_assert(world->model.complaint == NULL, "%u: %s", done, world->model.complaint);
+    }
+    free(world);
+}
+
+/* Nor of the newest marker while the segment after it has none: were the snapshot that covers its
+ * entries lost as well, nothing would say that they were ever acknowledged. */
+Test(wal_room, not_of_the_newest_marker)
+{
+    static struct model before;
+    struct world *world = world_make();
+
+    for (octo_index acknowledged = 1; acknowledged <= 8; acknowledged++) {
+        world_reset(world, 1);
+        world->config.log_bytes_max = 1u << 17;
+        world_boot(world, true);
+        world_settle(world);
+        while (octo_wal_last(world->wal) < acknowledged)
+            append(world, OCTO_ENTRY_COMMAND, acknowledged <= 4 ? 100 : 1000);
+        cr_assert(all_durable(world));
+        struct octo_step step = world_step_begin(world);
+        cr_assert(world_append(world, acknowledged + 1, 1000) == OCTO_ERR_OK);
+        world_step_end(world, &step); /* now and then into the next segment */
+        before = world->model;
+        step = world_step_begin(world);
+        world_compact(world, &step, acknowledged, acknowledged);
+        world_step_end(world, &step);
+        /* A file that was given up may stay for a while, so a boot alone would not tell. */
+        cr_assert_leq(world->wal->segments.items[0].number, world->wal->flush.marked_in);
+        all_but_writes(world, 100);
+        world_power_loss(world, LOSE_ALL);
+        world->model = before;
+        world_boot(world, false);
+        world_settle(world);
+        cr_assert_eq(octo_wal_vote_position(world->wal).index, acknowledged);
+    }
     free(world);
 }

@@ -92,6 +92,9 @@ static void draw_message(uint64_t *state, enum octo_message_type type, struct oc
         position_fix(&message->pre_vote_request.last_index, &message->pre_vote_request.last_term);
     if (type == OCTO_MESSAGE_VOTE_REQUEST)
         position_fix(&message->vote_request.last_index, &message->vote_request.last_term);
+    if (type == OCTO_MESSAGE_TRANSFER_VOTE_REQUEST)
+        position_fix(&message->transfer_vote_request.last_index,
+                     &message->transfer_vote_request.last_term);
     if (type == OCTO_MESSAGE_SNAPSHOT_REQUEST) {
         struct octo_snapshot_request *request = &message->snapshot_request;
         message->term = octo_max_u64(message->term, 1);
@@ -101,6 +104,19 @@ static void draw_message(uint64_t *state, enum octo_message_type type, struct oc
         message->bytes = message->bytes_size > 0 ? entries : NULL;
         request->last = message->bytes_size > 0 ? request->last : 0;
     }
+    if (type == OCTO_MESSAGE_CHUNK_REQUEST) {
+        struct octo_chunk_request *request = &message->chunk_request;
+        message->term = octo_max_u64(message->term, 1);
+        request->snapshot_term = octo_min_u64(request->snapshot_term, message->term);
+        request->offset = octo_min_u64(request->offset, request->file_bytes);
+        message->bytes_size = (uint32_t)octo_min_u64(draw_below(state, 3) * draw_below(state, 200),
+                                                     request->file_bytes - request->offset);
+        draw_bytes(state, entries, message->bytes_size);
+        message->bytes = message->bytes_size > 0 ? entries : NULL;
+    }
+    if (type == OCTO_MESSAGE_CHUNK_RESPONSE)
+        message->chunk_response.ahead =
+            octo_max_u64(message->chunk_response.ahead, message->chunk_response.offset);
     if (type == OCTO_MESSAGE_FETCH_RESPONSE) {
         struct octo_fetch_response *fetch = &message->fetch_response;
         message->term = octo_max_u64(message->term, 1);
@@ -272,7 +288,7 @@ Test(wire, sealed_nonsense_is_refused_with_its_reason)
         {"version", 4, 1, 2, OCTO_ERR_VERSION},
         {"version", 4, 1, 0, OCTO_ERR_VERSION},
         {"type", 5, 1, 0, OCTO_ERR_WRONG_TYPE},
-        {"type", 5, 1, 13, OCTO_ERR_WRONG_TYPE},
+        {"type", 5, 1, 99, OCTO_ERR_WRONG_TYPE},
         {"type of a shorter message", 5, 1, OCTO_MESSAGE_VOTE_REQUEST, OCTO_ERR_TRAILING},
         {"zero", 6, 1, 1, OCTO_ERR_MALFORMED},
         {"zero", 7, 1, 1, OCTO_ERR_MALFORMED},
@@ -461,6 +477,32 @@ Test(wire, format_is_fixed)
     cr_assert_str_eq(hex, expected);
 }
 
+Test(wire, a_chunk_lies_within_its_file)
+{
+    uint8_t bytes[160];
+    const struct octo_message message = {
+        .type = OCTO_MESSAGE_CHUNK_REQUEST,
+        .from = 1,
+        .to = 2,
+        .term = 3,
+        .chunk_request =
+            {.index = 9, .snapshot_term = 3, .content = 5, .file_bytes = 100, .offset = 96},
+        .bytes = (const uint8_t *)"last",
+        .bytes_size = 4,
+    };
+    const uint32_t size = octo_message_encode(&message, CLUSTER, bytes, sizeof bytes);
+
+    cr_assert_eq(size, 40 + 56 + 4);
+    cr_assert_eq(decode_copy(bytes, size, CLUSTER), OCTO_ERR_OK);
+    octo_put_u64(bytes + 80, 97); /* one byte behind the end */
+    reseal(bytes, size);
+    cr_assert_eq(decode_copy(bytes, size, CLUSTER), OCTO_ERR_MALFORMED);
+    octo_put_u64(bytes + 80, 96);
+    octo_put_u64(bytes + 48, 4); /* of a term to come */
+    reseal(bytes, size);
+    cr_assert_eq(decode_copy(bytes, size, CLUSTER), OCTO_ERR_MALFORMED);
+}
+
 Test(wire, peek_names_a_message)
 {
     static uint8_t entries[CAPACITY];
@@ -494,6 +536,22 @@ Test(wire, peek_names_a_message)
                 index = message.confirm_request.round;
             if (types[t] == OCTO_MESSAGE_CONFIRM_RESPONSE)
                 index = message.confirm_response.round;
+            if (types[t] == OCTO_MESSAGE_LEASE_REQUEST)
+                index = message.lease_request.round;
+            if (types[t] == OCTO_MESSAGE_LEASE_RESPONSE)
+                index = message.lease_response.round;
+            if (types[t] == OCTO_MESSAGE_READ_INDEX_REQUEST)
+                index = message.read_index_request.number;
+            if (types[t] == OCTO_MESSAGE_READ_INDEX_RESPONSE)
+                index = message.read_index_response.number;
+            if (types[t] == OCTO_MESSAGE_TIMEOUT_NOW)
+                index = message.timeout_now.last_index;
+            if (types[t] == OCTO_MESSAGE_TRANSFER_VOTE_REQUEST)
+                index = message.transfer_vote_request.last_index;
+            if (types[t] == OCTO_MESSAGE_CHUNK_REQUEST)
+                index = message.chunk_request.index;
+            if (types[t] == OCTO_MESSAGE_CHUNK_RESPONSE)
+                index = message.chunk_response.index;
             cr_assert(octo_message_peek(bytes, size, &name));
             cr_assert_eq(name.type, message.type);
             cr_assert_eq(name.from, message.from);
@@ -532,7 +590,7 @@ Test(wire, text_shows_every_field_and_is_cut_to_fit)
         }
     }
     for (size_t t = 0; t < TYPES; t++)
-        cr_assert_not_null(strchr(octo_message_type_text(types[t]), '-'));
+        cr_assert_str_neq(octo_message_type_text(types[t]), "unknown");
     cr_assert_str_eq(octo_message_type_text(OCTO_MESSAGE_NONE), "none");
     cr_assert_str_eq(octo_message_type_text((enum octo_message_type)99), "unknown");
 }

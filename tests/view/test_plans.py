@@ -22,14 +22,14 @@ HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 BUILD = None
 
-# Each with what tells a reader of the picture what went wrong: words that must stand in it.
+# Each with what tells a reader of the picture what went wrong: words that must stand in it, at least as often as here.
 PLANS = {
     "vote-erased": ["votes for n1", "event 151", "forgets its vote"],
     "grant-counted-twice": ["my vote", "my vote (duplicate)"],
     "commit-by-own-last": ["cut: n1+n2 | n3", "heartbeat", "event 391"],
     "truncate-on-overlap": ["entry 2–3", "drops 2–3", "drops 4"],
-    "snapshot-matches-by-index": ["snapshot at 34", "takes the snapshot of 1–34", "… up to 46"],
-    "rotten-snapshot-resent": ["snapshot of 1–243 fails", "n1 → n2: snapshot at 243, 632 times"],
+    "snapshot-matches-by-index": ["cut: n2 | clients+n1+n3", "takes the snapshot of 1–33", "t2", "… up to 57"],
+    "rotten-snapshot-resent": ["disk-rot-double", *["snapshot of 1–243 fails"] * 3],
     "sync-error-ignored": ["disk-sync-error", "client 19", "ok, 1 byte"],
     "deaf-leader-stays": ["node-deaf", "leader 1", "pre-candidate 1", "this node is not the leader"],
     "retry-told-nothing": ["client 6", "ok, 1 byte: lost", "ok, nothing"],
@@ -75,7 +75,7 @@ class Plans(unittest.TestCase):
                     shapes.keep(chromium, name)
                     words = [word.removeprefix("word: ") for word in chromium.run(shapes.WORDS)]
                     for word in wanted:
-                        self.assertIn(word, words)
+                        self.assertGreaterEqual(words.count(word), wanted.count(word), f"{word!r} in {words}")
                     chromium.size(1280, 800, dark=True)
                     chromium.frame()
                     shapes.keep(chromium, f"{name}-dark")

@@ -1,4 +1,4 @@
-/* octoctl snapshot, backup and restore. */
+/* octoctl snapshot, backup, restore and recover. */
 #include "tools/octoctl/commands.h"
 #include "tools/octod/settings.h"
 
@@ -59,6 +59,7 @@ static struct date date_of(octo_time_ns time)
     return date;
 }
 
+/* Also of recover. */
 struct backup {
     const char *output;
 };
@@ -141,5 +142,51 @@ int octoctl_restore(int argc, char **argv)
            " of cluster %" PRIu64 ", backed up at %s\n",
            settings.options.directory, settings.options.node_id, told.restored, told.index,
            told.cluster, date_of(told.taken).text);
+    return EXIT_DONE;
+}
+
+/* ---- recover --------------------------------------------------------------------------------- */
+
+int octoctl_recover(int argc, char **argv)
+{
+    const struct command command = {
+        .name = "octoctl recover",
+        .usage = "octoctl recover PLACE... -o FILE",
+        .about =
+            "When most nodes of a cluster are lost for good: makes a backup of the one that lacks\n"
+            "the least, of those that are left. Each PLACE is the directory of a node, which is\n"
+            "stopped, or a backup of one from another machine. Writes that were acknowledged by\n"
+            "lost nodes alone are lost; writes that were on their way may be done. octoctl "
+            "restore\n"
+            "makes a new cluster of it, which refuses nodes of the old one.\n",
+        .flags = backup_flags,
+        .flag_count = 1,
+        .words_max = DIRECTORIES_MAX,
+    };
+    const char *places[DIRECTORIES_MAX];
+    struct octo_shim_backup told[DIRECTORIES_MAX];
+    struct command_given given = {.words = places};
+    struct backup backup = {.output = NULL};
+    char why[OCTO_SHIM_WHY_BYTES];
+    uint32_t best = 0;
+
+    const enum command_verdict verdict = command_parse(&command, argc, argv, &backup, &given);
+    if (verdict != COMMAND_RUN)
+        return verdict == COMMAND_SHOWN ? EXIT_DONE : EXIT_USAGE;
+    if (given.word_count == 0 || backup.output == NULL) {
+        command_complain(&command, "wants what is left of the nodes, and -o FILE; see --help");
+        return EXIT_USAGE;
+    }
+    if (octo_shim_recover(places, given.word_count, backup.output, told, &best, why, sizeof why) !=
+        OCTO_ERR_OK) {
+        command_complain(&command, "%s", why);
+        return EXIT_FAILED;
+    }
+    for (uint32_t i = 0; i < given.word_count; i++)
+        printf("%s: node %u, up to entry %" PRIu64 " (term %" PRIu64 ")%s\n", places[i],
+               told[i].node, told[i].index, told[i].term, i == best ? ", taken" : "");
+    printf("%s: what the cluster acknowledged after entry %" PRIu64 " of term %" PRIu64
+           ", if anything, is lost\n",
+           backup.output, told[best].index, told[best].term);
     return EXIT_DONE;
 }

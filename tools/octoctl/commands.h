@@ -15,7 +15,11 @@ bool directories_parse(const struct command *command, int argc, char **argv, voi
                        struct command_given *given, int *status);
 
 int octoctl_snapshot(int argc, char **argv);
+int octoctl_transfer(int argc, char **argv);
+int octoctl_campaign(int argc, char **argv);
+int octoctl_members(int argc, char **argv);
 int octoctl_backup(int argc, char **argv);
 int octoctl_restore(int argc, char **argv);
+int octoctl_recover(int argc, char **argv);
 
 #endif

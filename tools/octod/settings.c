@@ -50,6 +50,17 @@ const struct command_flag settings_flags[] = {
         86400 * OCTO_SECOND, "a client that says nothing is disconnected (default: never)"),
     ROW("election-timeout", 0, "TIME", COMMAND_DURATION, election_timeout_ns, 50 * OCTO_MS,
         60 * OCTO_SECOND, "without a word from the leader another is elected (default 500ms)"),
+    ROW("priority", 0, "N", COMMAND_NUMBER, priority, 0, 1000,
+        "of nodes that can lead, the one with the highest is to (default 0)"),
+    ROW("never-leads", 0, "", COMMAND_SWITCH, never_leads, 0, 0,
+        "this node votes and keeps the data, and never leads"),
+    ROW("lease-drift", 0, "N", COMMAND_NUMBER, lease_drift_ppm, 0, OCTO_LEASE_DRIFT_MAX,
+        "the leader reads without asking: clocks gain or lose at most N millionths (default 0: "
+        "off)"),
+    ROW("joins", 0, "", COMMAND_SWITCH, joins, 0, 0,
+        "octoctl init: the node joins a cluster that runs (octoctl members)"),
+    ROW("follower-reads", 0, "", COMMAND_SWITCH, follower_reads, 0, 0,
+        "reads are answered by this node, whoever leads"),
     ROW("stop-timeout", 0, "TIME", COMMAND_DURATION, stop_timeout_ns, 100 * OCTO_MS,
         600 * OCTO_SECOND, "a stop takes no longer than this (default 5s)"),
     ROW("log-level", 0, "LEVEL", COMMAND_TEXT, log_level, 0, 0,
@@ -108,7 +119,6 @@ static bool section_take(const struct command *command, struct settings *setting
     if (is_nodes) {
         node->id = (octo_node_id)id;
         node->address = entry->value;
-        settings->options.node_count++;
     } else {
         node->client_address = entry->value;
     }
@@ -125,12 +135,9 @@ static bool sections_take(const struct command *command, struct settings *settin
             !section_take(command, settings, entry))
             return false;
     }
-    for (uint32_t i = 0; i < settings->options.node_count; i++) {
-        if (settings->nodes[i].id == 0) {
-            command_complain(command, "%s: nodes: there are %u, but no node %u: they count from 1",
-                             entries->file, settings->options.node_count, i + 1);
-            return false;
-        }
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++) {
+        if (settings->nodes[i].id != 0)
+            settings->nodes[settings->options.node_count++] = settings->nodes[i];
     }
     return true;
 }
@@ -144,7 +151,7 @@ static bool keys_read(const struct command *command, struct settings *settings)
     for (uint32_t i = 0; i < settings->options.node_count; i++) {
         char error[OCTO_KEY_ERROR_BYTES];
         char path[SETTINGS_PATH_BYTES + 16];
-        (void)snprintf(path, sizeof path, "%s/%u.pub", settings->keys, i + 1);
+        (void)snprintf(path, sizeof path, "%s/%u.pub", settings->keys, settings->nodes[i].id);
         if (!octo_key_read(OCTO_KEY_PUBLIC, path, settings->nodes[i].public_key, error)) {
             command_complain(command, "%s", error);
             return false;
@@ -217,6 +224,11 @@ static void options_fill(struct settings *settings)
     options->idle_timeout_ms = (uint32_t)(settings->idle_timeout_ns / OCTO_MS);
     options->election_timeout_ms = (uint32_t)(settings->election_timeout_ns / OCTO_MS);
     options->stop_timeout_ms = (uint32_t)(settings->stop_timeout_ns / OCTO_MS);
+    options->priority = (uint32_t)settings->priority;
+    options->never_leads = settings->never_leads;
+    options->lease_drift_ppm = (uint32_t)settings->lease_drift_ppm;
+    options->follower_reads = settings->follower_reads;
+    options->joins = settings->joins;
 }
 
 /* The paths that stood on the line; NULL: did not. */

@@ -19,6 +19,8 @@ struct settings {
     const char *client_listen, *node_listen, *metrics_listen, *log_level, *log_format;
     uint64_t cluster_id, node_id;
     uint64_t memory_bytes, sessions_max, clients_max, request_bytes_max, output_bytes_max;
+    uint64_t priority, lease_drift_ppm;
+    bool never_leads, follower_reads, joins;
     uint64_t request_timeout_ns, idle_timeout_ns, election_timeout_ns, stop_timeout_ns;
 
     /* What the options point at. */

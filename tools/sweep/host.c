@@ -368,6 +368,8 @@ static void execute(struct sweep_world *world, struct sweep_host *host)
             return;
         case OCTO_EFFECT_SESSION: /* the script opens none */
         case OCTO_EFFECT_READ:
+        case OCTO_EFFECT_LEAD:
+        case OCTO_EFFECT_MEMBERS:
         case OCTO_EFFECT_ABANDONED: /* the script's clients ask again by themselves */
             break;
         }

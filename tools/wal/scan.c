@@ -21,6 +21,8 @@ static bool payload_ok(uint8_t kind, uint32_t size)
         return size == OCTO_LOG_TIME_BYTES;
     case OCTO_ENTRY_LIMITS:
         return size == OCTO_LOG_TIME_BYTES + OCTO_LIMITS_BYTES;
+    case OCTO_ENTRY_MEMBERS:
+        return size >= OCTO_LOG_TIME_BYTES + OCTO_MEMBERS_HEADER_BYTES;
     }
     return false;
 }

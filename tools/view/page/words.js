@@ -62,6 +62,7 @@ function saying(kind, detail, entries) {
     case 'pre-vote-request':
         return 'would you vote?';
     case 'vote-request':
+    case 'transfer-vote-request':
         return 'vote for me?';
     case 'pre-vote-response':
         return granted ? 'would' : 'would not';
@@ -74,8 +75,10 @@ function saying(kind, detail, entries) {
     case 'append-response':
         return granted ? `has ${number('index')}` : `lacks ${number('index')}`;
     case 'snapshot-request':
+    case 'chunk-request':
         return `snapshot at ${number('index')}`;
     case 'snapshot-response':
+    case 'chunk-response':
         return number('installed') === 1 ? 'has the snapshot' : number('offset') === 0 ? 'has none of it' : 'more of it';
     case 'fetch-request':
         return `who has ${number('index')}?`;
@@ -85,6 +88,18 @@ function saying(kind, detail, entries) {
         return 'still with me?';
     case 'confirm-response':
         return 'still';
+    case 'timeout-now':
+        return 'lead now';
+    case 'standing':
+        return number('able') === 0 ? 'cannot lead' : 'can lead';
+    case 'lease-request':
+        return 'elect nobody else?';
+    case 'lease-response':
+        return 'nobody else';
+    case 'read-index-request':
+        return 'read up to where?';
+    case 'read-index-response':
+        return `up to ${number('index')}`;
     default:
         return kind;
     }

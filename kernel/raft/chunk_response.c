@@ -1,0 +1,93 @@
+/* CHUNK_RESPONSE: how far a follower is with a snapshot that comes in any order, and what the
+ * leader makes of it. */
+#include "kernel/raft/parts.h"
+
+void octo_raft_chunk_answer(struct octo_raft *raft, struct octo_step *step)
+{
+    const struct octo_snapshot_progress progress = octo_snapshots_progress(
+        raft->snapshots, step->now, raft->receiving.index, raft->receiving_content);
+    const uint64_t room_end = progress.offset + progress.room; /* rises with what is written */
+    struct octo_message response = {
+        .type = OCTO_MESSAGE_CHUNK_RESPONSE,
+        .term = octo_raft_term(raft),
+        .chunk_response = {.index = progress.index,
+                           .content = progress.content,
+                           .offset = progress.offset,
+                           .ahead = progress.ahead,
+                           .room = progress.room,
+                           .round = raft->round},
+    };
+
+    if (!raft->snapshot_ack_due && room_end == raft->snapshot_acked)
+        return;
+    octo_raft_reply(raft, step, &response, raft->leader);
+    raft->snapshot_ack_due = false;
+    raft->snapshot_acked = room_end;
+}
+
+/* What has not come, though later bytes have, or an answer that was asked for later. */
+static void losses_look(const struct octo_raft *raft, struct octo_step *step,
+                        struct octo_peer_snapshot *snapshot, uint64_t ahead)
+{
+    const bool later = snapshot->told_round > snapshot->sent_round;
+
+    snapshot->again = octo_max_u64(snapshot->again, snapshot->offset);
+    if (ahead > snapshot->offset) {
+        if (snapshot->offset < snapshot->again_end && snapshot->told_round <= snapshot->again_round)
+            return; /* it is on its way again */
+        snapshot->again = snapshot->offset;
+        snapshot->again_end = ahead;
+        snapshot->again_round = raft->round;
+    } else if (later && snapshot->next > snapshot->offset) {
+        snapshot->next = snapshot->offset;
+    } else {
+        return;
+    }
+    octo_step_mark(step, OCTO_MARK_CHUNK_RESENT);
+}
+
+/* Answers may overtake each other. One of the same round is older if it knows of less; a follower
+ * that has begun anew says so again in the next. */
+static bool overtaken(const struct octo_peer_snapshot *snapshot, uint64_t round, uint64_t offset)
+{
+    return snapshot->told && (round < snapshot->told_round ||
+                              (round == snapshot->told_round && offset < snapshot->offset));
+}
+
+enum octo_err octo_raft_chunk_response(struct octo_raft *raft, struct octo_step *step,
+                                       const struct octo_message *message)
+{
+    const struct octo_chunk_response *response = &message->chunk_response;
+
+    if (message->term < octo_raft_term(raft) || raft->role != OCTO_ROLE_LEADER)
+        return OCTO_ERR_OK;
+    if (response->index > octo_raft_log(raft)->last)
+        return OCTO_ERR_RANGE; /* whoever sent it: what is committed is in our log */
+    struct octo_peer *peer = &raft->peers[message->from - 1];
+    struct octo_peer_snapshot *snapshot = &peer->snapshot;
+
+    peer->heard = true;
+    raft->active |= octo_raft_bit(message->from);
+    if (peer->mode != OCTO_PEER_SNAPSHOT || snapshot->index == 0)
+        return OCTO_ERR_OK;
+    const bool here =
+        octo_snapshots_find(raft->snapshots, response->index, response->content) != NULL;
+    const bool present = here && response->index == snapshot->index;
+    if (overtaken(snapshot, response->round, present ? response->offset : 0))
+        return OCTO_ERR_OK;
+    if (here && !present) /* it has a part of another one, and that is to be had here, too */
+        *snapshot = (struct octo_peer_snapshot){.index = response->index};
+    const uint64_t offset = here ? response->offset : 0;
+    octo_raft_snapshot_had(raft, step, peer, offset);
+    if (!snapshot->told && offset > 0)
+        octo_step_mark(step, OCTO_MARK_SNAPSHOT_RESUMED);
+    if (!snapshot->told || offset < snapshot->offset)
+        *snapshot = (struct octo_peer_snapshot){
+            .index = snapshot->index, .had = snapshot->had, .told = true};
+    snapshot->told_round = response->round;
+    snapshot->offset = offset;
+    snapshot->next = octo_max_u64(snapshot->next, offset);
+    snapshot->room_end = octo_max_u64(snapshot->room_end, offset + response->room);
+    losses_look(raft, step, snapshot, here ? response->ahead : 0);
+    return OCTO_ERR_OK;
+}

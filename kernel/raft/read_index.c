@@ -1,0 +1,156 @@
+/* READ_INDEX_REQUEST and READ_INDEX_RESPONSE: a follower answers reads from its own state (thesis
+ * 6.4).
+ *
+ *     follower ──number──> leader: confirms that it leads ──number, read index──> follower: applies
+ *     up to there, and answers all reads that came before it asked
+ *
+ * One question is under way at a time, and is repeated with the same number until it is answered;
+ * reads that come meanwhile share the next one. Numbers begin anywhere after each boot, so that an
+ * answer to a former incarnation speaks for no read of this one (E2).
+ */
+#include "kernel/raft/parts.h"
+
+/* A leader that does not answer for an election time-out, since it is of a release that does not
+ * know the question, is not asked for as many. */
+#define DEAF_FOR 10u
+
+void octo_raft_read_start(struct octo_raft *raft)
+{
+    const uint64_t first = octo_mix(~raft->random) / 4;
+
+    raft->asking = (struct octo_asking){.number = first, .answered = first};
+}
+
+static bool under_way(const struct octo_asking *asking)
+{
+    return asking->number > asking->answered;
+}
+
+/* ---- A follower ------------------------------------------------------------------------------ */
+
+bool octo_raft_read_can(const struct octo_raft *raft, const struct octo_step *step)
+{
+    return raft->role == OCTO_ROLE_FOLLOWER && raft->leader != 0 &&
+           step->now >= raft->asking.deaf_until;
+}
+
+uint64_t octo_raft_read_ask(struct octo_raft *raft)
+{
+    raft->asking.due = true;
+    return raft->asking.number + 1;
+}
+
+bool octo_raft_read_lost(struct octo_raft *raft, const struct octo_step *step)
+{
+    struct octo_asking *asking = &raft->asking;
+
+    if (raft->role != OCTO_ROLE_FOLLOWER || raft->leader == 0)
+        return true;
+    if (!under_way(asking) || step->now - asking->begun < raft->config->election_timeout_ns)
+        return false;
+    asking->deaf_until = step->now + DEAF_FOR * raft->config->election_timeout_ns;
+    asking->answered = asking->number;
+    asking->due = false;
+    return true;
+}
+
+void octo_raft_read_follow(struct octo_raft *raft, struct octo_step *step)
+{
+    struct octo_asking *asking = &raft->asking;
+
+    if (raft->role != OCTO_ROLE_FOLLOWER || raft->leader == 0)
+        return;
+    if (!under_way(asking) && asking->due) {
+        asking->number++;
+        asking->due = false;
+        asking->begun = step->now;
+        asking->asked = 0;
+    }
+    if (!under_way(asking))
+        return;
+    if (asking->asked == 0 || step->now - asking->asked >= raft->config->heartbeat_ns) {
+        struct octo_message message = {
+            .type = OCTO_MESSAGE_READ_INDEX_REQUEST,
+            .term = octo_raft_term(raft),
+            .read_index_request = {.number = asking->number},
+        };
+        octo_raft_reply(raft, step, &message, raft->leader);
+        asking->asked = step->now;
+    }
+    octo_step_deadline(step, asking->asked + raft->config->heartbeat_ns);
+}
+
+void octo_raft_read_index_response(struct octo_raft *raft, const struct octo_message *message)
+{
+    const struct octo_read_index_response *response = &message->read_index_response;
+    struct octo_asking *asking = &raft->asking;
+
+    if (message->term < octo_raft_term(raft) || raft->leader != message->from ||
+        !under_way(asking) || response->number != asking->number)
+        return; /* late, delivered twice, or for a former incarnation */
+    asking->answered = asking->number;
+    asking->index = response->index;
+}
+
+/* ---- The leader ------------------------------------------------------------------------------ */
+
+void octo_raft_read_index_request(struct octo_raft *raft, const struct octo_step *step,
+                                  const struct octo_message *message)
+{
+    if (message->term < octo_raft_term(raft) || raft->role != OCTO_ROLE_LEADER ||
+        raft->term_first > octo_raft_log(raft)->last)
+        return; /* it asks again, whoever leads then */
+    const uint64_t number = message->read_index_request.number;
+    struct octo_asked *asked = &raft->asked[message->from - 1];
+
+    /* Repeated, it goes on to wait for its round: where answers take longer than a heartbeat, it
+     * would else never be answered. */
+    if ((raft->asked_by & octo_raft_bit(message->from)) != 0 && asked->number == number)
+        return;
+    raft->asked_by |= octo_raft_bit(message->from);
+    *asked = (struct octo_asked){
+        .number = number,
+        .round = octo_raft_read_round(raft, step->now),
+        .index = octo_raft_read_index(raft),
+    };
+}
+
+void octo_raft_read_answer_due(struct octo_raft *raft, struct octo_step *step)
+{
+    if (raft->role != OCTO_ROLE_LEADER || raft->asked_by == 0)
+        return;
+    for (octo_node_id id = 1; id <= octo_config_slots(raft->config); id++) {
+        const struct octo_asked *asked = &raft->asked[id - 1];
+        if ((raft->asked_by & octo_raft_bit(id)) == 0 ||
+            !octo_raft_read_confirmed(raft, asked->round, step->now))
+            continue;
+        struct octo_message message = {
+            .type = OCTO_MESSAGE_READ_INDEX_RESPONSE,
+            .term = octo_raft_term(raft),
+            .read_index_response = {.number = asked->number, .index = asked->index},
+        };
+        octo_raft_reply(raft, step, &message, id);
+        raft->asked_by &= ~octo_raft_bit(id);
+    }
+}
+
+octo_index octo_raft_read_index(const struct octo_raft *raft)
+{
+    /* What earlier terms committed is in a new leader's log, but up to where it learns only when an
+     * entry of its own term is committed (section 8, E1). */
+    return octo_max_u64(raft->commit, raft->term_first);
+}
+
+uint64_t octo_raft_read_round(struct octo_raft *raft, octo_time_ns now)
+{
+    return octo_raft_leased(raft, now) ? raft->confirm_round + 1 : octo_raft_confirm(raft);
+}
+
+bool octo_raft_read_confirmed(struct octo_raft *raft, uint64_t round, octo_time_ns now)
+{
+    if (round <= raft->confirmed || octo_raft_leased(raft, now))
+        return true;
+    if (round > raft->confirm_round) /* the lease has ended meanwhile */
+        (void)octo_raft_confirm(raft);
+    return false;
+}

@@ -1,0 +1,32 @@
+/* STANDING: what a follower would be as a leader. Told from time to time where that is not the
+ * usual: nodes that are configured alike say nothing. */
+#include "kernel/raft/parts.h"
+
+static bool unusual(const struct octo_raft *raft)
+{
+    return raft->config->priority != 0 || raft->config->never_leads || raft->told_unable;
+}
+
+void octo_raft_standing_due(struct octo_raft *raft, struct octo_step *step)
+{
+    if (raft->role != OCTO_ROLE_FOLLOWER || raft->leader == 0 || !unusual(raft) ||
+        step->now < raft->standing_at)
+        return;
+    const bool able = octo_raft_able(raft);
+    struct octo_message message = {
+        .type = OCTO_MESSAGE_STANDING,
+        .term = octo_raft_term(raft),
+        .standing = {.priority = raft->config->priority, .able = able},
+    };
+    octo_raft_reply(raft, step, &message, raft->leader);
+    raft->told_unable = !able;
+    raft->standing_at = step->now + raft->config->election_timeout_ns;
+}
+
+void octo_raft_standing(struct octo_raft *raft, const struct octo_message *message)
+{
+    if (message->term < octo_raft_term(raft) || raft->role != OCTO_ROLE_LEADER)
+        return; /* it followed somebody before us */
+    raft->peers[message->from - 1].priority = message->standing.priority;
+    raft->peers[message->from - 1].unable = message->standing.able == 0;
+}

@@ -1,0 +1,174 @@
+/* TIMEOUT_NOW: a leader hands over (thesis 3.10).
+ *
+ *     asked ──> the target has what the log held then ──> no more is appended ──> it has the whole
+ *     log ──> TIMEOUT_NOW ──> it stands at once, without pre-vote ──> its higher term ends this
+ * lead
+ *
+ * So clients wait for a round trip and an election that nobody contests, however far behind the
+ * target was. What has not come about within an election time-out is given up, and the leader goes
+ * on. A TIMEOUT_NOW may still be under way then: it costs a change of leader, and no more.
+ */
+#include "kernel/raft/parts.h"
+
+void octo_raft_transfer_reset(struct octo_raft *raft, const struct octo_step *step)
+{
+    raft->transfer = (struct octo_transfer){.to = 0};
+    raft->preferred = (struct octo_preferred){.since = step->now};
+}
+
+/* Heard from since the last quorum check, or in the interval before it. */
+static bool connected(const struct octo_raft *raft, octo_node_id id)
+{
+    return ((raft->active | raft->active_before) & octo_raft_bit(id)) != 0;
+}
+
+static bool able(const struct octo_peer *peer)
+{
+    return !peer->unable && peer->told.disk != OCTO_DISK_STATE_FULL &&
+           peer->told.disk != OCTO_DISK_STATE_FAILED;
+}
+
+static bool better(const struct octo_peer *a, const struct octo_peer *b)
+{
+    return a->priority != b->priority ? a->priority > b->priority : a->match > b->match;
+}
+
+/* The best of those that can take over and have all up to `match`; 0: none. */
+static octo_node_id best(const struct octo_raft *raft, octo_index match)
+{
+    const uint32_t voters = octo_members_voting(&raft->members);
+    octo_node_id found = 0;
+
+    for (octo_node_id id = 1; id <= octo_config_slots(raft->config); id++) {
+        const struct octo_peer *peer = &raft->peers[id - 1];
+        if (id == raft->config->node_id || (voters & octo_raft_bit(id)) == 0 ||
+            !connected(raft, id) || !able(peer) || peer->match < match)
+            continue;
+        if (found == 0 || better(peer, &raft->peers[found - 1]))
+            found = id;
+    }
+    return found;
+}
+
+static enum octo_err refusal(const struct octo_raft *raft, octo_node_id to)
+{
+    if (to > octo_config_slots(raft->config) ||
+        (to != 0 && (octo_members_all(&raft->members) & octo_raft_bit(to)) == 0))
+        return OCTO_ERR_NOT_FOUND;
+    if (to == raft->config->node_id)
+        return OCTO_ERR_RANGE;
+    if (raft->transfer.to != 0)
+        return OCTO_ERR_FULL;
+    if (to == 0)
+        return best(raft, 0) == 0 ? OCTO_ERR_CANNOT_LEAD : OCTO_ERR_OK;
+    if ((octo_members_voting(&raft->members) & octo_raft_bit(to)) == 0)
+        return OCTO_ERR_CANNOT_LEAD;
+    if (!connected(raft, to))
+        return OCTO_ERR_NOT_CONNECTED;
+    return able(&raft->peers[to - 1]) ? OCTO_ERR_OK : OCTO_ERR_CANNOT_LEAD;
+}
+
+enum octo_err octo_raft_transfer(struct octo_raft *raft, struct octo_step *step, octo_node_id to)
+{
+    octo_assert(raft->role == OCTO_ROLE_LEADER);
+    const enum octo_err err = refusal(raft, to);
+
+    if (err != OCTO_ERR_OK) {
+        octo_step_mark(step, OCTO_MARK_TRANSFER_REFUSED);
+        (void)octo_raft_confirm(raft); /* what they told of their disks may be old */
+        return err;
+    }
+    raft->transfer = (struct octo_transfer){
+        .to = to != 0 ? to : best(raft, 0),
+        .until = step->now + raft->config->election_timeout_ns,
+        .floor = octo_raft_log(raft)->last,
+    };
+    octo_step_mark(step, OCTO_MARK_TRANSFER_BEGUN);
+    return OCTO_ERR_OK;
+}
+
+bool octo_raft_transfer_holds(const struct octo_raft *raft)
+{
+    const struct octo_transfer *transfer = &raft->transfer;
+
+    return transfer->to != 0 && raft->peers[transfer->to - 1].match >= transfer->floor;
+}
+
+static void give_up(struct octo_raft *raft, struct octo_step *step, enum octo_err why)
+{
+    octo_step_mark(step, OCTO_MARK_TRANSFER_FAILED);
+    raft->transfer = (struct octo_transfer){.failed = why};
+}
+
+void octo_raft_transfer_follow(struct octo_raft *raft, struct octo_step *step)
+{
+    struct octo_transfer *transfer = &raft->transfer;
+
+    if (raft->role != OCTO_ROLE_LEADER || transfer->to == 0)
+        return;
+    const struct octo_peer *peer = &raft->peers[transfer->to - 1];
+    if (!able(peer)) {
+        give_up(raft, step, OCTO_ERR_CANNOT_LEAD);
+        return;
+    }
+    if (step->now >= transfer->until) {
+        give_up(raft, step, OCTO_ERR_TIMED_OUT);
+        return;
+    }
+    if (peer->match < octo_raft_log(raft)->last ||
+        (transfer->sent_at != 0 && step->now - transfer->sent_at < raft->config->heartbeat_ns))
+        return;
+    struct octo_message message = {
+        .type = OCTO_MESSAGE_TIMEOUT_NOW,
+        .term = octo_raft_term(raft),
+        .timeout_now = {.last_index = peer->match},
+    };
+    octo_raft_lease_end(raft);
+    octo_raft_reply(raft, step, &message, transfer->to);
+    transfer->sent_at = step->now; /* again after a heartbeat: it may be lost */
+}
+
+enum octo_err octo_raft_timeout_now(struct octo_raft *raft, struct octo_step *step,
+                                    const struct octo_message *message)
+{
+    if (message->term < octo_raft_term(raft))
+        return OCTO_ERR_OK; /* it stands already, or somebody else has */
+    if (raft->leader != 0 && raft->leader != message->from)
+        return OCTO_ERR_MALFORMED; /* a second leader in this term: no correct node is */
+    if (message->timeout_now.last_index > octo_raft_log(raft)->last)
+        return OCTO_ERR_OK; /* it has lost its tail since: others may have to lead */
+    if (!octo_raft_able(raft)) {
+        octo_raft_follow(raft, step, message->from);
+        raft->told_unable = true; /* and the leader hears of it at once */
+        raft->standing_at = 0;
+        return OCTO_ERR_OK;
+    }
+    octo_raft_campaign(raft, step);
+    raft->handed = true;
+    raft->cause = OCTO_CAUSE_TRANSFER;
+    return OCTO_ERR_OK;
+}
+
+/* ---- Priorities ------------------------------------------------------------------------------ */
+
+/* For so many election time-outs without a break a node has to be the better leader before it is
+ * made one: whoever comes and goes does not take the lead along each time. */
+#define PREFERRED_FOR 10u
+
+void octo_raft_prefer(struct octo_raft *raft, struct octo_step *step)
+{
+    struct octo_preferred *preferred = &raft->preferred;
+    octo_node_id id = best(raft, preferred->commit);
+
+    if (id != 0 && raft->peers[id - 1].priority <= raft->config->priority)
+        id = 0;
+    if (id != preferred->id)
+        preferred->since = step->now;
+    preferred->id = id;
+    preferred->commit = raft->commit;
+    if (id == 0 || step->now - preferred->since < PREFERRED_FOR * raft->config->election_timeout_ns)
+        return;
+    preferred->since = step->now;
+    if (octo_raft_transfer(raft, step, id) == OCTO_ERR_OK)
+        octo_step_mark(step, OCTO_MARK_TRANSFER_PREFERRED);
+}

@@ -1,0 +1,177 @@
+/* config-safety: who belongs to the cluster changes so that no two majorities ever miss each other.
+ *
+ * Members are read here, from the entries that logs show, by docs/formats.md. Every check that
+ * counts nodes takes those of the log that it is about: the newest entry of that kind, committed or
+ * not.
+ */
+#include "oracle/oracle_state.h"
+
+#define MEMBERS_MIN 16u
+
+/* In the command of a MEMBERS entry. */
+enum { AT_VOTERS = 0, AT_OUTGOING = 2, AT_LEARNERS = 4 };
+
+void octo_oracles_members(struct octo_oracles *oracles, uint32_t node_count)
+{
+    oracles->members.first.voters = (2u << node_count) - 2;
+}
+
+uint32_t oracle_count(uint32_t set)
+{
+    uint32_t count = 0;
+
+    for (; set != 0; set &= set - 1)
+        count++;
+    return count;
+}
+
+bool oracle_majority(const struct oracle_members *members, uint32_t set)
+{
+    return 2 * oracle_count(members->voters & set) > oracle_count(members->voters) &&
+           (members->outgoing == 0 ||
+            2 * oracle_count(members->outgoing & set) > oracle_count(members->outgoing));
+}
+
+uint32_t oracle_voters(const struct oracle_members *members)
+{
+    return members->voters | members->outgoing;
+}
+
+/* ---- Of a log ------------------------------------------------------------------------------ */
+
+static bool has_entry(const struct octo_oracles *oracles, const struct oracle_log *log,
+                      const struct oracle_members *members)
+{
+    if (members->index > log->last)
+        return false;
+    if (members->index > log->base.index)
+        return oracle_log_term(log, members->index) == members->term;
+    return members->index <= oracles->committed_count &&
+           oracle_committed_at(oracles, members->index)->term == members->term;
+}
+
+const struct oracle_members *oracle_members_at(const struct octo_oracles *oracles,
+                                               const struct oracle_log *log, octo_index index)
+{
+    const struct oracle_members *newest = &oracles->members.first;
+
+    for (uint32_t i = 0; i < oracles->members.count; i++) {
+        const struct oracle_members *members = &oracles->members.items[i];
+        if (members->index > newest->index && members->index <= index &&
+            has_entry(oracles, log, members))
+            newest = members;
+    }
+    return newest;
+}
+
+const struct oracle_members *oracle_members_of(const struct octo_oracles *oracles,
+                                               const struct oracle_log *log)
+{
+    return oracle_members_at(oracles, log, log->last);
+}
+
+/* ---- What a leader appends ----------------------------------------------------------------- */
+
+/* Whether one half of `nodes` can be a majority by the one, and the rest by the other. */
+static bool miss_each_other(const struct oracle_members *a, const struct oracle_members *b)
+{
+    const uint32_t all = oracle_voters(a) | oracle_voters(b);
+
+    for (uint32_t set = all; set != 0; set = (set - 1) & all) {
+        if (oracle_majority(a, set) && oracle_majority(b, all & ~set))
+            return true;
+    }
+    return false;
+}
+
+static void change_judge(struct octo_oracles *oracles, const struct oracle_step *step,
+                         const struct oracle_members *members)
+{
+    const struct oracle_members *before =
+        oracle_members_at(oracles, &step->node->log, members->index - 1);
+    const octo_index committed = oracles->committed_count;
+
+    if (before->index > committed ||
+        (before->index != 0 && oracle_committed_at(oracles, before->index)->term != before->term))
+        oracle_break(oracles, OCTO_PROPERTY_CONFIG_SAFETY,
+                     "n%u changes the members at index %" PRIu64
+                     ", and the change before, at index %" PRIu64 ", is not committed",
+                     step->node->id, members->index, before->index);
+    else if (committed == 0 || oracle_committed_at(oracles, committed)->term < members->term)
+        oracle_break(oracles, OCTO_PROPERTY_CONFIG_SAFETY,
+                     "n%u changes the members at index %" PRIu64
+                     ", and nothing of its own term %" PRIu64
+                     " is committed: another change may still be",
+                     step->node->id, members->index, members->term);
+    else if (miss_each_other(before, members))
+        oracle_break(oracles, OCTO_PROPERTY_CONFIG_SAFETY,
+                     "n%u changes the members at index %" PRIu64
+                     ", and a majority of those before and one of those after need not meet",
+                     step->node->id, members->index);
+}
+
+static bool known(const struct octo_oracles *oracles, const struct octo_entry *entry)
+{
+    for (uint32_t i = 0; i < oracles->members.count; i++) {
+        const struct oracle_members *members = &oracles->members.items[i];
+        if (members->index == entry->index && members->term == entry->term)
+            return true;
+    }
+    return false;
+}
+
+static struct oracle_members *item_add(struct octo_oracles *oracles)
+{
+    struct oracle_changes *changes = &oracles->members;
+
+    if (changes->count == changes->capacity) {
+        const uint32_t capacity = changes->capacity == 0 ? MEMBERS_MIN : 2 * changes->capacity;
+        struct oracle_members *items = octo_arena_alloc(oracles->arena, capacity * sizeof *items);
+        if (items == NULL) {
+            oracle_memory_full(oracles);
+            return NULL;
+        }
+        if (changes->count > 0)
+            memcpy(items, changes->items, changes->count * sizeof *items);
+        changes->items = items;
+        changes->capacity = capacity;
+    }
+    return &changes->items[changes->count++];
+}
+
+void oracle_members_read(struct octo_oracles *oracles, const struct octo_entry *entry)
+{
+    if (known(oracles, entry))
+        return;
+    struct oracle_members *members = item_add(oracles);
+    if (members == NULL)
+        return;
+    *members = (struct oracle_members){
+        .index = entry->index,
+        .term = entry->term,
+        .voters = octo_get_u16(entry->command + AT_VOTERS),
+        .outgoing = octo_get_u16(entry->command + AT_OUTGOING),
+        .learners = octo_get_u16(entry->command + AT_LEARNERS),
+    };
+}
+
+/* ---- What a node goes by ------------------------------------------------------------------- */
+
+void oracle_members_followed(struct octo_oracles *oracles, const struct oracle_step *step)
+{
+    const struct oracle_members *members = oracle_members_of(oracles, &step->node->log);
+    struct oracle_changes *changes = &oracles->members;
+    struct octo_members own;
+
+    /* What this step has committed counts. */
+    for (; changes->judged < changes->count && !oracles->stopped; changes->judged++)
+        change_judge(oracles, step, &changes->items[changes->judged]);
+    if (oracles->stopped || members->index == 0)
+        return; /* who has joined knows of nobody before */
+    octo_node_members(step->seen->node, &own);
+    if (own.voters != members->voters || own.outgoing != members->outgoing)
+        oracle_break(oracles, OCTO_PROPERTY_CONFIG_SAFETY,
+                     "n%u counts by the members of index %" PRIu64
+                     "; the newest that its log brings are those of index %" PRIu64,
+                     step->node->id, own.index, members->index);
+}

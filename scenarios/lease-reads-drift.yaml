@@ -1,0 +1,24 @@
+# As lease-reads, but clocks gain and lose many times as much as the nodes were told: leases have to be
+# refused where a clock is seen to break its bound.
+name: lease-reads-drift
+summary: Reads by lease, with clocks that break their bound
+mix: none
+faults:
+  clock-drift: 40%
+  partition-leader: on
+schedule:
+  window: 1200ms
+  partition-rate: 90%
+  cut: 1s
+consensus:
+  election-timeout: 400ms   # long enough for others to elect and to write while a slow clock thinks of its lease
+  lease-drift: 0.1%
+clients:
+  duration: 12s
+workload:
+  reads: 60%
+  read-index: 100%
+  keys: 4
+require:
+  partition-leader: 2
+  lease-doubted: 1

@@ -1,0 +1,161 @@
+/* Churn: who belongs to the cluster changes all the time.
+ *
+ *     voters at first ──> others join as learners ──> the leader is asked for another set ──> …
+ *
+ * Nodes that do not vote at first are formatted to join. Impaired nodes stay a minority of every
+ * set of voters, and so of both halves of a joint one. */
+#include "sim/world.h"
+
+#define EACH_LEAST_NS (50 * OCTO_MS) /* from one change to the next */
+#define EACH_MOST_NS  OCTO_SECOND
+#define CHURN_PPM     125000u /* of the seeds */
+#define JOINING_MOST  2u      /* of their nodes */
+
+/* Details of MEMBERS decisions. */
+enum { CHURN_PACE = 1, CHURN_CHANGE = 2 };
+
+/* Parts of the bits of a change. */
+enum { PART_ADDS = 1, PART_ID = 2, PART_GOES = 3, PART_VOTERS = 4 };
+
+static uint64_t part(uint64_t bits, uint32_t number)
+{
+    return octo_mix(bits ^ octo_mix(number));
+}
+
+static uint64_t churn_bits(struct octo_world *world, uint8_t detail, uint64_t turn)
+{
+    const struct octo_key key = {
+        .purpose = OCTO_DECIDE_MEMBERS, .detail = detail, .identity = {turn, 0}};
+
+    return world_decide(world, &key);
+}
+
+/* Runs that were asked for by their seed alone: what a scenario wants, it wants of fixed members.
+ */
+static bool usual(const struct octo_sim_options *options)
+{
+    for (uint32_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
+        if (options->tuning.kinds[fault] != OCTO_SIM_KIND_DRAWN)
+            return false;
+    }
+    return options->faults == OCTO_SIM_FAULTS_SWARM && options->node_count > JOINING_MOST &&
+           !options->unbounded && options->tuning.set == 0 && options->tuning.step_count == 0 &&
+           options->tuning.unjudged == 0 && options->io_error_ppm == 0 &&
+           options->crash_cycles == 0;
+}
+
+/* A strike, and no part of the drawing: in a plan over the calm base members stay. */
+void churn_draw(struct octo_world *world)
+{
+    const struct octo_sim_options *options = &world->options;
+    const struct octo_key key = {.purpose = OCTO_DECIDE_CHURN};
+    uint64_t bits;
+
+    if (tuning_has(&options->tuning, OCTO_TUNE_VOTERS))
+        world->drawing.voters =
+            (uint32_t)octo_min_u64(options->tuning.values[OCTO_TUNE_VOTERS], options->node_count);
+    else if (usual(options) && world_chance(world, &key, CHURN_PPM, false, &bits))
+        world->drawing.voters =
+            options->node_count - 1 - (uint32_t)octo_range(octo_mix(bits), JOINING_MOST);
+}
+
+bool churn_on(const struct octo_world *world)
+{
+    return world->drawing.voters != 0;
+}
+
+uint32_t churn_voters(const struct octo_world *world)
+{
+    return churn_on(world) ? world->drawing.voters : world->options.node_count;
+}
+
+void churn_begin(struct octo_world *world)
+{
+    if (!churn_on(world))
+        return;
+    world->config.members_max = world->options.node_count;
+    world->churn_ns =
+        EACH_LEAST_NS + octo_range(churn_bits(world, CHURN_PACE, 0), EACH_MOST_NS - EACH_LEAST_NS);
+    world_at(world, world->churn_ns, OCTO_ITEM_CHURN, 0, 1);
+}
+
+bool churn_outside(const struct octo_world *world, octo_node_id id)
+{
+    const octo_node_id leader = churn_on(world) ? host_leader(world) : 0;
+    struct octo_members members;
+
+    if (leader == 0)
+        return false;
+    octo_node_members(world->hosts[leader].node, &members);
+    return (octo_members_all(&members) & octo_members_bit(id)) == 0;
+}
+
+/* ---- One change ------------------------------------------------------------------------------ */
+
+static uint32_t count_of(uint32_t set)
+{
+    uint32_t count = 0;
+
+    for (; set != 0; set &= set - 1)
+        count++;
+    return count;
+}
+
+/* Some of the members vote afterwards, the others learn, and now and then one goes for good, as
+ * long as there are more than voted at first. */
+static void set_choose(const struct octo_world *world, const struct octo_members *members,
+                       uint64_t bits, struct octo_members_change *change)
+{
+    const uint32_t impaired = world->ledger.impaired;
+    uint32_t left = octo_members_all(members);
+
+    if (count_of(left) > churn_voters(world) && octo_strikes(part(bits, PART_GOES), 200000)) {
+        uint64_t skip = octo_range(part(bits, PART_GOES + 16), count_of(left));
+        uint32_t rest = left;
+        for (; skip > 0; skip--)
+            rest &= rest - 1;
+        left &= ~(rest & -rest);
+    }
+    uint32_t voters = left & (uint32_t)part(bits, PART_VOTERS);
+    if (octo_strikes(part(bits, PART_VOTERS + 16), 300000))
+        voters = left;
+    while (2 * count_of(voters & impaired) >= count_of(voters) && (voters & impaired) != 0)
+        voters &= ~(voters & impaired & -(voters & impaired));
+    *change = (struct octo_members_change){
+        .kind = OCTO_MEMBERS_SET, .voters = voters, .learners = left & ~voters};
+}
+
+static void change_ask(struct octo_world *world, octo_node_id leader, uint64_t turn)
+{
+    const uint32_t slots = (2u << world->options.node_count) - 2;
+    const uint64_t bits = churn_bits(world, CHURN_CHANGE, turn);
+    struct octo_members_change change;
+    struct octo_members members;
+
+    octo_node_members(world->hosts[leader].node, &members);
+    if ((slots & ~members.used) != 0 && octo_strikes(part(bits, PART_ADDS), 600000))
+        change = (struct octo_members_change){
+            .kind = OCTO_MEMBERS_ADD,
+            .id = members.id_last + 1 + octo_range(part(bits, PART_ID), 100),
+            .about = (const uint8_t *)&bits,
+            .about_size = (uint32_t)octo_range(bits, sizeof bits + 1)};
+    else
+        set_choose(world, &members, bits, &change);
+    if (change.kind == OCTO_MEMBERS_SET && (change.voters & octo_members_bit(leader)) == 0)
+        world->lead_asks++;
+    struct octo_event event = {.kind = OCTO_EVENT_MEMBERS,
+                               .members = {.token = turn, .change = &change}};
+    host_step(world, leader, &event);
+}
+
+void churn_item(struct octo_world *world, uint64_t turn)
+{
+    const octo_node_id leader = host_leader(world);
+
+    if (world_healed(world))
+        return;
+    if (leader != 0 && !host_is_paused(world, leader) && !world->lull.on)
+        change_ask(world, leader, turn);
+    if (!world->over)
+        world_at(world, world->now + world->churn_ns, OCTO_ITEM_CHURN, 0, turn + 1);
+}

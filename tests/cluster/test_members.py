@@ -1,0 +1,225 @@
+#!/usr/bin/env python3
+"""Members come and go while clients go on, and no other node's settings change: every history is linearizable, and no
+client waits longer than bounds.py says.
+
+usage: test_members.py BUILD [unittest arguments]
+
+With OCTO_PREVIOUS=BUILD the cluster that is upgraded begins with the programs of that build.
+"""
+import contextlib
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import bounds
+from judge import judge, same_everywhere
+from rig import Cluster, Programs, free_ports
+
+PROGRAMS: Programs
+
+
+class Members(unittest.TestCase):
+    def begin(self, count=3, programs=None):
+        folder = tempfile.TemporaryDirectory(prefix="octo-members-")
+        self.addCleanup(folder.cleanup)
+        self.path = pathlib.Path(folder.name)
+        programs = programs or PROGRAMS
+        self.cluster = Cluster(programs.path("octod"), programs.path("octoctl"), self.path, count, bounds.SETTINGS)
+        self.cluster.nodes = lambda: sorted(self.cluster.processes)
+        self.addCleanup(self.cluster.stop)
+        self.cluster.start(*range(1, count + 1))
+        self.cluster.leader()
+        return self.cluster
+
+    def place(self, node):
+        return self.path / f"n{node}"
+
+    def octoctl(self, *words):
+        return subprocess.run([PROGRAMS.path("octoctl"), *map(str, words)], stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, timeout=90)
+
+    def at_leader(self, command, *words):
+        """Asks whoever leads, again if that changes meanwhile, or if a node has not caught up."""
+        return self.cluster.wait(lambda: self.octoctl(command, self.place(self.cluster.leader()), *words).stdout,
+                                 f"{command} {words}", 60)
+
+    def settings(self, node, knows):
+        nodes = "".join(f"  {n}: 127.0.0.1:{self.cluster.node_ports[n]}\n" for n in (knows, node))
+        self.cluster.config(node).write_text(
+            f"cluster-id: 4711\nnode-id: {node}\ndirectory: n{node}\nkey-file: keys/{node}\nmemory-bytes: 16MiB\n"
+            f"client-listen: 127.0.0.1:{self.cluster.ports[node]}\n{bounds.SETTINGS}nodes:\n{nodes}")
+
+    def machine(self, node):
+        self.cluster.ports[node], self.cluster.node_ports[node] = free_ports(2)
+        self.cluster.control("keygen", self.path / "keys" / str(node))
+
+    def join(self, node, knows):
+        """A new voter, whose settings name one other node."""
+        cluster = self.cluster
+        if node not in cluster.ports:
+            self.machine(node)
+        told = self.at_leader("members", "add", f"127.0.0.1:{cluster.node_ports[node]}",
+                              self.path / "keys" / f"{node}.pub", f"127.0.0.1:{cluster.ports[node]}")
+        self.assertIn(f"node {node} is a learner", told)
+        self.settings(node, knows)
+        cluster.control("init", "--config", cluster.config(node), "--joins")
+        cluster.start(node)
+        self.at_leader("members", "promote", node)
+
+    def shows(self, *voters):
+        for node in self.cluster.nodes():
+            self.cluster.wait(lambda: re.findall(r"^ +(\d+)  (\w+)", self.octoctl("members", self.place(node)).stdout, re.M)
+                              == [(str(voter), "voter") for voter in voters], f"voters {voters} at node {node}")
+
+    def served(self):
+        """Waits for a hundred more writes."""
+        node = self.cluster.leader()
+        wanted = self.cluster.status(node)["commit"] + 100
+        self.cluster.wait(lambda: self.cluster.status(node)["commit"] >= wanted, "writes")
+
+    @contextlib.contextmanager
+    def load(self, *nodes):
+        history = self.path / "history"
+        places = ",".join(f"127.0.0.1:{self.cluster.ports[node]}" for node in nodes)
+        load = subprocess.Popen(
+            [PROGRAMS.path("octo-load"), "--connect", places, "--at", "spread", "--clients", "16", "--rate", "2000",
+             "--value-bytes", "40", "--keys", "40", "--mix", "get=50,set=40,cas=10", "--time", "120s", "--seed", "1",
+             "--history", str(history), "--json"],
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        try:
+            for _ in range(4):
+                self.served()
+            yield
+            for _ in range(4):
+                self.served()
+        finally:
+            load.send_signal(signal.SIGINT)
+            answer, errors = load.communicate(timeout=90)
+        self.assertEqual(load.returncode, 0, errors)
+        told = json.loads(answer)
+        print(f"{told['ok']} operations, the slowest took {told['max_us'] / 1000:.0f} ms", file=sys.stderr)
+        self.assertGreater(told["ok"], 1000)
+        self.assertLess(told["max_us"] / 1e6, bounds.SERVED)
+        self.assertEqual(judge(PROGRAMS, history), "")
+        self.assertEqual(same_everywhere(self.cluster), "")
+
+    def test_a_lost_node_is_replaced(self):
+        cluster = self.begin()
+        with self.load(2):
+            cluster.end(3)
+            shutil.rmtree(self.place(3))
+            self.at_leader("members", "remove", 3)
+            # The same machine with a new disk: its address and its key are as they were.
+            cluster.ports[4], cluster.node_ports[4] = cluster.ports[3], cluster.node_ports[3]
+            for suffix in ("", ".pub"):
+                shutil.copy(self.path / "keys" / f"3{suffix}", self.path / "keys" / f"4{suffix}")
+            self.join(4, knows=1)
+            self.shows(1, 2, 4)
+            self.at_leader("transfer", 1)
+            cluster.end(1)  # two of three are left, whose settings do not name each other
+        self.assertRegex(cluster.log(2) + cluster.log(4), r"election term=\d+ cause=leader-silent")
+        cluster.stop()
+        cluster.control("backup", self.place(4), "-o", self.path / "backup")
+        cluster.start(2, 4)
+        cluster.leader()
+        self.shows(1, 2, 4)
+
+    def test_three_five_seven_three(self):
+        cluster = self.begin()
+        with self.load(2):
+            for node in (4, 5, 6, 7):
+                self.join(node, knows=node - 1)
+                self.served()
+            self.shows(1, 2, 3, 4, 5, 6, 7)
+            for node in (1, 3, 4, 5):  # each leads when it is removed
+                self.at_leader("transfer", node)
+                self.at_leader("members", "remove", node)
+                cluster.wait(lambda: cluster.status(2)["leader"] not in (0, node), "another leader")
+                self.served()
+                self.assertEqual(cluster.end(node, signal.SIGTERM), 0)
+            self.shows(2, 6, 7)
+
+    def test_who_was_away_follows_a_leader_that_it_never_knew(self):
+        cluster = self.begin()
+        self.at_leader("transfer", 1)
+        cluster.end(3)
+        self.join(4, knows=2)
+        self.at_leader("transfer", 4)
+        self.assertGreaterEqual(cluster.status(4)["elections"]["transfer"], 1)
+        cluster.start(3)
+        cluster.wait(lambda: cluster.status(3)["leader"] == 4, "node 3 follows node 4")
+        with cluster.client(3) as client:
+            self.assertEqual(client("SET", "k", "v"), b"OK")
+            self.assertIn(b"master_port:%d" % cluster.ports[4], client("INFO", "replication"))
+
+    def test_one_node_becomes_two(self):
+        cluster = self.begin(1)
+        key = self.path / "keys" / "1"
+        self.machine(2)
+        key.rename(self.path / "elsewhere")
+        done = self.octoctl("members", self.place(1), "add", f"127.0.0.1:{cluster.node_ports[2]}", key.with_name("2.pub"))
+        self.assertEqual(done.returncode, 2)
+        self.assertIn(str(key), done.stderr)
+        (self.path / "elsewhere").rename(key)
+        self.join(2, knows=1)
+        cluster.control("snapshot", self.place(1))
+        cluster.end(1)
+        cluster.start(1)  # its snapshot alone says that there is another one
+        with cluster.client(2) as client:
+            cluster.wait(lambda: client("SET", "k", "v"), "a write")
+
+    def test_rolling_upgrade(self):
+        previous = os.environ.get("OCTO_PREVIOUS")
+        cluster = self.begin(programs=previous and Programs(pathlib.Path(previous)))
+        cluster.octod, cluster.octoctl = PROGRAMS.path("octod"), PROGRAMS.path("octoctl")
+        with self.load(1, 2, 3):
+            for node in (1, 2, 3):
+                self.octoctl("transfer", self.place(node))  # an older node may not know how
+                self.assertEqual(cluster.end(node, signal.SIGTERM), 0)
+                cluster.start(node)
+                commit = cluster.status(cluster.leader())["commit"]
+                cluster.wait(lambda: cluster.status(node)["applied"] > commit, f"node {node} has caught up")
+            self.join(4, knows=1)
+
+    def test_refused(self):
+        cluster = self.begin()
+        leader = cluster.leader()
+        at, other, keys = self.place(leader), self.place(leader % 3 + 1), self.path / "keys"
+        self.machine(4)
+        new, old = (f"127.0.0.1:{cluster.node_ports[node]}" for node in (4, 2))
+        self.at_leader("snapshot")  # it has committed in its term
+        for words, status, told in (((at, "add"), 2, "--help"),
+                                    ((at, "add", "nowhere", keys / "4.pub"), 2, "HOST:PORT"),
+                                    ((at, "add", new, keys / "4.pub", "x" * 90 + ":1"), 2, "96 bytes"),
+                                    ((at, "add", new, keys / "4"), 2, "a private key"),
+                                    ((at, "add", new, keys / "5.pub"), 2, "5.pub"),
+                                    ((at, "add", new, keys / "3.pub"), 1, "node 3 has that key"),
+                                    ((at, "add", old, keys / "4.pub"), 1, "node 2 has that key or that address"),
+                                    ((other, "remove", "3"), 1, f"node {leader} leads: it has to be asked"),
+                                    ((at, "promote", "4"), 1, "no such member"),
+                                    ((at, "promote", "1"), 1, "no such member"),
+                                    ((at, "promote", "x"), 2, "--help"), ((at, "grow"), 2, "--help"),
+                                    ((at, "remove"), 2, "--help"), ((), 2, "wants the directory"),
+                                    ((self.path, "remove", "1"), 1, "no node runs there")):
+            with self.subTest(words):
+                done = self.octoctl("members", *words)
+                self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+                self.assertIn(told, done.stderr)
+                self.assertEqual(done.stderr.count("\n"), 1)
+        self.shows(1, 2, 3)
+        self.settings(4, knows=1)
+        done = self.octoctl("init", "--config", cluster.config(4))  # without --joins
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("no node 2", done.stderr)
+
+
+if __name__ == "__main__":
+    PROGRAMS = Programs(pathlib.Path(sys.argv.pop(1)))
+    unittest.main(verbosity=2)

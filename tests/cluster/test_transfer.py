@@ -1,0 +1,118 @@
+#!/usr/bin/env python3
+"""The lead is handed over each second, by octoctl, under load at all nodes: every history is linearizable,
+and no client waits for long; also with reads by lease and at followers.
+
+usage: test_transfer.py BUILD [unittest arguments]
+"""
+import json
+import pathlib
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+
+import bounds
+from judge import judge, same_everywhere
+from rig import Programs, Rig
+
+PROGRAMS: Programs
+TRANSFERS = 8
+LEASES = "lease-drift: 1000\nfollower-reads: on\n"
+
+
+class Transfer(unittest.TestCase):
+    rig: Rig
+
+    def place(self, node: int) -> str:
+        return str(self.rig.cluster.path / f"n{node}")
+
+    def octoctl(self, *words: str, command: str = "transfer") -> "subprocess.CompletedProcess[str]":
+        return subprocess.run([PROGRAMS.path("octoctl"), command, *words], stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, timeout=60)
+
+    def load(self, history: pathlib.Path) -> "subprocess.Popen[str]":
+        nodes = ",".join(f"127.0.0.1:{port}" for port in self.rig.client_ports.values())
+        return subprocess.Popen(
+            [PROGRAMS.path("octo-load"), "--connect", nodes, "--at", "spread", "--clients", "24",
+             "--rate", "600", "--value-bytes", "40", "--keys", "40", "--mix", "get=50,set=35,cas=8,append=4,del=3",
+             "--time", f"{TRANSFERS + 2}s", "--seed", "1", "--history", str(history), "--json"],
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+
+    def hand_over(self, number: int) -> None:
+        """To the next node, or to whichever can take over best."""
+        leader = self.rig.cluster.leader()
+        words = [str(leader % 3 + 1)] if number % 2 == 0 else []
+        done = self.octoctl(self.place(leader), *words)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertRegex(done.stdout, r": node [123] leads\n$")
+        self.assertNotEqual(int(done.stdout.split()[-2]), leader)
+        if words:
+            self.assertEqual(done.stdout.split()[-2], words[0])
+
+    def under_load(self, settings: str) -> None:
+        with tempfile.TemporaryDirectory(prefix="octo-transfer-") as path, \
+                Rig(PROGRAMS, pathlib.Path(path), bounds.SETTINGS + settings) as self.rig:
+            self.rig.cluster.start()
+            self.rig.cluster.leader()
+            history = pathlib.Path(path) / "history"
+            load = self.load(history)
+            try:
+                time.sleep(1)
+                for number in range(TRANSFERS):
+                    self.hand_over(number)
+                    time.sleep(1)
+            finally:
+                answer, errors = load.communicate(timeout=60)
+            self.assertEqual(load.returncode, 0, errors)
+            told = json.loads(answer)
+            print(f"{told['ok']} operations, the slowest took {told['max_us'] / 1000:.0f} ms", file=sys.stderr)
+            self.assertGreater(told["ok"], 1000)
+            self.assertLess(told["max_us"] / 1e6, bounds.TRANSFERRED)
+            self.assertEqual(judge(PROGRAMS, history), "")
+            self.assertEqual(same_everywhere(self.rig.cluster), "")
+
+    def test_under_load(self) -> None:
+        self.under_load("")
+
+    def test_with_leases(self) -> None:
+        self.under_load(LEASES)
+
+    def test_refused(self) -> None:
+        with tempfile.TemporaryDirectory(prefix="octo-transfer-") as path, \
+                Rig(PROGRAMS, pathlib.Path(path), bounds.SETTINGS) as self.rig:
+            cluster = self.rig.cluster
+            cluster.start()
+            leader = cluster.leader()
+            follower, other = sorted({1, 2, 3} - {leader})
+            at = self.place(leader)
+            for words, status, told in (((at, str(leader)), 0, f"{at}: node {leader} leads"),
+                                        ((at, "4"), 1, "the cluster has no node 4"),
+                                        ((at, "0"), 2, "'0' is no node: 1 to 15"),
+                                        ((at, "x"), 2, "'x' is no node: 1 to 15"),
+                                        ((), 2, "wants the directory of a node"),
+                                        ((path,), 1, "no node runs there"),
+                                        ((self.place(follower),), 0, f"node {leader} leads"),
+                                        ((self.place(follower), str(leader)), 0,
+                                         f"node {leader} leads"),
+                                        ((self.place(follower), str(other)), 1,
+                                         f"node {leader} leads: it has to be asked")):
+                with self.subTest(words):
+                    done = self.octoctl(*words)
+                    self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+                    self.assertIn(told, done.stdout + done.stderr)
+            self.assertEqual(cluster.leader(), leader)
+            for node, status, told in ((leader, 0, "the node leads"), (follower, 1, f"node {leader} leads")):
+                done = self.octoctl(self.place(node), command="campaign")
+                self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+                self.assertIn(told, done.stdout + done.stderr)
+            cluster.end(leader)
+            # It may have been elected by itself before that.
+            cluster.wait(lambda: self.octoctl(self.place(follower), command="campaign").returncode == 0
+                         or cluster.leader() == other, "a candidate")
+            self.assertIn(cluster.leader(), (follower, other))
+
+
+if __name__ == "__main__":
+    PROGRAMS = Programs(pathlib.Path(sys.argv.pop(1)))
+    unittest.main(verbosity=2)

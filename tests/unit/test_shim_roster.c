@@ -1,0 +1,102 @@
+/* Whom a node talks to, by its settings, its log, and what others say. */
+#include "draw.h"
+#include "shim/roster.h"
+
+#include <criterion/criterion.h>
+
+#define BIT octo_members_bit
+
+static struct octo_roster roster;
+
+/* Node 1, whose settings name node 2 as well; and the three that began its cluster. */
+static struct octo_members begin(void)
+{
+    static const struct octo_shim_node nodes[] = {{.id = 2, .address = "two:2", .public_key = {2}},
+                                                  {.id = 1, .address = "one:1", .public_key = {1}}};
+    struct octo_members members;
+
+    octo_roster_init(&roster,
+                     &(struct octo_shim_options){.node_id = 1, .nodes = nodes, .node_count = 2});
+    octo_members_first(&members, 3);
+    return members;
+}
+
+static struct octo_members with(struct octo_members members, octo_node_id id, bool votes,
+                                const char *address, uint8_t key)
+{
+    const struct octo_shim_node node = {.address = address, .public_key = {key}};
+
+    cr_assert(octo_about_encode(&node, &members.items[id - 1]));
+    *(votes ? &members.voters : &members.learners) |= BIT(id);
+    members.used |= BIT(id);
+    return members;
+}
+
+Test(shim_roster, settings_go_before_the_log)
+{
+    const struct octo_members members =
+        with(with(begin(), 2, true, "far:2", 2), 3, true, "three:3", 3);
+
+    octo_roster_log(&roster, &members);
+    cr_assert_eq(roster.present, BIT(1) | BIT(2) | BIT(3));
+    cr_assert_str_eq(roster.nodes[1].address, "two:2");
+    cr_assert_str_eq(roster.nodes[2].address, "three:3");
+    octo_roster_remove(&roster, BIT(1) | BIT(2));
+    octo_roster_introduce(&roster, &members);
+    cr_assert_eq(roster.present, BIT(1) | BIT(3));
+}
+
+Test(shim_roster, a_learner_whose_entry_is_lost_makes_way)
+{
+    const struct octo_members first = begin();
+    const struct octo_members lost = with(first, 4, false, "lost:4", 40);
+    const struct octo_members kept = with(first, 4, true, "kept:4", 41);
+
+    octo_roster_introduce(&roster, &lost);
+    cr_assert(!octo_roster_has(&roster, 4));
+    octo_roster_log(&roster, &lost);
+    cr_assert(octo_roster_has(&roster, 4));
+    octo_roster_log(&roster, &first);
+    cr_assert(!octo_roster_has(&roster, 4));
+    octo_roster_log(&roster, &lost);
+    octo_roster_introduce(&roster, &kept);
+    octo_roster_log(&roster, &lost);
+    cr_assert(octo_roster_has(&roster, 4));
+    cr_assert_str_eq(roster.nodes[3].address, "kept:4");
+}
+
+Test(shim_roster, a_key_stands_for_its_newest_number_or_for_this_node)
+{
+    const struct octo_members members =
+        with(with(begin(), 4, true, "two:2", 2), 5, true, "one:1", 1);
+
+    octo_roster_introduce(&roster, &members);
+    cr_assert_eq(roster.present, BIT(1) | BIT(4));
+}
+
+Test(shim_roster, whatever_is_read_is_written_alike)
+{
+    const struct octo_shim_node whole = {
+        .address = "[::1]:7101", .client_address = "db.example:7001", .public_key = {9}};
+    uint64_t seed = 1;
+    uint32_t read = 0;
+
+    for (uint32_t i = 0; i < 20000; i++) {
+        struct octo_member member = {.id = 0}, again;
+        struct octo_shim_node node;
+        char text[OCTO_SHIM_ADDRESSES_MAX + 1];
+        cr_assert(octo_about_encode(&whole, &member));
+        if (i % 2 == 0)
+            member.about_size = draw_below(&seed, OCTO_MEMBER_ABOUT_MAX + 1);
+        const uint32_t at = draw_below(&seed, 64);
+        draw_bytes(&seed, member.about + at, draw_below(&seed, 3));
+        if (!octo_about_decode(&member, &node, text))
+            continue;
+        read++;
+        cr_assert(octo_about_encode(&node, &again), "%u", i);
+        cr_assert(again.about_size == member.about_size &&
+                      memcmp(again.about, member.about, member.about_size) == 0,
+                  "%u", i);
+    }
+    cr_assert(read > 1000 && read < 19000);
+}

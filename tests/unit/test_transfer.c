@@ -1,0 +1,312 @@
+/* Who is to lead: a transfer, a campaign on request, priorities; one node on the bench. */
+#include "tests/unit/raft_bench.h"
+
+#include <criterion/criterion.h>
+
+static void lead_ask(struct bench *bench, enum octo_event_kind kind, uint64_t id, octo_node_id to)
+{
+    struct octo_event event = {.kind = kind, .lead = {.id = id, .to = to}};
+
+    bench_step(bench, &event);
+}
+
+static uint32_t answers(const struct bench *bench, struct octo_effect *last)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < bench->all_count; i++) {
+        if (bench->all[i].kind != OCTO_EFFECT_LEAD)
+            continue;
+        *last = bench->all[i];
+        count++;
+    }
+    return count;
+}
+
+/* One question was answered since bench_forget, so. */
+static void answer_is(const struct bench *bench, uint64_t id, enum octo_err status,
+                      octo_node_id leader)
+{
+    struct octo_effect effect = {0};
+
+    cr_assert_eq(answers(bench, &effect), 1);
+    cr_assert_eq(effect.lead.id, id);
+    cr_assert_eq(effect.lead.status, status, "%s", octo_err_text(effect.lead.status));
+    cr_assert_eq(effect.lead.leader, leader);
+}
+
+static void standing(struct bench *bench, octo_node_id from, uint32_t priority, bool able)
+{
+    bench_tell(bench, (struct octo_message){.type = OCTO_MESSAGE_STANDING,
+                                            .from = from,
+                                            .term = bench_view(bench).term,
+                                            .standing = {.priority = priority, .able = able}});
+}
+
+/* Leader n1 of three in term 1: n2 has the whole log, n3 has voted and answers no more. */
+static struct bench *leader(void)
+{
+    struct bench *bench = bench_open(1, 3);
+
+    bench_campaign(bench);
+    bench_vote(bench, 2, 1, true);
+    bench_settle(bench);
+    bench_ack(bench, 2, 1, bench_view(bench).last);
+    cr_assert_eq(bench_view(bench).role, OCTO_ROLE_LEADER);
+    bench_forget(bench);
+    return bench;
+}
+
+Test(transfer, the_other_one_leads_and_the_asker_hears_of_it)
+{
+    struct bench *bench = leader();
+    struct octo_message message;
+
+    lead_ask(bench, OCTO_EVENT_TRANSFER, 5, 2);
+    cr_assert_eq(bench_sent(bench, OCTO_MESSAGE_TIMEOUT_NOW, 2, &message), 1);
+    cr_assert_eq(message.timeout_now.last_index, bench_view(bench).last);
+    bench_request(bench, 7, 1, 10);
+    cr_assert_eq(bench_status(bench), OCTO_ERR_NOT_READY, "nothing is appended meanwhile");
+    bench_vote_request(bench, 2, 2, 1, 1);
+    bench_settle(bench);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_VOTE_RESPONSE, 2), 1);
+    struct octo_effect effect;
+    cr_assert_eq(answers(bench, &effect), 0, "nobody leads yet");
+    bench_append(bench, &(struct bench_append){.from = 2, .term = 2});
+    answer_is(bench, 5, OCTO_ERR_OK, 2);
+    cr_assert_eq(bench_mark(bench, OCTO_MARK_TRANSFER_MADE), 1);
+    bench_free(bench);
+}
+
+Test(transfer, clients_are_served_until_the_target_has_caught_up)
+{
+    struct bench *bench = leader();
+
+    bench_request(bench, 7, 1, 10);
+    bench_settle(bench);
+    const octo_index behind = bench_view(bench).last;
+    lead_ask(bench, OCTO_EVENT_TRANSFER, 5, 2);
+    bench_request(bench, 7, 2, 10);
+    bench_settle(bench);
+    cr_assert_eq(bench_view(bench).last, behind + 1, "it goes on");
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_TIMEOUT_NOW, 2), 0);
+    bench_ack(bench, 2, 1, behind);
+    bench_forget(bench);
+    bench_request(bench, 7, 3, 10);
+    cr_assert_eq(bench_status(bench), OCTO_ERR_NOT_READY);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_TIMEOUT_NOW, 2), 0, "one entry is missing");
+    bench_ack(bench, 2, 1, behind + 1);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_TIMEOUT_NOW, 2), 1);
+    bench_free(bench);
+}
+
+/* As with a node of a release that does not know TIMEOUT_NOW: it takes entries, and nothing comes
+ * of the transfer. */
+Test(transfer, given_up_after_a_time_out)
+{
+    struct bench *bench = leader();
+    const octo_time_ns begun = bench->now;
+    struct octo_effect effect;
+
+    lead_ask(bench, OCTO_EVENT_TRANSFER, 5, 2);
+    while (answers(bench, &effect) == 0) {
+        bench_ack(bench, 2, 1, bench_view(bench).last);
+        bench_timer(bench);
+    }
+    answer_is(bench, 5, OCTO_ERR_TIMED_OUT, 1);
+    cr_assert_eq(bench->now, begun + bench->config.election_timeout_ns);
+    const uint32_t sent = bench_count(bench, OCTO_MESSAGE_TIMEOUT_NOW, 2);
+    cr_assert(sent > 1 && sent <= 6, "again with each heartbeat, which is %u times", sent);
+    bench_forget(bench);
+    bench_request(bench, 7, 1, 10);
+    bench_settle(bench);
+    bench_ack(bench, 2, 1, bench_view(bench).last);
+    cr_assert_eq(bench_status(bench), OCTO_ERR_OK, "and the leader serves on");
+    lead_ask(bench, OCTO_EVENT_TRANSFER, 6, 2);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_TIMEOUT_NOW, 2), 1, "and may try again");
+    bench_free(bench);
+}
+
+Test(transfer, refused_at_once)
+{
+    struct bench *bench = leader();
+    static const struct {
+        octo_node_id to;
+        enum octo_err err;
+    } rows[] = {{1, OCTO_ERR_RANGE}, {4, OCTO_ERR_NOT_FOUND}, {3, OCTO_ERR_NOT_CONNECTED}};
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        bench_forget(bench);
+        lead_ask(bench, OCTO_EVENT_TRANSFER, 5, rows[i].to);
+        answer_is(bench, 5, rows[i].err, 0);
+    }
+    standing(bench, 2, 0, false);
+    for (octo_node_id to = 0; to <= 2; to += 2) {
+        bench_forget(bench);
+        lead_ask(bench, OCTO_EVENT_TRANSFER, 5, to);
+        answer_is(bench, 5, OCTO_ERR_CANNOT_LEAD, 0);
+    }
+    standing(bench, 2, 0, true);
+    lead_ask(bench, OCTO_EVENT_TRANSFER, 6, 0);
+    bench_forget(bench);
+    lead_ask(bench, OCTO_EVENT_TRANSFER, 7, 2);
+    answer_is(bench, 7, OCTO_ERR_FULL, 0);
+    bench_forget(bench);
+    standing(bench, 2, 0, false);
+    answer_is(bench, 6, OCTO_ERR_CANNOT_LEAD, 1);
+    bench_forget(bench);
+    lead_ask(bench, OCTO_EVENT_TRANSFER, 0, 2);
+    answer_is(bench, 0, OCTO_ERR_RANGE, 0);
+    bench_free(bench);
+}
+
+Test(transfer, a_follower_names_the_leader)
+{
+    struct bench *bench = bench_open(1, 3);
+
+    bench_append(bench, &(struct bench_append){.from = 3, .term = 1});
+    lead_ask(bench, OCTO_EVENT_TRANSFER, 5, 2);
+    answer_is(bench, 5, OCTO_ERR_NOT_LEADER, 3);
+    bench_free(bench);
+}
+
+/* ---- The target ------------------------------------------------------------------------------ */
+
+static void timeout_now(struct bench *bench, octo_node_id from, octo_term term, octo_index last)
+{
+    bench_tell(bench, (struct octo_message){.type = OCTO_MESSAGE_TIMEOUT_NOW,
+                                            .from = from,
+                                            .term = term,
+                                            .timeout_now = {.last_index = last}});
+}
+
+Test(transfer, who_is_told_to_stands_at_once)
+{
+    struct bench *bench = bench_open(1, 3);
+
+    bench_append(bench, &(struct bench_append){.from = 3, .term = 1, .terms = "11"});
+    bench_settle(bench);
+    bench_forget(bench);
+    timeout_now(bench, 3, 1, 3);
+    cr_assert_eq(bench_view(bench).role, OCTO_ROLE_FOLLOWER, "not without the whole log");
+    timeout_now(bench, 3, 1, 2);
+    cr_assert_eq(bench_view(bench).role, OCTO_ROLE_CANDIDATE);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_TRANSFER_VOTE_REQUEST, 0), 0, "K3");
+    bench_settle(bench);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_PRE_VOTE_REQUEST, 0), 0);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_TRANSFER_VOTE_REQUEST, 0), 2);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_VOTE_REQUEST, 0), 2,
+                 "for nodes that know no other");
+    timeout_now(bench, 3, 1, 2);
+    cr_assert_eq(bench_view(bench).term, 2, "it comes twice");
+    bench_vote(bench, 3, 2, true);
+    cr_assert_eq(bench_view(bench).role, OCTO_ROLE_LEADER);
+    bench_free(bench);
+}
+
+Test(transfer, both_ways_to_ask_get_one_vote)
+{
+    struct bench *bench = bench_open(1, 3);
+
+    bench_append(bench, &(struct bench_append){.from = 3, .term = 1});
+    bench_tell(bench, (struct octo_message){
+                          .type = OCTO_MESSAGE_TRANSFER_VOTE_REQUEST, .from = 2, .term = 2});
+    bench_vote_request(bench, 2, 2, 0, 0);
+    bench_settle(bench);
+    cr_assert_eq(bench_view(bench).vote, 2);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_VOTE_RESPONSE, 2), 1);
+    bench_free(bench);
+}
+
+/* ---- Never, and on request ------------------------------------------------------------------- */
+
+static struct bench *never_leads(void)
+{
+    struct bench *bench = bench_new(1, 3);
+
+    bench->config.never_leads = true;
+    bench_boot(bench);
+    bench_settle(bench);
+    bench_forget(bench);
+    return bench;
+}
+
+Test(never_leads, votes_but_does_not_stand)
+{
+    struct bench *bench = never_leads();
+    struct octo_message message;
+
+    for (uint32_t i = 0; i < 10; i++) {
+        bench_timer(bench);
+        cr_assert_eq(bench_view(bench).role, OCTO_ROLE_FOLLOWER);
+    }
+    lead_ask(bench, OCTO_EVENT_CAMPAIGN, 5, 0);
+    answer_is(bench, 5, OCTO_ERR_CANNOT_LEAD, 0);
+    bench_vote_request(bench, 2, 1, 0, 0);
+    bench_settle(bench);
+    cr_assert_eq(bench_view(bench).vote, 2);
+    bench_append(bench, &(struct bench_append){.from = 2, .term = 1, .terms = "1"});
+    cr_assert_eq(bench_sent(bench, OCTO_MESSAGE_STANDING, 2, &message), 1);
+    cr_assert_eq(message.standing.able, 0, "and says so");
+    bench_settle(bench);
+    bench_forget(bench);
+    timeout_now(bench, 2, 1, 1);
+    cr_assert_eq(bench_view(bench).role, OCTO_ROLE_FOLLOWER);
+    cr_assert_eq(bench_sent(bench, OCTO_MESSAGE_STANDING, 2, &message), 1, "at once when asked");
+    bench->config.node_count = 1;
+    cr_assert_eq(octo_config_check(&bench->config), OCTO_ERR_RANGE, "somebody has to lead");
+    bench_free(bench);
+}
+
+Test(campaign, on_request_when_no_leader_is_heard)
+{
+    struct bench *bench = bench_open(1, 3);
+
+    bench_append(bench, &(struct bench_append){.from = 3, .term = 1});
+    lead_ask(bench, OCTO_EVENT_CAMPAIGN, 5, 0);
+    answer_is(bench, 5, OCTO_ERR_NOT_LEADER, 3);
+    bench->now += bench->config.election_timeout_ns;
+    cr_assert(bench->now < bench->deadline, "nobody would stand by itself yet");
+    bench_forget(bench);
+    lead_ask(bench, OCTO_EVENT_CAMPAIGN, 6, 0);
+    answer_is(bench, 6, OCTO_ERR_OK, 0);
+    cr_assert_eq(bench_view(bench).role, OCTO_ROLE_PRE_CANDIDATE);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_PRE_VOTE_REQUEST, 0), 2);
+    bench_free(bench);
+}
+
+/* ---- Priorities ------------------------------------------------------------------------------ */
+
+/* Leads until then; n2 answers all, and has priority 1. When it hands over, if it does. */
+static octo_time_ns hands_over(struct bench *bench, octo_time_ns until)
+{
+    bench_forget(bench);
+    while (bench->now < until && bench_count(bench, OCTO_MESSAGE_TIMEOUT_NOW, 2) == 0) {
+        bench_forget(bench);
+        bench_ack(bench, 2, 1, bench_view(bench).last);
+        bench_timer(bench);
+        bench_settle(bench);
+    }
+    return bench->now;
+}
+
+Test(priority, the_higher_one_leads_after_ten_time_outs_in_a_row)
+{
+    struct bench *bench = leader();
+    const octo_time_ns timeout = bench->config.election_timeout_ns;
+
+    cr_assert(hands_over(bench, bench->now + 30 * timeout) != 0);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_TIMEOUT_NOW, 2), 0, "equals stay");
+    standing(bench, 2, 1, true);
+    octo_time_ns since = bench->now;
+    (void)hands_over(bench, since + 6 * timeout);
+    standing(bench, 2, 1, false); /* it cannot for a moment: the time begins anew */
+    bench_timer(bench);
+    standing(bench, 2, 1, true);
+    since = bench->now;
+    const octo_time_ns then = hands_over(bench, since + 30 * timeout);
+    cr_assert(then >= since + 10 * timeout, "after %u ms", (uint32_t)((then - since) / OCTO_MS));
+    cr_assert(then <= since + 11 * timeout, "after %u ms", (uint32_t)((then - since) / OCTO_MS));
+    cr_assert_eq(bench_mark(bench, OCTO_MARK_TRANSFER_PREFERRED), 1);
+    bench_free(bench);
+}

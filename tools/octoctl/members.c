@@ -1,0 +1,129 @@
+/* octoctl members. */
+#include "shim/transport/transport.h"
+#include "tools/octoctl/commands.h"
+#include "tools/octod/settings.h"
+
+#include <jansson.h>
+#include <string.h>
+
+#define ANSWER_BYTES (64u * 1024u)
+#define STATUS_MS    2000u
+
+static json_t *status_ask(const struct command *command, const char *directory)
+{
+    static uint8_t bytes[ANSWER_BYTES];
+    struct octo_buffer answer = {.bytes = bytes, .capacity = sizeof bytes};
+    char why[OCTO_SHIM_WHY_BYTES];
+
+    if (octo_shim_ask(directory, "status", STATUS_MS, &answer, why, sizeof why) != OCTO_ERR_OK) {
+        command_complain(command, "%s", why);
+        return NULL;
+    }
+    json_t *object = json_loads((const char *)bytes, JSON_REJECT_DUPLICATES, NULL);
+    if (object == NULL)
+        command_complain(command, "%s: the node's answer makes no sense", directory);
+    return object;
+}
+
+static const char *text_of(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+
+    return text != NULL ? text : "-";
+}
+
+static int show(const struct command *command, const char *directory)
+{
+    json_t *status = status_ask(command, directory);
+    const json_t *nodes = json_object_get(status, "nodes");
+
+    if (status == NULL)
+        return EXIT_FAILED;
+    printf("%4s  %-8s %12s  %s\n", "node", "member", "has", "address");
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const json_t *node = json_array_get(nodes, i);
+        const json_t *match = json_object_get(node, "match");
+        const json_int_t id = json_integer_value(json_object_get(node, "id"));
+        if (id == json_integer_value(json_object_get(status, "node")))
+            match = json_object_get(status, "durable");
+        printf("%4d  %-8s ", (int)id, text_of(node, "member"));
+        if (match != NULL)
+            printf("%12lld", (long long)json_integer_value(match));
+        else
+            printf("%12s", "-");
+        printf("  %s\n", text_of(node, "address"));
+    }
+    json_decref(status);
+    return EXIT_DONE;
+}
+
+/* words: the directory, "add", the address, the key's file, and that for clients or NULL. */
+static int add(const struct command *command, const char *const *words)
+{
+    struct octo_shim_node node = {.address = words[2], .client_address = words[4]};
+    char why[OCTO_SHIM_WHY_BYTES];
+    const enum octo_err err = octo_key_read(OCTO_KEY_PUBLIC, words[3], node.public_key, why)
+                                  ? octo_shim_add(words[0], &node, &node.id, why, sizeof why)
+                                  : OCTO_ERR_RANGE;
+
+    if (err != OCTO_ERR_OK) {
+        command_complain(command, "%s", why);
+        return err == OCTO_ERR_RANGE ? EXIT_USAGE : EXIT_FAILED;
+    }
+    printf("%s: node %u is a learner: octoctl init --joins on its machine, and start it\n",
+           words[0], node.id);
+    return EXIT_DONE;
+}
+
+static int change(const struct command *command, const char *directory,
+                  enum octo_members_change_kind kind, octo_node_id node)
+{
+    char why[OCTO_SHIM_WHY_BYTES];
+
+    if (octo_shim_change(directory, kind, node, why, sizeof why) != OCTO_ERR_OK) {
+        command_complain(command, "%s", why);
+        return EXIT_FAILED;
+    }
+    printf("%s: done\n", directory);
+    return EXIT_DONE;
+}
+
+int octoctl_members(int argc, char **argv)
+{
+    static const struct {
+        const char *verb;
+        enum octo_members_change_kind kind;
+    } changes[] = {{"promote", OCTO_MEMBERS_PROMOTE},
+                   {"demote", OCTO_MEMBERS_DEMOTE},
+                   {"remove", OCTO_MEMBERS_REMOVE}};
+    const struct command command = {
+        .name = "octoctl members",
+        .usage = "octoctl members DIR [add ADDRESS KEY [CLIENTS]|promote N|demote N|remove N]",
+        .about = "Shows who belongs to the cluster, or changes it while it serves. The leader is\n"
+                 "asked, which runs on this directory. 'add' makes a learner, which gets all data\n"
+                 "and does not vote: it listens for nodes at ADDRESS and for clients at CLIENTS,\n"
+                 "and KEY is the file of its public key. 'promote' has it vote when it has caught\n"
+                 "up. 'demote' makes a voter a learner, 'remove' ends a membership for good:\n"
+                 "numbers are not given again. Each returns when the change is done.\n",
+        .words_max = 5,
+    };
+    const char *words[5] = {NULL};
+    struct command_given given = {.words = words};
+    uint64_t node;
+    int result = EXIT_DONE;
+
+    if (!directories_parse(&command, argc, argv, NULL, &given, &result))
+        return result;
+    if (given.word_count == 1)
+        return show(&command, words[0]);
+    if (given.word_count >= 4 && strcmp(words[1], "add") == 0)
+        return add(&command, words);
+    for (uint32_t i = 0; given.word_count == 3 && i < sizeof changes / sizeof *changes; i++) {
+        if (strcmp(words[1], changes[i].verb) == 0 &&
+            command_number(words[2], 1, OCTO_NODES_MAX, &node))
+            return change(&command, words[0], changes[i].kind, (octo_node_id)node);
+    }
+    command_complain(&command, "wants 'add', an address and a key's file, or 'promote', 'demote' "
+                               "or 'remove' and a node; see --help");
+    return EXIT_USAGE;
+}

@@ -1,0 +1,87 @@
+/* octoctl transfer and campaign. */
+#include "tools/octoctl/commands.h"
+#include "tools/octod/settings.h"
+
+static bool node_parse(const struct command *command, const char *word, octo_node_id *node)
+{
+    uint64_t number;
+    char quoted[80];
+
+    if (!command_number(word, 1, OCTO_NODES_MAX, &number)) {
+        command_complain(command, "'%s' is no node: 1 to %u",
+                         command_quote(word, quoted, sizeof quoted), OCTO_NODES_MAX);
+        return false;
+    }
+    *node = (octo_node_id)number;
+    return true;
+}
+
+int octoctl_transfer(int argc, char **argv)
+{
+    const struct command command = {
+        .name = "octoctl transfer",
+        .usage = "octoctl transfer DIR [NODE]",
+        .about = "Has the node that runs on this directory hand over to another one, if it leads:\n"
+                 "to NODE, or to the one that can take over best. Clients wait for a moment; what\n"
+                 "they have asked for is not lost. Where that does not come about within an\n"
+                 "election time-out, the node leads on. Before a node is stopped, this spares\n"
+                 "clients the election that they would wait for.\n",
+        .words_max = 2,
+    };
+    const char *words[2];
+    struct command_given given = {.words = words};
+    char why[OCTO_SHIM_WHY_BYTES];
+    octo_node_id to = 0;
+    octo_node_id leader = 0;
+    int result = EXIT_DONE;
+
+    if (!directories_parse(&command, argc, argv, NULL, &given, &result))
+        return result;
+    if (given.word_count == 2 && !node_parse(&command, words[1], &to))
+        return EXIT_USAGE;
+    const enum octo_err err = octo_shim_transfer(words[0], to, &leader, why, sizeof why);
+    const bool is_so = err == OCTO_ERR_OK ||
+                       (leader != 0 && (to == 0 ? err == OCTO_ERR_NOT_LEADER : to == leader));
+    if (is_so) {
+        printf("%s: node %u leads\n", words[0], leader);
+        return EXIT_DONE;
+    }
+    if (err == OCTO_ERR_NOT_LEADER && leader != 0)
+        command_complain(&command, "%s: node %u leads: it has to be asked", words[0], leader);
+    else
+        command_complain(&command, "%s", why);
+    return EXIT_FAILED;
+}
+
+int octoctl_campaign(int argc, char **argv)
+{
+    const struct command command = {
+        .name = "octoctl campaign",
+        .usage = "octoctl campaign DIR",
+        .about =
+            "Has the node that runs on this directory stand for election at once, where no leader\n"
+            "has been heard for an election time-out. Where there is one, it has to hand over:\n"
+            "octoctl transfer.\n",
+        .words_max = 1,
+    };
+    const char *directory;
+    struct command_given given = {.words = &directory};
+    char why[OCTO_SHIM_WHY_BYTES];
+    octo_node_id leader = 0;
+    int result = EXIT_DONE;
+
+    if (!directories_parse(&command, argc, argv, NULL, &given, &result))
+        return result;
+    const enum octo_err err = octo_shim_campaign(directory, &leader, why, sizeof why);
+    if (err == OCTO_ERR_OK) {
+        printf("%s: the node %s\n", directory, leader == 0 ? "stands for election" : "leads");
+        return EXIT_DONE;
+    }
+    if (err == OCTO_ERR_NOT_LEADER && leader != 0)
+        command_complain(&command, "%s: node %u leads", directory, leader);
+    else if (err == OCTO_ERR_NOT_LEADER)
+        command_complain(&command, "%s: the next leader is being elected", directory);
+    else
+        command_complain(&command, "%s", why);
+    return EXIT_FAILED;
+}
