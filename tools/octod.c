@@ -1,6 +1,8 @@
 /* octod: a node of a cluster, serving Redis clients. */
 #include "tools/octod/settings.h"
 
+#include <malloc.h>
+
 static const char about[] =
     "Runs one node of a cluster that Redis clients use as if it were one server: any node takes "
     "any\n"
@@ -44,5 +46,10 @@ int main(int argc, char **argv)
     case COMMAND_REFUSED:
         return 2;
     }
+#ifdef M_ARENA_MAX
+    /* The disk's threads allocate seldom. glibc would give each a heap of its own when it first
+     * does, so that memory grows long after the start, as by a leak. */
+    (void)mallopt(M_ARENA_MAX, 1);
+#endif
     return octo_shim_run(&settings.options);
 }
