@@ -3,7 +3,7 @@ faulty = shared_library('faulty', 'faulty.c', c_args: strict + ['-D_GNU_SOURCE']
   dependencies: cc.find_library('dl', required: false),
   override_options: ['b_sanitize=none', 'b_lto=false', 'b_coverage=false'])
 
-# Less than a minute in all, as they run side by side: mostly they wait. `tools/check --long` goes on for
+# Less than a minute in all, three at a time: mostly they wait. `tools/check --long` goes on for
 # half an hour. The longest comes first.
 cluster_needs = [octod, octoctl, octo_load, octo_check, faulty]
 foreach name, args : {
