@@ -192,6 +192,40 @@ def crowded(rng, clients=64, count=2000, unknown=0.02):
     return "octo-history 1\n" + "\n".join(lines) + "\n"
 
 
+def jepsen_events(rng, functions, value, clients, count=300):
+    """(process, type, function, value) of clients of one key. Each operation is done at some time between its call and
+    its answer; a few writes are never answered, done or not. Returns what the key holds in the end, too."""
+    events, numbers, lost = [], itertools.count(1), itertools.count(clients)
+
+    def client(process):
+        nonlocal value
+        while (number := next(numbers)) <= count:
+            function = rng.choice(functions)
+            reads = function in ("read", "get")
+            mine = f"x {number} y" if function in ("put", "append") else rng.randrange(5)
+            asked = None if reads else [rng.randrange(5), mine] if function == "cas" else mine
+            events.append((process, "invoke", function, asked))
+            yield
+            unknown = not reads and rng.random() < 0.02
+            refused = function == "cas" and value != asked[0]
+            if not (reads or refused or unknown and rng.random() < 0.5):
+                value = value + mine if function == "append" else mine
+            answer = (process, "info" if unknown else "fail" if refused else "ok", function, value if reads else asked)
+            yield
+            events.append(answer)
+            process = next(lost) if unknown else process
+
+    running = [client(process) for process in range(clients)]
+    while running:
+        if next(one := rng.choice(running), "over") == "over":
+            running.remove(one)
+    return events, value
+
+
+def jepsen_text(events, line):
+    return "".join(line % (*event, json.dumps(value).replace("null", "nil").replace(",", "")) for *event, value in events)
+
+
 class OctoCheck(unittest.TestCase):
     def test_bad_usage_says_what_was_expected(self):
         for words, mention in BAD_USAGE:
@@ -279,6 +313,22 @@ class OctoCheck(unittest.TestCase):
             with self.subTest(seed):
                 text = crowded(random.Random(seed))
                 self.assertEqual(run("--steps=2000000", "-q", "-", data=text.encode()).returncode, 0)
+
+    def test_long_histories_of_jepsen_knossos_and_porcupine(self):
+        register = ("read", "write", "cas")
+        for whole, line, functions, initial, (old, new) in (
+                ("%s", "INFO  jepsen.util - %d\t:%s\t:%s\t%s\n", register, None, (7, 8)),
+                ("[%s]", " {:process %d, :type :%s, :f :%s, :value %s}\n", register, 0, (7, 8)),
+                ("%s", '{:process %d, :type :%s, :f :%s, :key "0", :value %s}\n', ("get", "put", "append"), "", "ab")):
+            read, write = functions[:2]
+            for seed in range(15):
+                events, last = jepsen_events(random.Random(seed), functions, initial, clients=1 + seed % 8)
+                for status, end in ((0, [(read, last)]), (1, [(write, old), (write, new), (read, old)])):
+                    with self.subTest(line=line, seed=seed, status=status):
+                        after = [(999, kind, function, None if (kind, function) == ("invoke", read) else value)
+                                 for function, value in end for kind in ("invoke", "ok")]
+                        done = run("-", data=(whole % jepsen_text(events + after, line)).encode())
+                        self.assertEqual(done.returncode, status, done.stdout.decode() + done.stderr.decode())
 
     def test_several_files(self):
         with tempfile.TemporaryDirectory() as folder:

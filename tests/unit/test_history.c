@@ -172,14 +172,18 @@ Test(history, places_of_appends_change_no_verdict)
 #define SCRATCH_BYTES (64u << 20)
 #define STEPS_MAX     20000000u
 
-/* The folder of recorded histories, beside this file's. */
+/* The folder of recorded histories: OCTO_HISTORIES, or the one beside this file's. */
 static const char *recorded(const char *name)
 {
     static char path[4096];
     const char *slash = strrchr(__FILE__, '/');
     const int folder = slash == NULL ? 0 : (int)(slash - __FILE__ + 1);
+    const char *given = getenv("OCTO_HISTORIES");
 
-    snprintf(path, sizeof path, "%.*s../histories/%s", folder, __FILE__, name);
+    if (given != NULL)
+        snprintf(path, sizeof path, "%s/%s", given, name);
+    else
+        snprintf(path, sizeof path, "%.*s../histories/%s", folder, __FILE__, name);
     return path;
 }
 
@@ -214,13 +218,14 @@ Test(history, recorded_ones_are_judged_as_is_known)
     cr_assert_not_null(verdicts, "%s cannot be read", recorded("VERDICTS"));
     while (fgets(line, sizeof line, verdicts) != NULL) {
         char name[128], model[64], initial[64], verdict[64];
-        if (line[0] == '#' ||
-            sscanf(line, "%127s %63s %63s %63s", name, model, initial, verdict) != 4)
+        if (line[0] == '#' || line[0] == '\n')
             continue;
+        cr_assert_eq(sscanf(line, "%127s %63s %63s %63s", name, model, initial, verdict), 4, "%s",
+                     line);
         recorded_check(name, NULL, strcmp(verdict, "ok") == 0);
         recorded_check(name, initial, strcmp(verdict, "ok") == 0);
         count++;
     }
     fclose(verdicts);
-    cr_assert_gt(count, 50);
+    cr_assert_gt(count, 0);
 }
