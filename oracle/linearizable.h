@@ -48,6 +48,7 @@ enum octo_history_kind {
 #define OCTO_APPEND_ANYWHERE 0u /* nothing */
 #define OCTO_APPEND_BEHIND   1u /* the register held `expected`, and it took effect */
 #define OCTO_APPEND_UNSEEN   2u /* no READ found what it made, and no CAS expected it */
+#define OCTO_APPEND_AMONG    3u /* as UNSEEN, unless the register held one of `among` */
 
 /* One operation. What certainly had no effect and tells nothing is left out by the caller. */
 struct octo_history_operation {
@@ -57,11 +58,17 @@ struct octo_history_operation {
                         * time, or never */
     uint64_t key;
     struct octo_history_value value;
-    struct octo_history_value expected; /* CAS, and APPEND if BEHIND */
-    uint8_t kind;                       /* enum octo_history_kind */
-    uint8_t outcomes;                   /* OCTO_OUTCOME_*; ANY if unknown */
-    uint8_t before;                     /* APPEND: OCTO_APPEND_* */
-    uint32_t length;                    /* APPEND: bytes after it, if known; 0: not */
+    union {
+        struct octo_history_value expected; /* CAS, and APPEND if BEHIND */
+        struct {
+            const struct octo_history_value *values;
+            uint64_t count;
+        } among; /* APPEND if AMONG; what one lists holds for all that append the same value */
+    };
+    uint8_t kind;     /* enum octo_history_kind */
+    uint8_t outcomes; /* OCTO_OUTCOME_*; ANY if unknown */
+    uint8_t before;   /* APPEND: OCTO_APPEND_* */
+    uint32_t length;  /* APPEND: bytes after it, if known; 0: not */
 };
 
 enum octo_linearizability {

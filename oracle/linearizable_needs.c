@@ -60,7 +60,8 @@ struct search_held search_needs_of(const struct search *search, struct octo_hist
     };
 
     if (search->merges && held.value == SEARCH_NONE && value->size != OCTO_HISTORY_ABSENT)
-        value->hash = SEARCH_UNKNOWN;
+        *value = (struct octo_history_value){.hash = SEARCH_UNKNOWN,
+                                             .size = search->needs_sizes ? value->size : 1};
     return held;
 }
 
@@ -157,7 +158,13 @@ static bool must_find(const struct octo_history_operation *operation,
     return false;
 }
 
-/* What a CAS expects is told from other values, whatever came of it. */
+static uint64_t among_count(const struct octo_history_operation *operation)
+{
+    return operation->before == OCTO_APPEND_AMONG ? operation->among.count : 0;
+}
+
+/* What a CAS expects is told from other values, whatever came of it; so is what an append may show
+ * behind. */
 static void finder_list(struct search *search, uint32_t number)
 {
     const struct octo_history_operation *operation = search->operations[number].history;
@@ -167,6 +174,8 @@ static void finder_list(struct search *search, uint32_t number)
         list_push(search, number, SEARCH_FINDS, need_add(search, value));
     if (operation->kind == OCTO_HISTORY_CAS)
         (void)need_add(search, operation->expected);
+    for (uint64_t i = 0; i < among_count(operation); i++)
+        (void)need_add(search, operation->among.values[i]);
 }
 
 /* By return. Of those with unknown outcomes, only appends that were seen must find something. */
@@ -225,6 +234,19 @@ static void makers_list(struct search *search)
     }
 }
 
+/* Notes what an append makes in each of the places where it may show. */
+static void among_note(struct search *search, const struct octo_history_operation *operation)
+{
+    for (uint64_t i = 0; i < among_count(operation); i++) {
+        const struct octo_history_value before = operation->among.values[i];
+        const uint32_t need = need_find(search, before.size == OCTO_HISTORY_ABSENT
+                                                    ? operation->value
+                                                    : octo_history_join(before, operation->value));
+        if (need != SEARCH_NONE)
+            search->needs[need].from_anywhere = true;
+    }
+}
+
 /* Notes what appends of which little is known may make: at least their own value's size. */
 static void appends_note(struct search *search)
 {
@@ -246,6 +268,8 @@ static void appends_note(struct search *search)
         const uint64_t least = need->value.hash == SEARCH_SIZE ? least_size : least_value;
         need->from_anywhere = need->value.size != OCTO_HISTORY_ABSENT && need->value.size >= least;
     }
+    for (uint32_t i = 0; i < search->count; i++)
+        among_note(search, search->operations[i].history);
 }
 
 /* ---- Who does the same ------------------------------------------------------------------------
@@ -270,7 +294,7 @@ static struct octo_history_operation effect_of(const struct search *search, uint
         effect.expected = octo_history_absent();
     if (effect.kind == OCTO_HISTORY_DELETE)
         effect.value = octo_history_absent();
-    else if (effect.before != OCTO_APPEND_BEHIND)
+    else if (effect.before != OCTO_APPEND_BEHIND && effect.before != OCTO_APPEND_AMONG)
         effect.value = known_value(search, effect.value);
     return effect;
 }
@@ -333,14 +357,15 @@ bool search_is_first(const struct search *search, uint32_t operation, uint64_t b
 /* ---- Together -------------------------------------------------------------------------------- */
 
 /* How many needs there are at most. Notes whether all values can be told apart that must be. */
-static uint32_t needs_count(struct search *search)
+static uint64_t needs_count(struct search *search)
 {
-    uint32_t count = 0;
+    uint64_t count = 0;
 
     search->merges = true;
     for (uint32_t i = 0; i < search->count; i++) {
         const struct octo_history_operation *operation = search->operations[i].history;
         count += operation->kind == OCTO_HISTORY_CAS ? 2 : operation->kind != OCTO_HISTORY_WRITE;
+        count += among_count(operation);
         if (is_append(operation) && operation->before == OCTO_APPEND_ANYWHERE)
             search->merges = false;
     }
@@ -349,9 +374,11 @@ static uint32_t needs_count(struct search *search)
 
 bool search_needs_make(struct search *search, const uint32_t *returns)
 {
-    const uint32_t most = needs_count(search);
+    const uint64_t most = needs_count(search);
     uint32_t slots = SLOTS_MIN;
 
+    if (most > UINT32_MAX / 4)
+        return false;
     while (slots < 2 * octo_max_u64(most, search->count))
         slots *= 2;
     search->need_count = 0;

@@ -11,7 +11,7 @@ struct search_need {
     struct octo_history_value value; /* hash: SEARCH_SIZE if only the size matters */
     uint32_t finder;    /* of those that must find it, the one that returns first, or SEARCH_NONE */
     uint32_t maker;     /* of those that can make it, the one called first */
-    bool from_anywhere; /* an append that nothing is known of may make it, too */
+    bool from_anywhere; /* an append whose place is not known may make it, too */
 };
 
 /* Hashes that no value has. */
@@ -132,7 +132,7 @@ bool search_apply(const struct octo_history_operation *operation, struct octo_hi
 bool search_needs_make(struct search *search, const uint32_t *returns);
 
 /* search_needs_of are the needs that a register with this value meets. A value that no operation
- * can tell from others of its size becomes SEARCH_UNKNOWN. */
+ * can tell from others of its size becomes SEARCH_UNKNOWN, and where no size matters, of size 1. */
 struct search_held search_needs_of(const struct search *search, struct octo_history_value *value);
 
 /* search_is_first: whether no other operation with the same effect, called before bound, returns

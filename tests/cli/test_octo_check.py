@@ -52,6 +52,8 @@ REGISTER = """{:process 0, :type :invoke, :f :write, :value 1}
 
 # What it is, the text, the exit status, what the output mentions.
 HISTORIES = [
+    ("an append to the empty string", "octo-history 1\n1 1 2 set k % = ok\n1 3 4 append k a = 1\n1 5 6 get k = a\n", 0,
+     "linearizable"),
     ("octo's own", OCTO, 0, "kv, 13 operations"),
     ("octo's own, in any order", "\n".join([OCTO.split("\n")[0], *reversed(OCTO.split("\n")[1:])]), 0, ""),
     ("a failed write that was seen", OCTO + "1 100 110 get k = never\n", 1, "only in line 11, and that failed"),
@@ -202,7 +204,7 @@ def jepsen_events(rng, functions, value, clients, count=300):
         while (number := next(numbers)) <= count:
             function = rng.choice(functions)
             reads = function in ("read", "get")
-            mine = f"x {number} y" if function in ("put", "append") else rng.randrange(5)
+            mine = f"x {number % 200} y" if function in ("put", "append") else rng.randrange(5)
             asked = None if reads else [rng.randrange(5), mine] if function == "cas" else mine
             events.append((process, "invoke", function, asked))
             yield
@@ -301,8 +303,8 @@ class OctoCheck(unittest.TestCase):
         self.assertEqual(run("--format", "log", "-", data=failed).returncode, 2)
 
     def test_without_steps_it_is_undecided(self):
-        text = "octo-history 1\n" + "".join(f"{i} {i} {1000 + i} set k {i} = ok\n" for i in range(1, 30))
-        text += "99 2000 2001 get k = nobody\n"
+        text = "octo-history 1\n" + "".join(f"{i} {i} {1000 + i} set k {i} = ok\n" for i in range(1, 300))
+        text += "999 2000 2001 get k = nobody\n"
         done = run("--steps", "100", "-", data=text.encode())
         self.assertEqual(done.returncode, 4)
         self.assertIn("--steps", done.stdout.decode())
@@ -329,6 +331,15 @@ class OctoCheck(unittest.TestCase):
                                  for function, value in end for kind in ("invoke", "ok")]
                         done = run("-", data=(whole % jepsen_text(events + after, line)).encode())
                         self.assertEqual(done.returncode, status, done.stdout.decode() + done.stderr.decode())
+
+    def test_values_that_come_again_among_many_clients_are_decided(self):
+        line = '{:process %d, :type :%s, :f :%s, :key "0", :value %s}\n'
+        for seed in range(5):
+            events, last = jepsen_events(random.Random(seed), ["get", "append"] * 5 + ["put"], "", clients=16)
+            for status, seen in ((0, last), (1, last + "garbled")):
+                with self.subTest(seed=seed, status=status):
+                    text = jepsen_text(events + [(999, "invoke", "get", None), (999, "ok", "get", seen)], line)
+                    self.assertEqual(run("--steps=5000000", "-q", "-", data=text.encode()).returncode, status)
 
     def test_several_files(self):
         with tempfile.TemporaryDirectory() as folder:

@@ -128,29 +128,94 @@ static void history_draw(uint64_t *seed, FILE *file)
     }
 }
 
+/* One of several ways to write the same bytes. */
+static void word_draw(uint64_t *seed, FILE *file, const char *bytes)
+{
+    if (bytes == NULL || bytes[0] == '\0') {
+        fputs(bytes == NULL ? " -" : " %", file);
+        return;
+    }
+    fputc(' ', file);
+    for (; *bytes != '\0'; bytes++)
+        fprintf(file, draw_below(seed, 8) == 0 ? "%%%02X" : "%c", *bytes);
+}
+
+/* The same with few values, which come again; the empty one is among them. */
+static void repeats_draw(uint64_t *seed, FILE *file)
+{
+    static const char *const values[] = {"a", "b", "cc", "d", "", "ab", "ba", "aa", "acc", "az"};
+    char held[DRAWN_MAX * 4] = "";
+    bool present = false;
+
+    fputs("octo-history 1\n", file);
+    for (uint32_t i = 0; i < DRAWN_MAX; i++) {
+        const char verb = "gggsaaaacd"[draw_below(seed, 10)];
+        const char *value = values[draw_below(seed, verb == 'a' ? 4 : 5)];
+        const char *other = values[draw_below(seed, 10)];
+        const bool unknown = verb != 'g' && draw_below(seed, 6) == 0;
+        const bool refused = verb == 'c' && (!present || strcmp(held, other) != 0);
+        char answer[24];
+        fprintf(file, "%u %u ", i, 40 + 10 * i - draw_below(seed, 40));
+        fprintf(file, unknown ? "- " : "%u ", 45 + 10 * i + draw_below(seed, 40));
+        if (verb == 'g') {
+            fputs("get k =", file);
+            word_draw(seed, file, draw_below(seed, 6) == 0 ? other : present ? held : NULL);
+            fputc('\n', file);
+            continue;
+        }
+        fputs(verb == 'a'   ? "append k"
+              : verb == 's' ? "set k"
+              : verb == 'c' ? "cas k"
+                            : "del k",
+              file);
+        if (verb == 'c')
+            word_draw(seed, file, other);
+        if (verb != 'd')
+            word_draw(seed, file, value);
+        snprintf(answer, sizeof answer, "%zu",
+                 verb == 'd' ? present : strlen(held) + strlen(value));
+        fprintf(file, " = %s\n",
+                unknown                      ? "?"
+                : refused                    ? "no"
+                : verb == 'a' || verb == 'd' ? answer
+                                             : "ok");
+        if (refused || (unknown && draw_below(seed, 2) == 0))
+            continue;
+        if (verb != 'a')
+            held[0] = '\0';
+        present = verb != 'd';
+        if (present)
+            strcat(held, value);
+    }
+}
+
 /* What reads tell of the places of appends makes a search short, and changes no verdict. */
 Test(history, places_of_appends_change_no_verdict)
 {
     const struct history_options options = {.initial = NULL};
     uint32_t counts[3] = {0};
     uint32_t placed = 0;
+    uint32_t among = 0;
     struct octo_arena scratch;
 
     octo_arena_init(&scratch, aligned_alloc(4096, 1u << 20), 1u << 20);
-    for (uint64_t round = 0; round < 20000; round++) {
+    for (uint64_t round = 0; round < 60000; round++) {
         uint64_t seed = round;
         struct history history = {.text = NULL};
         struct history_judgement with, without;
         char *text = NULL;
         size_t size = 0;
         FILE *file = open_memstream(&text, &size);
-        history_draw(&seed, file);
+        (round < 20000 ? history_draw : repeats_draw)(&seed, file);
         fclose(file);
         cr_assert(history_take(&history, text, size));
         cr_assert(history_parse(&history, &options), "%s: %s", history.text, history.error);
+        for (uint32_t i = 0; round >= 40000 && i < history.count; i++)
+            history.operations[i].length = 0; /* as other formats have it */
         cr_assert(history_judge(&history, scratch, 100000, &with));
         for (uint32_t i = 0; i < history.count; i++) {
             placed += history.operations[i].before == OCTO_APPEND_BEHIND;
+            among += history.operations[i].before == OCTO_APPEND_AMONG;
             history.operations[i].before = OCTO_APPEND_ANYWHERE;
         }
         cr_assert(history_judge(&history, scratch, 100000, &without));
@@ -164,6 +229,7 @@ Test(history, places_of_appends_change_no_verdict)
     cr_assert_gt(counts[0], 2000, "%u are linearizable", counts[0]);
     cr_assert_gt(counts[1], 2000, "%u are not", counts[1]);
     cr_assert_gt(placed, 5000, "%u appends have a place", placed);
+    cr_assert_gt(among, 5000, "%u appends have several", among);
     free(scratch.base);
 }
 

@@ -1,7 +1,7 @@
 /* Values that were read, taken apart into what was written and appended.
  *
- * No value that was written to the key may be the beginning of another: then there is one way only
- * to take a longer one apart.
+ * No value that was written to the key may be the beginning of a longer one: then there is one way
+ * only to take a value apart.
  */
 #include "tools/history/appends.h"
 #include "tools/history/reader.h"
@@ -9,21 +9,32 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* One operation, and what it writes, as it stands in the file. */
+/* One operation, and what it writes. */
 struct token {
     const char *at;
     uint32_t size;
     uint32_t operation;
 };
 
+/* A token stands behind `before` in a value that was found, or else only expected. */
+struct sighting {
+    struct octo_history_value before;
+    uint32_t token; /* the last of those with its text */
+    bool found;
+};
+
 /* The operations of one key. */
 struct placing {
     struct history *history;
+    char *unescaped; /* as long as the text: a word with escapes has its bytes at its offset */
     const uint32_t *operations;
     uint32_t count;
     struct token *tokens; /* sorted */
     uint32_t token_count;
-    bool has_empty; /* the empty string was written, too */
+    bool may_be_empty, may_be_absent;
+
+    struct sighting *sightings;
+    size_t sighting_count, sighting_capacity;
 
     /* The value that was taken apart last, and what it stands for. */
     const char *at;
@@ -53,13 +64,21 @@ static int by_text(const void *a, const void *b)
     return compare(one->at, one->size, other->at, other->size);
 }
 
-static struct token token_make(const struct history *history, struct history_slice word,
+static bool has_bytes(struct octo_history_value value)
+{
+    return value.size != 0 && value.size != OCTO_HISTORY_ABSENT;
+}
+
+/* The bytes of a word that has some. */
+static struct token token_make(const struct placing *placing, struct history_slice word,
                                uint32_t operation)
 {
-    struct token token = {history->text + word.at, word.size, operation};
+    struct token token = {placing->history->text + word.at, word.size, operation};
 
-    if (history->format == HISTORY_FORMAT_OCTO) {
-        token.size = history_is(history, word, "%") ? 0 : token.size;
+    if (placing->history->format == HISTORY_FORMAT_OCTO) {
+        if (memchr(token.at, '%', token.size) != NULL &&
+            history_unescape(token.at, word.size, placing->unescaped + word.at, &token.size))
+            token.at = placing->unescaped + word.at;
     } else if (word.size >= 2 && token.at[0] == '"') {
         token.at++;
         token.size -= 2;
@@ -73,24 +92,29 @@ static bool tokens_make(struct placing *placing)
     const struct history *history = placing->history;
 
     placing->token_count = 0;
-    placing->has_empty = false;
+    placing->may_be_empty = history->initials[0].value.size == 0;
+    placing->may_be_absent = !placing->may_be_empty;
     for (uint32_t i = 0; i < placing->count; i++) {
         const uint32_t number = placing->operations[i];
         const struct octo_history_operation *operation = &history->operations[number];
-        if (operation->kind == OCTO_HISTORY_READ || operation->kind == OCTO_HISTORY_DELETE)
+        if (operation->kind == OCTO_HISTORY_READ)
             continue;
-        const struct token token = token_make(history, history->sources[number].value, number);
-        if (token.size == 0 && operation->kind == OCTO_HISTORY_APPEND)
+        if (operation->kind == OCTO_HISTORY_APPEND && !has_bytes(operation->value))
             return false;
-        placing->has_empty = placing->has_empty || token.size == 0;
-        if (token.size > 0)
-            placing->tokens[placing->token_count++] = token;
+        if (operation->kind == OCTO_HISTORY_DELETE || operation->value.size == OCTO_HISTORY_ABSENT)
+            placing->may_be_absent = true;
+        else if (operation->value.size == 0)
+            placing->may_be_empty = true;
+        else
+            placing->tokens[placing->token_count++] =
+                token_make(placing, history->sources[number].value, number);
     }
     qsort(placing->tokens, placing->token_count, sizeof *placing->tokens, by_text);
     for (uint32_t i = 1; i < placing->token_count; i++) {
         const struct token *before = &placing->tokens[i - 1];
         const struct token *token = &placing->tokens[i];
-        if (begins_with(token->at, token->size, before->at, before->size))
+        if (token->size > before->size &&
+            begins_with(token->at, token->size, before->at, before->size))
             return false;
     }
     return true;
@@ -119,104 +143,180 @@ static const struct token *token_find(const struct placing *placing, const char 
 
 /* ---- What was found -------------------------------------------------------------------------- */
 
-/* The next token of the value that is being taken apart. False: it cannot stand there. */
-static bool token_take(struct placing *placing, const struct token *token)
+static int by_place(const void *a, const void *b)
 {
-    struct octo_history_operation *operation = &placing->history->operations[token->operation];
+    const struct sighting *one = a;
+    const struct sighting *other = b;
+
+    if (one->token != other->token)
+        return one->token < other->token ? -1 : 1;
+    if (one->before.size != other->before.size)
+        return one->before.size < other->before.size ? -1 : 1;
+    return (one->before.hash > other->before.hash) - (one->before.hash < other->before.hash);
+}
+
+/* Sorts them, and keeps each once. */
+static void sightings_sort(struct placing *placing)
+{
+    struct sighting *all = placing->sightings;
+    size_t kept = 0;
+
+    if (placing->sighting_count == 0)
+        return;
+    qsort(all, placing->sighting_count, sizeof *all, by_place);
+    for (size_t i = 1; i < placing->sighting_count; i++) {
+        if (by_place(&all[kept], &all[i]) == 0)
+            all[kept].found = all[kept].found || all[i].found;
+        else
+            all[++kept] = all[i];
+    }
+    placing->sighting_count = kept + 1;
+}
+
+/* From here on, false means that there is no memory. */
+static bool sighting_add(struct placing *placing, uint32_t token, struct octo_history_value before,
+                         bool found)
+{
+    if (placing->sighting_count == placing->sighting_capacity) {
+        sightings_sort(placing);
+        const size_t capacity = 2 * (placing->sighting_count + placing->count);
+        struct sighting *more = realloc(placing->sightings, capacity * sizeof *more);
+        if (more == NULL)
+            return false;
+        placing->sightings = more;
+        placing->sighting_capacity = capacity;
+    }
+    placing->sightings[placing->sighting_count++] = (struct sighting){before, token, found};
+    return true;
+}
+
+/* The next token of the value that is being taken apart. */
+static bool token_take(struct placing *placing, const struct token *token, bool found)
+{
+    const uint32_t number = (uint32_t)(token - placing->tokens);
+    const struct octo_history_value value = placing->history->operations[token->operation].value;
+    const struct octo_history_value before = placing->value;
     const bool first = placing->size == 0;
 
     placing->size += token->size;
-    if (operation->kind != OCTO_HISTORY_APPEND) {
-        placing->value = operation->value;
-        return first;
-    }
-    if (!first || !placing->has_empty || placing->history->format != HISTORY_FORMAT_OCTO) {
-        operation->before = OCTO_APPEND_BEHIND;
-        operation->expected = placing->value;
-    }
-    placing->value = placing->value.size == OCTO_HISTORY_ABSENT
-                         ? operation->value
-                         : octo_history_join(placing->value, operation->value);
-    return true;
+    placing->value = first ? value : octo_history_join(before, value);
+    if (!first)
+        return sighting_add(placing, number, before, found);
+    return (!placing->may_be_empty ||
+            sighting_add(placing, number, octo_history_value("", 0), found)) &&
+           (!placing->may_be_absent || sighting_add(placing, number, octo_history_absent(), found));
 }
 
-/* Takes a value apart that was found. False: nobody can have made it. */
-static bool value_take(struct placing *placing, struct token found)
+/* Takes a value apart, as far as anybody can have made it. */
+static bool value_take(struct placing *placing, struct token text, bool found)
 {
-    if (begins_with(placing->at, placing->size, found.at, found.size))
+    if (begins_with(placing->at, placing->size, text.at, text.size))
         return true; /* that much is known */
-    if (placing->size == 0 || !begins_with(found.at, found.size, placing->at, placing->size)) {
+    if (!begins_with(text.at, text.size, placing->at, placing->size))
         placing->size = 0;
-        placing->value = placing->history->initials[0].value;
-    }
-    placing->at = found.at;
-    while (placing->size < found.size) {
+    placing->at = text.at;
+    while (placing->size < text.size) {
         const struct token *token =
-            token_find(placing, found.at + placing->size, found.size - placing->size);
-        if (token == NULL || !token_take(placing, token))
-            return false;
-    }
-    return true;
-}
-
-/* Whether a value that a CAS did not find, or may not have found, can only be what is known of it:
- * if appends made it, then ones whose places are known. */
-static bool is_known(const struct placing *placing, struct token expected)
-{
-    for (uint32_t at = 0; at < expected.size;) {
-        const struct token *token = token_find(placing, expected.at + at, expected.size - at);
+            token_find(placing, text.at + placing->size, text.size - placing->size);
         if (token == NULL)
-            return true; /* nobody can make it */
-        const struct octo_history_operation *operation =
-            &placing->history->operations[token->operation];
-        if (operation->kind == OCTO_HISTORY_APPEND && operation->before != OCTO_APPEND_BEHIND)
+            break;
+        if (!token_take(placing, token, found))
             return false;
-        at += token->size;
     }
     return true;
 }
 
-static bool all_known(const struct placing *placing)
+/* All that was found, or else all that a CAS expected and may not have found. */
+static bool values_take(struct placing *placing, bool found)
 {
     const struct history *history = placing->history;
 
-    for (uint32_t i = 0; i < placing->count; i++) {
-        const uint32_t number = placing->operations[i];
-        if (history->operations[number].kind == OCTO_HISTORY_CAS &&
-            !is_known(placing, token_make(history, history->sources[number].expected, 0)))
-            return false;
-    }
-    return true;
-}
-
-static void key_place(struct placing *placing)
-{
-    struct history *history = placing->history;
-
-    placing->at = "";
-    placing->size = 0;
-    if (!tokens_make(placing))
-        return;
     for (uint32_t i = 0; i < placing->count; i++) {
         const uint32_t number = placing->operations[i];
         const struct octo_history_operation *operation = &history->operations[number];
         const struct history_source *source = &history->sources[number];
         const bool is_cas = operation->kind == OCTO_HISTORY_CAS;
         if ((operation->kind != OCTO_HISTORY_READ && !is_cas) ||
-            operation->outcomes != OCTO_OUTCOME_OK)
+            (operation->outcomes == OCTO_OUTCOME_OK) != found ||
+            !has_bytes(is_cas ? operation->expected : operation->value))
             continue;
-        if ((is_cas ? operation->expected.size : operation->value.size) == OCTO_HISTORY_ABSENT)
-            continue;
-        if (!value_take(placing, token_make(history, is_cas ? source->expected : source->value, 0)))
-            return;
+        const struct history_slice word = is_cas ? source->expected : source->value;
+        if (!value_take(placing, token_make(placing, word, number), found))
+            return false;
     }
-    if (!all_known(placing))
-        return;
-    for (uint32_t i = 0; i < placing->count; i++) {
-        struct octo_history_operation *operation = &history->operations[placing->operations[i]];
-        if (operation->kind == OCTO_HISTORY_APPEND && operation->before == OCTO_APPEND_ANYWHERE)
+    return true;
+}
+
+/* ---- Where they stand ------------------------------------------------------------------------ */
+
+static bool among_make(struct history *history, struct octo_history_operation *operation,
+                       const struct sighting *sightings, size_t count)
+{
+    struct history_places *places = malloc(sizeof *places + count * sizeof *places->values);
+
+    if (places == NULL)
+        return false;
+    places->next = history->places;
+    history->places = places;
+    for (size_t i = 0; i < count; i++)
+        places->values[i] = sightings[i].before;
+    operation->among.values = places->values;
+    operation->among.count = count;
+    return true;
+}
+
+/* Tokens `first` to `last` have the same text, and sightings `begin` to before `end` are its. */
+static bool text_place(struct placing *placing, uint32_t first, uint32_t last, size_t begin,
+                       size_t end)
+{
+    bool listed = false;
+
+    for (uint32_t i = first; i <= last; i++) {
+        struct octo_history_operation *operation =
+            &placing->history->operations[placing->tokens[i].operation];
+        if (operation->kind != OCTO_HISTORY_APPEND)
+            continue;
+        if (begin == end) {
             operation->before = OCTO_APPEND_UNSEEN;
+        } else if (first == last && end == begin + 1 && placing->sightings[begin].found) {
+            operation->before = OCTO_APPEND_BEHIND;
+            operation->expected = placing->sightings[begin].before;
+        } else {
+            operation->before = OCTO_APPEND_AMONG;
+            operation->among.count = 0;
+            if (!listed &&
+                !among_make(placing->history, operation, &placing->sightings[begin], end - begin))
+                return false;
+            listed = true;
+        }
     }
+    return true;
+}
+
+static bool key_place(struct placing *placing)
+{
+    const struct token *tokens = placing->tokens;
+    size_t end = 0;
+
+    placing->at = "";
+    placing->size = 0;
+    placing->sighting_count = 0;
+    if (!tokens_make(placing))
+        return true;
+    if (!values_take(placing, true) || !values_take(placing, false))
+        return false;
+    sightings_sort(placing);
+    for (uint32_t first = 0, last = 0; last < placing->token_count; last++) {
+        if (last + 1 < placing->token_count && by_text(&tokens[last], &tokens[last + 1]) == 0)
+            continue;
+        const size_t begin = end;
+        while (end < placing->sighting_count && placing->sightings[end].token == last)
+            end++;
+        if (!text_place(placing, first, last, begin, end))
+            return false;
+        first = last + 1;
+    }
+    return true;
 }
 
 /* ---- All keys -------------------------------------------------------------------------------- */
@@ -245,41 +345,43 @@ static bool has_append(const struct history *history, const uint32_t *operations
     return false;
 }
 
-static void keys_place(struct history *history, struct place *places, uint32_t *operations,
-                       struct token *tokens)
+static bool keys_place(struct placing *placing, struct place *places, uint32_t *operations)
 {
+    const struct history *history = placing->history;
+
     for (uint32_t i = 0; i < history->count; i++)
         places[i] = (struct place){history->operations[i].key, i};
     qsort(places, history->count, sizeof *places, by_key);
     for (uint32_t begin = 0, end; begin < history->count; begin = end) {
         for (end = begin; end < history->count && places[end].key == places[begin].key; end++)
             operations[end] = places[end].operation;
-        struct placing placing = {.history = history,
-                                  .operations = operations + begin,
-                                  .count = end - begin,
-                                  .tokens = tokens};
-        if (has_append(history, placing.operations, placing.count))
-            key_place(&placing);
+        placing->operations = operations + begin;
+        placing->count = end - begin;
+        if (has_append(history, placing->operations, placing->count) && !key_place(placing))
+            return false;
     }
+    return true;
 }
 
 bool appends_place(struct history *history)
 {
-    const struct octo_history_value initial = history->initials[0].value;
     bool any = false;
 
     for (uint32_t i = 0; i < history->count && !any; i++)
         any = history->operations[i].kind == OCTO_HISTORY_APPEND;
-    if (!any || (initial.size != 0 && initial.size != OCTO_HISTORY_ABSENT))
+    if (!any || history->initial_count != 1 || has_bytes(history->initials[0].value))
         return true;
     struct place *places = malloc(history->count * sizeof *places);
     uint32_t *operations = malloc(history->count * sizeof *operations);
-    struct token *tokens = malloc(history->count * sizeof *tokens);
-    const bool good = places != NULL && operations != NULL && tokens != NULL;
-    if (good)
-        keys_place(history, places, operations, tokens);
+    struct placing placing = {.history = history,
+                              .unescaped = malloc(history->size),
+                              .tokens = malloc(history->count * sizeof *placing.tokens)};
+    const bool good = places != NULL && operations != NULL && placing.unescaped != NULL &&
+                      placing.tokens != NULL && keys_place(&placing, places, operations);
     free(places);
     free(operations);
-    free(tokens);
+    free(placing.unescaped);
+    free(placing.tokens);
+    free(placing.sightings);
     return good;
 }

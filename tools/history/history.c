@@ -29,6 +29,11 @@ struct octo_history_operation *history_add(struct history *history, struct histo
 
 void history_free(struct history *history)
 {
+    while (history->places != NULL) {
+        struct history_places *next = history->places->next;
+        free(history->places);
+        history->places = next;
+    }
     free(history->text);
     free(history->operations);
     free(history->sources);

@@ -63,6 +63,12 @@ struct history_initial {
     const char *text; /* as the format writes it; NULL: nothing. The options', or a constant */
 };
 
+/* What `among` of an operation points to. */
+struct history_places {
+    struct history_places *next;
+    struct octo_history_value values[];
+};
+
 #define HISTORY_ERROR_BYTES 320u
 
 struct history {
@@ -82,6 +88,7 @@ struct history {
     char error[HISTORY_ERROR_BYTES];
 
     uint32_t capacity; /* of the arrays */
+    struct history_places *places;
 };
 
 #define HISTORY_BYTES_MAX (UINT32_MAX - 1)

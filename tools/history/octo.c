@@ -72,6 +72,23 @@ static int nibble(char digit)
     return digit >= 'a' && digit <= 'f' ? digit - 'a' + 10 : -1;
 }
 
+bool history_unescape(const char *word, uint32_t size, char *bytes, uint32_t *count)
+{
+    *count = 0;
+    for (uint32_t i = 0; i < size; i++) {
+        char byte = word[i];
+        if (byte == '%') {
+            if (size - i < 3 || nibble(word[i + 1]) < 0 || nibble(word[i + 2]) < 0)
+                return false;
+            byte = (char)(16 * nibble(word[i + 1]) + nibble(word[i + 2]));
+            i += 2;
+        }
+        bytes[*count] = byte;
+        (*count)++;
+    }
+    return true;
+}
+
 /* The bytes that a word stands for. False: a % that no two digits follow. */
 static bool bytes_read(struct reading *reading, const char *word, uint32_t size, const char **bytes,
                        uint32_t *count)
@@ -91,18 +108,7 @@ static bool bytes_read(struct reading *reading, const char *word, uint32_t size,
     *count = 0;
     if (size == 1)
         return true; /* the empty string */
-    for (uint32_t i = 0; i < size; i++) {
-        char byte = word[i];
-        if (byte == '%') {
-            if (size - i < 3 || nibble(word[i + 1]) < 0 || nibble(word[i + 2]) < 0)
-                return false;
-            byte = (char)(16 * nibble(word[i + 1]) + nibble(word[i + 2]));
-            i += 2;
-        }
-        reading->bytes[*count] = byte;
-        (*count)++;
-    }
-    return true;
+    return history_unescape(word, size, reading->bytes, count);
 }
 
 static bool value_read(struct reading *reading, const char *word, uint32_t size,

@@ -20,6 +20,10 @@ bool history_is(const struct history *history, struct history_slice slice, const
  * memory, and history->error says so. */
 struct octo_history_operation *history_add(struct history *history, struct history_source **source);
 
+/* history_unescape writes the bytes that a word of Octo's own format stands for, *count of them and
+ * no more than size. False: a % without two hexadecimal digits. */
+bool history_unescape(const char *word, uint32_t size, char *bytes, uint32_t *count);
+
 /* One reader a format. They add operations in any order. One without any outcome is left out: it
  * failed, or tells nothing. */
 bool history_parse_octo(struct history *history, const struct history_options *options);
