@@ -9,6 +9,7 @@ void octo_raft_pre_campaign(struct octo_raft *raft, struct octo_step *step)
     const octo_term term = octo_raft_term(raft) + 1;
 
     octo_raft_role_set(raft, step, OCTO_ROLE_PRE_CANDIDATE, 0);
+    raft->too_soon = false;
     raft->grants = 0;
     octo_raft_election_reset(raft, step);
     if (octo_raft_tally(raft, step, raft->config->node_id, term, true)) {
@@ -52,6 +53,17 @@ void octo_raft_pre_vote_request(struct octo_raft *raft, struct octo_step *step,
     octo_raft_reply(raft, step, &response, message->from);
 }
 
+/* Who has led this term has its longest log, and has been silent for a time-out before it asks. If
+ * it is refused, that time is not over for the other one: its own clock runs away. It would ask
+ * again and again, and so be the first when the time is over, each time. */
+static void refusal_count(struct octo_raft *raft, octo_term term)
+{
+    if (raft->too_soon || term == 0 || term != raft->led || term != octo_raft_term(raft))
+        return;
+    raft->too_soon = true;
+    raft->in_vain++;
+}
+
 void octo_raft_pre_vote_response(struct octo_raft *raft, struct octo_step *step,
                                  const struct octo_message *message)
 {
@@ -68,6 +80,8 @@ void octo_raft_pre_vote_response(struct octo_raft *raft, struct octo_step *step,
         octo_step_mark(step, OCTO_MARK_STALE_MESSAGE);
         return;
     }
+    if (!granted)
+        refusal_count(raft, message->term);
     if (octo_raft_tally(raft, step, message->from, message->term, granted))
         octo_raft_campaign(raft, step);
 }

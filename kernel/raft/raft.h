@@ -156,6 +156,8 @@ struct octo_raft {
     uint32_t grants;           /* candidates: bit id = a (pre-)vote of this round */
     uint32_t yields;           /* elections in a row that were left to nodes with better disks */
     uint32_t in_vain;          /* campaigns and lost leads since anything was committed */
+    octo_term led;             /* the last term that it has led since its boot; 0: none */
+    bool too_soon;             /* PRE_CANDIDATE: this round was counted in in_vain */
     bool requests_unsent;      /* CANDIDATE: its vote for itself is not saved yet */
     bool handed;               /* CANDIDATE: the leader itself had it stand */
     enum octo_cause cause;     /* why it stood last */
