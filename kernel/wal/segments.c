@@ -164,14 +164,48 @@ void octo_wal_segments_begin(struct octo_wal *wal, uint32_t last, bool whole)
 
 /* ---- In use ---------------------------------------------------------------------------------- */
 
-bool octo_wal_segments_kept(const struct octo_wal *wal)
-{
-    return wal->segments.kept && wal->segments.live > wal->config.segments_max;
-}
-
 static uint32_t spares(const struct wal_segments *segments)
 {
     return segments->count - segments->live;
+}
+
+/* Whether the no-op of a leader is among the entries that wait to be written. */
+static bool noop_waits(const struct octo_wal *wal)
+{
+    struct octo_entry entry;
+
+    for (octo_index i = wal->flush.submitted_index + 1; octo_log_entry(&wal->log, i, &entry); i++)
+        if (entry.kind == OCTO_ENTRY_NOOP)
+            return true;
+    return false;
+}
+
+/* Where entries end in the segment that is written to. If it is the last one of a full disk, a
+ * marker or a boot has begun it, and all but a quarter is for their like. */
+static uint32_t entries_end(const struct wal_segments *segments)
+{
+    const uint32_t bytes = segments->items[segments->live - 1].bytes;
+
+    return segments->no_space && spares(segments) == 0 ? bytes / 4 : bytes;
+}
+
+/* Reads wait for the no-op of a new leader, so it goes beyond that end. Entries before it are taken
+ * along in the first half only: a leader with more room has ever more of them. */
+static bool noop_passes(const struct octo_wal *wal)
+{
+    struct octo_entry next;
+
+    if (wal->flush.append_offset < 2 * entries_end(&wal->segments))
+        return noop_waits(wal);
+    return octo_log_entry(&wal->log, wal->flush.submitted_index + 1, &next) &&
+           next.kind == OCTO_ENTRY_NOOP;
+}
+
+bool octo_wal_segments_kept(const struct octo_wal *wal)
+{
+    if (wal->flush.append_offset > entries_end(&wal->segments) && !noop_passes(wal))
+        return true;
+    return wal->segments.kept && wal->segments.live > wal->config.segments_max;
 }
 
 bool octo_wal_segments_roll(struct octo_wal *wal, struct octo_step *step, uint32_t bytes,
@@ -229,8 +263,9 @@ uint64_t octo_wal_segments_room(const struct octo_wal *wal)
     const uint32_t end = (uint32_t)octo_min_u64(segments->count, wal->config.segments_max);
     uint64_t room = 0;
 
-    if (segments->live > 0 && !octo_wal_segments_kept(wal))
-        room = segments->items[segments->live - 1].bytes - wal->flush.append_offset;
+    if (segments->live > 0 && !octo_wal_segments_kept(wal) &&
+        wal->flush.append_offset < entries_end(segments))
+        room = entries_end(segments) - wal->flush.append_offset;
     for (uint32_t i = segments->live + 1; i < end; i++) /* the last one is in reserve */
         room += segments->items[i].bytes;
     return room;
@@ -255,17 +290,6 @@ static void prepare_again(struct wal_prepare *prepare)
 {
     prepare->mode = WAL_PREPARE_AGAIN;
     prepare->step = prepare->from != 0 ? 0 : AGAIN_WITHOUT_FROM;
-}
-
-/* Whether the no-op of a leader is among the entries that wait to be written. */
-static bool noop_waits(const struct octo_wal *wal)
-{
-    struct octo_entry entry;
-
-    for (octo_index i = wal->flush.submitted_index + 1; octo_log_entry(&wal->log, i, &entry); i++)
-        if (entry.kind == OCTO_ENTRY_NOOP)
-            return true;
-    return false;
 }
 
 /* Beyond segments_max there is still the one that entries leave alone: without room for a marker no

@@ -469,7 +469,8 @@ bool octo_wal_segments_roll(struct octo_wal *wal, struct octo_step *step, uint32
 
 /* octo_wal_segments_kept: there are more segments than entries may have, and the one that is
  * written to was begun for a marker, or by a boot. Entries leave its rest alone: else they and
- * their markers would take one after the other, until there are so many that no boot finds room. */
+ * their markers would take one after the other, until there are so many that no boot finds room.
+ * Likewise the last segment of a full disk, from its second quarter on. There is a live one. */
 bool octo_wal_segments_kept(const struct octo_wal *wal);
 
 /* octo_wal_segments_reclaim gives up the segments at the front that hold no record above sequence,
