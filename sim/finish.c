@@ -533,7 +533,9 @@ static bool quiet_due(const struct octo_world *world)
 {
     if (plan_calm(world))
         return world->now >= plan_quiet_ns(world);
-    return world->stage.begun ? clients_done(world) : !world->stage.drawn && faults_over(world);
+    if (world->stage.begun)
+        return clients_done(world) || world->stage.overdue;
+    return !world->stage.drawn && faults_over(world);
 }
 
 static bool stage_due(const struct octo_world *world)

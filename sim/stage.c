@@ -260,7 +260,9 @@ void stage_begin(struct octo_world *world)
     stage->ended_before = clients_ended(world);
     stage->core = ((2u << world->options.node_count) - 2) & ~outside;
     schedule_heal(world, stage->core);
-    octo_oracles_sound(world->oracles, &service, sound_since(world));
+    stage->sound_since = sound_since(world);
+    stage->bound = octo_service_bound(&service);
+    octo_oracles_sound(world->oracles, &service, stage->sound_since);
 
     stage->ragged = octo_strikes(part(stage->bits, PART_RAGGED), RAGGED_PPM);
     octo_node_id first = leader;
@@ -300,6 +302,8 @@ void stage_judge(struct octo_world *world)
     host_nodes(world, nodes);
     if (!octo_oracles_waits(world->oracles, world->events, asked, world->now, nodes))
         world->over = true;
+    else if (world->now > octo_max_u64(asked, world->stage.sound_since) + world->stage.bound)
+        world->stage.overdue = true;
 }
 
 bool stage_vacuous(const struct octo_world *world)

@@ -204,6 +204,8 @@ struct octo_stage {
     uint32_t ended_before; /* operations */
     uint32_t core, struck; /* bit id */
     octo_time_ns began;
+    octo_time_ns sound_since, bound; /* as the oracles were told */
+    bool overdue; /* an operation has waited for longer, and that is not judged: the stage ends */
 };
 
 /* ---- The lull: half way faults pause, and the cluster is judged as in the end (lull.c) ----------
