@@ -8,6 +8,6 @@ storage:
   snapshot-entries: 100
 require:
   segment-recycled: 1
-  snapshot-installed: 1
+  snapshot-installed: 5 in 5 seeds  # where two nodes stay out, none of the others can fall behind
 ceilings:
   excused: 100%              # wiped and swapped disks stay out
