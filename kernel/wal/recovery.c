@@ -36,6 +36,7 @@ void octo_wal_recovery_start(struct octo_wal *wal)
     scan->torn = false;
     scan->lost = false;
     scan->stranded = 0;
+    scan->unreached = (struct wal_mark){0};
     scan->other_last = 0;
     scan->rescan = false;
 }
@@ -100,6 +101,17 @@ static bool other_was_marked(const struct wal_scan *scan)
            at->chain == scan->other[at->index % WAL_OTHER_MAX];
 }
 
+static void unreached_found(struct wal_scan *scan, const struct octo_record *record)
+{
+    const struct octo_entry entry = octo_record_entry(record);
+
+    if (record->sequence > scan->unreached.sequence)
+        scan->unreached = (struct wal_mark){record->sequence,
+                                            {.index = entry.index,
+                                             .term = entry.term,
+                                             .chain = octo_entry_chain(record->chain, &entry)}};
+}
+
 static void entry_found(struct octo_wal *wal, const struct octo_record *record)
 {
     struct wal_scan *scan = &wal->scan;
@@ -114,6 +126,7 @@ static void entry_found(struct octo_wal *wal, const struct octo_record *record)
     }
     if (record->index > log->last + 1 || record->chain != octo_log_chain(log, record->index - 1)) {
         other_found(scan, record);
+        unreached_found(scan, record);
         scan->stranded = octo_max_u64(scan->stranded, record->sequence);
         scan->torn = true;
         return;
@@ -258,6 +271,11 @@ static void floor_find(struct octo_wal *wal, octo_index tail)
             floor = scan->marker.at;
         scan->lost = true;
     }
+    /* A tail is kept since its marker may be lost. Behind a loss it cannot be: so it is owed. */
+    if (scan->lost &&
+        scan->unreached.sequence > octo_max_u64(scan->accepted, scan->marker.sequence) &&
+        octo_wal_ahead(&scan->unreached.at, &floor))
+        floor = scan->unreached.at;
     /* Without markers between records and acknowledgement a torn tail may have been acknowledged.
      * So may what stood in sectors that neither topic gives, if a marker had room behind it. One
      * such sector may have been the marker of records that are there; if the log does not reach

@@ -172,6 +172,7 @@ struct wal_scan {
     octo_index other_last;         /* its end; 0: there is none */
     bool lost;                     /* what the marker covers is not all there */
     octo_sequence stranded;        /* the highest one of an entry that the log does not reach */
+    struct wal_mark unreached;     /* the newest entry that did not connect to the log */
     bool torn;                     /* damage after the last accepted record */
     bool rescan;                   /* a cut contradicts what was accepted: start again */
     struct wal_cut cuts[WAL_CUTS_MAX];

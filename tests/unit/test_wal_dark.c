@@ -123,3 +123,40 @@ Test(wal_dark, newest_marker_and_a_sector_before_it)
     free(world);
     free(saved);
 }
+
+/* A marker that has rotted leaves no sign that it was there. But the entry that it covered is. */
+Test(wal_dark, rotted_marker_and_a_sector_before_it)
+{
+    struct world *world = world_make();
+
+    for (uint32_t d = 0; damages[d] != OCTO_DAMAGE_OLD; d++) {
+        const struct place first = {1, 1, OCTO_DAMAGE_GARBAGE};
+        struct octo_position floor;
+        struct found found;
+        world_reset(world, 1);
+        world_boot(world, true);
+        world_settle(world);
+        for (octo_index index = 1; index <= 3; index++) {
+            struct octo_step step = world_step_begin(world);
+            cr_assert(world_append(world, index, 100) == OCTO_ERR_OK);
+            world_step_end(world, &step);
+            world_settle(world);
+        }
+        cr_assert_eq(octo_wal_durable(world->wal), 3);
+        world_power_loss(world, LOSE_ALL);
+        find(world, &first, &found);
+        found.newest.damage = damages[d];
+        for (uint32_t topic = 0; topic < 2; topic++)
+            cr_assert(strike(world, topic, &first) == 1 &&
+                      strike(world, topic, &found.newest) == 1);
+        world->model.lossy = true;
+        for (uint32_t boots = 0; boots < 2; boots++) {
+            boot(world);
+            cr_assert(world->model.complaint == NULL, "%s", world->model.complaint);
+            cr_assert(octo_wal_floor(world->wal, &floor));
+            cr_assert_eq(floor.index, 3);
+            world_power_loss(world, LOSE_ALL);
+        }
+    }
+    free(world);
+}

@@ -176,6 +176,7 @@ static void boot_foresee(struct survey *survey)
     survey->tail = log_tail(log);
     survey->last = log->last;
     survey->base = log->base;
+    const bool lost = log_unfounded(log) || (log->marked && !marked_is_there(survey));
     if (!log->marked)
         floor = (struct position){0, 0, 0};
     if (!log->marked && survey->votes.in_use) /* beyond everything in the newest term */
@@ -188,9 +189,12 @@ static void boot_foresee(struct survey *survey)
         survey->base = end = log->snapshot;
         survey->last = end.index;
         survey->tail = end.index + 1;
-    } else if (log->marked && !marked_is_there(survey) && ahead(&log->marker.at, &floor)) {
+    } else if (lost && ahead(&log->marker.at, &floor)) {
         floor = log->marker.at;
     }
+    if (lost && log->unreached_sequence > octo_max_u64(log->accepted, log->marker.sequence) &&
+        ahead(&log->unreached, &floor))
+        floor = log->unreached;
     survey->floor = floor;
     survey->recovering = floor.index != 0 && ahead(&floor, &end);
     survey->floor_unknown = survey->recovering && floor.index == UINT64_MAX;

@@ -61,6 +61,7 @@ void log_begin(struct log *log, const struct position *snapshot)
     log->accepted = 0;
     log->base_sequence = 0;
     log->other_last = 0;
+    log->unreached_sequence = 0;
     log->marked = false;
     for (uint32_t i = 0; i < log->marker_count; i++) {
         const struct marker *marker = &log->markers[i];
@@ -181,6 +182,10 @@ static enum meaning entry_take(struct log *log, const struct record *record)
     const bool beyond = record->index > log->last + 1;
     if (beyond || record->chain != log_position(log, record->index - 1).chain) {
         other_take(log, record);
+        if (record->sequence > log->unreached_sequence) {
+            log->unreached = (struct position){record->index, record->term, 0};
+            log->unreached_sequence = record->sequence;
+        }
         return beyond ? MEANS_BEYOND : MEANS_STRANGE;
     }
     log_append(log, record);

@@ -352,7 +352,9 @@ struct log {
     uint64_t last;
     uint64_t room; /* slots */
     uint64_t accepted;
-    uint64_t base_sequence; /* of the record that last emptied the log */
+    uint64_t base_sequence;    /* of the record that last emptied the log */
+    struct position unreached; /* the newest entry that did not connect; without its chain */
+    uint64_t unreached_sequence;
     /* Another log than the one that counts, from the snapshot's index on: a snapshot that a leader
      * sent replaced it, and a crash came before a record could say so. */
     uint64_t *other;     /* chains at snapshot.index .. other_last */
