@@ -101,13 +101,14 @@ void oracle_snapshot_saved(struct octo_oracles *oracles, const struct oracle_ste
 }
 
 /* The log that the snapshot replaced is gone in both topics: a base record, or the snapshot's last
- * entry, says from where each goes on. */
-static void base_judge(struct octo_oracles *oracles, const struct oracle_step *step,
-                       octo_index index)
+ * entry, says from where each goes on. The topics are read as the next start would read them: from
+ * the highest durable snapshot, which may be one that the node gave up. */
+static void base_judge(struct octo_oracles *oracles, const struct oracle_step *step)
 {
     struct oracle_node *node = step->node;
 
     oracle_image_refresh(oracles, node, step->images);
+    const octo_index index = node->image.snapshot.at.index;
     const uint64_t chain = node->image.snapshot.at.chain;
     for (uint32_t i = 0; i < ORACLE_TOPICS && !oracles->stopped; i++) {
         const struct oracle_log *log = &node->image.topics[i].log;
@@ -142,7 +143,7 @@ void oracle_snapshot_installed(struct octo_oracles *oracles, const struct oracle
     node->applied = index;
     /* Who lost a later snapshot has a log that goes on from there, until it says otherwise. */
     if (!oracle_may_lose(node))
-        base_judge(oracles, step, index);
+        base_judge(oracles, step);
 }
 
 /* What was written is read back, and is no snapshot: a disk has lied, here or where it came from,
@@ -184,7 +185,7 @@ void oracle_snapshot_restored(struct octo_oracles *oracles, const struct oracle_
     if (!lost)
         snapshot_judge(oracles, node);
     if (!lost && !oracles->stopped && node->image.snapshot.at.index == index)
-        base_judge(oracles, step, index);
+        base_judge(oracles, step);
 }
 
 /* ---- The end ------------------------------------------------------------------------------- */
