@@ -10,4 +10,4 @@ consensus:
 ceilings:
   excused: 80%     # as in swarm: nodes with wiped or swapped disks stay out
 require:
-  members-changed: 3
+  members-changed: 15 in 5 seeds  # a few seeds have no leader to ask as long as their faults last
