@@ -152,7 +152,7 @@ void churn_item(struct octo_world *world, uint64_t turn)
 {
     const octo_node_id leader = host_leader(world);
 
-    if (world_healed(world))
+    if (world->quiet)
         return;
     if (leader != 0 && !host_is_paused(world, leader) && !world->lull.on)
         change_ask(world, leader, turn);

@@ -6,7 +6,8 @@
 
 #define SEEDS 12u
 
-static struct octo_world *world_make(uint64_t seed)
+/* voters: at first; 0: members stay. */
+static struct octo_world *world_make(uint64_t seed, uint32_t voters)
 {
     struct octo_sim_options options = octo_sim_options_default();
 
@@ -14,6 +15,8 @@ static struct octo_world *world_make(uint64_t seed)
     options.operations = 200;
     options.tuning.set = 1ull << OCTO_TUNE_LULL;
     options.tuning.values[OCTO_TUNE_LULL] = 400000;
+    options.tuning.set |= (uint64_t)(voters != 0) << OCTO_TUNE_VOTERS;
+    options.tuning.values[OCTO_TUNE_VOTERS] = voters;
     const size_t size = octo_world_bytes(&options);
     void *const block = mmap(NULL, size, PROT_READ | PROT_WRITE,
                              MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
@@ -44,7 +47,7 @@ Test(lull, nothing_strikes_or_begins_in_it_and_all_goes_on_behind_it)
     uint64_t later = 0;
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        struct octo_world *const world = world_make(seed);
+        struct octo_world *const world = world_make(seed, 0);
         cr_assert(run_to_lull(world), "seed %u", (unsigned)seed);
         const uint64_t faults = faults_of(world);
         const uint32_t begun = world->clients->begun;
@@ -70,7 +73,7 @@ Test(lull, a_cluster_that_does_not_come_to_rest_is_broken_there)
     uint32_t broken = 0;
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        struct octo_world *const world = world_make(seed);
+        struct octo_world *const world = world_make(seed, 0);
         cr_assert(run_to_lull(world));
         world->drawing.heal_ns = 0;
         while (world->lull.on && octo_world_step(world)) {
@@ -81,4 +84,24 @@ Test(lull, a_cluster_that_does_not_come_to_rest_is_broken_there)
         cr_assert_eq(octo_oracles_verdict(world->oracles)->property, OCTO_PROPERTY_LIVENESS);
     }
     cr_assert_gt(broken, 0);
+}
+
+Test(lull, members_change_behind_it)
+{
+    uint64_t later = 0;
+
+    for (uint64_t seed = 1; seed <= 4 * SEEDS; seed++) {
+        struct octo_world *const world = world_make(seed, 3);
+        cr_assert(run_to_lull(world));
+        while (world->lull.on && octo_world_step(world)) {
+        }
+        if (world->now - world->lull.began <= world->churn_ns)
+            continue; /* no change need have been due in it */
+        struct octo_members first, last;
+        octo_node_members(world->hosts[host_leader(world)].node, &first);
+        octo_world_run(world, UINT64_MAX);
+        octo_node_members(world->hosts[host_leader(world)].node, &last);
+        later += last.index > first.index;
+    }
+    cr_assert_gt(later, 0);
 }
