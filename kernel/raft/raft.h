@@ -155,7 +155,7 @@ struct octo_raft {
     octo_node_id grant_to;     /* has our vote of this term and is told once it is saved; 0: none */
     uint32_t grants;           /* candidates: bit id = a (pre-)vote of this round */
     uint32_t yields;           /* elections in a row that were left to nodes with better disks */
-    uint32_t in_vain;          /* campaigns and lost leads since anything was committed */
+    uint32_t in_vain;          /* since a commit: campaigns, lost leads, pre-votes too soon */
     octo_term led;             /* the last term that it has led since its boot; 0: none */
     bool too_soon;             /* PRE_CANDIDATE: this round was counted in in_vain */
     bool requests_unsent;      /* CANDIDATE: its vote for itself is not saved yet */
