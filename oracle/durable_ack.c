@@ -349,7 +349,11 @@ static bool acked_kept(const struct octo_oracles *oracles, const struct oracle_n
      * again, over the marker if that was the last of all, and marks them anew. */
     if (oracle_may_lose(node) && oracle_image_holds(oracles, node, node->acked, node->acked_chain))
         return true;
-    /* A boot takes the position of a marker that its log does not reach for the floor. */
+    /* A boot takes the end of a log whose snapshot is lost for the floor, marked or not. */
+    if (oracle_may_lose(node) && found->unfounded &&
+        oracle_position_reaches(found->last.term, found->last.index, node->acked_term, node->acked))
+        return true;
+    /* Likewise the position of a marker that its log does not reach. */
     return node->impaired && marker->found &&
            (oracle_position_reaches(marker->floor_term, marker->floor_index, node->acked_term,
                                     node->acked) ||

@@ -230,13 +230,14 @@ bool oracle_topics_agree(const struct oracle_topic *a, const struct oracle_topic
            a->marker.floor_index == b->marker.floor_index;
 }
 
-/* Two topics that are equal, and in which everything connects, are the whole. */
+/* Two topics with records in the same places are the whole. The same log is not enough: a record in
+ * one of them, be it a copy, may lead to records of the other that nothing leads to there. */
 struct oracle_found oracle_image_found(struct octo_oracles *oracles, struct oracle_node *node,
                                        const struct octo_images *images)
 {
     const struct oracle_topic *topic = &node->image.topics[0];
 
-    if (topic->passed_over || node->image.topics[1].passed_over ||
+    if (topic->places != node->image.topics[1].places ||
         !oracle_topics_agree(topic, &node->image.topics[1])) {
         const struct oracle_reading reading = {
             .oracles = oracles,
@@ -257,6 +258,7 @@ struct oracle_found oracle_image_found(struct octo_oracles *oracles, struct orac
         .last = last,
         .start = topic->unfounded ? node->image.snapshot.at : last,
         .marker = topic->marker,
+        .unfounded = topic->unfounded,
         .acked = node->acked <= topic->marked && !topic->unfounded && !topic->contradiction &&
                  oracle_log_has(&topic->log, node->acked, node->acked_chain),
     };

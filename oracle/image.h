@@ -106,9 +106,9 @@ struct oracle_topic {
     struct oracle_marker marker;
     bool contradiction; /* a marker disagreed with the records that it covers */
     bool unfounded;     /* the log goes on from a snapshot that is not there */
-    bool passed_over;  /* an entry did not connect: the other topic may have what lacks before it */
-    octo_index marked; /* entries up to here are covered by the marker, or by the snapshot */
-    uint64_t resume;   /* end of the last valid record: below it nothing changed since */
+    uint64_t places;    /* stands for where valid records were found, taken or not */
+    octo_index marked;  /* entries up to here are covered by the marker, or by the snapshot */
+    uint64_t resume;    /* end of the last valid record: below it nothing changed since */
     struct oracle_span dirty[ORACLE_SPANS_MAX]; /* became durable since; rising, apart */
     uint32_t dirty_count;
     uint32_t gone; /* the highest segment, of those up to `resume`, that went away since; 0: none */
@@ -175,7 +175,8 @@ struct oracle_found {
     struct oracle_point start; /* where the log ends that they give: with the snapshot that counts,
                                   if they go on from one that is not there any more */
     struct oracle_marker marker;
-    bool acked; /* what the node acknowledged is in it, and marked */
+    bool unfounded; /* they do go on from such a one */
+    bool acked;     /* what the node acknowledged is in it, and marked */
 };
 
 /* ---- image.c ------------------------------------------------------------------------------- */

@@ -61,10 +61,8 @@ static void entry_found(struct scan *scan, const struct oracle_record *record, u
         topic->accepted = record->sequence;
         return;
     }
-    if (!entry_connects(scan, record)) {
-        topic->passed_over = true;
+    if (!entry_connects(scan, record))
         return;
-    }
     if (!oracle_table_reserve(scan->oracles, &log->slots, index))
         return;
     log->last = index;
@@ -239,6 +237,7 @@ static void segment_scan(struct scan *scan, uint32_t number, uint64_t at, uint64
         const uint64_t place = octo_segment_place(number, at);
         record_found(scan, &record, place);
         at += record.bytes;
+        scan->topic->places = octo_mix(scan->topic->places ^ place);
         scan->topic->resume = place + record.bytes;
     }
 }
