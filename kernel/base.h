@@ -71,7 +71,7 @@ typedef uint64_t octo_client_id; /* names a session; 0 is invalid */
     E(LAST_VOTER, -31, "nobody would be left to vote")                            \
     E(CHANGING, -32, "another change of the members is under way")                \
     E(BEHIND, -33, "the learner has not caught up yet")                           \
-    E(OLD_RELEASE, -34, "a member cannot read changes of members: upgrade it")
+    E(OLD_RELEASE, -34, "a member may be too old to read it: upgrade it")
 
 enum octo_err {
 #define OCTO_ERR_ENUM(name, value, text) OCTO_ERR_##name = (value),

@@ -111,7 +111,8 @@ struct octo_event {
             const uint8_t *command;
             uint32_t size;
             /* `client` was opened by an OCTO_EVENT_SESSION: where that session is gone the command
-             * is refused with SESSION_GONE. Else the first command opens the session, for good. */
+             * is refused with SESSION_GONE, and with OLD_RELEASE where that event would be. Else
+             * the first command opens the session, for good. */
             bool opened;
             /* It only frees space: on a full disk there is some in reserve for it. */
             bool frees;
@@ -195,6 +196,7 @@ struct octo_effect {
         struct {
             uint64_t token;
             /* OK: opened, or closed. NOT_LEADER, NOT_READY, FULL: not here, or not now.
+             * OLD_RELEASE: not before all members are known to be upgraded (docs/consensus.md).
              * SESSIONS_FULL: there is no room for another. SESSION_GONE: it was closed or had
              * expired before. Without an answer an OPEN may have left a session, which expires. */
             enum octo_err status;

@@ -93,6 +93,8 @@ void octo_node_change(struct octo_node *node, struct octo_step *step,
     if (err == OCTO_ERR_OK)
         err = octo_members_change(&node->raft.members, event->members.change,
                                   octo_config_slots(&node->config), &next);
+    if (err == OCTO_ERR_OK && (octo_node_outdated(node) & (next.voters | next.learners)) != 0)
+        err = OCTO_ERR_OLD_RELEASE;
     if (err == OCTO_ERR_OK)
         err = learners_judge(node, &next);
     if (err == OCTO_ERR_OK)

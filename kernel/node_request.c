@@ -176,6 +176,8 @@ void octo_node_request(struct octo_node *node, struct octo_step *step,
         octo_node_refuse(step, outcome.status, OCTO_EVENT_REQUEST);
     else
         outcome.status = node_refusal(node);
+    if (outcome.status == OCTO_ERR_OK && event->request.opened && octo_node_outdated(node) != 0)
+        outcome.status = OCTO_ERR_OLD_RELEASE;
     if (outcome.status == OCTO_ERR_OK)
         outcome = request_judge(node, step, event, &appended);
     if (appended)
@@ -199,6 +201,8 @@ static enum octo_err session_judge(struct octo_node *node, struct octo_step *ste
         .client = opens ? event->session.token : event->session.close,
     };
 
+    if (octo_node_outdated(node) != 0)
+        return OCTO_ERR_OLD_RELEASE;
     if (opens && octo_sessions_full(node->sessions, octo_raft_time(&node->raft, node->now)))
         return OCTO_ERR_SESSIONS_FULL;
     return opens ? propose(node, step, &entry, false)

@@ -134,4 +134,10 @@ void octo_node_read(struct octo_node *node, struct octo_step *step, const struct
 void octo_node_reads_follow(struct octo_node *node, struct octo_step *step);
 void octo_node_reads_check(const struct octo_node *node);
 
+/* As octo_raft_outdated; without wall clocks only what was applied shows that all were heard. */
+static inline uint32_t octo_node_outdated(const struct octo_node *node)
+{
+    return node->newer ? 0 : octo_raft_outdated(&node->raft);
+}
+
 #endif

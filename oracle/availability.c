@@ -36,13 +36,14 @@ void octo_oracles_sound(struct octo_oracles *oracles, const struct octo_service 
     oracles->service_bound = octo_service_bound(service);
 }
 
-static int node_say(octo_node_id id, const struct octo_node *node, char *text, size_t size)
+static int node_say(const struct octo_oracles *oracles, octo_node_id id,
+                    const struct octo_node *node, char *text, size_t size)
 {
     struct octo_node_view view = {.role = OCTO_ROLE_HALTED};
 
     if (node == NULL)
         return snprintf(text, size, "; n%u is down", id);
-    octo_node_look(node, &view);
+    oracles->nodes[id].release->look(node, &view);
     switch (view.role) {
     case OCTO_ROLE_STARTING:
         return snprintf(text, size, "; n%u reads its log", id);
@@ -66,13 +67,14 @@ static int node_say(octo_node_id id, const struct octo_node *node, char *text, s
                     view.term, view.last);
 }
 
-void octo_nodes_say(const struct octo_node *const *nodes, uint32_t count, char *text, size_t size)
+void octo_nodes_say(const struct octo_oracles *oracles, const struct octo_node *const *nodes,
+                    char *text, size_t size)
 {
     size_t used = 0;
 
     text[0] = '\0';
-    for (octo_node_id id = 1; id <= count && used < size; id++)
-        used += (size_t)node_say(id, nodes[id - 1], text + used, size - used);
+    for (octo_node_id id = 1; id <= oracles->config.node_count && used < size; id++)
+        used += (size_t)node_say(oracles, id, nodes[id - 1], text + used, size - used);
 }
 
 bool octo_oracles_waits(struct octo_oracles *oracles, uint64_t event, octo_time_ns asked,
@@ -85,7 +87,7 @@ bool octo_oracles_waits(struct octo_oracles *oracles, uint64_t event, octo_time_
     if (now <= since + oracles->service_bound ||
         !oracle_judges(oracles, OCTO_PROPERTY_AVAILABILITY))
         return true;
-    octo_nodes_say(nodes, oracles->config.node_count, detail, sizeof detail);
+    octo_nodes_say(oracles, nodes, detail, sizeof detail);
     octo_oracles_break(oracles, OCTO_PROPERTY_AVAILABILITY, event,
                        "an operation has waited for %" PRIu64 " ms beside a sound majority, and "
                        "%" PRIu64 " ms are enough%s",

@@ -18,7 +18,7 @@ static void committed_removed(struct octo_oracles *oracles, const struct oracle_
     /* The same entry again is no harm. The chain shown is checked when the log is read. */
     if (kept <= step->view.base)
         return; /* a snapshot covers what is committed; oracle_log_base judges it */
-    if (octo_node_entry(step->seen->node, kept, &entry) &&
+    if (step->node->release->entry(step->seen->node, kept, &entry) &&
         entry.chain == oracle_log_chain(log, kept))
         return;
     const struct oracle_committed *committed = oracle_committed_at(oracles, kept);

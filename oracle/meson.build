@@ -27,6 +27,7 @@ oracle_sources = files(
   'names.c',
   'oracles.c',
   'reads.c',
+  'release.c',
   'repair.c',
   'replay.c',
   'replies.c',

@@ -168,6 +168,28 @@ bool octo_oracles_crash(struct octo_oracles *oracles, octo_node_id node, uint64_
  * impaired, never. */
 void octo_oracles_impaired(struct octo_oracles *oracles, octo_node_id node, bool impaired);
 
+/* The kernel of one release: the calls of kernel/node.h that every release has. */
+struct octo_release {
+    enum octo_entry_kind entry_last; /* it reads the kinds up to this one */
+    size_t (*bytes)(const struct octo_config *config);
+    enum octo_err (*init)(void *block, size_t size, const struct octo_config *config,
+                          struct octo_node **node);
+    void (*step)(struct octo_node *node, const struct octo_event *event,
+                 struct octo_effects *effects);
+    void (*look)(const struct octo_node *node, struct octo_node_view *view);
+    bool (*entry)(const struct octo_node *node, octo_index index, struct octo_entry *entry);
+    uint64_t (*digest)(const struct octo_node *node, const struct octo_machine *machine);
+    const uint32_t *(*marks)(const struct octo_node *node);
+    void (*check)(const struct octo_node *node);
+};
+
+extern const struct octo_release octo_release_present;
+
+/* octo_oracles_release says which kernel a node that is down starts with from now on: a constant of
+ * the program. At first it is octo_release_present. */
+void octo_oracles_release(struct octo_oracles *oracles, octo_node_id node,
+                          const struct octo_release *release);
+
 /* octo_oracles_damaged: the disk of a node that is down, or is starting, lies from now on: its
  * image foretells nothing. */
 void octo_oracles_damaged(struct octo_oracles *oracles, octo_node_id node);
@@ -250,7 +272,8 @@ bool octo_oracles_waits(struct octo_oracles *oracles, uint64_t event, octo_time_
 
 /* octo_nodes_say writes what each node is at, for people: its term, the end of its log, and whom it
  * waits for. nodes[0] is node 1; NULL: it is down. Begins with "; ": a verdict's detail. */
-void octo_nodes_say(const struct octo_node *const *nodes, uint32_t count, char *text, size_t size);
+void octo_nodes_say(const struct octo_oracles *oracles, const struct octo_node *const *nodes,
+                    char *text, size_t size);
 
 /* octo_oracles_finish runs the checks of the end: linearizability, no-lost-write (replay through
  * the machine), exactly-once, convergence over `nodes` (nodes[0] is node 1; all alive and caught

@@ -58,6 +58,7 @@ struct oracle_asked {
 /* ---- Nodes --------------------------------------------------------------------------------- */
 
 struct oracle_node {
+    const struct octo_release *release;
     octo_node_id id;
     bool ready; /* READY was seen in this incarnation */
 
@@ -219,6 +220,7 @@ struct oracle_changes {
 #define ORACLE_UNJUDGED_MAX 64u
 
 struct octo_oracles {
+    bool mixed; /* a node is or was of an earlier release */
     struct octo_arena *arena;
     struct octo_oracles_config config;
     struct octo_limits limits; /* in force before the first entry */
@@ -586,5 +588,9 @@ bool oracle_key_unjudged(const struct octo_oracles *oracles, uint64_t key);
  * is NULL, the digest of its replay. */
 void oracle_convergence(struct octo_oracles *oracles, const struct octo_node *const *nodes,
                         const uint64_t *digest);
+
+/* release.c: the entry is the last one of the node's log. */
+void oracle_release_reads(struct octo_oracles *oracles, const struct oracle_node *node,
+                          const struct octo_entry *entry);
 
 #endif

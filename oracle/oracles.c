@@ -121,6 +121,7 @@ static bool node_create(struct octo_oracles *oracles, octo_node_id id)
     struct oracle_node *node = &oracles->nodes[id];
 
     node->id = id;
+    node->release = &octo_release_present;
     return oracle_table_init(oracles, &node->log.slots, sizeof(struct oracle_slot),
                              oracles->config.index_max) &&
            oracle_reads_init(oracles, node) && oracle_image_init(oracles, node);
@@ -468,7 +469,7 @@ bool octo_oracles_step(struct octo_oracles *oracles, const struct octo_observati
         node_stop(step.node);
     oracle_time_seen(oracles, &step);
     const struct findings found = effects_look(&step);
-    octo_node_look(observation->node, &step.view);
+    step.node->release->look(observation->node, &step.view);
     if (step.node->ready || found.ready != NULL)
         node_follow(oracles, &step, &found);
     if (found.closer && !oracles->stopped)

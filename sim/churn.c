@@ -15,7 +15,7 @@
 enum { CHURN_PACE = 1, CHURN_CHANGE = 2 };
 
 /* Parts of the bits of a change. */
-enum { PART_ADDS = 1, PART_ID = 2, PART_GOES = 3, PART_VOTERS = 4 };
+enum { PART_ADDS = 1, PART_ID = 2, PART_GOES = 3, PART_VOTERS = 4, PART_OUTDATED = 5 };
 
 static uint64_t part(uint64_t bits, uint32_t number)
 {
@@ -79,6 +79,15 @@ void churn_begin(struct octo_world *world)
     world_at(world, world->churn_ns, OCTO_ITEM_CHURN, 0, 1);
 }
 
+static void members_of(const struct octo_world *world, octo_node_id id,
+                       struct octo_members *members)
+{
+    if (world->hosts[id].release == &octo_release_present)
+        octo_node_members(world->hosts[id].node, members);
+    else
+        octo_members_first(members, churn_voters(world));
+}
+
 bool churn_outside(const struct octo_world *world, octo_node_id id)
 {
     const octo_node_id leader = churn_on(world) ? host_leader(world) : 0;
@@ -86,7 +95,7 @@ bool churn_outside(const struct octo_world *world, octo_node_id id)
 
     if (leader == 0)
         return false;
-    octo_node_members(world->hosts[leader].node, &members);
+    members_of(world, leader, &members);
     return (octo_members_all(&members) & octo_members_bit(id)) == 0;
 }
 
@@ -102,7 +111,7 @@ static uint32_t count_of(uint32_t set)
 }
 
 /* Some of the members vote afterwards, the others learn, and now and then one goes for good, as
- * long as there are more than voted at first. */
+ * long as there are more than voted at first; or those that are not upgraded do. */
 static void set_choose(const struct octo_world *world, const struct octo_members *members,
                        uint64_t bits, struct octo_members_change *change)
 {
@@ -116,6 +125,8 @@ static void set_choose(const struct octo_world *world, const struct octo_members
             rest &= rest - 1;
         left &= ~(rest & -rest);
     }
+    if (octo_strikes(part(bits, PART_OUTDATED), 200000))
+        left &= ~world->outdated;
     uint32_t voters = left & (uint32_t)part(bits, PART_VOTERS);
     if (octo_strikes(part(bits, PART_VOTERS + 16), 300000))
         voters = left;
@@ -132,7 +143,7 @@ static void change_ask(struct octo_world *world, octo_node_id leader, uint64_t t
     struct octo_members_change change;
     struct octo_members members;
 
-    octo_node_members(world->hosts[leader].node, &members);
+    members_of(world, leader, &members);
     if ((slots & ~members.used) != 0 && octo_strikes(part(bits, PART_ADDS), 600000))
         change = (struct octo_members_change){
             .kind = OCTO_MEMBERS_ADD,

@@ -231,7 +231,7 @@ static bool read_decide(struct octo_world *world, uint32_t number,
     const struct octo_machine *machine = guard_machine(world);
     uint64_t bits;
 
-    if (machine->query == NULL || machine->reads == NULL ||
+    if (machine->query == NULL || machine->reads == NULL || world->outdated != 0 ||
         !machine->reads(command->bytes, command->size))
         return false;
     world->clients->reads_possible++;
@@ -468,6 +468,12 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
     case OCTO_ERR_SESSION_GONE: /* an earlier attempt may have taken effect before that */
         session_begin(world, number);
         hears_refusal(world, number, only);
+        break;
+    case OCTO_ERR_OLD_RELEASE:
+        if (client->opening)
+            opening_end(world, number);
+        else
+            hears_not_leader(world, number, 0);
         break;
     case OCTO_ERR_RANGE:
     case OCTO_ERR_MALFORMED:

@@ -184,7 +184,7 @@ bool crash_outlasts(struct octo_world *world, const struct octo_item *item)
     if (world->now >= host->outlasts_to)
         return false;
     if (leader != 0)
-        octo_node_look(world->hosts[leader].node, &view);
+        world->hosts[leader].release->look(world->hosts[leader].node, &view);
     if (view.term > host->outlasts)
         return false;
     world_at(world, world->now + OUTLAST_LOOK_NS, OCTO_ITEM_START, item->subject, item->token);
@@ -200,7 +200,7 @@ static void crash_one(struct octo_world *world, enum octo_fault kind, uint64_t b
     bool power_loss = kind == OCTO_FAULT_POWER_LOSS;
     if (kind == OCTO_FAULT_CRASH_IN_RECOVERY)
         power_loss = power_chosen(world, schedule_part(bits, PART_POWER));
-    octo_node_look(world->hosts[id].node, &view);
+    world->hosts[id].release->look(world->hosts[id].node, &view);
     const octo_time_ns start = crash(world, id, power_loss, schedule_part(bits, PART_LENGTH));
     if (kind == OCTO_FAULT_CRASH_IN_RECOVERY)
         crash_again_later(world, id, start, bits);

@@ -310,7 +310,7 @@ static bool at_rest(const struct octo_world *world, char *why, size_t size)
     }
     if (world->quiet && !shipping_rests(world, why, size))
         return false;
-    octo_node_look(world->hosts[leader].node, &first);
+    world->hosts[leader].release->look(world->hosts[leader].node, &first);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const struct octo_host_node *host = &world->hosts[id];
         if (excused(world, id) || churn_outside(world, id))
@@ -323,7 +323,7 @@ static bool at_rest(const struct octo_world *world, char *why, size_t size)
             return false;
         }
         struct octo_node_view view;
-        octo_node_look(host->node, &view);
+        host->release->look(host->node, &view);
         if (view.due != 0 && view.clock >= view.due) {
             (void)snprintf(why, size, "n%u leads, and nothing comes of what fell due %llu ms ago",
                            id, (unsigned long long)((view.clock - view.due) / OCTO_MS));
@@ -392,7 +392,7 @@ static void restless(struct octo_world *world, const char *why, octo_time_ns sin
     char detail[OCTO_WHY_BYTES / 2];
 
     host_nodes(world, nodes);
-    octo_nodes_say(nodes, world->options.node_count, detail, sizeof detail);
+    octo_nodes_say(world->oracles, nodes, detail, sizeof detail);
     if (liveness_judged(world))
         octo_oracles_break(world->oracles, OCTO_PROPERTY_LIVENESS, world->events,
                            "%s%s, %llu ms after faults stopped and %llu ms after the last "
@@ -441,7 +441,7 @@ static octo_time_ns caught_up_at(struct octo_world *world)
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         struct octo_node_view view = {0};
         if (world->hosts[id].up)
-            octo_node_look(world->hosts[id].node, &view);
+            world->hosts[id].release->look(world->hosts[id].node, &view);
         reached += octo_min_u64(view.applied, up->to);
     }
     if (reached > up->reached) {

@@ -23,7 +23,8 @@ bool host_create(struct octo_world *world, octo_node_id id)
     struct octo_config config = world->config;
     config.node_id = id;
     struct octo_host_node *const host = &world->hosts[id];
-    host->block_bytes = octo_node_bytes(&config);
+    host->block_bytes =
+        octo_max_u64(octo_node_bytes(&config), upgrade_release(world, id)->bytes(&config));
     host->block = octo_arena_alloc(&world->arena, host->block_bytes);
     host->disk = octo_simdisk_create(&world->arena, PENDING_MAX);
     host->deadline = OCTO_NEVER;
@@ -291,14 +292,14 @@ void host_step(struct octo_world *world, octo_node_id id, struct octo_event *eve
 
     const enum octo_sim_share share = world_share(world, OCTO_SHARE_KERNEL);
     guard_node(id);
-    octo_node_step(host->node, event, &world->effects);
+    host->release->step(host->node, event, &world->effects);
     guard_node(0);
     world_share(world, share);
 
     record_event(world, id, event, &world->effects);
     host_observe(world, id, event);
     if (world->events % CHECK_EVERY == 0)
-        octo_node_check(host->node);
+        host->release->check(host->node);
     if (world->over)
         return;
     host_execute(world, id);
@@ -351,7 +352,10 @@ void host_start(struct octo_world *world, octo_node_id id)
 
     const struct octo_config config = room_config(world, id);
     host->roomy = config.sessions_max == world->config.sessions_max;
-    const enum octo_err err = octo_node_init(host->block, host->block_bytes, &config, &host->node);
+    host->release = upgrade_release(world, id);
+    octo_oracles_release(world->oracles, id, host->release);
+    const enum octo_err err =
+        host->release->init(host->block, host->block_bytes, &config, &host->node);
     octo_assert(err == OCTO_ERR_OK);
     host->up = true;
     rpc_start(world, id);
@@ -370,7 +374,7 @@ void host_end(struct octo_world *world, octo_node_id id, bool power_loss)
 {
     struct octo_host_node *const host = &world->hosts[id];
     octo_assert(host->up);
-    const uint32_t *const marks = octo_node_marks(host->node);
+    const uint32_t *const marks = host->release->marks(host->node);
     for (uint32_t i = 0; i < OCTO_MARK_COUNT; i++)
         world->marks[i] += marks[i];
     host->up = false;
@@ -460,7 +464,7 @@ octo_node_id host_leader(const struct octo_world *world)
         if (!world->hosts[id].up)
             continue;
         struct octo_node_view view;
-        octo_node_look(world->hosts[id].node, &view);
+        world->hosts[id].release->look(world->hosts[id].node, &view);
         if (view.role == OCTO_ROLE_LEADER && view.term > term) {
             leader = id;
             term = view.term;

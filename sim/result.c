@@ -9,7 +9,7 @@ void world_marks(const struct octo_world *world, uint64_t marks[OCTO_MARK_COUNT]
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if (!world->hosts[id].up)
             continue;
-        const uint32_t *const now = octo_node_marks(world->hosts[id].node);
+        const uint32_t *const now = world->hosts[id].release->marks(world->hosts[id].node);
         for (uint32_t i = 0; i < OCTO_MARK_COUNT; i++)
             marks[i] += now[i];
     }

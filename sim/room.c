@@ -53,6 +53,8 @@ void room_draw(struct octo_world *world)
         drawing->room_apart = draw(world, ITEM_ROOM_APART);
         return;
     }
+    if (tuning_has(&world->options.tuning, OCTO_TUNE_RELEASE))
+        return; /* the first release decides by the room that it has: all must have the same */
     if (!world_chance(world, &key, ROOM_PPM, false, &bits))
         return;
     drawing->limits.sessions_max = 4 + (uint32_t)octo_range(bits, drawing->client_count + 12);

@@ -184,7 +184,7 @@ static bool has_log(const struct octo_world *world, octo_node_id id)
 
     if (!host->up || !host->ready_seen)
         return false;
-    octo_node_look(host->node, &view);
+    host->release->look(host->node, &view);
     return view.last > 0;
 }
 

@@ -141,7 +141,8 @@ const char *octo_fault_text(enum octo_fault fault);
     T(FOLLOWER_READS, "clients", "follower-reads", PPM, 0, 1000000)                          \
     T(VOTERS, "consensus", "voters", COUNT, 1, OCTO_SIM_NODES_MAX)                           \
     T(CHUNK_BYTES, "storage", "chunk-bytes", BYTES, 512, 8192)                               \
-    T(PRIORITIES, "consensus", "priorities", COUNT, 2, OCTO_SIM_NODES_MAX)
+    T(PRIORITIES, "consensus", "priorities", COUNT, 2, OCTO_SIM_NODES_MAX)                   \
+    T(RELEASE, "consensus", "release", COUNT, 1, 1)
 
 enum octo_tune {
 #define OCTO_TUNE_ENUM(name, section, key, unit, least, most) OCTO_TUNE_##name,
@@ -184,14 +185,15 @@ enum octo_sim_action {
     OCTO_SIM_START,      /* who was stopped */
     OCTO_SIM_RESTART,    /* killed, and started a moment later */
     OCTO_SIM_PAUSE,
-    OCTO_SIM_CUT,   /* links between `whom` and `from` */
-    OCTO_SIM_MUTE,  /* of those, what goes from `whom` to `from` */
-    OCTO_SIM_HEAL,  /* opens the links of `whom` that steps have cut */
-    OCTO_SIM_FILL,  /* the disk has no space for anything new */
-    OCTO_SIM_HANG,  /* its operations do not return */
-    OCTO_SIM_FAIL,  /* every operation fails */
-    OCTO_SIM_SLOW,  /* they take many times as long */
-    OCTO_SIM_CLOCK, /* the wall clock is set */
+    OCTO_SIM_CUT,     /* links between `whom` and `from` */
+    OCTO_SIM_MUTE,    /* of those, what goes from `whom` to `from` */
+    OCTO_SIM_HEAL,    /* opens the links of `whom` that steps have cut */
+    OCTO_SIM_FILL,    /* the disk has no space for anything new */
+    OCTO_SIM_HANG,    /* its operations do not return */
+    OCTO_SIM_FAIL,    /* every operation fails */
+    OCTO_SIM_SLOW,    /* they take many times as long */
+    OCTO_SIM_CLOCK,   /* the wall clock is set */
+    OCTO_SIM_UPGRADE, /* restarted with today's kernel; see OCTO_TUNE_RELEASE */
     OCTO_SIM_ACTION_COUNT,
 };
 

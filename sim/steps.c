@@ -197,6 +197,7 @@ static void strike(struct octo_world *world, const struct octo_sim_step *step, o
         host_stop(world, id, step->action == OCTO_SIM_POWER_LOSS);
         return;
     case OCTO_SIM_RESTART:
+    case OCTO_SIM_UPGRADE:
         host_stop(world, id, false);
         world_at(world, world->now + RESTART_NS, OCTO_ITEM_START, id, host->incarnation);
         return;
@@ -237,7 +238,7 @@ static void strike(struct octo_world *world, const struct octo_sim_step *step, o
 static bool lasts(uint8_t action)
 {
     return action != OCTO_SIM_START && action != OCTO_SIM_RESTART && action != OCTO_SIM_PAUSE &&
-           action != OCTO_SIM_HEAL && action != OCTO_SIM_CLOCK;
+           action != OCTO_SIM_HEAL && action != OCTO_SIM_CLOCK && action != OCTO_SIM_UPGRADE;
 }
 
 static void step_begin(struct octo_world *world, uint32_t number, uint16_t whom, uint16_t from)
@@ -247,6 +248,8 @@ static void step_begin(struct octo_world *world, uint32_t number, uint16_t whom,
 
     if (step->action == OCTO_SIM_START || step->action == OCTO_SIM_HEAL)
         release(world, step->action == OCTO_SIM_HEAL, whom);
+    if (step->action == OCTO_SIM_UPGRADE)
+        world->outdated &= ~(uint32_t)whom;
     if (lasts(step->action)) {
         steps->whom[number] = whom;
         steps->from[number] = from;
@@ -291,7 +294,8 @@ void steps_item(struct octo_world *world, uint32_t number, uint64_t ends)
     }
     if (world_healed(world))
         return;
-    const bool found = resolve(world, step->whom, &whom) && resolve(world, step->from, &from);
+    const bool found = resolve(world, step->whom, &whom) && resolve(world, step->from, &from) &&
+                       (step->action != OCTO_SIM_UPGRADE || upgrade_possible(world, whom));
     if (!found && world->now + LOOK_NS < latest) {
         due(world, world->now + LOOK_NS, number, BEGINS);
         return;

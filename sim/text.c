@@ -74,7 +74,7 @@ static void begin(const struct octo_world *world, octo_node_id id, const char *w
         (unsigned)(world->now % 1000));
     if (id != 0 && world->hosts[id].up) {
         struct octo_node_view view;
-        octo_node_look(world->hosts[id].node, &view);
+        world->hosts[id].release->look(world->hosts[id].node, &view);
         add(line, "n%u %c%5" PRIu64 " %-8s ", id, role_letter(view.role), view.term, what);
     } else if (id != 0) {
         add(line, "n%u -     - %-8s ", id, what);
@@ -468,12 +468,12 @@ static void dump_line(struct dump *dump)
     dump->line.size = 0;
 }
 
-static void dump_entries(struct dump *dump, const struct octo_node *node, octo_index last)
+static void dump_entries(struct dump *dump, const struct octo_host_node *host, octo_index last)
 {
     const octo_index first = last > DUMP_ENTRIES ? last - DUMP_ENTRIES + 1 : 1;
     for (octo_index index = first; index <= last; index++) {
         struct octo_entry entry;
-        if (!octo_node_entry(node, index, &entry))
+        if (!host->release->entry(host->node, index, &entry))
             continue;
         add(&dump->line, "  entry %" PRIu64 " term=%" PRIu64 " chain=%016" PRIx64, index,
             entry.term, entry.chain);
@@ -520,14 +520,14 @@ void octo_world_dump(const struct octo_world *world, octo_node_id node,
     dump_line(&dump);
     if (host->up) {
         struct octo_node_view view;
-        octo_node_look(host->node, &view);
+        host->release->look(host->node, &view);
         add(&dump.line,
             "  %s term=%" PRIu64 " vote=%u leader=%u last=%" PRIu64 " durable=%" PRIu64
             " commit=%" PRIu64 " applied=%" PRIu64 " digest=%016" PRIx64,
             octo_role_text(view.role), view.term, view.vote, view.leader, view.last, view.durable,
-            view.commit, view.applied, octo_node_digest(host->node, world->machine));
+            view.commit, view.applied, host->release->digest(host->node, world->machine));
         dump_line(&dump);
-        dump_entries(&dump, host->node, view.last);
+        dump_entries(&dump, host, view.last);
     }
     dump_disk(&dump, host->disk);
 }

@@ -167,6 +167,7 @@ static bool parts_make(struct octo_world *world)
         return false;
     drawing_make(world); /* the configuration's, too */
     churn_begin(world);
+    upgrade_begin(world);
     if (!effects_make(world) || !oracles_make(world))
         return false;
     octo_oracles_drift(world->oracles, world->drawing.clock_drift_ppm);

@@ -119,6 +119,7 @@ struct octo_drawing {
  */
 
 struct octo_host_node {
+    const struct octo_release *release; /* of this incarnation: the way to `node` */
     struct octo_node *node;
     struct octo_simdisk *disk;
     void *block;
@@ -281,6 +282,7 @@ struct octo_world {
     struct octo_lull lull;
     struct octo_catching_up catching_up;
     struct octo_steps steps;
+    uint32_t outdated;     /* bit id: the node is of the first release, and not upgraded yet */
     octo_time_ns churn_ns; /* from one change of members to the next */
     struct octo_attempts *attempts;
     struct octo_world_plan *plan; /* NULL: the seed alone */
@@ -571,6 +573,12 @@ uint32_t churn_voters(const struct octo_world *world);
 void churn_begin(struct octo_world *world);
 void churn_item(struct octo_world *world, uint64_t turn);
 bool churn_outside(const struct octo_world *world, octo_node_id id);
+
+/* upgrade.c. upgrade_release is what a node is started with now. upgrade_possible: each of these
+ * (bit id) has been ready once, so that there is a directory to be upgraded. */
+void upgrade_begin(struct octo_world *world);
+const struct octo_release *upgrade_release(const struct octo_world *world, octo_node_id id);
+bool upgrade_possible(const struct octo_world *world, uint32_t nodes);
 
 /* room.c. room_draw: which sessions the cluster opens, and how much room nodes begin with.
  * room_begin sets the restarts going that give them more, room_item is one of them. room_config is

@@ -160,7 +160,7 @@ upgrade = executable('upgrade', 'upgrade/main.c', dependencies: cc.find_library(
 upgrade_new = shared_module('upgrade-new', 'upgrade/host.c', dependencies: kernel, name_prefix: '', kwargs: plain,
   c_args: ['-D_GNU_SOURCE'])
 upgrade_old = custom_target('upgrade-1b6dbea.so', output: 'upgrade-1b6dbea.so', depend_files: files('upgrade/host.c', 'upgrade/host.h'),
-  input: ['upgrade/build.py', 'released/1b6dbea-kernel.tar.xz'],
+  input: ['upgrade/build.py', first_archive],
   command: [python, '@INPUT0@', '@INPUT1@', '@OUTPUT@', cc.cmd_array()])
 test('upgrade', upgrade, args: [upgrade_old, upgrade_new, '30'], suite: 'cli', timeout: 120, env: test_env)
 

@@ -48,6 +48,8 @@ void octo_raft_clock_learn(struct octo_raft *raft, const struct octo_step *step)
 
     if (raft->role != OCTO_ROLE_LEADER || raft->confirmed == 0 || step->wall == 0)
         return;
+    if (!raft->clock.runs && octo_raft_outdated(raft) != 0)
+        return; /* entries stay without a time until all can read it */
     const octo_time_ns present =
         raft->clock.runs ? octo_raft_time(raft, step->now) : octo_log_time(log, log->last);
     octo_time_ns time = octo_max_u64(present, majority_time(raft, step));
@@ -63,7 +65,7 @@ void octo_raft_clock_learn(struct octo_raft *raft, const struct octo_step *step)
 
 bool octo_raft_clock_waits(const struct octo_raft *raft, const struct octo_step *step)
 {
-    return step->wall != 0 && raft->confirmed == 0;
+    return step->wall != 0 && raft->confirmed == 0 && octo_raft_outdated(raft) == 0;
 }
 
 void octo_raft_clock_stamp(const struct octo_raft *raft, const struct octo_step *step,

@@ -37,6 +37,21 @@ void octo_raft_confirm_answer_due(struct octo_raft *raft, struct octo_step *step
     raft->confirm_asked = 0;
 }
 
+/* The first release does not answer, and so cannot be told from a node that is away. It is reckoned
+ * with only where it has begun the cluster, and until the log shows that a leader has heard all. */
+uint32_t octo_raft_outdated(const struct octo_raft *raft)
+{
+    const struct octo_log *log = octo_raft_log(raft);
+    uint32_t silent = 0;
+
+    if (!octo_wal_migrated(raft->wal) || raft->config->limits_from_log ||
+        raft->members.index != 0 || octo_log_time(log, log->last) != 0)
+        return 0;
+    for (octo_node_id id = 1; id <= octo_config_slots(raft->config); id++)
+        silent |= raft->peers[id - 1].told.formats == 0 ? octo_raft_bit(id) : 0;
+    return silent & octo_raft_others(raft);
+}
+
 void octo_raft_confirm_count(struct octo_raft *raft, struct octo_step *step)
 {
     uint64_t rounds[OCTO_NODES_MAX] = {0};

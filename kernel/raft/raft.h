@@ -290,6 +290,10 @@ void octo_raft_members_leave(struct octo_raft *raft, struct octo_step *step);
  * no longer than an election time-out, nor does the present one. */
 bool octo_raft_caught_up(const struct octo_raft *raft, octo_node_id id, octo_time_ns now);
 
+/* octo_raft_outdated: the members, as bits, that may be of the first release for all that this
+ * leader knows. They read no entries but NOOP and COMMAND. */
+uint32_t octo_raft_outdated(const struct octo_raft *raft);
+
 /* octo_raft_time is log time by now (`now` on the node's clock) at a leader whose log time runs;
  * else 0. */
 octo_time_ns octo_raft_time(const struct octo_raft *raft, octo_time_ns now);

@@ -48,6 +48,9 @@ enum octo_err octo_wal_reason(const struct octo_wal *wal);
  * no room for. */
 const struct octo_limits *octo_wal_limits(const struct octo_wal *wal);
 
+/* octo_wal_migrated: the first release has used this directory. WAITING and later. */
+bool octo_wal_migrated(const struct octo_wal *wal);
+
 /* octo_wal_found says which snapshot the log goes on from (index 0: there is none). WAITING only.
  * The rest of recovery ends in READY, when everything in the log in memory is durable in both
  * topics and marked, or in FAILED. */

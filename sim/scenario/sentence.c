@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "sim/scenario/apply.h"
+#include "sim/world.h"
 
 #define WORDS_MAX  64u
 #define CLOCK_MOST (24 * 3600 * OCTO_SECOND)
@@ -30,6 +31,7 @@ static const struct {
     {"fail", "disk", OCTO_SIM_FAIL},       {"disk", "fail", OCTO_SIM_FAIL},
     {"slow", "disk", OCTO_SIM_SLOW},       {"disk", "slow", OCTO_SIM_SLOW},
     {"step", "clock", OCTO_SIM_CLOCK},     {"clock", "step", OCTO_SIM_CLOCK},
+    {"upgrade", NULL, OCTO_SIM_UPGRADE},
 };
 
 #define VERBS (sizeof verbs / sizeof verbs[0])
@@ -147,8 +149,9 @@ static bool take_verb(struct sentence *sentence, uint8_t *action)
         sentence->at += verbs[i].second == NULL ? 1 : 2;
         return true;
     }
-    return refuse(sentence, "a step wants stop, power off, start, restart, pause, cut, heal, fill "
-                            "disk, hang disk, fail disk, slow disk or step clock");
+    return refuse(sentence,
+                  "a step wants stop, power off, start, restart, upgrade, pause, cut, heal, fill "
+                  "disk, hang disk, fail disk, slow disk or step clock");
 }
 
 static bool take_from(struct sentence *sentence, struct octo_sim_step *step)
@@ -184,15 +187,17 @@ static bool take_end(struct sentence *sentence, struct octo_sim_step *step)
 {
     const bool length = take(sentence, "for");
     const bool once = step->action == OCTO_SIM_START || step->action == OCTO_SIM_RESTART ||
-                      step->action == OCTO_SIM_HEAL || step->action == OCTO_SIM_CLOCK;
+                      step->action == OCTO_SIM_HEAL || step->action == OCTO_SIM_CLOCK ||
+                      step->action == OCTO_SIM_UPGRADE;
 
     if (!length && !take(sentence, "until"))
         return step->action != OCTO_SIM_PAUSE ||
                refuse(sentence, "'pause' wants an end: 'for 2s' or 'until 9s'");
     if (once)
-        return entries_refuse(sentence->entries, sentence->line,
-                              "start, restart, heal and step clock are over at once: they go "
-                              "without 'for' and 'until'");
+        return entries_refuse(
+            sentence->entries, sentence->line,
+            "start, restart, upgrade, heal and step clock are over at once: they go "
+            "without 'for' and 'until'");
     if (!take_time(sentence, OCTO_SIM_STEP_MAX_NS, &step->until))
         return refuse(sentence, "'for' and 'until' want a time up to 10m, as '2s' or '500ms'");
     step->until += length ? step->at : 0;
@@ -238,6 +243,9 @@ bool steps_read(const struct entries *entries, const struct entry *entry,
         struct octo_sim_step step = {.at = at};
         if (!take_step(&sentence, &step))
             return false;
+        if (step.action == OCTO_SIM_UPGRADE && !tuning_has(tuning, OCTO_TUNE_RELEASE))
+            return entries_refuse(entries, entry->line,
+                                  "'upgrade' wants older nodes: 'release: 1' under 'consensus'");
         if (tuning->step_count == OCTO_SIM_STEPS_MAX)
             return entries_refuse(entries, entry->line, "a scenario has at most %u steps",
                                   OCTO_SIM_STEPS_MAX);

@@ -36,6 +36,8 @@ REFUSED = [
     (HEAD + "steps:\n  - stop n2\n", ":4: a step begins with its time"),
     (HEAD + "steps:\n  - at 11m stop n2\n", ":4: a step begins with its time"),
     (HEAD + "steps:\n  - at 3s\n", ":4: a step wants stop, power off, start"),
+    (HEAD + "steps:\n  - at 3s upgrade n2\n", "'upgrade' wants older nodes"),
+    (HEAD + "consensus:\n  release: 1\nstorage:\n  room-apart: 5%\n", "cannot have 'room-apart'"),
     (HEAD + "steps:\n  - at 3s stpo n2\n", "slow disk or step clock, not 'stpo'"),
     (HEAD + "steps:\n  - at 3s stop\n", ":4: a step wants a node of the scenario"),
     (HEAD + "nodes: 3\nsteps:\n  - at 3s stop n4\n", "leader, follower or all, not 'n4'"),
