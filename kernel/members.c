@@ -13,15 +13,6 @@ enum {
 };
 _Static_assert(AT_MEMBERS == OCTO_MEMBERS_HEADER_BYTES, "the header of docs/formats.md");
 
-static uint32_t count_of(uint32_t set)
-{
-    uint32_t count = 0;
-
-    for (; set != 0; set &= set - 1)
-        count++;
-    return count;
-}
-
 void octo_members_first(struct octo_members *members, uint32_t node_count)
 {
     octo_assert(node_count <= OCTO_NODES_MAX);
@@ -37,7 +28,7 @@ void octo_members_first(struct octo_members *members, uint32_t node_count)
 
 static bool half_majority(uint32_t half, uint32_t set)
 {
-    return count_of(half & set) > count_of(half) / 2;
+    return octo_members_count(half & set) > octo_members_count(half) / 2;
 }
 
 bool octo_members_majority(const struct octo_members *members, uint32_t set)

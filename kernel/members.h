@@ -45,6 +45,15 @@ static inline uint32_t octo_members_bit(octo_node_id slot)
     return 1u << slot;
 }
 
+/* octo_members_count: how many slots a set holds. */
+static inline uint32_t octo_members_count(uint32_t set)
+{
+    uint32_t count = 0;
+    for (; set != 0; set &= set - 1)
+        count++;
+    return count;
+}
+
 /* octo_members_voting: those whose votes count, in a joint state of both halves. octo_members_all:
  * these and the learners. */
 static inline uint32_t octo_members_voting(const struct octo_members *members)

@@ -20,27 +20,18 @@ static bool is_directory(const char *place)
     return stat(place, &about) == 0 && S_ISDIR(about.st_mode);
 }
 
-static uint32_t count_of(uint32_t set)
-{
-    uint32_t count = 0;
-
-    for (; set != 0; set &= set - 1)
-        count++;
-    return count;
-}
-
 /* A majority that is there has lost nothing. */
 static enum octo_err majority_refuse(uint32_t voters, uint32_t there,
                                      const struct octo_complaint *complaint)
 {
     char text[128];
 
-    if (count_of(voters & there) <= count_of(voters) / 2)
+    if (octo_members_count(voters & there) <= octo_members_count(voters) / 2)
         return OCTO_ERR_OK;
     (void)snprintf(text, sizeof text,
                    "%u of the cluster's %u nodes are there, a majority: start them, and nothing is "
                    "lost",
-                   count_of(voters & there), count_of(voters));
+                   octo_members_count(voters & there), octo_members_count(voters));
     return octo_complain(complaint, OCTO_ERR_RANGE, text);
 }
 

@@ -101,15 +101,6 @@ bool churn_outside(const struct octo_world *world, octo_node_id id)
 
 /* ---- One change ------------------------------------------------------------------------------ */
 
-static uint32_t count_of(uint32_t set)
-{
-    uint32_t count = 0;
-
-    for (; set != 0; set &= set - 1)
-        count++;
-    return count;
-}
-
 /* Some of the members vote afterwards, the others learn, and now and then one goes for good, as
  * long as there are more than voted at first; or those that are not upgraded do. */
 static void set_choose(const struct octo_world *world, const struct octo_members *members,
@@ -118,8 +109,9 @@ static void set_choose(const struct octo_world *world, const struct octo_members
     const uint32_t impaired = world->ledger.impaired;
     uint32_t left = octo_members_all(members);
 
-    if (count_of(left) > churn_voters(world) && octo_strikes(part(bits, PART_GOES), 200000)) {
-        uint64_t skip = octo_range(part(bits, PART_GOES + 16), count_of(left));
+    if (octo_members_count(left) > churn_voters(world) &&
+        octo_strikes(part(bits, PART_GOES), 200000)) {
+        uint64_t skip = octo_range(part(bits, PART_GOES + 16), octo_members_count(left));
         uint32_t rest = left;
         for (; skip > 0; skip--)
             rest &= rest - 1;
@@ -130,7 +122,8 @@ static void set_choose(const struct octo_world *world, const struct octo_members
     uint32_t voters = left & (uint32_t)part(bits, PART_VOTERS);
     if (octo_strikes(part(bits, PART_VOTERS + 16), 300000))
         voters = left;
-    while (2 * count_of(voters & impaired) >= count_of(voters) && (voters & impaired) != 0)
+    while (2 * octo_members_count(voters & impaired) >= octo_members_count(voters) &&
+           (voters & impaired) != 0)
         voters &= ~(voters & impaired & -(voters & impaired));
     *change = (struct octo_members_change){
         .kind = OCTO_MEMBERS_SET, .voters = voters, .learners = left & ~voters};

@@ -126,23 +126,15 @@ void stage_draw(struct octo_world *world)
 /* ---- It begins ---------------------------------------------------------------------------------
  */
 
-static uint32_t count_of(uint32_t set)
-{
-    uint32_t count = 0;
-    for (; set != 0; set &= set - 1)
-        count++;
-    return count;
-}
-
 /* The nodes that are left out of the core, as bits. */
 static uint32_t outside_draw(const struct octo_world *world, octo_node_id leader)
 {
     const uint32_t nodes = world->options.node_count;
     const uint64_t bits = world->stage.bits;
     uint32_t outside = world->ledger.impaired;
-    octo_assert(count_of(outside) <= (nodes - 1) / 2);
+    octo_assert(octo_members_count(outside) <= (nodes - 1) / 2);
 
-    uint32_t left = (nodes - 1) / 2 - count_of(outside);
+    uint32_t left = (nodes - 1) / 2 - octo_members_count(outside);
     if (left > 0 && leader != 0 && (outside & 1u << leader) == 0 &&
         octo_strikes(part(bits, PART_LEADER), LEADER_PPM)) {
         outside |= 1u << leader;
@@ -251,7 +243,7 @@ void stage_begin(struct octo_world *world)
     const octo_node_id leader = host_leader(world);
     const uint32_t outside = outside_draw(world, leader);
     const bool all = octo_strikes(part(stage->bits, PART_ALL), ALL_PPM);
-    const struct octo_service service = service_of(world, all ? count_of(outside) : 1);
+    const struct octo_service service = service_of(world, all ? octo_members_count(outside) : 1);
 
     octo_assert(stage->drawn);
     octo_assert(!stage->begun);
