@@ -84,6 +84,10 @@ const char *octo_err_text(enum octo_err err);
 
 #define OCTO_MUST_USE __attribute__((warn_unused_result))
 
+/* Of a function that runs for every entry or record, and whose small callees cost less than calling
+ * them: they are all inlined. */
+#define OCTO_FLAT __attribute__((flatten))
+
 /* octo_assert_failed reports a broken internal invariant. The host supplies it (the simulator turns
  * it into the verdict "assert", the real node stops at once); it must not return. */
 __attribute__((noreturn)) void octo_assert_failed(const char *expression, const char *file,

@@ -20,32 +20,6 @@ const char *octo_entry_kind_text(enum octo_entry_kind kind)
     return "unknown";
 }
 
-bool octo_entry_ok(const struct octo_entry *entry)
-{
-    const bool client = entry->client != 0;
-    const bool sequence = entry->sequence != 0;
-
-    if (octo_entry_dated(entry->kind) ? entry->time > OCTO_FORMAT_NUMBER_MAX : entry->time != 0)
-        return false;
-    switch (entry->kind) {
-    case OCTO_ENTRY_NOOP:
-    case OCTO_ENTRY_TICK:
-        return !client && !sequence && entry->size == 0;
-    case OCTO_ENTRY_COMMAND:
-    case OCTO_ENTRY_TIMED:
-    case OCTO_ENTRY_CALL:
-        return client && sequence;
-    case OCTO_ENTRY_OPEN:
-    case OCTO_ENTRY_CLOSE:
-        return client && !sequence && entry->size == 0;
-    case OCTO_ENTRY_LIMITS:
-        return !client && !sequence && entry->size == OCTO_LIMITS_BYTES;
-    case OCTO_ENTRY_MEMBERS:
-        return !client && !sequence && entry->size >= OCTO_MEMBERS_HEADER_BYTES;
-    }
-    return false;
-}
-
 /* Returns the header's size. */
 static uint32_t chain_header(uint8_t *at, const struct octo_entry *entry)
 {
@@ -59,7 +33,8 @@ static uint32_t chain_header(uint8_t *at, const struct octo_entry *entry)
 }
 
 /* Streaming gives the value of hashing header and command as one piece, without the copy. */
-static uint64_t chain_long(uint64_t previous, const struct octo_entry *entry)
+__attribute__((noinline)) static uint64_t chain_long(uint64_t previous,
+                                                     const struct octo_entry *entry)
 {
     uint8_t header[CHAIN_HEADER_BYTES];
     const uint32_t header_bytes = chain_header(header, entry);

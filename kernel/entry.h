@@ -9,7 +9,31 @@
 
 /* octo_entry_ok: whether the fields but for index, term and chain are as docs/formats.md says of
  * the entry's kind. */
-bool octo_entry_ok(const struct octo_entry *entry);
+static inline bool octo_entry_ok(const struct octo_entry *entry)
+{
+    const bool client = entry->client != 0;
+    const bool sequence = entry->sequence != 0;
+
+    if (octo_entry_dated(entry->kind) ? entry->time > OCTO_FORMAT_NUMBER_MAX : entry->time != 0)
+        return false;
+    switch (entry->kind) {
+    case OCTO_ENTRY_NOOP:
+    case OCTO_ENTRY_TICK:
+        return !client && !sequence && entry->size == 0;
+    case OCTO_ENTRY_COMMAND:
+    case OCTO_ENTRY_TIMED:
+    case OCTO_ENTRY_CALL:
+        return client && sequence;
+    case OCTO_ENTRY_OPEN:
+    case OCTO_ENTRY_CLOSE:
+        return client && !sequence && entry->size == 0;
+    case OCTO_ENTRY_LIMITS:
+        return !client && !sequence && entry->size == OCTO_LIMITS_BYTES;
+    case OCTO_ENTRY_MEMBERS:
+        return !client && !sequence && entry->size >= OCTO_MEMBERS_HEADER_BYTES;
+    }
+    return false;
+}
 
 /* octo_entry_payload is the size of an entry's payload on disk and wire: of its log time, if it
  * carries one, and of its command. */

@@ -266,6 +266,11 @@ void octo_node_step(struct octo_node *node, const struct octo_event *event,
     node_event(node, &step, event);
     if (!node_running(node, &step))
         return;
+    /* All that follows from a command can wait for the turn's TIMER, and is done once for many. */
+    if (node->config.gathers && event->kind == OCTO_EVENT_REQUEST) {
+        octo_step_deadline(&step, step.now);
+        return;
+    }
     octo_node_snapshot_follow(node, &step);
     octo_raft_advance(&node->raft, &step);
     const enum octo_err err = octo_node_apply(node, &step);

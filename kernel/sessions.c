@@ -8,7 +8,8 @@
  * bytes only if it ends beyond p + P, and by then the rule (sessions.h) has dropped it. */
 #include "kernel/sessions_state.h"
 
-#define LONG_BYTES      256u /* share of the ring per session */
+#define LONG_BYTES      256u                  /* share of the ring per session */
+#define GOLDEN          0x9e3779b97f4a7c15ull /* multiplicative hashing (Knuth, 6.4) */
 #define FREED_PER_ENTRY 2u
 
 /* ---- Memory -------------------------------------------------------------------------------- */
@@ -80,7 +81,6 @@ void octo_sessions_clear(struct octo_sessions *sessions, const struct octo_limit
     sessions->gone_before = 0;
     sessions->stream = 0;
     sessions->kept_from = 0;
-    sessions->digest = 0;
     sessions->count = 0;
     sessions->freed = 0;
     sessions->touched = 0;
@@ -111,7 +111,7 @@ enum octo_err octo_sessions_raise(struct octo_sessions *sessions, const struct o
 
 static uint32_t home_of(const struct octo_sessions *sessions, octo_client_id client)
 {
-    return (uint32_t)octo_mix(client) & sessions->index_mask;
+    return (uint32_t)((client ^ client >> 32) * GOLDEN >> 32) & sessions->index_mask;
 }
 
 /* Where the session stands in the index, or the empty slot where it belongs. */
@@ -206,7 +206,6 @@ static void session_remove(struct octo_sessions *sessions, uint32_t number)
 {
     struct session *session = session_at(sessions, number);
 
-    sessions->digest -= session_digest(session);
     slot_free(sessions, slot_of(sessions, session->client, session->opened));
     list_remove(sessions, number);
     sessions->count--;
@@ -221,10 +220,11 @@ static bool is_gone(const struct octo_sessions *sessions, const struct session *
     return session->opened && session->used < sessions->gone_before;
 }
 
-/* The opened session that is there and lives; 0 if it is gone. */
-static uint32_t opened_find(const struct octo_sessions *sessions, octo_client_id client)
+/* The session that is there and lives; 0 if it is gone. */
+static inline uint32_t living_find(const struct octo_sessions *sessions, octo_client_id client,
+                                   bool opened)
 {
-    const uint32_t number = session_find(sessions, client, true);
+    const uint32_t number = session_find(sessions, client, opened);
 
     return number != 0 && is_gone(sessions, session_at(sessions, number)) ? 0 : number;
 }
@@ -271,13 +271,12 @@ bool octo_sessions_open(struct octo_sessions *sessions, octo_client_id client)
     struct session *session = session_at(sessions, session_add(sessions, client, true));
     session->used = sessions->time;
     session->hash = octo_hash(NULL, 0, 0);
-    sessions->digest += session_digest(session);
     return true;
 }
 
 bool octo_sessions_close(struct octo_sessions *sessions, octo_client_id client)
 {
-    const uint32_t number = opened_find(sessions, client);
+    const uint32_t number = living_find(sessions, client, true);
 
     if (number != 0)
         session_remove(sessions, number);
@@ -286,14 +285,12 @@ bool octo_sessions_close(struct octo_sessions *sessions, octo_client_id client)
 
 bool octo_sessions_use(struct octo_sessions *sessions, octo_client_id client)
 {
-    const uint32_t number = opened_find(sessions, client);
+    const uint32_t number = living_find(sessions, client, true);
 
     if (number == 0)
         return false;
     struct session *session = session_at(sessions, number);
-    sessions->digest -= session_digest(session);
     session->used = sessions->time;
-    sessions->digest += session_digest(session);
     list_remove(sessions, number);
     list_append(sessions, number);
     return true;
@@ -309,8 +306,8 @@ enum octo_session_verdict octo_sessions_look(const struct octo_sessions *session
     octo_assert(sequence != 0);
     *result = NULL;
     *size = 0;
-    const uint32_t number = session_find(sessions, client, opened);
-    if (opened && opened_find(sessions, client) == 0)
+    const uint32_t number = living_find(sessions, client, opened);
+    if (opened && number == 0)
         return OCTO_SESSION_GONE;
     if (number == 0)
         return sessions->count < sessions->limits.sessions_max ? OCTO_SESSION_NEW
@@ -323,16 +320,6 @@ enum octo_session_verdict octo_sessions_look(const struct octo_sessions *session
     *result = session_result(sessions, session);
     *size = session->size;
     return OCTO_SESSION_DUPLICATE;
-}
-
-uint64_t session_digest(const struct session *session)
-{
-    uint64_t digest = octo_mix(session->client ^ 0x9e3779b97f4a7c15ull);
-    digest = octo_mix(digest ^ session->sequence);
-    digest = octo_mix(digest ^ session->hash);
-    digest = octo_mix(digest ^ session->position);
-    digest = octo_mix(digest ^ session->used);
-    return octo_mix(digest ^ ((uint64_t)session->opened << 32 | session->size));
 }
 
 /* A long result takes the next bytes of the stream, and drops what is too far behind. */
@@ -350,16 +337,14 @@ static uint64_t stream_take(struct octo_sessions *sessions, uint32_t size)
 void octo_sessions_record(struct octo_sessions *sessions, octo_client_id client, bool opened,
                           uint64_t sequence, const uint8_t *result, uint32_t size)
 {
-    uint32_t number = session_find(sessions, client, opened);
+    uint32_t number = living_find(sessions, client, opened);
 
     octo_assert(client != 0);
     octo_assert(size <= sessions->limits.result_bytes_max);
     octo_assert(result != NULL || size == 0);
-    octo_assert(!opened || opened_find(sessions, client) != 0);
+    octo_assert(!opened || number != 0);
     if (number == 0)
         number = session_add(sessions, client, false);
-    else
-        sessions->digest -= session_digest(session_at(sessions, number));
     struct session *session = session_at(sessions, number);
     octo_assert(sequence > session->sequence);
     session->sequence = sequence;
@@ -368,7 +353,6 @@ void octo_sessions_record(struct octo_sessions *sessions, octo_client_id client,
     session->position = size > SESSION_SHORT_BYTES ? stream_take(sessions, size) : 0;
     if (size > 0)
         memcpy(session_result(sessions, session), result, size);
-    sessions->digest += session_digest(session);
 }
 
 uint32_t octo_sessions_count(const struct octo_sessions *sessions)
@@ -376,11 +360,26 @@ uint32_t octo_sessions_count(const struct octo_sessions *sessions)
     return sessions->count;
 }
 
+static uint64_t session_digest(const struct session *session)
+{
+    uint64_t digest = octo_mix(session->client ^ GOLDEN);
+    digest = octo_mix(digest ^ session->sequence);
+    digest = octo_mix(digest ^ session->hash);
+    digest = octo_mix(digest ^ session->position);
+    digest = octo_mix(digest ^ session->used);
+    return octo_mix(digest ^ ((uint64_t)session->opened << 32 | session->size));
+}
+
 uint64_t octo_sessions_digest(const struct octo_sessions *sessions)
 {
     uint8_t limits[OCTO_LIMITS_BYTES];
-    uint64_t digest = octo_mix(octo_mix(sessions->digest ^ sessions->count) ^ sessions->stream);
+    uint64_t digest = 0;
 
+    for (uint32_t slot = 0; slot <= sessions->index_mask; slot++) {
+        if (sessions->index[slot] != 0)
+            digest += session_digest(session_at(sessions, sessions->index[slot]));
+    }
+    digest = octo_mix(octo_mix(digest ^ sessions->count) ^ sessions->stream);
     octo_limits_encode(limits, &sessions->limits);
     digest = octo_mix(octo_mix(digest ^ sessions->kept_from) ^ sessions->gone_before);
     return octo_hash(limits, sizeof limits, digest);
@@ -404,7 +403,6 @@ static void session_check(const struct octo_sessions *sessions, uint32_t number)
 
 void octo_sessions_check(const struct octo_sessions *sessions)
 {
-    uint64_t digest = 0;
     uint32_t count = 0;
 
     octo_assert(sessions->count <= sessions->limits.sessions_max);
@@ -419,10 +417,8 @@ void octo_sessions_check(const struct octo_sessions *sessions)
             octo_assert(session->opened == (opened != 0));
             octo_assert(session->previous == previous);
             octo_assert(session->used >= used);
-            if (sessions->restore.missing == 0 || sessions->restore.at != at) {
-                session_check(sessions, at);
-                digest += session_digest(session);
-            } /* else it is half restored */
+            if (sessions->restore.missing == 0 || sessions->restore.at != at)
+                session_check(sessions, at); /* else it is half restored */
             count++;
             used = session->used;
             previous = at;
@@ -431,5 +427,4 @@ void octo_sessions_check(const struct octo_sessions *sessions)
         octo_assert(sessions->lists[opened].last == previous);
     }
     octo_assert(count == sessions->count);
-    octo_assert(digest == sessions->digest);
 }

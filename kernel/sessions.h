@@ -88,7 +88,7 @@ void octo_sessions_record(struct octo_sessions *sessions, octo_client_id client,
 uint32_t octo_sessions_count(const struct octo_sessions *sessions);
 
 /* octo_sessions_digest is a hash of everything that octo_sessions_look can ever depend on: equal on
- * replicas that applied the same entries. O(1). */
+ * replicas that applied the same entries. It walks the table. */
 uint64_t octo_sessions_digest(const struct octo_sessions *sessions);
 
 /* octo_sessions_image_bytes is the size of what octo_sessions_snapshot writes in all. */

@@ -232,7 +232,6 @@ static enum octo_err session_complete(struct octo_sessions *sessions)
     if (session_result_kept(sessions, session) &&
         octo_hash(session_result(sessions, session), session->size, 0) != session->hash)
         return OCTO_ERR_MALFORMED;
-    sessions->digest += session_digest(session);
     return OCTO_ERR_OK;
 }
 

@@ -44,7 +44,6 @@ struct octo_sessions {
     octo_time_ns gone_before;  /* opened sessions last used before it are gone */
     uint64_t stream;           /* bytes of long results recorded so far */
     uint64_t kept_from;        /* in the stream: what begins before is dropped */
-    uint64_t digest;           /* sum over sessions */
     uint32_t count;
     struct session_list lists[2]; /* by `opened`: in order of appearance; of the last use */
     uint32_t freed;               /* the first free place that was taken before; 0: none */
@@ -86,8 +85,5 @@ uint32_t session_find(const struct octo_sessions *sessions, octo_client_id clien
 
 /* session_add takes a free place (asserted), at the end of its list, for one that is not there. */
 uint32_t session_add(struct octo_sessions *sessions, octo_client_id client, bool opened);
-
-/* session_digest is one session's share of the digest. */
-uint64_t session_digest(const struct session *session);
 
 #endif

@@ -108,18 +108,26 @@ static uint32_t append_send(struct octo_raft *raft, struct octo_step *step, stru
                            .prev_term = term_before(raft, peer),
                            .commit = raft->commit,
                            .round = raft->round},
-        .entries = out + offset,
     };
 
-    const uint32_t encoded = (next_in_memory(raft, peer) ? octo_raft_entries_encode : past_encode)(
-        raft, peer->next, count, out + offset, capacity - offset, &message.entries_bytes);
-    message.append_request.entry_count = encoded;
+    if (count > 0) {
+        struct octo_encoded *encoded = &step->encoded;
+        const bool in_memory = next_in_memory(raft, peer);
+        if (encoded->first != peer->next || !in_memory) {
+            *encoded = (struct octo_encoded){.first = peer->next, .bytes = out + offset};
+            encoded->count = (in_memory ? octo_raft_entries_encode : past_encode)(
+                raft, peer->next, count, out + offset, capacity - offset, &encoded->size);
+        }
+        message.entries = encoded->bytes;
+        message.entries_bytes = encoded->size;
+        message.append_request.entry_count = encoded->count;
+    }
     const uint32_t size = octo_message_encode(&message, config->cluster_id, out, capacity);
     octo_assert(size > 0);
     octo_step_send(step, message.to, out, size);
     peer->sent_at = step->now;
     peer->heartbeat_due = false; /* any append request is one */
-    return encoded;
+    return message.append_request.entry_count;
 }
 
 static void window_push(const struct octo_raft *raft, struct octo_peer *peer, octo_index last)

@@ -133,7 +133,7 @@ static void put_heads(struct octo_wal *wal, struct wal_batch *batch)
 
 /* As many of the waiting entries as fit in `limit` bytes. What recovery has found unmarked keeps
  * its sequences: it may still stand further up, and is then passed over here. */
-static uint32_t put_entries(struct octo_wal *wal, struct wal_batch *batch, uint32_t limit)
+OCTO_FLAT static uint32_t put_entries(struct octo_wal *wal, struct wal_batch *batch, uint32_t limit)
 {
     struct wal_flush *flush = &wal->flush;
     struct octo_entry entry;
@@ -161,10 +161,11 @@ static uint32_t put_entries(struct octo_wal *wal, struct wal_batch *batch, uint3
                 .time = entry.time,
             });
         flush->submitted_index = entry.index;
-        batch->last = (struct wal_mark){
-            sequence, {.index = entry.index, .term = entry.term, .chain = entry.chain}};
         count++;
     }
+    if (count > 0)
+        batch->last = (struct wal_mark){octo_log_sequence(&wal->log, flush->submitted_index),
+                                        octo_log_position(&wal->log, flush->submitted_index)};
     return count;
 }
 

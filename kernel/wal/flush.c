@@ -170,6 +170,8 @@ void octo_wal_flush_drive(struct octo_wal *wal, struct octo_step *step)
  * whatever its index. */
 static octo_index reach(const struct octo_wal *wal, octo_index index, octo_sequence most)
 {
+    if (octo_log_sequence(&wal->log, wal->flush.submitted_index) <= most)
+        return wal->flush.submitted_index;
     while (index < wal->flush.submitted_index && octo_log_sequence(&wal->log, index + 1) <= most)
         index++;
     return index;

@@ -44,19 +44,10 @@ void octo_log_init(struct octo_log *log, const struct octo_config *config, struc
     octo_assert(log->bytes != NULL);
 }
 
-/* Where in the ring of bytes an offset of the stream is, from the first command to the end. */
-static uint64_t bytes_at(const struct octo_log *log, uint64_t offset)
-{
-    const uint64_t at = offset - log->bytes_round;
-
-    octo_assert(at < 2 * (uint64_t)log->bytes_max);
-    return at < log->bytes_max ? at : at - log->bytes_max;
-}
-
 /* Where in the stream a command of size bytes begins if the stream ends at `end`. */
 static uint64_t command_offset(const struct octo_log *log, uint64_t end, uint32_t size)
 {
-    const uint64_t in = bytes_at(log, end);
+    const uint64_t in = octo_log_bytes_at(log, end);
 
     return in + size > log->bytes_max ? end + (log->bytes_max - in) : end;
 }
@@ -88,8 +79,8 @@ bool octo_log_fits(const struct octo_log *log, const struct octo_entry *entry)
     return used <= log->bytes_max || first == end;
 }
 
-enum octo_err octo_log_append(struct octo_log *log, const struct octo_entry *entry,
-                              octo_sequence sequence)
+OCTO_FLAT enum octo_err octo_log_append(struct octo_log *log, const struct octo_entry *entry,
+                                        octo_sequence sequence)
 {
     octo_assert(entry->index == log->last + 1);
     if (!octo_log_fits(log, entry))
@@ -101,9 +92,6 @@ enum octo_err octo_log_append(struct octo_log *log, const struct octo_entry *ent
         octo_entry_dated(entry->kind) ? entry->time : octo_log_time(log, log->last);
     if (log->last == log->base.index)
         round_begin(log, offset);
-    /* The command may be one that was just truncated out of this very log. */
-    if (entry->size > 0)
-        memmove(log->bytes + bytes_at(log, offset), entry->command, entry->size);
     log->bytes_end = offset + entry->size;
     log->last++;
     *octo_log_slot(log, log->last) = (struct octo_log_slot){
@@ -117,6 +105,9 @@ enum octo_err octo_log_append(struct octo_log *log, const struct octo_entry *ent
         .kind = (uint32_t)entry->kind,
         .time = time,
     };
+    /* The command may be one that was just truncated out of this very log. */
+    if (entry->size > 0)
+        memmove(log->bytes + octo_log_bytes_at(log, offset), entry->command, entry->size);
     return OCTO_ERR_OK;
 }
 
@@ -152,23 +143,4 @@ struct octo_position octo_log_position(const struct octo_log *log, octo_index in
         .chain = octo_log_chain(log, index),
         .time = octo_log_time(log, index),
     };
-}
-
-bool octo_log_entry(const struct octo_log *log, octo_index index, struct octo_entry *entry)
-{
-    if (index <= log->base.index || index > log->last)
-        return false;
-    const struct octo_log_slot *slot = octo_log_slot(log, index);
-    *entry = (struct octo_entry){
-        .index = index,
-        .term = slot->term,
-        .chain = slot->chain,
-        .kind = (enum octo_entry_kind)slot->kind,
-        .client = slot->client,
-        .sequence = slot->client_sequence,
-        .command = log->bytes + bytes_at(log, slot->offset),
-        .size = slot->size,
-        .time = octo_entry_dated((enum octo_entry_kind)slot->kind) ? slot->time : 0,
-    };
-    return true;
 }

@@ -142,8 +142,35 @@ static inline uint64_t octo_log_span(const struct octo_log *log, octo_index from
 /* octo_log_position is the place at an index that the log has. */
 struct octo_position octo_log_position(const struct octo_log *log, octo_index index);
 
+/* Where in the ring of bytes an offset of the stream is, from the first command to the end. */
+static inline uint64_t octo_log_bytes_at(const struct octo_log *log, uint64_t offset)
+{
+    const uint64_t at = offset - log->bytes_round;
+
+    octo_assert(at < 2 * (uint64_t)log->bytes_max);
+    return at < log->bytes_max ? at : at - log->bytes_max;
+}
+
 /* octo_log_entry fills entry, or returns false: at or below the base, above the end. The command
  * points into the log until it is truncated or compacted. */
-bool octo_log_entry(const struct octo_log *log, octo_index index, struct octo_entry *entry);
+static inline bool octo_log_entry(const struct octo_log *log, octo_index index,
+                                  struct octo_entry *entry)
+{
+    if (index <= log->base.index || index > log->last)
+        return false;
+    const struct octo_log_slot *slot = octo_log_slot(log, index);
+    *entry = (struct octo_entry){
+        .index = index,
+        .term = slot->term,
+        .chain = slot->chain,
+        .kind = (enum octo_entry_kind)slot->kind,
+        .client = slot->client,
+        .sequence = slot->client_sequence,
+        .command = log->bytes + octo_log_bytes_at(log, slot->offset),
+        .size = slot->size,
+        .time = octo_entry_dated((enum octo_entry_kind)slot->kind) ? slot->time : 0,
+    };
+    return true;
+}
 
 #endif

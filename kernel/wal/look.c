@@ -63,6 +63,7 @@ static void stray_look(const struct octo_wal *wal, uint32_t topic, struct wal_lo
     const struct wal_scan *scan = &wal->scan;
     const uint64_t end = wal_grain_end(wal, scan->at) - scan->base;
 
+#pragma GCC unroll 8
     for (uint64_t in = scan->at - scan->base + 8; in < end; in += 8) {
         if (octo_get_u32(scan->buffers[topic] + in) == OCTO_RECORD_MAGIC)
             (void)(stray_parse(wal, topic, in, look) || stray_parse(wal, topic ^ 1u, in, look));

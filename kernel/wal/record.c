@@ -37,6 +37,7 @@ uint32_t octo_record_encode(uint8_t *at, const struct octo_record *record, uint6
 
     octo_assert(record->type >= OCTO_RECORD_ENTRY && record->type <= OCTO_RECORD_CUT);
     octo_assert(record->type == OCTO_RECORD_ENTRY || size == 0);
+    octo_put_u64(at + bytes - 8, 0); /* what is not written over is the padding */
     octo_put_u32(at + AT_MAGIC, OCTO_RECORD_MAGIC);
     at[AT_VERSION] = OCTO_RECORD_VERSION;
     at[AT_TYPE] = record->type;
@@ -56,7 +57,6 @@ uint32_t octo_record_encode(uint8_t *at, const struct octo_record *record, uint6
     }
     if (record->size > 0)
         memcpy(end, record->command, record->size);
-    memset(end + record->size, 0, bytes - AT_PAYLOAD - size);
     octo_put_u64(at + AT_CHECKSUM, checksum(at, size, seed));
     return bytes;
 }

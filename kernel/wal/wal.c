@@ -185,12 +185,14 @@ enum octo_err octo_wal_append(struct octo_wal *wal, const struct octo_entry *ent
     octo_wal_fetched_drop(wal); /* a leader's word comes first */
     octo_assert(entry->index > log->base.index);
     octo_assert(entry->index <= log->last + 1);
-    if (entry->size > wal->config.command_bytes_max || !octo_log_fits(log, entry))
+    if (entry->size > wal->config.command_bytes_max)
         return OCTO_ERR_FULL;
-    if (entry->index <= log->last) {
-        octo_wal_flush_truncate(wal, entry->index);
-        octo_log_truncate(log, entry->index);
-    }
+    if (entry->index > log->last)
+        return octo_log_append(log, entry, 0);
+    if (!octo_log_fits(log, entry))
+        return OCTO_ERR_FULL;
+    octo_wal_flush_truncate(wal, entry->index);
+    octo_log_truncate(log, entry->index);
     const enum octo_err err = octo_log_append(log, entry, 0);
     octo_assert(err == OCTO_ERR_OK);
     octo_wal_flush_check(wal);
