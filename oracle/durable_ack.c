@@ -333,25 +333,25 @@ static bool snapshot_contradicts(const struct octo_oracles *oracles, const struc
 /* Whether the image still holds what the node acknowledged: in its log, in a snapshot (of another
  * entry there, if a leader has replaced it), or, where the node may lose it, as its floor. After a
  * lie it may be in one topic alone: a crash has torn the sector that was being repaired. */
-static bool acked_kept(const struct octo_oracles *oracles, const struct oracle_node *node,
-                       const struct oracle_found *found)
+static bool acked_kept(struct octo_oracles *oracles, struct oracle_node *node,
+                       const struct octo_images *images)
 {
-    const struct oracle_marker *marker = &found->marker;
-
     if (oracle_image_covers(oracles, node, node->acked) || snapshot_contradicts(oracles, node))
         return true;
     if (oracle_image_holds(oracles, node, node->acked, node->acked_chain) &&
         oracle_image_marked(oracles, node, node->acked))
         return true;
-    if (node->lied && found->acked)
+    const struct oracle_found found = oracle_image_found(oracles, node, images);
+    const struct oracle_marker *marker = &found.marker;
+    if (node->lied && found.acked)
         return true;
     /* A marker that rotted in both topics leaves the entries that it covered: the boot writes them
      * again, over the marker if that was the last of all, and marks them anew. */
     if (oracle_may_lose(node) && oracle_image_holds(oracles, node, node->acked, node->acked_chain))
         return true;
     /* A boot takes the end of a log whose snapshot is lost for the floor, marked or not. */
-    if (oracle_may_lose(node) && found->unfounded &&
-        oracle_position_reaches(found->last.term, found->last.index, node->acked_term, node->acked))
+    if (oracle_may_lose(node) && found.unfounded &&
+        oracle_position_reaches(found.last.term, found.last.index, node->acked_term, node->acked))
         return true;
     /* Likewise the position of a marker that its log does not reach. */
     return node->impaired && marker->found &&
@@ -372,22 +372,25 @@ static bool owed_kept(const struct oracle_node *node, const struct oracle_found 
                                                      node->owed_term, node->owed_index));
 }
 
-static bool log_kept(struct octo_oracles *oracles, const struct oracle_node *node,
-                     const struct oracle_found *found)
+static bool log_kept(struct octo_oracles *oracles, struct oracle_node *node,
+                     const struct octo_images *images)
 {
+    struct oracle_found found = {.acked = false};
     char text[160] = "";
 
-    if (!acked_kept(oracles, node, found)) {
+    if (node->owed_index != 0)
+        found = oracle_image_found(oracles, node, images);
+    if (!acked_kept(oracles, node, images)) {
         image_shortfall(node, node->acked, node->acked_chain, text, sizeof text);
         oracle_break(oracles, OCTO_PROPERTY_DURABLE_ACK,
                      "n%u has lost index %" PRIu64 ", which it promised at event %" PRIu64 ": %s",
                      node->id, node->acked, node->acked_event, text);
-    } else if (!owed_kept(node, found)) {
+    } else if (!owed_kept(node, &found)) {
         oracle_break(oracles, OCTO_PROPERTY_DURABLE_ACK,
                      "n%u has lost its floor: it acknowledged index %" PRIu64 " (term %" PRIu64
                      "), durable is a log up to %" PRIu64 " (term %" PRIu64 ")",
-                     node->id, node->owed_index, node->owed_term, found->last.index,
-                     found->last.term);
+                     node->id, node->owed_index, node->owed_term, found.last.index,
+                     found.last.term);
     } else if (node->saved > node->image.snapshot.at.index && !node->impaired) {
         oracle_break(oracles, OCTO_PROPERTY_DURABLE_ACK,
                      "n%u has lost its snapshot at index %" PRIu64 "; the durable one ends at "
@@ -397,12 +400,12 @@ static bool log_kept(struct octo_oracles *oracles, const struct oracle_node *nod
     return !oracles->stopped;
 }
 
-void oracle_promises_kept(struct octo_oracles *oracles, const struct oracle_node *node,
-                          const struct oracle_found *found)
+void oracle_promises_kept(struct octo_oracles *oracles, struct oracle_node *node,
+                          const struct octo_images *images)
 {
     const struct oracle_ballot *ballot = &node->image.ballot;
 
-    if (!log_kept(oracles, node, found))
+    if (!log_kept(oracles, node, images))
         return;
     if (node->promised != 0 && (!ballot->known || ballot->term < node->promised)) {
         oracle_break(oracles, OCTO_PROPERTY_DURABLE_ACK,

@@ -180,15 +180,15 @@ void oracle_floor_follow(struct octo_oracles *oracles, const struct oracle_step 
 
 /* ---- Starting again ------------------------------------------------------------------------ */
 
-void oracle_predict(struct oracle_node *node, bool was_ready, bool power_loss, bool lies,
-                    const struct oracle_found *found)
+void oracle_predict(struct octo_oracles *oracles, struct oracle_node *node, bool power_loss,
+                    const struct octo_images *images)
 {
-    if (lies)
-        node->predicted.valid = false;
-    else if (was_ready || (power_loss && !node->predicted.valid && node->started))
+    /* A killed process leaves more in the page cache. */
+    if (power_loss && !node->predicted.valid && node->started)
         node->predicted = (struct oracle_prediction){
-            .valid = power_loss, /* a killed process leaves more in the page cache */
-            .last = found->start,
+            .valid = true,
+            .last = node->wiped ? (struct oracle_point){.index = 0}
+                                : oracle_image_found(oracles, node, images).start,
             .ballot = node->image.ballot,
         };
 }

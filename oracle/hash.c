@@ -25,7 +25,8 @@ static uint32_t chain_header(uint8_t *at, const struct octo_entry *entry)
     return 40;
 }
 
-static uint64_t chain_long(uint64_t previous, const struct octo_entry *entry)
+__attribute__((noinline)) static uint64_t chain_long(uint64_t previous,
+                                                     const struct octo_entry *entry)
 {
     uint8_t header[CHAIN_HEADER_BYTES];
     const uint32_t header_bytes = chain_header(header, entry);

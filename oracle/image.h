@@ -275,6 +275,9 @@ void oracle_reader_open(struct oracle_reader *reader, struct octo_oracles *oracl
  * hole; `at` if that is not known. */
 uint64_t oracle_reader_next(const struct oracle_reader *reader, uint64_t at);
 
+/* oracle_window_room: up to `want` bytes are read from now on without taking memory. */
+bool oracle_window_room(struct octo_oracles *oracles, uint64_t want);
+
 /* oracle_reader_bytes: the bytes [at, at + length), zeros beyond the end; valid until the next
  * call. NULL if memory is full. */
 const uint8_t *oracle_reader_bytes(struct oracle_reader *reader, uint64_t at, uint64_t length);

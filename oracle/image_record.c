@@ -41,8 +41,7 @@ uint64_t oracle_reader_next(const struct oracle_reader *reader, uint64_t at)
     return next > UINT64_MAX / SECTOR_BYTES ? UINT64_MAX : octo_max_u64(next * SECTOR_BYTES, at);
 }
 
-/* Makes the window at least `want` bytes long. */
-static bool window_room(struct octo_oracles *oracles, uint64_t want)
+bool oracle_window_room(struct octo_oracles *oracles, uint64_t want)
 {
     struct oracle_scratch *scratch = &oracles->scratch;
 
@@ -58,7 +57,7 @@ const uint8_t *oracle_reader_bytes(struct oracle_reader *reader, uint64_t at, ui
 
     if (in + length <= SECTOR_BYTES)
         return sector_at(reader, at / SECTOR_BYTES) + in;
-    if (!window_room(reader->oracles, length))
+    if (!oracle_window_room(reader->oracles, length))
         return NULL;
     uint8_t *to = reader->oracles->scratch.window;
     for (uint64_t done = 0; done < length;) {

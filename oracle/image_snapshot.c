@@ -149,7 +149,7 @@ static bool content_read(struct oracle_reader *reader, struct oracle_snapshot *s
     if (!raw_measure(reader, &raw.capacity) || raw.capacity < 8)
         return false;
     /* The window grows in the arena, and what the blocks stand for goes behind it. */
-    if (oracle_reader_bytes(reader, 0, OCTO_BLOCK_RAW_MAX + OCTO_BLOCK_HEADER_BYTES) == NULL)
+    if (!oracle_window_room(oracles, OCTO_BLOCK_RAW_MAX + OCTO_BLOCK_HEADER_BYTES))
         return false;
     struct octo_arena free_end = *oracles->arena;
     raw.bytes = octo_arena_alloc(&free_end, raw.capacity);

@@ -213,7 +213,7 @@ static uint64_t batch_next(const struct scan *scan, const struct oracle_reader *
 
 /* Reads the records of a segment that begin in [at, end), and what stands in the same batch behind
  * the last of them: it may have been durable before, but nothing led to it. */
-static void segment_scan(struct scan *scan, uint32_t number, uint64_t at, uint64_t end)
+OCTO_FLAT static void segment_scan(struct scan *scan, uint32_t number, uint64_t at, uint64_t end)
 {
     const struct oracle_reading *reading = scan->reading;
     const uint64_t sector = scan->oracles->config.sector_bytes;

@@ -461,8 +461,8 @@ void oracle_durable(struct octo_oracles *oracles, const struct oracle_step *step
  * holds what it promised; oracle_promises_remembered: so does the memory of one that is READY
  * again.
  */
-void oracle_promises_kept(struct octo_oracles *oracles, const struct oracle_node *node,
-                          const struct oracle_found *found);
+void oracle_promises_kept(struct octo_oracles *oracles, struct oracle_node *node,
+                          const struct octo_images *images);
 void oracle_promises_remembered(struct octo_oracles *oracles, const struct oracle_step *step,
                                 const struct octo_trace *ready);
 
@@ -487,8 +487,8 @@ bool oracle_floor_ahead(const struct oracle_node *node, const struct oracle_log 
 
 /* oracle_predict: the node's process ended; `lies`: its disk does not hold what it was told.
  * oracle_predicted judges the next READY by it. */
-void oracle_predict(struct oracle_node *node, bool was_ready, bool power_loss, bool lies,
-                    const struct oracle_found *found);
+void oracle_predict(struct octo_oracles *oracles, struct oracle_node *node, bool power_loss,
+                    const struct octo_images *images);
 void oracle_predicted(struct octo_oracles *oracles, const struct oracle_step *step,
                       const struct octo_trace *ready);
 

@@ -509,15 +509,12 @@ bool oracle_thorough(const struct octo_oracles *oracles, octo_node_id id)
     return THOROUGH || id == 1 + oracles->event % oracles->config.node_count;
 }
 
-/* Judges the durable image of a node, after reading it as a whole if `whole`; gives what a start
- * would find in it. */
-static struct oracle_found image_judge(struct octo_oracles *oracles, struct oracle_node *node,
-                                       bool whole, const struct octo_images *images)
+/* Judges the durable image of a node, after reading it as a whole if `whole`. */
+static void image_judge(struct octo_oracles *oracles, struct oracle_node *node, bool whole,
+                        const struct octo_images *images)
 {
-    struct oracle_found found = {.marker = {.found = false}};
-
     if (node->wiped) /* another disk, which nobody may rely on */
-        return found;
+        return;
     oracle_image_refresh(oracles, node, images);
     if (!oracles->stopped && whole) {
         oracle_image_compare(oracles, node, images);
@@ -526,10 +523,7 @@ static struct oracle_found image_judge(struct octo_oracles *oracles, struct orac
     node->image.ballot_dirty = true;
     oracle_image_ballot(oracles, node, images);
     if (!oracles->stopped)
-        found = oracle_image_found(oracles, node, images);
-    if (!oracles->stopped)
-        oracle_promises_kept(oracles, node, &found);
-    return found;
+        oracle_promises_kept(oracles, node, images);
 }
 
 /* After a crash the image is read as a whole if much came up since the last time: many crashes then
@@ -549,12 +543,13 @@ bool octo_oracles_crash(struct octo_oracles *oracles, octo_node_id id, uint64_t 
     if (oracles->stopped)
         return holds(oracles);
     oracles->event = event;
-    const bool was_ready = node->ready;
     node->lied = node->lied || lies;
     node_stop(node);
-    const struct oracle_found found = image_judge(oracles, node, image_grown(node), images);
-    if (!oracles->stopped)
-        oracle_predict(node, was_ready, power_loss, lies, &found);
+    image_judge(oracles, node, image_grown(node), images);
+    if (lies)
+        node->predicted.valid = false;
+    else if (!oracles->stopped)
+        oracle_predict(oracles, node, power_loss, images);
     oracle_repair_expect(node);
     return holds(oracles);
 }
