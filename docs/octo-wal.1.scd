@@ -63,7 +63,7 @@ Flags are never abbreviated. A value follows as the next word or after *=*.
 	it can, the two are compared.
 
 *--node* _N_
-	Likewise: 1 to 15.
+	Likewise: its number.
 
 *--json*
 	Print JSON, one object a line. *dump*: a record. *verify*: a file (_file_,

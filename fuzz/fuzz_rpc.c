@@ -70,7 +70,7 @@ static uint8_t *piece(struct input *input, uint32_t before, uint32_t *size)
 static enum octo_err frame_send(void *context, octo_node_id to, const uint8_t *bytes, uint32_t size)
 {
     struct run *const run = context;
-    octo_assert(to >= 1 && to <= OCTO_NODES_MAX);
+    octo_assert(to >= 1 && to <= OCTO_NODE_ID_MAX);
     octo_assert(rpc_frame_decode(bytes, size, CLUSTER, &run->sent)); /* what it would take itself */
     run->sent.bytes = NULL;
     run->sent.size = 0;

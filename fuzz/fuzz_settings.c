@@ -44,7 +44,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         entry_check(&entries->items[i]);
     if (!good || !command_settle(&command, entries, &settings))
         return 0;
-    octo_assert(settings.node_id <= OCTO_NODES_MAX);
+    octo_assert(settings.node_id <= OCTO_NODE_ID_MAX);
     octo_assert(settings.memory_bytes <= 1u << 30);
     return 0;
 }

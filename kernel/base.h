@@ -26,13 +26,21 @@ typedef uint64_t octo_term;      /* Raft term; 0 before the first election */
 typedef uint64_t octo_index;     /* log index; the first entry is 1, 0 means "none" */
 typedef uint64_t octo_sequence;  /* position in the physical log; the first record is 1 */
 typedef uint64_t octo_time_ns;   /* nanoseconds on the clock named by the context */
-typedef uint32_t octo_node_id;   /* 1 .. OCTO_NODES_MAX; 0 means "nobody" */
+typedef uint32_t octo_node_id;   /* 1 .. OCTO_NODE_ID_MAX; 0 means "nobody" */
 typedef uint64_t octo_client_id; /* names a session; 0 is invalid */
 
-#define OCTO_NODES_MAX 15u           /* voters in one cluster; ids 1..15 fit a 16-bit set */
-#define OCTO_NEVER     UINT64_MAX    /* a deadline that does not come */
-#define OCTO_MS        1000000ull    /* nanoseconds in a millisecond */
-#define OCTO_SECOND    1000000000ull /* nanoseconds in a second */
+#define OCTO_NODES_MAX   15u /* members at a time; their slots 1..15 fit a 16-bit set */
+#define OCTO_NODE_ID_MAX 999999999u
+#define OCTO_NEVER       UINT64_MAX    /* a deadline that does not come */
+#define OCTO_MS          1000000ull    /* nanoseconds in a millisecond */
+#define OCTO_SECOND      1000000000ull /* nanoseconds in a second */
+
+/* octo_slot is a node's place in tables and sets, 1 .. OCTO_NODES_MAX: ids 1, 16, 31 … have slot 1,
+ * and are members one after the other (kernel/members.h). 0 of nobody. */
+static inline uint32_t octo_slot(octo_node_id id)
+{
+    return id <= OCTO_NODES_MAX ? id : 1 + (id - 1) % OCTO_NODES_MAX;
+}
 
 /* Errors. Zero is success; every other code is negative and stands for a refusal of outside input
  * or for an exhausted capacity. Broken internal invariants are asserts, never errors (K5). */

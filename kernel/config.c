@@ -23,8 +23,8 @@ static bool identity_ok(const struct octo_config *config)
 
     return config->cluster_id != 0 && within(slots, 1, OCTO_NODES_MAX) &&
            config->node_count <= slots &&
-           within(config->node_id, 1, joins ? slots : config->node_count) &&
-           (!config->never_leads || slots > 1);
+           within(config->node_id, 1, joins ? OCTO_NODE_ID_MAX : config->node_count) &&
+           octo_slot(config->node_id) <= slots && (!config->never_leads || slots > 1);
 }
 
 static bool times_ok(const struct octo_config *config)

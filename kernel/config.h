@@ -14,7 +14,7 @@ OCTO_C_BEGIN
 
 struct octo_config {
     uint64_t cluster_id;  /* names the cluster; not 0 */
-    octo_node_id node_id; /* this node: 1 .. node_count, or its slot if it joins */
+    octo_node_id node_id; /* this node: 1 .. node_count, or the id that it was given to join */
     /* The voters that the cluster begins with are 1 .. node_count; at most OCTO_NODES_MAX. 0, with
      * members_max: this node joins a cluster, and learns from its log who belongs to it. */
     uint32_t node_count;
@@ -119,7 +119,7 @@ struct octo_config {
 #define OCTO_LEASE_DRIFT_MAX  200000u
 #define OCTO_SESSION_IDLE_MAX (30 * 24 * 3600 * OCTO_SECOND)
 
-/* octo_config_slots: all that this node talks to are 1 .. so many. */
+/* octo_config_slots: all that this node talks to have the slots 1 .. so many. */
 static inline uint32_t octo_config_slots(const struct octo_config *config)
 {
     return config->members_max != 0 ? config->members_max : config->node_count;

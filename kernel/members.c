@@ -20,7 +20,7 @@ void octo_members_first(struct octo_members *members, uint32_t node_count)
     members->voters = (2u << node_count) - 2;
     members->used = members->voters;
     members->id_last = node_count;
-    for (octo_node_id slot = 1; slot <= node_count; slot++)
+    for (uint32_t slot = 1; slot <= node_count; slot++)
         members->items[slot - 1].id = slot;
 }
 
@@ -43,7 +43,7 @@ static uint64_t half_reach(uint32_t half, const uint64_t *values)
     uint64_t sorted[OCTO_NODES_MAX + 1] = {0};
     uint32_t count = 0;
 
-    for (octo_node_id slot = 1; half >> slot != 0; slot++) {
+    for (uint32_t slot = 1; half >> slot != 0; slot++) {
         if ((half & octo_members_bit(slot)) == 0)
             continue;
         uint32_t at = count++;
@@ -64,19 +64,25 @@ uint64_t octo_members_reach(const struct octo_members *members, const uint64_t *
 
 /* ---- Changes ------------------------------------------------------------------------------- */
 
-/* The slot of a member; 0: there is none with this id. */
-static octo_node_id slot_of(const struct octo_members *members, uint64_t id)
+static bool slot_free(const struct octo_members *members, octo_node_id id, uint32_t slot_count)
 {
-    for (octo_node_id slot = 1; id != 0 && slot <= OCTO_NODES_MAX; slot++) {
-        if (members->items[slot - 1].id == id)
-            return slot;
+    return octo_slot(id) <= slot_count && members->items[octo_slot(id) - 1].id == 0;
+}
+
+octo_node_id octo_members_next(const struct octo_members *members, uint32_t slot_count)
+{
+    const uint64_t last = octo_min_u64(members->id_last + OCTO_NODES_MAX, OCTO_NODE_ID_MAX);
+
+    for (octo_node_id id = members->id_last + 1; id <= last; id++) {
+        if (slot_free(members, id, slot_count))
+            return id;
     }
     return 0;
 }
 
 static void others_forget(struct octo_members *members)
 {
-    for (octo_node_id slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
         if ((octo_members_all(members) & octo_members_bit(slot)) == 0)
             members->items[slot - 1] = (struct octo_member){.id = 0};
     }
@@ -85,15 +91,13 @@ static void others_forget(struct octo_members *members)
 static enum octo_err learner_add(struct octo_members *members,
                                  const struct octo_members_change *change, uint32_t slot_count)
 {
-    octo_node_id slot = 1;
+    const uint32_t slot = octo_slot(change->id);
 
-    if (change->about_size > OCTO_MEMBER_ABOUT_MAX)
+    if (change->about_size > OCTO_MEMBER_ABOUT_MAX || change->id > OCTO_NODE_ID_MAX)
         return OCTO_ERR_RANGE;
     if (change->id <= members->id_last)
         return OCTO_ERR_ID_USED;
-    while (slot <= slot_count && (members->used & octo_members_bit(slot)) != 0)
-        slot++;
-    if (slot > slot_count)
+    if (!slot_free(members, change->id, slot_count))
         return OCTO_ERR_FULL;
     struct octo_member *member = &members->items[slot - 1];
     *member = (struct octo_member){.id = change->id, .about_size = change->about_size};
@@ -124,8 +128,7 @@ static enum octo_err roles_change(const struct octo_members *members,
                                   const struct octo_members_change *change, uint32_t *voters,
                                   uint32_t *learners)
 {
-    const octo_node_id slot = slot_of(members, change->id);
-    const uint32_t bit = slot == 0 ? 0 : octo_members_bit(slot);
+    const uint32_t bit = octo_members_find(members, change->id);
 
     switch (change->kind) {
     case OCTO_MEMBERS_PROMOTE:
@@ -198,7 +201,7 @@ uint32_t octo_members_encode(const struct octo_members *members, uint8_t at[OCTO
     octo_put_u16(at + AT_LEARNERS, (uint16_t)members->learners);
     octo_put_u16(at + AT_USED, (uint16_t)members->used);
     octo_put_u64(at + AT_ID_LAST, members->id_last);
-    for (octo_node_id slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
         const struct octo_member *member = &members->items[slot - 1];
         if ((octo_members_all(members) & octo_members_bit(slot)) == 0)
             continue;
@@ -216,9 +219,10 @@ static uint32_t member_decode(const uint8_t *at, uint32_t size, struct octo_memb
     if (size < OCTO_MEMBER_HEADER_BYTES)
         return 0;
     const uint32_t about_size = octo_get_u32(at + 8);
-    if (about_size > OCTO_MEMBER_ABOUT_MAX || about_size > size - OCTO_MEMBER_HEADER_BYTES)
+    if (about_size > OCTO_MEMBER_ABOUT_MAX || about_size > size - OCTO_MEMBER_HEADER_BYTES ||
+        octo_get_u64(at) > OCTO_NODE_ID_MAX)
         return 0;
-    member->id = octo_get_u64(at);
+    member->id = octo_get_u32(at);
     member->about_size = about_size;
     memcpy(member->about, at + OCTO_MEMBER_HEADER_BYTES, about_size);
     return OCTO_MEMBER_HEADER_BYTES + about_size;
@@ -236,23 +240,22 @@ static bool sets_ok(const struct octo_members *members)
 enum octo_err octo_members_decode(const uint8_t *at, uint32_t size, struct octo_members *members)
 {
     memset(members, 0, sizeof *members);
-    if (size < AT_MEMBERS)
+    if (size < AT_MEMBERS || octo_get_u64(at + AT_ID_LAST) > OCTO_NODE_ID_MAX)
         return OCTO_ERR_MALFORMED;
     members->voters = octo_get_u16(at + AT_VOTERS);
     members->outgoing = octo_get_u16(at + AT_OUTGOING);
     members->learners = octo_get_u16(at + AT_LEARNERS);
     members->used = octo_get_u16(at + AT_USED);
-    members->id_last = octo_get_u64(at + AT_ID_LAST);
+    members->id_last = octo_get_u32(at + AT_ID_LAST);
     if (!sets_ok(members))
         return OCTO_ERR_MALFORMED;
     uint32_t used = AT_MEMBERS;
-    for (octo_node_id slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
         struct octo_member member = {.id = 0};
         if ((octo_members_all(members) & octo_members_bit(slot)) == 0)
             continue;
         const uint32_t bytes = member_decode(at + used, size - used, &member);
-        if (bytes == 0 || member.id == 0 || member.id > members->id_last ||
-            slot_of(members, member.id) != 0)
+        if (bytes == 0 || octo_slot(member.id) != slot || member.id > members->id_last)
             return OCTO_ERR_MALFORMED;
         members->items[slot - 1] = member;
         used += bytes;

@@ -5,8 +5,9 @@
  * before counts again. A cluster whose log has none has the voters 1 .. node_count that it was
  * formatted with.
  *
- * A member has an *id*, given once and never again, and a *slot*: the octo_node_id 1 .. 15 under
- * which the others know it. A slot is not given again either.
+ * A member has an *id*, given once and never again: messages, votes and directories name it by
+ * that. Its *slot* (octo_slot) is its place in sets and tables, and free for a later id when it has
+ * left.
  *
  *     voters 1 2 3 ──> joint: 1 2 3 and 1 2 4 ──> voters 1 2 4
  *
@@ -24,25 +25,33 @@ OCTO_C_BEGIN
 #define OCTO_MEMBER_ABOUT_MAX 128u
 
 struct octo_member {
-    uint64_t id;                          /* 0: nobody has this slot */
+    octo_node_id id;                      /* 0: nobody has this slot */
     uint32_t about_size;                  /* bytes */
     uint8_t about[OCTO_MEMBER_ABOUT_MAX]; /* the host's: an address and a key, say */
 };
 
 /* Sets of slots are bits: 1 << slot. */
 struct octo_members {
-    octo_index index;  /* of the entry that brought it; 0: the directory was formatted so */
-    uint64_t id_last;  /* the highest id that was ever given */
-    uint32_t voters;   /* none: this node has joined, and its log does not say yet whom */
-    uint32_t outgoing; /* joint: those who voted before; else 0 */
+    octo_index index;     /* of the entry that brought it; 0: the directory was formatted so */
+    octo_node_id id_last; /* the highest id that was ever given */
+    uint32_t voters;      /* none: this node has joined, and its log does not say yet whom */
+    uint32_t outgoing;    /* joint: those who voted before; else 0 */
     uint32_t learners;
     uint32_t used;                            /* all slots that were ever given */
     struct octo_member items[OCTO_NODES_MAX]; /* [slot - 1] */
 };
 
-static inline uint32_t octo_members_bit(octo_node_id slot)
+static inline uint32_t octo_members_bit(uint32_t slot)
 {
     return 1u << slot;
+}
+
+/* octo_members_find: the set of the member with this id; empty if there is none, whoever has its
+ * slot. */
+static inline uint32_t octo_members_find(const struct octo_members *members, octo_node_id id)
+{
+    return id != 0 && members->items[octo_slot(id) - 1].id == id ? octo_members_bit(octo_slot(id))
+                                                                 : 0;
 }
 
 /* octo_members_count: how many slots a set holds. */
@@ -89,7 +98,7 @@ enum octo_members_change_kind {
 
 struct octo_members_change {
     enum octo_members_change_kind kind;
-    uint64_t id;          /* of the member; ADD: above all that were ever given. Not of SET */
+    octo_node_id id;      /* of the member; ADD: octo_members_next, or a later one. Not of SET */
     uint32_t voters;      /* SET: slots of members, as bits */
     uint32_t learners;    /* SET: likewise */
     uint32_t about_size;  /* ADD */
@@ -99,13 +108,17 @@ struct octo_members_change {
     const struct octo_member *known;
 };
 
+/* octo_members_next is the least id above all that were given whose slot is free, of the slots
+ * 1 .. slot_count; 0: there is none. */
+octo_node_id octo_members_next(const struct octo_members *members, uint32_t slot_count);
+
 /* octo_members_change makes the set that follows upon `members`, which is not joint, by a change:
  * joint if it is about who votes. Slots are 1 .. slot_count.
  *   ID_USED     ADD: the id is not above all that were given before
- *   FULL        ADD: all slots were given
+ *   FULL        ADD: its slot is taken, or above slot_count
  *   NOT_FOUND   no such member, or none that this can be done to
  *   LAST_VOTER  nobody would vote
- *   RANGE       no such change, or `about` is too long */
+ *   RANGE       no such change or id, or `about` is too long */
 enum octo_err octo_members_change(const struct octo_members *members,
                                   const struct octo_members_change *change, uint32_t slot_count,
                                   struct octo_members *next) OCTO_MUST_USE;

@@ -110,8 +110,10 @@ static void node_disk(struct octo_node *node, struct octo_step *step)
 
 static bool addressed(const struct octo_node *node, const struct octo_message *message)
 {
-    return message->to == node->config.node_id && message->from != node->config.node_id &&
-           message->from <= octo_config_slots(&node->config);
+    const uint32_t slot = octo_slot(message->from);
+
+    return message->to == node->config.node_id && slot != node->raft.slot &&
+           slot <= octo_config_slots(&node->config);
 }
 
 static void node_message(struct octo_node *node, struct octo_step *step,

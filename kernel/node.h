@@ -174,7 +174,7 @@ struct octo_node_report {
         uint8_t disk;
         bool caught_up;      /* a learner that may be promoted */
         uint32_t inflight;   /* messages with entries that it has not acknowledged */
-    } nodes[OCTO_NODES_MAX]; /* [id - 1] */
+    } nodes[OCTO_NODES_MAX]; /* [octo_slot(id) - 1] */
 };
 
 /* octo_node_tell fills report. */
@@ -190,8 +190,8 @@ void octo_node_limits(const struct octo_node *node, struct octo_limits *limits);
  */
 void octo_node_members(const struct octo_node *node, struct octo_members *members);
 
-/* octo_node_removed: the slots whose removal this node has applied, as bits. */
-uint32_t octo_node_removed(const struct octo_node *node);
+/* octo_node_removed: whether this node has applied that `id` is no member, and never will be. */
+bool octo_node_removed(const struct octo_node *node, octo_node_id id);
 
 /* octo_node_marks points at OCTO_MARK_COUNT counters in the node's block, counted since init. */
 const uint32_t *octo_node_marks(const struct octo_node *node);

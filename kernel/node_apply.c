@@ -153,7 +153,7 @@ static void entry_apply(struct octo_node *node, struct octo_step *step,
         limits_apply(node, step, entry);
         break;
     case OCTO_ENTRY_MEMBERS:
-        octo_node_members_apply(node, entry);
+        octo_node_members_apply(node, step, entry);
         break;
     }
 }

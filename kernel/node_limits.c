@@ -37,9 +37,9 @@ static bool limits_told(const struct octo_node *node, bool all, struct octo_limi
 {
     const uint32_t members = octo_members_all(&node->raft.members);
 
-    for (octo_node_id id = 1; id <= octo_config_slots(&node->config); id++) {
-        const struct octo_confirm_response *told = &node->raft.peers[id - 1].told;
-        if (id == node->config.node_id || (members & octo_members_bit(id)) == 0)
+    for (uint32_t slot = 1; slot <= octo_config_slots(&node->config); slot++) {
+        const struct octo_confirm_response *told = &node->raft.peers[slot - 1].told;
+        if (slot == node->raft.slot || (members & octo_members_bit(slot)) == 0)
             continue;
         const bool said = told->formats != 0 && told->round >= node->limits_round;
         if (!said && all)

@@ -16,17 +16,17 @@
  * replaced. */
 static enum octo_err formats_judge(const struct octo_node *node)
 {
-    uint32_t able = octo_members_bit(node->config.node_id);
+    uint32_t able = octo_members_bit(node->raft.slot);
 
     if (node->raft.members.index != 0)
         return OCTO_ERR_OK;
-    for (octo_node_id id = 1; id <= octo_config_slots(&node->config); id++) {
-        const uint32_t formats = node->raft.peers[id - 1].told.formats;
-        if (id == node->config.node_id || formats == 0)
+    for (uint32_t slot = 1; slot <= octo_config_slots(&node->config); slot++) {
+        const uint32_t formats = node->raft.peers[slot - 1].told.formats;
+        if (slot == node->raft.slot || formats == 0)
             continue;
         if (formats < OCTO_FORMATS_MEMBERS)
             return OCTO_ERR_OLD_RELEASE;
-        able |= octo_members_bit(id);
+        able |= octo_members_bit(slot);
     }
     return octo_members_majority(&node->raft.members, able) ? OCTO_ERR_OK : OCTO_ERR_NOT_READY;
 }
@@ -54,10 +54,11 @@ static enum octo_err turn_judge(const struct octo_node *node)
 /* Who comes to vote must not keep the others waiting (thesis 4.2.1). */
 static enum octo_err learners_judge(const struct octo_node *node, const struct octo_members *next)
 {
-    const uint32_t new = next->voters & ~node->raft.members.voters;
+    const uint32_t promoted = next->voters & ~node->raft.members.voters;
 
-    for (octo_node_id id = 1; new >> id != 0; id++) {
-        if ((new &octo_members_bit(id)) != 0 && !octo_raft_caught_up(&node->raft, id, node->now))
+    for (uint32_t slot = 1; promoted >> slot != 0; slot++) {
+        if ((promoted & octo_members_bit(slot)) != 0 &&
+            !octo_raft_caught_up(&node->raft, slot, node->now))
             return OCTO_ERR_BEHIND;
     }
     return OCTO_ERR_OK;
@@ -93,6 +94,8 @@ void octo_node_change(struct octo_node *node, struct octo_step *step,
     if (err == OCTO_ERR_OK)
         err = octo_members_change(&node->raft.members, event->members.change,
                                   octo_config_slots(&node->config), &next);
+    if (err == OCTO_ERR_OK && octo_raft_succeeded(&node->raft, &next))
+        err = OCTO_ERR_CHANGING; /* it has removed itself, and has its slot until it hands over */
     if (err == OCTO_ERR_OK && (octo_node_outdated(node) & (next.voters | next.learners)) != 0)
         err = OCTO_ERR_OLD_RELEASE;
     if (err == OCTO_ERR_OK)
@@ -107,14 +110,15 @@ void octo_node_change(struct octo_node *node, struct octo_step *step,
     octo_step_members(step, token, err, err == OCTO_ERR_NOT_LEADER ? node->raft.leader : 0, 0);
 }
 
-void octo_node_members_apply(struct octo_node *node, const struct octo_entry *entry)
+void octo_node_members_apply(struct octo_node *node, struct octo_step *step,
+                             const struct octo_entry *entry)
 {
     struct octo_members members;
 
     if (!octo_raft_members_entry(entry, &members))
         return; /* no leader writes it: without effect, everywhere alike */
     node->members = members;
-    octo_raft_members_settle(&node->raft, &members);
+    octo_raft_members_settle(&node->raft, step, &members);
 }
 
 void octo_node_members_consider(struct octo_node *node, struct octo_step *step)
@@ -139,6 +143,6 @@ void octo_node_members_consider(struct octo_node *node, struct octo_step *step)
     if (node->change_token != 0)
         octo_step_members(step, node->change_token, OCTO_ERR_OK, 0, raft->members.index);
     node->change_token = 0;
-    if ((raft->members.voters & octo_members_bit(node->config.node_id)) == 0)
+    if ((raft->members.voters & octo_members_bit(raft->slot)) == 0)
         octo_raft_members_leave(&node->raft, step);
 }

@@ -13,19 +13,19 @@ void octo_node_tell(const struct octo_node *node, const struct octo_machine *mac
     report->disk = (uint8_t)octo_wal_disk_state(node->wal);
     if (node->raft.role != OCTO_ROLE_LEADER)
         return;
-    for (octo_node_id id = 1; id <= octo_config_slots(&node->config); id++) {
-        if (id == node->config.node_id)
+    for (uint32_t i = 0; i < octo_config_slots(&node->config); i++) {
+        if (i + 1 == node->raft.slot)
             continue;
-        report->nodes[id - 1].match = node->raft.peers[id - 1].match;
-        report->nodes[id - 1].disk = node->raft.peers[id - 1].told.disk;
-        report->nodes[id - 1].caught_up = octo_raft_caught_up(&node->raft, id, node->now);
-        report->nodes[id - 1].inflight = node->raft.peers[id - 1].inflight_count;
+        report->nodes[i].match = node->raft.peers[i].match;
+        report->nodes[i].disk = node->raft.peers[i].told.disk;
+        report->nodes[i].caught_up = octo_raft_caught_up(&node->raft, i + 1, node->now);
+        report->nodes[i].inflight = node->raft.peers[i].inflight_count;
     }
 }
 
-uint32_t octo_node_removed(const struct octo_node *node)
+bool octo_node_removed(const struct octo_node *node, octo_node_id id)
 {
-    return node->raft.settled.used & ~octo_members_all(&node->raft.settled);
+    return octo_raft_removed(&node->raft, id);
 }
 
 enum octo_cause octo_node_cause(const struct octo_node *node)

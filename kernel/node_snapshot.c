@@ -54,7 +54,7 @@ void octo_node_snapshot_follow(struct octo_node *node, struct octo_step *step)
     case OCTO_SNAPSHOT_INSTALLED:
         octo_raft_installed(&node->raft, step, position);
         node->applied = position->index;
-        octo_raft_members_settle(&node->raft, &node->members);
+        octo_raft_members_settle(&node->raft, step, &node->members);
         octo_node_time_set(node, step, position->time);
         break;
     }

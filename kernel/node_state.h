@@ -104,7 +104,8 @@ void octo_node_limits_consider(struct octo_node *node, struct octo_step *step);
  * who asked is answered, and a leader that is no voter any more steps down. */
 void octo_node_change(struct octo_node *node, struct octo_step *step,
                       const struct octo_event *event);
-void octo_node_members_apply(struct octo_node *node, const struct octo_entry *entry);
+void octo_node_members_apply(struct octo_node *node, struct octo_step *step,
+                             const struct octo_entry *entry);
 void octo_node_members_consider(struct octo_node *node, struct octo_step *step);
 
 /* octo_node_snapshot_boot finds the snapshot that the waiting log goes on from, and tells it.

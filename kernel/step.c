@@ -83,7 +83,7 @@ static bool bytes_keep(struct octo_effects *effects, const uint8_t *bytes, uint3
 void octo_step_send(struct octo_step *step, octo_node_id to, const uint8_t *bytes, uint32_t size)
 {
     octo_assert(to >= 1);
-    octo_assert(to <= OCTO_NODES_MAX);
+    octo_assert(to <= OCTO_NODE_ID_MAX);
     octo_assert(size > 0);
     const bool kept = bytes_keep(step->effects, bytes, size);
     octo_assert(kept);

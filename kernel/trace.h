@@ -50,7 +50,7 @@ enum octo_trace_kind {
  * entries are not on their way to the disk. RECOVERING: entries from lost-from on are known to have
  * existed, up to the floor, and are not readable any more. SNAPSHOT_SAVED: durable, verified, and
  * the one that counts. SNAPSHOT_INSTALLED: likewise, one that a leader has sent; the state is its.
- * MEMBERS: sets of nodes are bits, 1 << id.
+ * MEMBERS: sets of nodes are bits, 1 << slot.
  */
 
 struct octo_trace {
@@ -136,7 +136,7 @@ struct octo_trace {
     M(TRANSFER_PREFERRED, "transfer-preferred")   /* begun for the sake of a higher priority */    \
     M(CAMPAIGN_ASKED, "campaign-asked")           /* and begun */                                  \
     M(MEMBERS_CHANGED, "members-changed")         /* others count from here on */                  \
-    M(NOT_A_MEMBER, "not-a-member")               /* a removed node has asked for votes */         \
+    M(NOT_A_MEMBER, "not-a-member")               /* it has asked for votes, or answered */        \
     M(CHANGE_REFUSED, "change-refused")           /* of the members */                             \
     M(STEPPED_DOWN_MEMBER, "stepped-down-member") /* a leader that has removed itself */           \
     M(READ_LEASED, "read-leased")                 /* answered without asking anybody */            \
@@ -144,7 +144,9 @@ struct octo_trace {
     M(LEASE_DOUBTED, "lease-doubted")             /* a clock has gained or lost too much */        \
     M(VOTE_REFUSED_LEASE, "vote-refused-lease")   /* promised to a leader that was heard */        \
     M(CHUNK_RESENT, "chunk-resent")         /* a later one had come, or an answer without it */    \
-    M(SNAPSHOT_RESUMED, "snapshot-resumed") /* another leader had sent the beginning */
+    M(SNAPSHOT_RESUMED, "snapshot-resumed") /* another leader had sent the beginning */            \
+    M(SLOT_TAKEN_OVER,                                                                             \
+      "slot-taken-over") /* by a new member, from one that this leader has removed */
 
 enum octo_mark {
 #define OCTO_MARK_ENUM(name, text) OCTO_MARK_##name,

@@ -13,6 +13,17 @@ enum octo_lane octo_lane_of(const uint8_t *message, uint32_t size)
     return bulk ? OCTO_LANE_BULK : OCTO_LANE_KERNEL;
 }
 
+enum octo_err octo_transport_send(const struct octo_transport *transport,
+                                  struct octo_endpoint *endpoint, octo_time_ns now, octo_node_id to,
+                                  const uint8_t *message, uint32_t size)
+{
+    if (octo_message_begins(message, size, OCTO_MESSAGE_CHUNK_REQUEST) &&
+        transport->up(endpoint, to, OCTO_LANE_SHIP) &&
+        transport->send(endpoint, now, to, OCTO_LANE_SHIP, message, size) == OCTO_ERR_OK)
+        return OCTO_ERR_OK;
+    return transport->send(endpoint, now, to, octo_lane_of(message, size), message, size);
+}
+
 const char *octo_refusal_word(enum octo_refusal refusal)
 {
     switch (refusal) {

@@ -20,6 +20,8 @@
  *         while (transport->next(endpoint, now, &event)) handle(&event);
  *     }
  *
+ * Nodes are named by their slots here (octo_slot): which one has a slot now, its key says.
+ *
  * Like the network that the kernel expects, an endpoint may lose messages (a connection breaks, a
  * queue is full), and never alters, doubles or invents any; each lane keeps its order.
  */
@@ -231,6 +233,13 @@ struct octo_transport {
     enum octo_err (*allow)(struct octo_endpoint *endpoint, octo_time_ns now,
                            const struct octo_transport_peer *peers, uint32_t peer_count);
 };
+
+/* octo_transport_send is `send` for a message of the kernel, in its lane. A chunk of a snapshot
+ * goes by the shipping lane where both nodes have that and it has room, and comes as one of BULK.
+ * (*) */
+enum octo_err octo_transport_send(const struct octo_transport *transport,
+                                  struct octo_endpoint *endpoint, octo_time_ns now, octo_node_id to,
+                                  const uint8_t *message, uint32_t size);
 
 OCTO_C_END
 

@@ -146,7 +146,8 @@ static bool checksum_valid(const struct oracle_reader *reader, uint64_t at, cons
 {
     const uint64_t place = octo_segment_place(reader->file.number, at);
     const uint64_t seed =
-        octo_format_seed(reader->oracles->config.cluster_id, reader->node, OCTO_FILE_MAIN, place) ^
+        octo_format_seed(reader->oracles->config.cluster_id,
+                         reader->oracles->nodes[reader->node].name, OCTO_FILE_MAIN, place) ^
         octo_get_u64(bytes);
     const size_t covered = OCTO_RECORD_HEADER_BYTES - 16 + (size_t)size;
 

@@ -18,14 +18,14 @@ static bool slot_read(const struct octo_oracles *oracles, octo_node_id node, uin
         return false;
     if (octo_get_u32(at + 36) != 0 || octo_get_u64(at + 40) != 0)
         return false;
-    const uint64_t seed =
-        octo_format_seed(oracles->config.cluster_id, node, OCTO_FILE_VOTE, offset);
+    const uint64_t seed = octo_format_seed(oracles->config.cluster_id, oracles->nodes[node].name,
+                                           OCTO_FILE_VOTE, offset);
     if (octo_get_u64(at + 8) != oracle_hash(at + 16, OCTO_VOTE_BYTES - 16, seed))
         return false;
     *ballot = (struct oracle_ballot){
         .generation = octo_get_u64(at + 16),
         .term = octo_get_u64(at + 24),
-        .vote = octo_get_u32(at + 32),
+        .vote = octo_oracles_number(octo_get_u32(at + 32)),
         .known = true,
     };
     return ballot->generation % 2 == slot / 2 && ballot->generation <= OCTO_FORMAT_NUMBER_MAX &&

@@ -28,7 +28,7 @@ static uint64_t ms_since(const struct oracle_step *step, octo_time_ns then)
 void oracle_lead_message(const struct oracle_step *step, const uint8_t *bytes)
 {
     struct oracle_node *node = step->node;
-    const octo_node_id from = octo_get_u32(bytes + ORACLE_MESSAGE_FROM);
+    const octo_node_id from = octo_oracles_number(octo_get_u32(bytes + ORACLE_MESSAGE_FROM));
     const uint8_t type = bytes[ORACLE_MESSAGE_TYPE];
     const octo_term term = octo_get_u64(bytes + ORACLE_MESSAGE_TERM);
 

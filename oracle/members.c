@@ -9,11 +9,20 @@
 #define MEMBERS_MIN 16u
 
 /* In the command of a MEMBERS entry. */
-enum { AT_VOTERS = 0, AT_OUTGOING = 2, AT_LEARNERS = 4 };
+enum { AT_VOTERS = 0, AT_OUTGOING = 2, AT_LEARNERS = 4, AT_MEMBERS = 16 };
+enum { MEMBER_ABOUT_SIZE = 8, MEMBER_ABOUT = 12 };
 
 void octo_oracles_members(struct octo_oracles *oracles, uint32_t node_count)
 {
     oracles->members.first.voters = (2u << node_count) - 2;
+}
+
+void octo_oracles_id(struct octo_oracles *oracles, octo_node_id node, octo_node_id id)
+{
+    octo_assert(node >= 1);
+    octo_assert(node <= oracles->config.node_count);
+    octo_assert(octo_oracles_number(id) == node);
+    oracles->nodes[node].name = id;
 }
 
 uint32_t oracle_count(uint32_t set)
@@ -139,23 +148,58 @@ static struct oracle_members *item_add(struct octo_oracles *oracles)
     return &changes->items[changes->count++];
 }
 
+/* The nodes that have a set of slots. */
+static uint32_t nodes_of(const struct octo_member *items, uint32_t slots)
+{
+    uint32_t nodes = 0;
+
+    for (uint32_t slot = 1; slots >> slot != 0; slot++)
+        nodes |= (slots >> slot & 1) << octo_oracles_number(items[slot - 1].id);
+    return nodes;
+}
+
 void oracle_members_read(struct octo_oracles *oracles, const struct octo_entry *entry)
 {
+    const uint32_t voters = octo_get_u16(entry->command + AT_VOTERS);
+    const uint32_t outgoing = octo_get_u16(entry->command + AT_OUTGOING);
+    const uint32_t learners = octo_get_u16(entry->command + AT_LEARNERS);
+    const uint8_t *at = entry->command + AT_MEMBERS;
+    struct octo_member items[OCTO_NODES_MAX];
+
     if (known(oracles, entry))
         return;
     struct oracle_members *members = item_add(oracles);
     if (members == NULL)
         return;
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        items[slot - 1].id = 0;
+        if (((voters | outgoing | learners) >> slot & 1) == 0)
+            continue;
+        items[slot - 1].id = octo_get_u32(at);
+        at += MEMBER_ABOUT + octo_get_u32(at + MEMBER_ABOUT_SIZE);
+    }
     *members = (struct oracle_members){
         .index = entry->index,
         .term = entry->term,
-        .voters = octo_get_u16(entry->command + AT_VOTERS),
-        .outgoing = octo_get_u16(entry->command + AT_OUTGOING),
-        .learners = octo_get_u16(entry->command + AT_LEARNERS),
+        .voters = nodes_of(items, voters),
+        .outgoing = nodes_of(items, outgoing),
+        .learners = nodes_of(items, learners),
     };
 }
 
 /* ---- What a node goes by ------------------------------------------------------------------- */
+
+/* By any members that its log has held: it may not know that a later change is committed. */
+static bool has_voted(const struct octo_oracles *oracles, const struct oracle_node *node)
+{
+    uint32_t voters = oracles->members.first.voters;
+
+    for (uint32_t i = 0; i < oracles->members.count; i++) {
+        if (has_entry(oracles, &node->log, &oracles->members.items[i]))
+            voters |= oracle_voters(&oracles->members.items[i]);
+    }
+    return (voters >> node->id & 1) != 0;
+}
 
 void oracle_members_followed(struct octo_oracles *oracles, const struct oracle_step *step)
 {
@@ -166,10 +210,16 @@ void oracle_members_followed(struct octo_oracles *oracles, const struct oracle_s
     /* What this step has committed counts. */
     for (; changes->judged < changes->count && !oracles->stopped; changes->judged++)
         change_judge(oracles, step, &changes->items[changes->judged]);
+    if ((step->view.role == OCTO_ROLE_PRE_CANDIDATE || step->view.role == OCTO_ROLE_CANDIDATE) &&
+        !has_voted(oracles, step->node))
+        oracle_break(oracles, OCTO_PROPERTY_CONFIG_SAFETY,
+                     "n%u stands for election, and nothing in its log has made it a voter",
+                     step->node->id);
     if (oracles->stopped || members->index == 0)
         return; /* who has joined knows of nobody before */
     octo_node_members(step->seen->node, &own);
-    if (own.voters != members->voters || own.outgoing != members->outgoing)
+    if (nodes_of(own.items, own.voters) != members->voters ||
+        nodes_of(own.items, own.outgoing) != members->outgoing)
         oracle_break(oracles, OCTO_PROPERTY_CONFIG_SAFETY,
                      "n%u counts by the members of index %" PRIu64
                      "; the newest that its log brings are those of index %" PRIu64,

@@ -129,6 +129,16 @@ void octo_oracles_limits(struct octo_oracles *oracles, const struct octo_limits 
  * the first step; without it all do. */
 void octo_oracles_members(struct octo_oracles *oracles, uint32_t node_count);
 
+/* Here nodes are *numbered* 1 .. node_count, in the effects of an observation, too. That is also
+ * their id, unless octo_oracles_id gives node n the id OCTO_NODES_MAX * n + slot before the first
+ * step: so nodes that share a slot run side by side. octo_oracles_number is the way back. */
+void octo_oracles_id(struct octo_oracles *oracles, octo_node_id node, octo_node_id id);
+
+static inline octo_node_id octo_oracles_number(octo_node_id id)
+{
+    return id <= OCTO_NODES_MAX ? id : (id - 1) / OCTO_NODES_MAX;
+}
+
 /* What one step of one node was. */
 struct octo_observation {
     uint64_t event;    /* number of the event in the world, from 1 */

@@ -59,8 +59,9 @@ struct oracle_asked {
 
 struct oracle_node {
     const struct octo_release *release;
-    octo_node_id id;
-    bool ready; /* READY was seen in this incarnation */
+    octo_node_id id;   /* its number */
+    octo_node_id name; /* the id in its messages and files */
+    bool ready;        /* READY was seen in this incarnation */
 
     /* Of this incarnation, as of the last step. */
     octo_term term;
@@ -204,7 +205,7 @@ struct oracle_operation {
 struct oracle_members {
     octo_index index; /* of the entry that brought them; 0: the cluster began so */
     octo_term term;
-    uint32_t voters, outgoing, learners;
+    uint32_t voters, outgoing, learners; /* bit n is the node with the number n */
 };
 
 struct oracle_changes {

@@ -121,6 +121,7 @@ static bool node_create(struct octo_oracles *oracles, octo_node_id id)
     struct oracle_node *node = &oracles->nodes[id];
 
     node->id = id;
+    node->name = id;
     node->release = &octo_release_present;
     return oracle_table_init(oracles, &node->log.slots, sizeof(struct oracle_slot),
                              oracles->config.index_max) &&
@@ -419,7 +420,8 @@ static void message_follow(struct octo_oracles *oracles, const struct oracle_ste
     if (size < ORACLE_VOTE_BYTES || bytes[ORACLE_MESSAGE_TYPE] != OCTO_MESSAGE_VOTE_REQUEST)
         return;
     const bool decided = node->term != step->view.term || node->voted != step->view.vote;
-    if (decided && step->view.vote == octo_get_u32(bytes + ORACLE_MESSAGE_FROM))
+    if (decided &&
+        step->view.vote == octo_oracles_number(octo_get_u32(bytes + ORACLE_MESSAGE_FROM)))
         oracle_voter_decides(oracles, step, bytes);
 }
 
@@ -470,6 +472,8 @@ bool octo_oracles_step(struct octo_oracles *oracles, const struct octo_observati
     oracle_time_seen(oracles, &step);
     const struct findings found = effects_look(&step);
     step.node->release->look(observation->node, &step.view);
+    step.view.vote = octo_oracles_number(step.view.vote);
+    step.view.leader = octo_oracles_number(step.view.leader);
     if (step.node->ready || found.ready != NULL)
         node_follow(oracles, &step, &found);
     if (found.closer && !oracles->stopped)

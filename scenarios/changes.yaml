@@ -11,6 +11,7 @@ clients:
   follower-reads: 30%
 consensus:
   voters: 3
+  successors: 50%
   transfer-each: 1s
   lease-drift: 5%
 ceilings:

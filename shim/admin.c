@@ -160,9 +160,9 @@ static bool change_parse(char *request, struct octo_admin_change *change)
     static const struct {
         const char *format;
         enum octo_members_change_kind kind;
-    } changes[] = {{"promote %2u%c", OCTO_MEMBERS_PROMOTE},
-                   {"demote %2u%c", OCTO_MEMBERS_DEMOTE},
-                   {"remove %2u%c", OCTO_MEMBERS_REMOVE}};
+    } changes[] = {{"promote %9u%c", OCTO_MEMBERS_PROMOTE},
+                   {"demote %9u%c", OCTO_MEMBERS_DEMOTE},
+                   {"remove %9u%c", OCTO_MEMBERS_REMOVE}};
     char rest;
 
     *change = (struct octo_admin_change){.kind = OCTO_MEMBERS_ADD};
@@ -195,7 +195,7 @@ static bool lead_parse(const char *request, enum octo_event_kind *kind, octo_nod
     if (strcmp(request, "campaign") == 0)
         return true;
     *kind = OCTO_EVENT_TRANSFER;
-    return strcmp(request, "transfer") == 0 || sscanf(request, "transfer %2u%c", to, &rest) == 1;
+    return strcmp(request, "transfer") == 0 || sscanf(request, "transfer %9u%c", to, &rest) == 1;
 }
 
 static void lead(struct admin_connection *connection, enum octo_event_kind kind, octo_node_id to)

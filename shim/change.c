@@ -72,7 +72,7 @@ enum octo_err octo_shim_change(const char *directory, enum octo_members_change_k
     if (kind < OCTO_MEMBERS_PROMOTE || kind > OCTO_MEMBERS_REMOVE)
         return octo_complain(&complaint, OCTO_ERR_RANGE,
                              "a member is promoted, demoted or removed");
-    if (id > OCTO_NODES_MAX)
+    if (id > OCTO_NODE_ID_MAX)
         return octo_complain(&complaint, OCTO_ERR_NOT_FOUND, NO_MEMBER);
     (void)snprintf(request, sizeof request, "%s %u", verbs[kind], id);
     return ask(&complaint, request, &last);

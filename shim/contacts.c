@@ -43,17 +43,23 @@ static void on_up(void *context, octo_time_ns now, octo_node_id node, bool up)
     struct octo_host *host = context;
 
     if (up)
-        host->contacts.untold |= octo_members_bit(node);
+        host->contacts.untold |= octo_members_bit(octo_slot(node));
     else
         octo_gateway_lost(host->gateway, now, node);
 }
 
 /* ---- Start ----------------------------------------------------------------------------------- */
 
+static void present_publish(struct octo_contacts *contacts)
+{
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++)
+        contacts->present[slot - 1] = octo_roster_at(&contacts->roster, slot);
+}
+
 void octo_contacts_init(struct octo_host *host)
 {
     octo_roster_init(&host->contacts.roster, &host->options);
-    host->contacts.present = host->contacts.roster.present;
+    present_publish(&host->contacts);
 }
 
 bool octo_contacts_open(struct octo_host *host, char *why, size_t why_bytes)
@@ -83,7 +89,7 @@ bool octo_contacts_open(struct octo_host *host, char *why, size_t why_bytes)
         return false;
     }
     if (host->options.node_count == 1) /* such settings have no public key */
-        octo_key_public(secret, roster->nodes[host->options.node_id - 1].public_key);
+        octo_key_public(secret, roster->nodes[octo_slot(host->options.node_id) - 1].public_key);
     host->peers = octo_peers_open(&host->loop, &host->options, secret,
                                   (uint32_t)octo_max_u64(frame, config->message_bytes_max),
                                   &callbacks, why, why_bytes);
@@ -95,7 +101,7 @@ bool octo_contacts_open(struct octo_host *host, char *why, size_t why_bytes)
 
 bool octo_contacts_has(const struct octo_host *host, octo_node_id id)
 {
-    return id <= OCTO_NODES_MAX && (host->contacts.present & octo_members_bit(id)) != 0;
+    return id != 0 && host->contacts.present[octo_slot(id) - 1] == id;
 }
 
 static void log_follow(struct octo_host *host)
@@ -108,9 +114,10 @@ static void log_follow(struct octo_host *host)
     contacts->logged = false;
     contacts->changed = true;
     contacts->untold = contacts->roster.present;
-    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++) {
-        if ((octo_members_all(&members) & ~contacts->roster.present & ~contacts->removed &
-             octo_members_bit(id)) != 0)
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const octo_node_id id = members.items[slot - 1].id;
+        if (id > octo_roster_at(&contacts->roster, slot) && id > contacts->roster.gone[slot - 1] &&
+            slot != octo_slot(host->options.node_id))
             octo_log(
                 OCTO_SHIM_WARNING, "node-unknown",
                 "node=%u do=\"If it is still a member, name it under 'nodes' in the settings.\"",
@@ -122,14 +129,15 @@ static void log_follow(struct octo_host *host)
 static void removals_follow(struct octo_host *host)
 {
     struct octo_contacts *contacts = &host->contacts;
-    const uint32_t removed = octo_node_removed(host->core.node) & ~contacts->removed &
-                             ~octo_members_bit(host->core.view.leader);
 
-    if (removed == 0)
-        return;
-    octo_roster_remove(&contacts->roster, removed);
-    contacts->removed |= removed;
-    contacts->changed = true;
+    for (uint32_t slot = 1; contacts->roster.present >> slot != 0; slot++) {
+        const octo_node_id id = octo_roster_at(&contacts->roster, slot);
+        if (id == 0 || id == host->options.node_id || id == host->core.view.leader ||
+            !octo_node_removed(host->core.node, id))
+            continue;
+        octo_roster_remove(&contacts->roster, id);
+        contacts->changed = true;
+    }
 }
 
 static void introduce(struct octo_host *host)
@@ -141,10 +149,11 @@ static void introduce(struct octo_host *host)
     const uint32_t size = 1 + octo_members_encode(&members, frame + 1);
     const uint32_t untold = members.index == 0 ? 0 : host->contacts.untold;
     host->contacts.untold = 0;
-    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++) {
-        if ((untold & octo_members_bit(id)) != 0 && octo_peers_up(host->peers, id) &&
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const octo_node_id id = octo_roster_at(&host->contacts.roster, slot);
+        if ((untold & octo_members_bit(slot)) != 0 && octo_peers_up(host->peers, id) &&
             octo_peers_try(host->peers, id, OCTO_LANE_REQUEST, frame, size) == OCTO_ERR_FULL)
-            host->contacts.untold |= octo_members_bit(id);
+            host->contacts.untold |= octo_members_bit(slot);
     }
 }
 
@@ -172,13 +181,13 @@ void octo_contacts_follow(struct octo_host *host)
     removals_follow(host);
     if (contacts->changed) {
         contacts->changed = false;
-        contacts->present = contacts->roster.present;
+        present_publish(contacts);
         if (host->peers != NULL)
             octo_peers_renew(host->peers);
         if (host->clients != NULL)
             octo_host_facts(host);
     }
-    if (host->peers == NULL && contacts->roster.present != octo_members_bit(host->options.node_id))
+    if (host->peers == NULL && octo_members_count(contacts->roster.present) > 1)
         open_late(host);
     if (host->peers != NULL && contacts->untold != 0)
         introduce(host);

@@ -8,12 +8,11 @@ struct octo_host;
 
 struct octo_contacts {
     struct octo_roster roster;
-    _Atomic uint32_t present; /* the roster's, for other threads */
-    bool logged;              /* the kernel may count by other members than before */
-    bool changed;             /* the roster may have */
-    uint32_t removed;         /* from the roster, as bits */
-    uint32_t untold;          /* nodes that are due an introduction */
-    octo_time_ns open_at;     /* not before: the last attempt has failed */
+    _Atomic octo_node_id present[OCTO_NODES_MAX]; /* the roster's by slot, for other threads */
+    bool logged;          /* the kernel may count by other members than before */
+    bool changed;         /* the roster may have */
+    uint32_t untold;      /* slots that are due an introduction */
+    octo_time_ns open_at; /* not before: the last attempt has failed */
 };
 
 /* octo_contacts_init begins with the nodes of the host's options. */

@@ -116,26 +116,29 @@ static void put_elections(struct octo_buffer *out, const struct octo_host *host,
 static void put_peers(struct octo_buffer *out, const struct octo_host *host,
                       const struct octo_node_report *report)
 {
-    const octo_node_id self = host->options.node_id;
+    octo_node_id ids[OCTO_NODES_MAX];
 
     if (host->peers == NULL)
         return;
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++)
+        ids[slot - 1] = octo_roster_at(&host->contacts.roster, slot);
+    ids[octo_slot(host->options.node_id) - 1] = 0;
     about(out, "octo_peer_connected", "gauge", "1 for nodes that this one is connected to.");
-    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++)
-        if (id != self && octo_contacts_has(host, id))
-            of_peer(out, "octo_peer_connected", id, octo_peers_up(host->peers, id));
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++)
+        if (ids[i] != 0)
+            of_peer(out, "octo_peer_connected", ids[i], octo_peers_up(host->peers, ids[i]));
     if (host->core.view.role != OCTO_ROLE_LEADER)
         return;
     about(out, "octo_peer_match_index", "gauge",
           "The last entry that is safe on a follower's disk; the leader knows.");
-    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++)
-        if (id != self && octo_contacts_has(host, id))
-            of_peer(out, "octo_peer_match_index", id, report->nodes[id - 1].match);
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++)
+        if (ids[i] != 0)
+            of_peer(out, "octo_peer_match_index", ids[i], report->nodes[i].match);
     about(out, "octo_peer_inflight", "gauge",
           "Messages with entries that a follower has not acknowledged; the leader knows.");
-    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++)
-        if (id != self && octo_contacts_has(host, id))
-            of_peer(out, "octo_peer_inflight", id, report->nodes[id - 1].inflight);
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++)
+        if (ids[i] != 0)
+            of_peer(out, "octo_peer_inflight", ids[i], report->nodes[i].inflight);
 }
 
 static void put_transport(struct octo_buffer *out, const struct octo_host *host)

@@ -24,7 +24,8 @@ static bool send_request(void *context, octo_node_id to, const uint8_t *bytes, u
 {
     const struct octo_host *host = context;
 
-    return host->peers != NULL && octo_peers_send(host->peers, to, OCTO_LANE_REQUEST, bytes, size);
+    return host->peers != NULL &&
+           octo_peers_try(host->peers, to, OCTO_LANE_REQUEST, bytes, size) == OCTO_ERR_OK;
 }
 
 static void on_done(void *context, void *connection, enum octo_fate fate, const uint8_t *result,

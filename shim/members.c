@@ -12,11 +12,9 @@ static enum octo_err newcomer_judge(struct octo_host *host, const struct octo_me
         (void)snprintf(why, OCTO_SHIM_WHY_BYTES, "the new node lacks a key or an address");
         return OCTO_ERR_RANGE;
     }
-    if (members->id_last >= OCTO_NODES_MAX) {
-        (void)snprintf(
-            why, OCTO_SHIM_WHY_BYTES,
-            "all %u numbers were given: a cluster that is restored from a backup counts anew",
-            OCTO_NODES_MAX);
+    if (octo_members_next(members, OCTO_NODES_MAX) == 0) {
+        (void)snprintf(why, OCTO_SHIM_WHY_BYTES,
+                       "a cluster has at most %u members: remove one first", OCTO_NODES_MAX);
         return OCTO_ERR_FULL;
     }
     if (!octo_contacts_open(host, why, OCTO_SHIM_WHY_BYTES))
@@ -34,15 +32,16 @@ static enum octo_err newcomer_judge(struct octo_host *host, const struct octo_me
 
 /* Those who began the cluster are in nobody's log yet. Whose address is too long for it stays known
  * by settings alone. */
-static void known_fill(const struct octo_roster *roster, struct octo_member known[OCTO_NODES_MAX])
+static void known_fill(const struct octo_roster *roster, const struct octo_members *members,
+                       struct octo_member known[OCTO_NODES_MAX])
 {
-    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++) {
-        struct octo_shim_node node = roster->nodes[id - 1];
-        known[id - 1].about_size = 0;
-        if (!octo_roster_has(roster, id) || octo_about_encode(&node, &known[id - 1]))
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++) {
+        struct octo_shim_node node = roster->nodes[i];
+        known[i].about_size = 0;
+        if (!octo_roster_has(roster, members->items[i].id) || octo_about_encode(&node, &known[i]))
             continue;
         node.client_address = NULL;
-        (void)octo_about_encode(&node, &known[id - 1]);
+        (void)octo_about_encode(&node, &known[i]);
     }
 }
 
@@ -64,12 +63,13 @@ bool octo_host_change(struct octo_host *host, void *asker, const struct octo_adm
             return true;
         }
     }
-    known_fill(&host->contacts.roster, known);
-    const struct octo_members_change change = {.kind = wanted->kind,
-                                               .id = adds ? members.id_last + 1 : wanted->node.id,
-                                               .about = member.about,
-                                               .about_size = member.about_size,
-                                               .known = known};
+    known_fill(&host->contacts.roster, &members, known);
+    const struct octo_members_change change = {
+        .kind = wanted->kind,
+        .id = adds ? octo_members_next(&members, OCTO_NODES_MAX) : wanted->node.id,
+        .about = member.about,
+        .about_size = member.about_size,
+        .known = known};
     struct octo_event event = {
         .kind = OCTO_EVENT_MEMBERS,
         .members = {.token = octo_askers_add(&host->member_askers, asker), .change = &change}};
@@ -100,7 +100,7 @@ void octo_host_change_follow(struct octo_host *host)
 
 const char *octo_member_text(const struct octo_members *members, octo_node_id id)
 {
-    const uint32_t bit = octo_members_bit(id);
+    const uint32_t bit = octo_members_find(members, id);
 
     if ((members->voters & bit) != 0)
         return "voter";

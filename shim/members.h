@@ -1,6 +1,5 @@
 /* Members that come and go on request: from octoctl to the kernel, and back. Private to shim/.
- *
- * A member's id is its node's number: both count on and are never given again. */
+ */
 #ifndef OCTO_SHIM_MEMBERS_H
 #define OCTO_SHIM_MEMBERS_H
 

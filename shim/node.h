@@ -22,8 +22,8 @@ enum octo_shim_level {
 /* A node of the cluster, as every other node knows it. Addresses are text everywhere: HOST:PORT,
  * an IPv6 address in brackets. */
 struct octo_shim_node {
-    octo_node_id id;                         /* 1 .. 15 */
-    const char *address;                     /* where it listens for the other nodes */
+    octo_node_id id;     /* 1 .. OCTO_NODE_ID_MAX; no two of a list have one slot */
+    const char *address; /* where it listens for the other nodes */
     uint8_t public_key[OCTO_SHIM_KEY_BYTES]; /* it is who holds this key, and nobody else is */
     const char *client_address;              /* where clients reach it, for INFO; NULL: not told */
 };

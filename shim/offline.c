@@ -30,7 +30,7 @@ struct offline {
     const char *directory, *scratch;
     int from, to; /* both of them */
     struct octo_owner owner;
-    uint32_t voters; /* as of the last entry */
+    octo_node_id *voters; /* as of the last entry */
     char *why;
     size_t why_bytes;
 };
@@ -123,10 +123,10 @@ static octo_node_id other_voter(const struct octo_core *core)
     struct octo_members members;
 
     octo_node_members(core->node, &members);
-    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++) {
-        if (id != core->config.node_id &&
-            (octo_members_voting(&members) & octo_members_bit(id)) != 0)
-            return id;
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        if (slot != octo_slot(core->config.node_id) &&
+            (octo_members_voting(&members) & octo_members_bit(slot)) != 0)
+            return members.items[slot - 1].id;
     }
     return 0;
 }
@@ -221,7 +221,10 @@ static enum octo_err attempt(struct offline *offline, struct octo_limits *limits
         err = run(offline, core, index);
         octo_node_limits(core->node, limits);
         octo_node_members(core->node, &members);
-        offline->voters = members.outgoing != 0 ? 0 : members.voters;
+        const uint32_t voters = members.outgoing != 0 ? 0 : members.voters;
+        for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++)
+            offline->voters[slot - 1] =
+                (voters & octo_members_bit(slot)) != 0 ? members.items[slot - 1].id : 0;
         octo_core_close(core);
     }
     free(core);
@@ -252,12 +255,13 @@ static enum octo_err state_make(struct offline *offline, octo_index *index)
 }
 
 enum octo_err octo_offline_state(const char *directory, const char *scratch, octo_index *index,
-                                 uint32_t *voters, char *why, size_t why_bytes)
+                                 octo_node_id voters[OCTO_NODES_MAX], char *why, size_t why_bytes)
 {
     struct offline offline = {.directory = directory,
                               .scratch = scratch,
                               .from = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC),
                               .to = -1,
+                              .voters = voters,
                               .why = why,
                               .why_bytes = why_bytes};
     enum octo_err err = OCTO_ERR_OK;
@@ -279,7 +283,6 @@ enum octo_err octo_offline_state(const char *directory, const char *scratch, oct
         if (err != OCTO_ERR_OK)
             octo_offline_remove(scratch);
     }
-    *voters = offline.voters;
     if (offline.to >= 0)
         close(offline.to);
     if (lock >= 0)

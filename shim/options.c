@@ -146,8 +146,9 @@ static enum octo_err node_check(const struct octo_shim_options *options, uint32_
     const struct octo_shim_node *node = &options->nodes[at];
     struct octo_address address;
 
-    if (node->id == 0 || node->id > OCTO_NODES_MAX)
-        return complain(complaint, "nodes: id %u is not within 1 .. %u", node->id, OCTO_NODES_MAX);
+    if (node->id == 0 || node->id > OCTO_NODE_ID_MAX)
+        return complain(complaint, "nodes: id %u is not within 1 .. %u", node->id,
+                        OCTO_NODE_ID_MAX);
     if (node->address == NULL || octo_address_parse(node->address, &address) != OCTO_ERR_OK ||
         address.port == 0)
         return complain(complaint, "nodes: node %u: \"%s\" is not HOST:PORT", node->id,
@@ -158,6 +159,11 @@ static enum octo_err node_check(const struct octo_shim_options *options, uint32_
         const struct octo_shim_node *other = &options->nodes[i];
         if (other->id == node->id)
             return complain(complaint, "nodes: node %u is there twice", node->id);
+        if (octo_slot(other->id) == octo_slot(node->id))
+            return complain(
+                complaint,
+                "nodes: %u and %u are never members at the same time: leave the earlier one out",
+                other->id, node->id);
         if (strcmp(other->address, node->address) == 0)
             return complain(complaint, "nodes: nodes %u and %u have one address, %s", other->id,
                             node->id, node->address);

@@ -36,7 +36,8 @@ struct octo_peers {
     size_t block_bytes;
     struct peer_socket **sockets; /* by stream */
     uint32_t streams;
-    bool full; /* some socket is */
+    octo_node_id ids[OCTO_NODES_MAX + 1]; /* by the slots that the transport knows: the last told */
+    bool full;                            /* some socket is */
     uv_tcp_t listener;
     uint8_t bytes[READ_BYTES];
 };
@@ -239,7 +240,7 @@ static const char *address_of(const struct octo_peers *peers, octo_node_id node)
 {
     const struct octo_roster *roster = peers->host.roster;
 
-    return octo_roster_has(roster, node) ? roster->nodes[node - 1].address : "";
+    return octo_roster_has(roster, node) ? roster->nodes[octo_slot(node) - 1].address : "";
 }
 
 static void call(struct octo_peers *peers, const struct octo_transport_event *event)
@@ -392,22 +393,28 @@ static void pump(struct octo_peers *peers)
 {
     struct octo_transport_event event;
 
-    while (peers->transport->next(peers->endpoint, octo_clock(), &event))
+    while (peers->transport->next(peers->endpoint, octo_clock(), &event)) {
+        event.node = peers->ids[event.node];
         handle(peers, &event);
+    }
 }
 
 /* ---- For the node ---------------------------------------------------------------------------- */
 
-bool octo_peers_send(struct octo_peers *peers, octo_node_id to, enum octo_lane lane,
-                     const uint8_t *bytes, uint32_t size)
+void octo_peers_send(struct octo_peers *peers, octo_node_id to, const uint8_t *message,
+                     uint32_t size)
 {
-    return octo_peers_try(peers, to, lane, bytes, size) == OCTO_ERR_OK;
+    if (peers->ids[octo_slot(to)] == to)
+        (void)octo_transport_send(peers->transport, peers->endpoint, octo_clock(), octo_slot(to),
+                                  message, size);
 }
 
 enum octo_err octo_peers_try(struct octo_peers *peers, octo_node_id to, enum octo_lane lane,
                              const uint8_t *bytes, uint32_t size)
 {
-    return peers->transport->send(peers->endpoint, octo_clock(), to, lane, bytes, size);
+    if (peers->ids[octo_slot(to)] != to)
+        return OCTO_ERR_RANGE;
+    return peers->transport->send(peers->endpoint, octo_clock(), octo_slot(to), lane, bytes, size);
 }
 
 void octo_peers_turn(struct octo_peers *peers)
@@ -433,7 +440,8 @@ octo_time_ns octo_peers_deadline(const struct octo_peers *peers)
 
 bool octo_peers_up(const struct octo_peers *peers, octo_node_id node)
 {
-    return peers->transport->up(peers->endpoint, node, OCTO_LANE_KERNEL);
+    return peers->ids[octo_slot(node)] == node &&
+           peers->transport->up(peers->endpoint, octo_slot(node), OCTO_LANE_KERNEL);
 }
 
 const struct octo_transport_counts *octo_peers_counts(const struct octo_peers *peers)
@@ -443,28 +451,39 @@ const struct octo_transport_counts *octo_peers_counts(const struct octo_peers *p
 
 /* ---- Life ------------------------------------------------------------------------------------ */
 
-static uint32_t allowed_list(const struct octo_roster *roster,
+/* Who is present; without `newcomers`, who has been in that slot before. */
+static uint32_t allowed_list(struct octo_peers *peers, bool newcomers,
                              struct octo_transport_peer allowed[OCTO_NODES_MAX])
 {
+    const struct octo_roster *roster = peers->host.roster;
     uint32_t count = 0;
 
-    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++) {
-        if (!octo_roster_has(roster, id))
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const octo_node_id id = octo_roster_at(roster, slot);
+        if (id == 0 || (!newcomers && id != peers->ids[slot]))
             continue;
-        allowed[count].node_id = id;
-        memcpy(allowed[count++].key, roster->nodes[id - 1].public_key, OCTO_TRANSPORT_KEY_BYTES);
+        peers->ids[slot] = id;
+        allowed[count].node_id = slot;
+        memcpy(allowed[count++].key, roster->nodes[slot - 1].public_key, OCTO_TRANSPORT_KEY_BYTES);
     }
     return count;
 }
 
-void octo_peers_renew(struct octo_peers *peers)
+static void allow(struct octo_peers *peers, bool newcomers)
 {
     struct octo_transport_peer allowed[OCTO_NODES_MAX];
-    const uint32_t count = allowed_list(peers->host.roster, allowed);
+    const uint32_t count = allowed_list(peers, newcomers, allowed);
     const enum octo_err err =
         peers->transport->allow(peers->endpoint, octo_clock(), allowed, count);
 
     octo_assert(err == OCTO_ERR_OK); /* a roster has no key twice */
+}
+
+/* No connection passes from one node to the next in its slot, even if both have one key. */
+void octo_peers_renew(struct octo_peers *peers)
+{
+    allow(peers, false);
+    allow(peers, true);
 }
 
 static enum octo_err endpoint_make(struct octo_peers *peers,
@@ -473,9 +492,9 @@ static enum octo_err endpoint_make(struct octo_peers *peers,
 {
     struct octo_transport_peer allowed[OCTO_NODES_MAX] = {{0}};
     struct octo_transport_config config = {.cluster_id = peers->options->cluster_id,
-                                           .node_id = peers->options->node_id,
+                                           .node_id = octo_slot(peers->options->node_id),
                                            .peers = allowed,
-                                           .peer_count = allowed_list(peers->host.roster, allowed),
+                                           .peer_count = allowed_list(peers, true, allowed),
                                            .message_bytes_max = message_bytes_max,
                                            .lanes = peers->host.lanes,
                                            .later = (2u << OCTO_NODES_MAX) - 2};

@@ -41,10 +41,10 @@ struct octo_peers *octo_peers_open(uv_loop_t *loop, const struct octo_shim_optio
 /* octo_peers_renew: the roster has changed. */
 void octo_peers_renew(struct octo_peers *peers);
 
-/* octo_peers_send sends a copy; false: it is lost. octo_peers_try tells why: as `send` of struct
- * octo_transport. */
-bool octo_peers_send(struct octo_peers *peers, octo_node_id to, enum octo_lane lane,
-                     const uint8_t *bytes, uint32_t size);
+/* octo_peers_send sends a copy of a message of the kernel, or loses it. octo_peers_try sends one of
+ * other bytes: as `send` of struct octo_transport. */
+void octo_peers_send(struct octo_peers *peers, octo_node_id to, const uint8_t *message,
+                     uint32_t size);
 enum octo_err octo_peers_try(struct octo_peers *peers, octo_node_id to, enum octo_lane lane,
                              const uint8_t *bytes, uint32_t size) OCTO_MUST_USE;
 

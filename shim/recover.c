@@ -21,17 +21,29 @@ static bool is_directory(const char *place)
 }
 
 /* A majority that is there has lost nothing. */
-static enum octo_err majority_refuse(uint32_t voters, uint32_t there,
+static enum octo_err majority_refuse(const char *const *places, uint32_t count,
+                                     const struct octo_shim_backup *told,
+                                     const struct octo_shim_backup *best,
                                      const struct octo_complaint *complaint)
 {
+    uint32_t voters = 0;
+    uint32_t there = 0;
     char text[128];
 
-    if (octo_members_count(voters & there) <= octo_members_count(voters) / 2)
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const octo_node_id voter = best->voters[slot - 1];
+        uint32_t i = 0;
+        while (i < count && !(told[i].node == voter && is_directory(places[i])))
+            i++;
+        voters += voter != 0;
+        there += voter != 0 && i < count;
+    }
+    if (there <= voters / 2)
         return OCTO_ERR_OK;
     (void)snprintf(text, sizeof text,
                    "%u of the cluster's %u nodes are there, a majority: start them, and nothing is "
                    "lost",
-                   octo_members_count(voters & there), octo_members_count(voters));
+                   there, voters);
     return octo_complain(complaint, OCTO_ERR_RANGE, text);
 }
 
@@ -90,13 +102,10 @@ enum octo_err octo_shim_recover(const char *const *places, uint32_t count, const
         return octo_complain(&complaint, OCTO_ERR_RANGE, "the name is too long");
     (void)snprintf(next, sizeof next, "%s.next", file);
     enum octo_err err = OCTO_ERR_OK;
-    uint32_t there = 0;
     for (uint32_t i = 0; i < count && err == OCTO_ERR_OK; i++) {
         err = take(places[i], next, &told[i], why, why_bytes);
         if (err == OCTO_ERR_OK)
             err = cluster_check(places[i], &told[0], &told[i], why, why_bytes);
-        if (err == OCTO_ERR_OK && is_directory(places[i]))
-            there |= octo_members_bit(told[i].node);
         if (err != OCTO_ERR_OK || (i > 0 && !ahead(&told[i], &told[*best])))
             continue;
         *best = i;
@@ -104,7 +113,7 @@ enum octo_err octo_shim_recover(const char *const *places, uint32_t count, const
             err = octo_complain_system(&complaint);
     }
     if (err == OCTO_ERR_OK)
-        err = majority_refuse(told[*best].voters, there, &complaint);
+        err = majority_refuse(places, count, told, &told[*best], &complaint);
     if (err == OCTO_ERR_OK && (rename(kept, file) != 0 || !octo_backup_named(file)))
         err = octo_complain_system(&complaint);
     (void)unlink(next);

@@ -69,30 +69,43 @@ static bool same_key(const struct octo_shim_node *a, const struct octo_shim_node
 octo_node_id octo_roster_twin(const struct octo_roster *roster, uint32_t among,
                               const struct octo_shim_node *node)
 {
-    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++) {
-        const struct octo_shim_node *other = &roster->nodes[id - 1];
-        if ((among & roster->present & octo_members_bit(id)) != 0 &&
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const struct octo_shim_node *other = &roster->nodes[slot - 1];
+        if ((among & roster->present & octo_members_bit(slot)) != 0 &&
             (same_key(other, node) || strcmp(other->address, node->address) == 0))
-            return id;
+            return other->id;
     }
     return 0;
 }
 
+static bool known(const struct octo_roster *roster, uint32_t slot)
+{
+    const uint32_t named = roster->configured | roster->introduced | roster->logged;
+
+    return roster->nodes[slot - 1].id == roster->self ||
+           ((named & octo_members_bit(slot)) != 0 &&
+            roster->nodes[slot - 1].id > roster->gone[slot - 1]);
+}
+
 /* A machine may come back under a new number, with the key that it had. Whoever has
  * not heard yet that the old number is gone knows it by that. */
+static bool superseded(const struct octo_roster *roster, const struct octo_shim_node *node)
+{
+    for (uint32_t slot = 1; node->id != roster->self && slot <= OCTO_NODES_MAX; slot++) {
+        const struct octo_shim_node *other = &roster->nodes[slot - 1];
+        if (known(roster, slot) && same_key(other, node) &&
+            (other->id == roster->self || other->id > node->id))
+            return true;
+    }
+    return false;
+}
+
 static void present_find(struct octo_roster *roster)
 {
-    const uint32_t known =
-        (roster->configured | roster->introduced | roster->logged) & ~roster->gone;
-
-    roster->present = octo_members_bit(roster->self);
-    for (octo_node_id id = OCTO_NODES_MAX; id >= 1; id--) {
-        bool stays = (known & octo_members_bit(id)) != 0;
-        for (octo_node_id other = 1; stays && other <= OCTO_NODES_MAX; other++)
-            stays = !octo_roster_has(roster, other) ||
-                    !same_key(&roster->nodes[other - 1], &roster->nodes[id - 1]);
-        if (stays)
-            roster->present |= octo_members_bit(id);
+    roster->present = 0;
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        if (known(roster, slot) && !superseded(roster, &roster->nodes[slot - 1]))
+            roster->present |= octo_members_bit(slot);
     }
 }
 
@@ -102,16 +115,20 @@ static uint32_t take(struct octo_roster *roster, const struct octo_members *memb
 {
     uint32_t taken = 0;
 
-    wanted &= ~(roster->configured | roster->introduced);
-    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++) {
-        if ((wanted & octo_members_bit(id)) == 0)
+    wanted &= ~octo_members_bit(octo_slot(roster->self));
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const struct octo_member *member = &members->items[slot - 1];
+        struct octo_shim_node *node = &roster->nodes[slot - 1];
+        const uint32_t bit = octo_members_bit(slot);
+        const bool better = ((roster->configured | roster->introduced) & bit) != 0;
+        if ((wanted & bit) == 0 || (better && node->id >= member->id))
             continue;
-        roster->logged &= ~octo_members_bit(id);
-        if (!octo_about_decode(&members->items[id - 1], &roster->nodes[id - 1],
-                               roster->texts[id - 1]))
-            continue;
-        roster->nodes[id - 1].id = id;
-        taken |= octo_members_bit(id);
+        roster->configured &= ~bit;
+        roster->introduced &= ~bit;
+        roster->logged &= ~bit;
+        if (octo_about_decode(member, node, roster->texts[slot - 1]))
+            taken |= bit;
+        node->id = member->id;
     }
     return taken;
 }
@@ -120,8 +137,9 @@ void octo_roster_init(struct octo_roster *roster, const struct octo_shim_options
 {
     *roster = (struct octo_roster){.self = options->node_id};
     for (uint32_t i = 0; i < options->node_count; i++) {
-        roster->nodes[options->nodes[i].id - 1] = options->nodes[i];
-        roster->configured |= octo_members_bit(options->nodes[i].id);
+        const uint32_t slot = octo_slot(options->nodes[i].id);
+        roster->nodes[slot - 1] = options->nodes[i];
+        roster->configured |= octo_members_bit(slot);
     }
     roster->present = roster->configured;
 }
@@ -131,20 +149,32 @@ void octo_roster_log(struct octo_roster *roster, const struct octo_members *memb
 {
     const uint32_t taken = take(roster, members, octo_members_all(members));
 
-    roster->logged = (roster->logged & members->used) | taken;
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        if (roster->nodes[slot - 1].id > members->id_last)
+            roster->logged &= ~octo_members_bit(slot);
+    }
+    roster->logged |= taken;
     present_find(roster);
 }
 
+/* Whoever introduces may be behind this node's log. */
 void octo_roster_introduce(struct octo_roster *roster, const struct octo_members *members)
 {
-    const uint32_t taken = take(roster, members, octo_members_voting(members));
+    uint32_t wanted = octo_members_voting(members);
 
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        if (members->items[slot - 1].id < octo_roster_at(roster, slot))
+            wanted &= ~octo_members_bit(slot);
+    }
+    const uint32_t taken = take(roster, members, wanted);
     roster->introduced |= taken;
     present_find(roster);
 }
 
-void octo_roster_remove(struct octo_roster *roster, uint32_t nodes)
+void octo_roster_remove(struct octo_roster *roster, octo_node_id id)
 {
-    roster->gone |= nodes;
+    octo_node_id *gone = &roster->gone[octo_slot(id) - 1];
+
+    *gone = id > *gone ? id : *gone;
     present_find(roster);
 }

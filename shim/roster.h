@@ -9,38 +9,45 @@
  *
  * An entry that adds a learner may be truncated, and its number given to another machine. What is
  * said of a voter is committed, since one change is made at a time, and never changes: so
- * introductions need no order.
+ * introductions need no order. Of two nodes with one slot the later one counts, whoever names it:
+ * the other has left for good.
  */
 #ifndef OCTO_SHIM_ROSTER_H
 #define OCTO_SHIM_ROSTER_H
 
 #include "shim/node.h"
 
-/* Sets of nodes are bits, 1 << id. It points into itself, and stays where it is. */
+/* Sets of nodes are bits, 1 << slot. It points into itself, and stays where it is. */
 struct octo_roster {
     uint32_t present;                            /* who is talked to, and this node */
-    struct octo_shim_node nodes[OCTO_NODES_MAX]; /* [id - 1], of those */
+    struct octo_shim_node nodes[OCTO_NODES_MAX]; /* [slot - 1], of those */
 
     /* Its own. */
     octo_node_id self;
     uint32_t configured, introduced, logged; /* by source */
-    uint32_t gone;
+    octo_node_id gone[OCTO_NODES_MAX];       /* [slot - 1]: this one has left, and all before it */
     char texts[OCTO_NODES_MAX][OCTO_SHIM_ADDRESSES_MAX + 1];
 };
 
+/* octo_roster_at: who is present in a slot; 0: nobody. */
+static inline octo_node_id octo_roster_at(const struct octo_roster *roster, uint32_t slot)
+{
+    return (roster->present & octo_members_bit(slot)) != 0 ? roster->nodes[slot - 1].id : 0;
+}
+
 static inline bool octo_roster_has(const struct octo_roster *roster, octo_node_id id)
 {
-    return (roster->present & octo_members_bit(id)) != 0;
+    return id != 0 && octo_roster_at(roster, octo_slot(id)) == id;
 }
 
 /* octo_roster_init begins with the nodes of options, whose strings outlive the roster. */
 void octo_roster_init(struct octo_roster *roster, const struct octo_shim_options *options);
 
 /* octo_roster_log takes the members of this node's log, octo_roster_introduce those of another's.
- * octo_roster_remove: these nodes are no members any more, for good. */
+ * octo_roster_remove: that node is no member any more, for good. */
 void octo_roster_log(struct octo_roster *roster, const struct octo_members *members);
 void octo_roster_introduce(struct octo_roster *roster, const struct octo_members *members);
-void octo_roster_remove(struct octo_roster *roster, uint32_t nodes);
+void octo_roster_remove(struct octo_roster *roster, octo_node_id id);
 
 /* octo_roster_twin: the node of `among` that has the key or the address of `node`; 0: none. */
 octo_node_id octo_roster_twin(const struct octo_roster *roster, uint32_t among,

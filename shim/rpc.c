@@ -149,10 +149,10 @@ bool octo_service_reaches(struct octo_service *service, octo_node_id node)
 {
     struct octo_rpc_desk *desk = desk_of(service);
 
-    if (desk == NULL || node > OCTO_NODES_MAX)
+    if (desk == NULL || !octo_contacts_has(desk->host, node))
         return false;
     pthread_mutex_lock(&desk->lock);
-    const bool reached = (desk->reached >> node & 1) != 0;
+    const bool reached = (desk->reached >> octo_slot(node) & 1) != 0;
     pthread_mutex_unlock(&desk->lock);
     return reached;
 }

@@ -190,8 +190,10 @@ static void tell_counts(struct octo_rpc_desk *desk)
 {
     uint32_t reached = 0;
 
-    for (octo_node_id node = 1; node <= OCTO_NODES_MAX; node++)
-        reached |= (uint32_t)octo_rpc_reached(desk->rpc, node) << node;
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const octo_node_id node = octo_roster_at(&desk->host->contacts.roster, slot);
+        reached |= (uint32_t)octo_rpc_reached(desk->rpc, node) << slot;
+    }
     pthread_mutex_lock(&desk->lock);
     desk->reached = reached;
     desk->counts = *octo_rpc_counts(desk->rpc);

@@ -59,7 +59,7 @@ struct octo_rpc_desk {
     uint32_t requests;    /* that have not ended */
     bool stopped;         /* no more requests */
     bool ended;           /* nothing more at all */
-    uint32_t reached;     /* bit id */
+    uint32_t reached;     /* bit slot */
     struct octo_rpc_counts counts;
 };
 

@@ -109,8 +109,9 @@ struct octo_service_metrics {
     octo_time_ns commit_usual, commit_slow; /* longer, and 99 in 100. Likewise from a leader's log
                                                to a majority's disks. OCTO_NEVER: more than 10 s */
 
-    uint32_t voters, learners;            /* as this node's log has them: bit n is node n */
-    octo_index match[OCTO_NODES_MAX];     /* [id - 1]: how far the others' logs are; leaders know */
+    uint32_t voters, learners;            /* as this node's log has them: bit n is slot n */
+    octo_node_id members[OCTO_NODES_MAX]; /* [slot - 1]: who has it; 0: nobody */
+    octo_index match[OCTO_NODES_MAX];     /* likewise: how far the others' logs are; leaders know */
     uint64_t elections[OCTO_CAUSE_COUNT]; /* that it began, by enum octo_cause */
     uint32_t disk_waiting;                /* operations on their way */
 };

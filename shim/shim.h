@@ -76,8 +76,9 @@ struct octo_shim_backup {
     octo_time_ns taken; /* when the backup was made */
     uint64_t bytes;     /* of the snapshot in it */
     uint64_t restored;  /* octo_shim_restore: the new cluster's identity */
-    uint32_t voters;    /* octo_shim_backup of a node that does not run: who voted, bit n is node n;
-                           0: not known, or that was changing */
+    /* octo_shim_backup of a node that does not run: who voted, [slot - 1], else 0. All 0: not
+     * known, or that was changing. */
+    octo_node_id voters[OCTO_NODES_MAX];
 };
 
 /* octo_shim_backup makes `file`, which it may replace, of the state of the node on directory. All

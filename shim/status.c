@@ -21,10 +21,11 @@ void octo_host_facts(struct octo_host *host)
     if (octo_address_listen(host->options.client_listen, &address) == OCTO_ERR_OK)
         facts->port = address.port;
     facts->node_count = 0;
-    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++) {
-        const struct octo_shim_node *node = &host->contacts.roster.nodes[id - 1];
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const octo_node_id id = octo_roster_at(&host->contacts.roster, slot);
+        const struct octo_shim_node *node = &host->contacts.roster.nodes[slot - 1];
         struct octo_resp_node *told = &facts->nodes[facts->node_count];
-        if (id == host->options.node_id || !octo_roster_has(&host->contacts.roster, id))
+        if (id == 0 || id == host->options.node_id)
             continue;
         *told = (struct octo_resp_node){.id = id};
         if (node->client_address != NULL &&
@@ -59,9 +60,11 @@ void octo_host_measure(const struct octo_host *host, struct octo_service_metrics
                                              .voters = octo_members_voting(&members),
                                              .learners = members.learners,
                                              .disk_waiting = host->core.disk_busy};
-    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++) {
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const octo_node_id id = octo_roster_at(&host->contacts.roster, slot);
         metrics->nodes_connected += host->peers != NULL && octo_peers_up(host->peers, id);
-        metrics->match[id - 1] = report.nodes[id - 1].match;
+        metrics->members[slot - 1] = members.items[slot - 1].id;
+        metrics->match[slot - 1] = report.nodes[slot - 1].match;
     }
     memcpy(metrics->fates, host->core.meter.fates, sizeof metrics->fates);
     memcpy(metrics->elections, host->core.meter.elections, sizeof metrics->elections);
@@ -111,23 +114,24 @@ static void put_nodes(struct octo_buffer *out, const struct octo_host *host,
     if (host->core.node != NULL)
         octo_node_members(host->core.node, &members);
     octo_put(out, "\"nodes\":[");
-    for (octo_node_id id = 1; id <= OCTO_NODES_MAX; id++) {
-        const bool known = octo_roster_has(&host->contacts.roster, id);
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const octo_node_id present = octo_roster_at(&host->contacts.roster, slot);
+        const octo_node_id id = present != 0 ? present : members.items[slot - 1].id;
         const bool self = id == host->options.node_id;
-        if (!known && (octo_members_all(&members) & octo_members_bit(id)) == 0)
+        if (id == 0)
             continue;
         octo_put(out, "{");
         put_number(out, "id", id);
-        if (known)
-            put_text(out, "address", host->contacts.roster.nodes[id - 1].address);
+        if (present != 0)
+            put_text(out, "address", host->contacts.roster.nodes[slot - 1].address);
         put_text(out, "member", octo_member_text(&members, id));
         octo_put(out, "\"connected\":%s,",
                  self || (host->peers != NULL && octo_peers_up(host->peers, id)) ? "true"
                                                                                  : "false");
         if (!self && host->core.view.role == OCTO_ROLE_LEADER) {
-            put_number(out, "match", report->nodes[id - 1].match);
-            put_number(out, "inflight", report->nodes[id - 1].inflight);
-            put_text(out, "disk", octo_host_disk_text(report->nodes[id - 1].disk));
+            put_number(out, "match", report->nodes[slot - 1].match);
+            put_number(out, "inflight", report->nodes[slot - 1].inflight);
+            put_text(out, "disk", octo_host_disk_text(report->nodes[slot - 1].disk));
         }
         put_end(out, '}');
         octo_put(out, ",");

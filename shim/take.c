@@ -36,7 +36,7 @@ enum octo_err octo_shim_backup(const char *directory, const char *file,
 {
     char scratch[PATH_BYTES];
     octo_index index = 0;
-    uint32_t voters = 0;
+    octo_node_id voters[OCTO_NODES_MAX] = {0};
     enum octo_err err = octo_shim_snapshot(directory, &index, why, why_bytes);
 
     if (err == OCTO_ERR_OK)
@@ -51,11 +51,11 @@ enum octo_err octo_shim_backup(const char *directory, const char *file,
     /* Beside the file: there has to be room for the one as for the other. */
     (void)snprintf(scratch, sizeof scratch, "%s" SCRATCH_SUFFIX, file);
     octo_offline_remove(scratch); /* of a command that was killed */
-    err = octo_offline_state(directory, scratch, &index, &voters, why, why_bytes);
+    err = octo_offline_state(directory, scratch, &index, voters, why, why_bytes);
     if (err != OCTO_ERR_OK)
         return err;
     err = octo_backup_write(scratch, index, file, told, why, why_bytes);
-    told->voters = voters;
+    memcpy(told->voters, voters, sizeof voters);
     octo_offline_remove(scratch);
     return err;
 }

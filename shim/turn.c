@@ -30,9 +30,7 @@ void octo_host_effect(void *context, octo_time_ns now, const struct octo_effect 
     switch (effect->kind) {
     case OCTO_EFFECT_SEND:
         if (host->peers != NULL)
-            (void)octo_peers_send(host->peers, effect->send.to,
-                                  octo_lane_of(effect->send.bytes, effect->send.size),
-                                  effect->send.bytes, effect->send.size);
+            octo_peers_send(host->peers, effect->send.to, effect->send.bytes, effect->send.size);
         break;
     case OCTO_EFFECT_TRACE:
         trace_take(host, &effect->trace);
@@ -101,8 +99,9 @@ static octo_node_id leader(struct octo_host *host)
         return knows ? host->core.view.leader : 0;
     }
     for (uint32_t i = 0; i <= OCTO_NODES_MAX; i++) {
-        if (host->guess != 0 && octo_peers_up(host->peers, host->guess))
-            return host->guess;
+        const octo_node_id id = octo_roster_at(&host->contacts.roster, host->guess);
+        if (octo_peers_up(host->peers, id))
+            return id;
         host->guess = host->guess % OCTO_NODES_MAX + 1;
     }
     return 0;
@@ -183,7 +182,7 @@ static void facts_update(struct octo_host *host)
     for (uint32_t i = 0; i < facts->node_count; i++) {
         facts->nodes[i].connected =
             host->peers != NULL && octo_peers_up(host->peers, facts->nodes[i].id);
-        facts->nodes[i].match = report.nodes[facts->nodes[i].id - 1].match;
+        facts->nodes[i].match = report.nodes[octo_slot(facts->nodes[i].id) - 1].match;
     }
 }
 

@@ -3,19 +3,22 @@
  *     voters at first ──> others join as learners ──> the leader is asked for another set ──> …
  *
  * Nodes that do not vote at first are formatted to join. Impaired nodes stay a minority of every
- * set of voters, and so of both halves of a joint one. */
+ * set of voters, and so of both halves of a joint one.
+ *
+ * A *successor* joins in the slot of an earlier node, which is removed first and runs on. */
 #include "sim/world.h"
 
 #define EACH_LEAST_NS (50 * OCTO_MS) /* from one change to the next */
 #define EACH_MOST_NS  OCTO_SECOND
 #define CHURN_PPM     125000u /* of the seeds */
+#define SUCCESSOR_PPM 500000u /* of those that join there */
 #define JOINING_MOST  2u      /* of their nodes */
 
 /* Details of MEMBERS decisions. */
 enum { CHURN_PACE = 1, CHURN_CHANGE = 2 };
 
 /* Parts of the bits of a change. */
-enum { PART_ADDS = 1, PART_ID = 2, PART_GOES = 3, PART_VOTERS = 4, PART_OUTDATED = 5 };
+enum { PART_ADDS = 1, PART_GOES = 3, PART_VOTERS = 4, PART_OUTDATED = 5 };
 
 static uint64_t part(uint64_t bits, uint32_t number)
 {
@@ -44,6 +47,24 @@ static bool usual(const struct octo_sim_options *options)
            options->crash_cycles == 0;
 }
 
+/* Ids rise with the numbers, since nodes join in that order. */
+static void ids_draw(struct octo_world *world, uint32_t ppm)
+{
+    struct octo_drawing *drawing = &world->drawing;
+
+    for (octo_node_id node = 1; node <= world->options.node_count; node++) {
+        const struct octo_key key = {.purpose = OCTO_DECIDE_SUCCESSOR, .actor = (uint8_t)node};
+        uint32_t slot = node;
+        uint64_t bits;
+        if (node > churn_voters(world) && ppm != 0 &&
+            world_chance(world, &key, ppm, false, &bits)) {
+            slot = octo_slot(drawing->ids[1 + octo_range(octo_mix(bits), node - 1)]);
+            drawing->successors = true;
+        }
+        drawing->ids[node] = drawing->successors ? OCTO_NODES_MAX * node + slot : node;
+    }
+}
+
 /* A strike, and no part of the drawing: in a plan over the calm base members stay. */
 void churn_draw(struct octo_world *world)
 {
@@ -57,6 +78,10 @@ void churn_draw(struct octo_world *world)
     else if (usual(options) && world_chance(world, &key, CHURN_PPM, false, &bits))
         world->drawing.voters =
             options->node_count - 1 - (uint32_t)octo_range(octo_mix(bits), JOINING_MOST);
+    /* The transport's keys are those of the slots. */
+    ids_draw(world, options->transport ? 0
+                    : usual(options)   ? SUCCESSOR_PPM
+                                       : (uint32_t)options->tuning.values[OCTO_TUNE_SUCCESSORS]);
 }
 
 bool churn_on(const struct octo_world *world)
@@ -96,18 +121,81 @@ bool churn_outside(const struct octo_world *world, octo_node_id id)
     if (leader == 0)
         return false;
     members_of(world, leader, &members);
-    return (octo_members_all(&members) & octo_members_bit(id)) == 0;
+    return octo_members_find(&members, world->drawing.ids[id]) == 0;
+}
+
+static void trace_number(struct octo_trace *trace)
+{
+    static const uint8_t words[OCTO_TRACE_COUNT] = {/* 1 + the one that is an id */
+                                                    [OCTO_TRACE_READY] = 2,
+                                                    [OCTO_TRACE_ROLE] = 4,
+                                                    [OCTO_TRACE_TERM] = 3,
+                                                    [OCTO_TRACE_VOTE_SAVED] = 2,
+                                                    [OCTO_TRACE_VOTE_RECEIVED] = 1};
+    const uint32_t word = words[trace->kind];
+
+    if (word != 0)
+        trace->words[word - 1] = octo_oracles_number((octo_node_id)trace->words[word - 1]);
+}
+
+void churn_number(struct octo_effects *effects)
+{
+    for (uint32_t i = 0; i < effects->count; i++) {
+        struct octo_effect *effect = &effects->items[i];
+        octo_node_id *id = NULL;
+        switch (effect->kind) {
+        case OCTO_EFFECT_SEND:
+            id = &effect->send.to;
+            break;
+        case OCTO_EFFECT_REPLY:
+            id = &effect->reply.leader;
+            break;
+        case OCTO_EFFECT_READ:
+            id = &effect->read.leader;
+            break;
+        case OCTO_EFFECT_SESSION:
+            id = &effect->session.leader;
+            break;
+        case OCTO_EFFECT_LEAD:
+            id = &effect->lead.leader;
+            break;
+        case OCTO_EFFECT_MEMBERS:
+            id = &effect->members.leader;
+            break;
+        case OCTO_EFFECT_TRACE:
+            trace_number(&effect->trace);
+            break;
+        case OCTO_EFFECT_DISK:
+        case OCTO_EFFECT_HALT:
+        case OCTO_EFFECT_ABANDONED:
+            break;
+        }
+        if (id != NULL)
+            *id = octo_oracles_number(*id);
+    }
 }
 
 /* ---- One change ------------------------------------------------------------------------------ */
 
-/* Some of the members vote afterwards, the others learn, and now and then one goes for good, as
- * long as there are more than voted at first; or those that are not upgraded do. */
-static void set_choose(const struct octo_world *world, const struct octo_members *members,
-                       uint64_t bits, struct octo_members_change *change)
+/* The slots of those nodes that are members. */
+static uint32_t slots_of(const struct octo_world *world, const struct octo_members *members,
+                         uint32_t nodes)
 {
-    const uint32_t impaired = world->ledger.impaired;
-    uint32_t left = octo_members_all(members);
+    uint32_t slots = 0;
+
+    for (octo_node_id node = 1; node <= world->options.node_count; node++)
+        slots |=
+            (nodes >> node & 1) != 0 ? octo_members_find(members, world->drawing.ids[node]) : 0;
+    return slots;
+}
+
+/* Some of the members in `left` vote afterwards, the others learn, and now and then one goes for
+ * good, as long as there are more than voted at first; or those that are not upgraded do. */
+static struct octo_members_change set_choose(const struct octo_world *world,
+                                             const struct octo_members *members, uint32_t left,
+                                             uint64_t bits)
+{
+    const uint32_t impaired = slots_of(world, members, world->ledger.impaired);
 
     if (octo_members_count(left) > churn_voters(world) &&
         octo_strikes(part(bits, PART_GOES), 200000)) {
@@ -118,34 +206,47 @@ static void set_choose(const struct octo_world *world, const struct octo_members
         left &= ~(rest & -rest);
     }
     if (octo_strikes(part(bits, PART_OUTDATED), 200000))
-        left &= ~world->outdated;
+        left &= ~slots_of(world, members, world->outdated);
     uint32_t voters = left & (uint32_t)part(bits, PART_VOTERS);
     if (octo_strikes(part(bits, PART_VOTERS + 16), 300000))
         voters = left;
     while (2 * octo_members_count(voters & impaired) >= octo_members_count(voters) &&
            (voters & impaired) != 0)
         voters &= ~(voters & impaired & -(voters & impaired));
-    *change = (struct octo_members_change){
+    return (struct octo_members_change){
         .kind = OCTO_MEMBERS_SET, .voters = voters, .learners = left & ~voters};
+}
+
+/* The id of the next node to join; 0: all have. */
+static octo_node_id joining(const struct octo_world *world, const struct octo_members *members)
+{
+    for (octo_node_id node = 1; node <= world->options.node_count; node++) {
+        if (world->drawing.ids[node] > members->id_last)
+            return world->drawing.ids[node];
+    }
+    return 0;
 }
 
 static void change_ask(struct octo_world *world, octo_node_id leader, uint64_t turn)
 {
-    const uint32_t slots = (2u << world->options.node_count) - 2;
     const uint64_t bits = churn_bits(world, CHURN_CHANGE, turn);
     struct octo_members_change change;
     struct octo_members members;
 
     members_of(world, leader, &members);
-    if ((slots & ~members.used) != 0 && octo_strikes(part(bits, PART_ADDS), 600000))
-        change = (struct octo_members_change){
-            .kind = OCTO_MEMBERS_ADD,
-            .id = members.id_last + 1 + octo_range(part(bits, PART_ID), 100),
-            .about = (const uint8_t *)&bits,
-            .about_size = (uint32_t)octo_range(bits, sizeof bits + 1)};
+    const octo_node_id next =
+        octo_strikes(part(bits, PART_ADDS), 600000) ? joining(world, &members) : 0;
+    const uint32_t wanted = octo_members_bit(octo_slot(next));
+    if (next != 0 && (octo_members_all(&members) & wanted) == 0)
+        change =
+            (struct octo_members_change){.kind = OCTO_MEMBERS_ADD,
+                                         .id = next,
+                                         .about = (const uint8_t *)&bits,
+                                         .about_size = (uint32_t)octo_range(bits, sizeof bits + 1)};
     else
-        set_choose(world, &members, bits, &change);
-    if (change.kind == OCTO_MEMBERS_SET && (change.voters & octo_members_bit(leader)) == 0)
+        change = set_choose(world, &members, octo_members_all(&members) & ~wanted, bits);
+    if (change.kind == OCTO_MEMBERS_SET &&
+        (change.voters & slots_of(world, &members, 1u << leader)) == 0)
         world->lead_asks++;
     struct octo_event event = {.kind = OCTO_EVENT_MEMBERS,
                                .members = {.token = turn, .change = &change}};

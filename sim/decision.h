@@ -54,7 +54,8 @@ OCTO_C_BEGIN
     D(TRANSFERS, "transfers")             /* leaders are asked to hand over, and nodes to stand */ \
     D(LEASES, "leases")                   /* leaders answer reads without asking */                \
     D(NEAR_READS, "near-reads")           /* clients read at a node of their own, whoever leads */ \
-    D(CHURN, "churn")                     /* not all nodes vote at first, and members change */
+    D(CHURN, "churn")                     /* not all nodes vote at first, and members change */    \
+    D(SUCCESSOR, "successor")             /* a node that joins has the slot of an earlier one */
 
 enum octo_decision {
     OCTO_DECIDE_NONE = 0,

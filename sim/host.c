@@ -296,6 +296,8 @@ void host_step(struct octo_world *world, octo_node_id id, struct octo_event *eve
     guard_node(0);
     world_share(world, share);
 
+    if (world->drawing.successors)
+        churn_number(&world->effects);
     record_event(world, id, event, &world->effects);
     host_observe(world, id, event);
     if (world->events % CHECK_EVERY == 0)

@@ -66,9 +66,9 @@ void leadership_item(struct octo_world *world, uint32_t number, uint64_t what)
 {
     const uint32_t nodes = world->options.node_count;
     const octo_node_id node = what == TRANSFERS ? host_leader(world) : 1 + number % nodes;
-    struct octo_event event = {.kind =
-                                   what == TRANSFERS ? OCTO_EVENT_TRANSFER : OCTO_EVENT_CAMPAIGN,
-                               .lead = {.id = number, .to = number % (nodes + 1)}};
+    struct octo_event event = {
+        .kind = what == TRANSFERS ? OCTO_EVENT_TRANSFER : OCTO_EVENT_CAMPAIGN,
+        .lead = {.id = number, .to = world->drawing.ids[number % (nodes + 1)]}};
 
     if (world->quiet)
         return;

@@ -89,7 +89,7 @@ struct octo_config room_config(const struct octo_world *world, octo_node_id id)
     const struct octo_drawing *drawing = &world->drawing;
     struct octo_config config = world->config;
 
-    config.node_id = id;
+    config.node_id = drawing->ids[id];
     config.node_count = id <= churn_voters(world) ? churn_voters(world) : 0; /* it joins */
     if (tuning_has(&world->options.tuning, OCTO_TUNE_PRIORITIES))
         config.priority = (id - 1) % (uint32_t)world->options.tuning.values[OCTO_TUNE_PRIORITIES];

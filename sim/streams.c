@@ -597,8 +597,11 @@ void streams_stop(struct octo_world *world, octo_node_id id, bool power_loss)
 void streams_send(struct octo_world *world, octo_node_id from, octo_node_id to,
                   const uint8_t *bytes, uint32_t size)
 {
+    const struct octo_streams *const streams = world->streams;
     /* What is not sent is lost, as the kernel expects of a network. */
-    (void)streams_send_lane(world, from, to, octo_lane_of(bytes, size), bytes, size);
+    (void)octo_transport_send(streams->transport, streams->hosts[from].endpoint, world->now, to,
+                              bytes, size);
+    drain(world, from);
 }
 
 enum octo_err streams_send_lane(struct octo_world *world, octo_node_id from, octo_node_id to,

@@ -198,7 +198,7 @@ static void line_event(const struct octo_world *world, octo_node_id id,
         begin(world, id, "message", &line);
         struct octo_message_name name = {0};
         if (octo_message_peek(event->message.bytes, event->message.size, &name))
-            add(&line, "n%u ", name.from);
+            add(&line, "n%u ", octo_oracles_number(name.from));
         add_message(world, &line, event->message.bytes, event->message.size);
         add_name(&line, network_name(world, true));
         break;
@@ -235,16 +235,16 @@ static void line_event(const struct octo_world *world, octo_node_id id,
         break;
     case OCTO_EVENT_TRANSFER:
         begin(world, id, "transfer", &line);
-        add(&line, "to=%u", event->lead.to);
+        add(&line, "to=%u", octo_oracles_number(event->lead.to));
         break;
     case OCTO_EVENT_CAMPAIGN:
         begin(world, id, "campaign", &line);
         break;
     case OCTO_EVENT_MEMBERS:
         begin(world, id, "members", &line);
-        add(&line, "token=%" PRIu64 " change=%u id=%" PRIu64 " voters=%u learners=%u",
-            event->members.token, event->members.change->kind, event->members.change->id,
-            event->members.change->voters, event->members.change->learners);
+        add(&line, "token=%" PRIu64 " change=%u id=%u voters=%u learners=%u", event->members.token,
+            event->members.change->kind, event->members.change->id, event->members.change->voters,
+            event->members.change->learners);
         break;
     }
     end(world, &line);
@@ -524,8 +524,9 @@ void octo_world_dump(const struct octo_world *world, octo_node_id node,
         add(&dump.line,
             "  %s term=%" PRIu64 " vote=%u leader=%u last=%" PRIu64 " durable=%" PRIu64
             " commit=%" PRIu64 " applied=%" PRIu64 " digest=%016" PRIx64,
-            octo_role_text(view.role), view.term, view.vote, view.leader, view.last, view.durable,
-            view.commit, view.applied, host->release->digest(host->node, world->machine));
+            octo_role_text(view.role), view.term, octo_oracles_number(view.vote),
+            octo_oracles_number(view.leader), view.last, view.durable, view.commit, view.applied,
+            host->release->digest(host->node, world->machine));
         dump_line(&dump);
         dump_entries(&dump, host, view.last);
     }

@@ -173,6 +173,8 @@ static bool parts_make(struct octo_world *world)
     octo_oracles_drift(world->oracles, world->drawing.clock_drift_ppm);
     octo_oracles_limits(world->oracles, &world->drawing.limits);
     octo_oracles_members(world->oracles, churn_voters(world));
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        octo_oracles_id(world->oracles, id, world->drawing.ids[id]);
     room_begin(world);
     ledger_tell(world);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {

@@ -111,8 +111,10 @@ struct octo_drawing {
     struct octo_workload workload;
     octo_time_ns lead_asked_ns[2]; /* how often for a transfer, for a campaign; 0: never */
     uint32_t voters;               /* at first, where members change; else 0 */
-    uint32_t near_reads_ppm;       /* clients that read at a node of their own */
-    octo_node_id victim;           /* OCTO_SIM_TARGET_SAME: whom; else 0 */
+    octo_node_id ids[OCTO_SIM_NODES_MAX + 1]; /* by number: octo_oracles_id */
+    bool successors;                          /* some are not the numbers */
+    uint32_t near_reads_ppm;                  /* clients that read at a node of their own */
+    octo_node_id victim;                      /* OCTO_SIM_TARGET_SAME: whom; else 0 */
 };
 
 /* ---- Hosts ------------------------------------------------------------------------------------
@@ -571,6 +573,8 @@ void churn_draw(struct octo_world *world);
 bool churn_on(const struct octo_world *world);
 uint32_t churn_voters(const struct octo_world *world);
 void churn_begin(struct octo_world *world);
+/* churn_number has the effects name nodes by their numbers, as all of the world does. */
+void churn_number(struct octo_effects *effects);
 void churn_item(struct octo_world *world, uint64_t turn);
 bool churn_outside(const struct octo_world *world, octo_node_id id);
 

@@ -65,10 +65,10 @@ enum octo_err octo_raft_append_response(struct octo_raft *raft, struct octo_step
     if (response->index > last || response->hint_index > last ||
         (response->granted != 0 && response->hint_term > last))
         return OCTO_ERR_RANGE;
-    struct octo_peer *peer = &raft->peers[message->from - 1];
+    struct octo_peer *peer = octo_raft_peer(raft, message->from);
 
     peer->heard = true;
-    raft->active |= octo_raft_bit(message->from);
+    raft->active |= octo_raft_bit(octo_slot(message->from));
     if (response->granted != 0)
         octo_raft_peer_granted(raft, peer, response);
     else

@@ -24,7 +24,7 @@ static void request_send(struct octo_raft *raft, struct octo_step *step, struct 
     struct octo_message message = {
         .type = OCTO_MESSAGE_CHUNK_REQUEST,
         .from = config->node_id,
-        .to = (octo_node_id)(peer - raft->peers) + 1,
+        .to = peer->id,
         .term = octo_raft_term(raft),
         .chunk_request = {.index = file->position.index,
                           .snapshot_term = file->position.term,
@@ -95,8 +95,8 @@ void octo_raft_chunks_send(struct octo_raft *raft, struct octo_step *step, struc
         raft, snapshot, octo_snapshots_of(raft->snapshots, snapshot->index)->bytes, &offset);
     if (most == 0)
         return;
-    octo_snapshots_fetch(raft->snapshots, step, (octo_node_id)(peer - raft->peers) + 1,
-                         snapshot->index, offset, most);
+    octo_snapshots_fetch(raft->snapshots, step, octo_raft_slot(raft, peer), snapshot->index, offset,
+                         most);
     octo_wal_past_touch(raft->wal, step->now);
 }
 

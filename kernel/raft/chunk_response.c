@@ -63,11 +63,11 @@ enum octo_err octo_raft_chunk_response(struct octo_raft *raft, struct octo_step 
         return OCTO_ERR_OK;
     if (response->index > octo_raft_log(raft)->last)
         return OCTO_ERR_RANGE; /* whoever sent it: what is committed is in our log */
-    struct octo_peer *peer = &raft->peers[message->from - 1];
+    struct octo_peer *peer = octo_raft_peer(raft, message->from);
     struct octo_peer_snapshot *snapshot = &peer->snapshot;
 
     peer->heard = true;
-    raft->active |= octo_raft_bit(message->from);
+    raft->active |= octo_raft_bit(octo_slot(message->from));
     if (peer->mode != OCTO_PEER_SNAPSHOT || snapshot->index == 0)
         return OCTO_ERR_OK;
     const bool here =

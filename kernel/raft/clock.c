@@ -33,7 +33,7 @@ static octo_time_ns majority_time(const struct octo_raft *raft, const struct oct
 
     for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
         const struct octo_peer *peer = &raft->peers[i];
-        const bool self = i + 1 == raft->config->node_id;
+        const bool self = i + 1 == raft->slot;
         const bool told = peer->told.formats != 0 && peer->told.wall != 0;
         walls[i] = told ? peer->told.wall + (step->now - peer->told_at) : 0;
         if (self)

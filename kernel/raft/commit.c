@@ -34,7 +34,7 @@ static octo_index safe_match(const struct octo_raft *raft)
 
     for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
         const struct octo_peer *peer = &raft->peers[i];
-        const bool self = i + 1 == raft->config->node_id;
+        const bool self = i + 1 == raft->slot;
         matches[i] = self ? octo_wal_durable(raft->wal) : peer->match;
         if (!self && (voting & octo_raft_bit(i + 1)) != 0)
             all = octo_min_u64(all, octo_max_u64(peer->match, peer->stored));

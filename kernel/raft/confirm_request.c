@@ -41,10 +41,7 @@ static void round_begin(struct octo_raft *raft, struct octo_step *step)
     raft->confirm_due = false;
     raft->confirm_lost = false;
     message.confirm_request.round = raft->confirm_round;
-    for (octo_node_id id = 1; id <= octo_config_slots(raft->config); id++) {
-        if ((octo_raft_others(raft) & octo_raft_bit(id)) != 0)
-            octo_raft_reply(raft, step, &message, id);
-    }
+    octo_raft_broadcast(raft, step, &message, octo_raft_others(raft));
     octo_raft_confirm_count(raft, step); /* the only voter has its majority */
 }
 

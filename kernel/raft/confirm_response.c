@@ -47,8 +47,8 @@ uint32_t octo_raft_outdated(const struct octo_raft *raft)
     if (!octo_wal_migrated(raft->wal) || raft->config->limits_from_log ||
         raft->members.index != 0 || octo_log_time(log, log->last) != 0)
         return 0;
-    for (octo_node_id id = 1; id <= octo_config_slots(raft->config); id++)
-        silent |= raft->peers[id - 1].told.formats == 0 ? octo_raft_bit(id) : 0;
+    for (uint32_t slot = 1; slot <= octo_config_slots(raft->config); slot++)
+        silent |= raft->peers[slot - 1].told.formats == 0 ? octo_raft_bit(slot) : 0;
     return silent & octo_raft_others(raft);
 }
 
@@ -57,7 +57,7 @@ void octo_raft_confirm_count(struct octo_raft *raft, struct octo_step *step)
     uint64_t rounds[OCTO_NODES_MAX] = {0};
 
     for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
-        const bool self = i + 1 == raft->config->node_id;
+        const bool self = i + 1 == raft->slot;
         rounds[i] = self ? raft->confirm_round : raft->peers[i].told.round;
     }
     const uint64_t confirmed = octo_members_reach(&raft->members, rounds);
@@ -78,9 +78,9 @@ enum octo_err octo_raft_confirm_response(struct octo_raft *raft, struct octo_ste
         return OCTO_ERR_OK; /* it followed somebody before us */
     if (response->round > raft->confirm_round)
         return OCTO_ERR_RANGE; /* an answer to a question that was not asked */
-    struct octo_peer *peer = &raft->peers[message->from - 1];
+    struct octo_peer *peer = octo_raft_peer(raft, message->from);
 
-    raft->active |= octo_raft_bit(message->from);
+    raft->active |= octo_raft_bit(octo_slot(message->from));
     if (response->round <= peer->told.round)
         return OCTO_ERR_OK; /* late, delivered twice, or to a question of an older term */
     peer->told = *response;

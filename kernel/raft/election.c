@@ -94,7 +94,7 @@ enum octo_err octo_raft_stand(struct octo_raft *raft, struct octo_step *step)
  * waiting for nothing (thesis 6.2). */
 static void quorum_timeout(struct octo_raft *raft, struct octo_step *step)
 {
-    const uint32_t self = octo_raft_bit(raft->config->node_id);
+    const uint32_t self = octo_raft_bit(raft->slot);
 
     if (!octo_members_majority(&raft->members, raft->active | self)) {
         octo_step_mark(step, OCTO_MARK_STEPPED_DOWN_QUORUM);
@@ -159,12 +159,8 @@ void octo_raft_requests_send(struct octo_raft *raft, struct octo_step *step,
         message.pre_vote_request.last_index = log->last;
         message.pre_vote_request.last_term = octo_log_term(log, log->last);
     }
-    const uint32_t voters =
-        octo_members_voting(&raft->members) & ~octo_raft_bit(raft->config->node_id);
-    for (octo_node_id id = 1; id <= octo_config_slots(raft->config); id++) {
-        if ((voters & octo_raft_bit(id)) != 0)
-            octo_raft_reply(raft, step, &message, id);
-    }
+    octo_raft_broadcast(raft, step, &message,
+                        octo_members_voting(&raft->members) & ~octo_raft_bit(raft->slot));
 }
 
 bool octo_raft_candidate_current(const struct octo_raft *raft, octo_term last_term,
@@ -180,7 +176,7 @@ bool octo_raft_candidate_current(const struct octo_raft *raft, octo_term last_te
 bool octo_raft_tally(struct octo_raft *raft, struct octo_step *step, octo_node_id voter,
                      octo_term term, bool granted)
 {
-    const uint32_t bit = octo_raft_bit(voter);
+    const uint32_t bit = octo_raft_bit(octo_slot(voter));
 
     if ((raft->grants & bit) != 0)
         return false; /* the network delivered a grant twice */

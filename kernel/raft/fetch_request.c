@@ -12,10 +12,7 @@ void octo_raft_fetch_ask(struct octo_raft *raft, struct octo_step *step)
     octo_wal_fetched_drop(raft->wal); /* from the start: another peer may answer this time */
     message.fetch_request.index = log->last + 1;
     message.fetch_request.chain = octo_log_chain(log, log->last);
-    for (octo_node_id id = 1; id <= octo_config_slots(raft->config); id++) {
-        if ((octo_raft_others(raft) & octo_raft_bit(id)) != 0)
-            octo_raft_reply(raft, step, &message, id);
-    }
+    octo_raft_broadcast(raft, step, &message, octo_raft_others(raft));
 }
 
 void octo_raft_fetch_request(struct octo_raft *raft, struct octo_step *step,

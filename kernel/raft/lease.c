@@ -50,7 +50,7 @@ bool octo_raft_leased(const struct octo_raft *raft, octo_time_ns now)
     if (!leases(raft) || raft->role != OCTO_ROLE_LEADER || raft->lease.ended)
         return false;
     for (uint32_t i = 0; i < octo_config_slots(raft->config); i++)
-        until[i] = i + 1 == raft->config->node_id ? OCTO_NEVER : raft->lease.peers[i].until;
+        until[i] = i + 1 == raft->slot ? OCTO_NEVER : raft->lease.peers[i].until;
     return now < octo_members_reach(&raft->members, until);
 }
 
@@ -78,10 +78,7 @@ void octo_raft_lease_ask(struct octo_raft *raft, struct octo_step *step)
         .term = octo_raft_term(raft),
         .lease_request = {.round = lease->round},
     };
-    for (octo_node_id id = 1; id <= octo_config_slots(raft->config); id++) {
-        if ((octo_raft_others(raft) & octo_raft_bit(id)) != 0)
-            octo_raft_reply(raft, step, &message, id);
-    }
+    octo_raft_broadcast(raft, step, &message, octo_raft_others(raft));
 }
 
 /* Whether two clocks within the bound can show so much while ours, which has shown between `least`
@@ -116,7 +113,7 @@ enum octo_err octo_raft_lease_response(struct octo_raft *raft, struct octo_step 
         return OCTO_ERR_OK; /* it promised that to somebody before us */
     if (response->round > lease->round)
         return OCTO_ERR_RANGE; /* an answer to a question that was not asked */
-    struct octo_lease_peer *peer = &lease->peers[message->from - 1];
+    struct octo_lease_peer *peer = &lease->peers[octo_slot(message->from) - 1];
     if (response->round + OCTO_LEASE_ROUNDS <= lease->round || response->round <= peer->round)
         return OCTO_ERR_OK; /* too old, or delivered twice */
     const struct octo_lease_sample sample = {

@@ -15,9 +15,29 @@ void octo_raft_members_start(struct octo_raft *raft, const struct octo_members *
     raft->members_seen = (struct octo_position){.index = OCTO_NEVER};
 }
 
-void octo_raft_members_settle(struct octo_raft *raft, const struct octo_members *members)
+/* Nothing that the one before had, told or promised counts for who is new in a slot. */
+static void newcomers_meet(struct octo_raft *raft, struct octo_step *step)
+{
+    for (uint32_t slot = 1; slot <= octo_config_slots(raft->config); slot++) {
+        const octo_node_id id = octo_raft_id(raft, slot);
+        if (id == 0 || id == raft->peers[slot - 1].id)
+            continue;
+        if (raft->peers[slot - 1].id != 0)
+            octo_step_mark(step, OCTO_MARK_SLOT_TAKEN_OVER);
+        octo_raft_peer_reset(raft, step, slot);
+        raft->lease.peers[slot - 1] = (struct octo_lease_peer){.until = 0};
+        raft->active_before &= ~octo_raft_bit(slot);
+        raft->asked_by &= ~octo_raft_bit(slot);
+    }
+}
+
+/* A new leader may come to apply members that were neither its state's nor are its log's. */
+void octo_raft_members_settle(struct octo_raft *raft, struct octo_step *step,
+                              const struct octo_members *members)
 {
     raft->settled = *members;
+    if (raft->role == OCTO_ROLE_LEADER)
+        newcomers_meet(raft, step);
 }
 
 bool octo_raft_members_entry(const struct octo_entry *entry, struct octo_members *members)
@@ -38,6 +58,13 @@ bool octo_raft_members_fit(const struct octo_raft *raft, const struct octo_entry
             members.used >> octo_config_slots(raft->config) <= 1);
 }
 
+/* A node that joins reads in the log of the one that had its slot before: that one's vote is not
+ * its own. */
+static bool voter(const struct octo_raft *raft, const struct octo_members *members)
+{
+    return (octo_members_voting(members) & octo_members_find(members, raft->config->node_id)) != 0;
+}
+
 /* Takes up what the entries after `from` bring, up to `last`. */
 static void members_take(struct octo_raft *raft, octo_index from, octo_index last)
 {
@@ -50,7 +77,7 @@ static void members_take(struct octo_raft *raft, octo_index from, octo_index las
             !octo_log_entry(log, index, &entry) || !octo_raft_members_entry(&entry, &members))
             continue;
         raft->members = members;
-        raft->stands |= octo_members_voting(&members);
+        raft->stands = raft->stands || voter(raft, &members);
     }
 }
 
@@ -60,6 +87,7 @@ static void lead_adjust(struct octo_raft *raft, struct octo_step *step)
 {
     raft->active_before |= raft->active;
     raft->active = 0;
+    newcomers_meet(raft, step);
     octo_raft_timers_begin(raft, step);
     raft->count_due = true;
     octo_raft_confirm_count(raft, step);
@@ -79,7 +107,7 @@ void octo_raft_members_follow(struct octo_raft *raft, struct octo_step *step)
     raft->members_seen = octo_log_position(log, last);
     if (!grown) {
         raft->members = raft->settled;
-        raft->stands = octo_members_voting(&raft->settled);
+        raft->stands = voter(raft, &raft->settled);
     }
     members_take(raft, grown ? seen : octo_max_u64(log->base.index, *raft->applied), last);
     if (raft->members.index == before)
@@ -96,7 +124,17 @@ void octo_raft_members_follow(struct octo_raft *raft, struct octo_step *step)
 uint32_t octo_raft_others(const struct octo_raft *raft)
 {
     return (octo_members_all(&raft->members) | octo_members_all(&raft->settled)) &
-           ~octo_raft_bit(raft->config->node_id);
+           ~octo_raft_bit(raft->slot);
+}
+
+bool octo_raft_removed(const struct octo_raft *raft, octo_node_id id)
+{
+    return id <= raft->settled.id_last && octo_members_find(&raft->settled, id) == 0;
+}
+
+bool octo_raft_succeeded(const struct octo_raft *raft, const struct octo_members *members)
+{
+    return members->items[raft->slot - 1].id > raft->config->node_id;
 }
 
 /* Whom the newest entry removes may be the only one to have it: nobody with a shorter log gets its
@@ -104,20 +142,26 @@ uint32_t octo_raft_others(const struct octo_raft *raft)
  * 4.2.2). */
 bool octo_raft_votes(const struct octo_raft *raft)
 {
-    const bool settled = raft->members.index == raft->settled.index;
-    const uint32_t voters = settled ? octo_members_voting(&raft->members) : raft->stands;
-
-    return (voters & octo_raft_bit(raft->config->node_id)) != 0;
+    if (raft->members.index == raft->settled.index)
+        return voter(raft, &raft->members);
+    return raft->stands && !octo_raft_succeeded(raft, &raft->members);
 }
 
+#define TYPE(name) (1u << OCTO_MESSAGE_##name)
+#define ASKS       (TYPE(PRE_VOTE_REQUEST) | TYPE(VOTE_REQUEST) | TYPE(TRANSFER_VOTE_REQUEST))
+#define COUNTS                                                                 \
+    (TYPE(PRE_VOTE_RESPONSE) | TYPE(VOTE_RESPONSE) | TYPE(APPEND_RESPONSE) |   \
+     TYPE(SNAPSHOT_RESPONSE) | TYPE(CHUNK_RESPONSE) | TYPE(CONFIRM_RESPONSE) | \
+     TYPE(LEASE_RESPONSE) | TYPE(STANDING) | TYPE(READ_INDEX_REQUEST))
+
+/* All else is taken from anybody: a node that is behind does not know who leads by now. */
 bool octo_raft_disturbs(const struct octo_raft *raft, const struct octo_message *message)
 {
-    const uint32_t members = octo_members_all(&raft->settled) | octo_members_all(&raft->members);
-    const bool asks = message->type == OCTO_MESSAGE_PRE_VOTE_REQUEST ||
-                      message->type == OCTO_MESSAGE_VOTE_REQUEST ||
-                      message->type == OCTO_MESSAGE_TRANSFER_VOTE_REQUEST;
+    const uint32_t type = 1u << message->type;
 
-    return asks && (raft->settled.used & ~members & octo_raft_bit(message->from)) != 0;
+    if ((type & COUNTS) != 0)
+        return message->from != octo_raft_id(raft, octo_slot(message->from));
+    return (type & ASKS) != 0 && octo_raft_removed(raft, message->from);
 }
 
 void octo_raft_members_leave(struct octo_raft *raft, struct octo_step *step)
@@ -150,9 +194,9 @@ void octo_raft_learners_watch(struct octo_raft *raft, const struct octo_step *st
     }
 }
 
-bool octo_raft_caught_up(const struct octo_raft *raft, octo_node_id id, octo_time_ns now)
+bool octo_raft_caught_up(const struct octo_raft *raft, uint32_t slot, octo_time_ns now)
 {
-    const struct octo_peer *peer = &raft->peers[id - 1];
+    const struct octo_peer *peer = &raft->peers[slot - 1];
 
     return peer->near && now - peer->chased_at <= raft->config->election_timeout_ns;
 }

@@ -21,15 +21,35 @@ static inline const struct octo_log *octo_raft_log(const struct octo_raft *raft)
     return octo_wal_log(raft->wal);
 }
 
-static inline uint32_t octo_raft_bit(octo_node_id id)
+static inline uint32_t octo_raft_bit(uint32_t slot)
 {
-    return 1u << id;
+    return 1u << slot;
+}
+
+/* octo_raft_peer: what a leader knows of the node with this id, which has its slot. */
+static inline struct octo_peer *octo_raft_peer(struct octo_raft *raft, octo_node_id id)
+{
+    return &raft->peers[octo_slot(id) - 1];
+}
+
+static inline uint32_t octo_raft_slot(const struct octo_raft *raft, const struct octo_peer *peer)
+{
+    return (uint32_t)(peer - raft->peers) + 1;
+}
+
+/* octo_raft_id: the member in a slot, or who was until a change that is not applied; 0: nobody. */
+static inline octo_node_id octo_raft_id(const struct octo_raft *raft, uint32_t slot)
+{
+    const octo_node_id id = raft->members.items[slot - 1].id;
+
+    return id != 0 ? id : raft->settled.items[slot - 1].id;
 }
 
 /* members.c: _start: a node begins with these. octo_raft_others: all members but this node, as
  * bits, and those that a change removes until it is applied: they learn of it. octo_raft_votes:
  * whether this node may stand for election. octo_raft_disturbs: a node that was removed asks for
- * votes; it may not know. octo_raft_learners_watch: after every event. */
+ * votes, it may not know; or somebody answers who has not the slot that the answer would count for.
+ * octo_raft_learners_watch: after every event. */
 void octo_raft_members_start(struct octo_raft *raft, const struct octo_members *members);
 uint32_t octo_raft_others(const struct octo_raft *raft);
 /* octo_raft_members_fit: false if an entry brings members that this node cannot have. */
@@ -56,6 +76,10 @@ void octo_raft_follow(struct octo_raft *raft, struct octo_step *step, octo_node_
 /* raft.c: octo_raft_reply sends a message without entries; type, term and fields are set. */
 void octo_raft_reply(struct octo_raft *raft, struct octo_step *step, struct octo_message *message,
                      octo_node_id to);
+
+/* raft.c: octo_raft_broadcast sends it to the members in a set of slots. */
+void octo_raft_broadcast(struct octo_raft *raft, struct octo_step *step,
+                         struct octo_message *message, uint32_t slots);
 
 /* election.c */
 void octo_raft_election_reset(struct octo_raft *raft, const struct octo_step *step);
@@ -219,6 +243,7 @@ bool octo_raft_yields_election(struct octo_raft *raft);
 uint32_t octo_raft_entries_encode(const struct octo_raft *raft, octo_index next, uint32_t count,
                                   uint8_t *out, uint32_t capacity, uint32_t *bytes);
 void octo_raft_peer_mode_set(struct octo_peer *peer, enum octo_peer_mode mode);
+void octo_raft_peer_reset(struct octo_raft *raft, const struct octo_step *step, uint32_t slot);
 void octo_raft_peers_reset(struct octo_raft *raft, const struct octo_step *step);
 void octo_raft_heartbeat(struct octo_raft *raft, const struct octo_step *step);
 void octo_raft_peers_send(struct octo_raft *raft, struct octo_step *step);

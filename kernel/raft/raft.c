@@ -14,6 +14,7 @@ void octo_raft_init(struct octo_raft *raft, const struct octo_config *config, st
 {
     memset(raft, 0, sizeof *raft);
     raft->config = config;
+    raft->slot = octo_slot(config->node_id);
     raft->wal = wal;
     raft->snapshots = snapshots;
     raft->inflight = octo_arena_alloc(arena, octo_raft_bytes(config));
@@ -144,6 +145,15 @@ void octo_raft_reply(struct octo_raft *raft, struct octo_step *step, struct octo
         octo_message_encode(message, raft->config->cluster_id, out, OCTO_RAFT_SMALL_BYTES);
     octo_assert(size > 0);
     octo_step_send(step, to, out, size);
+}
+
+void octo_raft_broadcast(struct octo_raft *raft, struct octo_step *step,
+                         struct octo_message *message, uint32_t slots)
+{
+    for (uint32_t slot = 1; slots >> slot != 0; slot++) {
+        if ((slots & octo_raft_bit(slot)) != 0)
+            octo_raft_reply(raft, step, message, octo_raft_id(raft, slot));
+    }
 }
 
 /* No correct node sends term 0 (before any election) except in refusing a pre-vote; nor one so high

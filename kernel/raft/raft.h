@@ -39,6 +39,7 @@ struct octo_peer_snapshot {
 };
 
 struct octo_peer {
+    octo_node_id id;   /* who has the slot; 0: nobody has had it in this term */
     octo_index match;  /* equal to ours and durable there, up to here */
     octo_index stored; /* equal to ours and stored there (octo_wal_stored), as last told */
     octo_index next;   /* first entry to send; above match, at most last + 1 */
@@ -102,7 +103,7 @@ struct octo_lease {
     uint64_t round; /* the latest that was asked in this term */
     octo_time_ns asked_at[OCTO_LEASE_ROUNDS];
     bool ended; /* for this term: somebody was told to take over */
-    struct octo_lease_peer peers[OCTO_NODES_MAX]; /* [id - 1] */
+    struct octo_lease_peer peers[OCTO_NODES_MAX]; /* [slot - 1] */
 };
 
 /* What a follower asks its leader for, to answer reads (read_index.c). */
@@ -135,12 +136,13 @@ struct octo_raft {
     struct octo_wal *wal;             /* likewise */
     struct octo_snapshots *snapshots; /* likewise */
     octo_index *inflight;             /* a ring of inflight_max for each peer */
+    uint32_t slot;                    /* this node's */
     uint64_t random;                  /* state of the election jitter (K6) */
 
-    const octo_index *applied;   /* the node's */
-    struct octo_members members; /* by which everything is counted */
-    struct octo_members settled; /* as of `applied` */
-    uint32_t stands;             /* who votes by these, or by an entry between them; as bits */
+    const octo_index *applied;         /* the node's */
+    struct octo_members members;       /* by which everything is counted */
+    struct octo_members settled;       /* as of `applied` */
+    bool stands;                       /* this node votes by these, or by an entry between them */
     struct octo_position members_seen; /* the log was looked through for them up to here */
 
     enum octo_role role;
@@ -153,7 +155,7 @@ struct octo_raft {
     octo_time_ns election_at;  /* when to campaign */
     octo_time_ns leader_heard; /* when the leader's last message came */
     octo_node_id grant_to;     /* has our vote of this term and is told once it is saved; 0: none */
-    uint32_t grants;           /* candidates: bit id = a (pre-)vote of this round */
+    uint32_t grants;           /* candidates: bit slot = a (pre-)vote of this round */
     uint32_t yields;           /* elections in a row that were left to nodes with better disks */
     uint32_t in_vain;          /* since a commit: campaigns, lost leads, pre-votes too soon */
     octo_term led;             /* the last term that it has led since its boot; 0: none */
@@ -180,7 +182,7 @@ struct octo_raft {
     /* Leader. */
     octo_time_ns heartbeat_at;
     octo_time_ns quorum_at;
-    uint32_t active;         /* bit id = heard from since the last quorum check */
+    uint32_t active;         /* bit slot = heard from since the last quorum check */
     bool count_due;          /* a match or our durable index rose: commit may follow */
     octo_index term_first;   /* of the first entry of our own term, there or not */
     uint64_t confirm_round;  /* the latest confirm round that was begun in this term; 0: none */
@@ -196,9 +198,9 @@ struct octo_raft {
     struct octo_transfer transfer;
     struct octo_preferred preferred;
     struct octo_lease lease;
-    uint32_t asked_by;                       /* bit id = that follower waits for a read index */
-    struct octo_asked asked[OCTO_NODES_MAX]; /* [id - 1] */
-    struct octo_peer peers[OCTO_NODES_MAX];  /* [id - 1] */
+    uint32_t asked_by;                       /* bit slot = that follower waits for a read index */
+    struct octo_asked asked[OCTO_NODES_MAX]; /* [slot - 1] */
+    struct octo_peer peers[OCTO_NODES_MAX];  /* [slot - 1] */
 };
 
 size_t octo_raft_bytes(const struct octo_config *config);
@@ -278,9 +280,15 @@ void octo_raft_tell(const struct octo_raft *raft, const struct octo_step *step,
  * octo_raft_advance, has these members. octo_raft_members_entry reads those that an entry brings;
  * false: it brings none. octo_raft_members_follow takes up what the log says: after every event,
  * and after an entry was appended that is to count at once. */
-void octo_raft_members_settle(struct octo_raft *raft, const struct octo_members *members);
+void octo_raft_members_settle(struct octo_raft *raft, struct octo_step *step,
+                              const struct octo_members *members);
 bool octo_raft_members_entry(const struct octo_entry *entry, struct octo_members *members);
 void octo_raft_members_follow(struct octo_raft *raft, struct octo_step *step);
+
+/* octo_raft_removed: by what is applied that id is no member, and never will be.
+ * octo_raft_succeeded: by `members` a later node has the slot of this one. */
+bool octo_raft_removed(const struct octo_raft *raft, octo_node_id id);
+bool octo_raft_succeeded(const struct octo_raft *raft, const struct octo_members *members);
 
 /* octo_raft_members_leave: a leader that votes no more hands over, or steps down if nobody takes
  * it. After every event until it leads no more. */
@@ -288,7 +296,7 @@ void octo_raft_members_leave(struct octo_raft *raft, struct octo_step *step);
 
 /* octo_raft_caught_up: whether a learner is near enough to this leader to vote: its last round took
  * no longer than an election time-out, nor does the present one. */
-bool octo_raft_caught_up(const struct octo_raft *raft, octo_node_id id, octo_time_ns now);
+bool octo_raft_caught_up(const struct octo_raft *raft, uint32_t slot, octo_time_ns now);
 
 /* octo_raft_outdated: the members, as bits, that may be of the first release for all that this
  * leader knows. They read no entries but NOOP and COMMAND. */

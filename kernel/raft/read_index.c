@@ -101,13 +101,14 @@ void octo_raft_read_index_request(struct octo_raft *raft, const struct octo_step
         raft->term_first > octo_raft_log(raft)->last)
         return; /* it asks again, whoever leads then */
     const uint64_t number = message->read_index_request.number;
-    struct octo_asked *asked = &raft->asked[message->from - 1];
+    const uint32_t slot = octo_slot(message->from);
+    struct octo_asked *asked = &raft->asked[slot - 1];
 
     /* Repeated, it goes on to wait for its round: where answers take longer than a heartbeat, it
      * would else never be answered. */
-    if ((raft->asked_by & octo_raft_bit(message->from)) != 0 && asked->number == number)
+    if ((raft->asked_by & octo_raft_bit(slot)) != 0 && asked->number == number)
         return;
-    raft->asked_by |= octo_raft_bit(message->from);
+    raft->asked_by |= octo_raft_bit(slot);
     *asked = (struct octo_asked){
         .number = number,
         .round = octo_raft_read_round(raft, step->now),
@@ -119,9 +120,9 @@ void octo_raft_read_answer_due(struct octo_raft *raft, struct octo_step *step)
 {
     if (raft->role != OCTO_ROLE_LEADER || raft->asked_by == 0)
         return;
-    for (octo_node_id id = 1; id <= octo_config_slots(raft->config); id++) {
-        const struct octo_asked *asked = &raft->asked[id - 1];
-        if ((raft->asked_by & octo_raft_bit(id)) == 0 ||
+    for (uint32_t slot = 1; slot <= octo_config_slots(raft->config); slot++) {
+        const struct octo_asked *asked = &raft->asked[slot - 1];
+        if ((raft->asked_by & octo_raft_bit(slot)) == 0 ||
             !octo_raft_read_confirmed(raft, asked->round, step->now))
             continue;
         struct octo_message message = {
@@ -129,8 +130,8 @@ void octo_raft_read_answer_due(struct octo_raft *raft, struct octo_step *step)
             .term = octo_raft_term(raft),
             .read_index_response = {.number = asked->number, .index = asked->index},
         };
-        octo_raft_reply(raft, step, &message, id);
-        raft->asked_by &= ~octo_raft_bit(id);
+        octo_raft_reply(raft, step, &message, raft->peers[slot - 1].id);
+        raft->asked_by &= ~octo_raft_bit(slot);
     }
 }
 

@@ -27,14 +27,20 @@ void octo_raft_peer_mode_set(struct octo_peer *peer, enum octo_peer_mode mode)
     peer->probe_last = 0;
 }
 
+void octo_raft_peer_reset(struct octo_raft *raft, const struct octo_step *step, uint32_t slot)
+{
+    raft->peers[slot - 1] = (struct octo_peer){
+        .id = octo_raft_id(raft, slot),
+        .next = octo_raft_log(raft)->last + 1,
+        .sent_at = step->now,
+        .mode = OCTO_PEER_PROBE,
+    };
+}
+
 void octo_raft_peers_reset(struct octo_raft *raft, const struct octo_step *step)
 {
-    const octo_index next = octo_raft_log(raft)->last + 1;
-
-    for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
-        raft->peers[i] = (struct octo_peer){.next = next, .sent_at = step->now};
-        octo_raft_peer_mode_set(&raft->peers[i], OCTO_PEER_PROBE);
-    }
+    for (uint32_t slot = 1; slot <= octo_config_slots(raft->config); slot++)
+        octo_raft_peer_reset(raft, step, slot);
 }
 
 /* ---- Sending ------------------------------------------------------------------------------- */
@@ -102,7 +108,7 @@ static uint32_t append_send(struct octo_raft *raft, struct octo_step *step, stru
     struct octo_message message = {
         .type = OCTO_MESSAGE_APPEND_REQUEST,
         .from = config->node_id,
-        .to = (octo_node_id)(peer - raft->peers) + 1,
+        .to = peer->id,
         .term = octo_raft_term(raft),
         .append_request = {.prev_index = peer->next - 1,
                            .prev_term = term_before(raft, peer),
@@ -153,12 +159,10 @@ static void window_free(const struct octo_raft *raft, struct octo_peer *peer)
 /* Whether the entry at next is here: in memory, or read back from a segment. */
 static bool next_ready(struct octo_raft *raft, struct octo_step *step, const struct octo_peer *peer)
 {
-    const octo_node_id id = (octo_node_id)(peer - raft->peers) + 1;
-
     if (next_in_memory(raft, peer))
         return true;
     if (!octo_wal_past_has(raft->wal, peer->next) ||
-        !octo_wal_past_seek(raft->wal, id, peer->next, peer->match + 1, step->now))
+        !octo_wal_past_seek(raft->wal, peer->id, peer->next, peer->match + 1, step->now))
         return false;
     octo_step_mark(step, OCTO_MARK_ENTRIES_READ_BACK);
     return true;
@@ -310,7 +314,7 @@ void octo_raft_peers_check(const struct octo_raft *raft)
 
     for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
         const struct octo_peer *peer = &raft->peers[i];
-        if (i + 1 == raft->config->node_id)
+        if (i + 1 == raft->slot)
             continue;
         octo_assert(peer->match < peer->next);
         octo_assert(peer->next <= last + 1);

@@ -17,7 +17,7 @@ static void request_send(struct octo_raft *raft, struct octo_step *step, struct 
     struct octo_message message = {
         .type = OCTO_MESSAGE_SNAPSHOT_REQUEST,
         .from = config->node_id,
-        .to = (octo_node_id)(peer - raft->peers) + 1,
+        .to = peer->id,
         .term = octo_raft_term(raft),
         .snapshot_request = {.index = position->index,
                              .snapshot_term = position->term,
@@ -44,7 +44,7 @@ const struct octo_snapshot_chunk *octo_raft_snapshot_chunk(const struct octo_raf
 {
     const struct octo_snapshot_chunk *chunk = octo_snapshots_chunk(raft->snapshots);
 
-    if (chunk == NULL || chunk->peer != (octo_node_id)(peer - raft->peers) + 1 ||
+    if (chunk == NULL || chunk->peer != octo_raft_slot(raft, peer) ||
         chunk->position.index != peer->snapshot.index)
         return NULL;
     return chunk;
@@ -72,8 +72,8 @@ static void single_send(struct octo_raft *raft, struct octo_step *step, struct o
     }
     if (peer->probe_sent || unknown(raft, step, peer))
         return;
-    octo_snapshots_fetch(raft->snapshots, step, (octo_node_id)(peer - raft->peers) + 1,
-                         peer->snapshot.index, peer->snapshot.offset, UINT32_MAX);
+    octo_snapshots_fetch(raft->snapshots, step, octo_raft_slot(raft, peer), peer->snapshot.index,
+                         peer->snapshot.offset, UINT32_MAX);
     octo_wal_past_touch(raft->wal, step->now);
     peer->probe_sent = true;
 }

@@ -69,10 +69,10 @@ enum octo_err octo_raft_snapshot_response(struct octo_raft *raft, struct octo_st
         return OCTO_ERR_OK;
     if (response->index > octo_raft_log(raft)->last)
         return OCTO_ERR_RANGE; /* it answers a message of ours */
-    struct octo_peer *peer = &raft->peers[message->from - 1];
+    struct octo_peer *peer = octo_raft_peer(raft, message->from);
 
     peer->heard = true;
-    raft->active |= octo_raft_bit(message->from);
+    raft->active |= octo_raft_bit(octo_slot(message->from));
     if (response->installed != 0) {
         if (peer->mode == OCTO_PEER_SNAPSHOT) {
             octo_raft_peer_mode_set(peer, OCTO_PEER_PROBE);

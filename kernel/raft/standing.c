@@ -27,6 +27,6 @@ void octo_raft_standing(struct octo_raft *raft, const struct octo_message *messa
 {
     if (message->term < octo_raft_term(raft) || raft->role != OCTO_ROLE_LEADER)
         return; /* it followed somebody before us */
-    raft->peers[message->from - 1].priority = message->standing.priority;
-    raft->peers[message->from - 1].unable = message->standing.able == 0;
+    octo_raft_peer(raft, message->from)->priority = message->standing.priority;
+    octo_raft_peer(raft, message->from)->unable = message->standing.able == 0;
 }

@@ -17,9 +17,9 @@ void octo_raft_transfer_reset(struct octo_raft *raft, const struct octo_step *st
 }
 
 /* Heard from since the last quorum check, or in the interval before it. */
-static bool connected(const struct octo_raft *raft, octo_node_id id)
+static bool connected(const struct octo_raft *raft, uint32_t slot)
 {
-    return ((raft->active | raft->active_before) & octo_raft_bit(id)) != 0;
+    return ((raft->active | raft->active_before) & octo_raft_bit(slot)) != 0;
 }
 
 static bool able(const struct octo_peer *peer)
@@ -37,23 +37,24 @@ static bool better(const struct octo_peer *a, const struct octo_peer *b)
 static octo_node_id best(const struct octo_raft *raft, octo_index match)
 {
     const uint32_t voters = octo_members_voting(&raft->members);
-    octo_node_id found = 0;
+    const struct octo_peer *found = NULL;
 
-    for (octo_node_id id = 1; id <= octo_config_slots(raft->config); id++) {
-        const struct octo_peer *peer = &raft->peers[id - 1];
-        if (id == raft->config->node_id || (voters & octo_raft_bit(id)) == 0 ||
-            !connected(raft, id) || !able(peer) || peer->match < match)
+    for (uint32_t slot = 1; slot <= octo_config_slots(raft->config); slot++) {
+        const struct octo_peer *peer = &raft->peers[slot - 1];
+        if (slot == raft->slot || (voters & octo_raft_bit(slot)) == 0 || !connected(raft, slot) ||
+            !able(peer) || peer->match < match)
             continue;
-        if (found == 0 || better(peer, &raft->peers[found - 1]))
-            found = id;
+        if (found == NULL || better(peer, found))
+            found = peer;
     }
-    return found;
+    return found == NULL ? 0 : found->id;
 }
 
 static enum octo_err refusal(const struct octo_raft *raft, octo_node_id to)
 {
-    if (to > octo_config_slots(raft->config) ||
-        (to != 0 && (octo_members_all(&raft->members) & octo_raft_bit(to)) == 0))
+    const uint32_t slot = octo_slot(to);
+
+    if (to != 0 && octo_members_find(&raft->members, to) == 0)
         return OCTO_ERR_NOT_FOUND;
     if (to == raft->config->node_id)
         return OCTO_ERR_RANGE;
@@ -61,11 +62,11 @@ static enum octo_err refusal(const struct octo_raft *raft, octo_node_id to)
         return OCTO_ERR_FULL;
     if (to == 0)
         return best(raft, 0) == 0 ? OCTO_ERR_CANNOT_LEAD : OCTO_ERR_OK;
-    if ((octo_members_voting(&raft->members) & octo_raft_bit(to)) == 0)
+    if ((octo_members_voting(&raft->members) & octo_raft_bit(slot)) == 0)
         return OCTO_ERR_CANNOT_LEAD;
-    if (!connected(raft, to))
+    if (!connected(raft, slot))
         return OCTO_ERR_NOT_CONNECTED;
-    return able(&raft->peers[to - 1]) ? OCTO_ERR_OK : OCTO_ERR_CANNOT_LEAD;
+    return able(&raft->peers[slot - 1]) ? OCTO_ERR_OK : OCTO_ERR_CANNOT_LEAD;
 }
 
 enum octo_err octo_raft_transfer(struct octo_raft *raft, struct octo_step *step, octo_node_id to)
@@ -91,7 +92,7 @@ bool octo_raft_transfer_holds(const struct octo_raft *raft)
 {
     const struct octo_transfer *transfer = &raft->transfer;
 
-    return transfer->to != 0 && raft->peers[transfer->to - 1].match >= transfer->floor;
+    return transfer->to != 0 && raft->peers[octo_slot(transfer->to) - 1].match >= transfer->floor;
 }
 
 static void give_up(struct octo_raft *raft, struct octo_step *step, enum octo_err why)
@@ -106,8 +107,8 @@ void octo_raft_transfer_follow(struct octo_raft *raft, struct octo_step *step)
 
     if (raft->role != OCTO_ROLE_LEADER || transfer->to == 0)
         return;
-    const struct octo_peer *peer = &raft->peers[transfer->to - 1];
-    if (!able(peer)) {
+    const struct octo_peer *peer = octo_raft_peer(raft, transfer->to);
+    if (peer->id != transfer->to || !able(peer)) {
         give_up(raft, step, OCTO_ERR_CANNOT_LEAD);
         return;
     }
@@ -160,7 +161,7 @@ void octo_raft_prefer(struct octo_raft *raft, struct octo_step *step)
     struct octo_preferred *preferred = &raft->preferred;
     octo_node_id id = best(raft, preferred->commit);
 
-    if (id != 0 && raft->peers[id - 1].priority <= raft->config->priority)
+    if (id != 0 && octo_raft_peer(raft, id)->priority <= raft->config->priority)
         id = 0;
     if (id != preferred->id)
         preferred->since = step->now;

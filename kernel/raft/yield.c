@@ -56,13 +56,12 @@ static uint32_t able(const struct octo_raft *raft, const struct octo_step *step,
 {
     uint32_t set = 0;
 
-    for (octo_node_id id = 1; id <= octo_config_slots(raft->config); id++) {
-        const struct octo_peer *peer = &raft->peers[id - 1];
+    for (uint32_t slot = 1; slot <= octo_config_slots(raft->config); slot++) {
+        const struct octo_peer *peer = &raft->peers[slot - 1];
         const bool fresh = peer->told.formats != 0 &&
                            step->now - peer->told_at < raft->config->election_timeout_ns;
-        if (id != raft->config->node_id &&
-            (fresh ? peer->told.disk == OCTO_DISK_STATE_GOOD : perhaps))
-            set |= octo_raft_bit(id);
+        if (slot != raft->slot && (fresh ? peer->told.disk == OCTO_DISK_STATE_GOOD : perhaps))
+            set |= octo_raft_bit(slot);
     }
     return set;
 }

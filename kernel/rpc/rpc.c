@@ -24,7 +24,7 @@ static size_t part(size_t size)
 
 size_t octo_rpc_bytes(const struct octo_rpc_config *config)
 {
-    if (config->node_id < 1 || config->node_id > OCTO_NODES_MAX || config->requests_max < 1 ||
+    if (config->node_id < 1 || config->node_id > OCTO_NODE_ID_MAX || config->requests_max < 1 ||
         config->requests_max > OCTO_RPC_AT_ONCE_MAX || config->tasks_max < 1 ||
         config->tasks_max > OCTO_RPC_AT_ONCE_MAX || config->bytes_max > OCTO_RPC_BYTES_MAX)
         return 0;
@@ -91,11 +91,11 @@ enum octo_err rpc_send(struct octo_rpc *rpc, const struct octo_rpc_link *link, o
 static enum octo_err request_check(const struct octo_rpc *rpc,
                                    const struct octo_rpc_request *request)
 {
-    if (request->to < 1 || request->to > OCTO_NODES_MAX ||
+    if (request->to < 1 || request->to > OCTO_NODE_ID_MAX ||
         request->handler >= OCTO_RPC_HANDLERS_MAX || request->size > rpc->config.bytes_max)
         return OCTO_ERR_RANGE;
-    const struct peer *const peer = &rpc->peers[request->to];
-    if (!peer->reached)
+    const struct peer *const peer = &rpc->peers[octo_slot(request->to)];
+    if (!octo_rpc_reached(rpc, request->to))
         return OCTO_ERR_NOT_READY;
     return request->size > peer->bytes_max ? OCTO_ERR_RANGE : OCTO_ERR_OK;
 }
@@ -104,7 +104,7 @@ static enum octo_err request_check(const struct octo_rpc *rpc,
 static enum octo_err request_send(struct octo_rpc *rpc, const struct octo_rpc_link *link,
                                   const struct octo_rpc_request *request, struct frame *frame)
 {
-    struct peer *const peer = &rpc->peers[request->to];
+    struct peer *const peer = &rpc->peers[octo_slot(request->to)];
     frame->code = request->handler;
     frame->ticket = peer->ticket;
     frame->number = peer->number + 1;
@@ -310,14 +310,14 @@ void octo_rpc_received(struct octo_rpc *rpc, const struct octo_rpc_link *link, o
 {
     struct frame frame;
     octo_assert(rpc->event.kind == 0); /* octo_rpc_next was called until it had nothing more */
-    if (from < 1 || from > OCTO_NODES_MAX ||
+    if (from < 1 || from > OCTO_NODE_ID_MAX ||
         !rpc_frame_decode(bytes, size, rpc->config.cluster_id, &frame)) {
         rpc->counts.refused++;
         return;
     }
     switch (frame.kind) {
     case FRAME_HELLO:
-        rpc->peers[from].bytes_max = frame.place;
+        rpc->peers[octo_slot(from)].bytes_max = frame.place;
         tickets_hello(rpc, link, from, &frame);
         return;
     case FRAME_TICKET:

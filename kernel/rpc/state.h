@@ -35,6 +35,7 @@ struct grant {
 };
 
 struct peer {
+    octo_node_id node; /* that has the slot, as last told; 0: none yet */
     bool up;
     /* To ask it. */
     bool reached;                       /* the ticket is good, as far as this node knows */
@@ -53,7 +54,7 @@ struct octo_rpc {
     uint64_t tickets;   /* given so far */
     uint64_t task_name; /* given last */
     uint64_t handlers[OCTO_RPC_HANDLERS_MAX / 64];
-    struct peer peers[OCTO_NODES_MAX + 1];
+    struct peer peers[OCTO_NODES_MAX + 1]; /* by slot */
     struct places request_places, task_places;
     struct request *requests;
     struct task *tasks;

@@ -20,20 +20,24 @@ static void hello_soon(struct peer *peer, octo_time_ns now)
 
 void octo_rpc_up(struct octo_rpc *rpc, octo_time_ns now, octo_node_id node, bool up)
 {
+    struct peer *const peer = &rpc->peers[octo_slot(node)];
     octo_assert(node >= 1);
-    octo_assert(node <= OCTO_NODES_MAX);
-    rpc->peers[node].up = up;
-    hello_soon(&rpc->peers[node], now); /* it may be another life */
+    if (peer->node != node && peer->node != 0)
+        rpc_lost(rpc, peer->node); /* a later node has its slot */
+    peer->node = node;
+    peer->up = up;
+    hello_soon(peer, now); /* it may be another life */
 }
 
 bool octo_rpc_reached(const struct octo_rpc *rpc, octo_node_id node)
 {
-    return node >= 1 && node <= OCTO_NODES_MAX && rpc->peers[node].reached;
+    const struct peer *const peer = &rpc->peers[octo_slot(node)];
+    return peer->node == node && peer->reached;
 }
 
 void tickets_given(struct octo_rpc *rpc, octo_node_id from, const struct frame *frame)
 {
-    struct peer *const peer = &rpc->peers[from];
+    struct peer *const peer = &rpc->peers[octo_slot(from)];
     if (!peer->up || peer->reached || frame->ticket != rpc->life)
         return; /* late, again, or for a former life of this node */
     if (peer->life != 0 && peer->life != frame->extra)
@@ -46,7 +50,7 @@ void tickets_given(struct octo_rpc *rpc, octo_node_id from, const struct frame *
 
 void tickets_void(struct octo_rpc *rpc, octo_time_ns now, octo_node_id from, uint64_t ticket)
 {
-    struct peer *const peer = &rpc->peers[from];
+    struct peer *const peer = &rpc->peers[octo_slot(from)];
     if (peer->reached && peer->ticket == ticket)
         hello_soon(peer, now);
 }
@@ -55,21 +59,21 @@ void tickets_tick(struct octo_rpc *rpc, const struct octo_rpc_link *link, octo_t
 {
     const struct frame hello = {
         .kind = FRAME_HELLO, .place = rpc->config.bytes_max, .ticket = rpc->life};
-    for (octo_node_id node = 1; node <= OCTO_NODES_MAX; node++) {
-        struct peer *const peer = &rpc->peers[node];
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        struct peer *const peer = &rpc->peers[slot];
         if (!peer->up || peer->reached || now < peer->hello_at)
             continue;
         peer->hello_at = now + peer->hello_pause;
         peer->hello_pause = octo_min_u64(2 * peer->hello_pause, PAUSE_MOST);
-        (void)rpc_send(rpc, link, node, &hello); /* lost: there is a next one */
+        (void)rpc_send(rpc, link, peer->node, &hello); /* lost: there is a next one */
     }
 }
 
 octo_time_ns tickets_deadline(const struct octo_rpc *rpc)
 {
     octo_time_ns due = OCTO_NEVER;
-    for (octo_node_id node = 1; node <= OCTO_NODES_MAX; node++) {
-        const struct peer *const peer = &rpc->peers[node];
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const struct peer *const peer = &rpc->peers[slot];
         if (peer->up && !peer->reached)
             due = octo_min_u64(due, peer->hello_at);
     }
@@ -93,7 +97,7 @@ static const struct grant *grant_for(struct octo_rpc *rpc, struct peer *peer, ui
 void tickets_hello(struct octo_rpc *rpc, const struct octo_rpc_link *link, octo_node_id from,
                    const struct frame *frame)
 {
-    struct peer *const peer = &rpc->peers[from];
+    struct peer *const peer = &rpc->peers[octo_slot(from)];
     const struct grant *const grant = grant_for(rpc, peer, frame->ticket);
     const struct frame ticket = {
         .kind = FRAME_TICKET,
@@ -118,7 +122,7 @@ static void see(struct grant *grant, uint64_t number)
 
 enum admission tickets_admit(struct octo_rpc *rpc, octo_node_id from, const struct frame *frame)
 {
-    struct peer *const peer = &rpc->peers[from];
+    struct peer *const peer = &rpc->peers[octo_slot(from)];
     struct grant *const grant = &peer->force;
     const uint64_t number = frame->number;
     if (frame->ticket == peer->offer.ticket) {

@@ -42,7 +42,7 @@ static void begin(struct octo_ship *ship, struct receiving *receiving, uint64_t 
 static void remember(struct octo_ship *ship, const struct receiving *receiving,
                      enum octo_ship_end end)
 {
-    ship->ended[receiving->offer.node][receiving->sender.place] =
+    ship->ended[octo_slot(receiving->offer.node)][receiving->sender.place] =
         (struct ended){.start = receiving->sender.start,
                        .generation = receiving->sender.generation,
                        .end = (uint8_t)end};
@@ -125,7 +125,7 @@ static void find_left(struct octo_ship *ship, octo_node_id from, const struct fr
 /* What the sender did not hear of; or what it did not say lately. */
 static bool has_ended(struct octo_ship *ship, octo_node_id from, const struct frame_name *name)
 {
-    const struct ended *const ended = &ship->ended[from][name->place];
+    const struct ended *const ended = &ship->ended[octo_slot(from)][name->place];
 
     if (ended->start != name->start || name->generation > ended->generation)
         return false;
@@ -420,8 +420,8 @@ octo_time_ns ship_receiving_due(const struct octo_ship *ship, const struct recei
 
     if (receiving->end != OCTO_SHIP_END_NONE)
         return OCTO_NEVER; /* the host still reads or writes */
-    if ((ship->up >> node & 1) == 0)
+    if (!ship_up(ship, node))
         return silent;
     const octo_time_ns next = receiving->tell ? 0 : receiving->tell_at;
-    return octo_min_u64(silent, octo_max_u64(next, ship->retry_at[node]));
+    return octo_min_u64(silent, octo_max_u64(next, ship->retry_at[octo_slot(node)]));
 }

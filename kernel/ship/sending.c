@@ -338,13 +338,14 @@ octo_time_ns ship_sending_due(const struct octo_ship *ship, const struct sending
 
     if (sending->end != OCTO_SHIP_END_NONE)
         return OCTO_NEVER; /* the host still reads */
-    if ((ship->up >> node & 1) == 0)
+    if (!ship_up(ship, node))
         return due;
-    due = octo_min_u64(due, sending->ask ? ship->retry_at[node]
-                                         : octo_max_u64(sending->ask_at, ship->retry_at[node]));
+    due = octo_min_u64(due, sending->ask
+                                ? ship->retry_at[octo_slot(node)]
+                                : octo_max_u64(sending->ask_at, ship->retry_at[octo_slot(node)]));
     for (uint32_t i = 0; i < SLOTS; i++) {
         if (sending->slots[i].state == SLOT_READY)
-            due = octo_min_u64(due, octo_max_u64(ship->retry_at[node], ship->rate_at));
+            due = octo_min_u64(due, octo_max_u64(ship->retry_at[octo_slot(node)], ship->rate_at));
     }
     return due;
 }

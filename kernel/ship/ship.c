@@ -169,7 +169,7 @@ enum octo_err octo_ship_offer(struct octo_ship *ship, octo_time_ns now,
     uint32_t place = 0;
 
     *shipment = 0;
-    if (offer->node < 1 || offer->node > OCTO_NODES_MAX || offer->size > OCTO_SHIP_SIZE_MAX ||
+    if (offer->node < 1 || offer->node > OCTO_NODE_ID_MAX || offer->size > OCTO_SHIP_SIZE_MAX ||
         offer->name_bytes > OCTO_SHIP_NAME_MAX)
         return OCTO_ERR_RANGE;
     while (place < ship->options.sending_max && ship->sendings[place].used)
@@ -241,9 +241,9 @@ uint64_t octo_ship_taken(const struct octo_ship *ship, octo_shipment shipment)
 
 void octo_ship_up(struct octo_ship *ship, octo_time_ns now, octo_node_id node)
 {
-    octo_assert(node >= 1 && node <= OCTO_NODES_MAX);
-    ship->up |= 1u << node;
-    ship->retry_at[node] = now;
+    octo_assert(node >= 1 && node <= OCTO_NODE_ID_MAX);
+    ship->up[octo_slot(node)] = node;
+    ship->retry_at[octo_slot(node)] = now;
     for (uint32_t i = 0; i < ship->options.sending_max; i++) {
         if (ship->sendings[i].used && ship->sendings[i].offer.node == node)
             ship->sendings[i].ask = true; /* what was on its way may be lost */
@@ -252,8 +252,8 @@ void octo_ship_up(struct octo_ship *ship, octo_time_ns now, octo_node_id node)
 
 void octo_ship_down(struct octo_ship *ship, octo_node_id node)
 {
-    octo_assert(node >= 1 && node <= OCTO_NODES_MAX);
-    ship->up &= ~(1u << node);
+    octo_assert(node >= 1 && node <= OCTO_NODE_ID_MAX);
+    ship->up[octo_slot(node)] = 0;
 }
 
 void octo_ship_received(struct octo_ship *ship, octo_time_ns now, octo_node_id from,
@@ -261,7 +261,7 @@ void octo_ship_received(struct octo_ship *ship, octo_time_ns now, octo_node_id f
 {
     struct frame frame;
 
-    if (from < 1 || from > OCTO_NODES_MAX || !ship_frame_decode(bytes, size, &frame))
+    if (from < 1 || from > OCTO_NODE_ID_MAX || !ship_frame_decode(bytes, size, &frame))
         return;
     if (frame.kind == FRAME_STATE || frame.kind == FRAME_OVER)
         ship_sending_frame(ship, now, from, &frame);
@@ -271,7 +271,7 @@ void octo_ship_received(struct octo_ship *ship, octo_time_ns now, octo_node_id f
 
 bool ship_sends(const struct octo_ship *ship, octo_time_ns now, octo_node_id to)
 {
-    return (ship->up >> to & 1) != 0 && now >= ship->retry_at[to];
+    return ship_up(ship, to) && now >= ship->retry_at[octo_slot(to)];
 }
 
 void ship_send(struct octo_ship *ship, struct octo_ship_event *event, enum sent sent,
@@ -290,7 +290,7 @@ void octo_ship_sent(struct octo_ship *ship, octo_time_ns now, bool taken)
 {
     octo_assert(ship->sent != SENT_NOTHING);
     if (!taken) {
-        ship->retry_at[ship->sent_to] = now + RETRY_NS;
+        ship->retry_at[octo_slot(ship->sent_to)] = now + RETRY_NS;
     } else if (ship->sent == SENT_ANSWER) {
         ship->answer_first = (ship->answer_first + 1) % ANSWERS;
         ship->answer_count--;
@@ -328,7 +328,7 @@ static bool answer_next(struct octo_ship *ship, octo_time_ns now, struct octo_sh
                       ship_frame_encode(&answer->frame, ship->frame));
             return true;
         }
-        if ((ship->up >> answer->to & 1) != 0)
+        if (ship_up(ship, answer->to))
             return false;
         ship->answer_first = (ship->answer_first + 1) % ANSWERS;
         ship->answer_count--;
@@ -400,7 +400,7 @@ octo_time_ns octo_ship_deadline(const struct octo_ship *ship)
             due = octo_min_u64(due, ship_receiving_due(ship, &ship->receivings[i]));
     }
     if (ship->answer_count > 0)
-        due = octo_min_u64(due, ship->retry_at[ship->answers[ship->answer_first].to]);
+        due = octo_min_u64(due, ship->retry_at[octo_slot(ship->answers[ship->answer_first].to)]);
     return due == OCTO_NEVER ? due
                              : octo_min_u64(due, ship->seen + ship->options.silence_ns / LOOKS);
 }

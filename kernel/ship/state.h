@@ -134,12 +134,13 @@ struct octo_ship {
     struct sending *sendings;
     struct receiving *receivings;
     uint32_t turn;                             /* the place that is looked at first */
-    uint32_t up;                               /* bit id */
+    octo_node_id up[OCTO_NODES_MAX + 1];       /* by slot: whom frames reach; 0: nobody */
     uint64_t epochs;                           /* so far */
-    octo_time_ns retry_at[OCTO_NODES_MAX + 1]; /* there was no room for a frame */
+    octo_time_ns retry_at[OCTO_NODES_MAX + 1]; /* by slot: there was no room for a frame */
     octo_time_ns rate_at;                      /* the next piece may go */
     octo_time_ns seen;                         /* octo_ship_next was called last */
-    struct ended ended[OCTO_NODES_MAX + 1][OCTO_SHIP_TABLE_MAX]; /* by the sender's place */
+    struct ended ended[OCTO_NODES_MAX + 1]
+                      [OCTO_SHIP_TABLE_MAX]; /* by the sender's slot and place */
     struct answer answers[ANSWERS];
     uint32_t answer_first, answer_count;
     enum sent sent;
@@ -152,6 +153,11 @@ struct octo_ship {
 #define JOB_RECEIVING (OCTO_SHIP_TABLE_MAX * SLOTS)
 #define JOB_KEEP      (JOB_RECEIVING + OCTO_SHIP_TABLE_MAX * OCTO_SHIP_WINDOW_MAX)
 #define JOB_END       (JOB_KEEP + OCTO_SHIP_TABLE_MAX)
+
+static inline bool ship_up(const struct octo_ship *ship, octo_node_id node)
+{
+    return ship->up[octo_slot(node)] == node;
+}
 
 /* ---- Calls between the files ----------------------------------------------------------------- */
 

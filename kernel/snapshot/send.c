@@ -29,14 +29,14 @@ const struct octo_snapshot_file *octo_snapshots_find(const struct octo_snapshots
                                                                                           : NULL;
 }
 
-void octo_snapshots_fetch(struct octo_snapshots *snapshots, struct octo_step *step,
-                          octo_node_id peer, octo_index index, uint64_t offset, uint64_t most)
+void octo_snapshots_fetch(struct octo_snapshots *snapshots, struct octo_step *step, uint32_t slot,
+                          octo_index index, uint64_t offset, uint64_t most)
 {
-    struct octo_snapshot_send *send = &snapshots->sends[peer - 1];
+    struct octo_snapshot_send *send = &snapshots->sends[slot - 1];
     const struct octo_snapshot_file *file = octo_snapshots_of(snapshots, index);
 
-    octo_assert(peer >= 1);
-    octo_assert(peer <= octo_config_slots(snapshots->config));
+    octo_assert(slot >= 1);
+    octo_assert(slot <= octo_config_slots(snapshots->config));
     octo_assert(file->number != 0);
     octo_assert(most > 0);
     if (send->op != 0 || offset >= file->bytes || step->now < send->again_at)

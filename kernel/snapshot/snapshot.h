@@ -110,7 +110,7 @@ bool octo_snapshots_restoring(const struct octo_snapshots *snapshots);
 
 /* One piece of the file of the snapshot at `position`. */
 struct octo_snapshot_chunk {
-    octo_node_id peer; /* receiving: who sends it; sending: whom it is for */
+    octo_node_id peer; /* receiving: who sends it; sending: the slot that it is for */
     struct octo_position position;
     uint64_t offset;
     const uint8_t *bytes;
@@ -169,11 +169,11 @@ bool octo_snapshots_doubted(const struct octo_snapshots *snapshots);
 const struct octo_snapshot_file *octo_snapshots_find(const struct octo_snapshots *snapshots,
                                                      octo_index index, uint64_t content);
 
-/* octo_snapshots_fetch has the chunk at `offset` of octo_snapshots_of(index) read for peer, `most`
- * bytes of it at most, unless one is being read for it. The answer is octo_snapshots_chunk of a
- * later step, or never comes. */
-void octo_snapshots_fetch(struct octo_snapshots *snapshots, struct octo_step *step,
-                          octo_node_id peer, octo_index index, uint64_t offset, uint64_t most);
+/* octo_snapshots_fetch has the chunk at `offset` of octo_snapshots_of(index) read for the peer in
+ * `slot`, `most` bytes of it at most, unless one is being read for it. The answer is
+ * octo_snapshots_chunk of a later step, or never comes. */
+void octo_snapshots_fetch(struct octo_snapshots *snapshots, struct octo_step *step, uint32_t slot,
+                          octo_index index, uint64_t offset, uint64_t most);
 
 /* octo_snapshots_chunk is the chunk that was read in this step, NULL if none was. Its bytes are
  * those of the event. */

@@ -150,7 +150,7 @@ struct octo_snapshots {
     struct octo_snapshot_stream stream;
     struct octo_snapshot_scan scan;
     struct octo_snapshot_job job;
-    struct octo_snapshot_send sends[OCTO_NODES_MAX]; /* [peer - 1] */
+    struct octo_snapshot_send sends[OCTO_NODES_MAX]; /* [slot - 1] */
     octo_time_ns sent_at;                            /* a chunk was last read for somebody */
     bool sent;                                       /* ever */
     bool chunk_read;                                 /* in this step */

@@ -340,8 +340,8 @@ uint32_t octo_message_encode(const struct octo_message *message, uint64_t cluste
                              uint32_t capacity)
 {
     octo_assert(carries_tail(message->type) || message->entries_bytes == 0);
-    octo_assert(within(message->from, 1, OCTO_NODES_MAX));
-    octo_assert(within(message->to, 1, OCTO_NODES_MAX));
+    octo_assert(within(message->from, 1, OCTO_NODE_ID_MAX));
+    octo_assert(within(message->to, 1, OCTO_NODE_ID_MAX));
     octo_assert(within(message->term, 0, OCTO_WIRE_NUMBER_MAX));
     octo_assert(fields_within(message));
     octo_assert(fields_ok(message));
@@ -387,7 +387,7 @@ static enum octo_err header_decode(const uint8_t *bytes, uint32_t size,
     message->from = octo_get_u32(bytes + AT_FROM);
     message->to = octo_get_u32(bytes + AT_TO);
     message->term = octo_get_u64(bytes + AT_TERM);
-    if (!within(message->from, 1, OCTO_NODES_MAX) || !within(message->to, 1, OCTO_NODES_MAX))
+    if (!within(message->from, 1, OCTO_NODE_ID_MAX) || !within(message->to, 1, OCTO_NODE_ID_MAX))
         return OCTO_ERR_RANGE;
     return within(message->term, 0, OCTO_WIRE_NUMBER_MAX) ? OCTO_ERR_OK : OCTO_ERR_RANGE;
 }
@@ -469,6 +469,13 @@ static octo_index main_index(const struct octo_message *message)
         break;
     }
     return 0;
+}
+
+bool octo_message_begins(const uint8_t *bytes, uint32_t size, enum octo_message_type type)
+{
+    return size >= OCTO_MESSAGE_HEADER_BYTES && octo_get_u32(bytes + AT_MAGIC) == WIRE_MAGIC &&
+           bytes[AT_VERSION] == OCTO_WIRE_VERSION && bytes[AT_TYPE] == type &&
+           octo_get_u16(bytes + AT_ZERO) == 0;
 }
 
 bool octo_message_peek(const uint8_t *bytes, uint32_t size, struct octo_message_name *name)

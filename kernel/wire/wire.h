@@ -92,6 +92,9 @@ struct octo_message_name {
 };
 bool octo_message_peek(const uint8_t *bytes, uint32_t size, struct octo_message_name *name);
 
+/* octo_message_begins: whether bytes begin as a message of that type does, with the same eight. */
+bool octo_message_begins(const uint8_t *bytes, uint32_t size, enum octo_message_type type);
+
 /* octo_message_text writes "append-request prev_index=4 …" (all fields) to out, NUL-terminated,
  * cut at capacity; returns the length without the NUL. octo_message_type_text: the name alone. */
 uint32_t octo_message_text(const struct octo_message *message, char *out, uint32_t capacity);

@@ -20,7 +20,7 @@ void answer_encode(const struct answer *answer, uint8_t *at)
     at[0] = FRAME_ANSWER;
     at[1] = (uint8_t)-answer->status;
     at[2] = answer->doubt;
-    at[3] = (uint8_t)answer->leader;
+    at[3] = answer->leader <= UINT8_MAX ? (uint8_t)answer->leader : 0;
     octo_put_u32(at + 4, answer->attempt);
     octo_put_u64(at + 8, answer->id);
     octo_put_u64(at + 16, answer->session);
@@ -58,7 +58,7 @@ static bool ask_decode(const uint8_t *at, uint32_t size, struct ask *ask)
 
 static bool answer_decode(const uint8_t *at, uint32_t size, struct answer *answer)
 {
-    if (size < ANSWER_HEADER_BYTES || at[2] > 1 || at[3] > OCTO_NODES_MAX)
+    if (size < ANSWER_HEADER_BYTES || at[2] > 1)
         return false;
     *answer = (struct answer){
         .status = (enum octo_err) - (int)at[1],

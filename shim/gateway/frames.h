@@ -5,6 +5,7 @@
  *   answer = 2 u8 | status u8, negated | doubt u8 | leader u8 | attempt u32 | id u64 | session u64
  *            | result
  *
+ * The leader is a hint, left out if it does not fit: the asker's own node soon knows who leads.
  * Integers are little-endian. The transport says who sent a frame, and keeps its bytes. Frames
  * that begin with 3 are the host's (shim/contacts.c).
  */

@@ -54,14 +54,16 @@ static bool vouched(const struct octo_endpoint *endpoint, const struct octo_tran
     struct octo_message_name name;
     if (event->lane != OCTO_LANE_KERNEL && event->lane != OCTO_LANE_BULK)
         return true;
-    return octo_message_peek(event->bytes, event->size, &name) && name.from == event->node &&
-           name.to == endpoint->node_id;
+    return octo_message_peek(event->bytes, event->size, &name) &&
+           octo_slot(name.from) == event->node && octo_slot(name.to) == endpoint->node_id;
 }
 
 static void deliver(struct octo_endpoint *endpoint, const struct link *link, enum octo_lane lane,
                     const uint8_t *bytes, uint32_t size)
 {
     struct octo_transport_event *const event = &endpoint->message;
+    if (lane == OCTO_LANE_SHIP && octo_message_begins(bytes, size, OCTO_MESSAGE_CHUNK_REQUEST))
+        lane = OCTO_LANE_BULK; /* a frame of a shipment begins with its checksum */
     *event = (struct octo_transport_event){
         .kind = OCTO_TRANSPORT_MESSAGE,
         .stream = link_stream(endpoint, link),

@@ -464,6 +464,10 @@ static bool whole_ok(const struct entries *entries, const struct octo_scenario *
             entries, 0, "'crash-cycles' chooses whom to crash: it goes without 'crash-target'");
     if (tuning_has(tuning, OCTO_TUNE_RELEASE) && tuning_has(tuning, OCTO_TUNE_ROOM_APART))
         return entries_refuse(entries, 0, "nodes of 'release: 1' cannot have 'room-apart'");
+    if (tuning_has(tuning, OCTO_TUNE_SUCCESSORS) &&
+        (!tuning_has(tuning, OCTO_TUNE_VOTERS) || scenario->options.transport))
+        return entries_refuse(entries, 0,
+                              "'successors' wants 'voters', and goes without 'transport'");
     if (!tuning_ok(tuning))
         return entries_refuse(entries, 0,
                               "'from' has to come before 'to', and three heartbeats before an "

@@ -49,10 +49,11 @@ class Usage(unittest.TestCase):
         for text, mention in (
                 ("", "directory: needed"),
                 (GOOD + "colour: red\n", ":6: there is no setting 'colour'"),
-                (GOOD.replace("node-id: 1", "node-id: 16"), ":2: 'node-id' wants a whole number"),
+                (GOOD.replace("node-id: 1", "node-id: 1000000000"), ":2: 'node-id' wants a whole number"),
                 (GOOD + "election-timeout: 5\n", ":6: 'election-timeout' wants a time"),
                 (GOOD + "log-level: loud\n", "log-level wants error, warning, info or debug"),
-                (GOOD + "  16: 127.0.0.1:7102\n", "is no node"),
+                (GOOD + "  1000000000: 127.0.0.1:7102\n", "is no node"),
+                (GOOD + "  16: 127.0.0.1:7102\n", "leave the earlier one out"),
                 (GOOD + "  2: 127.0.0.1:7102\n", "1.pub"),
                 (GOOD + "client-listen: 0.0.0.0:7001\n", "password"),
                 (GOOD.replace("nodes:", "notes:"), "section"),

@@ -60,6 +60,11 @@ class Members(unittest.TestCase):
         self.cluster.ports[node], self.cluster.node_ports[node] = free_ports(2)
         self.cluster.control("keygen", self.path / "keys" / str(node))
 
+    def same_machine(self, node, before):
+        self.cluster.ports[node], self.cluster.node_ports[node] = self.cluster.ports[before], self.cluster.node_ports[before]
+        for suffix in ("", ".pub"):
+            shutil.copy(self.path / "keys" / f"{before}{suffix}", self.path / "keys" / f"{node}{suffix}")
+
     def join(self, node, knows):
         """A new voter, whose settings name one other node."""
         cluster = self.cluster
@@ -117,9 +122,7 @@ class Members(unittest.TestCase):
             shutil.rmtree(self.place(3))
             self.at_leader("members", "remove", 3)
             # The same machine with a new disk: its address and its key are as they were.
-            cluster.ports[4], cluster.node_ports[4] = cluster.ports[3], cluster.node_ports[3]
-            for suffix in ("", ".pub"):
-                shutil.copy(self.path / "keys" / f"3{suffix}", self.path / "keys" / f"4{suffix}")
+            self.same_machine(4, 3)
             self.join(4, knows=1)
             self.shows(1, 2, 4)
             self.at_leader("transfer", 1)
@@ -158,6 +161,39 @@ class Members(unittest.TestCase):
         with cluster.client(3) as client:
             self.assertEqual(client("SET", "k", "v"), b"OK")
             self.assertIn(b"master_port:%d" % cluster.ports[4], client("INFO", "replication"))
+
+    def test_numbers_go_on_beyond_the_slots(self):
+        """Node 18 has the slot of node 3, and its machine; node 31 that of node 1, which runs on."""
+        cluster = self.begin()
+        self.machine(4)
+
+        def spend(numbers):
+            for node in numbers:
+                told = self.at_leader("members", "add", f"127.0.0.1:{cluster.node_ports[4]}", self.path / "keys" / "4.pub")
+                self.assertIn(f"node {node} is a learner", told)
+                self.at_leader("members", "remove", node)
+
+        spend(range(4, 16))
+        with self.load(2):
+            cluster.end(3)
+            shutil.rmtree(self.place(3))
+            self.at_leader("members", "remove", 3)
+            self.same_machine(18, 3)
+            self.join(18, knows=2)
+            self.at_leader("transfer", 18)
+            spend(range(19, 31))
+            self.at_leader("members", "remove", 1)
+            self.join(31, knows=18)
+            self.at_leader("transfer", 31)
+            cluster.end(1)
+            self.shows(31, 2, 18)
+        cluster.stop()
+        done = self.octoctl("recover", self.place(1), self.place(18), "-o", self.path / "left")
+        self.assertEqual(done.returncode, 0, "node 1 makes no majority with node 18: " + done.stderr)
+        cluster.start(2, 31)  # the settings of node 2 still name nodes 1 and 3
+        cluster.leader()
+        with cluster.client(2) as client:
+            cluster.wait(lambda: client("SET", "k", "v"), "a write")
 
     def test_one_node_becomes_two(self):
         cluster = self.begin(1)

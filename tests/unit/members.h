@@ -121,11 +121,12 @@ static void world_free(struct world *world)
 
 static void packet_send(struct world *world, octo_node_id from, const struct octo_effect *effect)
 {
-    if (world->count == PACKETS || world->members[from].away ||
-        world->members[effect->send.to].away)
+    const octo_node_id to = octo_slot(effect->send.to);
+
+    if (world->count == PACKETS || world->members[from].away || world->members[to].away)
         return;
     struct packet *packet = &world->packets[(world->first + world->count++) % PACKETS];
-    *packet = (struct packet){from, effect->send.to, effect->send.size, malloc(effect->send.size)};
+    *packet = (struct packet){from, to, effect->send.size, malloc(effect->send.size)};
     memcpy(packet->bytes, effect->send.bytes, effect->send.size);
 }
 

@@ -504,7 +504,7 @@ Test(gateway, frames_that_make_no_sense_are_refused)
         {{2}, 24, true}, /* an answer to nobody */
         {{2}, 23, false},
         {{2, 0, 2}, 24, false},
-        {{2, 0, 0, 16}, 24, false}, /* there is no such node */
+        {{2, 0, 0, 16}, 24, true}, /* node 16 leads */
         {{3}, 40, false},
     };
 

@@ -71,7 +71,7 @@ Test(members, lost_node_is_replaced)
 
     octo_members_first(&members, 3);
     members = changed(&members, (struct octo_members_change){.kind = OCTO_MEMBERS_ADD,
-                                                             .id = 40,
+                                                             .id = 49,
                                                              .about = about,
                                                              .about_size = sizeof about});
     cr_assert_eq(members.outgoing, 0);
@@ -85,10 +85,17 @@ Test(members, lost_node_is_replaced)
     members = finished(&members);
     cr_assert_eq(octo_members_all(&members), 0x1a);
     cr_assert_eq(members.items[1].id, 0);
-    cr_assert_eq(members.items[3].id, 40);
+    cr_assert_eq(members.items[3].id, 49);
     cr_assert_arr_eq(members.items[3].about, about, sizeof about);
-    members = changed(&members, (struct octo_members_change){.kind = OCTO_MEMBERS_ADD, .id = 41});
-    cr_assert_eq(members.learners, 0x20, "slot 2 is not given again");
+    cr_assert_eq(octo_members_next(&members, 15), 50);
+    cr_assert_eq(octo_members_next(&members, 4), 62, "the first of slot 2");
+    members = changed(&members, (struct octo_members_change){.kind = OCTO_MEMBERS_ADD, .id = 62});
+    cr_assert_eq(members.learners, 0x04);
+    cr_assert_eq(octo_members_find(&members, 62), 0x04);
+    cr_assert_eq(octo_members_find(&members, 2), 0);
+    cr_assert_eq(octo_members_next(&members, 4), 0);
+    members.id_last = OCTO_NODE_ID_MAX;
+    cr_assert_eq(octo_members_next(&members, 15), 0);
 }
 
 Test(members, voter_becomes_a_learner_and_returns)
@@ -116,12 +123,15 @@ Test(members, refusals)
         enum octo_err err;
     } cases[] = {
         {{.kind = OCTO_MEMBERS_ADD, .id = 4}, OCTO_ERR_ID_USED},
-        {{.kind = OCTO_MEMBERS_ADD, .id = 6}, OCTO_ERR_FULL},
-        {{.kind = OCTO_MEMBERS_ADD, .id = 6, .about_size = 129}, OCTO_ERR_RANGE},
+        {{.kind = OCTO_MEMBERS_ADD, .id = 18}, OCTO_ERR_FULL},
+        {{.kind = OCTO_MEMBERS_ADD, .id = 31}, OCTO_ERR_FULL},
+        {{.kind = OCTO_MEMBERS_ADD, .id = OCTO_NODE_ID_MAX + 1}, OCTO_ERR_RANGE},
+        {{.kind = OCTO_MEMBERS_REMOVE, .id = 2}, OCTO_ERR_NOT_FOUND},
+        {{.kind = OCTO_MEMBERS_ADD, .id = 18, .about_size = 129}, OCTO_ERR_RANGE},
         {{.kind = OCTO_MEMBERS_PROMOTE, .id = 1}, OCTO_ERR_NOT_FOUND},
         {{.kind = OCTO_MEMBERS_PROMOTE, .id = 7}, OCTO_ERR_NOT_FOUND},
         {{.kind = OCTO_MEMBERS_PROMOTE}, OCTO_ERR_NOT_FOUND},
-        {{.kind = OCTO_MEMBERS_DEMOTE, .id = 5}, OCTO_ERR_NOT_FOUND},
+        {{.kind = OCTO_MEMBERS_DEMOTE, .id = 17}, OCTO_ERR_NOT_FOUND},
         {{.kind = OCTO_MEMBERS_DEMOTE, .id = 1}, OCTO_ERR_LAST_VOTER},
         {{.kind = OCTO_MEMBERS_REMOVE, .id = 1}, OCTO_ERR_LAST_VOTER},
         {{.kind = OCTO_MEMBERS_REMOVE, .id = 3}, OCTO_ERR_NOT_FOUND},
@@ -133,7 +143,7 @@ Test(members, refusals)
     };
 
     octo_members_first(&members, 1);
-    members = changed(&members, (struct octo_members_change){.kind = OCTO_MEMBERS_ADD, .id = 5});
+    members = changed(&members, (struct octo_members_change){.kind = OCTO_MEMBERS_ADD, .id = 17});
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
         cr_assert_eq(octo_members_change(&members, &cases[i].change, 2, &next), cases[i].err,
                      "case %zu", i);
@@ -150,9 +160,9 @@ Test(members, bytes_come_back)
     octo_members_first(&members, 0);
     members.voters = members.used = 0x2;
     members.items[0].id = members.id_last = 1;
-    for (uint64_t id = 2; id <= OCTO_NODES_MAX; id++)
+    for (octo_node_id id = 2; id <= OCTO_NODES_MAX; id++)
         members = changed(&members, (struct octo_members_change){.kind = OCTO_MEMBERS_ADD,
-                                                                 .id = 10 * id,
+                                                                 .id = 16 * id,
                                                                  .about = about,
                                                                  .about_size = 128});
     members =
@@ -179,7 +189,9 @@ Test(members, what_nobody_writes_is_refused)
         {4, 0x02},  /* a voter learns */
         {8, 2},     /* an id above all that were given */
         {16, 0},    /* no id */
-        {16, 2},    /* two of one id */
+        {16, 2},    /* an id of another slot */
+        {12, 1},    /* the last id is too high */
+        {20, 1},    /* a member's is */
         {24, 1},    /* bytes that are not there */
         {25, 0xff}, /* too many */
     };

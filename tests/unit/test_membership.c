@@ -94,7 +94,7 @@ static void voters_do(struct world *world, uint32_t voters)
     cr_assert_eq(members_of(world, leader_of(world)).outgoing, 0);
 }
 
-static void learner_add(struct world *world, uint64_t id)
+static void learner_add(struct world *world, octo_node_id id)
 {
     change_do(world, (struct octo_members_change){.kind = OCTO_MEMBERS_ADD, .id = id});
 }
@@ -128,10 +128,10 @@ Test(membership, grows_and_shrinks)
     struct world *world = world_new(1);
 
     writes_do(world, 50);
-    learner_add(world, 20);
+    learner_add(world, 2);
     voters_do(world, 0x06);
     writes_do(world, 50);
-    for (uint64_t id = 30; id <= 50; id += 10)
+    for (octo_node_id id = 3; id <= 5; id++)
         learner_add(world, id);
     voters_do(world, 0x3e);
     writes_do(world, 30);
@@ -139,7 +139,7 @@ Test(membership, grows_and_shrinks)
     all_restart(world);
     for (octo_node_id id = 1; id <= NODES; id++) {
         cr_assert_eq(members_of(world, id).voters, 0x3e, "node %u", id);
-        cr_assert_eq(members_of(world, id).items[2].id, 30);
+        cr_assert_eq(members_of(world, id).items[2].id, 3);
     }
     voters_do(world, 0x38);
     cr_assert_neq(leader_of(world), 1);
@@ -148,6 +148,77 @@ Test(membership, grows_and_shrinks)
     voters_do(world, 0x20);
     cr_assert_eq(leader_of(world), 5);
     writes_do(world, 50);
+    world_free(world);
+}
+
+/* An empty machine under a new id. */
+static void successor_boot(struct world *world, octo_node_id id)
+{
+    struct member *member = &world->members[octo_slot(id)];
+
+    snapdisk_free(member->disk);
+    member->disk = snapdisk_make();
+    member->config.node_id = id;
+    member->config.node_count = 0;
+    member_boot(world, octo_slot(id), true);
+}
+
+/* Three slots serve for forty replacements, of leaders too, over snapshots and restarts. */
+Test(membership, slots_are_given_again_and_ids_never)
+{
+    struct world *world = world_new(3);
+
+    for (uint32_t round = 0; round < 40; round++) {
+        const octo_node_id gone = world->members[1 + round % 3].config.node_id;
+        writes_do(world, 7);
+        change_do(world, (struct octo_members_change){.kind = OCTO_MEMBERS_REMOVE, .id = gone});
+        turns(world, 3000);
+        writes_do(world, 1);
+        cr_assert_eq(change_ask(world, leader_of(world),
+                                (struct octo_members_change){.kind = OCTO_MEMBERS_ADD, .id = gone}),
+                     OCTO_ERR_ID_USED);
+        cr_assert(octo_node_removed(world->members[leader_of(world)].node, gone));
+        successor_boot(world, gone + OCTO_NODES_MAX);
+        learner_add(world, gone + OCTO_NODES_MAX);
+        voters_do(world, 0x0e);
+        if (round % 8 == 7)
+            all_restart(world);
+    }
+    writes_do(world, 1);
+    turns(world, 3000);
+    for (uint32_t slot = 1; slot <= 3; slot++) {
+        cr_assert_eq(members_of(world, slot).items[0].id, 211);
+        cr_assert_eq(view_of(world, slot).applied, view_of(world, leader_of(world)).last);
+        cr_assert_eq(view_of(world, slot).leader, world->members[leader_of(world)].config.node_id);
+    }
+    world_free(world);
+}
+
+/* A node had all of the log, and its last answer comes when one that has none is in its slot. */
+Test(membership, no_answer_counts_for_a_successor)
+{
+    struct world *world = world_new(3);
+    struct octo_node_report report;
+    uint8_t bytes[128];
+
+    writes_do(world, 3);
+    const octo_node_id leader = leader_of(world);
+    const octo_node_id gone = leader % 3 + 1;
+    change_do(world, (struct octo_members_change){.kind = OCTO_MEMBERS_REMOVE, .id = gone});
+    world->members[gone].away = true;
+    learner_add(world, gone + OCTO_NODES_MAX);
+    const struct octo_message late = {
+        .type = OCTO_MESSAGE_APPEND_RESPONSE,
+        .from = gone,
+        .to = leader,
+        .term = view_of(world, leader).term,
+        .append_response = {.granted = 1, .index = 3, .hint_index = 3}};
+    struct octo_event event = {
+        .kind = OCTO_EVENT_MESSAGE,
+        .message = {bytes, octo_message_encode(&late, 3, bytes, sizeof bytes)}};
+    member_step(world, leader, &event);
+    octo_node_tell(world->members[leader].node, &octo_machine_kv, &report);
+    cr_assert_eq(report.nodes[gone - 1].match, 0);
     world_free(world);
 }
 
@@ -177,8 +248,8 @@ Test(membership, leader_removes_itself)
 Test(membership, one_change_at_a_time)
 {
     struct world *world = world_new(3);
-    const struct octo_members_change add = {.kind = OCTO_MEMBERS_ADD, .id = 8};
-    const struct octo_members_change promote = {.kind = OCTO_MEMBERS_PROMOTE, .id = 8};
+    const struct octo_members_change add = {.kind = OCTO_MEMBERS_ADD, .id = 4};
+    const struct octo_members_change promote = {.kind = OCTO_MEMBERS_PROMOTE, .id = 4};
     const octo_node_id leader = leader_of(world);
 
     cr_assert_eq(change_ask(world, leader % 3 + 1, add), OCTO_ERR_NOT_LEADER);

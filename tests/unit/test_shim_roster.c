@@ -26,9 +26,10 @@ static struct octo_members with(struct octo_members members, octo_node_id id, bo
 {
     const struct octo_shim_node node = {.address = address, .public_key = {key}};
 
-    cr_assert(octo_about_encode(&node, &members.items[id - 1]));
-    *(votes ? &members.voters : &members.learners) |= BIT(id);
-    members.used |= BIT(id);
+    cr_assert(octo_about_encode(&node, &members.items[octo_slot(id) - 1]));
+    members.items[octo_slot(id) - 1].id = id;
+    members.id_last = id > members.id_last ? id : members.id_last;
+    *(votes ? &members.voters : &members.learners) |= BIT(octo_slot(id));
     return members;
 }
 
@@ -41,7 +42,8 @@ Test(shim_roster, settings_go_before_the_log)
     cr_assert_eq(roster.present, BIT(1) | BIT(2) | BIT(3));
     cr_assert_str_eq(roster.nodes[1].address, "two:2");
     cr_assert_str_eq(roster.nodes[2].address, "three:3");
-    octo_roster_remove(&roster, BIT(1) | BIT(2));
+    octo_roster_remove(&roster, 1);
+    octo_roster_remove(&roster, 2);
     octo_roster_introduce(&roster, &members);
     cr_assert_eq(roster.present, BIT(1) | BIT(3));
 }
@@ -72,6 +74,27 @@ Test(shim_roster, a_key_stands_for_its_newest_number_or_for_this_node)
 
     octo_roster_introduce(&roster, &members);
     cr_assert_eq(roster.present, BIT(1) | BIT(4));
+}
+
+Test(shim_roster, of_two_with_one_slot_the_later_one_counts)
+{
+    const struct octo_members first = with(begin(), 3, true, "three:3", 3);
+    const struct octo_members later =
+        with(with(first, 17, true, "two:17", 17), 18, true, "three:18", 3);
+
+    octo_roster_log(&roster, &later);
+    octo_roster_introduce(&roster, &first);
+    octo_roster_remove(&roster, 3);
+    cr_assert(octo_roster_has(&roster, 17) && octo_roster_has(&roster, 18));
+    cr_assert(!octo_roster_has(&roster, 2) && !octo_roster_has(&roster, 3));
+    cr_assert_str_eq(roster.nodes[1].address, "two:17", "whatever the settings say of node 2");
+    octo_roster_introduce(&roster, &later);
+    octo_roster_log(&roster, &first);
+    cr_assert(octo_roster_has(&roster, 18), "a log that is behind does not bring node 3 back");
+
+    const struct octo_members without = with(later, 31, true, "one:31", 31);
+    octo_roster_introduce(&roster, &without);
+    cr_assert(octo_roster_has(&roster, 1), "this node keeps its own slot");
 }
 
 Test(shim_roster, whatever_is_read_is_written_alike)

@@ -558,7 +558,7 @@ Test(ship, refuses_what_is_out_of_range)
         cr_assert_eq(octo_ship_init(world.blocks[1], SIZE_MAX, &bad[i], 0, &ship), OCTO_ERR_RANGE);
     }
     const struct octo_ship_offer offers[] = {{.node = 0},
-                                             {.node = OCTO_NODES_MAX + 1},
+                                             {.node = OCTO_NODE_ID_MAX + 1},
                                              {.node = 2, .size = OCTO_SHIP_SIZE_MAX + 1},
                                              {.node = 2, .name_bytes = OCTO_SHIP_NAME_MAX + 1}};
     for (uint32_t i = 0; i < 4; i++)

@@ -469,6 +469,54 @@ Test(transport, wanted_lanes_go_where_both_nodes_want_them)
     rig_free(rig);
 }
 
+static enum octo_err chunk_say(struct rig *rig, octo_node_id from, octo_node_id to)
+{
+    const struct octo_message chunk = {
+        .type = OCTO_MESSAGE_CHUNK_REQUEST,
+        .from = from,
+        .to = to,
+        .term = 1,
+        .chunk_request = {.index = 1, .snapshot_term = 1, .content = 1, .file_bytes = 1}};
+    uint8_t bytes[128];
+    const uint32_t size = octo_message_encode(&chunk, 1, bytes, sizeof bytes);
+    return octo_transport_send(noise, rig->endpoints[1], rig->now, octo_slot(to), bytes, size);
+}
+
+/* Whether it was there shows by what it overtakes: each lane keeps its order. */
+Test(transport, chunks_go_by_the_shipping_lane_while_it_has_room)
+{
+    struct order order = {.count = 0};
+    struct rig *const rig = rig_make(3, MESSAGE_MAX);
+    static const uint8_t filling[MESSAGE_MAX];
+    rig->configs[1].lanes = rig->configs[2].lanes = LANE_SHIP;
+    for (octo_node_id id = 1; id <= 3; id++)
+        rig_start(rig, id);
+    rig_pass(rig, 60 * OCTO_SECOND);
+    rig->message = order_note;
+    rig->context = &order;
+    cr_assert_eq(lane_say(rig, 1, 2, OCTO_LANE_SHIP), OCTO_ERR_OK);
+    cr_assert_eq(chunk_say(rig, 16, 17), OCTO_ERR_OK);
+    cr_assert_eq(lane_say(rig, 1, 2, OCTO_LANE_SHIP), OCTO_ERR_OK);
+    rig_settle(rig);
+    cr_assert_eq(order.count, 3);
+    cr_assert(order.lanes[0] == OCTO_LANE_SHIP && order.lanes[1] == OCTO_LANE_BULK &&
+              order.lanes[2] == OCTO_LANE_SHIP);
+
+    cr_assert_eq(chunk_say(rig, 1, 3), OCTO_ERR_OK, "node 3 has no such lane");
+    cr_assert_eq(chunk_say(rig, 3, 2), OCTO_ERR_OK);
+    rig_settle(rig);
+    cr_assert_eq(order.count, 4);
+    cr_assert_eq(rig_counts(rig, 2)->refusals[OCTO_REFUSAL_SENDER], 1);
+
+    for (uint32_t size = MESSAGE_MAX; size > 0; size /= 2) {
+        while (noise->send(rig->endpoints[1], rig->now, 2, OCTO_LANE_SHIP, filling, size) ==
+               OCTO_ERR_OK)
+            continue;
+    }
+    cr_assert_eq(chunk_say(rig, 1, 2), OCTO_ERR_OK, "shipments keep no follower from catching up");
+    rig_free(rig);
+}
+
 /* A node comes back without the lane, as after a step back to an earlier release, and then with it.
  */
 Test(transport, a_wanted_lane_comes_and_goes_with_the_node)

@@ -72,8 +72,8 @@ static void draw_message(uint64_t *state, enum octo_message_type type, struct oc
 {
     *message = (struct octo_message){
         .type = type,
-        .from = 1 + draw_below(state, OCTO_NODES_MAX),
-        .to = 1 + draw_below(state, OCTO_NODES_MAX),
+        .from = 1 + draw_below(state, OCTO_NODE_ID_MAX),
+        .to = 1 + draw_below(state, OCTO_NODE_ID_MAX),
         .term = draw_between(state, 0, OCTO_WIRE_NUMBER_MAX),
     };
     switch (type) {
@@ -293,10 +293,10 @@ Test(wire, sealed_nonsense_is_refused_with_its_reason)
         {"zero", 6, 1, 1, OCTO_ERR_MALFORMED},
         {"zero", 7, 1, 1, OCTO_ERR_MALFORMED},
         {"from", 16, 4, 0, OCTO_ERR_RANGE},
-        {"from", 16, 4, 16, OCTO_ERR_RANGE},
+        {"from", 16, 4, OCTO_NODE_ID_MAX + 1, OCTO_ERR_RANGE},
         {"from", 16, 4, UINT32_MAX, OCTO_ERR_RANGE},
         {"to", 20, 4, 0, OCTO_ERR_RANGE},
-        {"to", 20, 4, 16, OCTO_ERR_RANGE},
+        {"to", 20, 4, OCTO_NODE_ID_MAX + 1, OCTO_ERR_RANGE},
         {"term", 24, 8, UINT64_MAX, OCTO_ERR_RANGE},
         {"term", 24, 8, OCTO_WIRE_NUMBER_MAX, OCTO_ERR_OK},
         {"term below its entries'", 24, 8, 3, OCTO_ERR_MALFORMED},

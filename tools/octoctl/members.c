@@ -120,7 +120,7 @@ int octoctl_members(int argc, char **argv)
         return add(&command, words);
     for (uint32_t i = 0; given.word_count == 3 && i < sizeof changes / sizeof *changes; i++) {
         if (strcmp(words[1], changes[i].verb) == 0 &&
-            command_number(words[2], 1, OCTO_NODES_MAX, &node))
+            command_number(words[2], 1, OCTO_NODE_ID_MAX, &node))
             return change(&command, words[0], changes[i].kind, (octo_node_id)node);
     }
     command_complain(&command, "wants 'add', an address and a key's file, or 'promote', 'demote' "

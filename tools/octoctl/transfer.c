@@ -7,9 +7,9 @@ static bool node_parse(const struct command *command, const char *word, octo_nod
     uint64_t number;
     char quoted[80];
 
-    if (!command_number(word, 1, OCTO_NODES_MAX, &number)) {
+    if (!command_number(word, 1, OCTO_NODE_ID_MAX, &number)) {
         command_complain(command, "'%s' is no node: 1 to %u",
-                         command_quote(word, quoted, sizeof quoted), OCTO_NODES_MAX);
+                         command_quote(word, quoted, sizeof quoted), OCTO_NODE_ID_MAX);
         return false;
     }
     *node = (octo_node_id)number;

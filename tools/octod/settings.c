@@ -17,7 +17,7 @@ const struct command_flag settings_flags[] = {
         "the node's settings; every flag but this one may stand there as 'flag: value'"),
     ROW("cluster-id", 0, "N", COMMAND_NUMBER, cluster_id, 1, UINT64_MAX,
         "names the cluster: the same on all its nodes, and no other cluster's"),
-    ROW("node-id", 0, "N", COMMAND_NUMBER, node_id, 1, OCTO_NODES_MAX,
+    ROW("node-id", 0, "N", COMMAND_NUMBER, node_id, 1, OCTO_NODE_ID_MAX,
         "which of the nodes this one is"),
     ROW("directory", 0, "DIR", COMMAND_TEXT, directory, 0, 0,
         "the node's own data; made by octoctl init"),
@@ -113,15 +113,14 @@ static bool section_take(const struct command *command, struct settings *setting
 
     if (!is_nodes && strcmp(entry->section, "clients") != 0)
         return refuse(command, settings, entry, "is in a section that there is not");
-    if (!command_number(entry->key, 1, OCTO_NODES_MAX, &id))
-        return refuse(command, settings, entry, "is no node: 1 to 15");
-    struct octo_shim_node *node = &settings->nodes[id - 1];
-    if (is_nodes) {
-        node->id = (octo_node_id)id;
-        node->address = entry->value;
-    } else {
-        node->client_address = entry->value;
-    }
+    if (!command_number(entry->key, 1, OCTO_NODE_ID_MAX, &id))
+        return refuse(command, settings, entry, "is no node: 1 to 999999999");
+    struct octo_shim_node *node = &settings->nodes[octo_slot((octo_node_id)id) - 1];
+    if (node->id != 0 && node->id != id)
+        return refuse(command, settings, entry,
+                      "differs from another node by a multiple of 15: leave the earlier one out");
+    node->id = (octo_node_id)id;
+    *(is_nodes ? &node->address : &node->client_address) = entry->value;
     return true;
 }
 
@@ -136,7 +135,7 @@ static bool sections_take(const struct command *command, struct settings *settin
             return false;
     }
     for (uint32_t i = 0; i < OCTO_NODES_MAX; i++) {
-        if (settings->nodes[i].id != 0)
+        if (settings->nodes[i].address != NULL)
             settings->nodes[settings->options.node_count++] = settings->nodes[i];
     }
     return true;

@@ -10,7 +10,7 @@
     F(CLUSTER, "cluster", "ID", 0,                                                         \
       "whose directory it is, where the identity is damaged; where "                       \
       "it is not, they are compared")                                                      \
-    F(NODE, "node", "N", 0, "likewise: 1 to 15")                                           \
+    F(NODE, "node", "N", 0, "likewise: its number")                                        \
     F(JSON, "json", "", 0, "JSON, one object a line")                                      \
     F(QUIET, "quiet", "", 'q', "dump: no heading; verify: only damage; explain: no hints") \
     F(HELP, "help", "", 'h', "show this text")                                             \
@@ -66,7 +66,7 @@ static bool flag_take(const struct line *line, struct tool_arguments *arguments)
     case FLAG_CLUSTER:
         return number(line, 1, UINT64_MAX, &arguments->cluster);
     case FLAG_NODE:
-        return small_number(line, OCTO_NODES_MAX, &arguments->node);
+        return small_number(line, OCTO_NODE_ID_MAX, &arguments->node);
     case FLAG_JSON:
         return arguments->json = true;
     case FLAG_QUIET:
