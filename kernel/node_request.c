@@ -60,9 +60,10 @@ void octo_node_proposals_init(struct octo_node *node, struct octo_arena *arena)
     node->proposals = proposals;
 }
 
+/* A session's commands have places side by side: the table is larger than a cache. */
 static octo_index *proposal_newest(const struct octo_node *node, const struct octo_entry *entry)
 {
-    const uint64_t hash = octo_mix(entry->client ^ octo_mix(entry->sequence));
+    const uint64_t hash = octo_mix(entry->client) + entry->sequence;
     return &node->proposals->newest[hash & (hashes_count(&node->config) - 1)];
 }
 

@@ -38,19 +38,17 @@ uint32_t octo_record_encode(uint8_t *at, const struct octo_record *record, uint6
     octo_assert(record->type >= OCTO_RECORD_ENTRY && record->type <= OCTO_RECORD_CUT);
     octo_assert(record->type == OCTO_RECORD_ENTRY || size == 0);
     octo_put_u64(at + bytes - 8, 0); /* what is not written over is the padding */
-    octo_put_u32(at + AT_MAGIC, OCTO_RECORD_MAGIC);
-    at[AT_VERSION] = OCTO_RECORD_VERSION;
-    at[AT_TYPE] = record->type;
-    at[AT_KIND] = (uint8_t)record->kind;
-    at[AT_ZERO] = 0;
+    /* In whole words: the checksum reads them at once, and would wait for stores of their parts. */
+    octo_put_u64(at + AT_MAGIC,
+                 OCTO_RECORD_MAGIC | (uint64_t)OCTO_RECORD_VERSION << 8 * AT_VERSION |
+                     (uint64_t)record->type << 8 * AT_TYPE | (uint64_t)record->kind << 8 * AT_KIND);
     octo_put_u64(at + AT_SEQUENCE, record->sequence);
     octo_put_u64(at + AT_INDEX, record->index);
     octo_put_u64(at + AT_TERM, record->term);
     octo_put_u64(at + AT_CHAIN, record->chain);
     octo_put_u64(at + AT_CLIENT, record->client);
     octo_put_u64(at + AT_CLIENT_SEQUENCE, record->client_sequence);
-    octo_put_u32(at + AT_SIZE, size);
-    octo_put_u32(at + AT_ZERO_TOO, 0);
+    octo_put_u64(at + AT_SIZE, size); /* and AT_ZERO_TOO */
     if (octo_entry_dated(record->kind)) {
         octo_put_u64(end, record->time);
         end += OCTO_LOG_TIME_BYTES;
