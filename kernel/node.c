@@ -265,17 +265,20 @@ void octo_node_step(struct octo_node *node, const struct octo_event *event,
         return;
     octo_assert((event->kind == OCTO_EVENT_BOOT) != node->booted);
     octo_assert(octo_snapshots_chunk(node->snapshots) == NULL); /* of an event that is over */
-    node_event(node, &step, event);
-    if (!node_running(node, &step))
-        return;
     /* All that follows from a command can wait for the turn's TIMER, and is done once for many. */
-    if (node->config.gathers && event->kind == OCTO_EVENT_REQUEST) {
+    if (event->kind == OCTO_EVENT_REQUEST && node->config.gathers &&
+        node->raft.role != OCTO_ROLE_STARTING) {
+        octo_node_request(node, &step, event);
         octo_step_deadline(&step, step.now);
         return;
     }
+    node_event(node, &step, event);
+    if (!node_running(node, &step))
+        return;
     octo_node_snapshot_follow(node, &step);
     octo_raft_advance(&node->raft, &step);
-    const enum octo_err err = octo_node_apply(node, &step);
+    const enum octo_err err =
+        node->applied < node->raft.commit ? octo_node_apply(node, &step) : OCTO_ERR_OK;
     if (err != OCTO_ERR_OK) {
         node_halt(node, &step, err);
         return;

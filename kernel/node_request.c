@@ -80,10 +80,11 @@ static bool same_proposal(const struct octo_entry *a, const struct octo_entry *b
            (a->kind == OCTO_ENTRY_OPEN) == (b->kind == OCTO_ENTRY_OPEN);
 }
 
-static bool proposal_waits(const struct octo_node *node, const struct octo_entry *entry)
+/* In the list that begins at index. */
+static bool proposal_waits(const struct octo_node *node, const struct octo_entry *entry,
+                           octo_index index)
 {
     const struct octo_log *log = octo_wal_log(node->wal);
-    octo_index index = *proposal_newest(node, entry);
     struct octo_entry there;
 
     while (index > node->applied && octo_log_entry(log, index, &there) &&
@@ -101,7 +102,9 @@ static bool proposal_waits(const struct octo_node *node, const struct octo_entry
 static enum octo_err propose(struct octo_node *node, struct octo_step *step,
                              const struct octo_entry *entry, bool frees)
 {
-    if (proposal_waits(node, entry)) {
+    octo_index *newest = proposal_newest(node, entry);
+
+    if (proposal_waits(node, entry, *newest)) {
         octo_step_mark(step, OCTO_MARK_DUPLICATE_COMMAND);
         return OCTO_ERR_OK;
     }
@@ -109,7 +112,6 @@ static enum octo_err propose(struct octo_node *node, struct octo_step *step,
     if (err != OCTO_ERR_OK)
         return err;
     const octo_index index = octo_wal_last(node->wal);
-    octo_index *newest = proposal_newest(node, entry);
     *proposal_before(node, index) = *newest;
     *newest = index;
     return OCTO_ERR_OK;
@@ -167,8 +169,8 @@ static struct octo_outcome request_judge(struct octo_node *node, struct octo_ste
     return outcome;
 }
 
-void octo_node_request(struct octo_node *node, struct octo_step *step,
-                       const struct octo_event *event)
+OCTO_FLAT void octo_node_request(struct octo_node *node, struct octo_step *step,
+                                 const struct octo_event *event)
 {
     struct octo_outcome outcome = {.status = OCTO_ERR_RANGE};
     bool appended = false;

@@ -67,7 +67,7 @@ void octo_node_snapshot_follow(struct octo_node *node, struct octo_step *step)
 static bool log_pressed(const struct octo_log *log, octo_index snapshot, octo_index applied)
 {
     if (log->last - log->base.index <= log->entries_max / 2 &&
-        octo_log_span(log, log->base.index, log->last) <= log->bytes_max / 2)
+        octo_log_used(log) <= log->bytes_max / 2)
         return false;
     return applied - snapshot > log->entries_max / 16 ||
            octo_log_span(log, snapshot, applied) > log->bytes_max / 16;

@@ -111,7 +111,7 @@ enum octo_err octo_sessions_raise(struct octo_sessions *sessions, const struct o
 
 static uint32_t home_of(const struct octo_sessions *sessions, octo_client_id client)
 {
-    return (uint32_t)((client ^ client >> 32) * GOLDEN >> 32) & sessions->index_mask;
+    return (uint32_t)((client * GOLDEN >> 32) * (sessions->index_mask + 1ull) >> 32);
 }
 
 /* Where the session stands in the index, or the empty slot where it belongs. */

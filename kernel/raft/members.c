@@ -70,7 +70,7 @@ static void members_take(struct octo_raft *raft, octo_index from, octo_index las
 {
     const struct octo_log *log = octo_raft_log(raft);
 
-    for (octo_index index = from + 1; index <= last; index++) {
+    for (octo_index index = from + 1; index <= octo_min_u64(last, log->members_last); index++) {
         struct octo_members members;
         struct octo_entry entry;
         if (octo_log_slot(log, index)->kind != OCTO_ENTRY_MEMBERS ||

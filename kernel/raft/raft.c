@@ -283,8 +283,11 @@ void octo_raft_advance(struct octo_raft *raft, struct octo_step *step)
         octo_raft_confirm_answer_due(raft, step);
         octo_raft_standing_due(raft, step);
     }
+    if (raft->role != OCTO_ROLE_LEADER) {
+        octo_raft_read_follow(raft, step);
+        return;
+    }
     octo_raft_transfer_follow(raft, step);
-    octo_raft_read_follow(raft, step);
     octo_raft_read_answer_due(raft, step);
     octo_raft_confirm_begin(raft, step);
     octo_raft_commit_count(raft, step);

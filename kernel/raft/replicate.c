@@ -197,12 +197,12 @@ static void probe_send(struct octo_raft *raft, struct octo_step *step, struct oc
 
 void octo_raft_peers_send(struct octo_raft *raft, struct octo_step *step)
 {
-    const uint32_t others = octo_raft_others(raft);
+    const octo_index last = octo_raft_log(raft)->last;
 
-    for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
-        struct octo_peer *peer = &raft->peers[i];
-        if ((others & octo_raft_bit(i + 1)) == 0)
-            continue;
+    for (uint32_t others = octo_raft_others(raft); others != 0; others &= others - 1) {
+        struct octo_peer *peer = &raft->peers[__builtin_ctz(others) - 1];
+        if (peer->mode == OCTO_PEER_REPLICATE && peer->next > last && !peer->heartbeat_due)
+            continue; /* nearly always: it has been sent all */
         if (!next_in_memory(raft, peer) && !octo_wal_past_has(raft->wal, peer->next)) {
             if (peer->mode != OCTO_PEER_SNAPSHOT)
                 octo_raft_peer_mode_set(peer, OCTO_PEER_SNAPSHOT);

@@ -136,23 +136,24 @@ static void put_heads(struct octo_wal *wal, struct wal_batch *batch)
 OCTO_FLAT static uint32_t put_entries(struct octo_wal *wal, struct wal_batch *batch, uint32_t limit)
 {
     struct wal_flush *flush = &wal->flush;
+    const struct octo_log log = wal->log; /* a copy, which no byte that is written can be part of */
+    const octo_index last = octo_wal_last(wal);
+    octo_index index = flush->submitted_index;
+    uint64_t chain = octo_log_chain(&log, index);
     struct octo_entry entry;
-    uint32_t count = 0;
 
-    while (entries_wait(wal) && octo_log_entry(&wal->log, flush->submitted_index + 1, &entry) &&
+    while (index < last && octo_log_entry(&log, index + 1, &entry) &&
            octo_record_bytes(octo_entry_payload(entry.kind, entry.size)) <= limit - batch->used) {
-        octo_sequence sequence = octo_log_sequence(&wal->log, entry.index);
-        if (sequence == 0) {
-            sequence = ++flush->submitted;
-            octo_log_sequence_set(&wal->log, entry.index, sequence);
-        }
+        struct octo_log_slot *slot = octo_log_slot(&log, ++index);
+        if (slot->sequence == 0)
+            slot->sequence = ++flush->submitted;
         put(wal, batch,
             &(struct octo_record){
                 .type = OCTO_RECORD_ENTRY,
-                .sequence = sequence,
-                .index = entry.index,
+                .sequence = slot->sequence,
+                .index = index,
                 .term = entry.term,
-                .chain = octo_log_chain(&wal->log, entry.index - 1),
+                .chain = chain,
                 .kind = entry.kind,
                 .client = entry.client,
                 .client_sequence = entry.sequence,
@@ -160,12 +161,13 @@ OCTO_FLAT static uint32_t put_entries(struct octo_wal *wal, struct wal_batch *ba
                 .size = entry.size,
                 .time = entry.time,
             });
-        flush->submitted_index = entry.index;
-        count++;
+        chain = slot->chain;
     }
+    const uint32_t count = (uint32_t)(index - flush->submitted_index);
+    flush->submitted_index = index;
     if (count > 0)
-        batch->last = (struct wal_mark){octo_log_sequence(&wal->log, flush->submitted_index),
-                                        octo_log_position(&wal->log, flush->submitted_index)};
+        batch->last = (struct wal_mark){octo_log_sequence(&wal->log, index),
+                                        octo_log_position(&wal->log, index)};
     return count;
 }
 

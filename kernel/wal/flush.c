@@ -296,7 +296,7 @@ static void sync_over(struct octo_wal *wal, struct octo_step *step, uint32_t top
     struct wal_sync *sync = &flush->syncs[topic];
 
     sync->op = 0;
-    for (uint32_t i = 0; i < WAL_BATCHES_MAX && event->disk.result == OCTO_ERR_OK; i++) {
+    for (uint32_t i = 0; sync->cover >> i != 0 && event->disk.result == OCTO_ERR_OK; i++) {
         if ((sync->cover & 1u << i) != 0)
             flush->batches[i].synced |= (uint8_t)(1u << topic);
     }

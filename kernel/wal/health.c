@@ -22,8 +22,7 @@ static bool refuses(const struct octo_wal *wal)
 
     return !octo_wal_space(wal, wal->config.command_bytes_max, false) ||
            log->last - log->base.index >= octo_log_entries_limit(log) ||
-           octo_log_span(log, log->base.index, log->last) + wal->config.command_bytes_max >
-               log->bytes_max;
+           octo_log_used(log) + wal->config.command_bytes_max > log->bytes_max;
 }
 
 void octo_wal_health_look(struct octo_wal *wal, octo_time_ns now)

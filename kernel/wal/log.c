@@ -87,27 +87,29 @@ OCTO_FLAT enum octo_err octo_log_append(struct octo_log *log, const struct octo_
         return OCTO_ERR_FULL;
 
     const uint64_t offset = command_offset(log, log->bytes_end, entry->size);
-    const uint64_t chain = octo_entry_chain(octo_log_chain(log, log->last), entry);
-    const octo_time_ns time =
-        octo_entry_dated(entry->kind) ? entry->time : octo_log_time(log, log->last);
+    const struct octo_position before = octo_log_position(log, log->last);
     if (log->last == log->base.index)
         round_begin(log, offset);
+    uint8_t *command = log->bytes + octo_log_bytes_at(log, offset);
+    struct octo_log_slot *slot = &log->slots[entry->index & log->slot_mask];
     log->bytes_end = offset + entry->size;
     log->last++;
-    *octo_log_slot(log, log->last) = (struct octo_log_slot){
+    if (entry->kind == OCTO_ENTRY_MEMBERS)
+        log->members_last = octo_max_u64(log->members_last, entry->index);
+    *slot = (struct octo_log_slot){
         .term = entry->term,
-        .chain = chain,
         .sequence = sequence,
         .client = entry->client,
         .client_sequence = entry->sequence,
         .offset = offset,
         .size = entry->size,
         .kind = (uint32_t)entry->kind,
-        .time = time,
+        .time = octo_entry_dated(entry->kind) ? entry->time : before.time,
     };
+    slot->chain = octo_entry_chain(before.chain, entry);
     /* The command may be one that was just truncated out of this very log. */
     if (entry->size > 0)
-        memmove(log->bytes + octo_log_bytes_at(log, offset), entry->command, entry->size);
+        memmove(command, entry->command, entry->size);
     return OCTO_ERR_OK;
 }
 

@@ -47,6 +47,7 @@ _Static_assert(sizeof(struct octo_log_slot) == 64, "one cache line");
 struct octo_log {
     struct octo_position base; /* of what was dropped at the front */
     octo_index last;           /* equal to base.index: empty */
+    octo_index members_last;   /* no MEMBERS entry stands after it */
     uint32_t entries_max;
     uint32_t bytes_max;
     uint64_t slot_mask;
@@ -123,12 +124,6 @@ static inline octo_time_ns octo_log_time(const struct octo_log *log, octo_index 
     return index == log->base.index ? log->base.time : octo_log_slot(log, index)->time;
 }
 
-static inline void octo_log_sequence_set(struct octo_log *log, octo_index index,
-                                         octo_sequence sequence)
-{
-    octo_log_slot(log, index)->sequence = sequence;
-}
-
 /* octo_log_span is how much of bytes_max the entries from + 1 .. to take (base <= from <= to <=
  * last), bytes that are wasted between them included. */
 static inline uint64_t octo_log_span(const struct octo_log *log, octo_index from, octo_index to)
@@ -137,6 +132,15 @@ static inline uint64_t octo_log_span(const struct octo_log *log, octo_index from
         return 0;
     const struct octo_log_slot *end = octo_log_slot(log, to);
     return end->offset + end->size - octo_log_slot(log, from + 1)->offset;
+}
+
+/* octo_log_used is the span of the whole log. */
+static inline uint64_t octo_log_used(const struct octo_log *log)
+{
+    if (log->last == log->base.index)
+        return 0;
+    const struct octo_log_slot *last = &log->slots[log->last & log->slot_mask];
+    return last->offset + last->size - log->slots[(log->base.index + 1) & log->slot_mask].offset;
 }
 
 /* octo_log_position is the place at an index that the log has. */

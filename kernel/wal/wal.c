@@ -177,6 +177,19 @@ void octo_wal_flush(struct octo_wal *wal, struct octo_step *step)
 
 /* ---- The log ------------------------------------------------------------------------------- */
 
+__attribute__((noinline)) static enum octo_err replace(struct octo_wal *wal,
+                                                       const struct octo_entry *entry)
+{
+    if (!octo_log_fits(&wal->log, entry))
+        return OCTO_ERR_FULL;
+    octo_wal_flush_truncate(wal, entry->index);
+    octo_log_truncate(&wal->log, entry->index);
+    const enum octo_err err = octo_log_append(&wal->log, entry, 0);
+    octo_assert(err == OCTO_ERR_OK);
+    octo_wal_flush_check(wal);
+    return OCTO_ERR_OK;
+}
+
 enum octo_err octo_wal_append(struct octo_wal *wal, const struct octo_entry *entry)
 {
     struct octo_log *log = &wal->log;
@@ -187,16 +200,7 @@ enum octo_err octo_wal_append(struct octo_wal *wal, const struct octo_entry *ent
     octo_assert(entry->index <= log->last + 1);
     if (entry->size > wal->config.command_bytes_max)
         return OCTO_ERR_FULL;
-    if (entry->index > log->last)
-        return octo_log_append(log, entry, 0);
-    if (!octo_log_fits(log, entry))
-        return OCTO_ERR_FULL;
-    octo_wal_flush_truncate(wal, entry->index);
-    octo_log_truncate(log, entry->index);
-    const enum octo_err err = octo_log_append(log, entry, 0);
-    octo_assert(err == OCTO_ERR_OK);
-    octo_wal_flush_check(wal);
-    return OCTO_ERR_OK;
+    return entry->index > log->last ? octo_log_append(log, entry, 0) : replace(wal, entry);
 }
 
 /* Left alone by commands that free nothing, where no more segments can be had: what is deleted

@@ -297,7 +297,7 @@ enum octo_err octo_entry_decode(const uint8_t *bytes, uint32_t size, struct octo
 
 /* Walks the list of entries: as many as the message says, in the bytes there are, with terms that a
  * log can have. */
-static enum octo_err entries_check(const struct octo_message *message)
+OCTO_FLAT static enum octo_err entries_check(const struct octo_message *message)
 {
     const bool fetched = message->type == OCTO_MESSAGE_FETCH_RESPONSE;
     const uint32_t count =

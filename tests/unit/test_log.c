@@ -135,7 +135,7 @@ static void change(struct octo_log *log, struct model *model, uint64_t word)
         model->last = model->base.index;
         octo_log_reset(log, &model->base);
     } else if (word % 16 == 3 && place > model->base.index) {
-        octo_log_sequence_set(log, place, word);
+        octo_log_slot(log, place)->sequence = word;
         model->items[place % MODEL_MAX].sequence = word;
     }
 }
