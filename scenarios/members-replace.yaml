@@ -10,11 +10,13 @@ faults:
   partition-symmetric: on
   partition-leader: on
   message-lost: 1%
-  message-delayed: 2%
+  message-delayed: 10%
 schedule:
-  window: 800ms
+  window: 1500ms
   crash-rate: 40%
   partition-rate: 40%
+network:
+  delay: 2s
 clients:
   duration: 12s
 storage:
