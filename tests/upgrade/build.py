@@ -12,13 +12,13 @@ import tempfile
 
 def main() -> int:
     sources, output, *compiler = sys.argv[1:]
-    host = pathlib.Path(__file__).with_name("host.c")
+    host = [str(pathlib.Path(__file__).with_name(name)) for name in ("host.c", "directory.c")]
     with tempfile.TemporaryDirectory() as folder:
         with tarfile.open(sources) as archive:
             archive.extractall(folder)
         kernel = sorted(map(str, pathlib.Path(folder, "kernel").rglob("*.c")))
         return subprocess.run([*compiler, "-std=c11", "-O1", "-w", "-shared", "-fPIC", "-D_GNU_SOURCE", f"-I{folder}",
-                               str(host), *kernel, "-llz4", "-o", output]).returncode
+                               *host, *kernel, "-llz4", "-o", output]).returncode
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 /* Written against the first release: what it names is there in every later one. */
 #include "host.h"
-#include "kernel/kernel.h"
+#include "directory.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -149,9 +149,13 @@ static uint32_t list(const struct disk *disk, const struct octo_disk_op *op, uin
 static void execute(struct host *host, const struct octo_disk_op *op, struct octo_event *event)
 {
     static uint8_t answer[1 << 20];
-    struct disk_file *file = find(host->disk, op->file);
 
     *event = (struct octo_event){.kind = OCTO_EVENT_DISK, .now = host->now, .disk = {.id = op->id}};
+    if (host->disk == NULL) {
+        directory_execute(op, event);
+        return;
+    }
+    struct disk_file *file = find(host->disk, op->file);
     switch (op->kind) {
     case OCTO_DISK_CREATE:
         if (file == NULL) {

@@ -1,5 +1,5 @@
-/* A node in memory, behind calls that say nothing of its kernel: host.c is compiled once against
- * each release, and nodes of all of them are one cluster in main.c. */
+/* A node behind calls that say nothing of its kernel: host.c is compiled once against
+ * each release, and nodes of all of them are one cluster in main.c, or as processes (node.c). */
 #ifndef OCTO_TESTS_UPGRADE_HOST_H
 #define OCTO_TESTS_UPGRADE_HOST_H
 
@@ -38,6 +38,7 @@ struct host_state {
 struct host;
 
 struct host_calls {
+    /* disk NULL: the working directory. */
     struct host *(*start)(uint32_t id, uint32_t nodes, uint64_t seed, bool format, uint64_t now,
                           struct disk *disk, const struct world_calls *world);
     void (*stop)(struct host *host); /* as a kill does: nothing is asked of the node */

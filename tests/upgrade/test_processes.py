@@ -1,0 +1,129 @@
+#!/usr/bin/env python3
+"""A rolling upgrade from the first release, of processes on real directories, while clients go on.
+
+usage: test_processes.py UPGRADE-NODE OLD.so NEW.so
+
+Each client counts: the answer to its n-th command has to be n, or one was lost or applied twice.
+"""
+import pathlib
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import unittest
+
+sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent.parent / folder) for folder in ("cli", "cluster")]
+from bounds import SERVED
+from octo_cluster import free_ports
+
+NODES = (1, 2, 3)
+FAR = 600  # commands after which a node needs a snapshot
+
+
+def ask(end, port, text):
+    end.sendto(text.encode(), ("127.0.0.1", port))
+    try:
+        return [int(word) for word in end.recv(256).split()]
+    except TimeoutError:
+        return None
+
+
+def open_end():
+    end = socket.socket(type=socket.SOCK_DGRAM)
+    end.bind(("127.0.0.1", 0))
+    end.settimeout(0.1)
+    return end
+
+
+class Client(threading.Thread):
+    def __init__(self, number, ports):
+        super().__init__()
+        self.number, self.ports = number, ports
+        self.done, self.slowest, self.wrong, self.stop = 0, 0.0, [], False
+
+    def run(self):
+        node, began = 0, time.monotonic()
+        with open_end() as end:
+            while not self.stop:
+                sequence, ok, count = ask(end, self.ports[node], f"do {self.number} {self.done + 1}") or (0, 0, 0)
+                if ok and count != sequence:
+                    self.wrong.append((sequence, count))
+                if ok and sequence == self.done + 1:
+                    self.done, self.slowest = sequence, max(self.slowest, time.monotonic() - began)
+                    began = time.monotonic()
+                elif not ok:
+                    node = (node + 1) % len(NODES)
+                    time.sleep(0.005)  # as a client backs off
+
+
+class Upgrade(unittest.TestCase):
+    def start(self, node, release, how):
+        place = self.path / f"n{node}"
+        place.mkdir(exist_ok=True)
+        self.processes[node] = subprocess.Popen([PROGRAM, release, how, str(node), *map(str, self.ports)], cwd=place)
+        self.addCleanup(self.kill, self.processes[node])
+
+    @staticmethod
+    def kill(process):
+        process.kill()
+        process.wait()
+
+    def look(self, node):
+        with open_end() as end:
+            return dict(zip(("leads", "applied", "digest"), ask(end, self.ports[node - 1], "look") or (0,) * 3))
+
+    def wait(self, condition, what):
+        until = time.monotonic() + 60
+        while not condition():
+            self.assertLess(time.monotonic(), until, what)
+            time.sleep(0.02)
+
+    def served(self, count):
+        wanted = sum(client.done for client in self.clients) + count
+        self.wait(lambda: sum(client.done for client in self.clients) >= wanted, "clients are answered")
+
+    def restart(self, node, release, away):
+        self.assertIsNone(self.processes[node].poll())
+        self.kill(self.processes[node])
+        self.served(away)
+        self.start(node, release, "start")
+        applied = max(self.look(other)["applied"] for other in NODES)
+        self.wait(lambda: self.look(node)["applied"] > applied, f"node {node} has caught up")
+
+    def end_clients(self):
+        for client in self.clients:
+            client.stop = True
+            client.join()
+
+    def test_one_node_after_the_other(self):
+        folder = tempfile.TemporaryDirectory(prefix="octo-upgrade-")
+        self.addCleanup(folder.cleanup)
+        self.path, self.ports, self.processes = pathlib.Path(folder.name), free_ports(3), {}
+        for node in NODES:
+            self.start(node, OLD, "format")
+        self.clients = [Client(number, self.ports) for number in (1, 2, 3, 4)]
+        for client in self.clients:
+            client.start()
+        self.addCleanup(self.end_clients)
+        self.served(200)
+        self.wait(lambda: all(self.look(node)["applied"] for node in NODES), "all have begun")
+        self.restart(1, NEW, FAR)  # the first release sends today's a snapshot
+        self.restart(2, NEW, 50)
+        self.restart(3, OLD, FAR)  # and today's sends it one
+        self.restart(3, NEW, 50)
+        self.served(200)
+        self.end_clients()
+        self.wait(lambda: len({(state["applied"], state["digest"]) for state in map(self.look, NODES)}) == 1
+                  and self.look(1)["applied"] > 2 * FAR, "all nodes have the same state")
+        slowest = max(client.slowest for client in self.clients)
+        print(f"{sum(client.done for client in self.clients)} commands, the slowest took {slowest * 1000:.0f} ms",
+              file=sys.stderr)
+        self.assertEqual([client.wrong for client in self.clients], [[]] * 4)
+        self.assertLess(slowest, SERVED)
+
+
+if __name__ == "__main__":
+    PROGRAM, OLD, NEW = (str(pathlib.Path(sys.argv.pop(1)).resolve()) for _ in range(3))
+    unittest.main()
