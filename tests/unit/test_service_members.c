@@ -18,22 +18,52 @@ static struct octo_service_metrics of(struct octo_service *service)
     return metrics;
 }
 
+struct newcomer {
+    char directory[128], key_file[128], address[32];
+    struct octo_shim_node both[2]; /* the first node, and this one */
+};
+
+static void newcomer_make(struct newcomer *newcomer, const struct nodes *nodes)
+{
+    snprintf(newcomer->directory, sizeof newcomer->directory, "%s/new", nodes->home);
+    snprintf(newcomer->key_file, sizeof newcomer->key_file, "%s/new.key", nodes->home);
+    snprintf(newcomer->address, sizeof newcomer->address, "127.0.0.1:%u", free_ports(1));
+    newcomer->both[0] = nodes->options[0].nodes[0];
+    newcomer->both[1] = (struct octo_shim_node){.address = newcomer->address};
+    cr_assert_eq(octo_shim_key(newcomer->key_file, newcomer->both[1].public_key, why, sizeof why),
+                 OCTO_ERR_OK);
+}
+
+static struct octo_service *newcomer_start(const struct newcomer *newcomer,
+                                           const struct nodes *nodes,
+                                           const struct octo_service_options *service)
+{
+    struct octo_shim_options options = nodes->options[0];
+
+    options.directory = newcomer->directory;
+    options.key_file = newcomer->key_file;
+    options.node_id = newcomer->both[1].id;
+    options.node_count = 2;
+    options.nodes = newcomer->both;
+    options.joins = true;
+    cr_assert_eq(octo_shim_format(&options, why, sizeof why), OCTO_ERR_OK, "%s", why);
+    return started(&options, service);
+}
+
 Test(service_members, a_node_takes_the_place_of_another)
 {
     static struct nodes nodes;
-    char directory[128], key_file[128], address[32];
+    struct newcomer newcomer;
 
     nodes_make(&nodes, 1);
     const char *first = nodes.options[0].directory;
     struct octo_service *one = started(&nodes.options[0], NULL);
-    snprintf(directory, sizeof directory, "%s/new", nodes.home);
-    snprintf(key_file, sizeof key_file, "%s/new.key", nodes.home);
-    snprintf(address, sizeof address, "127.0.0.1:%u", free_ports(1));
-    struct octo_shim_node both[] = {nodes.options[0].nodes[0], {.address = address}};
-    cr_assert_eq(octo_shim_add(first, &both[1], &both[1].id, why, sizeof why), OCTO_ERR_RANGE);
-    cr_assert_eq(octo_shim_key(key_file, both[1].public_key, why, sizeof why), OCTO_ERR_OK);
-    SOON(octo_shim_add(first, &both[1], &both[1].id, why, sizeof why) == OCTO_ERR_OK)
-    cr_assert_eq(both[1].id, 2);
+    newcomer_make(&newcomer, &nodes);
+    struct octo_shim_node *node = &newcomer.both[1];
+    const struct octo_shim_node keyless = {.address = node->address};
+    cr_assert_eq(octo_shim_add(first, &keyless, &node->id, why, sizeof why), OCTO_ERR_RANGE);
+    SOON(octo_shim_add(first, node, &node->id, why, sizeof why) == OCTO_ERR_OK)
+    cr_assert_eq(node->id, 2);
     SOON(of(one).learners == 1u << 2)
     cr_assert_eq(octo_shim_change(first, OCTO_MEMBERS_PROMOTE, 2, why, sizeof why),
                  OCTO_ERR_BEHIND);
@@ -41,14 +71,7 @@ Test(service_members, a_node_takes_the_place_of_another)
                  OCTO_ERR_LAST_VOTER);
     cr_assert_eq(octo_shim_change(first, OCTO_MEMBERS_SET, 1, why, sizeof why), OCTO_ERR_RANGE);
 
-    struct octo_shim_options options = nodes.options[0];
-    options.directory = directory;
-    options.key_file = key_file;
-    options.node_id = options.node_count = 2;
-    options.nodes = both;
-    options.joins = true;
-    cr_assert_eq(octo_shim_format(&options, why, sizeof why), OCTO_ERR_OK, "%s", why);
-    struct octo_service *two = started(&options, NULL);
+    struct octo_service *two = newcomer_start(&newcomer, &nodes, NULL);
     SOON(octo_shim_change(first, OCTO_MEMBERS_PROMOTE, 2, why, sizeof why) == OCTO_ERR_OK)
     SOON(of(one).match[1] > 0 && of(two).voters == (1u << 1 | 1u << 2))
     cr_assert_eq(octo_shim_change(first, OCTO_MEMBERS_REMOVE, 1, why, sizeof why), OCTO_ERR_OK,
@@ -56,6 +79,72 @@ Test(service_members, a_node_takes_the_place_of_another)
     SOON(of(two).role == OCTO_ROLE_LEADER && of(two).nodes_connected == 0)
     cr_assert_eq(of(one).elections[OCTO_CAUSE_NO_LEADER], 1);
     cr_assert_eq(of(two).elections[OCTO_CAUSE_TRANSFER], 1);
+    octo_service_free(one);
+    octo_service_free(two);
+    nodes_drop(&nodes);
+}
+
+static bool asker_tell(void *context, const struct octo_rpc_event *asked,
+                       struct octo_buffer *answer)
+{
+    (void)context;
+    octo_put_u32(answer->bytes, asked->node);
+    answer->size = 4;
+    return true;
+}
+
+static void offered(void *context, octo_shipment shipment, const struct octo_ship_offer *offer)
+{
+    (void)shipment;
+    *(_Atomic octo_node_id *)context = offer->node;
+}
+
+static void shipped(void *context, octo_shipment shipment, enum octo_ship_end end,
+                    const uint8_t *digest)
+{
+    (void)context, (void)shipment, (void)end, (void)digest;
+}
+
+/* Fourteen learners come and go; node 16 would have the slot of node 1. */
+Test(service_members, node_17_is_asked_and_shipped_to_by_that_number)
+{
+    static struct nodes nodes;
+    static _Atomic octo_node_id offering;
+    const struct octo_rpc_served handler = {1, asker_tell, NULL};
+    const struct octo_rpc_options rpc = {.handlers = &handler, .handler_count = 1};
+    const struct octo_ships_options ships = {.context = (void *)&offering, .offered = offered};
+    const struct octo_service_options tenants = {.rpc = &rpc, .ships = &ships};
+    struct newcomer newcomer;
+    uint8_t bytes[4] = {0};
+    struct octo_buffer answer = {.bytes = bytes, .capacity = sizeof bytes};
+    octo_shipment shipment;
+
+    nodes_make(&nodes, 1);
+    const char *first = nodes.options[0].directory;
+    struct octo_service *one = started(&nodes.options[0], &tenants);
+    newcomer_make(&newcomer, &nodes);
+    struct octo_shim_node *node = &newcomer.both[1];
+    for (;;) {
+        SOON(octo_shim_add(first, node, &node->id, why, sizeof why) == OCTO_ERR_OK)
+        if (node->id > OCTO_NODES_MAX)
+            break;
+        SOON(octo_shim_change(first, OCTO_MEMBERS_REMOVE, node->id, why, sizeof why) == OCTO_ERR_OK)
+    }
+    cr_assert_eq(node->id, 17);
+    struct octo_service *two = newcomer_start(&newcomer, &nodes, &tenants);
+    SOON(octo_service_reaches(one, 17) && octo_service_reaches(two, 1))
+    cr_assert(!octo_service_reaches(one, 2));
+    cr_assert_eq(octo_service_call_node(one, 17, 1, NULL, 0, 10000, &answer), OCTO_RPC_ANSWERED);
+    cr_assert_eq(octo_service_call_node(two, 1, 1, NULL, 0, 10000, &answer), OCTO_RPC_ANSWERED);
+    cr_assert_eq(octo_get_u32(bytes), 17);
+    struct octo_ship_source source = {.to = 2, .name = "cargo", .bytes = bytes, .size = 4};
+    cr_assert_eq(octo_service_ship(one, &source, shipped, NULL, &shipment), OCTO_ERR_RANGE);
+    source.to = 17;
+    cr_assert_eq(octo_service_ship(one, &source, shipped, NULL, &shipment), OCTO_ERR_OK);
+    SOON(offering == 1)
+    source.to = 1;
+    cr_assert_eq(octo_service_ship(two, &source, shipped, NULL, &shipment), OCTO_ERR_OK);
+    SOON(offering == 17 && of(one).members[1] == 17)
     octo_service_free(one);
     octo_service_free(two);
     nodes_drop(&nodes);
