@@ -263,8 +263,9 @@ static bool committed_add(struct octo_oracles *oracles, const struct oracle_step
     return !oracles->stopped;
 }
 
-static void leader_commits(struct octo_oracles *oracles, const struct oracle_step *step,
-                           octo_index commit)
+__attribute__((noinline)) static void leader_commits(struct octo_oracles *oracles,
+                                                     const struct oracle_step *step,
+                                                     octo_index commit)
 {
     if (commit <= oracles->committed_count)
         return;

@@ -4,6 +4,9 @@
  * topic be decoded anew: bytes that change before `resume` (a repair in place, a crash, the remains
  * of a batch that failed), a segment that went away while the log still rested on it, and another
  * snapshot to begin from, unless the log holds that one's last entry: then it begins there instead.
+ *
+ * Mostly the same has become durable in both topics. Then the main one is read, and the other one
+ * is compared with it and takes the same records.
  */
 #include "oracle/oracle_state.h"
 
@@ -16,7 +19,8 @@ bool oracle_image_init(struct octo_oracles *oracles, struct oracle_node *node)
                                oracles->config.index_max))
             return false;
     }
-    return true;
+    image->verified = oracle_verified_create(oracles->arena);
+    return image->verified != NULL;
 }
 
 /* ---- Changes ------------------------------------------------------------------------------- */
@@ -98,6 +102,12 @@ static bool log_outlives(const struct oracle_topic *topic, uint32_t gone)
     return log->last == log->base.index || oracle_slot(log, log->base.index + 1)->place >= kept;
 }
 
+/* Whether nothing has happened to the topic since it was decoded. */
+static bool topic_current(const struct oracle_topic *topic)
+{
+    return topic->dirty_count == 0 && topic->gone == 0;
+}
+
 /* Whether what is known of the topic is no ground for what it holds now. */
 static bool topic_stale(const struct oracle_topic *topic)
 {
@@ -115,11 +125,25 @@ static uint64_t topic_end(const struct oracle_topic *topic)
     return octo_max_u64(topic->resume, count > 0 ? topic->dirty[count - 1].high : 0);
 }
 
+/* Whether the two topics are to be read on in the same places. */
+static bool topics_abreast(const struct oracle_topic *a, const struct oracle_topic *b)
+{
+    if (a->resume != b->resume || a->dirty_count != b->dirty_count)
+        return false;
+    for (uint32_t i = 0; i < a->dirty_count; i++) {
+        if (a->dirty[i].low != b->dirty[i].low || a->dirty[i].high != b->dirty[i].high)
+            return false;
+    }
+    return true;
+}
+
+/* The main topic comes first, and leaves an echo for the other one if that is abreast of it. */
 static void topic_refresh(struct octo_oracles *oracles, struct oracle_node *node, uint32_t number,
                           bool anew, const struct octo_images *images)
 {
     struct oracle_topic *topic = &node->image.topics[number];
-    const struct oracle_reading reading = {
+    struct oracle_echo *echo = &oracles->scratch.echo;
+    struct oracle_reading reading = {
         .oracles = oracles,
         .images = images,
         .node = node,
@@ -131,8 +155,16 @@ static void topic_refresh(struct octo_oracles *oracles, struct oracle_node *node
 
     anew = anew || topic_stale(topic);
     topic->gone = 0;
-    if (!anew && topic->dirty_count > 0)
-        anew = !oracle_topic_more(&reading);
+    if (!anew && topic->dirty_count > 0) {
+        if (number == 0 && topics_abreast(topic, &node->image.topics[1])) {
+            echo->whole = true;
+            echo->count = 0;
+            reading.echo = echo;
+        }
+        anew = number == 1 && echo->whole ? !oracle_topic_echo(&reading, echo)
+                                          : !oracle_topic_more(&reading);
+        reading.echo = NULL;
+    }
     if (anew)
         oracle_topic_whole(&reading);
 }
@@ -149,8 +181,9 @@ static bool topic_rebase(struct oracle_topic *topic, const struct oracle_point *
     return true;
 }
 
-void oracle_image_refresh(struct octo_oracles *oracles, struct oracle_node *node,
-                          const struct octo_images *images)
+__attribute__((noinline)) static void image_decode(struct octo_oracles *oracles,
+                                                   struct oracle_node *node,
+                                                   const struct octo_images *images)
 {
     struct oracle_image *image = &node->image;
     const struct oracle_point before = image->snapshot.at;
@@ -162,10 +195,22 @@ void oracle_image_refresh(struct octo_oracles *oracles, struct oracle_node *node
         moved =
             image->snapshot.at.index != before.index || image->snapshot.at.chain != before.chain;
     }
+    oracles->scratch.echo.whole = false;
     for (uint32_t i = 0; i < ORACLE_TOPICS && !oracles->stopped; i++) {
         const bool anew = moved && !topic_rebase(&image->topics[i], &image->snapshot.at);
-        topic_refresh(oracles, node, i, anew, images);
+        if (anew || !topic_current(&image->topics[i]))
+            topic_refresh(oracles, node, i, anew, images);
     }
+}
+
+void oracle_image_refresh(struct octo_oracles *oracles, struct oracle_node *node,
+                          const struct octo_images *images)
+{
+    const struct oracle_image *image = &node->image;
+
+    if (image->snapshot_dirty || !topic_current(&image->topics[0]) ||
+        !topic_current(&image->topics[1]))
+        image_decode(oracles, node, images);
 }
 
 void oracle_image_ballot(struct octo_oracles *oracles, struct oracle_node *node,

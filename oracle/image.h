@@ -50,7 +50,8 @@ struct oracle_log {
 static inline struct oracle_slot *oracle_slot(const struct oracle_log *log, octo_index index)
 {
     octo_assert(index > log->base.index);
-    return oracle_table_at(&log->slots, index - 1);
+    struct oracle_slot *chunk = log->slots.chunks[(index - 1) / ORACLE_CHUNK_ITEMS];
+    return &chunk[(index - 1) % ORACLE_CHUNK_ITEMS];
 }
 
 /* oracle_log_chain and oracle_log_term: of an index from base to last. */
@@ -121,6 +122,30 @@ struct oracle_cut {
     octo_sequence sequence; /* once all are known: the lowest one from this cut on */
 };
 
+/* A verified record. */
+struct oracle_record {
+    uint8_t type;
+    octo_sequence sequence;
+    octo_index index;
+    octo_term term;
+    uint64_t chain;       /* as in the record */
+    uint64_t entry_chain; /* entry: of itself and all before it */
+    octo_term floor_term; /* marker */
+    octo_index floor_index;
+    uint64_t place;
+    uint64_t bytes; /* in the file, padding included */
+};
+
+#define ORACLE_ECHO_RECORDS 128u
+
+/* The records that were found in the dirty places of the main topic. As long as the other one has
+ * the same bytes wherever that was read, they are its records, too. */
+struct oracle_echo {
+    bool whole; /* it has, and all of them are here */
+    uint32_t count;
+    struct oracle_record records[ORACLE_ECHO_RECORDS];
+};
+
 /* Scratch for decoding; no part of what is known. */
 struct oracle_scratch {
     uint32_t *segments[ORACLE_TOPICS]; /* numbers of a node's files, rising */
@@ -132,6 +157,7 @@ struct oracle_scratch {
     uint8_t *window; /* bytes put together from several sectors */
     uint32_t window_bytes;
     struct oracle_topic merged;
+    struct oracle_echo echo;
 };
 
 /* ---- Votes and snapshots ------------------------------------------------------------------- */
@@ -159,6 +185,9 @@ struct oracle_snapshot {
 
 #define ORACLE_SNAPSHOTS_MAX 16u /* files that a node keeps at a time, far from reached */
 
+/* What came of verifying the newest records of a node: image_record.c. No part of what is known. */
+struct oracle_verified;
+
 /* All that a node's disk holds durably. */
 struct oracle_image {
     struct oracle_topic topics[ORACLE_TOPICS];
@@ -167,6 +196,7 @@ struct oracle_image {
     struct oracle_ballot ballot;
     bool ballot_dirty;
     octo_sequence decoded; /* what the main topic had accepted at the last full decode */
+    struct oracle_verified *verified;
 };
 
 /* What a start of the node would find: the log that both topics give together. */
@@ -229,7 +259,8 @@ struct oracle_reading {
     struct oracle_topic *into;
     uint32_t first;
     uint32_t count;
-    uint64_t end; /* oracle_topic_whole; UINT64_MAX if nobody knows */
+    uint64_t end;             /* oracle_topic_whole; UINT64_MAX if nobody knows */
+    struct oracle_echo *echo; /* oracle_topic_more of the main topic fills it; NULL: none */
 };
 
 /* oracle_topic_whole decodes all of it anew, up to `end`. oracle_topic_more decodes the dirty
@@ -238,42 +269,39 @@ struct oracle_reading {
 void oracle_topic_whole(const struct oracle_reading *reading);
 bool oracle_topic_more(const struct oracle_reading *reading);
 
+/* oracle_topic_echo is oracle_topic_more, by a whole echo of a topic that had the same `resume` and
+ * the same dirty places. */
+bool oracle_topic_echo(const struct oracle_reading *reading, const struct oracle_echo *echo);
+
 /* oracle_topic_segments lists the segments of a topic in the scratch. */
 void oracle_topic_segments(struct octo_oracles *oracles, octo_node_id node, uint32_t topic,
                            const struct octo_images *images);
 
 /* ---- image_record.c ------------------------------------------------------------------------ */
 
-/* A verified record; its command stays until the next one is read. */
-struct oracle_record {
-    uint8_t type;
-    octo_sequence sequence;
-    octo_index index;
-    octo_term term;
-    uint64_t chain; /* as in the record */
-    struct octo_entry entry;
-    octo_term floor_term; /* marker */
-    octo_index floor_index;
-    uint64_t bytes; /* in the file, padding included */
-};
-
 /* Reads a file of the durable image. */
 struct oracle_reader {
     struct octo_oracles *oracles;
     const struct octo_images *images;
+    struct oracle_verified *verified; /* the node's */
     octo_node_id node;
     struct octo_file file;
     uint64_t size;        /* of the file; 0 if it is not there */
-    uint64_t sector;      /* the one looked at last */
-    const uint8_t *bytes; /* of it; NULL at first */
+    uint64_t sector;      /* the one looked at last; UINT64_MAX at first */
+    const uint8_t *bytes; /* of it */
+    bool paired;          /* oracle_reader_pair: the twin would have given the same so far */
 };
 
 void oracle_reader_open(struct oracle_reader *reader, struct octo_oracles *oracles,
                         octo_node_id node, struct octo_file file, const struct octo_images *images);
 
+/* oracle_reader_pair: a reader of the main topic, just opened, compares all that it finds with the
+ * other topic's file of that number. */
+void oracle_reader_pair(struct oracle_reader *reader);
+
 /* oracle_reader_next: where something may stand from `at` on, after a look at a sector that was a
  * hole; `at` if that is not known. */
-uint64_t oracle_reader_next(const struct oracle_reader *reader, uint64_t at);
+uint64_t oracle_reader_next(struct oracle_reader *reader, uint64_t at);
 
 /* oracle_window_room: up to `want` bytes are read from now on without taking memory. */
 bool oracle_window_room(struct octo_oracles *oracles, uint64_t want);
@@ -281,6 +309,9 @@ bool oracle_window_room(struct octo_oracles *oracles, uint64_t want);
 /* oracle_reader_bytes: the bytes [at, at + length), zeros beyond the end; valid until the next
  * call. NULL if memory is full. */
 const uint8_t *oracle_reader_bytes(struct oracle_reader *reader, uint64_t at, uint64_t length);
+
+/* oracle_verified_create: of no record yet. NULL if the arena is full. */
+struct oracle_verified *oracle_verified_create(struct octo_arena *arena) OCTO_MUST_USE;
 
 /* oracle_record_read verifies the record at offset at; false if there is none. */
 bool oracle_record_read(struct oracle_reader *reader, uint64_t at, struct oracle_record *record);

@@ -1,4 +1,9 @@
-/* One record of the durable image, read as docs/formats.md says. Shares no code with the kernel. */
+/* One record of the durable image, read as docs/formats.md says. Shares no code with the kernel.
+ *
+ * A record is read many times: in both topics, and whenever one of them is decoded anew. Whether it
+ * is valid, and its chain, follow from its node, its place and its bytes; so the newest valid ones
+ * are kept, and one that has the very bytes of a kept one, at its place, is not hashed again. The
+ * bytes are always those that the image has now. */
 #include "oracle/oracle_state.h"
 
 #define SECTOR_BYTES     512u /* of octo_images */
@@ -7,30 +12,90 @@
 /* Far beyond any command of a simulation: keeps a damaged size from being believed. */
 #define COMMAND_BYTES_MAX (1u << 20)
 
+#define KEPT_SEQUENCES 512u /* of so many of the newest: an entry and a marker each */
+#define KEPT_COUNT     (2 * KEPT_SEQUENCES)
+#define KEPT_BYTES     248u /* longer records are few, and not kept */
+
+struct kept_record {
+    uint64_t entry_chain;
+    uint8_t bytes[KEPT_BYTES];
+};
+
+struct oracle_verified {
+    uint64_t places[KEPT_COUNT]; /* UINT64_MAX, which no record has: nothing is kept there */
+    struct kept_record records[KEPT_COUNT];
+};
+
 static const uint8_t zeros[SECTOR_BYTES];
+
+struct oracle_verified *oracle_verified_create(struct octo_arena *arena)
+{
+    struct oracle_verified *verified = octo_arena_alloc(arena, sizeof *verified);
+
+    if (verified != NULL)
+        memset(verified->places, 0xff, sizeof verified->places);
+    return verified;
+}
 
 void oracle_reader_open(struct oracle_reader *reader, struct octo_oracles *oracles,
                         octo_node_id node, struct octo_file file, const struct octo_images *images)
 {
-    *reader =
-        (struct oracle_reader){.oracles = oracles, .images = images, .node = node, .file = file};
+    *reader = (struct oracle_reader){
+        .oracles = oracles,
+        .images = images,
+        .verified = oracles->nodes[node].image.verified,
+        .node = node,
+        .file = file,
+        .sector = UINT64_MAX,
+    };
     if (!images->size(images->context, node, file, &reader->size))
         reader->size = 0;
 }
 
+/* ---- The twin ------------------------------------------------------------------------------ */
+
+static struct octo_file twin_file(const struct oracle_reader *reader)
+{
+    return oracle_topic_file(1, reader->file.number);
+}
+
+void oracle_reader_pair(struct oracle_reader *reader)
+{
+    const struct octo_images *images = reader->images;
+    uint64_t size;
+
+    octo_assert(reader->file.kind == OCTO_FILE_MAIN);
+    octo_assert(reader->sector == UINT64_MAX);
+    if (!images->size(images->context, reader->node, twin_file(reader), &size))
+        size = 0;
+    reader->paired = size == reader->size;
+}
+
+static bool twin_has(const struct oracle_reader *reader, uint64_t sector, const uint8_t *bytes)
+{
+    const uint8_t *twin =
+        reader->images->sector(reader->images->context, reader->node, twin_file(reader), sector);
+
+    return twin == NULL || bytes == NULL ? twin == bytes : memcmp(twin, bytes, SECTOR_BYTES) == 0;
+}
+
+/* ---- Bytes --------------------------------------------------------------------------------- */
+
 /* Where the bytes of a sector stand; beyond the end and in a hole the file counts as zeros. */
 static const uint8_t *sector_at(struct oracle_reader *reader, uint64_t sector)
 {
-    if (reader->bytes == NULL || reader->sector != sector) {
+    if (reader->sector != sector) {
         const uint8_t *bytes =
             reader->images->sector(reader->images->context, reader->node, reader->file, sector);
         reader->sector = sector;
         reader->bytes = bytes == NULL ? zeros : bytes;
+        if (reader->paired)
+            reader->paired = twin_has(reader, sector, bytes);
     }
     return reader->bytes;
 }
 
-uint64_t oracle_reader_next(const struct oracle_reader *reader, uint64_t at)
+uint64_t oracle_reader_next(struct oracle_reader *reader, uint64_t at)
 {
     const struct octo_images *images = reader->images;
 
@@ -38,6 +103,9 @@ uint64_t oracle_reader_next(const struct oracle_reader *reader, uint64_t at)
         return at;
     const uint64_t next =
         images->next(images->context, reader->node, reader->file, at / SECTOR_BYTES);
+    if (reader->paired)
+        reader->paired = images->next(images->context, reader->node, twin_file(reader),
+                                      at / SECTOR_BYTES) == next;
     return next > UINT64_MAX / SECTOR_BYTES ? UINT64_MAX : octo_max_u64(next * SECTOR_BYTES, at);
 }
 
@@ -69,6 +137,8 @@ const uint8_t *oracle_reader_bytes(struct oracle_reader *reader, uint64_t at, ui
     }
     return to;
 }
+
+/* ---- Records ------------------------------------------------------------------------------- */
 
 /* Bytes of log time before an entry's command. */
 static uint32_t time_bytes(uint8_t kind)
@@ -111,40 +181,11 @@ static bool header_valid(const uint8_t *at)
     return payload_valid(kind, size);
 }
 
-static void record_fill(struct oracle_record *record, const uint8_t *at, uint32_t size)
-{
-    const uint32_t before = time_bytes(at[6]);
-    const octo_index index = octo_get_u64(at + 24);
-    const octo_term term = octo_get_u64(at + 32);
-    const uint64_t chain = octo_get_u64(at + 40);
-
-    *record = (struct oracle_record){
-        .type = at[5],
-        .sequence = octo_get_u64(at + 16),
-        .index = index,
-        .term = term,
-        .chain = chain,
-        .floor_term = octo_get_u64(at + 48),
-        .floor_index = octo_get_u64(at + 56),
-        .bytes = octo_align_up(OCTO_RECORD_HEADER_BYTES + (uint64_t)size, 8),
-        .entry = {.index = index,
-                  .term = term,
-                  .chain = 0,
-                  .kind = (enum octo_entry_kind)at[6],
-                  .client = octo_get_u64(at + 48),
-                  .sequence = octo_get_u64(at + 56),
-                  .command = at + OCTO_RECORD_HEADER_BYTES + before,
-                  .size = size - before,
-                  .time = before > 0 ? octo_get_u64(at + OCTO_RECORD_HEADER_BYTES) : 0},
-    };
-}
-
-/* Whether the checksum of the record at offset `at`, whose bytes these are, matches. Both topics
- * hold the same bytes at the same offsets: both use the kind of the main one. */
-static bool checksum_valid(const struct oracle_reader *reader, uint64_t at, const uint8_t *bytes,
+/* Whether the checksum of the record at `place`, whose bytes these are, matches. Both topics hold
+ * the same bytes at the same offsets: both use the kind of the main one. */
+static bool checksum_valid(const struct oracle_reader *reader, uint64_t place, const uint8_t *bytes,
                            uint32_t size)
 {
-    const uint64_t place = octo_segment_place(reader->file.number, at);
     const uint64_t seed =
         octo_format_seed(reader->oracles->config.cluster_id,
                          reader->oracles->nodes[reader->node].name, OCTO_FILE_MAIN, place) ^
@@ -152,6 +193,96 @@ static bool checksum_valid(const struct oracle_reader *reader, uint64_t at, cons
     const size_t covered = OCTO_RECORD_HEADER_BYTES - 16 + (size_t)size;
 
     return octo_get_u64(bytes + 8) == oracle_hash(bytes + 16, covered, seed);
+}
+
+static struct octo_entry entry_of(const uint8_t *at, uint32_t size)
+{
+    const uint32_t before = time_bytes(at[6]);
+
+    return (struct octo_entry){
+        .index = octo_get_u64(at + 24),
+        .term = octo_get_u64(at + 32),
+        .kind = (enum octo_entry_kind)at[6],
+        .client = octo_get_u64(at + 48),
+        .sequence = octo_get_u64(at + 56),
+        .command = at + OCTO_RECORD_HEADER_BYTES + before,
+        .size = size - before,
+        .time = before > 0 ? octo_get_u64(at + OCTO_RECORD_HEADER_BYTES) : 0,
+    };
+}
+
+/* Whether the bytes, a header with its magic and all the payload that it names, are a valid record
+ * at `place`. */
+static bool record_verify(const struct oracle_reader *reader, uint64_t place, const uint8_t *bytes,
+                          uint64_t *entry_chain)
+{
+    const uint32_t size = octo_get_u32(bytes + 64);
+
+    if (!checksum_valid(reader, place, bytes, size) || !header_valid(bytes))
+        return false;
+    *entry_chain = 0;
+    if (bytes[5] != OCTO_RECORD_ENTRY)
+        return true;
+    const struct octo_entry entry = entry_of(bytes, size);
+    *entry_chain = oracle_chain(octo_get_u64(bytes + 40), &entry);
+    return entry.time <= OCTO_FORMAT_NUMBER_MAX;
+}
+
+static uint64_t length_of(const uint8_t *header)
+{
+    return OCTO_RECORD_HEADER_BYTES + (uint64_t)octo_get_u32(header + 64);
+}
+
+/* Where a record is kept, if it is. */
+static size_t kept_number(const uint8_t *header)
+{
+    return octo_get_u64(header + 16) % KEPT_SEQUENCES +
+           (header[5] == OCTO_RECORD_MARKER ? KEPT_SEQUENCES : 0);
+}
+
+/* record_verify; a valid one is kept. */
+__attribute__((noinline)) OCTO_FLAT static bool record_learn(const struct oracle_reader *reader,
+                                                             uint64_t place, const uint8_t *bytes,
+                                                             uint64_t *entry_chain)
+{
+    if (!record_verify(reader, place, bytes, entry_chain))
+        return false;
+    if (length_of(bytes) > KEPT_BYTES)
+        return true;
+    const size_t number = kept_number(bytes);
+    struct kept_record *kept = &reader->verified->records[number];
+    reader->verified->places[number] = place;
+    kept->entry_chain = *entry_chain;
+    memmove(kept->bytes, bytes, length_of(bytes)); /* not memcpy, as in oracle_reader_bytes */
+    return true;
+}
+
+/* record_verify, unless it has said yes to the same before. */
+static bool record_valid(const struct oracle_reader *reader, uint64_t place, const uint8_t *bytes,
+                         uint64_t *entry_chain)
+{
+    const size_t number = kept_number(bytes);
+    const struct kept_record *kept = &reader->verified->records[number];
+
+    if (reader->verified->places[number] != place || length_of(kept->bytes) != length_of(bytes))
+        return record_learn(reader, place, bytes, entry_chain);
+    *entry_chain = kept->entry_chain;
+    return memcmp(kept->bytes, bytes, length_of(bytes)) == 0 ||
+           record_learn(reader, place, bytes, entry_chain);
+}
+
+/* All bytes of a record that may go on in the next sector; NULL if its header is of none. */
+__attribute__((noinline)) static const uint8_t *record_gather(struct oracle_reader *reader,
+                                                              uint64_t at)
+{
+    const uint8_t *header = oracle_reader_bytes(reader, at, OCTO_RECORD_HEADER_BYTES);
+
+    if (header == NULL || !header_valid(header))
+        return NULL;
+    const uint32_t size = octo_get_u32(header + 64);
+    if (size > COMMAND_BYTES_MAX)
+        return NULL;
+    return oracle_reader_bytes(reader, at, OCTO_RECORD_HEADER_BYTES + (uint64_t)size);
 }
 
 bool oracle_record_read(struct oracle_reader *reader, uint64_t at, struct oracle_record *record)
@@ -163,17 +294,20 @@ bool oracle_record_read(struct oracle_reader *reader, uint64_t at, struct oracle
     const uint8_t *bytes = sector_at(reader, at / SECTOR_BYTES) + in;
     if (octo_get_u32(bytes) != OCTO_RECORD_MAGIC)
         return false;
-    if (in + OCTO_RECORD_HEADER_BYTES > SECTOR_BYTES)
-        bytes = oracle_reader_bytes(reader, at, OCTO_RECORD_HEADER_BYTES);
-    if (bytes == NULL || !header_valid(bytes))
+    if (in + OCTO_RECORD_HEADER_BYTES > SECTOR_BYTES || in + length_of(bytes) > SECTOR_BYTES)
+        bytes = record_gather(reader, at);
+    if (bytes == NULL)
         return false;
-    const uint32_t size = octo_get_u32(bytes + 64);
-    if (size > COMMAND_BYTES_MAX)
+    record->place = octo_segment_place(reader->file.number, at);
+    if (!record_valid(reader, record->place, bytes, &record->entry_chain))
         return false;
-    if (in + OCTO_RECORD_HEADER_BYTES + size > SECTOR_BYTES)
-        bytes = oracle_reader_bytes(reader, at, OCTO_RECORD_HEADER_BYTES + (uint64_t)size);
-    if (bytes == NULL || !checksum_valid(reader, at, bytes, size))
-        return false;
-    record_fill(record, bytes, size);
-    return record->entry.time <= OCTO_FORMAT_NUMBER_MAX;
+    record->type = bytes[5];
+    record->sequence = octo_get_u64(bytes + 16);
+    record->index = octo_get_u64(bytes + 24);
+    record->term = octo_get_u64(bytes + 32);
+    record->chain = octo_get_u64(bytes + 40);
+    record->floor_term = octo_get_u64(bytes + 48);
+    record->floor_index = octo_get_u64(bytes + 56);
+    record->bytes = octo_align_up(length_of(bytes), 8);
+    return true;
 }

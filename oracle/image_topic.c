@@ -70,7 +70,7 @@ static void entry_found(struct scan *scan, const struct oracle_record *record, u
     topic->marked = octo_min_u64(topic->marked, index - 1);
     *oracle_slot(log, index) = (struct oracle_slot){
         .term = record->term,
-        .chain = oracle_chain(record->chain, &record->entry),
+        .chain = record->entry_chain,
         .sequence = record->sequence,
         .place = place & PLACE_MAX,
     };
@@ -148,8 +148,12 @@ static bool record_void(struct scan *scan, octo_sequence sequence, uint64_t plac
     return scan->cut < scratch->cut_count && sequence > scratch->cuts[scan->cut].sequence;
 }
 
-static void record_found(struct scan *scan, const struct oracle_record *record, uint64_t place)
+static void record_found(struct scan *scan, const struct oracle_record *record)
 {
+    const uint64_t place = record->place;
+
+    scan->topic->places = octo_mix(scan->topic->places ^ place);
+    scan->topic->resume = place + record->bytes;
     if (record_void(scan, record->sequence, place))
         return;
     if (record->type == OCTO_RECORD_ENTRY)
@@ -199,8 +203,7 @@ static uint32_t segment_next(const struct oracle_reading *reading, uint32_t numb
 }
 
 /* Where the next batch may begin, behind a place without a record. */
-static uint64_t batch_next(const struct scan *scan, const struct oracle_reader *readers,
-                           uint64_t at)
+static uint64_t batch_next(const struct scan *scan, struct oracle_reader *readers, uint64_t at)
 {
     const uint64_t sector = scan->oracles->config.sector_bytes;
     const uint64_t from = octo_align_up(at + 1, sector);
@@ -217,6 +220,7 @@ OCTO_FLAT static void segment_scan(struct scan *scan, uint32_t number, uint64_t 
 {
     const struct oracle_reading *reading = scan->reading;
     const uint64_t sector = scan->oracles->config.sector_bytes;
+    struct oracle_echo *echo = reading->echo != NULL && reading->echo->whole ? reading->echo : NULL;
     struct oracle_reader readers[ORACLE_TOPICS];
     uint64_t size = 0;
 
@@ -225,21 +229,25 @@ OCTO_FLAT static void segment_scan(struct scan *scan, uint32_t number, uint64_t 
                            oracle_topic_file(reading->first + i, number), reading->images);
         size = octo_max_u64(size, readers[i].size);
     }
+    if (echo != NULL)
+        oracle_reader_pair(&readers[0]);
     while (at < size && (at < end || (at & (sector - 1)) != 0) && !scan->oracles->stopped) {
-        struct oracle_record record;
-        bool found = oracle_record_read(&readers[0], at, &record);
-        if (!found && reading->count > 1)
-            found = oracle_record_read(&readers[1], at, &record);
-        if (!found) {
+        struct oracle_record alone;
+        struct oracle_record *record = echo != NULL ? &echo->records[echo->count] : &alone;
+        if (!oracle_record_read(&readers[0], at, record) &&
+            (reading->count == 1 || !oracle_record_read(&readers[1], at, record))) {
             at = batch_next(scan, readers, at);
             continue;
         }
-        const uint64_t place = octo_segment_place(number, at);
-        record_found(scan, &record, place);
-        at += record.bytes;
-        scan->topic->places = octo_mix(scan->topic->places ^ place);
-        scan->topic->resume = place + record.bytes;
+        record_found(scan, record);
+        at += record->bytes;
+        if (echo != NULL && ++echo->count == ORACLE_ECHO_RECORDS) {
+            echo->whole = false;
+            echo = NULL;
+        }
     }
+    if (echo != NULL && !readers[0].paired)
+        echo->whole = false;
 }
 
 static void marked_advance(struct oracle_topic *topic)
@@ -261,6 +269,8 @@ static void places_scan(struct scan *scan, uint64_t from, uint64_t to)
     if (first == last) { /* nearly always */
         segment_scan(scan, first, from & UINT32_MAX, ((to - 1) & UINT32_MAX) + 1);
     } else {
+        if (reading->echo != NULL)
+            reading->echo->whole = false; /* the twin may have other segments in between */
         for (uint32_t i = 0; i < reading->count; i++)
             oracle_topic_segments(scan->oracles, reading->node->id, reading->first + i,
                                   reading->images);
@@ -333,5 +343,19 @@ bool oracle_topic_more(const struct oracle_reading *reading)
         const uint64_t segment = span->low >> 32 << 32;
         places_scan(&scan, octo_max_u64(segment, topic->resume), span->high);
     }
+    return !scan.contradicted;
+}
+
+OCTO_FLAT bool oracle_topic_echo(const struct oracle_reading *reading,
+                                 const struct oracle_echo *echo)
+{
+    struct scan scan = scan_of(reading);
+
+    octo_assert(echo->whole);
+    scan.topic->dirty_count = 0;
+    scan.oracles->scratch.cut_count = 0;
+    for (uint32_t i = 0; i < echo->count && !scan.oracles->stopped; i++)
+        record_found(&scan, &echo->records[i]);
+    marked_advance(scan.topic);
     return !scan.contradicted;
 }

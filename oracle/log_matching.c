@@ -129,14 +129,13 @@ static octo_index log_replaced(struct octo_oracles *oracles, const struct oracle
     return base->index + 1;
 }
 
-octo_index oracle_log_base(struct octo_oracles *oracles, const struct oracle_step *step, bool ready)
+__attribute__((noinline)) static octo_index base_moved(struct octo_oracles *oracles,
+                                                       const struct oracle_step *step, bool ready)
 {
     struct oracle_node *node = step->node;
     const struct octo_node_view *view = &step->view;
     const struct oracle_point base = {view->base, view->base_term, view->base_chain};
 
-    if (!ready && base.index == node->log.base.index && base.chain == node->log.base.chain)
-        return 0;
     if (!ready && base.index < node->log.base.index) {
         oracle_break(oracles, OCTO_PROPERTY_LOG_MATCHING,
                      "n%u's log begins after index %" PRIu64 ", having begun after %" PRIu64,
@@ -153,6 +152,15 @@ octo_index oracle_log_base(struct octo_oracles *oracles, const struct oracle_ste
     else
         from = log_replaced(oracles, step, &base);
     return from;
+}
+
+octo_index oracle_log_base(struct octo_oracles *oracles, const struct oracle_step *step, bool ready)
+{
+    const struct oracle_point *base = &step->node->log.base;
+
+    if (!ready && step->view.base == base->index && step->view.base_chain == base->chain)
+        return 0;
+    return base_moved(oracles, step, ready);
 }
 
 /* ---- Entries ------------------------------------------------------------------------------- */

@@ -59,10 +59,12 @@ static octo_time_ns majority_high(const struct octo_oracles *oracles,
     for (octo_node_id id = 1; id <= oracles->config.node_count; id++)
         high[id] = high_now(oracles, &oracles->nodes[id], step->seen->time);
     for (octo_node_id id = 1; id <= oracles->config.node_count; id++) {
+        if (high[id] <= highest)
+            continue;
         uint32_t reached = 0;
         for (octo_node_id other = 1; other <= oracles->config.node_count; other++)
             reached |= high[other] >= high[id] ? 1u << other : 0;
-        if (high[id] > highest && oracle_majority(members, reached))
+        if (oracle_majority(members, reached))
             highest = high[id];
     }
     return highest;

@@ -320,7 +320,7 @@ static inline bool oracle_judges(const struct octo_oracles *oracles, enum octo_p
 /* oracle_break is octo_oracles_break at the present event; oracle_undecided says that a check could
  * not be finished. */
 void oracle_break(struct octo_oracles *oracles, enum octo_property property, const char *format,
-                  ...) __attribute__((format(printf, 3, 4)));
+                  ...) __attribute__((cold, format(printf, 3, 4)));
 void oracle_undecided(struct octo_oracles *oracles, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 

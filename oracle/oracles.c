@@ -291,7 +291,8 @@ static void reply_look(struct octo_oracles *oracles, const struct oracle_step *s
         oracle_replied(oracles, step, effect);
 }
 
-static void effects_look_closer(struct octo_oracles *oracles, const struct oracle_step *step)
+__attribute__((noinline)) static void effects_look_closer(struct octo_oracles *oracles,
+                                                          const struct oracle_step *step)
 {
     const struct octo_effects *effects = step->seen->effects;
 
@@ -335,8 +336,9 @@ static void promise_shorten(struct octo_oracles *oracles, struct oracle_node *no
 }
 
 /* All of the log is new; what was promised of it is not. */
-static void node_ready(struct octo_oracles *oracles, const struct oracle_step *step,
-                       const struct octo_trace *ready)
+__attribute__((noinline)) static void node_ready(struct octo_oracles *oracles,
+                                                 const struct oracle_step *step,
+                                                 const struct octo_trace *ready)
 {
     struct oracle_node *node = step->node;
 

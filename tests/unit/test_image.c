@@ -145,6 +145,70 @@ Test(image, both_topics_must_hold_it)
     close_image();
 }
 
+/* Both topics become durable in the same places, and one of them has something else there: a byte,
+ * or a sector that is a hole. The other one's records are known by then. */
+Test(image, a_topic_is_not_taken_for_its_twin)
+{
+    static const uint8_t kinds[2] = {OCTO_FILE_MAIN, OCTO_FILE_RECOVERY};
+
+    for (uint32_t row = 0; row < 2 * 6 * 2; row++) {
+        const uint32_t topic = row % 2;
+        const uint32_t harmed = row / 2 % 6; /* records before it */
+        const bool hole = row >= 2 * 6;
+        struct script script = {.last = 0};
+        struct rig_record records[6];
+        uint64_t sectors;
+        open_image();
+        memset(script.commands, 'c', sizeof script.commands); /* not what a hole reads as */
+        for (octo_index i = 1; i <= 6; i++)
+            records[i - 1] = script_entry(&script, i, 1, 200 - OCTO_RECORD_HEADER_BYTES);
+        const uint64_t first = write_batch(records, 6, &sectors);
+        now_durable(OCTO_FILE_MAIN, first, sectors);
+        now_durable(OCTO_FILE_RECOVERY, first, sectors);
+        struct rig_file *file = rig_file(disks, 2, kinds[topic]);
+        const uint32_t at = 200 * harmed + 199;
+        if (hole)
+            file->durable[at / RIG_SECTOR] = false;
+        else
+            file->bytes[at] ^= 1;
+        refresh();
+        cr_assert_eq(node->image.topics[topic].log.last,
+                     hole ? at / RIG_SECTOR * RIG_SECTOR / 200 : harmed, "row %u", row);
+        cr_assert_eq(node->image.topics[topic ^ 1].log.last, 6, "row %u", row);
+        compare();
+        close_image();
+    }
+}
+
+Test(image, more_records_at_once_than_an_echo_holds)
+{
+    struct script script = {.last = 0};
+    struct rig_record records[ORACLE_ECHO_RECORDS + 2];
+
+    open_image();
+    for (uint32_t i = 0; i < ORACLE_ECHO_RECORDS + 2; i++)
+        records[i] = script_entry(&script, 1, i + 1, 0);
+    batch_durable(records, ORACLE_ECHO_RECORDS + 2);
+    refresh();
+    cr_assert(oracle_image_holds(oracles, node, 1, script.chains[1]));
+    close_image();
+}
+
+Test(image, a_known_record_is_none_in_another_place)
+{
+    struct script script = {.last = 0};
+
+    open_image();
+    const struct rig_record record = script_entry(&script, 1, 1, 10);
+    batch_durable(&record, 1);
+    refresh();
+    cr_assert_eq(oracle_image_log(node)->last, 1);
+    segment_gone(segment, segment + 1);
+    refresh();
+    cr_assert_eq(oracle_image_log(node)->last, 0);
+    close_image();
+}
+
 Test(image, a_record_over_several_sectors_comes_in_any_order)
 {
     static const uint8_t orders[6][3] = {{0, 1, 2}, {0, 2, 1}, {1, 0, 2},
