@@ -50,10 +50,13 @@ struct submission {
     const struct octo_disk_host *host;
     struct simdisk_pending *pending;
     uint64_t occurrence;
+    octo_time_ns usual_ns; /* its latency, if the host has said that nothing strikes it; else 0 */
 };
 
-static uint64_t ask(const struct submission *at, enum octo_disk_chance_kind kind)
+static inline uint64_t ask(const struct submission *at, enum octo_disk_chance_kind kind)
 {
+    if (at->usual_ns != 0 && kind != OCTO_CHANCE_NO_SPACE)
+        return kind == OCTO_CHANCE_LATENCY ? at->usual_ns : 0;
     return simdisk_ask(at->host, kind, at->op->file, at->op->kind, at->occurrence);
 }
 
@@ -63,7 +66,8 @@ void simdisk_struck(struct octo_simdisk *disk, enum octo_disk_chance_kind kind)
 }
 
 /* The counter of a name; a slot for a new page of them is reserved. */
-static struct simdisk_counter *counter_find(struct octo_simdisk *disk, simdisk_name name)
+__attribute__((noinline)) static struct simdisk_counter *counter_find(struct octo_simdisk *disk,
+                                                                      simdisk_name name)
 {
     struct simdisk_counter_page *page = NULL;
     for (uint32_t slot = disk->counters; slot != SIMDISK_SLOT_NONE; slot = page->next) {
@@ -112,6 +116,9 @@ void simdisk_counters_restart(struct octo_simdisk *disk)
 static struct simdisk_pending *pending_take(struct octo_simdisk *disk,
                                             const struct octo_disk_op *op, uint32_t *slot)
 {
+    /* Copied: gcc 12 clears a struct of this size by `rep stos`, which is slow to start. */
+    static const struct simdisk_pending fresh = {.file = SIMDISK_FILE_NONE, .result = OCTO_ERR_OK};
+
     *slot = disk->pending_free;
     if (*slot != disk->pending_max)
         disk->pending_free = disk->pending[*slot].next_free;
@@ -119,13 +126,14 @@ static struct simdisk_pending *pending_take(struct octo_simdisk *disk,
         *slot = disk->pending_used++;
     octo_assert(*slot < disk->pending_max);
     struct simdisk_pending *pending = &disk->pending[*slot];
-    *pending = (struct simdisk_pending){
-        .id = op->id, .kind = op->kind, .file = SIMDISK_FILE_NONE, .result = OCTO_ERR_OK};
+    *pending = fresh;
+    pending->id = op->id;
+    pending->kind = op->kind;
     return pending;
 }
 
 /* The operation is over, with or without a completion: what it changed counts as completed. */
-static void pending_end(struct octo_simdisk *disk, uint32_t slot)
+static inline void pending_end(struct octo_simdisk *disk, uint32_t slot)
 {
     struct simdisk_pending *pending = &disk->pending[slot];
     if (pending->kind == OCTO_DISK_WRITE && pending->sector_count > 0)
@@ -161,26 +169,38 @@ void simdisk_pending_drop(struct octo_simdisk *disk)
 
 /* ---- Submit ---------------------------------------------------------------------------------- */
 
-/* What an operation of this kind may be struck by. */
+/* The error that an operation of this kind may be struck by. */
 static enum octo_disk_chance_kind chance_of(uint8_t op)
 {
-    switch ((enum octo_disk_kind)op) {
-    case OCTO_DISK_READ:
-    case OCTO_DISK_LIST:
-        return OCTO_CHANCE_READ_ERROR;
-    case OCTO_DISK_WRITE:
-    case OCTO_DISK_ALLOCATE:
-    case OCTO_DISK_CREATE:
-    case OCTO_DISK_UNLINK:
-    case OCTO_DISK_RENAME:
-        return OCTO_CHANCE_WRITE_ERROR;
-    case OCTO_DISK_SYNC:
-    case OCTO_DISK_DIR_SYNC:
-        return OCTO_CHANCE_SYNC_ERROR;
-    case OCTO_DISK_NONE:
-        break;
-    }
-    return OCTO_CHANCE_NONE;
+    static const uint8_t errors[SIMDISK_COUNTED] = {
+        [OCTO_DISK_READ] = OCTO_CHANCE_READ_ERROR,
+        [OCTO_DISK_LIST] = OCTO_CHANCE_READ_ERROR,
+        [OCTO_DISK_WRITE] = OCTO_CHANCE_WRITE_ERROR,
+        [OCTO_DISK_ALLOCATE] = OCTO_CHANCE_WRITE_ERROR,
+        [OCTO_DISK_CREATE] = OCTO_CHANCE_WRITE_ERROR,
+        [OCTO_DISK_UNLINK] = OCTO_CHANCE_WRITE_ERROR,
+        [OCTO_DISK_RENAME] = OCTO_CHANCE_WRITE_ERROR,
+        [OCTO_DISK_SYNC] = OCTO_CHANCE_SYNC_ERROR,
+        [OCTO_DISK_DIR_SYNC] = OCTO_CHANCE_SYNC_ERROR,
+    };
+
+    return (enum octo_disk_chance_kind)errors[op];
+}
+
+/* The latency of an operation that nothing strikes; 0 if the host has to be asked one by one. */
+static octo_time_ns ask_usual(octo_disk_usual *usual, void *context, const struct octo_disk_op *op,
+                              uint64_t occurrence)
+{
+    static const uint32_t besides[SIMDISK_COUNTED] = {
+        [OCTO_DISK_READ] = 1u << OCTO_CHANCE_SHORT_READ | 1u << OCTO_CHANCE_MISDIRECTED_READ,
+        [OCTO_DISK_WRITE] = 1u << OCTO_CHANCE_LOST_WRITE | 1u << OCTO_CHANCE_MISDIRECTED_WRITE,
+    };
+    const struct octo_disk_question latency = {
+        .kind = OCTO_CHANCE_LATENCY, .file = op->file, .op = op->kind, .occurrence = occurrence};
+
+    if (usual == NULL)
+        return 0;
+    return usual(context, &latency, 1u << chance_of(op->kind) | besides[op->kind]);
 }
 
 static uint32_t sectors_touched(uint64_t offset, uint32_t size)
@@ -368,8 +388,9 @@ static bool is_on_file(uint8_t kind)
            kind == OCTO_DISK_ALLOCATE;
 }
 
-octo_time_ns octo_simdisk_submit(struct octo_simdisk *disk, const struct octo_disk_op *op,
-                                 const struct octo_disk_host *host, uint32_t *slot)
+octo_time_ns octo_simdisk_submit_usual(struct octo_simdisk *disk, const struct octo_disk_op *op,
+                                       const struct octo_disk_host *host, octo_disk_usual *usual,
+                                       uint32_t *slot)
 {
     octo_assert(op->kind >= OCTO_DISK_READ);
     octo_assert(op->kind <= OCTO_DISK_LIST);
@@ -377,13 +398,15 @@ octo_time_ns octo_simdisk_submit(struct octo_simdisk *disk, const struct octo_di
     if (!room_for(disk, op, host))
         return 0;
     const simdisk_name name = simdisk_name_of(op->file);
-    struct simdisk_counter *counter = counter_of(disk, name);
+    const uint64_t occurrence = counter_of(disk, name)->counts[op->kind]++;
+    const octo_time_ns usual_ns = ask_usual(usual, host->context, op, occurrence);
     struct simdisk_pending *pending = pending_take(disk, op, slot);
     const struct submission at = {.disk = disk,
                                   .op = op,
                                   .host = host,
                                   .pending = pending,
-                                  .occurrence = counter->counts[op->kind]++};
+                                  .occurrence = occurrence,
+                                  .usual_ns = usual_ns};
     if (is_on_file(op->kind))
         pending->file = simdisk_lookup(disk, name);
     if (is_on_file(op->kind) && pending->file == SIMDISK_FILE_NONE) {
@@ -394,6 +417,12 @@ octo_time_ns octo_simdisk_submit(struct octo_simdisk *disk, const struct octo_di
         submit_kind(&at, ask(&at, chance_of(op->kind)));
     }
     return octo_max_u64(ask(&at, OCTO_CHANCE_LATENCY), 1);
+}
+
+octo_time_ns octo_simdisk_submit(struct octo_simdisk *disk, const struct octo_disk_op *op,
+                                 const struct octo_disk_host *host, uint32_t *slot)
+{
+    return octo_simdisk_submit_usual(disk, op, host, NULL, slot);
 }
 
 /* ---- Complete -------------------------------------------------------------------------------- */

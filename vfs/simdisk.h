@@ -81,8 +81,12 @@ struct simdisk_pool {
 };
 
 /* simdisk_pool_reserve makes sure that the next count slots can be taken; false if the arena is
- * full. */
-bool simdisk_pool_reserve(struct simdisk_pool *pool, uint32_t count) OCTO_MUST_USE;
+ * full. simdisk_pool_grow is its way to the arena. */
+bool simdisk_pool_grow(struct simdisk_pool *pool, uint32_t count) OCTO_MUST_USE;
+OCTO_MUST_USE static inline bool simdisk_pool_reserve(struct simdisk_pool *pool, uint32_t count)
+{
+    return pool->free_count + pool->fresh_count >= count || simdisk_pool_grow(pool, count);
+}
 
 /* simdisk_pool_take returns a slot, uncleared; it asserts that one was reserved. */
 uint32_t simdisk_pool_take(struct simdisk_pool *pool) OCTO_MUST_USE;
@@ -106,6 +110,7 @@ static inline void simdisk_slot_copy(void *to, const void *from)
 
 static inline void simdisk_slot_clear(void *to)
 {
+#pragma GCC unroll 8
     for (size_t at = 0; at < SIMDISK_SLOT_BYTES; at += SIMDISK_SLOT_UNIT)
         memset((uint8_t *)to + at, 0, SIMDISK_SLOT_UNIT);
 }
@@ -166,7 +171,8 @@ static inline struct simdisk_extent simdisk_hull(struct simdisk_extent a, struct
 }
 
 struct simdisk_file {
-    uint64_t size;         /* bytes, as reads see it */
+    /* 128 bytes in all: a file is found by a shift, and lies in two cache lines. */
+    alignas(64) uint64_t size; /* bytes, as reads see it */
     uint64_t durable_size; /* bytes; where the highest durable content ends, or the durable hull */
     uint32_t root;         /* slot: a leaf if height is 0, else a page */
     uint32_t height;
@@ -186,11 +192,34 @@ struct simdisk_file {
     struct simdisk_extent allocated_durable;
 };
 
-/* simdisk_tree_find returns a sector's entry, NULL if it was never written. simdisk_tree_get makes
- * it (zeroed: a clean hole) where there is none; simdisk_tree_slots bounds the slots that takes for
- * `sectors` neighbours. Entries stay where they are. */
-struct simdisk_sector *simdisk_tree_find(const struct simdisk_pool *pool,
-                                         const struct simdisk_file *file, uint32_t number);
+static inline struct simdisk_sector *simdisk_leaf_sector(const struct simdisk_pool *pool,
+                                                         uint32_t leaf, uint32_t number)
+{
+    struct simdisk_leaf *at = simdisk_slot(pool, leaf);
+    return &at->sectors[number % SIMDISK_LEAF_SECTORS];
+}
+
+/* simdisk_tree_find returns a sector's entry, NULL if it was never written; simdisk_tree_descend is
+ * the same without the shortcuts: for the leaf used last, and for a tree of one page. */
+struct simdisk_sector *simdisk_tree_descend(const struct simdisk_pool *pool,
+                                            const struct simdisk_file *file, uint32_t number);
+static inline struct simdisk_sector *simdisk_tree_find(const struct simdisk_pool *pool,
+                                                       const struct simdisk_file *file,
+                                                       uint32_t number)
+{
+    if (file->leaf != SIMDISK_SLOT_NONE && file->leaf_number == number / SIMDISK_LEAF_SECTORS)
+        return simdisk_leaf_sector(pool, file->leaf, number);
+    if (file->height != 1 || file->root == SIMDISK_SLOT_NONE ||
+        number / SIMDISK_LEAF_SECTORS >= SIMDISK_PAGE_CHILDREN)
+        return simdisk_tree_descend(pool, file, number);
+    const struct simdisk_page *page = simdisk_slot(pool, file->root);
+    const uint32_t leaf = page->children[number / SIMDISK_LEAF_SECTORS];
+    return leaf == SIMDISK_SLOT_NONE ? NULL : simdisk_leaf_sector(pool, leaf, number);
+}
+
+/* simdisk_tree_get makes a sector's entry (zeroed: a clean hole) where there is none;
+ * simdisk_tree_slots bounds the slots that takes for `sectors` neighbours. Entries stay where they
+ * are. */
 struct simdisk_sector *simdisk_tree_get(struct simdisk_pool *pool, struct simdisk_file *file,
                                         uint32_t number);
 uint32_t simdisk_tree_slots(uint32_t sectors);

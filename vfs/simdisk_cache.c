@@ -1,11 +1,15 @@
 /* The page cache of one file: writes, reads and syncs, sector by sector. */
 #include "vfs/simdisk.h"
 
+#if defined(__x86_64__)
+#include <immintrin.h>
+#endif
+
 /* ---- Lists of sectors ------------------------------------------------------------------------ */
 
 /* Sorted from the end: appends, the usual case, take one step. */
-static void list_insert(struct octo_simdisk *disk, uint32_t index, struct simdisk_list *list,
-                        uint32_t number, struct simdisk_sector *sector)
+static inline void list_insert(struct octo_simdisk *disk, uint32_t index, struct simdisk_list *list,
+                               uint32_t number, struct simdisk_sector *sector)
 {
     const struct simdisk_file *file = &disk->files[index];
     uint32_t previous = list->last;
@@ -34,8 +38,8 @@ static void list_insert(struct octo_simdisk *disk, uint32_t index, struct simdis
         list->last = number;
 }
 
-static void list_remove(struct octo_simdisk *disk, uint32_t index, struct simdisk_list *list,
-                        const struct simdisk_sector *sector)
+static inline void list_remove(struct octo_simdisk *disk, uint32_t index, struct simdisk_list *list,
+                               const struct simdisk_sector *sector)
 {
     const struct simdisk_file *file = &disk->files[index];
     if (sector->previous != SIMDISK_SECTOR_NONE)
@@ -80,8 +84,8 @@ static void durable_reaches(struct simdisk_file *file, uint32_t number)
     file->durable_size = octo_max_u64(file->durable_size, octo_min_u64(end, file->size));
 }
 
-static void drop_older(struct octo_simdisk *disk, uint32_t index, uint32_t number,
-                       struct simdisk_sector *sector)
+static inline void drop_older(struct octo_simdisk *disk, uint32_t index, uint32_t number,
+                              struct simdisk_sector *sector)
 {
     struct simdisk_file *file = &disk->files[index];
     if (sector->older == SIMDISK_SLOT_NONE && (sector->flags & SIMDISK_MIXED) == 0)
@@ -190,8 +194,9 @@ static void sector_open(struct octo_simdisk *disk, uint32_t index, uint32_t numb
     list_insert(disk, index, &file->dirty, number, sector);
 }
 
-void simdisk_cache_write(struct octo_simdisk *disk, uint32_t index, uint64_t offset,
-                         const uint8_t *data, uint32_t size, const struct octo_disk_host *host)
+__attribute__((noinline)) void simdisk_cache_write(struct octo_simdisk *disk, uint32_t index,
+                                                   uint64_t offset, const uint8_t *data,
+                                                   uint32_t size, const struct octo_disk_host *host)
 {
     struct simdisk_file *file = &disk->files[index];
     uint64_t at = offset;
@@ -258,18 +263,6 @@ bool simdisk_cache_has_space(const struct octo_simdisk *disk, uint32_t index, ui
 
 /* ---- Reads ----------------------------------------------------------------------------------- */
 
-/* The entry of sector `number`; sector is that of the one before it, or NULL. A leaf's entries
- * stand side by side. */
-static const struct simdisk_sector *sector_next(const struct octo_simdisk *disk,
-                                                const struct simdisk_file *file,
-                                                const struct simdisk_sector *sector,
-                                                uint32_t number)
-{
-    if (sector != NULL && number % SIMDISK_LEAF_SECTORS != 0)
-        return sector + 1;
-    return simdisk_tree_find(&disk->pool, file, number);
-}
-
 /* What a read finds in the sector; NULL if that is zeros. */
 static const uint8_t *sector_seen(const struct octo_simdisk *disk,
                                   const struct simdisk_sector *sector)
@@ -287,48 +280,94 @@ static void slot_fetch(const uint8_t *slot)
         __builtin_prefetch(slot + at);
 }
 
-static void sector_copy(uint8_t *to, const uint8_t *seen, uint32_t from, uint32_t piece)
+/* Copies bytes from `at` on that lie in one sector. */
+static void piece_read(const struct octo_simdisk *disk, const struct simdisk_file *file,
+                       uint64_t at, uint8_t *to, uint32_t size)
 {
-    if (piece < SIMDISK_SLOT_BYTES) {
-        if (seen == NULL)
-            memset(to, 0, piece);
-        else
-            memcpy(to, seen + from, piece);
-    } else if (seen == NULL) {
-        simdisk_slot_clear(to);
-    } else {
-        simdisk_slot_copy(to, seen);
+    const uint8_t *seen = sector_seen(
+        disk, simdisk_tree_find(&disk->pool, file, (uint32_t)(at / SIMDISK_SLOT_BYTES)));
+
+    if (seen == NULL)
+        memset(to, 0, size);
+    else
+        memcpy(to, seen + at % SIMDISK_SLOT_BYTES, size);
+}
+
+typedef void sector_copier(void *to, const void *from);
+
+/* Copies whole sectors of one leaf, whose entries stand side by side; NULL: there is no leaf. */
+static inline void leaf_copy(const struct octo_simdisk *disk, const struct simdisk_sector *sector,
+                             uint8_t *to, uint32_t count, sector_copier *copy)
+{
+    static const alignas(SIMDISK_SLOT_UNIT) uint8_t hole[SIMDISK_SLOT_BYTES];
+
+    if (sector == NULL) {
+        for (uint32_t i = 0; i < count; i++)
+            copy(to + (size_t)i * SIMDISK_SLOT_BYTES, hole);
+        return;
     }
+    for (const struct simdisk_sector *last = sector + count - 1; sector <= last; sector++) {
+        if (sector < last)
+            slot_fetch(simdisk_slot(&disk->pool, sector[1].cache));
+        copy(to,
+             sector->cache == SIMDISK_SLOT_NONE ? hole : simdisk_slot(&disk->pool, sector->cache));
+        to += SIMDISK_SLOT_BYTES;
+    }
+}
+
+#if defined(__x86_64__)
+__attribute__((target("avx2"))) static inline void slot_copy_avx2(void *to, const void *from)
+{
+#pragma GCC unroll 16
+    for (size_t i = 0; i < SIMDISK_SLOT_BYTES / sizeof(__m256i); i++)
+        _mm256_storeu_si256((__m256i_u *)to + i, _mm256_loadu_si256((const __m256i_u *)from + i));
+}
+
+__attribute__((target("avx2"))) OCTO_FLAT static void leaf_copy_avx2(
+    const struct octo_simdisk *disk, const struct simdisk_sector *sector, uint8_t *to,
+    uint32_t count)
+{
+    leaf_copy(disk, sector, to, count, slot_copy_avx2);
+}
+#endif
+
+/* leaf_copy, as wide as the processor goes: every boot reads all of both topics. */
+static void leaf_read(const struct octo_simdisk *disk, const struct simdisk_sector *sector,
+                      uint8_t *to, uint32_t count)
+{
+#if defined(__x86_64__)
+    if (__builtin_cpu_supports("avx2")) {
+        leaf_copy_avx2(disk, sector, to, count);
+        return;
+    }
+#endif
+    leaf_copy(disk, sector, to, count, simdisk_slot_copy);
 }
 
 uint32_t simdisk_cache_read(const struct octo_simdisk *disk, uint32_t index, uint64_t offset,
                             uint8_t *to, uint32_t size)
 {
     const struct simdisk_file *file = &disk->files[index];
-    if (offset >= file->size || size == 0)
+    if (offset >= file->size)
         return 0;
     const uint32_t total = (uint32_t)octo_min_u64(size, file->size - offset);
-    uint32_t number = (uint32_t)(offset / SIMDISK_SLOT_BYTES);
-    uint32_t from = (uint32_t)(offset % SIMDISK_SLOT_BYTES);
-    uint32_t left = total;
-    const struct simdisk_sector *sector = simdisk_tree_find(&disk->pool, file, number);
-    const uint8_t *seen = sector_seen(disk, sector);
-    for (;;) {
-        const uint32_t piece = (uint32_t)octo_min_u64(left, SIMDISK_SLOT_BYTES - from);
-        const uint8_t *now = seen;
-        left -= piece;
-        if (left > 0) {
-            sector = sector_next(disk, file, sector, ++number);
-            seen = sector_seen(disk, sector);
-            if (seen != NULL)
-                slot_fetch(seen);
+    for (uint32_t done = 0; done < total;) {
+        const uint64_t at = offset + done;
+        const uint32_t number = (uint32_t)(at / SIMDISK_SLOT_BYTES);
+        const uint32_t piece =
+            (uint32_t)octo_min_u64(total - done, SIMDISK_SLOT_BYTES - at % SIMDISK_SLOT_BYTES);
+        if (piece < SIMDISK_SLOT_BYTES) {
+            piece_read(disk, file, at, to + done, piece);
+            done += piece;
+            continue;
         }
-        sector_copy(to, now, from, piece);
-        if (left == 0)
-            return total;
-        to += piece;
-        from = 0;
+        const uint32_t count =
+            (uint32_t)octo_min_u64((total - done) / SIMDISK_SLOT_BYTES,
+                                   SIMDISK_LEAF_SECTORS - number % SIMDISK_LEAF_SECTORS);
+        leaf_read(disk, simdisk_tree_find(&disk->pool, file, number), to + done, count);
+        done += count * SIMDISK_SLOT_BYTES;
     }
+    return total;
 }
 
 bool simdisk_cache_hole(const struct octo_simdisk *disk, uint32_t index, uint64_t offset,

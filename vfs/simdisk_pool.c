@@ -39,7 +39,7 @@ static uint32_t take_fresh(struct simdisk_pool *pool)
     return slot;
 }
 
-bool simdisk_pool_reserve(struct simdisk_pool *pool, uint32_t count)
+bool simdisk_pool_grow(struct simdisk_pool *pool, uint32_t count)
 {
     while (pool->free_count + pool->fresh_count < count) {
         uint8_t *chunk =
@@ -95,19 +95,10 @@ static bool tree_reaches(uint32_t height, uint32_t leaf_number)
     return height >= SIMDISK_HEIGHT_MAX || leaf_number >> SIMDISK_PAGE_BITS * height == 0;
 }
 
-static struct simdisk_sector *sector_of(const struct simdisk_pool *pool, uint32_t leaf,
-                                        uint32_t number)
-{
-    struct simdisk_leaf *at = simdisk_slot(pool, leaf);
-    return &at->sectors[number % SIMDISK_LEAF_SECTORS];
-}
-
-struct simdisk_sector *simdisk_tree_find(const struct simdisk_pool *pool,
-                                         const struct simdisk_file *file, uint32_t number)
+struct simdisk_sector *simdisk_tree_descend(const struct simdisk_pool *pool,
+                                            const struct simdisk_file *file, uint32_t number)
 {
     const uint32_t leaf_number = number / SIMDISK_LEAF_SECTORS;
-    if (file->leaf != SIMDISK_SLOT_NONE && file->leaf_number == leaf_number)
-        return sector_of(pool, file->leaf, number);
     if (!tree_reaches(file->height, leaf_number))
         return NULL;
     uint32_t slot = file->root;
@@ -115,7 +106,7 @@ struct simdisk_sector *simdisk_tree_find(const struct simdisk_pool *pool,
         const struct simdisk_page *page = simdisk_slot(pool, slot);
         slot = page->children[child_number(leaf_number, level)];
     }
-    return slot == SIMDISK_SLOT_NONE ? NULL : sector_of(pool, slot, number);
+    return slot == SIMDISK_SLOT_NONE ? NULL : simdisk_leaf_sector(pool, slot, number);
 }
 
 static uint32_t take_cleared(struct simdisk_pool *pool)
@@ -157,7 +148,7 @@ struct simdisk_sector *simdisk_tree_get(struct simdisk_pool *pool, struct simdis
         file->leaf = *slot;
         file->leaf_number = leaf_number;
     }
-    return sector_of(pool, file->leaf, number);
+    return simdisk_leaf_sector(pool, file->leaf, number);
 }
 
 uint32_t simdisk_tree_slots(uint32_t sectors)

@@ -144,6 +144,19 @@ struct octo_simdisk *octo_simdisk_create(struct octo_arena *arena,
 octo_time_ns octo_simdisk_submit(struct octo_simdisk *disk, const struct octo_disk_op *op,
                                  const struct octo_disk_host *host, uint32_t *slot) OCTO_MUST_USE;
 
+/* A host may answer the questions of an operation at once, where nothing strikes it. `latency` is
+ * its LATENCY question, `kinds` (bits 1 << kind) are the others that it may have, but for NO_SPACE.
+ * Returns the latency if the answer to all of those is 0: then none is asked. Or 0, having done
+ * nothing: then they are asked one by one. */
+typedef uint64_t octo_disk_usual(void *context, const struct octo_disk_question *latency,
+                                 uint32_t kinds);
+
+/* octo_simdisk_submit_usual is octo_simdisk_submit that asks `usual` first, with the host's
+ * context; NULL: nobody. */
+octo_time_ns octo_simdisk_submit_usual(struct octo_simdisk *disk, const struct octo_disk_op *op,
+                                       const struct octo_disk_host *host, octo_disk_usual *usual,
+                                       uint32_t *slot) OCTO_MUST_USE;
+
 /* octo_simdisk_complete ends the operation in slot and fills event (kind, disk.*); the bytes of a
  * READ lie in `scratch` (scratch_bytes >= the operation's length), the caller's. event->now is left
  * alone. */

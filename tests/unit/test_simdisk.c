@@ -32,6 +32,36 @@ Test(simdisk, a_file_that_is_absent_is_not_found)
     rig_free(rig);
 }
 
+/* Nothing strikes the first write. */
+static uint64_t first_is_usual(void *context, const struct octo_disk_question *latency,
+                               uint32_t kinds)
+{
+    (void)context;
+    cr_assert_eq(latency->kind, OCTO_CHANCE_LATENCY);
+    cr_assert_eq(kinds, 1u << OCTO_CHANCE_WRITE_ERROR | 1u << OCTO_CHANCE_LOST_WRITE |
+                            1u << OCTO_CHANCE_MISDIRECTED_WRITE);
+    return latency->occurrence == 0 ? 77 : 0;
+}
+
+Test(simdisk, of_a_usual_operation_nothing_is_asked_but_for_space)
+{
+    struct rig *rig = rig_with_main();
+    const struct octo_disk_op op = {
+        .kind = OCTO_DISK_WRITE, .file = main_file, .length = 1, .data = (const uint8_t *)"a"};
+    uint32_t slot;
+
+    memset(rig->asked, 0, sizeof rig->asked);
+    rig->answers[OCTO_CHANCE_WRITE_ERROR] = 1;
+    cr_assert_eq(octo_simdisk_submit_usual(rig->disk, &op, &rig->host, first_is_usual, &slot), 77);
+    cr_assert_eq(rig_complete(rig, slot), OCTO_ERR_OK);
+    for (uint32_t kind = 0; kind < OCTO_CHANCE_COUNT; kind++)
+        cr_assert_eq(rig->asked[kind], kind == OCTO_CHANCE_NO_SPACE, "kind %u", kind);
+    cr_assert_eq(octo_simdisk_submit_usual(rig->disk, &op, &rig->host, first_is_usual, &slot),
+                 1000);
+    cr_assert_eq(rig_complete(rig, slot), OCTO_ERR_IO);
+    rig_free(rig);
+}
+
 Test(simdisk, a_sync_covers_the_writes_that_came_back_before_it_was_submitted)
 {
     struct rig *rig = rig_with_main();
