@@ -13,6 +13,8 @@
 #define COUNT_BITS 24u
 #define COUNT_MASK ((1ull << COUNT_BITS) - 1)
 
+#define RECENT_BITS 7u
+
 #define FINGERPRINT_SEED 0x452821e638d01377ull
 
 struct attempts_page {
@@ -21,10 +23,18 @@ struct attempts_page {
     uint64_t words[PAGE_WORDS]; /* tag << COUNT_BITS | count; 0 is free (counts begin at 1) */
 };
 
+/* A key that was asked of late, and its word. */
+struct attempts_recent {
+    uint64_t who; /* 0: a free place; a key has a purpose */
+    uint64_t identity[2];
+    uint64_t *word;
+};
+
 struct octo_attempts {
     struct octo_arena *arena;
     struct attempts_page **pages; /* by the lowest `depth` bits of the fingerprint */
     uint32_t depth;
+    struct attempts_recent recent[1u << RECENT_BITS]; /* forgotten when words move */
 };
 
 static struct attempts_page *page_create(struct octo_arena *arena, uint32_t depth)
@@ -42,8 +52,7 @@ struct octo_attempts *attempts_create(struct octo_arena *arena)
     struct octo_attempts *attempts = octo_arena_alloc(arena, sizeof *attempts);
     if (attempts == NULL)
         return NULL;
-    attempts->arena = arena;
-    attempts->depth = 0;
+    *attempts = (struct octo_attempts){.arena = arena};
     attempts->pages = octo_arena_alloc(arena, sizeof(struct attempts_page *));
     if (attempts->pages == NULL)
         return NULL;
@@ -73,11 +82,13 @@ static void directory_double(struct octo_attempts *attempts)
 }
 
 /* Moves half of a page's words, those with the next bit set, to a new one. */
-static void page_split(struct octo_attempts *attempts, struct attempts_page *page)
+__attribute__((noinline)) static void page_split(struct octo_attempts *attempts,
+                                                 struct attempts_page *page)
 {
     octo_assert(page->depth < DEPTH_MAX);
     if (page->depth == attempts->depth)
         directory_double(attempts);
+    memset(attempts->recent, 0, sizeof attempts->recent);
 
     uint64_t words[PAGE_WORDS];
     memcpy(words, page->words, sizeof words);
@@ -101,9 +112,9 @@ static void page_split(struct octo_attempts *attempts, struct attempts_page *pag
     }
 }
 
-uint32_t world_attempt(struct octo_world *world, const struct octo_key *key)
+/* The word of a key; a new one has the count 0, and must be counted at once. */
+static inline uint64_t *word_of(struct octo_attempts *attempts, const struct octo_key *key)
 {
-    struct octo_attempts *const attempts = world->attempts;
     struct octo_key plain = *key;
     plain.attempt = 0;
     const uint64_t tag = octo_key_hash(FINGERPRINT_SEED, &plain) >> COUNT_BITS;
@@ -111,17 +122,43 @@ uint32_t world_attempt(struct octo_world *world, const struct octo_key *key)
     for (;;) {
         struct attempts_page *page = attempts->pages[tag & ((1u << attempts->depth) - 1)];
         uint64_t *word = page_find(page, tag);
-        if (*word != 0) {
-            const uint32_t before = (uint32_t)(*word & COUNT_MASK);
-            if (before < COUNT_MASK)
-                *word += 1;
-            return before;
-        }
+        if (*word != 0)
+            return word;
         if (page->used < PAGE_FULL) {
-            *word = tag << COUNT_BITS | 1;
+            *word = tag << COUNT_BITS;
             page->used++;
-            return 0;
+            return word;
         }
         page_split(attempts, page);
     }
+}
+
+static uint32_t word_count(uint64_t *word)
+{
+    const uint32_t before = (uint32_t)(*word & COUNT_MASK);
+
+    if (before < COUNT_MASK)
+        *word += 1;
+    return before;
+}
+
+uint32_t world_attempt(struct octo_world *world, const struct octo_key *key)
+{
+    return word_count(word_of(world->attempts, key));
+}
+
+uint32_t world_attempt_often(struct octo_world *world, const struct octo_key *key)
+{
+    const uint64_t who = (uint64_t)key->purpose | (uint64_t)key->detail << 8 |
+                         (uint64_t)key->actor << 16 | (uint64_t)key->target << 24 |
+                         (uint64_t)key->incarnation << 32;
+    const uint64_t spread = (who + (key->identity[0] << 20)) * OCTO_SPLITMIX_STEP;
+    struct attempts_recent *recent = &world->attempts->recent[spread >> (64 - RECENT_BITS)];
+
+    if (recent->who != who || recent->identity[0] != key->identity[0] ||
+        recent->identity[1] != key->identity[1]) {
+        uint64_t *word = word_of(world->attempts, key);
+        *recent = (struct attempts_recent){who, {key->identity[0], key->identity[1]}, word};
+    }
+    return word_count(recent->word);
 }

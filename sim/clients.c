@@ -37,11 +37,24 @@ struct octo_buffer clients_command(const struct octo_world *world, uint32_t oper
     struct octo_buffer command = world->clients->command;
     if (asking_kept(world, operation, &command))
         return command;
+    struct client_command *const kept = &world->clients->commands[operation % CLIENT_COMMANDS];
+    if (kept->size != 0 && kept->random == random && kept->choice == choice) {
+        command.size = kept->size;
+        memmove(command.bytes, kept->bytes, kept->size); /* gcc 12: memcpy would be `rep movs` */
+        return command;
+    }
     struct octo_workload workload = world->drawing.workload;
     workload.calls = choice != usual_choice(random);
     command.size = 0;
     guard_machine(world)->sample(&workload, random, choice, &command);
     octo_assert(command.size <= command.capacity);
+    /* A user's machine is asked every time: it may not say the same, and that is to show. */
+    if (world->guard == NULL && command.size <= sizeof kept->bytes) {
+        kept->random = random;
+        kept->choice = choice;
+        kept->size = command.size;
+        memmove(kept->bytes, command.bytes, command.size);
+    }
     return command;
 }
 

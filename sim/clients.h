@@ -88,6 +88,15 @@ struct client_locks {
     uint32_t count;
 };
 
+/* A command of the built-in machine that was made of late: an operation needs it when it begins,
+ * whenever its request arrives, and when it is answered. */
+#define CLIENT_COMMANDS 64u
+struct client_command {
+    uint64_t random, choice;
+    uint32_t size; /* 0: none is kept */
+    uint8_t bytes[236];
+};
+
 struct octo_clients {
     struct client_locks locks;
     struct client *clients;
@@ -102,7 +111,8 @@ struct octo_clients {
     struct client_packets packets;
     struct octo_buffer command; /* scratch: the command that a request carries */
     struct octo_buffer answer;  /* scratch: what a node answers to a read */
-    struct asking *asking;      /* asking.c; NULL: the machine's sample makes commands */
+    struct client_command commands[CLIENT_COMMANDS]; /* by operation */
+    struct asking *asking; /* asking.c; NULL: the machine's sample makes commands */
 };
 
 /* The client's operation ends now. */

@@ -119,26 +119,55 @@ static inline uint64_t octo_fold(uint64_t a, uint64_t b)
 
 #define OCTO_SPLITMIX_STEP 0x9e3779b97f4a7c15ull
 
+/* What the hashes of keys have in common that differ in purpose and detail alone: several questions
+ * are asked about one message, or one disk operation. */
+struct octo_key_stem {
+    uint64_t who;
+    uint64_t identity;
+    uint64_t rest;
+};
+
+static inline struct octo_key_stem octo_stem_of(uint64_t seed, const struct octo_key *key)
+{
+    const uint64_t who =
+        (uint64_t)key->actor << 16 | (uint64_t)key->target << 24 | (uint64_t)key->incarnation << 32;
+    const uint64_t rest =
+        octo_fold(key->identity[1] ^ OCTO_FOLD_C, key->attempt ^ seed ^ OCTO_FOLD_D);
+    const struct octo_key_stem stem = {who ^ seed ^ OCTO_FOLD_A, key->identity[0] ^ OCTO_FOLD_B,
+                                       octo_mix(rest + OCTO_SPLITMIX_STEP)};
+    return stem;
+}
+
+/* octo_stem_hash is octo_key_hash of the stem's key with this purpose and detail. */
+static inline uint64_t octo_stem_hash(const struct octo_key_stem *stem, uint8_t purpose,
+                                      uint8_t detail)
+{
+    const uint64_t what = (uint64_t)purpose | (uint64_t)detail << 8;
+    return octo_mix(octo_fold(stem->who ^ what, stem->identity) ^ stem->rest);
+}
+
+/* octo_stem_seeded is octo_base_seeded, likewise. */
+static inline uint64_t octo_stem_seeded(const struct octo_key_stem *stem, uint8_t purpose,
+                                        uint8_t detail)
+{
+    const uint64_t s1 = octo_mix(octo_stem_hash(stem, purpose, detail) + 2 * OCTO_SPLITMIX_STEP);
+    const uint64_t product = s1 * 5;
+    return (product << 7 | product >> 57) * 9;
+}
+
 /* octo_key_hash stands for the key, its attempt included; different seeds give unrelated hashes. */
 static inline uint64_t octo_key_hash(uint64_t seed, const struct octo_key *key)
 {
-    const uint64_t who = (uint64_t)key->purpose | (uint64_t)key->detail << 8 |
-                         (uint64_t)key->actor << 16 | (uint64_t)key->target << 24 |
-                         (uint64_t)key->incarnation << 32;
-    const uint64_t left = octo_fold(who ^ seed ^ OCTO_FOLD_A, key->identity[0] ^ OCTO_FOLD_B);
-    const uint64_t right =
-        octo_fold(key->identity[1] ^ OCTO_FOLD_C, key->attempt ^ seed ^ OCTO_FOLD_D);
-    return octo_mix(left ^ octo_mix(right + OCTO_SPLITMIX_STEP));
+    const struct octo_key_stem stem = octo_stem_of(seed, key);
+    return octo_stem_hash(&stem, key->purpose, key->detail);
 }
 
 /* octo_base_seeded returns 64 bits for key: the first output of xoshiro256**, seeded by four
  * outputs of splitmix64. It is made of s[1] alone, so that the other three need not be computed. */
 static inline uint64_t octo_base_seeded(uint64_t seed, const struct octo_key *key)
 {
-    const uint64_t state = octo_key_hash(seed, key);
-    const uint64_t s1 = octo_mix(state + 2 * OCTO_SPLITMIX_STEP);
-    const uint64_t product = s1 * 5;
-    return (product << 7 | product >> 57) * 9;
+    const struct octo_key_stem stem = octo_stem_of(seed, key);
+    return octo_stem_seeded(&stem, key->purpose, key->detail);
 }
 
 /* octo_range maps 64 random bits to 0 .. bound - 1 (bound > 0) by multiplication (Lemire 2019). */

@@ -36,9 +36,15 @@ bool host_create(struct octo_world *world, octo_node_id id)
 
 /* ---- Clocks ---------------------------------------------------------------------------------- */
 
-/* What a clock that gains or loses ppm has gained in so much time: exact, and rounded down. */
+/* What a clock that gains or loses ppm has gained in so much time: exact, and rounded down. In two
+ * parts if the product is too large for one. */
 static octo_time_ns gained(octo_time_ns passed, int64_t ppm)
 {
+    int64_t product;
+    if (passed <= INT64_MAX && !__builtin_mul_overflow((int64_t)passed, ppm, &product)) {
+        const uint64_t sign = product < 0 ? UINT64_MAX : 0; /* ~(~x / n) is x / n, rounded down */
+        return ((uint64_t)product ^ sign) / PPM ^ sign;
+    }
     const int64_t whole = (int64_t)(passed / PPM) * ppm;
     const int64_t part = (int64_t)(passed % PPM) * ppm;
     const int64_t part_down = part >= 0 ? part / PPM : -((-part + PPM - 1) / PPM);
@@ -47,7 +53,7 @@ static octo_time_ns gained(octo_time_ns passed, int64_t ppm)
 
 /* A node's clock begins with an offset and gains or loses drift_ppm since the world began, so that
  * it never goes back while the drift stays. */
-octo_time_ns host_clock(const struct octo_world *world, octo_node_id id)
+static inline octo_time_ns clock_now(const struct octo_world *world, octo_node_id id)
 {
     const struct octo_host_node *const host = &world->hosts[id];
     octo_time_ns clock = CLOCK_START_NS + host->clock_offset_ns + world->now;
@@ -56,6 +62,11 @@ octo_time_ns host_clock(const struct octo_world *world, octo_node_id id)
     if (host->clock_away_ppm != 0)
         clock += gained(world->now - host->clock_away_since, host->clock_away_ppm);
     return clock;
+}
+
+octo_time_ns host_clock(const struct octo_world *world, octo_node_id id)
+{
+    return clock_now(world, id);
 }
 
 void host_clock_away(struct octo_world *world, octo_node_id id, int64_t ppm)
@@ -121,8 +132,8 @@ static uint64_t rate_divide(struct octo_host_node *host, uint64_t value, uint64_
 
 /* The virtual time at which the node's clock, which shows `clock` now, shows deadline: rounded up,
  * and at most a nanosecond or two off, which host_timer sees to. */
-static octo_time_ns clock_to_virtual(struct octo_world *world, octo_node_id id, octo_time_ns clock,
-                                     octo_time_ns deadline)
+static inline octo_time_ns clock_to_virtual(struct octo_world *world, octo_node_id id,
+                                            octo_time_ns clock, octo_time_ns deadline)
 {
     struct octo_host_node *const host = &world->hosts[id];
     if (deadline == OCTO_NEVER)
@@ -214,8 +225,8 @@ void host_timer(struct octo_world *world, const struct octo_item *item)
 
 /* ---- Steps ----------------------------------------------------------------------------------- */
 
-static const uint8_t *image_sector(void *context, octo_node_id node, struct octo_file file,
-                                   uint64_t sector)
+OCTO_FLAT static const uint8_t *image_sector(void *context, octo_node_id node,
+                                             struct octo_file file, uint64_t sector)
 {
     const struct octo_world *const world = context;
     return octo_simdisk_durable_sector(world->hosts[node].disk, file, sector);
@@ -286,7 +297,7 @@ void host_step(struct octo_world *world, octo_node_id id, struct octo_event *eve
 {
     struct octo_host_node *const host = &world->hosts[id];
     octo_assert(host->up);
-    event->now = host_clock(world, id);
+    event->now = clock_now(world, id);
     event->wall = host_wall(world, id, event->now);
     world->events++;
 
@@ -304,7 +315,8 @@ void host_step(struct octo_world *world, octo_node_id id, struct octo_event *eve
         host->release->check(host->node);
     if (world->over)
         return;
-    host_execute(world, id);
+    if (world->effects.count > 0)
+        host_execute(world, id);
     if (host->up)
         timer_arm(world, id, timer_due(world, id, event));
 }

@@ -15,22 +15,38 @@ static uint64_t file_word(struct octo_file file)
     return (uint64_t)file.kind << 32 | file.number;
 }
 
-static uint64_t answer_latency(struct octo_world *world, octo_node_id id, uint64_t bits,
-                               const struct octo_disk_question *question)
+/* Whether the operation stalls whose latency these bits draw. */
+static inline bool stalls(const struct octo_world *world, octo_node_id id, uint64_t bits)
+{
+    const uint32_t ppm = world->drawing.disk_stall_ppm;
+
+    return ppm > 0 && octo_strikes(octo_mix(bits), ppm) && !world_calm(world) &&
+           !schedule_disk_spared(world, id);
+}
+
+static inline uint64_t latency_of(const struct octo_world *world, octo_node_id id, uint64_t bits,
+                                  octo_time_ns stall_ns)
 {
     const struct octo_drawing *const drawing = &world->drawing;
-    uint64_t latency = drawing->disk_latency_ns + octo_range(bits, drawing->disk_jitter_ns + 1);
-    if (drawing->disk_stall_ppm > 0 && !world_calm(world) && !schedule_disk_spared(world, id)) {
-        const uint64_t more = octo_mix(bits);
-        if (octo_strikes(more, drawing->disk_stall_ppm)) {
-            latency += octo_range(octo_mix(more), drawing->disk_stall_ns + 1);
-            record_fault(world, OCTO_FAULT_DISK_STALL, id, 0, file_word(question->file));
-        }
-    }
+    uint64_t latency =
+        drawing->disk_latency_ns + octo_range(bits, drawing->disk_jitter_ns + 1) + stall_ns;
+
     if ((world->now < world->ledger.slow_until[id] && !world_healed(world)) ||
         steps_ail(world, id, OCTO_SIM_SLOW))
         latency *= SLOW_TIMES;
     return octo_max_u64(latency + stage_crawl(world, id, bits), 1);
+}
+
+static uint64_t answer_latency(struct octo_world *world, octo_node_id id, uint64_t bits,
+                               const struct octo_disk_question *question)
+{
+    octo_time_ns stall_ns = 0;
+
+    if (stalls(world, id, bits)) {
+        stall_ns = octo_range(octo_mix(octo_mix(bits)), world->drawing.disk_stall_ns + 1);
+        record_fault(world, OCTO_FAULT_DISK_STALL, id, 0, file_word(question->file));
+    }
+    return latency_of(world, id, bits, stall_ns);
 }
 
 /* One of `answers` errors. */
@@ -114,13 +130,10 @@ static uint64_t answer_entry(struct octo_world *world, octo_node_id id, uint64_t
     return 0;
 }
 
-/* The rate of a question that has one; 0 when all is quiet. */
-static uint32_t chance_ppm(const struct octo_world *world, enum octo_disk_chance_kind kind)
+/* The rate of a question that has one, unless all is quiet. */
+static inline uint32_t chance_ppm(const struct octo_drawing *drawing,
+                                  enum octo_disk_chance_kind kind)
 {
-    const struct octo_drawing *const drawing = &world->drawing;
-
-    if (world_calm(world))
-        return 0;
     switch (kind) {
     case OCTO_CHANCE_READ_ERROR:
         return drawing->disk_read_error_ppm;
@@ -149,11 +162,9 @@ static uint32_t chance_ppm(const struct octo_world *world, enum octo_disk_chance
 }
 
 /* Every operation fails, and nothing of it is left. */
-static bool dead(const struct octo_world *world, octo_node_id id, enum octo_disk_chance_kind kind)
+static bool dead(const struct octo_world *world, octo_node_id id)
 {
-    return (kind == OCTO_CHANCE_READ_ERROR || kind == OCTO_CHANCE_WRITE_ERROR ||
-            kind == OCTO_CHANCE_SYNC_ERROR) &&
-           (stage_strikes(world, id, OCTO_FAULT_DISK_DEAD) || steps_ail(world, id, OCTO_SIM_FAIL));
+    return stage_strikes(world, id, OCTO_FAULT_DISK_DEAD) || steps_ail(world, id, OCTO_SIM_FAIL);
 }
 
 static struct octo_key question_key(const struct octo_world *world, octo_node_id id,
@@ -188,10 +199,13 @@ static uint64_t answer_struck(struct octo_world *world, octo_node_id id, uint64_
 static uint64_t answer_rate(struct octo_world *world, octo_node_id id,
                             const struct octo_disk_question *question)
 {
-    if (dead(world, id, question->kind))
+    const enum octo_disk_chance_kind kind = question->kind;
+    if ((kind == OCTO_CHANCE_READ_ERROR || kind == OCTO_CHANCE_WRITE_ERROR ||
+         kind == OCTO_CHANCE_SYNC_ERROR) &&
+        dead(world, id))
         return 1;
-    const uint32_t ppm = chance_ppm(world, question->kind);
-    if (ppm == 0 || schedule_disk_spared(world, id))
+    const uint32_t ppm = chance_ppm(&world->drawing, kind);
+    if (ppm == 0 || world_calm(world) || schedule_disk_spared(world, id))
         return 0; /* before a key is made */
     const struct octo_key key = question_key(world, id, question);
     uint64_t bits;
@@ -230,6 +244,37 @@ static uint64_t disk_ask(void *context, const struct octo_disk_question *questio
     return disk_answer(host->world, host->id, question);
 }
 
+/* Whether the seed has any of these kinds strike the operation. */
+static inline bool any_strikes(const struct octo_drawing *drawing, const struct octo_key_stem *stem,
+                               uint32_t kinds)
+{
+#pragma GCC unroll 16
+    for (uint8_t kind = 0; kind < OCTO_CHANCE_COUNT; kind++) {
+        const uint32_t ppm = chance_ppm(drawing, (enum octo_disk_chance_kind)kind);
+        if ((kinds >> kind & 1) != 0 && ppm != 0 &&
+            octo_strikes(octo_stem_seeded(stem, OCTO_DECIDE_DISK, kind), ppm))
+            return true;
+    }
+    return false;
+}
+
+/* The answers of disk_ask, where the seed decides and no fault is to be recorded. */
+static inline uint64_t disk_usual(void *context, const struct octo_disk_question *latency,
+                                  uint32_t kinds)
+{
+    const struct host_context *const host = context;
+    const struct octo_world *const world = host->world;
+
+    if (!world_seeded(world) || dead(world, host->id))
+        return 0;
+    const struct octo_key key = question_key(world, host->id, latency);
+    const struct octo_key_stem stem = octo_stem_of(world->options.seed, &key);
+    if (!world_calm(world) && any_strikes(&world->drawing, &stem, kinds))
+        return 0;
+    const uint64_t bits = octo_stem_seeded(&stem, OCTO_DECIDE_DISK, OCTO_CHANCE_LATENCY);
+    return stalls(world, host->id, bits) ? 0 : latency_of(world, host->id, bits, 0);
+}
+
 static void disk_durable(void *context, struct octo_file file, uint64_t offset, uint64_t length)
 {
     const struct host_context *const host = context;
@@ -254,7 +299,8 @@ static void disk_submit(struct octo_world *world, octo_node_id id, const struct 
     struct host_context context = {.world = world, .id = id};
     const struct octo_disk_host disk_host = host_disk_host(&context);
     uint32_t slot = 0;
-    const octo_time_ns delay = octo_simdisk_submit(host->disk, op, &disk_host, &slot);
+    const octo_time_ns delay =
+        octo_simdisk_submit_usual(host->disk, op, &disk_host, disk_usual, &slot);
     world_share(world, share);
     if (delay == 0) {
         octo_oracles_break(world->oracles, OCTO_PROPERTY_BOUNDED, world->events,
@@ -281,7 +327,7 @@ static bool crash_at_io(struct octo_world *world, octo_node_id id, const struct 
         .incarnation = world->hosts[id].incarnation,
         .identity = {file_word(op->file), 0},
     };
-    key.attempt = world_attempt(world, &key);
+    key.attempt = world_attempt_often(world, &key);
     /* A vote is written a few times in a life, and each time by a rule of its own (V1). */
     const uint32_t times = op->file.kind == OCTO_FILE_VOTE ? CRASH_AT_VOTE_TIMES : 1;
     uint64_t bits;
@@ -351,7 +397,7 @@ uint64_t host_lies(const struct octo_host_node *host)
 }
 
 /* What its disk held wrongly when the node began to start, and holds wrongly still. */
-static void repairs_judge(struct octo_world *world, octo_node_id id)
+__attribute__((noinline)) static void repairs_judge(struct octo_world *world, octo_node_id id)
 {
     const struct octo_host_node *const host = &world->hosts[id];
     const struct octo_images images = host_images(world);

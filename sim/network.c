@@ -176,11 +176,17 @@ const struct octo_sim_link *network_link(const struct octo_world *world, const s
     return &world->options.tuning.links[from < to ? from : to][from < to ? to : from];
 }
 
-octo_time_ns network_latency(struct octo_world *world, const struct octo_key *key)
+static octo_time_ns latency_of(const struct octo_world *world, const struct octo_key *key,
+                               uint64_t bits)
 {
     const struct octo_drawing *const drawing = &world->drawing;
     return drawing->latency_base_ns + network_link(world, key)->latency_ns +
-           octo_range(world_decide(world, key), drawing->latency_jitter_ns + 1);
+           octo_range(bits, drawing->latency_jitter_ns + 1);
+}
+
+octo_time_ns network_latency(struct octo_world *world, const struct octo_key *key)
+{
+    return latency_of(world, key, world_decide(world, key));
 }
 
 bool network_strikes(struct octo_world *world, struct octo_key *key, enum octo_decision purpose,
@@ -254,6 +260,23 @@ octo_time_ns network_late(struct octo_world *world, struct octo_key *key, uint32
     return wait + delay;
 }
 
+/* The slot of a copy that is about to go on its way; SLOT_NONE: it is lost. */
+static inline uint32_t stow(struct octo_world *world, enum octo_lane lane,
+                            const struct octo_key *key, const uint8_t *bytes, uint32_t size)
+{
+    const uint32_t number = slot_take(world->network, bytes, size);
+    if (number == SLOT_NONE) {
+        record_fault(world, OCTO_FAULT_MESSAGE_LOST, key->actor, key->target, size);
+        return SLOT_NONE;
+    }
+    struct network_slot *const slot = slot_at(world->network, number);
+    slot->from = key->actor;
+    slot->to = key->target;
+    slot->lane = (uint8_t)lane;
+    slot->name = world->network->sending;
+    return number;
+}
+
 /* One copy goes on its way. */
 static void launch(struct octo_world *world, enum octo_lane lane, struct octo_key *key,
                    const uint8_t *bytes, uint32_t size)
@@ -261,22 +284,49 @@ static void launch(struct octo_world *world, enum octo_lane lane, struct octo_ke
     uint64_t bits = 0;
     const struct octo_drawing *const drawing = &world->drawing;
     const octo_time_ns late = network_late(world, key, size);
-    const uint32_t number = slot_take(world->network, bytes, size);
-    if (number == SLOT_NONE) {
-        record_fault(world, OCTO_FAULT_MESSAGE_LOST, key->actor, key->target, size);
+    const uint32_t number = stow(world, lane, key, bytes, size);
+    if (number == SLOT_NONE)
         return;
-    }
-    struct network_slot *const slot = slot_at(world->network, number);
-    slot->from = key->actor;
-    slot->to = key->target;
-    slot->lane = (uint8_t)lane;
-    slot->name = world->network->sending;
     if (network_strikes(world, key, OCTO_DECIDE_MESSAGE_CORRUPTED, drawing->corrupt_ppm, &bits))
-        network_corrupt(world, slot->from, slot->to, slot->bytes, slot->size, bits);
+        network_corrupt(world, key->actor, key->target, slot_at(world->network, number)->bytes,
+                        size, bits);
 
     key->purpose = OCTO_DECIDE_MESSAGE_LATENCY;
     const octo_time_ns when = world->now + late + network_latency(world, key);
     world_at(world, when, OCTO_ITEM_MESSAGE, number, octo_key_hash(0, key));
+}
+
+static inline bool seed_strikes(const struct octo_key_stem *stem, enum octo_decision purpose,
+                                uint8_t detail, uint32_t ppm)
+{
+    return ppm != 0 && octo_strikes(octo_stem_seeded(stem, (uint8_t)purpose, detail), ppm);
+}
+
+/* Nearly always the seed decides, and nothing strikes: the message goes on its way as launch would
+ * have it, by decisions that share most of their hash. False, and nothing is done, otherwise. */
+static bool launch_usual(struct octo_world *world, enum octo_lane lane, const struct octo_key *key,
+                         const uint8_t *bytes, uint32_t size)
+{
+    const struct octo_drawing *const drawing = &world->drawing;
+    const struct octo_key_stem stem = octo_stem_of(world->options.seed, key);
+    const uint8_t type = key->detail;
+
+    if (!world_seeded(world) || drawing->bandwidth_bytes != 0)
+        return false;
+    if (!world_calm(world) &&
+        (seed_strikes(&stem, OCTO_DECIDE_MESSAGE_LOST, type, network_loss(world, key)) ||
+         seed_strikes(&stem, OCTO_DECIDE_MESSAGE_DUPLICATED, type, drawing->duplicate_ppm) ||
+         seed_strikes(&stem, OCTO_DECIDE_MESSAGE_DELAYED, type, drawing->delay_ppm) ||
+         seed_strikes(&stem, OCTO_DECIDE_MESSAGE_CORRUPTED, type, drawing->corrupt_ppm)))
+        return false;
+    const octo_time_ns when =
+        world->now + stage_late(world, key->actor) +
+        latency_of(world, key, octo_stem_seeded(&stem, OCTO_DECIDE_MESSAGE_LATENCY, type));
+    const uint64_t name = octo_key_hash(0, key);
+    const uint32_t number = stow(world, lane, key, bytes, size);
+    if (number != SLOT_NONE)
+        world_at(world, when, OCTO_ITEM_MESSAGE, number, name);
+    return true;
 }
 
 void network_carry(struct octo_world *world, enum octo_lane lane, struct octo_key key,
@@ -286,7 +336,8 @@ void network_carry(struct octo_world *world, enum octo_lane lane, struct octo_ke
 
     key.purpose = OCTO_DECIDE_MESSAGE_LATENCY;
     key.attempt = world_attempt(world, &key);
-    if (network_is_cut(world, key.actor, key.target))
+    if (network_is_cut(world, key.actor, key.target) ||
+        launch_usual(world, lane, &key, bytes, size))
         return;
     if (network_strikes(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key), &bits)) {
         record_fault(world, OCTO_FAULT_MESSAGE_LOST, key.actor, key.target, octo_key_hash(0, &key));

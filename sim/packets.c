@@ -388,7 +388,8 @@ static octo_client_id session_name(const struct octo_world *world, octo_client_i
     return 0;
 }
 
-void clients_session(struct octo_world *world, octo_node_id from, const struct octo_effect *effect)
+__attribute__((noinline)) void clients_session(struct octo_world *world, octo_node_id from,
+                                               const struct octo_effect *effect)
 {
     const struct client_packet answer = {
         .session = effect->session.token,
@@ -403,7 +404,8 @@ void clients_session(struct octo_world *world, octo_node_id from, const struct o
         answer_send(world, &answer);
 }
 
-void clients_reply(struct octo_world *world, octo_node_id from, const struct octo_effect *effect)
+__attribute__((noinline)) void clients_reply(struct octo_world *world, octo_node_id from,
+                                             const struct octo_effect *effect)
 {
     const octo_client_id session = session_name(world, effect->reply.client);
     const struct client_packet answer = {
@@ -433,7 +435,8 @@ struct octo_buffer clients_read_command(const struct octo_world *world, uint64_t
     return clients_command(world, packet->operation, packet->random, packet->choice);
 }
 
-void clients_read(struct octo_world *world, octo_node_id from, const struct octo_effect *effect)
+__attribute__((noinline)) void clients_read(struct octo_world *world, octo_node_id from,
+                                            const struct octo_effect *effect)
 {
     struct octo_clients *clients = world->clients;
     const uint32_t slot = (uint32_t)effect->read.id - 1;
@@ -463,7 +466,7 @@ void clients_read(struct octo_world *world, octo_node_id from, const struct octo
     answer_send(world, &answer);
 }
 
-void clients_abandoned(struct octo_world *world, octo_node_id from)
+__attribute__((noinline)) void clients_abandoned(struct octo_world *world, octo_node_id from)
 {
     struct octo_clients *clients = world->clients;
 

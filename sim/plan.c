@@ -290,12 +290,14 @@ static void record(const struct octo_world *world, const struct octo_key *key, u
         octo_assert(false); /* out of memory: a recording with holes would lie */
 }
 
-uint64_t world_decide(struct octo_world *world, const struct octo_key *key)
+bool world_seeded(const struct octo_world *world)
 {
-    octo_assert(key->purpose > OCTO_DECIDE_NONE);
-    octo_assert(key->purpose < OCTO_DECISION_COUNT);
-    if (world->plan == NULL && recorder == NULL)
-        return octo_base_seeded(world->options.seed, key);
+    return world->plan == NULL && recorder == NULL;
+}
+
+__attribute__((noinline)) static uint64_t decide_planned(struct octo_world *world,
+                                                         const struct octo_key *key)
+{
     const struct plan_slot *line = plan_asked(world, key);
     const bool drawing = key->purpose == OCTO_DECIDE_DRAWING;
     uint64_t bits;
@@ -312,8 +314,19 @@ uint64_t world_decide(struct octo_world *world, const struct octo_key *key)
     return bits;
 }
 
-bool world_chance_planned(struct octo_world *world, const struct octo_key *key, uint32_t ppm,
-                          bool forced, uint64_t *bits)
+uint64_t world_decide(struct octo_world *world, const struct octo_key *key)
+{
+    octo_assert(key->purpose > OCTO_DECIDE_NONE);
+    octo_assert(key->purpose < OCTO_DECISION_COUNT);
+    if (world_seeded(world))
+        return octo_base_seeded(world->options.seed, key);
+    const struct octo_key copy = *key; /* as in world_chance */
+    return decide_planned(world, &copy);
+}
+
+__attribute__((noinline)) bool world_chance_planned(struct octo_world *world,
+                                                    const struct octo_key *key, uint32_t ppm,
+                                                    bool forced, uint64_t *bits)
 {
     const struct plan_slot *line = plan_asked(world, key);
     bool strikes = false;

@@ -53,7 +53,7 @@ static inline octo_u128 rank(const struct octo_item *item)
     return (octo_u128)item->time << 64 | item->tie;
 }
 
-static void queue_grow(struct octo_queue *queue)
+__attribute__((noinline)) static void queue_grow(struct octo_queue *queue)
 {
     const size_t capacity = 2 * (size_t)queue->capacity;
     struct octo_item *items = octo_arena_alloc(queue->arena, capacity * sizeof *items);
@@ -78,31 +78,40 @@ static void heap_push(struct octo_queue *queue, const struct octo_item *item)
     queue->items[at] = *item;
 }
 
+/* Of two places in the heap, the one whose item comes first. */
+static inline const struct octo_item *earlier(const struct octo_item *a, const struct octo_item *b)
+{
+    return rank(b) < rank(a) ? b : a;
+}
+
+/* The earliest of `count` children, 1 to ARITY. */
+static inline const struct octo_item *child_first(const struct octo_item *children, size_t count)
+{
+    _Static_assert(ARITY == 4, "two pairs");
+    if (count >= ARITY)
+        return earlier(earlier(children, children + 1), earlier(children + 2, children + 3));
+    const struct octo_item *least = children;
+    for (size_t i = 1; i < count; i++)
+        least = earlier(least, children + i);
+    return least;
+}
+
 static void heap_pop(struct octo_queue *queue, struct octo_item *item)
 {
     struct octo_item *const items = queue->items;
+    const size_t count = --queue->count;
+    const struct octo_item *const last = &items[count];
+    size_t at = 0;
+
     *item = items[0];
-    const struct octo_item last = items[--queue->count];
-    uint32_t at = 0;
-    for (;;) {
-        const uint32_t first = ARITY * at + 1;
-        if (first >= queue->count)
+    for (size_t first = 1; first < count; first = ARITY * at + 1) {
+        const struct octo_item *const least = child_first(&items[first], count - first);
+        if (rank(least) >= rank(last))
             break;
-        const uint32_t end = (uint32_t)octo_min_u64(first + ARITY, queue->count);
-        uint32_t least = first;
-        octo_u128 least_rank = rank(&items[first]);
-        for (uint32_t child = first + 1; child < end; child++) {
-            const octo_u128 child_rank = rank(&items[child]);
-            const bool less = child_rank < least_rank;
-            least = less ? child : least;
-            least_rank = less ? child_rank : least_rank;
-        }
-        if (least_rank >= rank(&last))
-            break;
-        items[at] = items[least];
-        at = least;
+        items[at] = *least;
+        at = (size_t)(least - items);
     }
-    items[at] = last;
+    items[at] = *last;
 }
 
 /* Makes room at the end of the row; false if it is full. */
@@ -117,12 +126,14 @@ static bool row_room(struct octo_queue *queue)
     return count < ROW_ITEMS;
 }
 
-static void row_push(struct octo_queue *queue, const struct octo_item *item)
+static inline void row_push(struct octo_queue *queue, struct octo_item item)
 {
-    uint32_t at = queue->row_end++;
-    for (; at > queue->row_first && rank(item) < rank(&queue->row[at - 1]); at--)
-        queue->row[at] = queue->row[at - 1];
-    queue->row[at] = *item;
+    const struct octo_item *const first = &queue->row[queue->row_first];
+    struct octo_item *at = &queue->row[queue->row_end++];
+
+    for (; at > first && rank(&item) < rank(at - 1); at--)
+        *at = at[-1];
+    *at = item;
 }
 
 bool queue_pop(struct octo_queue *queue, struct octo_item *item)
@@ -154,7 +165,7 @@ void world_at_named(struct octo_world *world, octo_time_ns time, enum octo_item_
         .kind = (uint8_t)kind,
     };
     if (time - world->now <= ROW_NS && row_room(world->queue))
-        row_push(world->queue, &item);
+        row_push(world->queue, item);
     else
         heap_push(world->queue, &item);
 }

@@ -164,8 +164,9 @@ void record_event(struct octo_world *world, octo_node_id id, const struct octo_e
         hash = chain(hash, event->wall, 0);
     hash = event_chain(world, hash, event);
     struct octo_hashed last = {.data = NULL};
-    for (uint32_t i = 0; i < effects->count; i++)
-        hash = effect_chain(hash, &effects->items[i], &last);
+    const struct octo_effect *const end = effects->items + effects->count;
+    for (const struct octo_effect *effect = effects->items; effect < end; effect++)
+        hash = effect_chain(hash, effect, &last);
     world->hash = chain(hash, RECORD_END | effects->count, effects->deadline);
     if (text_watched(world))
         text_event(world, id, event, effects);

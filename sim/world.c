@@ -323,8 +323,19 @@ static void world_advance(struct octo_world *world)
     world_dispatch(world, &item);
 }
 
-/* Steps until the run is over, event `until` has been taken, or `items` items have. Asserts that
- * break meanwhile are verdicts. */
+/* Steps until the run is over, event `until` has been taken, or `items` items have. Not inlined: a
+ * function that calls setjmp keeps next to nothing in registers. */
+__attribute__((noinline)) static void world_go(struct octo_world *world, uint64_t until,
+                                               uint64_t items)
+{
+    const uint64_t items_end =
+        items > UINT64_MAX - world->items ? UINT64_MAX : world->items + items;
+
+    while (!world->over && world->events < until && world->items < items_end)
+        world_advance(world);
+}
+
+/* world_go; asserts that break meanwhile are verdicts. */
 static void world_guarded(struct octo_world *world, uint64_t until, uint64_t items)
 {
     jmp_buf jump;
@@ -341,10 +352,7 @@ static void world_guarded(struct octo_world *world, uint64_t until, uint64_t ite
     guard_enter(world);
     panic_arm(&jump);
     world_share(world, OCTO_SHARE_OTHER);
-    const uint64_t items_end =
-        items > UINT64_MAX - world->items ? UINT64_MAX : world->items + items;
-    while (!world->over && world->events < until && world->items < items_end)
-        world_advance(world);
+    world_go(world, until, items);
     world_share(world, OCTO_SHARE_COUNT);
     panic_arm(NULL);
     guard_enter(NULL);

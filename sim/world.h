@@ -121,7 +121,8 @@ struct octo_drawing {
  */
 
 struct octo_host_node {
-    const struct octo_release *release; /* of this incarnation: the way to `node` */
+    /* 256 bytes in all: a host is found by a shift, a dozen times a step. */
+    alignas(64) const struct octo_release *release; /* of this incarnation: the way to `node` */
     struct octo_node *node;
     struct octo_simdisk *disk;
     void *block;
@@ -328,7 +329,8 @@ static inline bool world_calm(const struct octo_world *world)
 /* plan.c. world_decide: the value of a decision: the plan's, else the base's. world_chance: whether
  * something strikes that has a rate, or is due; *bits then say how. world_planned: what the plan
  * says about the strike of a window; if it is SILENT, *bits are the seed's, and
- * world_planned_record is told what came of it.
+ * world_planned_record is told what came of it. world_seeded: every value is octo_base_seeded of
+ * the seed, and nobody notes what is asked.
  *
  * plan_struck: the strike that is under way hits a node (0: none in particular). For the comments
  * of a recording. */
@@ -337,6 +339,7 @@ enum plan_answer {
     PLAN_NOTHING, /* no strike */
     PLAN_STRIKES, /* *fault does */
 };
+bool world_seeded(const struct octo_world *world);
 uint64_t world_decide(struct octo_world *world, const struct octo_key *key);
 bool world_chance_planned(struct octo_world *world, const struct octo_key *key, uint32_t ppm,
                           bool forced, uint64_t *bits);
@@ -349,7 +352,8 @@ static inline bool world_chance(struct octo_world *world, const struct octo_key 
         if (!octo_strikes(*bits, ppm))
             return false;
     }
-    return world_chance_planned(world, key, ppm, forced, bits);
+    const struct octo_key copy = *key; /* so the caller's can stay in registers */
+    return world_chance_planned(world, &copy, ppm, forced, bits);
 }
 enum plan_answer world_planned(struct octo_world *world, const struct octo_key *key, uint64_t *bits,
                                uint8_t *fault);
@@ -369,6 +373,8 @@ octo_time_ns plan_stage_ns(const struct octo_world *world);
 
 /* attempts.c: how many times this key (its attempt left out) was asked before; counts this one. */
 uint32_t world_attempt(struct octo_world *world, const struct octo_key *key);
+/* world_attempt_often is the same, and quicker where a few keys are asked over and over. */
+uint32_t world_attempt_often(struct octo_world *world, const struct octo_key *key);
 
 /* queue.c. world_at schedules; time is at least now. MESSAGE, REQUEST and REPLY are named by token
  * (a semantic identity: subject is but a slot), TIMER by subject, the others by both. */
@@ -627,8 +633,8 @@ void host_end(struct octo_world *world, octo_node_id id, bool power_loss);
  */
 void record_event(struct octo_world *world, octo_node_id id, const struct octo_event *event,
                   const struct octo_effects *effects);
-void record_fault(struct octo_world *world, enum octo_fault fault, octo_node_id a, octo_node_id b,
-                  uint64_t detail);
+__attribute__((cold)) void record_fault(struct octo_world *world, enum octo_fault fault,
+                                        octo_node_id a, octo_node_id b, uint64_t detail);
 void record_answer(struct octo_world *world, const uint8_t *answer, uint32_t size);
 
 /* text.c: lines for the watcher; text_watched is cheap. */
@@ -649,7 +655,8 @@ void text_answer(const struct octo_world *world, octo_node_id id, uint64_t read,
 void text_broken(struct octo_world *world, octo_node_id id);
 
 /* world_share charges wall time from now on to `share`, and returns what it went to before. */
-enum octo_sim_share world_share_slow(struct octo_world *world, enum octo_sim_share share);
+__attribute__((cold)) enum octo_sim_share world_share_slow(struct octo_world *world,
+                                                           enum octo_sim_share share);
 static inline enum octo_sim_share world_share(struct octo_world *world, enum octo_sim_share share)
 {
     return world->options.timing ? world_share_slow(world, share) : share;

@@ -71,6 +71,33 @@ Test(decision, rates_are_as_asked)
     }
 }
 
+/* The keys that are asked once have pages split, and so the words of the others move. */
+Test(decision, attempts_that_are_asked_often_count_the_same)
+{
+    const size_t bytes = 4u << 20;
+    void *const block = aligned_alloc(4096, bytes);
+    cr_assert_not_null(block);
+    static struct octo_world world;
+    octo_arena_init(&world.arena, block, bytes);
+    world.attempts = attempts_create(&world.arena);
+    cr_assert_not_null(world.attempts);
+
+    for (uint32_t round = 0; round < 2000; round++) {
+        for (uint8_t n = 0; n < 16; n++) {
+            struct octo_key key = plain;
+            key.detail = n & 1;
+            key.incarnation = n & 2;
+            key.identity[0] = n & 4;
+            key.identity[1] = n & 8;
+            cr_assert_eq((round % 7 == 0 ? world_attempt : world_attempt_often)(&world, &key),
+                         round);
+            key.identity[1] = 16 * (round + 1ull) + n;
+            cr_assert_eq(world_attempt(&world, &key), 0);
+        }
+    }
+    free(block);
+}
+
 Test(decision, attempts_count_each_key_apart)
 {
     const size_t bytes = 32u << 20;
