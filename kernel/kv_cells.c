@@ -134,6 +134,12 @@ uint32_t octo_kv_chain_cells(const struct octo_allocator *allocator, kv_at at)
     return cells;
 }
 
+/* Whether so many bytes of a string, from offset on, lie in its first cell: as most keys do. */
+static bool in_first(uint32_t offset, uint32_t size)
+{
+    return (uint64_t)offset + size <= FIRST_BYTES;
+}
+
 /* A run of bytes of a chain that lie together in memory. */
 struct span {
     uint8_t *at;
@@ -141,7 +147,8 @@ struct span {
     kv_at next;
 };
 
-static struct span span_first(const struct octo_allocator *allocator, kv_at at, uint32_t offset)
+static inline struct span span_first(const struct octo_allocator *allocator, kv_at at,
+                                     uint32_t offset)
 {
     struct kv_entry *entry = octo_kv_entry_at(allocator, at);
     kv_at next = *string_link(allocator, entry);
@@ -180,6 +187,10 @@ void octo_kv_chain_write(const struct octo_allocator *allocator, kv_at at, uint3
 {
     if (bytes.size == 0)
         return;
+    if (in_first(offset, bytes.size)) {
+        memcpy(octo_kv_entry_at(allocator, at)->bytes + offset, bytes.at, bytes.size);
+        return;
+    }
     struct span span = span_first(allocator, at, offset);
     while (bytes.size > 0) {
         const uint32_t run = span_run(&span, bytes.size);
@@ -195,6 +206,10 @@ void octo_kv_chain_read(const struct octo_allocator *allocator, kv_at at, uint32
 {
     if (size == 0)
         return;
+    if (in_first(offset, size)) {
+        memcpy(out, octo_kv_entry_at(allocator, at)->bytes + offset, size);
+        return;
+    }
     struct span span = span_first(allocator, at, offset);
     while (size > 0) {
         const uint32_t run = span_run(&span, size);
@@ -205,11 +220,9 @@ void octo_kv_chain_read(const struct octo_allocator *allocator, kv_at at, uint32
     }
 }
 
-int octo_kv_chain_compare(const struct octo_allocator *allocator, kv_at at, uint32_t offset,
-                          struct kv_bytes bytes)
+__attribute__((noinline)) static int spans_compare(const struct octo_allocator *allocator, kv_at at,
+                                                   uint32_t offset, struct kv_bytes bytes)
 {
-    if (bytes.size == 0)
-        return 0;
     struct span span = span_first(allocator, at, offset);
     while (bytes.size > 0) {
         const uint32_t run = span_run(&span, bytes.size);
@@ -221,6 +234,16 @@ int octo_kv_chain_compare(const struct octo_allocator *allocator, kv_at at, uint
         bytes.size -= run;
     }
     return 0;
+}
+
+int octo_kv_chain_compare(const struct octo_allocator *allocator, kv_at at, uint32_t offset,
+                          struct kv_bytes bytes)
+{
+    if (bytes.size == 0)
+        return 0;
+    if (in_first(offset, bytes.size))
+        return memcmp(octo_kv_entry_at(allocator, at)->bytes + offset, bytes.at, bytes.size);
+    return spans_compare(allocator, at, offset, bytes);
 }
 
 void octo_kv_chain_copy(const struct octo_allocator *allocator, kv_at to, kv_at from, uint32_t size)

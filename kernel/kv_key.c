@@ -20,6 +20,7 @@ static inline uint64_t turn(uint64_t word, uint32_t bits)
 
 static inline void sip_rounds(struct sip *sip, uint32_t rounds)
 {
+#pragma GCC unroll 4
     for (uint32_t i = 0; i < rounds; i++) {
         sip->v0 += sip->v1;
         sip->v2 += sip->v3;
@@ -53,7 +54,9 @@ static uint64_t hash_of(const uint8_t *bytes, uint32_t size)
 
     for (; size >= 8; size -= 8, bytes += 8)
         sip_word(&sip, octo_get_u64(bytes));
-    for (uint32_t i = 0; i < size; i++)
+    if (size >= 4) /* two halves, which may overlap */
+        last |= octo_get_u32(bytes) | (uint64_t)octo_get_u32(bytes + size - 4) << (8 * (size - 4));
+    for (uint32_t i = 0; i < size && size < 4; i++)
         last |= (uint64_t)bytes[i] << (8 * i);
     sip_word(&sip, last);
     sip.v2 ^= 0xff;

@@ -80,18 +80,20 @@ void octo_kv_reply_error(struct octo_buffer *out, const char *text, const uint8_
         length++;
     octo_assert(length + 3 <= KV_REPLY_SHORT);
     const uint32_t room = KV_REPLY_SHORT - 3 - length;
+    uint32_t done = 0;
 
     put(out, "-", 1);
-    for (uint32_t i = 0; i < length; i++) {
-        if (text[i] != '%' || detail == NULL) {
-            put(out, text + i, 1);
+    for (uint32_t i = 0; i < length && detail != NULL; i++) {
+        if (text[i] != '%')
             continue;
-        }
+        put(out, text + done, i - done);
+        done = i + 1;
         for (uint32_t j = 0; j < size && j < room; j++) {
             const uint8_t byte = detail[j] == '\r' || detail[j] == '\n' ? ' ' : detail[j];
             put(out, &byte, 1);
         }
     }
+    put(out, text + done, length - done);
     put(out, "\r\n", 2);
 }
 

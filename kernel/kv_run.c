@@ -236,6 +236,16 @@ static uint32_t calls_run_all(struct kv_run *run, bool writes)
     return 0;
 }
 
+static bool calls_read(struct octo_kv_calls calls)
+{
+    for (const struct octo_kv_call_info *info = octo_kv_calls_next(&calls); info != NULL;
+         info = octo_kv_calls_next(&calls)) {
+        if ((info->flags & OCTO_KV_READ) == 0)
+            return false;
+    }
+    return true;
+}
+
 void octo_kv_run(const struct octo_machine_context *context, const uint8_t *command, uint32_t size,
                  bool writes, struct octo_buffer *result)
 {
@@ -252,7 +262,7 @@ void octo_kv_run(const struct octo_machine_context *context, const uint8_t *comm
     if (octo_kv_calls_open(command, size, &run.calls) != OCTO_ERR_OK)
         return;
     const bool all = (run.calls.flags & OCTO_KV_CALLS_ALL) != 0;
-    const bool reads_only = (all || !writes) && octo_kv_calls_only(command, size, OCTO_KV_READ);
+    const bool reads_only = (all || !writes) && calls_read(run.calls);
     if (!writes && !reads_only)
         return;
     result->bytes[0] = OCTO_KV_TOO_LARGE;

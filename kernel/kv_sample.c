@@ -34,8 +34,13 @@ static uint32_t common_value(uint64_t drawn, uint8_t *value)
 /* Text from [a-p], from its word alone: no two are likely to be equal. */
 static void unique_text(uint64_t word, uint8_t *value, uint32_t size)
 {
-    for (uint32_t i = 0; i < size; i++)
-        value[i] = (uint8_t)('a' + (draw(word, i / 16) >> (4 * (i % 16)) & 15));
+    uint64_t drawn = 0;
+
+    for (uint32_t i = 0; i < size; i++, drawn >>= 4) {
+        if (i % 16 == 0)
+            drawn = draw(word, i / 16);
+        value[i] = (uint8_t)('a' + (drawn & 15));
+    }
 }
 
 static uint32_t set_value(const struct octo_workload *workload, uint64_t choice, uint8_t *value)

@@ -34,8 +34,9 @@ static struct wal_look record_look(const struct octo_wal *wal, struct octo_recor
 
 /* What looks like a record at `in` of a topic's window, and nothing leads to. False if the twin's
  * bytes may say more: the record goes on in sectors that are not the same in both. */
-static bool stray_parse(const struct octo_wal *wal, uint32_t topic, uint64_t in,
-                        struct wal_look *look)
+__attribute__((noinline)) OCTO_FLAT static bool stray_parse(const struct octo_wal *wal,
+                                                            uint32_t topic, uint64_t in,
+                                                            struct wal_look *look)
 {
     const struct wal_scan *scan = &wal->scan;
     const uint64_t at = scan->base + in;
@@ -62,10 +63,11 @@ static void stray_look(const struct octo_wal *wal, uint32_t topic, struct wal_lo
 {
     const struct wal_scan *scan = &wal->scan;
     const uint64_t end = wal_grain_end(wal, scan->at) - scan->base;
+    const uint8_t *bytes = scan->buffers[topic];
 
 #pragma GCC unroll 8
     for (uint64_t in = scan->at - scan->base + 8; in < end; in += 8) {
-        if (octo_get_u32(scan->buffers[topic] + in) == OCTO_RECORD_MAGIC)
+        if (octo_get_u32(bytes + in) == OCTO_RECORD_MAGIC)
             (void)(stray_parse(wal, topic, in, look) || stray_parse(wal, topic ^ 1u, in, look));
     }
 }
@@ -79,7 +81,7 @@ static bool begins(const struct wal_scan *scan)
            octo_get_u32(scan->buffers[WAL_RECOVERY] + in) == OCTO_RECORD_MAGIC;
 }
 
-struct wal_look octo_wal_look(const struct octo_wal *wal, struct octo_record *record)
+OCTO_FLAT struct wal_look octo_wal_look(const struct octo_wal *wal, struct octo_record *record)
 {
     const struct wal_scan *scan = &wal->scan;
     struct wal_look look = {0};

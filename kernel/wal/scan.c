@@ -356,8 +356,9 @@ static bool sector_dark(struct octo_wal *wal)
 }
 
 /* Takes the records in the window, until its end or until one that goes beyond it. False if the
- * window has to be read again. */
-static bool window_scan(struct octo_wal *wal)
+ * window has to be read again. Not inlined: deep within the boot gcc 12 takes much of it for rare.
+ */
+__attribute__((noinline)) static bool window_scan(struct octo_wal *wal)
 {
     struct wal_scan *scan = &wal->scan;
     const uint64_t end = octo_min_u64(scan->base + wal->config.read_bytes, wal_topics_end(scan));
