@@ -35,6 +35,6 @@ oracle_sources = files(
   'snapshots.c',
   'value.c',
 )
-oracle_lib = static_library('octo-oracle', oracle_sources, include_directories: root, c_args: strict,
+oracle_lib = static_library('octo-oracle', oracle_sources, include_directories: root, c_args: simulation_args,
   dependencies: [xxhash.partial_dependency(compile_args: true, includes: true), lz4])
 oracle = declare_dependency(link_with: oracle_lib, dependencies: [kernel, lz4])

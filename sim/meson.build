@@ -77,6 +77,6 @@ endif
 # One archive that a user's program links to become a simulator (octo_sim_main).
 sim_lib = static_library('octo-sim', sim_sources, min_sources, command_sources, view_sources, scenario_builtin,
   objects: [wide_objects, first_objects], dependencies: [yaml, lz4], include_directories: root,
-  c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version()),
+  c_args: simulation_args + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version()),
     '-DOCTO_MANUAL="@0@"'.format(manual)])
 sim = declare_dependency(link_with: sim_lib, dependencies: [oracle, vfs, kernel, yaml, lz4])
