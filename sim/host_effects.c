@@ -249,10 +249,10 @@ static inline bool any_strikes(const struct octo_drawing *drawing, const struct 
                                uint32_t kinds)
 {
 #pragma GCC unroll 16
-    for (uint8_t kind = 0; kind < OCTO_CHANCE_COUNT; kind++) {
+    for (uint32_t kind = 0; kind < OCTO_CHANCE_COUNT; kind++) {
         const uint32_t ppm = chance_ppm(drawing, (enum octo_disk_chance_kind)kind);
         if ((kinds >> kind & 1) != 0 && ppm != 0 &&
-            octo_strikes(octo_stem_seeded(stem, OCTO_DECIDE_DISK, kind), ppm))
+            octo_strikes(octo_stem_seeded(stem, OCTO_DECIDE_DISK, (uint8_t)kind), ppm))
             return true;
     }
     return false;
