@@ -126,12 +126,11 @@ bool churn_outside(const struct octo_world *world, octo_node_id id)
 
 static void trace_number(struct octo_trace *trace)
 {
-    static const uint8_t words[OCTO_TRACE_COUNT] = {/* 1 + the one that is an id */
-                                                    [OCTO_TRACE_READY] = 2,
-                                                    [OCTO_TRACE_ROLE] = 4,
-                                                    [OCTO_TRACE_TERM] = 3,
-                                                    [OCTO_TRACE_VOTE_SAVED] = 2,
-                                                    [OCTO_TRACE_VOTE_RECEIVED] = 1};
+    /* 1 + the one that is an id. */
+    static const uint8_t words[OCTO_TRACE_COUNT] = {
+        [OCTO_TRACE_READY] = 2,      [OCTO_TRACE_ROLE] = 4,          [OCTO_TRACE_TERM] = 3,
+        [OCTO_TRACE_VOTE_SAVED] = 2, [OCTO_TRACE_VOTE_RECEIVED] = 1,
+    };
     const uint32_t word = words[trace->kind];
 
     if (word != 0)
