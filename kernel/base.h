@@ -93,7 +93,8 @@ const char *octo_err_text(enum octo_err err);
 #define OCTO_MUST_USE __attribute__((warn_unused_result))
 
 /* Of a function that runs for every entry or record, and whose small callees cost less than calling
- * them: they are all inlined. */
+ * them: they are all inlined. Not where the machine is called: with a profile gcc would inline all
+ * of it. */
 #define OCTO_FLAT __attribute__((flatten))
 
 /* octo_assert_failed reports a broken internal invariant. The host supplies it (the simulator turns

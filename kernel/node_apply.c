@@ -52,8 +52,8 @@ static struct octo_outcome command_execute(struct octo_node *node, struct octo_s
 
 /* Applies a command at most once, however often the log holds it (thesis 6.3); one of a session
  * that is gone never. */
-OCTO_FLAT static struct octo_outcome command_apply(struct octo_node *node, struct octo_step *step,
-                                                   const struct octo_entry *entry)
+static struct octo_outcome command_apply(struct octo_node *node, struct octo_step *step,
+                                         const struct octo_entry *entry)
 {
     const bool opened = entry->kind == OCTO_ENTRY_CALL;
     const uint8_t *result = NULL;

@@ -298,9 +298,10 @@ bool octo_sessions_use(struct octo_sessions *sessions, octo_client_id client)
 
 /* ---- Commands ------------------------------------------------------------------------------ */
 
-enum octo_session_verdict octo_sessions_look(const struct octo_sessions *sessions,
-                                             octo_client_id client, bool opened, uint64_t sequence,
-                                             const uint8_t **result, uint32_t *size)
+OCTO_FLAT enum octo_session_verdict octo_sessions_look(const struct octo_sessions *sessions,
+                                                       octo_client_id client, bool opened,
+                                                       uint64_t sequence, const uint8_t **result,
+                                                       uint32_t *size)
 {
     octo_assert(client != 0);
     octo_assert(sequence != 0);
@@ -334,8 +335,9 @@ static uint64_t stream_take(struct octo_sessions *sessions, uint32_t size)
     return position;
 }
 
-void octo_sessions_record(struct octo_sessions *sessions, octo_client_id client, bool opened,
-                          uint64_t sequence, const uint8_t *result, uint32_t size)
+OCTO_FLAT void octo_sessions_record(struct octo_sessions *sessions, octo_client_id client,
+                                    bool opened, uint64_t sequence, const uint8_t *result,
+                                    uint32_t size)
 {
     uint32_t number = living_find(sessions, client, opened);
 
