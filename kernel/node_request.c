@@ -64,7 +64,10 @@ void octo_node_proposals_init(struct octo_node *node, struct octo_arena *arena)
 static octo_index *proposal_newest(const struct octo_node *node, const struct octo_entry *entry)
 {
     const uint64_t hash = octo_mix(entry->client) + entry->sequence;
-    return &node->proposals->newest[hash & (hashes_count(&node->config) - 1)];
+    const uint32_t mask = hashes_count(&node->config) - 1;
+
+    __builtin_prefetch(&node->proposals->newest[(hash + 1) & mask], 1); /* for its next one */
+    return &node->proposals->newest[hash & mask];
 }
 
 static octo_index *proposal_before(const struct octo_node *node, octo_index index)
