@@ -11,6 +11,13 @@ static bool entry_present(const struct octo_raft *raft, const struct octo_entry 
     return entry->index <= log->last && octo_log_term(log, entry->index) == entry->term;
 }
 
+/* A longer one could not be sent on. */
+static bool entry_fits(const struct octo_raft *raft, const struct octo_entry *entry)
+{
+    return (entry->size <= raft->config->command_bytes_max || entry->kind == OCTO_ENTRY_LIMITS) &&
+           octo_raft_members_fit(raft, entry);
+}
+
 /* Appends an entry that is not present, in place of what stands there and after. */
 static enum octo_err entry_put(struct octo_raft *raft, struct octo_step *step,
                                const struct octo_entry *entry)
@@ -56,15 +63,11 @@ OCTO_FLAT static octo_index entries_take(struct octo_raft *raft, struct octo_ste
 
     for (uint32_t i = 0; i < message->append_request.entry_count; i++) {
         struct octo_entry entry;
-        uint32_t used;
-        *err = octo_entry_decode(message->entries + at, message->entries_bytes - at, &entry, &used);
-        if (*err == OCTO_ERR_OK && entry.kind != OCTO_ENTRY_LIMITS &&
-            entry.size > raft->config->command_bytes_max)
-            *err = OCTO_ERR_RANGE; /* it could not be sent on */
-        if (*err == OCTO_ERR_OK && !octo_raft_members_fit(raft, &entry))
+        const uint32_t used = octo_entry_view(message->entries + at, &entry);
+        if (!entry_fits(raft, &entry)) {
             *err = OCTO_ERR_RANGE;
-        if (*err != OCTO_ERR_OK)
             break;
+        }
         entry.index = index + 1;
         /* Only a *different* entry in its place truncates: an old message that overlaps must not
          * remove what came after it (section 5.3, B6). */

@@ -265,6 +265,24 @@ uint32_t octo_entry_encode(const struct octo_entry *entry, uint8_t *out, uint32_
     return OCTO_WIRE_ENTRY_BYTES + size;
 }
 
+uint32_t octo_entry_view(const uint8_t *bytes, struct octo_entry *entry)
+{
+    const uint32_t payload = octo_get_u32(bytes + ENTRY_SIZE);
+    const enum octo_entry_kind kind = (enum octo_entry_kind)octo_get_u32(bytes + ENTRY_KIND);
+    const uint32_t time_bytes = octo_entry_payload(kind, 0);
+
+    entry->index = 0;
+    entry->term = octo_get_u64(bytes + ENTRY_TERM);
+    entry->chain = 0;
+    entry->kind = kind;
+    entry->client = octo_get_u64(bytes + ENTRY_CLIENT);
+    entry->sequence = octo_get_u64(bytes + ENTRY_SEQUENCE);
+    entry->command = bytes + OCTO_WIRE_ENTRY_BYTES + time_bytes;
+    entry->size = payload - time_bytes;
+    entry->time = time_bytes > 0 ? octo_get_u64(bytes + OCTO_WIRE_ENTRY_BYTES) : 0;
+    return OCTO_WIRE_ENTRY_BYTES + payload;
+}
+
 enum octo_err octo_entry_decode(const uint8_t *bytes, uint32_t size, struct octo_entry *entry,
                                 uint32_t *used)
 {
@@ -277,21 +295,12 @@ enum octo_err octo_entry_decode(const uint8_t *bytes, uint32_t size, struct octo
         return OCTO_ERR_TRUNCATED;
     if (kind < OCTO_ENTRY_NOOP || kind > OCTO_ENTRY_MEMBERS)
         return OCTO_ERR_MALFORMED;
-    const uint32_t time_bytes = octo_entry_payload((enum octo_entry_kind)kind, 0);
-    if (payload < time_bytes)
+    if (payload < octo_entry_payload((enum octo_entry_kind)kind, 0))
         return OCTO_ERR_MALFORMED;
-    entry->index = 0;
-    entry->term = octo_get_u64(bytes + ENTRY_TERM);
-    entry->chain = 0;
-    entry->kind = (enum octo_entry_kind)kind;
-    entry->client = octo_get_u64(bytes + ENTRY_CLIENT);
-    entry->sequence = octo_get_u64(bytes + ENTRY_SEQUENCE);
-    entry->command = bytes + OCTO_WIRE_ENTRY_BYTES + time_bytes;
-    entry->size = payload - time_bytes;
-    entry->time = time_bytes > 0 ? octo_get_u64(bytes + OCTO_WIRE_ENTRY_BYTES) : 0;
+    const uint32_t length = octo_entry_view(bytes, entry);
     if (!entry_ok(entry))
         return OCTO_ERR_MALFORMED;
-    *used = OCTO_WIRE_ENTRY_BYTES + payload;
+    *used = length;
     return OCTO_ERR_OK;
 }
 

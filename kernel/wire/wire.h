@@ -78,6 +78,10 @@ uint32_t octo_entry_encode(const struct octo_entry *entry, uint8_t *out, uint32_
 enum octo_err octo_entry_decode(const uint8_t *bytes, uint32_t size, struct octo_entry *entry,
                                 uint32_t *used) OCTO_MUST_USE;
 
+/* octo_entry_view is octo_entry_decode of an entry in a message that octo_message_decode has
+ * accepted, and returns its size. */
+uint32_t octo_entry_view(const uint8_t *bytes, struct octo_entry *entry);
+
 /* octo_message_peek reads type, from, to, term and the message's main index (last_index,
  * prev_index, index or round; 0 if it has none) of a message of the sender's own making, without
  * the checksum. False if it is too short or of no known type. For hosts and tools, which name
