@@ -38,15 +38,15 @@ struct octo_outcome octo_node_kept(struct octo_step *step, enum octo_session_ver
 }
 
 static struct octo_outcome command_execute(struct octo_node *node, struct octo_step *step,
-                                           const struct octo_entry *entry)
+                                           const struct octo_entry *entry,
+                                           struct octo_session_found session)
 {
     const uint32_t capacity = octo_sessions_limits(node->sessions)->result_bytes_max;
     struct octo_buffer result = {.bytes = octo_step_bytes(step, capacity), .capacity = capacity};
 
     step->effects->machine->apply(&node->machine, entry->command, entry->size, &result);
     octo_assert(result.size <= capacity);
-    octo_sessions_record(node->sessions, entry->client, entry->kind == OCTO_ENTRY_CALL,
-                         entry->sequence, result.bytes, result.size);
+    octo_sessions_record(node->sessions, session, entry->sequence, result.bytes, result.size);
     return (struct octo_outcome){.result = result.bytes, .size = result.size};
 }
 
@@ -56,15 +56,17 @@ static struct octo_outcome command_apply(struct octo_node *node, struct octo_ste
                                          const struct octo_entry *entry)
 {
     const bool opened = entry->kind == OCTO_ENTRY_CALL;
+    const struct octo_session_found session =
+        octo_sessions_find(node->sessions, entry->client, opened);
     const uint8_t *result = NULL;
     uint32_t size = 0;
 
-    if (opened && !octo_sessions_use(node->sessions, entry->client))
+    if (opened && !octo_sessions_use(node->sessions, session))
         return octo_node_kept(step, OCTO_SESSION_GONE, NULL, 0);
     const enum octo_session_verdict verdict =
-        octo_sessions_look(node->sessions, entry->client, opened, entry->sequence, &result, &size);
+        octo_sessions_look(node->sessions, session, entry->sequence, &result, &size);
     if (verdict == OCTO_SESSION_NEW)
-        return command_execute(node, step, entry);
+        return command_execute(node, step, entry, session);
     return octo_node_kept(step, verdict, result, size);
 }
 

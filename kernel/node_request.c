@@ -136,7 +136,8 @@ static enum octo_session_verdict request_look(const struct octo_node *node,
 {
     const octo_client_id client = event->request.client;
     const enum octo_session_verdict verdict = octo_sessions_look(
-        node->sessions, client, event->request.opened, event->request.sequence, result, size);
+        node->sessions, octo_sessions_find(node->sessions, client, event->request.opened),
+        event->request.sequence, result, size);
 
     if (verdict == OCTO_SESSION_GONE && client > OCTO_CLIENT_OPENED + node->applied)
         return OCTO_SESSION_NEW; /* the entry that opens it may be on its way here, or another

@@ -283,10 +283,18 @@ bool octo_sessions_close(struct octo_sessions *sessions, octo_client_id client)
     return number != 0;
 }
 
-bool octo_sessions_use(struct octo_sessions *sessions, octo_client_id client)
+struct octo_session_found octo_sessions_find(const struct octo_sessions *sessions,
+                                             octo_client_id client, bool opened)
 {
-    const uint32_t number = living_find(sessions, client, true);
+    octo_assert(client != 0);
+    return (struct octo_session_found){client, opened, living_find(sessions, client, opened)};
+}
 
+bool octo_sessions_use(struct octo_sessions *sessions, struct octo_session_found found)
+{
+    const uint32_t number = found.place;
+
+    octo_assert(found.opened);
     if (number == 0)
         return false;
     struct session *session = session_at(sessions, number);
@@ -298,17 +306,16 @@ bool octo_sessions_use(struct octo_sessions *sessions, octo_client_id client)
 
 /* ---- Commands ------------------------------------------------------------------------------ */
 
-OCTO_FLAT enum octo_session_verdict octo_sessions_look(const struct octo_sessions *sessions,
-                                                       octo_client_id client, bool opened,
-                                                       uint64_t sequence, const uint8_t **result,
-                                                       uint32_t *size)
+enum octo_session_verdict octo_sessions_look(const struct octo_sessions *sessions,
+                                             struct octo_session_found found, uint64_t sequence,
+                                             const uint8_t **result, uint32_t *size)
 {
-    octo_assert(client != 0);
+    const uint32_t number = found.place;
+
     octo_assert(sequence != 0);
     *result = NULL;
     *size = 0;
-    const uint32_t number = living_find(sessions, client, opened);
-    if (opened && number == 0)
+    if (found.opened && number == 0)
         return OCTO_SESSION_GONE;
     if (number == 0)
         return sessions->count < sessions->limits.sessions_max ? OCTO_SESSION_NEW
@@ -335,19 +342,18 @@ static uint64_t stream_take(struct octo_sessions *sessions, uint32_t size)
     return position;
 }
 
-OCTO_FLAT void octo_sessions_record(struct octo_sessions *sessions, octo_client_id client,
-                                    bool opened, uint64_t sequence, const uint8_t *result,
-                                    uint32_t size)
+OCTO_FLAT void octo_sessions_record(struct octo_sessions *sessions, struct octo_session_found found,
+                                    uint64_t sequence, const uint8_t *result, uint32_t size)
 {
-    uint32_t number = living_find(sessions, client, opened);
+    uint32_t number = found.place;
 
-    octo_assert(client != 0);
     octo_assert(size <= sessions->limits.result_bytes_max);
     octo_assert(result != NULL || size == 0);
-    octo_assert(!opened || number != 0);
+    octo_assert(!found.opened || number != 0);
     if (number == 0)
-        number = session_add(sessions, client, false);
+        number = session_add(sessions, found.client, false);
     struct session *session = session_at(sessions, number);
+    octo_assert(session->client == found.client);
     octo_assert(sequence > session->sequence);
     session->sequence = sequence;
     session->size = size;

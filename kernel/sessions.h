@@ -59,11 +59,24 @@ uint32_t octo_sessions_advance(struct octo_sessions *sessions, octo_time_ns time
 bool octo_sessions_full(const struct octo_sessions *sessions, octo_time_ns time);
 
 /* octo_sessions_open adds the session client (not 0, never used before); false: the table is full.
- * octo_sessions_close ends one, octo_sessions_use notes that an entry came for it; false: it is
- * gone. */
+ * octo_sessions_close ends one; false: it is gone. */
 bool octo_sessions_open(struct octo_sessions *sessions, octo_client_id client) OCTO_MUST_USE;
 bool octo_sessions_close(struct octo_sessions *sessions, octo_client_id client) OCTO_MUST_USE;
-bool octo_sessions_use(struct octo_sessions *sessions, octo_client_id client) OCTO_MUST_USE;
+
+/* A session, as it was found: good until another one is added or removed, or time advances. */
+struct octo_session_found {
+    octo_client_id client;
+    bool opened;
+    uint32_t place; /* 0: it is not there, or gone */
+};
+
+/* octo_sessions_find looks for that of client (not 0). */
+struct octo_session_found octo_sessions_find(const struct octo_sessions *sessions,
+                                             octo_client_id client, bool opened);
+
+/* octo_sessions_use notes that an entry came for an opened one; false: it is gone. */
+bool octo_sessions_use(struct octo_sessions *sessions,
+                       struct octo_session_found found) OCTO_MUST_USE;
 
 enum octo_session_verdict {
     OCTO_SESSION_NEW = 1,       /* apply it, then record it */
@@ -73,15 +86,15 @@ enum octo_session_verdict {
     OCTO_SESSION_GONE = 5,      /* opened, and no longer there: never apply it */
 };
 
-/* octo_sessions_look judges a command of client (not 0) with sequence (not 0). For DUPLICATE
+/* octo_sessions_look judges a command of a session with sequence (not 0). For DUPLICATE
  * *result and *size are the kept result, valid until the table changes; else NULL and 0. */
 enum octo_session_verdict octo_sessions_look(const struct octo_sessions *sessions,
-                                             octo_client_id client, bool opened, uint64_t sequence,
+                                             struct octo_session_found found, uint64_t sequence,
                                              const uint8_t **result, uint32_t *size);
 
 /* octo_sessions_record remembers that a command was applied, and its result of at most
  * result_bytes_max bytes. Only after octo_sessions_look said NEW (asserted). */
-void octo_sessions_record(struct octo_sessions *sessions, octo_client_id client, bool opened,
+void octo_sessions_record(struct octo_sessions *sessions, struct octo_session_found found,
                           uint64_t sequence, const uint8_t *result, uint32_t size);
 
 /* octo_sessions_count says how many there are. */

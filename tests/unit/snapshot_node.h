@@ -215,10 +215,13 @@ static inline void node_apply(struct node *node)
     cr_assert_eq(octo_kv_encode(&command, &out), OCTO_ERR_OK);
     octo_machine_kv.apply(&node->machine, bytes, out.size, &result);
     if (index % 3 == 0)
-        octo_sessions_record(node->sessions, 1 + index % 7, false, index, bytes, out.size);
+        octo_sessions_record(node->sessions,
+                             octo_sessions_find(node->sessions, 1 + index % 7, false), index, bytes,
+                             out.size);
     else
-        octo_sessions_record(node->sessions, 1 + index % 7, false, index, result.bytes,
-                             result.size);
+        octo_sessions_record(node->sessions,
+                             octo_sessions_find(node->sessions, 1 + index % 7, false), index,
+                             result.bytes, result.size);
 }
 
 static inline void reference_make(void)

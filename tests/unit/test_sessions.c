@@ -47,14 +47,15 @@ static enum octo_session_verdict look(const struct table *table, octo_client_id 
 {
     const uint8_t *result;
     uint32_t size;
-    return octo_sessions_look(table->sessions, client, false, sequence, &result, &size);
+    return octo_sessions_look(table->sessions, octo_sessions_find(table->sessions, client, false),
+                              sequence, &result, &size);
 }
 
 static void record_text(struct table *table, octo_client_id client, uint64_t sequence,
                         const char *text)
 {
-    octo_sessions_record(table->sessions, client, false, sequence, (const uint8_t *)text,
-                         (uint32_t)strlen(text));
+    octo_sessions_record(table->sessions, octo_sessions_find(table->sessions, client, false),
+                         sequence, (const uint8_t *)text, (uint32_t)strlen(text));
     octo_sessions_check(table->sessions);
 }
 
@@ -68,16 +69,19 @@ Test(sessions, rules)
     cr_assert_eq(look(&table, 5, 1), OCTO_SESSION_NEW);
     cr_assert_eq(look(&table, 5, 9), OCTO_SESSION_NEW, "looking changes nothing");
     record_text(&table, 5, 1, "one");
-    cr_assert_eq(octo_sessions_look(table.sessions, 5, false, 1, &result, &size),
+    cr_assert_eq(octo_sessions_look(table.sessions, octo_sessions_find(table.sessions, 5, false), 1,
+                                    &result, &size),
                  OCTO_SESSION_DUPLICATE);
     cr_assert_eq(size, 3);
     cr_assert_eq(memcmp(result, "one", 3), 0);
     cr_assert_eq(look(&table, 5, 2), OCTO_SESSION_NEW);
     record_text(&table, 5, 7, "");
-    cr_assert_eq(octo_sessions_look(table.sessions, 5, false, 7, &result, &size),
+    cr_assert_eq(octo_sessions_look(table.sessions, octo_sessions_find(table.sessions, 5, false), 7,
+                                    &result, &size),
                  OCTO_SESSION_DUPLICATE);
     cr_assert_eq(size, 0);
-    cr_assert_eq(octo_sessions_look(table.sessions, 5, false, 1, &result, &size),
+    cr_assert_eq(octo_sessions_look(table.sessions, octo_sessions_find(table.sessions, 5, false), 1,
+                                    &result, &size),
                  OCTO_SESSION_STALE);
     cr_assert_null(result);
     cr_assert_eq(look(&table, 5, 6), OCTO_SESSION_STALE, "skipped, but older");
@@ -105,10 +109,13 @@ Test(sessions, long_results_are_dropped_in_log_order)
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct table table = table_new(&config, 0);
-        octo_sessions_record(table.sessions, 1, false, 1, bytes, 100);
-        octo_sessions_record(table.sessions, 2, false, 1, bytes, 32);
+        octo_sessions_record(table.sessions, octo_sessions_find(table.sessions, 1, false), 1, bytes,
+                             100);
+        octo_sessions_record(table.sessions, octo_sessions_find(table.sessions, 2, false), 1, bytes,
+                             32);
         if (rows[i].later > 0)
-            octo_sessions_record(table.sessions, 3, false, 1, bytes, rows[i].later);
+            octo_sessions_record(table.sessions, octo_sessions_find(table.sessions, 3, false), 1,
+                                 bytes, rows[i].later);
         cr_assert_eq(look(&table, 1, 1), rows[i].verdict, "row %zu", i);
         cr_assert_eq(look(&table, 2, 1), OCTO_SESSION_DUPLICATE);
         cr_assert_eq(look(&table, 1, 2), OCTO_SESSION_NEW, "the session itself stays");
@@ -170,8 +177,9 @@ Test(sessions, equal_a_naive_model)
             const uint64_t sequence = octo_max_u64(1, last + draw_below(&state, 4) - 1);
             const uint8_t *result;
             uint32_t size;
-            const enum octo_session_verdict verdict =
-                octo_sessions_look(table.sessions, client, false, sequence, &result, &size);
+            const enum octo_session_verdict verdict = octo_sessions_look(
+                table.sessions, octo_sessions_find(table.sessions, client, false), sequence,
+                &result, &size);
             cr_assert_eq(verdict, model_look(&model, client, sequence), "seed %llu step %u",
                          (unsigned long long)seed, step);
             seen[verdict]++;
@@ -188,8 +196,10 @@ Test(sessions, equal_a_naive_model)
                                             ? draw_below(&state, 40)
                                             : draw_below(&state, RESULT_MAX + 1);
             draw_bytes(&state, fresh, fresh_size);
-            octo_sessions_record(table.sessions, client, false, sequence, fresh, fresh_size);
-            octo_sessions_record(twin.sessions, client, false, sequence, fresh, fresh_size);
+            octo_sessions_record(table.sessions, octo_sessions_find(table.sessions, client, false),
+                                 sequence, fresh, fresh_size);
+            octo_sessions_record(twin.sessions, octo_sessions_find(twin.sessions, client, false),
+                                 sequence, fresh, fresh_size);
             model_record(&model, client, sequence, fresh, fresh_size);
             cr_assert_eq(octo_sessions_digest(table.sessions), octo_sessions_digest(twin.sessions));
             octo_sessions_check(table.sessions);
@@ -295,8 +305,10 @@ static void tables_equal(const struct table *a, const struct table *b, uint64_t 
             const uint8_t *results[2];
             uint32_t sizes[2];
             cr_assert_eq(
-                octo_sessions_look(a->sessions, client, false, sequence, &results[0], &sizes[0]),
-                octo_sessions_look(b->sessions, client, false, sequence, &results[1], &sizes[1]));
+                octo_sessions_look(a->sessions, octo_sessions_find(a->sessions, client, false),
+                                   sequence, &results[0], &sizes[0]),
+                octo_sessions_look(b->sessions, octo_sessions_find(b->sessions, client, false),
+                                   sequence, &results[1], &sizes[1]));
             cr_assert_eq(sizes[0], sizes[1]);
             cr_assert(sizes[0] == 0 || memcmp(results[0], results[1], sizes[0]) == 0);
         }
@@ -321,9 +333,13 @@ Test(sessions, a_restored_table_answers_as_the_original)
                 const uint32_t limit = draw_below(&random, 2) == 0 ? 40 : RESULT_MAX + 1;
                 const uint32_t bytes = draw_below(&random, limit);
                 draw_bytes(&random, result, bytes);
-                octo_sessions_record(original.sessions, client, false, ++sequence, result, bytes);
+                octo_sessions_record(original.sessions,
+                                     octo_sessions_find(original.sessions, client, false),
+                                     ++sequence, result, bytes);
                 if (round % 2 == 1) /* what was restored goes on as the original does */
-                    octo_sessions_record(restored.sessions, client, false, sequence, result, bytes);
+                    octo_sessions_record(restored.sessions,
+                                         octo_sessions_find(restored.sessions, client, false),
+                                         sequence, result, bytes);
             }
             const uint32_t size = image_take(&original, &random, image, sizeof image);
             if (round % 2 == 1) {
@@ -351,7 +367,8 @@ Test(sessions, images_that_are_not_whole_or_not_right_are_refused)
 
     draw_bytes(&random, result, sizeof result);
     record_text(&original, 3, 9, "short");
-    octo_sessions_record(original.sessions, 4, false, 5, result, sizeof result);
+    octo_sessions_record(original.sessions, octo_sessions_find(original.sessions, 4, false), 5,
+                         result, sizeof result);
     record_text(&original, 5, 1, "");
     const uint32_t size = image_take(&original, &random, image, sizeof image);
     for (uint32_t cut = 0; cut < size; cut++) {
@@ -388,7 +405,8 @@ static enum octo_session_verdict look_opened(const struct table *table, octo_cli
 {
     const uint8_t *result;
     uint32_t size;
-    return octo_sessions_look(table->sessions, client, true, sequence, &result, &size);
+    return octo_sessions_look(table->sessions, octo_sessions_find(table->sessions, client, true),
+                              sequence, &result, &size);
 }
 
 Test(sessions, an_opened_session_goes_by_the_log)
@@ -398,12 +416,13 @@ Test(sessions, an_opened_session_goes_by_the_log)
     struct octo_sessions *sessions = table.sessions;
 
     cr_assert_eq(look_opened(&table, 7, 1), OCTO_SESSION_GONE, "it was never there");
-    cr_assert(!octo_sessions_use(sessions, 7));
+    cr_assert(!octo_sessions_use(sessions, octo_sessions_find(sessions, 7, true)));
     octo_sessions_advance(sessions, 100 * OCTO_SECOND);
     cr_assert(octo_sessions_open(sessions, 7));
     cr_assert_eq(look(&table, 7, 1), OCTO_SESSION_NEW, "a client of that name is another one");
     cr_assert_eq(look_opened(&table, 7, 1), OCTO_SESSION_NEW);
-    octo_sessions_record(sessions, 7, true, 1, (const uint8_t *)"one", 3);
+    octo_sessions_record(sessions, octo_sessions_find(sessions, 7, true), 1, (const uint8_t *)"one",
+                         3);
     record_text(&table, 7, 5, "five");
     cr_assert_eq(look_opened(&table, 7, 1), OCTO_SESSION_DUPLICATE);
     cr_assert(!octo_sessions_open(sessions, 8), "the table is full");
@@ -411,7 +430,8 @@ Test(sessions, an_opened_session_goes_by_the_log)
     cr_assert(!octo_sessions_full(sessions, 101 * OCTO_SECOND + IDLE));
 
     octo_sessions_advance(sessions, 100 * OCTO_SECOND + IDLE);
-    cr_assert(octo_sessions_use(sessions, 7), "just not expired");
+    cr_assert(octo_sessions_use(sessions, octo_sessions_find(sessions, 7, true)),
+              "just not expired");
     octo_sessions_advance(sessions, 100 * OCTO_SECOND + 2 * IDLE);
     cr_assert_eq(look_opened(&table, 7, 2), OCTO_SESSION_NEW);
     octo_sessions_advance(sessions, 100 * OCTO_SECOND + 2 * IDLE + 1);
@@ -456,8 +476,10 @@ Test(sessions, a_raise_brings_nothing_back)
     octo_sessions_clear(table.sessions, &limits);
     octo_sessions_advance(table.sessions, OCTO_SECOND);
     cr_assert(octo_sessions_open(table.sessions, 9));
-    octo_sessions_record(table.sessions, 1, false, 1, bytes, 500);
-    octo_sessions_record(table.sessions, 2, false, 1, bytes, 300);
+    octo_sessions_record(table.sessions, octo_sessions_find(table.sessions, 1, false), 1, bytes,
+                         500);
+    octo_sessions_record(table.sessions, octo_sessions_find(table.sessions, 2, false), 1, bytes,
+                         300);
     cr_assert_eq(look(&table, 1, 1), OCTO_SESSION_STALE);
     cr_assert_eq(look(&table, 3, 1), OCTO_SESSION_FULL);
     octo_sessions_advance(table.sessions, 2 * OCTO_SECOND + IDLE);
@@ -528,10 +550,11 @@ static bool entry_random(struct opened_model *model, struct octo_sessions *const
         } else if (kind == 3) {
             cr_assert_eq(octo_sessions_close(tables[i], client), lives);
         } else {
-            cr_assert_eq(octo_sessions_use(tables[i], client), lives);
+            cr_assert_eq(octo_sessions_use(tables[i], octo_sessions_find(tables[i], client, true)),
+                         lives);
             if (lives)
-                octo_sessions_record(tables[i], client, true, model->sequence[client] + 1, bytes,
-                                     size);
+                octo_sessions_record(tables[i], octo_sessions_find(tables[i], client, true),
+                                     model->sequence[client] + 1, bytes, size);
         }
     }
     if (kind < 3 && model->count + 1 < IDS) {
