@@ -208,7 +208,8 @@ enum octo_err octo_rpc_answer(struct octo_rpc *rpc, const struct octo_rpc_link *
     if (place >= rpc->config.tasks_max || !rpc->task_places.all[place].taken ||
         rpc->tasks[place].name != task || rpc->task_places.all[place].due <= now)
         return OCTO_ERR_STALE;
-    if (size > rpc->config.bytes_max || size > rpc->peers[rpc->tasks[place].from].bytes_max)
+    if (size > rpc->config.bytes_max ||
+        size > rpc->peers[octo_slot(rpc->tasks[place].from)].bytes_max)
         return OCTO_ERR_RANGE;
     const enum octo_err err =
         end_send(rpc, link, &rpc->tasks[place], OCTO_RPC_ANSWERED, bytes, size);
