@@ -32,6 +32,7 @@ struct rig_disks {
 static inline struct rig_file *rig_file_at(struct rig_disks *disks, octo_node_id node, uint8_t kind,
                                            uint32_t number)
 {
+    octo_assert(number < RIG_NUMBERS);
     return &disks->nodes[node].files[kind][number];
 }
 
