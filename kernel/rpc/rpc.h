@@ -87,7 +87,8 @@ enum octo_err octo_rpc_init(void *block, size_t size, const struct octo_rpc_conf
 enum octo_err octo_rpc_serve(struct octo_rpc *rpc, uint32_t handler) OCTO_MUST_USE;
 
 /* octo_rpc_up says that frames to a node arrive from now on, as a rule, or do not any more. What is
- * on its way to it goes on waiting: the node may have heard, and be back. (*) */
+ * on its way to it goes on waiting: the node may have heard, and be back. But a node takes the
+ * place of the one that had its slot (octo_slot), and what that one was asked ends as LOST. (*) */
 void octo_rpc_up(struct octo_rpc *rpc, octo_time_ns now, octo_node_id node, bool up);
 
 /* octo_rpc_reached: the node is connected, and has given this one a ticket. */

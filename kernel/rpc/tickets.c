@@ -21,7 +21,7 @@ static void hello_soon(struct peer *peer, octo_time_ns now)
 void octo_rpc_up(struct octo_rpc *rpc, octo_time_ns now, octo_node_id node, bool up)
 {
     struct peer *const peer = &rpc->peers[octo_slot(node)];
-    octo_assert(node >= 1);
+    octo_assert(node >= 1 && node <= OCTO_NODE_ID_MAX);
     if (peer->node != node && peer->node != 0)
         rpc_lost(rpc, peer->node); /* a later node has its slot */
     peer->node = node;

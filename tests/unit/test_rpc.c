@@ -337,6 +337,23 @@ Test(rpc, a_restart_ends_what_the_node_was_asked)
     net_free(net);
 }
 
+Test(rpc, a_node_that_takes_a_slot_ends_what_the_former_one_was_asked)
+{
+    struct net *const net = net_make(4);
+    cluster_start(net);
+    cr_assert_eq(ask(net, 1, 3, 1, 60 * OCTO_SECOND), OCTO_ERR_OK);
+    net_pass(net, 100 * OCTO_MS);
+    cr_assert_eq(net->fates[0].runs, 1);
+    cr_assert(octo_rpc_reached(net->nodes[1], 3));
+    cr_assert_eq(octo_slot(18), octo_slot(3));
+    octo_rpc_up(net->nodes[1], net->now, 18, false);
+    net_pass(net, 100 * OCTO_MS);
+    cr_assert_eq(net->fates[0].end, OCTO_RPC_LOST);
+    cr_assert_not(octo_rpc_reached(net->nodes[1], 3));
+    cr_assert_not(octo_rpc_reached(net->nodes[1], 18));
+    net_free(net);
+}
+
 /* ---- Whatever happens ------------------------------------------------------------------------ */
 
 static void owed_pay(struct net *net)
