@@ -136,7 +136,7 @@ struct octo_trace {
     M(TRANSFER_PREFERRED, "transfer-preferred")   /* begun for the sake of a higher priority */    \
     M(CAMPAIGN_ASKED, "campaign-asked")           /* and begun */                                  \
     M(MEMBERS_CHANGED, "members-changed")         /* others count from here on */                  \
-    M(NOT_A_MEMBER, "not-a-member")               /* it has asked for votes, or answered */        \
+    M(NOT_A_MEMBER, "not-a-member")               /* a message of one is dropped */                \
     M(CHANGE_REFUSED, "change-refused")           /* of the members */                             \
     M(STEPPED_DOWN_MEMBER, "stepped-down-member") /* a leader that has removed itself */           \
     M(READ_LEASED, "read-leased")                 /* answered without asking anybody */            \

@@ -160,7 +160,7 @@ void octo_ship_cancel(struct octo_ship *ship, octo_time_ns now, octo_shipment sh
 uint64_t octo_ship_taken(const struct octo_ship *ship, octo_shipment shipment);
 
 /* octo_ship_up says that frames to a node can go; octo_ship_down that they cannot, and that those
- * sent lately may be lost. */
+ * sent lately may be lost. Either way the node that had its slot (octo_slot) before is down. */
 void octo_ship_up(struct octo_ship *ship, octo_time_ns now, octo_node_id node);
 void octo_ship_down(struct octo_ship *ship, octo_node_id node);
 
