@@ -71,16 +71,22 @@ Test(decision, rates_are_as_asked)
     }
 }
 
+/* attempts_start gives a world its table of attempts, in a block that the caller frees. */
+static void *attempts_start(struct octo_world *world, size_t bytes)
+{
+    void *const block = aligned_alloc(4096, bytes);
+    cr_assert_not_null(block);
+    octo_arena_init(&world->arena, block, bytes);
+    world->attempts = attempts_create(&world->arena);
+    cr_assert_not_null(world->attempts);
+    return block;
+}
+
 /* The keys that are asked once have pages split, and so the words of the others move. */
 Test(decision, attempts_that_are_asked_often_count_the_same)
 {
-    const size_t bytes = 4u << 20;
-    void *const block = aligned_alloc(4096, bytes);
-    cr_assert_not_null(block);
     static struct octo_world world;
-    octo_arena_init(&world.arena, block, bytes);
-    world.attempts = attempts_create(&world.arena);
-    cr_assert_not_null(world.attempts);
+    void *const block = attempts_start(&world, 4u << 20);
 
     for (uint32_t round = 0; round < 2000; round++) {
         for (uint8_t n = 0; n < 16; n++) {
@@ -100,13 +106,8 @@ Test(decision, attempts_that_are_asked_often_count_the_same)
 
 Test(decision, attempts_count_each_key_apart)
 {
-    const size_t bytes = 32u << 20;
-    void *const block = aligned_alloc(4096, bytes);
-    cr_assert_not_null(block);
     static struct octo_world world;
-    octo_arena_init(&world.arena, block, bytes);
-    world.attempts = attempts_create(&world.arena);
-    cr_assert_not_null(world.attempts);
+    void *const block = attempts_start(&world, 32u << 20);
 
     const uint64_t keys = 100000;
     for (uint32_t round = 0; round < 3; round++) {
