@@ -165,7 +165,7 @@ static bool write_some(struct program *program, struct connection *connection)
     size_t size = 0;
 
     while ((size = octo_resp_output(connection->resp, &bytes)) > 0) {
-        const ssize_t written = write(connection->socket, bytes, size);
+        const ssize_t written = send(connection->socket, bytes, size, MSG_NOSIGNAL);
         if (written < 0)
             return errno == EAGAIN;
         octo_resp_written(connection->resp, (size_t)written);

@@ -292,6 +292,21 @@ class Alone(unittest.TestCase):
         with cluster.client(1) as client:
             self.assertEqual(client("GET", "key"), b"value")
 
+    def test_a_client_leaves_before_its_replies(self):
+        """The first reply brings a reset, the next meets it: that is no reason to end."""
+        cluster = self.cluster
+        cluster.start()
+        cluster.leader()
+        pid = cluster.processes[1].pid
+        with cluster.client(1) as client:
+            client("SET", "large", b"x" * 500000)
+            os.kill(pid, signal.SIGSTOP)
+            os.waitpid(pid, os.WUNTRACED)
+            client.socket.sendall(Client.encode("GET", "large") * 100)
+        os.kill(pid, signal.SIGCONT)
+        with cluster.client(1) as client:
+            cluster.wait(lambda: b"connected_clients:1\r" in client("INFO", "clients"), "one client")
+
     def refused(self, status, *words):
         self.assertEqual(self.cluster.processes.pop(1).wait(10), status, self.cluster.log(1))
         for word in words:

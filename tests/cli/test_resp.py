@@ -9,6 +9,7 @@ import os
 import pty
 import select
 import shutil
+import signal
 import socket
 import struct
 import subprocess
@@ -129,6 +130,20 @@ class RedisBenchmark(WithServer):
     def test_pipelined_with_large_values(self):
         self.assertEqual(self.run_benchmark("-t", "set,get", "-n", "1000", "-P", "16", "-c", "20",
                                             "-d", "20000", "-r", "100"), ['"SET"', '"GET"'])
+
+
+class Leaving(WithServer):
+    def test_client_leaves_before_its_replies(self):
+        """As redis-benchmark does at its end. The first reply brings a reset, the next meets it."""
+        self.assertEqual(self.server.cli("SET", "long", "x" * 100000).stdout, "OK\n")
+        with self.server.connect() as client:
+            client.sendall(b"PING\r\n")
+            self.assertEqual(client.recv(7), b"+PONG\r\n")
+            self.server.process.send_signal(signal.SIGSTOP)
+            os.waitpid(self.server.process.pid, os.WUNTRACED)
+            client.sendall(b"GET long\r\n" * 100)
+        self.server.process.send_signal(signal.SIGCONT)
+        self.assertEqual(self.server.cli("PING").stdout, "PONG\n")
 
 
 @unittest.skipIf(redis is None, "python3-redis is not there")
