@@ -279,6 +279,8 @@ void oracle_topic_segments(struct octo_oracles *oracles, octo_node_id node, uint
 
 /* ---- image_record.c ------------------------------------------------------------------------ */
 
+#define ORACLE_RUN_SECTORS 16u
+
 /* Reads a file of the durable image. */
 struct oracle_reader {
     struct octo_oracles *oracles;
@@ -290,6 +292,10 @@ struct oracle_reader {
     uint64_t sector;      /* the one looked at last; UINT64_MAX at first */
     const uint8_t *bytes; /* of it */
     bool paired;          /* oracle_reader_pair: the twin would have given the same so far */
+    uint64_t wanted;      /* bytes up to here will be read: their sectors are fetched in runs */
+    uint64_t run_first;
+    uint32_t run_count;
+    const uint8_t *run[ORACLE_RUN_SECTORS]; /* NULL: a hole */
 };
 
 void oracle_reader_open(struct oracle_reader *reader, struct octo_oracles *oracles,
@@ -298,6 +304,13 @@ void oracle_reader_open(struct oracle_reader *reader, struct octo_oracles *oracl
 /* oracle_reader_pair: a reader of the main topic, just opened, compares all that it finds with the
  * other topic's file of that number. */
 void oracle_reader_pair(struct oracle_reader *reader);
+
+/* oracle_sectors is images->sectors, also where there is none. */
+void oracle_sectors(const struct octo_images *images, octo_node_id node, struct octo_file file,
+                    uint64_t first, uint32_t count, const uint8_t **bytes);
+
+/* oracle_sectors_equal: whether two such runs have their holes, and their bytes, in common. */
+bool oracle_sectors_equal(const uint8_t *const *a, const uint8_t *const *b, uint32_t count);
 
 /* oracle_reader_next: where something may stand from `at` on, after a look at a sector that was a
  * hole; `at` if that is not known. */

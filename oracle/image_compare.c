@@ -40,12 +40,11 @@ static bool segments_equal(octo_node_id node, uint32_t number, const struct octo
     }
     if (sizes[0] != sizes[1])
         return false;
-    for (uint64_t sector = 0; sector * SECTOR_BYTES < sizes[0]; sector++) {
-        const uint8_t *a = images->sector(images->context, node, files[0], sector);
-        const uint8_t *b = images->sector(images->context, node, files[1], sector);
-        if ((a == NULL) != (b == NULL))
-            return false;
-        if (a != NULL && memcmp(a, b, SECTOR_BYTES) != 0)
+    for (uint64_t sector = 0; sector * SECTOR_BYTES < sizes[0]; sector += ORACLE_RUN_SECTORS) {
+        const uint8_t *runs[ORACLE_TOPICS][ORACLE_RUN_SECTORS];
+        for (uint32_t i = 0; i < ORACLE_TOPICS; i++)
+            oracle_sectors(images, node, files[i], sector, ORACLE_RUN_SECTORS, runs[i]);
+        if (!oracle_sectors_equal(runs[0], runs[1], ORACLE_RUN_SECTORS))
             return false;
     }
     return true;

@@ -3,7 +3,8 @@
  * A record is read many times: in both topics, and whenever one of them is decoded anew. Whether it
  * is valid, and its chain, follow from its node, its place and its bytes; so the newest valid ones
  * are kept, and one that has the very bytes of a kept one, at its place, is not hashed again. The
- * bytes are always those that the image has now. */
+ * bytes are always those that the image has now. Nor is one hashed that has the checksum of a valid
+ * record in another segment: that is what a recycled segment is full of. */
 #include "oracle/oracle_state.h"
 
 #define SECTOR_BYTES     512u /* of octo_images */
@@ -16,6 +17,10 @@
 #define KEPT_COUNT     (2 * KEPT_SEQUENCES)
 #define KEPT_BYTES     248u /* longer records are few, and not kept */
 
+/* Of older ones too, a word: the upper bits of the checksum, and the lower ones of the segment. */
+#define SIGNED_SEQUENCES 2048u
+#define SIGNED_SEGMENT   0xffffu
+
 struct kept_record {
     uint64_t entry_chain;
     uint8_t bytes[KEPT_BYTES];
@@ -23,6 +28,7 @@ struct kept_record {
 
 struct oracle_verified {
     uint64_t places[KEPT_COUNT]; /* UINT64_MAX, which no record has: nothing is kept there */
+    uint64_t signatures[SIGNED_SEQUENCES][2];
     struct kept_record records[KEPT_COUNT];
 };
 
@@ -32,24 +38,51 @@ struct oracle_verified *oracle_verified_create(struct octo_arena *arena)
 {
     struct oracle_verified *verified = octo_arena_alloc(arena, sizeof *verified);
 
-    if (verified != NULL)
-        memset(verified->places, 0xff, sizeof verified->places);
+    if (verified == NULL)
+        return NULL;
+    memset(verified->places, 0xff, sizeof verified->places);
+    memset(verified->signatures, 0, sizeof verified->signatures);
     return verified;
 }
 
 void oracle_reader_open(struct oracle_reader *reader, struct octo_oracles *oracles,
                         octo_node_id node, struct octo_file file, const struct octo_images *images)
 {
-    *reader = (struct oracle_reader){
-        .oracles = oracles,
-        .images = images,
-        .verified = oracles->nodes[node].image.verified,
-        .node = node,
-        .file = file,
-        .sector = UINT64_MAX,
-    };
+    reader->oracles = oracles;
+    reader->images = images;
+    reader->verified = oracles->nodes[node].image.verified;
+    reader->node = node;
+    reader->file = file;
+    reader->sector = UINT64_MAX;
+    reader->bytes = NULL;
+    reader->paired = false;
+    reader->run_first = 0;
+    reader->run_count = 0;
     if (!images->size(images->context, node, file, &reader->size))
         reader->size = 0;
+    reader->wanted = reader->size;
+}
+
+/* ---- Runs of sectors ----------------------------------------------------------------------- */
+
+void oracle_sectors(const struct octo_images *images, octo_node_id node, struct octo_file file,
+                    uint64_t first, uint32_t count, const uint8_t **bytes)
+{
+    if (images->sectors != NULL) {
+        images->sectors(images->context, node, file, first, count, bytes);
+        return;
+    }
+    for (uint32_t i = 0; i < count; i++)
+        bytes[i] = images->sector(images->context, node, file, first + i);
+}
+
+bool oracle_sectors_equal(const uint8_t *const *a, const uint8_t *const *b, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (a[i] != b[i] && (a[i] == NULL || b[i] == NULL || memcmp(a[i], b[i], SECTOR_BYTES) != 0))
+            return false;
+    }
+    return true;
 }
 
 /* ---- The twin ------------------------------------------------------------------------------ */
@@ -71,26 +104,34 @@ void oracle_reader_pair(struct oracle_reader *reader)
     reader->paired = size == reader->size;
 }
 
-static bool twin_has(const struct oracle_reader *reader, uint64_t sector, const uint8_t *bytes)
-{
-    const uint8_t *twin =
-        reader->images->sector(reader->images->context, reader->node, twin_file(reader), sector);
-
-    return twin == NULL || bytes == NULL ? twin == bytes : memcmp(twin, bytes, SECTOR_BYTES) == 0;
-}
-
 /* ---- Bytes --------------------------------------------------------------------------------- */
+
+/* The run that begins with `sector`. */
+__attribute__((noinline)) static void run_fetch(struct oracle_reader *reader, uint64_t sector)
+{
+    const uint64_t end = octo_align_up(reader->wanted, SECTOR_BYTES) / SECTOR_BYTES;
+    const uint32_t most = ORACLE_RUN_SECTORS - sector % ORACLE_RUN_SECTORS;
+    const uint32_t count = sector < end ? (uint32_t)octo_min_u64(end - sector, most) : 1;
+    const uint8_t *twins[ORACLE_RUN_SECTORS];
+
+    reader->run_first = sector;
+    reader->run_count = count;
+    oracle_sectors(reader->images, reader->node, reader->file, sector, count, reader->run);
+    if (!reader->paired)
+        return;
+    oracle_sectors(reader->images, reader->node, twin_file(reader), sector, count, twins);
+    reader->paired = oracle_sectors_equal(reader->run, twins, count);
+}
 
 /* Where the bytes of a sector stand; beyond the end and in a hole the file counts as zeros. */
 static const uint8_t *sector_at(struct oracle_reader *reader, uint64_t sector)
 {
     if (reader->sector != sector) {
-        const uint8_t *bytes =
-            reader->images->sector(reader->images->context, reader->node, reader->file, sector);
+        if (sector - reader->run_first >= reader->run_count)
+            run_fetch(reader, sector);
+        const uint8_t *bytes = reader->run[sector - reader->run_first];
         reader->sector = sector;
         reader->bytes = bytes == NULL ? zeros : bytes;
-        if (reader->paired)
-            reader->paired = twin_has(reader, sector, bytes);
     }
     return reader->bytes;
 }
@@ -240,6 +281,26 @@ static size_t kept_number(const uint8_t *header)
            (header[5] == OCTO_RECORD_MARKER ? KEPT_SEQUENCES : 0);
 }
 
+static uint64_t *signature_kept(const struct oracle_reader *reader, const uint8_t *header)
+{
+    return &reader->verified->signatures[octo_get_u64(header + 16) % SIGNED_SEQUENCES]
+                                        [header[5] == OCTO_RECORD_MARKER];
+}
+
+static uint64_t signature_of(const struct oracle_reader *reader, const uint8_t *header)
+{
+    return (octo_get_u64(header + 8) & ~(uint64_t)SIGNED_SEGMENT) |
+           (reader->file.number & SIGNED_SEGMENT);
+}
+
+/* Whether the header's checksum is that of a valid record in another segment. */
+static bool from_elsewhere(const struct oracle_reader *reader, const uint8_t *header)
+{
+    const uint64_t differs = *signature_kept(reader, header) ^ signature_of(reader, header);
+
+    return differs != 0 && differs <= SIGNED_SEGMENT;
+}
+
 /* record_verify; a valid one is kept. */
 __attribute__((noinline)) OCTO_FLAT static bool record_learn(const struct oracle_reader *reader,
                                                              uint64_t place, const uint8_t *bytes,
@@ -247,6 +308,7 @@ __attribute__((noinline)) OCTO_FLAT static bool record_learn(const struct oracle
 {
     if (!record_verify(reader, place, bytes, entry_chain))
         return false;
+    *signature_kept(reader, bytes) = signature_of(reader, bytes);
     if (length_of(bytes) > KEPT_BYTES)
         return true;
     const size_t number = kept_number(bytes);
@@ -265,7 +327,7 @@ static bool record_valid(const struct oracle_reader *reader, uint64_t place, con
     const struct kept_record *kept = &reader->verified->records[number];
 
     if (reader->verified->places[number] != place || length_of(kept->bytes) != length_of(bytes))
-        return record_learn(reader, place, bytes, entry_chain);
+        return !from_elsewhere(reader, bytes) && record_learn(reader, place, bytes, entry_chain);
     *entry_chain = kept->entry_chain;
     return memcmp(kept->bytes, bytes, length_of(bytes)) == 0 ||
            record_learn(reader, place, bytes, entry_chain);

@@ -227,6 +227,7 @@ OCTO_FLAT static void segment_scan(struct scan *scan, uint32_t number, uint64_t 
     for (uint32_t i = 0; i < reading->count; i++) {
         oracle_reader_open(&readers[i], scan->oracles, reading->node->id,
                            oracle_topic_file(reading->first + i, number), reading->images);
+        readers[i].wanted = octo_min_u64(readers[i].size, end);
         size = octo_max_u64(size, readers[i].size);
     }
     if (echo != NULL)

@@ -107,6 +107,10 @@ struct octo_images {
     /* next returns the first sector from `sector` on that is no hole, UINT64_MAX if there is none.
      * May be NULL: then holes are looked at one by one. */
     uint64_t (*next)(void *context, octo_node_id node, struct octo_file file, uint64_t sector);
+    /* sectors writes what `sector` gives for each of the `count` from `first` on. May be NULL: then
+     * they are asked for one by one. */
+    void (*sectors)(void *context, octo_node_id node, struct octo_file file, uint64_t first,
+                    uint32_t count, const uint8_t **bytes);
 };
 
 /* octo_oracles_create takes its memory from arena (uncleared memory is cleared only as used;

@@ -225,11 +225,19 @@ void host_timer(struct octo_world *world, const struct octo_item *item)
 
 /* ---- Steps ----------------------------------------------------------------------------------- */
 
-OCTO_FLAT static const uint8_t *image_sector(void *context, octo_node_id node,
-                                             struct octo_file file, uint64_t sector)
+static const uint8_t *image_sector(void *context, octo_node_id node, struct octo_file file,
+                                   uint64_t sector)
 {
     const struct octo_world *const world = context;
     return octo_simdisk_durable_sector(world->hosts[node].disk, file, sector);
+}
+
+OCTO_FLAT static void image_sectors(void *context, octo_node_id node, struct octo_file file,
+                                    uint64_t first, uint32_t count, const uint8_t **bytes)
+{
+    const struct octo_world *const world = context;
+
+    octo_simdisk_durable_sectors(world->hosts[node].disk, file, first, count, bytes);
 }
 
 static uint64_t image_next(void *context, octo_node_id node, struct octo_file file, uint64_t sector)
@@ -257,7 +265,8 @@ struct octo_images host_images(struct octo_world *world)
                                 .sector = image_sector,
                                 .size = image_size,
                                 .files = image_files,
-                                .next = image_next};
+                                .next = image_next,
+                                .sectors = image_sectors};
 }
 
 /* The oracles look before the effects are executed: what a step promises must be durable by then.

@@ -570,17 +570,37 @@ void octo_simdisk_complete(struct octo_simdisk *disk, uint32_t slot,
 /* ---- The durable image ------------------------------------------------------------------------
  */
 
+void octo_simdisk_durable_sectors(const struct octo_simdisk *disk, struct octo_file file,
+                                  uint64_t first, uint32_t count, const uint8_t **bytes)
+{
+    static const struct simdisk_leaf holes;
+    const uint32_t index = simdisk_find_durable(disk, simdisk_name_of(file));
+    const uint8_t *const slots = simdisk_slot(&disk->pool, 0);
+
+    while (count > 0) { /* leaf by leaf, whose entries stand side by side */
+        const uint32_t run =
+            (uint32_t)octo_min_u64(count, SIMDISK_LEAF_SECTORS - first % SIMDISK_LEAF_SECTORS);
+        const struct simdisk_sector *sector = NULL;
+        if (index != SIMDISK_FILE_NONE && first < SIMDISK_SECTOR_NONE)
+            sector = simdisk_tree_find(&disk->pool, &disk->files[index], (uint32_t)first);
+        if (sector == NULL)
+            sector = holes.sectors;
+        for (const uint8_t **end = bytes + run; bytes < end; bytes++, sector++) {
+            const size_t slot = sector->durable;
+            *bytes = slot == SIMDISK_SLOT_NONE ? NULL : slots + slot * SIMDISK_SLOT_UNIT;
+        }
+        first += run;
+        count -= run;
+    }
+}
+
 const uint8_t *octo_simdisk_durable_sector(const struct octo_simdisk *disk, struct octo_file file,
                                            uint64_t sector)
 {
-    const uint32_t index = simdisk_find_durable(disk, simdisk_name_of(file));
-    if (index == SIMDISK_FILE_NONE || sector >= SIMDISK_SECTOR_NONE)
-        return NULL;
-    const struct simdisk_sector *found =
-        simdisk_tree_find(&disk->pool, &disk->files[index], (uint32_t)sector);
-    if (found == NULL || found->durable == SIMDISK_SLOT_NONE)
-        return NULL;
-    return simdisk_slot(&disk->pool, found->durable);
+    const uint8_t *bytes = NULL;
+
+    octo_simdisk_durable_sectors(disk, file, sector, 1, &bytes);
+    return bytes;
 }
 
 uint64_t octo_simdisk_durable_next(const struct octo_simdisk *disk, struct octo_file file,

@@ -214,6 +214,10 @@ uint32_t octo_simdisk_files(const struct octo_simdisk *disk, uint8_t kind, uint3
 const uint8_t *octo_simdisk_durable_sector(const struct octo_simdisk *disk, struct octo_file file,
                                            uint64_t sector);
 
+/* octo_simdisk_durable_sectors writes that for each of the `count` sectors from `first` on. */
+void octo_simdisk_durable_sectors(const struct octo_simdisk *disk, struct octo_file file,
+                                  uint64_t first, uint32_t count, const uint8_t **bytes);
+
 /* octo_simdisk_durable_next returns the first sector from `sector` on that the durable image has,
  * UINT64_MAX if there is none. */
 uint64_t octo_simdisk_durable_next(const struct octo_simdisk *disk, struct octo_file file,

@@ -206,6 +206,10 @@ Test(image, a_known_record_is_none_in_another_place)
     segment_gone(segment, segment + 1);
     refresh();
     cr_assert_eq(oracle_image_log(node)->last, 0);
+    segment += 2; /* but one that is written anew there is */
+    batch_durable(&record, 1);
+    refresh();
+    cr_assert_eq(oracle_image_log(node)->last, 1);
     close_image();
 }
 

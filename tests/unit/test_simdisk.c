@@ -100,6 +100,27 @@ Test(simdisk, the_next_sector_that_the_durable_image_has)
     rig_free(rig);
 }
 
+/* Over the ends of leaves, with holes, sectors that are not durable yet, and leaves never made. */
+Test(simdisk, a_run_of_durable_sectors)
+{
+    struct rig *rig = rig_with_main();
+    const uint8_t *run[60];
+    rig_write(rig, 15 * SECTOR, 2 * SECTOR, 'a');
+    rig_write(rig, 50 * SECTOR, SECTOR, 'b');
+    cr_assert_eq(rig_sync(rig), OCTO_ERR_OK);
+    rig_write(rig, 17 * SECTOR, SECTOR, 'c');
+
+    octo_simdisk_durable_sectors(rig->disk, main_file, 7, 60, run);
+    for (uint32_t sector = 7; sector < 67; sector++) {
+        const int expected = sector == 15 || sector == 16 ? 'a' : sector == 50 ? 'b' : -1;
+        cr_assert_eq(run[sector - 7] == NULL ? -1 : run[sector - 7][0], expected, "%u", sector);
+    }
+    octo_simdisk_durable_sectors(rig->disk, snapshot, 7, 60, run);
+    for (uint32_t i = 0; i < 60; i++)
+        cr_assert_null(run[i], "no such file");
+    rig_free(rig);
+}
+
 Test(simdisk, what_a_sync_covers_stays_covered_when_it_is_written_over)
 {
     struct rig *rig = rig_with_main();
