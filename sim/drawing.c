@@ -313,17 +313,22 @@ static void draw_disk(struct octo_world *world)
 
     drawing->disk_latency_ns = draw_scaled(world, ITEM_DISK_LATENCY, 20 * US, 3 * OCTO_MS);
     drawing->disk_jitter_ns = draw_scaled(world, ITEM_DISK_JITTER, 10 * US, 2 * OCTO_MS);
-    drawing->disk_read_error_ppm = (uint32_t)draw_scaled(world, ITEM_READ_ERROR, 2000, 200000);
-    drawing->disk_write_error_ppm = (uint32_t)draw_scaled(world, ITEM_WRITE_ERROR, 100, 50000);
-    drawing->disk_sync_error_ppm = (uint32_t)draw_scaled(world, ITEM_SYNC_ERROR, 100, 50000);
+    drawing->disk_ppm[OCTO_CHANCE_READ_ERROR] =
+        (uint32_t)draw_scaled(world, ITEM_READ_ERROR, 2000, 200000);
+    drawing->disk_ppm[OCTO_CHANCE_WRITE_ERROR] =
+        (uint32_t)draw_scaled(world, ITEM_WRITE_ERROR, 100, 50000);
+    drawing->disk_ppm[OCTO_CHANCE_SYNC_ERROR] =
+        (uint32_t)draw_scaled(world, ITEM_SYNC_ERROR, 100, 50000);
     drawing->disk_stall_ppm = (uint32_t)draw_scaled(world, ITEM_STALL_RATE, 100, 5000);
     drawing->disk_stall_ns = draw_scaled(world, ITEM_STALL, 10 * OCTO_MS, 500 * OCTO_MS);
     drawing->crash_at_io_ppm = (uint32_t)draw_scaled(world, ITEM_CRASH_AT_IO, 100, 3000);
-    drawing->short_read_ppm = (uint32_t)draw_scaled(world, ITEM_SHORT_READ, 10000, 300000);
-    drawing->lost_write_ppm = (uint32_t)draw_scaled(world, ITEM_LOST_WRITE, 200, 20000);
-    drawing->misdirected_write_ppm =
+    drawing->disk_ppm[OCTO_CHANCE_SHORT_READ] =
+        (uint32_t)draw_scaled(world, ITEM_SHORT_READ, 10000, 300000);
+    drawing->disk_ppm[OCTO_CHANCE_LOST_WRITE] =
+        (uint32_t)draw_scaled(world, ITEM_LOST_WRITE, 200, 20000);
+    drawing->disk_ppm[OCTO_CHANCE_MISDIRECTED_WRITE] =
         (uint32_t)draw_scaled(world, ITEM_MISDIRECTED_WRITE, 200, 20000);
-    drawing->misdirected_read_ppm =
+    drawing->disk_ppm[OCTO_CHANCE_MISDIRECTED_READ] =
         (uint32_t)draw_scaled(world, ITEM_MISDIRECTED_READ, 2000, 50000);
 }
 
@@ -487,16 +492,16 @@ static void reference_rates(struct octo_drawing *drawing)
     drawing->corrupt_ppm = 5000;
     drawing->disk_latency_ns = 500 * US;
     drawing->disk_jitter_ns = 500 * US;
-    drawing->disk_read_error_ppm = 30000;
-    drawing->disk_write_error_ppm = 2000;
-    drawing->disk_sync_error_ppm = 2000;
+    drawing->disk_ppm[OCTO_CHANCE_READ_ERROR] = 30000;
+    drawing->disk_ppm[OCTO_CHANCE_WRITE_ERROR] = 2000;
+    drawing->disk_ppm[OCTO_CHANCE_SYNC_ERROR] = 2000;
     drawing->disk_stall_ppm = 500;
     drawing->disk_stall_ns = 100 * OCTO_MS;
     drawing->crash_at_io_ppm = 500;
-    drawing->short_read_ppm = 20000;
-    drawing->lost_write_ppm = 1000;
-    drawing->misdirected_write_ppm = 500;
-    drawing->misdirected_read_ppm = 5000;
+    drawing->disk_ppm[OCTO_CHANCE_SHORT_READ] = 20000;
+    drawing->disk_ppm[OCTO_CHANCE_LOST_WRITE] = 1000;
+    drawing->disk_ppm[OCTO_CHANCE_MISDIRECTED_WRITE] = 500;
+    drawing->disk_ppm[OCTO_CHANCE_MISDIRECTED_READ] = 5000;
     drawing->damage_ppm = 250000;
     drawing->damage_ns = 200 * OCTO_MS;
     drawing->window_ns = 200 * OCTO_MS;
@@ -588,9 +593,9 @@ void drawing_make(struct octo_world *world)
         world->drawing.victim =
             (octo_node_id)draw_between(world, ITEM_VICTIM, 1, world->options.node_count);
     if (world->options.io_error_ppm > 0) {
-        world->drawing.disk_read_error_ppm = world->options.io_error_ppm;
-        world->drawing.disk_write_error_ppm = world->options.io_error_ppm;
-        world->drawing.disk_sync_error_ppm = world->options.io_error_ppm;
+        world->drawing.disk_ppm[OCTO_CHANCE_READ_ERROR] = world->options.io_error_ppm;
+        world->drawing.disk_ppm[OCTO_CHANCE_WRITE_ERROR] = world->options.io_error_ppm;
+        world->drawing.disk_ppm[OCTO_CHANCE_SYNC_ERROR] = world->options.io_error_ppm;
     }
     drawing_rates_off(&world->drawing);
     draw_pace(world);

@@ -130,37 +130,6 @@ static uint64_t answer_entry(struct octo_world *world, octo_node_id id, uint64_t
     return 0;
 }
 
-/* The rate of a question that has one, unless all is quiet. */
-static inline uint32_t chance_ppm(const struct octo_drawing *drawing,
-                                  enum octo_disk_chance_kind kind)
-{
-    switch (kind) {
-    case OCTO_CHANCE_READ_ERROR:
-        return drawing->disk_read_error_ppm;
-    case OCTO_CHANCE_WRITE_ERROR:
-        return drawing->disk_write_error_ppm;
-    case OCTO_CHANCE_SYNC_ERROR:
-        return drawing->disk_sync_error_ppm;
-    case OCTO_CHANCE_SHORT_READ:
-        return drawing->short_read_ppm;
-    case OCTO_CHANCE_LOST_WRITE:
-        return drawing->lost_write_ppm;
-    case OCTO_CHANCE_MISDIRECTED_WRITE:
-        return drawing->misdirected_write_ppm;
-    case OCTO_CHANCE_MISDIRECTED_READ:
-        return drawing->misdirected_read_ppm;
-    case OCTO_CHANCE_NONE:
-    case OCTO_CHANCE_LATENCY:
-    case OCTO_CHANCE_CRASH_SECTOR:
-    case OCTO_CHANCE_CRASH_ENTRY:
-    case OCTO_CHANCE_CRASH_SIZE:
-    case OCTO_CHANCE_NO_SPACE:
-    case OCTO_CHANCE_COUNT:
-        break;
-    }
-    return 0;
-}
-
 /* Every operation fails, and nothing of it is left. */
 static bool dead(const struct octo_world *world, octo_node_id id)
 {
@@ -204,7 +173,7 @@ static uint64_t answer_rate(struct octo_world *world, octo_node_id id,
          kind == OCTO_CHANCE_SYNC_ERROR) &&
         dead(world, id))
         return 1;
-    const uint32_t ppm = chance_ppm(&world->drawing, kind);
+    const uint32_t ppm = world->drawing.disk_ppm[kind];
     if (ppm == 0 || world_calm(world) || schedule_disk_spared(world, id))
         return 0; /* before a key is made */
     const struct octo_key key = question_key(world, id, question);
@@ -248,11 +217,10 @@ static uint64_t disk_ask(void *context, const struct octo_disk_question *questio
 static inline bool any_strikes(const struct octo_drawing *drawing, const struct octo_key_stem *stem,
                                uint32_t kinds)
 {
-#pragma GCC unroll 16
-    for (uint32_t kind = 0; kind < OCTO_CHANCE_COUNT; kind++) {
-        const uint32_t ppm = chance_ppm(drawing, (enum octo_disk_chance_kind)kind);
-        if ((kinds >> kind & 1) != 0 && ppm != 0 &&
-            octo_strikes(octo_stem_seeded(stem, OCTO_DECIDE_DISK, (uint8_t)kind), ppm))
+    for (; kinds != 0; kinds &= kinds - 1) {
+        const uint8_t kind = (uint8_t)__builtin_ctz(kinds);
+        const uint32_t ppm = drawing->disk_ppm[kind];
+        if (ppm != 0 && octo_strikes(octo_stem_seeded(stem, OCTO_DECIDE_DISK, kind), ppm))
             return true;
     }
     return false;

@@ -237,9 +237,27 @@ struct octo_world *octo_world_create_planned(void *block, size_t size, const str
 
 /* ---- Steps ----------------------------------------------------------------------------------- */
 
+/* An item about a node's life. */
+static void life_dispatch(struct octo_world *world, const struct octo_item *item)
+{
+    const octo_node_id id = item->subject;
+    const struct octo_host_node *const host = &world->hosts[id];
+    const bool meant = host->incarnation == item->token;
+
+    if (item->kind == OCTO_ITEM_START) {
+        if (!host->up && meant && !steps_ail(world, id, OCTO_SIM_STOP) &&
+            !crash_outlasts(world, item))
+            host_start(world, id);
+    } else if (item->kind == OCTO_ITEM_RESUME) {
+        if (host->up && host->paused && !host_is_paused(world, id))
+            host_resume(world, id);
+    } else if (host->up && meant && !world_calm(world)) {
+        host_stop(world, id, true);
+    }
+}
+
 static void world_dispatch(struct octo_world *world, const struct octo_item *item)
 {
-    struct octo_host_node *const host = &world->hosts[item->subject % (OCTO_SIM_NODES_MAX + 1)];
     switch ((enum octo_item_kind)item->kind) {
     case OCTO_ITEM_TIMER:
         host_timer(world, item);
@@ -251,13 +269,9 @@ static void world_dispatch(struct octo_world *world, const struct octo_item *ite
         host_disk(world, item);
         return;
     case OCTO_ITEM_START:
-        if (!host->up && host->incarnation == item->token &&
-            !steps_ail(world, item->subject, OCTO_SIM_STOP) && !crash_outlasts(world, item))
-            host_start(world, item->subject);
-        return;
     case OCTO_ITEM_RESUME:
-        if (host->up && host->paused && !host_is_paused(world, item->subject))
-            host_resume(world, item->subject);
+    case OCTO_ITEM_CRASH:
+        life_dispatch(world, item);
         return;
     case OCTO_ITEM_CLIENT:
         clients_item(world, item->subject, item->token);
@@ -282,10 +296,6 @@ static void world_dispatch(struct octo_world *world, const struct octo_item *ite
         return;
     case OCTO_ITEM_STEP:
         steps_item(world, item->subject, item->token);
-        return;
-    case OCTO_ITEM_CRASH:
-        if (host->up && host->incarnation == item->token && !world_calm(world))
-            host_stop(world, item->subject, true);
         return;
     case OCTO_ITEM_STREAM:
         streams_item(world, item);

@@ -72,10 +72,10 @@ struct octo_drawing {
     bool on[OCTO_FAULT_COUNT];
     octo_time_ns latency_base_ns, latency_jitter_ns; /* per link base; jitter is 0 .. this */
     uint32_t loss_ppm, duplicate_ppm, delay_ppm, corrupt_ppm;
-    octo_time_ns delay_ns; /* largest extra delay of a delayed message */
-    uint32_t disk_read_error_ppm, disk_write_error_ppm, disk_sync_error_ppm, disk_stall_ppm;
+    octo_time_ns delay_ns;                /* largest extra delay of a delayed message */
+    uint32_t disk_ppm[OCTO_CHANCE_COUNT]; /* of the disk's questions that have a rate */
+    uint32_t disk_stall_ppm;
     octo_time_ns disk_latency_ns, disk_jitter_ns, disk_stall_ns;
-    uint32_t short_read_ppm, lost_write_ppm, misdirected_write_ppm, misdirected_read_ppm;
     octo_time_ns turn_ns;   /* hosts of nodes that gather bring their TIMER so much later */
     uint32_t sector_bytes;  /* of the nodes' configuration; 0: as it is */
     uint32_t damage_ppm;    /* per window: full, slow, rotting, wiped or swapped disks */

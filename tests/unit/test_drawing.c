@@ -90,9 +90,9 @@ Test(drawing, what_is_asked_for_is_on_in_every_mix)
         drawing_make(&world);
         cr_assert(drawing->on[OCTO_FAULT_POWER_LOSS]);
         cr_assert(drawing->on[OCTO_FAULT_DISK_SECTOR_TORN]);
-        cr_assert(eq(u32, drawing->disk_read_error_ppm, 50000));
-        cr_assert(eq(u32, drawing->disk_write_error_ppm, 50000));
-        cr_assert(eq(u32, drawing->disk_sync_error_ppm, 50000));
+        cr_assert(eq(u32, drawing->disk_ppm[OCTO_CHANCE_READ_ERROR], 50000));
+        cr_assert(eq(u32, drawing->disk_ppm[OCTO_CHANCE_WRITE_ERROR], 50000));
+        cr_assert(eq(u32, drawing->disk_ppm[OCTO_CHANCE_SYNC_ERROR], 50000));
     }
 }
 
@@ -113,8 +113,8 @@ Test(drawing, a_kind_that_is_off_has_no_rate)
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         const struct octo_drawing *drawing = draw(seed, 3, OCTO_SIM_FAULTS_SWARM);
         cr_assert(eq(int, drawing->loss_ppm != 0, drawing->on[OCTO_FAULT_MESSAGE_LOST]));
-        cr_assert(
-            eq(int, drawing->disk_sync_error_ppm != 0, drawing->on[OCTO_FAULT_DISK_SYNC_ERROR]));
+        cr_assert(eq(int, drawing->disk_ppm[OCTO_CHANCE_SYNC_ERROR] != 0,
+                     drawing->on[OCTO_FAULT_DISK_SYNC_ERROR]));
         cr_assert(eq(int, drawing->crash_at_io_ppm != 0, drawing->on[OCTO_FAULT_CRASH_AT_IO]));
         cr_assert(eq(int, drawing->client_crash_ppm != 0, drawing->on[OCTO_FAULT_CLIENT_CRASH]));
     }
