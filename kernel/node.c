@@ -4,6 +4,10 @@
  *
  *     one event ──> its handler ──> promises that became due ──> commit ──> apply ──> answer
  *     reads ──> send ──> flush
+ *
+ * But three of a batch's four completions are news to nobody but the log: where the step before has
+ * left no work, and its deadline has not come, they go no further. What may wait for any next step
+ * (a snapshot to begin, a standing to tell) then waits for the batch's end.
  */
 #include "kernel/node_state.h"
 #include "kernel/wire/wire.h"
@@ -261,6 +265,13 @@ void octo_node_step(struct octo_node *node, const struct octo_event *event,
 {
     struct octo_step step = step_begin(node, event, effects);
 
+    if (event->kind == OCTO_EVENT_DISK && step.now < node->deadline &&
+        octo_wal_halfway(node->wal, &step, event)) {
+        effects->deadline = node->deadline;
+        return;
+    }
+    node->deadline = 0;
+
     if (node->raft.role == OCTO_ROLE_HALTED)
         return;
     octo_assert((event->kind == OCTO_EVENT_BOOT) != node->booted);
@@ -296,6 +307,7 @@ void octo_node_step(struct octo_node *node, const struct octo_event *event,
     } else {
         octo_raft_send(&node->raft, &step);
         node_disk(node, &step);
+        node->deadline = node->config.gathers || step.unfinished ? 0 : effects->deadline;
     }
     octo_raft_check(&node->raft);
 }

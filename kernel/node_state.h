@@ -35,9 +35,10 @@ struct octo_node {
     struct octo_machine_context machine;
     octo_index applied;
     uint64_t seed;
-    octo_time_ns now;     /* of the last event */
-    octo_time_ns time_at; /* when machine.time last rose */
-    uint64_t next_op;     /* id of the next disk operation */
+    octo_time_ns now;      /* of the last event */
+    octo_time_ns deadline; /* of the last whole step; 0: it has left something to do */
+    octo_time_ns time_at;  /* when machine.time last rose */
+    uint64_t next_op;      /* id of the next disk operation */
     enum octo_directory_user directory;
     bool booted;
     uint32_t marks[OCTO_MARK_COUNT];

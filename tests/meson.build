@@ -83,6 +83,7 @@ unit_tests = {
   'wire': [hook, kernel],
   'world': [[], sim],
   'stored': [hook, vfs],
+  'halfway': [hook, vfs],
   'yield': [hook, vfs],
 }
 

@@ -297,8 +297,10 @@ void octo_raft_send(struct octo_raft *raft, struct octo_step *step)
 {
     if (raft->role != OCTO_ROLE_LEADER) {
         octo_step_deadline(step, raft->election_at);
+        step->unfinished = raft->receiving.index != 0;
         return;
     }
+    step->unfinished = raft->count_due || octo_raft_confirm_waits(raft);
     if (!raft->silent)
         octo_raft_peers_send(raft, step);
     octo_step_deadline(step, raft->heartbeat_at);

@@ -184,6 +184,7 @@ static void entries_send(struct octo_raft *raft, struct octo_step *step, struct 
         peer->next += count;
         window_push(raft, peer, peer->next - 1);
     }
+    step->unfinished = step->unfinished || peer->next <= last;
 }
 
 static void probe_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer)

@@ -25,23 +25,27 @@ static bool refuses(const struct octo_wal *wal)
            octo_log_used(log) + wal->config.command_bytes_max > log->bytes_max;
 }
 
-void octo_wal_health_look(struct octo_wal *wal, octo_time_ns now)
+void octo_wal_health_pass(struct octo_wal *wal, octo_time_ns now)
 {
     struct wal_health *health = &wal->health;
     const octo_time_ns passed = octo_min_u64(now - health->looked, wal->config.heartbeat_ns);
-    const uint64_t progress = progress_of(wal);
-    const bool waits = !octo_wal_flush_settled(wal) || !octo_wal_votes_are_saved(wal);
 
-    if (waits && progress == health->progress)
-        health->stalled_ns += passed;
-    else
-        health->stalled_ns = 0;
-    if (refuses(wal))
-        health->refusing_ns += passed;
-    else
-        health->refusing_ns = 0;
-    health->progress = progress;
+    health->stalled_ns += passed;
+    health->refusing_ns = health->refusing ? health->refusing_ns + passed : 0;
     health->looked = now;
+}
+
+void octo_wal_health_look(struct octo_wal *wal, octo_time_ns now)
+{
+    struct wal_health *health = &wal->health;
+    const uint64_t progress = progress_of(wal);
+
+    health->refusing = refuses(wal);
+    octo_wal_health_pass(wal, now);
+    if (progress != health->progress ||
+        (octo_wal_flush_settled(wal) && octo_wal_votes_are_saved(wal)))
+        health->stalled_ns = 0;
+    health->progress = progress;
 }
 
 enum octo_disk_state octo_wal_disk_state(const struct octo_wal *wal)

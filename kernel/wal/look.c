@@ -5,7 +5,8 @@
 /* Whether both topics hold the same `size` bytes at `in` of the window. */
 static bool topics_agree(const struct wal_scan *scan, uint64_t in, uint64_t size)
 {
-    return memcmp(scan->buffers[WAL_MAIN] + in, scan->buffers[WAL_RECOVERY] + in, size) == 0;
+    return scan->twins ||
+           memcmp(scan->buffers[WAL_MAIN] + in, scan->buffers[WAL_RECOVERY] + in, size) == 0;
 }
 
 static struct wal_look record_look(const struct octo_wal *wal, struct octo_record *record)

@@ -145,6 +145,8 @@ static void window_take(struct octo_wal *wal)
         return;
     for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
         memset(scan->buffers[topic] + have[topic], 0, wal->config.read_bytes - have[topic]);
+    scan->twins = memcmp(scan->buffers[WAL_MAIN], scan->buffers[WAL_RECOVERY],
+                         octo_max_u64(have[WAL_MAIN], have[WAL_RECOVERY])) == 0;
 }
 
 /* Stands for what the window holds where the topics differ. */
@@ -237,7 +239,7 @@ static bool any_in(const uint8_t *bytes, uint64_t size)
 static bool bytes_in(const struct wal_scan *scan, uint64_t from, uint64_t to)
 {
     return any_in(scan->buffers[WAL_MAIN] + from, to - from) ||
-           any_in(scan->buffers[WAL_RECOVERY] + from, to - from);
+           (!scan->twins && any_in(scan->buffers[WAL_RECOVERY] + from, to - from));
 }
 
 /* Whether what lies at scan->at is damage that one topic alone has suffered, in a sector of which
@@ -367,10 +369,11 @@ __attribute__((noinline)) static bool window_scan(struct octo_wal *wal)
     scan->lacking[0] = scan->window_lacking;
     scan->suspicious = false;
     scan->at = scan->window_at;
+    const bool unread = wal->readers[WAL_MAIN].given > 0 && wal->readers[WAL_RECOVERY].given > 0;
     if (scan->at < end && window_empty(wal))
         scan->at = octo_align_up(end, wal->grain);
     while (scan->at < end && wal->stage != OCTO_WAL_FAILED && !scan->rescan) {
-        if (sector_dark(wal))
+        if (unread && sector_dark(wal))
             continue;
         if (sector_empty(wal)) {
             sector_leave(wal);

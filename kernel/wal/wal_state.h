@@ -141,6 +141,7 @@ struct wal_scan {
     uint64_t at;               /* file offset of what is looked at next */
     uint64_t window_at;        /* where looking began in this window */
     uint8_t window_lacking;    /* of its first sector, from the window before */
+    bool twins;                /* the window is the same in both topics */
     bool suspicious;           /* something in this window is damaged or looks like it */
     uint64_t taken;            /* up to here records were taken, from this reading or one before */
     uint64_t doubted;          /* where both topics looked damaged; OCTO_NEVER: nowhere */
@@ -359,6 +360,7 @@ struct wal_health {
     octo_time_ns stalled_ns;  /* for so long something has waited and nothing has become durable */
     octo_time_ns refusing_ns; /* for so long there has been no room for another command */
     uint64_t progress;
+    bool refusing; /* at the last look */
 };
 
 struct octo_wal {
@@ -387,6 +389,9 @@ struct octo_wal {
 
 /* octo_wal_health_look follows what the disk does; at the end of every step of a READY log. */
 void octo_wal_health_look(struct octo_wal *wal, octo_time_ns now);
+
+/* octo_wal_health_pass is the same where a batch is on its way, and nothing but time has passed. */
+void octo_wal_health_pass(struct octo_wal *wal, octo_time_ns now);
 
 /* ---- past.c -------------------------------------------------------------------------------- */
 
