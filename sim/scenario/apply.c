@@ -468,6 +468,10 @@ static bool whole_ok(const struct entries *entries, const struct octo_scenario *
         (!tuning_has(tuning, OCTO_TUNE_VOTERS) || scenario->options.transport))
         return entries_refuse(entries, 0,
                               "'successors' wants 'voters', and goes without 'transport'");
+    if (tuning_has(tuning, OCTO_TUNE_SUCCESSORS) &&
+        tuning->values[OCTO_TUNE_VOTERS] >= scenario->options.node_count)
+        return entries_refuse(entries, 0,
+                              "'successors' wants more 'nodes' than 'voters': none joins");
     if (!tuning_ok(tuning))
         return entries_refuse(entries, 0,
                               "'from' has to come before 'to', and three heartbeats before an "

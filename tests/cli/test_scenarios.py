@@ -41,6 +41,7 @@ REFUSED = [
     (HEAD + "consensus:\n  successors: 50%\n", "'successors' wants 'voters'"),
     (HEAD + "transport: noise\nconsensus:\n  voters: 3\n  successors: 50%\n",
      "goes without 'transport'"),
+    (HEAD + "nodes: 3\nconsensus:\n  voters: 3\n  successors: 50%\n", "more 'nodes' than 'voters'"),
     (HEAD + "steps:\n  - at 3s stpo n2\n", "slow disk or step clock, not 'stpo'"),
     (HEAD + "steps:\n  - at 3s stop\n", ":4: a step wants a node of the scenario"),
     (HEAD + "nodes: 3\nsteps:\n  - at 3s stop n4\n", "leader, follower or all, not 'n4'"),
