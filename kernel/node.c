@@ -264,14 +264,9 @@ void octo_node_step(struct octo_node *node, const struct octo_event *event,
                     struct octo_effects *effects)
 {
     struct octo_step step = step_begin(node, event, effects);
+    const octo_time_ns deadline = node->deadline;
 
-    if (event->kind == OCTO_EVENT_DISK && step.now < node->deadline &&
-        octo_wal_halfway(node->wal, &step, event)) {
-        effects->deadline = node->deadline;
-        return;
-    }
     node->deadline = 0;
-
     if (node->raft.role == OCTO_ROLE_HALTED)
         return;
     octo_assert((event->kind == OCTO_EVENT_BOOT) != node->booted);
@@ -284,6 +279,11 @@ void octo_node_step(struct octo_node *node, const struct octo_event *event,
         return;
     }
     node_event(node, &step, event);
+    if (step.now < deadline && octo_wal_flush_halfway(node->wal, &step)) {
+        octo_step_deadline(&step, deadline);
+        node->deadline = deadline;
+        return;
+    }
     if (!node_running(node, &step))
         return;
     octo_node_snapshot_follow(node, &step);

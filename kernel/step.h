@@ -21,6 +21,7 @@ struct octo_step {
     uint32_t *marks;                     /* OCTO_MARK_COUNT counters of the node */
     uint64_t *next_op;                   /* the node's counter of disk operations */
     enum octo_directory_user *directory; /* likewise; NULL: nobody else is there */
+    bool halfway;                        /* the event is a success of the log that ends no batch */
     bool unfinished;                     /* work is left for the next step, whatever its event */
     /* The entries that a leader has encoded last, in the effects' bytes: its peers mostly get the
      * same ones. It sends when its log is what the step leaves. */

@@ -90,20 +90,23 @@ static uint32_t cover_of(struct wal_flush *flush, uint32_t topic)
     return cover;
 }
 
-static void topic_sync(struct octo_wal *wal, struct octo_step *step, uint32_t topic)
+static void topics_sync(struct octo_wal *wal, struct octo_step *step)
 {
-    struct wal_sync *sync = &wal->flush.syncs[topic];
+    struct wal_flush *flush = &wal->flush;
 
-    if (sync->op != 0)
-        return;
-    sync->cover = cover_of(&wal->flush, topic);
-    if (sync->cover == 0)
-        return;
-    const struct octo_disk_op op = {
-        .kind = OCTO_DISK_SYNC,
-        .file = wal_topic_file(topic, wal_segment_current(wal)->number),
-    };
-    sync->op = octo_step_disk(step, &op);
+    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
+        struct wal_sync *sync = &flush->syncs[topic];
+        if (sync->op != 0)
+            continue;
+        sync->cover = cover_of(flush, topic);
+        if (sync->cover == 0)
+            continue;
+        const struct octo_disk_op op = {
+            .kind = OCTO_DISK_SYNC,
+            .file = wal_topic_file(topic, wal_segment_current(wal)->number),
+        };
+        sync->op = octo_step_disk(step, &op);
+    }
 }
 
 /* Whether another batch may be begun beside those that are on their way. One that is to be written
@@ -157,8 +160,16 @@ void octo_wal_flush_drive(struct octo_wal *wal, struct octo_step *step)
     if (flush->count == 0)
         return;
     (void)batches_write(wal, step);
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
-        topic_sync(wal, step, topic);
+    topics_sync(wal, step);
+}
+
+bool octo_wal_flush_halfway(struct octo_wal *wal, struct octo_step *step)
+{
+    if (!step->halfway || (octo_wal_fill_waits(wal) && may_begin(wal)))
+        return false;
+    topics_sync(wal, step);
+    octo_wal_health_pass(wal, step->now);
+    return true;
 }
 
 /* ---- Completions ----------------------------------------------------------------------------- */
@@ -270,94 +281,60 @@ static void operation_over(struct octo_wal *wal, struct octo_step *step, enum oc
         flush->failed = true;
         octo_wal_refused(step, err, operation, (enum octo_file_kind)wal_topic_file(topic, 0).kind);
     }
-    if (!flush->failed)
+    if (!flush->failed) {
+        const uint32_t before = flush->count;
         done_take(wal, step);
-    else if (idle(flush))
+        step->halfway = flush->count == before;
+    } else if (idle(flush)) {
         all_again(wal, step);
+    }
 }
 
-/* A write or sync that is on its way. */
-struct operation {
-    uint32_t topic;          /* WAL_TOPICS: there is none such */
-    struct wal_batch *batch; /* that is written; NULL: it is the topic's sync */
-};
-
-static struct operation operation_find(struct wal_flush *flush, uint64_t id)
+static void write_over(struct octo_wal *wal, struct octo_step *step, struct wal_batch *batch,
+                       uint32_t topic, const struct octo_event *event)
 {
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
-        if (id == flush->syncs[topic].op)
-            return (struct operation){topic, NULL};
-    }
-    for (uint32_t i = 0; i < flush->count; i++) {
-        struct wal_batch *batch = batch_at(flush, i);
-        for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
-            if (id == batch->ops[topic])
-                return (struct operation){topic, batch};
-        }
-    }
-    return (struct operation){WAL_TOPICS, NULL};
-}
+    const enum octo_err err = octo_wal_result(event, batch->bytes);
 
-static void write_over(struct wal_batch *batch, uint32_t topic, enum octo_err err)
-{
     batch->ops[topic] = 0;
     if (err == OCTO_ERR_OK)
         batch->written |= (uint8_t)(1u << topic);
+    operation_over(wal, step, err, OCTO_DISK_WRITE, topic);
 }
 
-static void sync_over(struct wal_flush *flush, uint32_t topic, enum octo_err err)
+static void sync_over(struct octo_wal *wal, struct octo_step *step, uint32_t topic,
+                      const struct octo_event *event)
 {
+    struct wal_flush *flush = &wal->flush;
     struct wal_sync *sync = &flush->syncs[topic];
 
     sync->op = 0;
-    for (uint32_t i = 0; sync->cover >> i != 0 && err == OCTO_ERR_OK; i++) {
+    for (uint32_t i = 0; sync->cover >> i != 0 && event->disk.result == OCTO_ERR_OK; i++) {
         if ((sync->cover & 1u << i) != 0)
             flush->batches[i].synced |= (uint8_t)(1u << topic);
     }
+    operation_over(wal, step, event->disk.result, OCTO_DISK_SYNC, topic);
 }
 
 bool octo_wal_flush_completion(struct octo_wal *wal, struct octo_step *step,
                                const struct octo_event *event)
 {
-    const struct operation op = operation_find(&wal->flush, event->disk.id);
-
-    if (op.topic == WAL_TOPICS)
-        return false;
-    if (op.batch != NULL) {
-        const enum octo_err err = octo_wal_result(event, op.batch->bytes);
-        write_over(op.batch, op.topic, err);
-        operation_over(wal, step, err, OCTO_DISK_WRITE, op.topic);
-    } else {
-        sync_over(&wal->flush, op.topic, event->disk.result);
-        operation_over(wal, step, event->disk.result, OCTO_DISK_SYNC, op.topic);
-    }
-    return true;
-}
-
-bool octo_wal_halfway(struct octo_wal *wal, struct octo_step *step, const struct octo_event *event)
-{
     struct wal_flush *flush = &wal->flush;
+    const uint64_t id = event->disk.id;
 
-    if (event->disk.id == 0 || event->disk.result != OCTO_ERR_OK || flush->failed)
-        return false;
-    const struct operation op = operation_find(flush, event->disk.id);
-    if (op.topic == WAL_TOPICS)
-        return false;
-    const bool last_write = op.batch != NULL && op.batch->written != 0;
-    if ((last_write || wal->config.batches_overlap) && octo_wal_fill_waits(wal))
-        return false; /* the next batch may begin */
-    if (op.batch != NULL) {
-        if (event->disk.length != op.batch->bytes)
-            return false;
-        write_over(op.batch, op.topic, OCTO_ERR_OK);
-    } else {
-        if (batch_at(flush, 0)->synced == (WAL_BOTH & ~(1u << op.topic)))
-            return false; /* the oldest one ends */
-        sync_over(flush, op.topic, OCTO_ERR_OK);
+    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
+        if (id == flush->syncs[topic].op) {
+            sync_over(wal, step, topic, event);
+            return true;
+        }
+        for (uint32_t i = 0; i < flush->count; i++) {
+            struct wal_batch *batch = batch_at(flush, i);
+            if (id == batch->ops[topic]) {
+                write_over(wal, step, batch, topic, event);
+                return true;
+            }
+        }
     }
-    topic_sync(wal, step, op.topic);
-    octo_wal_health_pass(wal, step->now);
-    return true;
+    return false;
 }
 
 /* ---- Truncation and invariants ------------------------------------------------------------- */

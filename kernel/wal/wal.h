@@ -61,15 +61,15 @@ void octo_wal_found(struct octo_wal *wal, struct octo_step *step,
 bool octo_wal_completion(struct octo_wal *wal, struct octo_step *step,
                          const struct octo_event *event);
 
-/* octo_wal_halfway takes a DISK event in place of both octo_wal_completion and octo_wal_flush, if
- * it is the success of a write or sync that neither ends a batch nor lets one begin: all that
- * follows from it is the next sync. Else it does nothing, and returns false. Only after a step that
- * ended with octo_wal_flush of a READY log, and before that step's deadline. */
-bool octo_wal_halfway(struct octo_wal *wal, struct octo_step *step, const struct octo_event *event);
-
 /* octo_wal_flush emits the disk operations that are due, retries whose pause is over included, and
  * lowers the step's deadline for those that are not. Called once, at the end of every step. */
 void octo_wal_flush(struct octo_wal *wal, struct octo_step *step);
+
+/* octo_wal_flush_halfway stands in for that if the step's event was a write or sync that neither
+ * ended a batch nor lets one begin: all that follows is the next sync. Else it does nothing, and
+ * returns false. Only after a step that left a READY log flushed, and before that one's deadline.
+ */
+bool octo_wal_flush_halfway(struct octo_wal *wal, struct octo_step *step);
 
 /* octo_wal_log is the log in memory. */
 const struct octo_log *octo_wal_log(const struct octo_wal *wal);
