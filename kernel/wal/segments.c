@@ -309,13 +309,6 @@ static uint32_t spares_wanted(const struct octo_wal *wal)
     return (uint32_t)octo_min_u64(WAL_SPARES, limit - segments->live);
 }
 
-/* Nearly always: prepare_choose would find nothing to do. */
-static bool all_prepared(const struct wal_segments *segments)
-{
-    return spares(segments) >= WAL_SPARES && segments->need_bytes == 0 &&
-           segments->old_count <= OLD_KEPT;
-}
-
 /* Decides what is to be done next, if anything. */
 static void prepare_choose(struct octo_wal *wal, struct octo_step *step)
 {
@@ -369,7 +362,7 @@ void octo_wal_segments_drive(struct octo_wal *wal, struct octo_step *step)
         octo_step_deadline(step, prepare->not_before);
         return;
     }
-    if (prepare->mode == WAL_PREPARE_NONE && !all_prepared(&wal->segments))
+    if (prepare->mode == WAL_PREPARE_NONE)
         prepare_choose(wal, step);
     if (prepare->mode == WAL_PREPARE_NONE || !octo_step_directory_take(step, OCTO_DIRECTORY_LOG))
         return;
