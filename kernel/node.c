@@ -7,7 +7,8 @@
  *
  * But three of a batch's four completions are news to nobody but the log: where the step before has
  * left no work, and its deadline has not come, they go no further. What may wait for any next step
- * (a snapshot to begin, a standing to tell) then waits for the batch's end.
+ * (a snapshot to begin, a standing to tell) then waits for the batch's end. A node that gathers
+ * has no use for this: its turn's TIMER does all at once.
  */
 #include "kernel/node_state.h"
 #include "kernel/wire/wire.h"

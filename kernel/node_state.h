@@ -36,7 +36,7 @@ struct octo_node {
     octo_index applied;
     uint64_t seed;
     octo_time_ns now;      /* of the last event */
-    octo_time_ns deadline; /* of the last whole step; 0: it has left something to do */
+    octo_time_ns deadline; /* of the last whole step; 0: the next one has to be whole */
     octo_time_ns time_at;  /* when machine.time last rose */
     uint64_t next_op;      /* id of the next disk operation */
     enum octo_directory_user directory;
@@ -60,7 +60,7 @@ struct octo_node {
 
 /* node_time.c. octo_node_time_apply: log time is that of an entry which is about to be applied;
  * calls the machine if that is due. octo_node_time_set: it is that of a snapshot.
- * octo_node_time_tick, at the end of every step: has an entry committed if the machine is due and
+ * octo_node_time_tick, at the end of a whole step: has an entry committed if the machine is due and
  * none is on its way, or says when to come back. octo_node_time_ask: what a query is told. */
 void octo_node_time_apply(struct octo_node *node, struct octo_step *step,
                           const struct octo_entry *entry);

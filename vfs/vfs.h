@@ -214,7 +214,8 @@ uint32_t octo_simdisk_files(const struct octo_simdisk *disk, uint8_t kind, uint3
 const uint8_t *octo_simdisk_durable_sector(const struct octo_simdisk *disk, struct octo_file file,
                                            uint64_t sector);
 
-/* octo_simdisk_durable_sectors writes that for each of the `count` sectors from `first` on. */
+/* octo_simdisk_durable_sectors writes that into bytes[0 .. count - 1], for the sectors from `first`
+ * on. What they point at is the disk's, and good until that is changed. */
 void octo_simdisk_durable_sectors(const struct octo_simdisk *disk, struct octo_file file,
                                   uint64_t first, uint32_t count, const uint8_t **bytes);
 
