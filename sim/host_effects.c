@@ -360,7 +360,7 @@ uint64_t host_lies(const struct octo_host_node *host)
 {
     const struct octo_simdisk_stats *const stats = octo_simdisk_stats(host->disk);
 
-    return stats->lies_told + stats->faults[OCTO_CHANCE_LOST_WRITE] +
+    return stats->lies_told + stats->lies_changed + stats->faults[OCTO_CHANCE_LOST_WRITE] +
            stats->faults[OCTO_CHANCE_MISDIRECTED_WRITE];
 }
 

@@ -121,6 +121,7 @@ static void sector_strike(struct octo_simdisk *disk, uint32_t index, uint32_t nu
 {
     struct simdisk_lie *lie = lie_make(disk, index, number, sector);
     const bool shows = show || lie_shows(lie, sector);
+    disk->stats.lies_changed += lie->told;
     lie_tell(disk, lie, sector, slot);
     if (shows)
         sector->cache = lie->told ? lie->slot : sector->durable;

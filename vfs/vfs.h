@@ -131,6 +131,7 @@ struct octo_simdisk_stats {
     uint64_t entries_lost;                             /* directory changes undone */
     uint64_t lies_told, lies_ended;                    /* sectors; ended: written anew */
     uint64_t reads, writes, syncs, bytes_written, bytes_read;
+    uint64_t lies_changed; /* sectors that lied already, and were struck again */
 };
 
 /* octo_simdisk_create makes an empty disk (no files) with memory from arena; arena must outlive it.

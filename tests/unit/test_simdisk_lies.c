@@ -306,6 +306,18 @@ static uint32_t rig_damage(struct rig *rig, uint64_t offset, uint64_t length,
     return count;
 }
 
+/* Who judges what a boot has repaired must know of every blow that came after it began. */
+Test(simdisk_lies, damage_over_damage_is_counted)
+{
+    struct rig *rig = rig_with_content(1);
+    cr_assert_eq(rig_damage(rig, 0, 1, OCTO_DAMAGE_FLIP), 1);
+    cr_assert_eq(rig_stats(rig)->lies_changed, 0);
+    cr_assert_eq(rig_damage(rig, 0, 1, OCTO_DAMAGE_GARBAGE), 1);
+    cr_assert_eq(rig_stats(rig)->lies_told, 1);
+    cr_assert_eq(rig_stats(rig)->lies_changed, 1);
+    rig_free(rig);
+}
+
 Test(simdisk_lies, damage_shows_at_once_and_the_honest_content_is_kept)
 {
     static const uint32_t wrong[] = {[OCTO_DAMAGE_FLIP] = 1,
