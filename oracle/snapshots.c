@@ -215,7 +215,8 @@ static void replayed_judge(struct octo_oracles *oracles, const struct octo_machi
                            const struct oracle_saved *saved, struct octo_arena scratch)
 {
     const struct oracle_snapshot *snapshot = &saved->snapshot;
-    struct octo_buffer out = {.capacity = (uint32_t)snapshot->machine_bytes + 1};
+    /* Up to its last piece the machine has all the room that a node would give it. */
+    struct octo_buffer out = {.capacity = (uint32_t)snapshot->machine_bytes + OCTO_BLOCK_RAW_MAX};
 
     out.bytes = octo_arena_alloc(&scratch, out.capacity);
     if (out.bytes == NULL) {

@@ -3,6 +3,7 @@
  * A machine's functions have no argument that is ours, so what runs is known by thread. A breach
  * ends the step at once, as a broken assert does: nobody goes on with a machine that is broken. */
 #include "sim/guard.h"
+#include "kernel/snapshot/snapshot.h"
 #include "sim/own.h"
 
 #include <inttypes.h>
@@ -33,7 +34,6 @@ struct outcome {
 struct stream {
     uint64_t hash, bytes;
     uint64_t digest; /* out: of the state that it is of */
-    uint32_t idle;   /* out: the last call wrote nothing into so many bytes; 0: it did write */
 };
 
 struct guard {
@@ -320,18 +320,16 @@ static bool guarded_snapshot(const struct octo_machine_context *context, uint64_
     const uint64_t from = *cursor;
 
     if (from == 0)
-        *stream = (struct stream){
-            .hash = HASH_BASIS, .digest = guarded_digest(context), .idle = stream->idle};
+        *stream = (struct stream){.hash = HASH_BASIS, .digest = guarded_digest(context)};
     (void)enter("snapshot", NULL, 0);
     const bool done = guard->machine->snapshot(context, cursor, out);
     result_judge("snapshot", out);
     const bool idle = !done && out->size == 0 && *cursor == from;
-    if (idle && stream->idle != 0 && out->capacity > stream->idle) /* a buffer of its own */
+    if (idle && out->capacity >= octo_snapshot_block_bytes(&place.world->config))
         fail("snapshot does not get on: at cursor %" PRIu64 " it writes nothing into %u bytes, and "
              "does not say that it is done",
              from, out->capacity);
     leave();
-    stream->idle = idle ? out->capacity : 0;
     stream_add(stream, out->bytes, out->size);
     if (done) {
         guard->saved[guard->saved_count % SAVED].hash = stream->hash;

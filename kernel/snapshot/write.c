@@ -59,7 +59,7 @@ void octo_snapshots_take(struct octo_snapshots *snapshots, struct octo_step *ste
 /* ---- Blocks -------------------------------------------------------------------------------- */
 
 /* A block is one chunk at most. */
-static uint32_t block_raw_bytes(const struct octo_config *config)
+uint32_t octo_snapshot_block_bytes(const struct octo_config *config)
 {
     const uint32_t room = (config->snapshot_chunk_bytes - OCTO_BLOCK_HEADER_BYTES) & ~7u;
 
@@ -88,7 +88,7 @@ static void block_make(struct octo_snapshots *snapshots, const struct octo_step 
     uint32_t size;
 
     job->complete = octo_snapshot_stream_read(snapshots, step, snapshots->raw,
-                                              block_raw_bytes(snapshots->config), &size);
+                                              octo_snapshot_block_bytes(snapshots->config), &size);
     if (size > 0)
         job->pending += octo_block_encode(at + job->pending, job->block++, snapshots->raw, size,
                                           job->seed, snapshots->work_memory);
@@ -103,8 +103,9 @@ static void block_make(struct octo_snapshots *snapshots, const struct octo_step 
 static void blocks_make(struct octo_snapshots *snapshots, const struct octo_step *step)
 {
     struct octo_snapshot_job *job = &snapshots->job;
-    const uint32_t block_most =
-        OCTO_BLOCK_HEADER_BYTES + block_raw_bytes(snapshots->config) + OCTO_BLOCK_LAST_BYTES;
+    const uint32_t block_most = OCTO_BLOCK_HEADER_BYTES +
+                                octo_snapshot_block_bytes(snapshots->config) +
+                                OCTO_BLOCK_LAST_BYTES;
 
     octo_assert(job->pending == 0);
     if (job->offset == 0)

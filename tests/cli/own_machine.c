@@ -96,7 +96,7 @@ static bool own_snapshot(const struct octo_machine_context *context, uint64_t *c
     const struct sums *sums = context->state;
 
     out->size = 0;
-    if (fault("stuck"))
+    if (fault("stuck") || (fault("wants-room") && out->capacity < 480)) /* the second is lawful */
         return false;
     for (; *cursor <= SUMS && out->size + ROW <= out->capacity; ++*cursor, out->size += ROW) {
         out->bytes[out->size] = (uint8_t)*cursor;

@@ -51,6 +51,11 @@ class OwnMachine(unittest.TestCase):
     def test_snapshot_does_not_end(self):
         self.broken("stuck", "snapshot does not get on")
 
+    def test_snapshot_waits_for_a_whole_buffer(self):
+        """A snapshot is given up just when the machine has asked for more room, and so does the next one."""
+        done = run("wants-room", "--seeds", "1..60", "--ops", "400", "--faults", "disk", "--io-errors", "10", "-q")
+        self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
+
     def test_result_beyond_its_buffer(self):
         self.broken("long-result", "apply writes", "bytes where")
 
