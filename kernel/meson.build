@@ -81,6 +81,7 @@ kernel_sources = files(
   'trace.c',
   'transport.c',
   'wal/boot.c',
+  'wal/end.c',
   'wal/fill.c',
   'wal/flush.c',
   'wal/health.c',
@@ -96,6 +97,7 @@ kernel_sources = files(
   'wal/segments.c',
   'wal/vote.c',
   'wal/wal.c',
+  'wal/window.c',
   'wire/wire.c',
 )
 kernel_lib = static_library('octo-kernel', kernel_sources, include_directories: root,

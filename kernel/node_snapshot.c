@@ -73,6 +73,15 @@ static bool log_pressed(const struct octo_log *log, octo_index snapshot, octo_in
            octo_log_span(log, snapshot, applied) > log->bytes_max / 16;
 }
 
+/* Whether the leader's entries find no room, and nothing that is under way will make any. A new
+ * leader commits nothing before its no-op, which stands behind them: so all that is committed has
+ * to leave memory, be it little. The rest fits, as it does at the leader. */
+static bool log_jammed(const struct octo_node *node, const struct octo_log *log)
+{
+    return node->raft.crowded && node->raft.role == OCTO_ROLE_FOLLOWER &&
+           node->applied == node->raft.commit && octo_wal_durable(node->wal) == log->last;
+}
+
 /* Nodes take theirs at the same indexes, the multiples of so many entries: of these all have the
  * same file, and whoever leads next can go on with what a follower has a part of. */
 octo_index octo_node_snapshot_next(struct octo_node *node)
@@ -98,15 +107,23 @@ void octo_node_snapshot_consider(struct octo_node *node, struct octo_step *step)
     if (node->config.snapshot_entries == 0 || machine->snapshot == NULL || machine->restore == NULL)
         return;
     const bool doubted = octo_snapshots_doubted(node->snapshots);
-    if (!octo_snapshots_idle(node->snapshots, step->now) || (node->applied == newest && !doubted))
+    if (!octo_snapshots_idle(node->snapshots, step->now))
         return;
     octo_assert(node->applied >= newest); /* behind it only while it is restored: not idle */
+    const bool jammed = log_jammed(node, log);
+    if (jammed && log->base.index < newest) { /* first what was kept for slow followers */
+        octo_wal_compact(node->wal, step, newest, newest);
+        node->raft.crowded = false;
+        return;
+    }
+    if (node->applied == newest && !doubted)
+        return;
     const bool asked = node->snapshot_asked > newest;
     const bool due =
         asked || node->applied + node->config.snapshot_entries == octo_node_snapshot_next(node) ||
         node->applied - newest >= 2 * (uint64_t)node->config.snapshot_entries;
-    const bool pressed =
-        log_pressed(log, newest, node->applied) || octo_wal_pressed(node->wal, node->applied);
+    const bool pressed = jammed || log_pressed(log, newest, node->applied) ||
+                         octo_wal_pressed(node->wal, node->applied);
     if (!doubted && !pressed && (!due || octo_snapshots_sending(node->snapshots, step->now)))
         return;
     if (asked)

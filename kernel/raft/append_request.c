@@ -18,15 +18,28 @@ static bool entry_fits(const struct octo_raft *raft, const struct octo_entry *en
            octo_raft_members_fit(raft, entry);
 }
 
-/* Appends an entry that is not present, in place of what stands there and after. */
-static enum octo_err entry_put(struct octo_raft *raft, struct octo_step *step,
-                               const struct octo_entry *entry)
+/* Whether the entry would take a slot that is kept for no-ops, which this node needs if it leads
+ * next, while giving up what is committed would make other room. */
+static bool entry_encroaches(const struct octo_log *log, const struct octo_entry *entry,
+                             octo_index commit)
 {
-    const octo_index last = octo_raft_log(raft)->last;
+    return entry->index - log->base.index > octo_log_entries_limit(log) &&
+           entry->kind != OCTO_ENTRY_NOOP && commit > log->base.index;
+}
+
+/* Appends an entry that is not present, in place of what stands there and after. `commit` is the
+ * leader's. */
+static enum octo_err entry_put(struct octo_raft *raft, struct octo_step *step,
+                               const struct octo_entry *entry, octo_index commit)
+{
+    const struct octo_log *log = octo_raft_log(raft);
+    const octo_index last = log->last;
 
     if (entry->index <= raft->commit)
         return OCTO_ERR_MALFORMED; /* what is committed never changes: no correct node leads so */
-    const enum octo_err err = octo_wal_append(raft->wal, entry);
+    const enum octo_err err =
+        entry_encroaches(log, entry, commit) ? OCTO_ERR_FULL : octo_wal_append(raft->wal, entry);
+    raft->crowded = err != OCTO_ERR_OK;
     if (err != OCTO_ERR_OK) {
         octo_step_mark(step, OCTO_MARK_LOG_FULL);
         return err;
@@ -74,7 +87,7 @@ OCTO_FLAT static octo_index entries_take(struct octo_raft *raft, struct octo_ste
         if (entry_present(raft, &entry)) {
             octo_step_mark(step, OCTO_MARK_APPEND_OVERLAPPED);
         } else {
-            const enum octo_err put = entry_put(raft, step, &entry);
+            const enum octo_err put = entry_put(raft, step, &entry, message->append_request.commit);
             if (put == OCTO_ERR_MALFORMED)
                 *err = put;
             if (put != OCTO_ERR_OK)

@@ -174,6 +174,7 @@ struct octo_raft {
     uint64_t snapshot_acked;        /* how far the leader was told it is */
     bool snapshot_ack_due;          /* it awaits an answer although that has not changed */
     bool ack_due;                   /* the leader awaits an answer although `acked` has not risen */
+    bool crowded;             /* the last entry that it was to append found no room in memory */
     uint64_t confirm_asked;   /* the confirm round that the leader awaits an answer to; 0: none */
     octo_time_ns standing_at; /* when to tell the leader again what this node would be as one */
     struct octo_asking asking;

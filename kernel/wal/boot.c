@@ -356,6 +356,8 @@ void octo_wal_boot_advance(struct octo_wal *wal, struct octo_step *step)
         boot->stage = WAL_BOOT_TAIL;
     if (wal->stage == OCTO_WAL_FAILED)
         return;
+    if (boot->stage == WAL_BOOT_SCAN)
+        (void)octo_wal_end_advance(wal);
     if (boot->stage == WAL_BOOT_TAIL && octo_wal_flush_settled(wal)) {
         wal->votes.enabled = true;
         boot->stage = WAL_BOOT_VOTE;

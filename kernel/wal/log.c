@@ -2,8 +2,8 @@
  * nothing here depends on the length of the log.
  *
  * Payload lies in a stream that only grows; its offset modulo bytes_max is where it is. A command
- * that would pass the end of the buffer begins at its start instead: the bytes left at the end are
- * wasted until the stream has passed them. */
+ * that passes the end of the ring goes on in an overhang, and leaves as many bytes at its start
+ * unused. So what fits does not depend on where the ring stands: what one node holds, all can. */
 #include "kernel/wal/log.h"
 
 /* A power of two. */
@@ -21,9 +21,20 @@ static size_t slots_bytes(const struct octo_config *config)
     return slot_count(config) * sizeof(struct octo_log_slot);
 }
 
+static uint32_t ring_bytes(const struct octo_config *config)
+{
+    return (uint32_t)octo_max_u64(config->log_bytes_max, OCTO_LIMITS_BYTES);
+}
+
+/* No record that a boot can read is longer than read_bytes. */
+static uint32_t overhang_bytes(const struct octo_config *config)
+{
+    return (uint32_t)octo_min_u64(config->read_bytes, ring_bytes(config));
+}
+
 static size_t payload_bytes(const struct octo_config *config)
 {
-    return octo_align_up(config->log_bytes_max, 64);
+    return octo_align_up((uint64_t)ring_bytes(config) + overhang_bytes(config), 64);
 }
 
 size_t octo_log_bytes(const struct octo_config *config)
@@ -35,7 +46,8 @@ void octo_log_init(struct octo_log *log, const struct octo_config *config, struc
 {
     *log = (struct octo_log){
         .entries_max = config->log_entries_max,
-        .bytes_max = (uint32_t)octo_max_u64(config->log_bytes_max, OCTO_LIMITS_BYTES),
+        .bytes_max = ring_bytes(config),
+        .overhang = overhang_bytes(config),
         .slot_mask = slot_count(config) - 1,
         .slots = octo_arena_alloc(arena, slots_bytes(config)),
         .bytes = octo_arena_alloc(arena, payload_bytes(config)),
@@ -44,25 +56,11 @@ void octo_log_init(struct octo_log *log, const struct octo_config *config, struc
     octo_assert(log->bytes != NULL);
 }
 
-/* Where in the stream a command of size bytes begins if the stream ends at `end`. */
-static uint64_t command_offset(const struct octo_log *log, uint64_t end, uint32_t size)
-{
-    const uint64_t in = octo_log_bytes_at(log, end);
-
-    return in + size > log->bytes_max ? end + (log->bytes_max - in) : end;
-}
-
 /* Where the stream begins; everything before is free. */
-static uint64_t stream_first(const struct octo_log *log, octo_index last)
+static uint64_t stream_first(const struct octo_log *log)
 {
-    return last == log->base.index ? log->bytes_end
-                                   : octo_log_slot(log, log->base.index + 1)->offset;
-}
-
-/* The first command begins at `offset`. */
-static void round_begin(struct octo_log *log, uint64_t offset)
-{
-    log->bytes_round = offset - offset % log->bytes_max;
+    return log->last == log->base.index ? log->bytes_end
+                                        : octo_log_slot(log, log->base.index + 1)->offset;
 }
 
 bool octo_log_fits(const struct octo_log *log, const struct octo_entry *entry)
@@ -72,11 +70,9 @@ bool octo_log_fits(const struct octo_log *log, const struct octo_entry *entry)
 
     octo_assert(entry->index > log->base.index);
     octo_assert(entry->index <= log->last + 1);
-    if (entry->index - log->base.index > log->entries_max || entry->size > log->bytes_max)
+    if (entry->index - log->base.index > log->entries_max || entry->size > log->overhang)
         return false;
-    const uint64_t first = entry->index == log->base.index + 1 ? end : stream_first(log, log->last);
-    const uint64_t used = command_offset(log, end, entry->size) + entry->size - first;
-    return used <= log->bytes_max || first == end;
+    return end + entry->size - stream_first(log) <= log->bytes_max;
 }
 
 OCTO_FLAT enum octo_err octo_log_append(struct octo_log *log, const struct octo_entry *entry,
@@ -86,10 +82,8 @@ OCTO_FLAT enum octo_err octo_log_append(struct octo_log *log, const struct octo_
     if (!octo_log_fits(log, entry))
         return OCTO_ERR_FULL;
 
-    const uint64_t offset = command_offset(log, log->bytes_end, entry->size);
+    const uint64_t offset = log->bytes_end;
     const struct octo_position before = octo_log_position(log, log->last);
-    if (log->last == log->base.index)
-        round_begin(log, offset);
     uint8_t *command = log->bytes + octo_log_bytes_at(log, offset);
     struct octo_log_slot *slot = &log->slots[entry->index & log->slot_mask];
     log->bytes_end = offset + entry->size;
@@ -126,15 +120,16 @@ void octo_log_truncate(struct octo_log *log, octo_index from)
 void octo_log_compact(struct octo_log *log, octo_index index)
 {
     log->base = octo_log_position(log, index);
-    round_begin(log, stream_first(log, log->last));
+    const uint64_t first = stream_first(log);
+    log->bytes_round = first - first % log->bytes_max;
 }
 
 void octo_log_reset(struct octo_log *log, const struct octo_position *base)
 {
     log->base = *base;
     log->last = base->index;
-    log->bytes_end = 0; /* from there on everything fits that did before, nothing being wasted */
-    round_begin(log, 0);
+    log->bytes_end = 0;
+    log->bytes_round = 0;
 }
 
 struct octo_position octo_log_position(const struct octo_log *log, octo_index index)

@@ -50,9 +50,10 @@ struct octo_log {
     octo_index members_last;   /* no MEMBERS entry stands after it */
     uint32_t entries_max;
     uint32_t bytes_max;
+    uint32_t overhang; /* bytes behind the ring; no command is longer */
     uint64_t slot_mask;
     uint64_t bytes_round;        /* a multiple of bytes_max: the last one up to the first command */
-    uint64_t bytes_end;          /* in the stream: where the next command goes, if it fits there */
+    uint64_t bytes_end;          /* in the stream: where the next command goes */
     struct octo_log_slot *slots; /* slots[index & slot_mask] */
     uint8_t *bytes;
 };
@@ -125,7 +126,7 @@ static inline octo_time_ns octo_log_time(const struct octo_log *log, octo_index 
 }
 
 /* octo_log_span is how much of bytes_max the entries from + 1 .. to take (base <= from <= to <=
- * last), bytes that are wasted between them included. */
+ * last). */
 static inline uint64_t octo_log_span(const struct octo_log *log, octo_index from, octo_index to)
 {
     if (from == to)
@@ -139,8 +140,7 @@ static inline uint64_t octo_log_used(const struct octo_log *log)
 {
     if (log->last == log->base.index)
         return 0;
-    const struct octo_log_slot *last = &log->slots[log->last & log->slot_mask];
-    return last->offset + last->size - log->slots[(log->base.index + 1) & log->slot_mask].offset;
+    return log->bytes_end - log->slots[(log->base.index + 1) & log->slot_mask].offset;
 }
 
 /* octo_log_position is the place at an index that the log has. */

@@ -7,185 +7,16 @@
  * Damage is believed only when it is read twice: a read that went astray would have recovery give
  * up a tail that comes up again later, or rewrite what is sound. So the records of a window are
  * taken up to the first place in doubt; then the window is read again, and they are taken from
- * there on. None is taken out of its order: what the log is may depend on that. Two reads do not go
- * astray to the same bytes. So what is no record and is the same in both topics was left by an
- * earlier life of the segment, and is not read again; and a window in which they differ the same
- * way twice is believed as a whole, however much of it a crash has torn. */
+ * there on. None is taken out of its order: what the log is may depend on that. What is no record
+ * and is the same in both topics is taken for what an earlier life of the segment left, and is not
+ * read again; and a window in which they differ the same way twice is believed as a whole, however
+ * much of it a crash has torn.
+ *
+ * Both topics may yet be misread alike. Before the last record that shows as a loss; behind it
+ * nothing would, but for end.c. */
 #include "kernel/wal/wal_state.h"
 
 #define REREADS_MAX 8u /* of one window: then its damage is believed at first sight */
-
-/* Which sector of the window a byte of it is in. Sectors are powers of two, and this is asked for
- * every record. */
-static uint64_t sector_of(const struct octo_wal *wal, uint64_t in)
-{
-    return in >> __builtin_ctz(wal->config.sector_bytes);
-}
-
-/* ---- Windows --------------------------------------------------------------------------------- */
-
-static void window_read(struct octo_wal *wal)
-{
-    struct wal_scan *scan = &wal->scan;
-
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
-        struct wal_reader *reader = &wal->readers[topic];
-        if (scan->ends[topic] <= scan->base) {
-            reader->have = 0;
-            continue;
-        }
-        octo_wal_reader_start(reader, wal_topic_file(topic, wal_segment_now(wal)->number),
-                              scan->base, scan->buffers[topic], wal->config.read_bytes);
-        reader->again = scan->rereads > 0;
-        reader->unread = scan->unread;
-        reader->mark = (uint8_t)(1u << topic);
-    }
-}
-
-/* Another window: nothing of it has been taken or doubted. */
-static void window_start(struct octo_wal *wal, uint64_t base, uint64_t at, uint8_t lacking)
-{
-    struct wal_scan *scan = &wal->scan;
-
-    scan->base = base;
-    scan->window_at = at;
-    scan->window_lacking = lacking;
-    scan->taken = at;
-    scan->doubted = OCTO_NEVER;
-    scan->rereads = 0;
-    scan->confirmed = false;
-    memset(scan->unread, 0, wal->config.read_bytes / wal->config.sector_bytes);
-    window_read(wal);
-}
-
-/* Reads on from the sector that scan->at lies in: a record that straddled the end of the window is
- * then inside, since no batch is longer than it. */
-static void window_next(struct octo_wal *wal)
-{
-    struct wal_scan *scan = &wal->scan;
-    const uint64_t base = wal_sector_start(wal, scan->at);
-    const uint64_t sector = sector_of(wal, base - scan->base);
-
-    /* What the window before found of this window's first sector. */
-    const uint8_t lacking =
-        sector < wal->config.read_bytes / wal->config.sector_bytes ? scan->lacking[sector] : 0;
-    window_start(wal, base, scan->at, lacking);
-}
-
-static void segment_start(struct octo_wal *wal)
-{
-    struct wal_scan *scan = &wal->scan;
-    const struct wal_segment *segment = wal_segment_now(wal);
-
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
-        scan->ends[topic] = (segment->topics & 1u << topic) != 0 ? OCTO_NEVER : 0;
-    scan->at = 0;
-    scan->repair = (struct wal_repair){0};
-    window_start(wal, 0, 0, 0);
-}
-
-void octo_wal_scan_start(struct octo_wal *wal)
-{
-    octo_wal_recovery_start(wal);
-    wal->scan.lacked = OCTO_NEVER;
-    wal->scan.segment = 0;
-    if (wal->segments.count > 0)
-        segment_start(wal);
-}
-
-/* A file of which nothing can be read does not say either where it ends: with its twin; or, if that
- * is no better, where a segment does. */
-static void unreadable_end(struct octo_wal *wal, uint32_t topic)
-{
-    struct wal_scan *scan = &wal->scan;
-    const uint64_t end = scan->base + wal->config.read_bytes;
-    const uint64_t twin = scan->ends[topic ^ 1u];
-
-    if (scan->ends[topic] != OCTO_NEVER || !wal->readers[topic].behind)
-        return;
-    if (twin <= end)
-        scan->ends[topic] = twin;
-    else if (twin == OCTO_NEVER && wal->readers[topic ^ 1u].behind &&
-             end >= wal->config.segment_bytes)
-        scan->ends[topic] = end;
-}
-
-/* Takes note of what a reader found out about its topic's end. Returns how many bytes of the window
- * it brought. */
-static uint32_t topic_take(struct octo_wal *wal, uint32_t topic)
-{
-    struct wal_scan *scan = &wal->scan;
-    const struct wal_reader *reader = &wal->readers[topic];
-
-    if (scan->ends[topic] <= scan->base)
-        return 0;
-    if (reader->given > 0)
-        scan->blind_segment = wal_segment_now(wal)->number;
-    if (reader->missing) {
-        scan->ends[topic] = 0;
-        return 0;
-    }
-    if (reader->ended)
-        scan->ends[topic] = octo_min_u64(scan->ends[topic], reader->offset + reader->have);
-    return reader->have;
-}
-
-/* What the readers brought, made good to look at: beyond its end a file counts as zeros. Every
- * segment's last window lies behind both ends, and nobody looks there. */
-static void window_take(struct octo_wal *wal)
-{
-    struct wal_scan *scan = &wal->scan;
-    uint32_t have[WAL_TOPICS];
-
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
-        have[topic] = topic_take(wal, topic);
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
-        unreadable_end(wal, topic);
-    if (scan->base >= wal_topics_end(scan) && scan->window_at == scan->base)
-        return;
-    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
-        memset(scan->buffers[topic] + have[topic], 0, wal->config.read_bytes - have[topic]);
-    scan->twins = memcmp(scan->buffers[WAL_MAIN], scan->buffers[WAL_RECOVERY],
-                         octo_max_u64(have[WAL_MAIN], have[WAL_RECOVERY])) == 0;
-}
-
-/* Stands for what the window holds where the topics differ. */
-static uint64_t differences_hash(const struct octo_wal *wal)
-{
-    const uint32_t sector = wal->config.sector_bytes;
-    uint64_t hash = 0;
-
-    for (uint32_t in = 0; in < wal->config.read_bytes; in += sector) {
-        const uint8_t *bytes = wal->scan.buffers[WAL_MAIN] + in;
-        const uint8_t *twin = wal->scan.buffers[WAL_RECOVERY] + in;
-        if (memcmp(bytes, twin, sector) != 0)
-            hash = octo_hash(twin, sector, octo_hash(bytes, sector, hash ^ in));
-    }
-    return hash;
-}
-
-/* The window has been read again: whether the topics differ as they did before. */
-static void differences_compare(struct octo_wal *wal)
-{
-    struct wal_scan *scan = &wal->scan;
-    const uint64_t hash = differences_hash(wal);
-
-    scan->confirmed = hash == scan->differences;
-    scan->differences = hash;
-}
-
-/* The same window once more: what could not be read is remembered. */
-static void window_again(struct octo_wal *wal)
-{
-    struct wal_scan *scan = &wal->scan;
-
-    if (scan->rereads == 0)
-        scan->differences = differences_hash(wal);
-    scan->rereads++;
-    for (uint32_t i = 0; i < wal->config.read_bytes / wal->config.sector_bytes; i++)
-        scan->unread[i] = (uint8_t)((scan->unread[i] & WAL_BOTH) * WAL_UNREAD_BEFORE);
-    window_read(wal);
-}
 
 /* ---- Records --------------------------------------------------------------------------------- */
 
@@ -219,8 +50,8 @@ static void record_note(struct octo_wal *wal, const struct octo_record *record, 
     struct wal_scan *scan = &wal->scan;
     const bool covered = scan->repairing && record->sequence <= scan->repair_limit;
     const uint32_t lacking = covered ? WAL_BOTH & ~topics : WAL_SECTOR_NOT_COVERED;
-    const uint64_t from = sector_of(wal, scan->at - scan->base);
-    const uint64_t to = sector_of(wal, scan->at - scan->base + octo_record_length(record) - 1);
+    const uint64_t from = wal_sector_of(wal, scan->at - scan->base);
+    const uint64_t to = wal_sector_of(wal, scan->at - scan->base + octo_record_length(record) - 1);
 
     for (uint64_t sector = from; sector <= to; sector++)
         scan->lacking[sector] |= (uint8_t)lacking;
@@ -248,7 +79,7 @@ static bool damage_in_one(const struct octo_wal *wal)
 {
     const struct wal_scan *scan = &wal->scan;
     const uint64_t in = scan->at - scan->base;
-    const uint8_t lacks = scan->lacking[sector_of(wal, in)];
+    const uint8_t lacks = scan->lacking[wal_sector_of(wal, in)];
 
     if (lacks != 1u << WAL_MAIN && lacks != 1u << WAL_RECOVERY)
         return false;
@@ -313,7 +144,7 @@ static void record_missed(struct octo_wal *wal, const struct wal_look *look)
     if (bytes_in(scan, in, in + 8)) { /* something other than padding or a hole */
         scan->torn = scan->torn || scan->at >= scan->taken;
         if (!damage_in_one(wal))
-            scan->lacking[sector_of(wal, in)] |= WAL_SECTOR_NOT_COVERED;
+            scan->lacking[wal_sector_of(wal, in)] |= WAL_SECTOR_NOT_COVERED;
     }
     sector_leave(wal);
 }
@@ -347,7 +178,7 @@ static bool sector_dark(struct octo_wal *wal)
     const uint64_t start = wal_sector_start(wal, scan->at);
     const uint64_t place = octo_segment_place(wal_segment_now(wal)->number, start);
 
-    if ((scan->unread[sector_of(wal, start - scan->base)] & WAL_BOTH) != WAL_BOTH)
+    if ((scan->unread[wal_sector_of(wal, start - scan->base)] & WAL_BOTH) != WAL_BOTH)
         return false;
     scan->at = start + wal->config.sector_bytes;
     if (place == scan->edge || (start == 0 && place > scan->edge)) {
@@ -395,6 +226,15 @@ __attribute__((noinline)) static bool window_scan(struct octo_wal *wal)
 
 /* ---- On and on ------------------------------------------------------------------------------- */
 
+void octo_wal_scan_start(struct octo_wal *wal)
+{
+    octo_wal_recovery_start(wal);
+    wal->scan.lacked = OCTO_NEVER;
+    wal->scan.segment = 0;
+    if (wal->segments.count > 0)
+        octo_wal_window_first(wal);
+}
+
 /* The segment has been seen to its end; true if there is none left. */
 static bool segment_next(struct octo_wal *wal)
 {
@@ -409,7 +249,7 @@ static bool segment_next(struct octo_wal *wal)
     scan->segment++;
     if (scan->segment == wal->segments.count)
         return true;
-    segment_start(wal);
+    octo_wal_window_first(wal);
     return false;
 }
 
@@ -423,28 +263,43 @@ static void scan_end(struct octo_wal *wal, struct octo_step *step)
 
     if (wal->segments.count > 0) {
         const struct wal_segment *segment = &wal->segments.items[last];
-        whole = segment->topics == WAL_BOTH && end <= segment->bytes &&
-                scan->blind_segment != segment->number;
+        whole = segment->topics == WAL_BOTH && end <= segment->bytes && !segment->blind;
         wal->flush.append_offset = (uint32_t)end;
     }
     octo_wal_segments_begin(wal, last, whole);
     octo_wal_recovery_end(wal, step);
 }
 
+/* Every segment has been seen. True if that was the last time. */
+static bool pass_end(struct octo_wal *wal, struct octo_step *step)
+{
+    struct wal_scan *scan = &wal->scan;
+    const octo_sequence limit = scan->marked ? scan->marker.sequence : 0;
+
+    if (octo_wal_end_advance(wal))
+        return false;
+    if (octo_wal_end_refuted(wal)) {
+        octo_step_mark(step, OCTO_MARK_DAMAGE_REREAD);
+        scan->repairing = false;
+    } else if (scan->lacked <= limit && !scan->repairing) {
+        scan->repairing = true;
+        scan->repair_limit = limit;
+    } else {
+        scan_end(wal, step);
+        return true;
+    }
+    octo_wal_scan_start(wal);
+    return false;
+}
+
 bool octo_wal_scan_read(struct octo_wal *wal, struct octo_step *step)
 {
     struct wal_scan *scan = &wal->scan;
 
-    if (wal->segments.count == 0) {
-        scan_end(wal, step);
-        return true;
-    }
+    if (scan->segment == wal->segments.count)
+        return pass_end(wal, step);
     if (!scan->window_over) {
-        window_take(wal);
-        if (wal->stage == OCTO_WAL_FAILED)
-            return false;
-        if (scan->rereads > 0)
-            differences_compare(wal);
+        octo_wal_window_take(wal);
         const bool believed = window_scan(wal);
         if (wal->stage == OCTO_WAL_FAILED)
             return false;
@@ -454,7 +309,7 @@ bool octo_wal_scan_read(struct octo_wal *wal, struct octo_step *step)
             return false;
         }
         if (!believed) {
-            window_again(wal);
+            octo_wal_window_again(wal);
             return false;
         }
         if (scan->rereads > 0 && !scan->suspicious)
@@ -467,19 +322,9 @@ bool octo_wal_scan_read(struct octo_wal *wal, struct octo_step *step)
         return false;
     scan->window_over = false;
     if (!over) {
-        window_next(wal);
+        octo_wal_window_next(wal);
         return false;
     }
     octo_step_directory_give(step, OCTO_DIRECTORY_LOG); /* also when the repair was given up */
-    if (!segment_next(wal))
-        return false;
-    const octo_sequence limit = scan->marked ? scan->marker.sequence : 0;
-    if (scan->lacked <= limit && !scan->repairing) {
-        scan->repairing = true;
-        scan->repair_limit = limit;
-        octo_wal_scan_start(wal);
-        return false;
-    }
-    scan_end(wal, step);
-    return true;
+    return segment_next(wal) && pass_end(wal, step);
 }

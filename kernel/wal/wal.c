@@ -13,11 +13,17 @@ static size_t lacking_bytes(const struct octo_config *config)
     return config->read_bytes / config->sector_bytes;
 }
 
+/* A boot reads into two of them, however many batches there may be (end.c). */
+static uint32_t batch_buffers(const struct octo_config *config)
+{
+    return (uint32_t)octo_max_u64(config->batches_max, WAL_TOPICS);
+}
+
 /* With room to begin on a sector of the node's block: a host whose block begins on one can write
  * them past the page cache. */
 static size_t batches_bytes(const struct octo_config *config)
 {
-    return (size_t)config->batches_max * config->flush_bytes_max + config->sector_bytes;
+    return (size_t)batch_buffers(config) * config->flush_bytes_max + config->sector_bytes;
 }
 
 size_t octo_wal_bytes(const struct octo_config *config)
@@ -54,7 +60,7 @@ struct octo_wal *octo_wal_init(const struct octo_config *config, struct octo_are
     wal->flush.places = config->batches_max;
     const size_t gap = octo_align_up(arena->used, config->sector_bytes) - arena->used;
     uint8_t *const batches = buffer_take(arena, batches_bytes(config)) + gap;
-    for (uint32_t i = 0; i < config->batches_max; i++)
+    for (uint32_t i = 0; i < batch_buffers(config); i++)
         wal->flush.batches[i].buffer = batches + (size_t)i * config->flush_bytes_max;
     wal->segments.items =
         (void *)buffer_take(arena, wal_files_max(config) * sizeof(struct wal_segment));
@@ -102,8 +108,10 @@ static bool completion_route(struct octo_wal *wal, struct octo_step *step,
     if (octo_wal_flush_completion(wal, step, event))
         return true;
     for (uint32_t i = 0; i < WAL_TOPICS; i++) {
-        if (id == wal->readers[i].op) {
-            octo_wal_reader_completion(step, &wal->readers[i], event);
+        struct wal_reader *reader =
+            id == wal->readers[i].op ? &wal->readers[i] : &wal->end.readers[i];
+        if (id == reader->op) {
+            octo_wal_reader_completion(step, reader, event);
             return true;
         }
     }
@@ -160,6 +168,8 @@ void octo_wal_flush(struct octo_wal *wal, struct octo_step *step)
     if (wal->stage != OCTO_WAL_READY) {
         for (uint32_t i = 0; i < WAL_TOPICS; i++)
             octo_wal_reader_drive(step, &wal->readers[i]);
+        for (uint32_t i = 0; i < WAL_TOPICS && wal->end.reading; i++)
+            octo_wal_reader_drive(step, &wal->end.readers[i]);
         octo_wal_boot_drive(wal, step);
         octo_wal_repair_drive(wal, step);
     }

@@ -3,8 +3,10 @@
  *     wal.c       the calls of wal.h: append, vote, completion, check
  *     boot.c      identity, formatting, the order of recovery up to READY
  *     reader.c    reads that come back short or fail
+ *     window.c    the same range of both topics, read into memory
  *     scan.c      the two topics, window by window: records, damage
  *     look.c      what stands at a place of them
+ *     end.c       where the log would go on is read a second time
  *     repair.c    what one topic lacks is copied from the other
  *     recovery.c  from records to the log in memory; what was lost
  *     segments.c  the files of the topics: prepared ahead, recycled, removed
@@ -75,6 +77,7 @@ struct wal_segment {
     uint32_t number;
     uint32_t bytes;         /* of its files: where the shorter one ends */
     uint32_t topics;        /* at boot: in which of them there is a file, 1u << WAL_MAIN ... */
+    bool blind;             /* at boot: it has a sector that cannot be read */
     octo_sequence sequence; /* no record in it or before has a higher one; set when it is left */
 };
 
@@ -165,7 +168,6 @@ struct wal_scan {
     uint32_t used_segment;       /* the last one with a record, one that does not count included */
     uint64_t used_end;           /* where its last record ends */
     bool used;                   /* any record was found */
-    uint32_t blind_segment;      /* the last one with a sector that cannot be read; 0: none */
     uint64_t edge;               /* place up to which records, or dark sectors, follow each other */
     uint32_t dark;               /* sectors that neither topic gives, there, behind the marker */
     bool unfounded;              /* the log went on from a snapshot that is not there */
@@ -179,6 +181,17 @@ struct wal_scan {
     struct wal_cut cuts[WAL_CUTS_MAX];
     uint32_t cut_count;
     struct wal_repair repair;
+};
+
+/* The second reading of the places where the log would go on (end.c). */
+struct wal_end {
+    struct wal_reader readers[WAL_TOPICS];
+    uint64_t behind;  /* the place behind the last record that it began at; 0: it has not */
+    uint32_t segment; /* position of the one that is read now, or next */
+    uint32_t from;    /* offset in that */
+    bool reading;
+    bool found;           /* a record stands where the scan saw none */
+    uint32_t refutations; /* how often the scan began anew for that */
 };
 
 /* ---- Writing the log (flush.c, fill.c) ----------------------------------------------------- */
@@ -379,6 +392,7 @@ struct octo_wal {
     struct wal_reader readers[WAL_TOPICS];
     struct wal_segments segments;
     struct wal_scan scan;
+    struct wal_end end;
     struct wal_flush flush;
     struct wal_votes votes;
     struct wal_health health;
@@ -493,7 +507,14 @@ void octo_wal_segments_completion(struct octo_wal *wal, struct octo_step *step,
 /* octo_wal_segments_room: bytes that entries can still be written to without a new segment. */
 uint64_t octo_wal_segments_room(const struct octo_wal *wal);
 
-/* ---- look.c -------------------------------------------------------------------------------- */
+/* ---- window.c ------------------------------------------------------------------------------ */
+
+/* Which sector of the window a byte of it is in. Sectors are powers of two, and this is asked for
+ * every record. */
+static inline uint64_t wal_sector_of(const struct octo_wal *wal, uint64_t in)
+{
+    return in >> __builtin_ctz(wal->config.sector_bytes);
+}
 
 static inline uint64_t wal_sector_start(const struct octo_wal *wal, uint64_t offset)
 {
@@ -511,6 +532,20 @@ static inline struct wal_segment *wal_segment_now(const struct octo_wal *wal)
 {
     return &wal->segments.items[wal->scan.segment];
 }
+
+/* octo_wal_window_first has the readers fetch the first window of that segment.
+ * octo_wal_window_next goes on from the sector that scan->at lies in: a record that
+ * straddled the end of the window is then inside, since no batch is longer than it.
+ * octo_wal_window_again fetches the same one once more; what could not be read is remembered. */
+void octo_wal_window_first(struct octo_wal *wal);
+void octo_wal_window_next(struct octo_wal *wal);
+void octo_wal_window_again(struct octo_wal *wal);
+
+/* octo_wal_window_take makes what the readers brought good to look at: beyond its end a file counts
+ * as zeros. */
+void octo_wal_window_take(struct octo_wal *wal);
+
+/* ---- look.c -------------------------------------------------------------------------------- */
 
 /* What lies at scan->at. */
 struct wal_look {
@@ -531,6 +566,15 @@ void octo_wal_scan_start(struct octo_wal *wal);
 /* octo_wal_scan_read takes what both readers have brought. It returns true when the scan is over.
  * It may fail the log instead. */
 bool octo_wal_scan_read(struct octo_wal *wal, struct octo_step *step);
+
+/* ---- end.c --------------------------------------------------------------------------------- */
+
+/* octo_wal_end_advance looks at what its readers have brought, and reads the next place that the
+ * scan has passed. It returns whether a read is under way. */
+bool octo_wal_end_advance(struct octo_wal *wal);
+
+/* octo_wal_end_refuted says, once, that the scan has missed a record and has to begin anew. */
+bool octo_wal_end_refuted(struct octo_wal *wal);
 
 /* ---- repair.c ------------------------------------------------------------------------------ */
 

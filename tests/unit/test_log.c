@@ -275,6 +275,27 @@ Test(log, what_was_there_fits_again)
     }
 }
 
+/* What fits depends on the sizes alone, not on where the ring stands: that differs between nodes,
+ * and each has to take what its leader holds. */
+Test(log, room_is_the_same_everywhere_in_the_ring)
+{
+    static const uint8_t command[BYTES];
+
+    for (uint32_t turned = 0; turned <= 1000; turned++) {
+        struct octo_log log;
+        void *block = log_make(&log, 12, 1000);
+        struct octo_entry entry = {
+            .index = 1, .term = 1, .kind = OCTO_ENTRY_COMMAND, .command = command, .size = turned};
+        cr_assert(octo_log_append(&log, &entry, 1) == OCTO_ERR_OK);
+        octo_log_compact(&log, 1);
+        for (entry.index = 2, entry.size = 250; entry.index <= 5; entry.index++)
+            cr_assert(octo_log_append(&log, &entry, 1) == OCTO_ERR_OK, "turned by %u", turned);
+        entry.size = 1;
+        cr_assert(!octo_log_fits(&log, &entry));
+        free(block);
+    }
+}
+
 /* Both capacities are used up to the last item, refused beyond it, and come back at either end. */
 Test(log, capacity)
 {

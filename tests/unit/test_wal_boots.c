@@ -161,8 +161,9 @@ Test(wal_boots, recycled_segments_are_read_once)
     const uint64_t before = octo_simdisk_stats(world->disk)->reads;
     boot(world);
     const uint64_t reads = octo_simdisk_stats(world->disk)->reads - before;
-    /* A segment is shorter than a read: its end takes another. Two lists, vote, identity. */
-    cr_assert(reads <= 2 * files + 8, "%u files, %u reads", files, (unsigned)reads);
+    /* A segment is shorter than a read: its end takes another. Two lists, vote, identity. Where the
+     * log would go on is read again: in the last segment with records, and in the spare ones. */
+    cr_assert(reads <= 2 * files + 8 + 2 * (1 + 3), "%u files, %u reads", files, (unsigned)reads);
     cr_assert(world->model.complaint == NULL, "%s", world->model.complaint);
     free(world);
 }

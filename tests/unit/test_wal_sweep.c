@@ -56,7 +56,8 @@ Test(wal_sweep, failure_of_every_operation)
             bool reached = true;
             for (uint64_t at = 1; reached; at++) {
                 begin(world, at, batches);
-                world->strike = (struct world_strike){at, faults[i].kind, faults[i].answer, false};
+                world->strike = (struct world_strike){
+                    .operation = at, .kind = faults[i].kind, .answer = faults[i].answer};
                 world_boot(world, true);
                 life(world);
                 reached = world->operations >= at;

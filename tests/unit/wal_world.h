@@ -18,11 +18,12 @@
 
 enum world_loss { LOSE_ALL = 0, LOSE_ANY = 1, LOSE_NONE = 2, LOSE_COUNT = 3 };
 
-/* One fault at one operation. */
+/* One fault at one operation, or at some in a row. */
 struct world_strike {
     uint64_t operation; /* the how manieth, from 1; 0: none */
     enum octo_disk_chance_kind kind;
     uint64_t answer;
+    uint32_t more; /* operations after it */
     bool asked;
 };
 
@@ -131,7 +132,8 @@ static inline uint64_t world_ask(void *context, const struct octo_disk_question 
     if ((kind == OCTO_CHANCE_LOST_WRITE || kind == OCTO_CHANCE_MISDIRECTED_WRITE) &&
         question->file.kind != OCTO_FILE_MAIN && question->file.kind != OCTO_FILE_RECOVERY)
         return 0;
-    if (strike->operation == world->operations && strike->kind == kind) {
+    if (strike->operation != 0 && world->operations - strike->operation <= strike->more &&
+        strike->kind == kind) {
         strike->asked = true;
         return strike->answer;
     }

@@ -26,7 +26,7 @@ BUILD = None
 PLANS = {
     "vote-erased": ["votes for n1", "event 151", "forgets its vote"],
     "grant-counted-twice": ["my vote", "my vote (duplicate)"],
-    "commit-by-own-last": ["cut: n1+n2 | n3", "heartbeat", "event 391"],
+    "commit-by-own-last": ["cut: n1+n2 | n3", "heartbeat", "event 399"],
     "truncate-on-overlap": ["entry 2–3", "drops 2–3", "drops 4"],
     "snapshot-matches-by-index": ["cut: n2 | clients+n1+n3", "takes the snapshot of 1–33", "t2", "… up to 57"],
     "rotten-snapshot-resent": ["disk-rot-double", *["snapshot of 1–243 fails"] * 3],

@@ -1,0 +1,93 @@
+/* The end of the log is read twice.
+ *
+ * Reads of both topics may go astray alike, to zeros for one. The scan then sees nothing where the
+ * last records stand, and nothing says that they were there. So the places where the log would go
+ * on are read once more, past the page cache: behind the last record, and at the start of every
+ * later segment. That happens beside the scan, which has those segments to read to their end, and
+ * into the buffers of batches, of which there are none yet. */
+#include "kernel/wal/wal_state.h"
+
+#define REFUTATIONS_MAX 8u /* then the scan is believed */
+
+/* Whether a record stands at end->from, or further on where a batch may begin. */
+static bool record_brought(const struct octo_wal *wal, const struct wal_reader *reader)
+{
+    const uint64_t end = reader->offset + reader->have;
+
+    for (uint64_t at = wal->end.from; at + 8 <= end; at = wal_grain_end(wal, at)) {
+        const uint8_t *bytes = reader->buffer + (at - reader->offset);
+        if (octo_get_u32(bytes) != OCTO_RECORD_MAGIC)
+            continue;
+        const uint64_t seed = wal_record_seed(wal, octo_segment_place(reader->file.number, at));
+        struct octo_record record;
+        uint64_t needed;
+        if (octo_record_parse(bytes, end - at, seed, &record, &needed) == OCTO_ERR_OK)
+            return true;
+    }
+    return false;
+}
+
+static void place_read(struct octo_wal *wal)
+{
+    struct wal_end *end = &wal->end;
+    const struct wal_segment *segment = &wal->segments.items[end->segment];
+    const uint64_t base = wal_sector_start(wal, end->from);
+    uint32_t bytes = wal->config.flush_bytes_max;
+
+    if (segment->bytes > base) /* known once the scan has left it; spares a read of nothing */
+        bytes = (uint32_t)octo_min_u64(bytes, segment->bytes - base);
+    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
+        octo_wal_reader_start(&end->readers[topic], wal_topic_file(topic, segment->number), base,
+                              wal->flush.batches[topic].buffer, bytes);
+        end->readers[topic].again = true;
+    }
+    end->reading = true;
+}
+
+static void place_take(struct octo_wal *wal)
+{
+    struct wal_end *end = &wal->end;
+
+    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
+        end->found = end->found || record_brought(wal, &end->readers[topic]);
+    end->reading = false;
+    end->segment++;
+    end->from = 0;
+}
+
+bool octo_wal_end_advance(struct octo_wal *wal)
+{
+    const struct wal_scan *scan = &wal->scan;
+    struct wal_end *end = &wal->end;
+
+    if (end->readers[WAL_MAIN].active || end->readers[WAL_RECOVERY].active)
+        return true;
+    if (end->reading)
+        place_take(wal);
+    /* Segments whose start the scan has seen. Until one has no record there, the log goes on. */
+    const bool over = scan->segment == wal->segments.count;
+    const uint32_t passed = scan->segment + (!over && scan->base > 0);
+    if (!scan->used || end->found || end->refutations == REFUTATIONS_MAX ||
+        (!over && scan->used_segment + 1 >= passed))
+        return false;
+    const uint64_t behind =
+        octo_segment_place(wal->segments.items[scan->used_segment].number, scan->used_end);
+    if (end->behind != behind) {
+        end->behind = behind;
+        end->segment = scan->used_segment;
+        end->from = (uint32_t)scan->used_end;
+    }
+    if (end->segment < passed)
+        place_read(wal);
+    return end->reading;
+}
+
+bool octo_wal_end_refuted(struct octo_wal *wal)
+{
+    struct wal_end *end = &wal->end;
+
+    if (!end->found)
+        return false;
+    *end = (struct wal_end){.refutations = end->refutations + 1};
+    return true;
+}

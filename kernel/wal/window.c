@@ -1,0 +1,159 @@
+/* The scan's window: the same range of both topics of a segment, in memory. */
+#include "kernel/wal/wal_state.h"
+
+static void window_read(struct octo_wal *wal)
+{
+    struct wal_scan *scan = &wal->scan;
+
+    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
+        struct wal_reader *reader = &wal->readers[topic];
+        if (scan->ends[topic] <= scan->base) {
+            reader->have = 0;
+            continue;
+        }
+        octo_wal_reader_start(reader, wal_topic_file(topic, wal_segment_now(wal)->number),
+                              scan->base, scan->buffers[topic], wal->config.read_bytes);
+        reader->again = scan->rereads > 0 || wal->end.refutations > 0;
+        reader->unread = scan->unread;
+        reader->mark = (uint8_t)(1u << topic);
+    }
+}
+
+/* Another window: nothing of it has been taken or doubted. */
+static void window_start(struct octo_wal *wal, uint64_t base, uint64_t at, uint8_t lacking)
+{
+    struct wal_scan *scan = &wal->scan;
+
+    scan->base = base;
+    scan->window_at = at;
+    scan->window_lacking = lacking;
+    scan->taken = at;
+    scan->doubted = OCTO_NEVER;
+    scan->rereads = 0;
+    scan->confirmed = false;
+    memset(scan->unread, 0, wal->config.read_bytes / wal->config.sector_bytes);
+    window_read(wal);
+}
+
+void octo_wal_window_next(struct octo_wal *wal)
+{
+    struct wal_scan *scan = &wal->scan;
+    const uint64_t base = wal_sector_start(wal, scan->at);
+    const uint64_t sector = wal_sector_of(wal, base - scan->base);
+
+    /* What the window before found of this window's first sector. */
+    const uint8_t lacking =
+        sector < wal->config.read_bytes / wal->config.sector_bytes ? scan->lacking[sector] : 0;
+    window_start(wal, base, scan->at, lacking);
+}
+
+void octo_wal_window_first(struct octo_wal *wal)
+{
+    struct wal_scan *scan = &wal->scan;
+    const struct wal_segment *segment = wal_segment_now(wal);
+
+    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
+        scan->ends[topic] = (segment->topics & 1u << topic) != 0 ? OCTO_NEVER : 0;
+    scan->at = 0;
+    scan->repair = (struct wal_repair){0};
+    window_start(wal, 0, 0, 0);
+}
+
+/* A file of which nothing can be read does not say either where it ends: with its twin; or, if that
+ * is no better, where a segment does. */
+static void unreadable_end(struct octo_wal *wal, uint32_t topic)
+{
+    struct wal_scan *scan = &wal->scan;
+    const uint64_t end = scan->base + wal->config.read_bytes;
+    const uint64_t twin = scan->ends[topic ^ 1u];
+
+    if (scan->ends[topic] != OCTO_NEVER || !wal->readers[topic].behind)
+        return;
+    if (twin <= end)
+        scan->ends[topic] = twin;
+    else if (twin == OCTO_NEVER && wal->readers[topic ^ 1u].behind &&
+             end >= wal->config.segment_bytes)
+        scan->ends[topic] = end;
+}
+
+/* Takes note of what a reader found out about its topic's end. Returns how many bytes of the window
+ * it brought. */
+static uint32_t topic_take(struct octo_wal *wal, uint32_t topic)
+{
+    struct wal_scan *scan = &wal->scan;
+    const struct wal_reader *reader = &wal->readers[topic];
+
+    if (scan->ends[topic] <= scan->base)
+        return 0;
+    if (reader->given > 0)
+        wal_segment_now(wal)->blind = true;
+    if (reader->missing) {
+        scan->ends[topic] = 0;
+        return 0;
+    }
+    if (reader->ended)
+        scan->ends[topic] = octo_min_u64(scan->ends[topic], reader->offset + reader->have);
+    return reader->have;
+}
+
+/* Every segment's last window lies behind both ends, and nobody looks there. */
+static void window_fill(struct octo_wal *wal)
+{
+    struct wal_scan *scan = &wal->scan;
+    uint32_t have[WAL_TOPICS];
+
+    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
+        have[topic] = topic_take(wal, topic);
+    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
+        unreadable_end(wal, topic);
+    if (scan->base >= wal_topics_end(scan) && scan->window_at == scan->base)
+        return;
+    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
+        memset(scan->buffers[topic] + have[topic], 0, wal->config.read_bytes - have[topic]);
+    scan->twins = memcmp(scan->buffers[WAL_MAIN], scan->buffers[WAL_RECOVERY],
+                         octo_max_u64(have[WAL_MAIN], have[WAL_RECOVERY])) == 0;
+}
+
+/* Stands for what the window holds where the topics differ. */
+static uint64_t differences_hash(const struct octo_wal *wal)
+{
+    const uint32_t sector = wal->config.sector_bytes;
+    uint64_t hash = 0;
+
+    for (uint32_t in = 0; in < wal->config.read_bytes; in += sector) {
+        const uint8_t *bytes = wal->scan.buffers[WAL_MAIN] + in;
+        const uint8_t *twin = wal->scan.buffers[WAL_RECOVERY] + in;
+        if (memcmp(bytes, twin, sector) != 0)
+            hash = octo_hash(twin, sector, octo_hash(bytes, sector, hash ^ in));
+    }
+    return hash;
+}
+
+/* The window has been read again: whether the topics differ as they did before. */
+static void differences_compare(struct octo_wal *wal)
+{
+    struct wal_scan *scan = &wal->scan;
+    const uint64_t hash = differences_hash(wal);
+
+    scan->confirmed = hash == scan->differences;
+    scan->differences = hash;
+}
+
+void octo_wal_window_take(struct octo_wal *wal)
+{
+    window_fill(wal);
+    if (wal->scan.rereads > 0)
+        differences_compare(wal);
+}
+
+void octo_wal_window_again(struct octo_wal *wal)
+{
+    struct wal_scan *scan = &wal->scan;
+
+    if (scan->rereads == 0)
+        scan->differences = differences_hash(wal);
+    scan->rereads++;
+    for (uint32_t i = 0; i < wal->config.read_bytes / wal->config.sector_bytes; i++)
+        scan->unread[i] = (uint8_t)((scan->unread[i] & WAL_BOTH) * WAL_UNREAD_BEFORE);
+    window_read(wal);
+}
