@@ -191,6 +191,14 @@ static void cut_found(struct octo_wal *wal, const struct octo_record *record, ui
     if (scan->accepted <= record->sequence &&
         (!scan->marked || scan->marker.sequence <= record->sequence))
         return;
+    /* It says all that an earlier one of no lower sequence does: the copies of a batch that was
+     * written again and again take one place. */
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < scan->cut_count; i++) {
+        if (scan->cuts[i].place > place || scan->cuts[i].sequence < record->sequence)
+            scan->cuts[kept++] = scan->cuts[i];
+    }
+    scan->cut_count = kept;
     if (scan->cut_count == WAL_CUTS_MAX) {
         octo_wal_fail(wal, OCTO_ERR_DAMAGED);
         return;

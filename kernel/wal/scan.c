@@ -203,7 +203,7 @@ __attribute__((noinline)) static bool window_scan(struct octo_wal *wal)
     const bool unread = wal->readers[WAL_MAIN].given > 0 && wal->readers[WAL_RECOVERY].given > 0;
     if (scan->at < end && window_empty(wal))
         scan->at = octo_align_up(end, wal->grain);
-    while (scan->at < end && wal->stage != OCTO_WAL_FAILED && !scan->rescan) {
+    while (scan->at < end && wal->stage != OCTO_WAL_FAILED) {
         if (unread && sector_dark(wal))
             continue;
         if (sector_empty(wal)) {
@@ -281,6 +281,8 @@ static bool pass_end(struct octo_wal *wal, struct octo_step *step)
     if (octo_wal_end_refuted(wal)) {
         octo_step_mark(step, OCTO_MARK_DAMAGE_REREAD);
         scan->repairing = false;
+    } else if (scan->rescan) { /* once for all the cuts that this pass has found */
+        octo_step_mark(step, OCTO_MARK_CUT_OBEYED);
     } else if (scan->lacked <= limit && !scan->repairing) {
         scan->repairing = true;
         scan->repair_limit = limit;
@@ -303,7 +305,7 @@ bool octo_wal_scan_read(struct octo_wal *wal, struct octo_step *step)
         const bool believed = window_scan(wal);
         if (wal->stage == OCTO_WAL_FAILED)
             return false;
-        if (scan->rescan) {
+        if (scan->rescan && scan->repairing) { /* nothing is repaired by what may be void */
             octo_step_mark(step, OCTO_MARK_CUT_OBEYED);
             octo_wal_scan_start(wal);
             return false;

@@ -33,7 +33,7 @@ enum { WAL_MAIN = 0, WAL_RECOVERY = 1, WAL_TOPICS = 2 };
 
 #define WAL_BOTH        (1u << WAL_MAIN | 1u << WAL_RECOVERY)
 #define WAL_BATCHES_MAX 8u
-#define WAL_CUTS_MAX    8u
+#define WAL_CUTS_MAX    256u /* boots of a log whose cuts make records void that can be read */
 #define WAL_OTHER_MAX   64u
 #define WAL_SPARES      3u /* segments kept prepared; entries leave the last one alone */
 
@@ -177,7 +177,7 @@ struct wal_scan {
     octo_sequence stranded;        /* the highest one of an entry that the log does not reach */
     struct wal_mark unreached;     /* the newest entry that did not connect to the log */
     bool torn;                     /* damage after the last accepted record */
-    bool rescan;                   /* a cut contradicts what was accepted: start again */
+    bool rescan;                   /* a cut contradicts what was accepted: read on, then again */
     struct wal_cut cuts[WAL_CUTS_MAX];
     uint32_t cut_count;
     struct wal_repair repair;

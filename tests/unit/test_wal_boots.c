@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "kernel/wal/record.h"
+#include "kernel/wal/wal_state.h"
 #include "tests/unit/wal_life.h"
 
 #define SEGMENTS      64u
@@ -165,6 +166,44 @@ Test(wal_boots, recycled_segments_are_read_once)
      * log would go on is read again: in the last segment with records, and in the spare ones. */
     cr_assert(reads <= 2 * files + 8 + 2 * (1 + 3), "%u files, %u reads", files, (unsigned)reads);
     cr_assert(world->model.complaint == NULL, "%s", world->model.complaint);
+    free(world);
+}
+
+/* A boot whose first batch, a cut and a base, fails `times` times, with the bytes left standing:
+ * the cut of each copy makes the base of the copy before it void. Returns the reads of the next
+ * boot. */
+static uint64_t boot_after_copies(struct world *world, uint32_t times)
+{
+    world_reset(world, 1);
+    world->config.segment_bytes = 512 * 2 * WAL_CUTS_MAX; /* room for all copies */
+    world_boot(world, true);
+    world_settle(world);
+    struct octo_step step = world_step_begin(world);
+    life_install(world, &step, &(struct life_act){LIFE_INSTALL, 4, 0});
+    world_power_loss(world, LOSE_ALL); /* before the log says so */
+    world_boot(world, false);
+    const uint32_t before = world->marks[OCTO_MARK_FLUSH_FAILED];
+    world->strike = (struct world_strike){.operation = world->operations + 1,
+                                          .more = UINT32_MAX,
+                                          .kind = OCTO_CHANCE_SYNC_ERROR,
+                                          .answer = 2};
+    for (uint32_t i = 0; world->marks[OCTO_MARK_FLUSH_FAILED] - before < times; i++)
+        cr_assert(i < 50000 && world_event(world, 0));
+    world_kill(world);
+    world_faultless(world);
+    const uint64_t reads = octo_simdisk_stats(world->disk)->reads;
+    boot(world);
+    cr_assert(world->model.complaint == NULL, "%s: %u copies", world->model.complaint, times);
+    cr_assert_gt(world->marks[OCTO_MARK_CUT_OBEYED], 0);
+    return octo_simdisk_stats(world->disk)->reads - reads;
+}
+
+Test(wal_boots, many_copies_of_a_cut)
+{
+    struct world *world = world_make();
+
+    const uint64_t few = boot_after_copies(world, 3);
+    cr_assert_lt(boot_after_copies(world, WAL_CUTS_MAX + 10), 4 * few, "not a pass for each");
     free(world);
 }
 
