@@ -41,8 +41,8 @@ struct octo_config {
     uint32_t segment_bytes;   /* of a log segment; a multiple of sector_bytes, at least 4 of them. A
                                  batch that is longer gets a segment of its own size */
     /* Segments of one topic, spare ones included; 4 .. 65536. Together they should hold all that
-     * memory does, two sectors an entry: else entries that are not committed can fill the disk, and
-     * none after them commits. */
+     * memory does, two sectors an entry and twice its bytes: else entries that are not committed
+     * can fill the disk, and none after them commits. */
     uint32_t segments_max;
     /* Acknowledge when the records are durable, the marker following later: one sync less, and a
      * torn tail makes the node recover from its peers. Off unless measured: docs/durability.md. */

@@ -17,4 +17,4 @@ clients:
   duration: 5s
 require:
   power-loss: 3
-  snapshot-installed: 1
+  snapshot-installed: 10 in 10 seeds  # all outages of a run may fall between the bursts of its clients

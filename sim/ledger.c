@@ -105,6 +105,25 @@ bool ledger_allows_double(const struct octo_world *world, octo_node_id id)
            !(lies_in(world, id, OCTO_FILE_MAIN) && lies_in(world, id, OCTO_FILE_RECOVERY));
 }
 
+/* Without a budget: anything but both topics of a segment twice in a life. A node may read a place
+ * twice, but not for ever, and nothing would be left to see. */
+static bool misread_allowed(struct octo_world *world, octo_node_id id, struct octo_file file)
+{
+    struct octo_misreads *misreads = &world->ledger.misreads[id];
+    const uint32_t topic = file.kind == OCTO_FILE_RECOVERY;
+    const uint64_t segment = 1ull << file.number % 64;
+
+    if (file.kind != OCTO_FILE_MAIN && file.kind != OCTO_FILE_RECOVERY)
+        return true;
+    if (misreads->incarnation != world->hosts[id].incarnation)
+        *misreads = (struct octo_misreads){.incarnation = world->hosts[id].incarnation};
+    if ((misreads->once[topic] & misreads->twice[topic ^ 1u] & segment) != 0)
+        return false;
+    misreads->twice[topic] |= misreads->once[topic] & segment;
+    misreads->once[topic] |= segment;
+    return true;
+}
+
 /* Reads go astray in one topic at a time, in turn over the incarnations, and once in a segment:
  * what is read twice and astray both times is as good as damaged, and its repair would be at risk.
  */
@@ -117,7 +136,7 @@ bool ledger_allows_read(struct octo_world *world, octo_node_id id, struct octo_f
     /* Even without a budget: of a marker that is a lie in one topic and read astray in the other
      * nothing is left to see, so it would prove nothing. */
     if (world->options.unbounded)
-        return twin_honest(world, id, file);
+        return twin_honest(world, id, file) && misread_allowed(world, id, file);
     if (file.kind == OCTO_FILE_SNAPSHOT || file.kind == OCTO_FILE_VOTE)
         return ledger_impaired(world, id);
     if (file.kind != topic || !ledger_allows(world, id, file))

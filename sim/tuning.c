@@ -1,7 +1,7 @@
 /* A tuning: its limits, and how it goes over what was drawn. */
 #include "sim/world.h"
 
-#define SECTORS_PER_ENTRY 2u
+#define SECTORS_PER_ENTRY 3u /* its own, its marker's, and its share of long commands */
 #define USUAL_ELECTION_NS (150 * OCTO_MS) /* of octo_config_small */
 
 /* ---- Limits ------------------------------------------------------------------------------------

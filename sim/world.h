@@ -191,6 +191,11 @@ struct octo_ledger {
     uint32_t impaired;                       /* bit id */
     uint32_t out;                            /* bit id: wiped or swapped; its promises are void */
     uint32_t astray[OCTO_SIM_NODES_MAX + 1]; /* segment whose read went astray last, + 1 */
+    /* Without a budget: segments, by their numbers modulo 64, that were misread in each topic. */
+    struct octo_misreads {
+        uint32_t incarnation;
+        uint64_t once[2], twice[2];
+    } misreads[OCTO_NODES_MAX + 1];
     uint32_t astray_incarnation[OCTO_SIM_NODES_MAX + 1];
     octo_time_ns full_until[OCTO_SIM_NODES_MAX + 1];
     octo_time_ns slow_until[OCTO_SIM_NODES_MAX + 1];

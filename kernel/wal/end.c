@@ -67,15 +67,16 @@ bool octo_wal_end_advance(struct octo_wal *wal)
     /* Segments whose start the scan has seen. Until one has no record there, the log goes on. */
     const bool over = scan->segment == wal->segments.count;
     const uint32_t passed = scan->segment + (!over && scan->base > 0);
-    if (!scan->used || end->found || end->refutations == REFUTATIONS_MAX ||
-        (!over && scan->used_segment + 1 >= passed))
+    const uint32_t last = scan->used ? scan->used_segment : 0;
+    const uint32_t from = scan->used ? (uint32_t)scan->used_end : 0;
+    if (passed == 0 || (!over && last + 1 >= passed) || (!scan->used && !wal->boot.in_use) ||
+        end->found || end->refutations == REFUTATIONS_MAX)
         return false;
-    const uint64_t behind =
-        octo_segment_place(wal->segments.items[scan->used_segment].number, scan->used_end);
+    const uint64_t behind = octo_segment_place(wal->segments.items[last].number, from);
     if (end->behind != behind) {
         end->behind = behind;
-        end->segment = scan->used_segment;
-        end->from = (uint32_t)scan->used_end;
+        end->segment = last;
+        end->from = from;
     }
     if (end->segment < passed)
         place_read(wal);

@@ -49,6 +49,33 @@ Test(wal_misread, both_topics_alike)
     free(saved);
 }
 
+/* All of a short log is in one window. It is not given up, and not written over, for one reading.
+ */
+Test(wal_misread, the_whole_log)
+{
+    struct world *world = world_make();
+    struct world *saved = world_make();
+    struct octo_position floor;
+    uint32_t noticed = 0;
+
+    lived(world, 1);
+    world_copy(saved, world);
+    for (uint32_t first = 3; first < BOOT_OPERATIONS; first++) {
+        world_copy(world, saved);
+        world->strike = (struct world_strike){.operation = world->operations + first,
+                                              .more = 1,
+                                              .kind = OCTO_CHANCE_MISDIRECTED_READ,
+                                              .answer = 3};
+        boot(world);
+        cr_assert(world->model.complaint == NULL, "%s: %u", world->model.complaint, first);
+        cr_assert(!octo_wal_floor(world->wal, &floor));
+        noticed += world->marks[OCTO_MARK_DAMAGE_REREAD] > 0;
+    }
+    cr_assert_gt(noticed, 0);
+    free(world);
+    free(saved);
+}
+
 /* The newest marker is damaged in one topic: so its window is read twice, and either reading may be
  * the one that goes astray. */
 Test(wal_misread, a_window_in_doubt)
