@@ -322,12 +322,15 @@ void oracle_send(struct octo_oracles *oracles, const struct oracle_step *step,
 /* ---- Afterwards ---------------------------------------------------------------------------- */
 
 /* Terms never fall along a log: with a snapshot of a later term no entry of the promise's can have
- * been committed behind it. */
+ * been committed behind it. One that a leader has just sent may be of an earlier term, and yet
+ * replace the log: a later term has committed its entries. */
 static bool snapshot_contradicts(const struct octo_oracles *oracles, const struct oracle_node *node)
 {
     const struct oracle_point *at = &node->image.snapshot.at;
+    const bool replaces = at->index > node->saved && oracle_promise_overtaken(oracles, node);
 
-    return at->term > node->acked_term && oracle_committed_is(oracles, at->index, at->chain);
+    return (at->term > node->acked_term || replaces) &&
+           oracle_committed_is(oracles, at->index, at->chain);
 }
 
 /* Whether the image still holds what the node acknowledged: in its log, in a snapshot (of another

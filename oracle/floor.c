@@ -131,8 +131,10 @@ void oracle_floor_ready(struct octo_oracles *oracles, const struct oracle_step *
     if (oracles->stopped)
         return;
     /* Terms never fall along a log: on a snapshot of a later term no entry of the promise's can
-     * have been committed. */
-    if (node->acked <= node->log.base.index || node->acked_term < node->log.base.term) {
+     * have been committed. One of an earlier term may have replaced the log all the same. */
+    const bool replaced = node->log.base.index != 0 && node->log.last == node->log.base.index &&
+                          oracle_promise_overtaken(oracles, node);
+    if (node->acked <= node->log.base.index || node->acked_term < node->log.base.term || replaced) {
         oracle_promise_move(oracles, node, node->log.base.index);
         return;
     }

@@ -305,6 +305,16 @@ static inline bool oracle_committed_is(const struct octo_oracles *oracles, octo_
     return index <= oracles->committed_count && oracle_committed_at(oracles, index)->chain == chain;
 }
 
+/* Whether what the node promised can never be committed: a later term has, without it. */
+static inline bool oracle_promise_overtaken(const struct octo_oracles *oracles,
+                                            const struct oracle_node *node)
+{
+    const octo_index last = oracles->committed_count;
+
+    return last > 0 && oracle_committed_at(oracles, last)->term > node->acked_term &&
+           !oracle_committed_is(oracles, node->acked, node->acked_chain);
+}
+
 /* Whether the node may have lost what was durable, or hold something else in its place: its honest
  * image says nothing of what it starts with then. */
 static inline bool oracle_may_lose(const struct oracle_node *node)
