@@ -20,4 +20,4 @@ storage:
 require:
   message-delayed: 100       # waited longer than a message usually takes
   message-lost: 20
-  snapshot-installed: 1
+  snapshot-installed: 10 in 10 seeds  # as in snapshot-laggard

@@ -69,7 +69,8 @@ static uint32_t able(const struct octo_raft *raft, const struct octo_step *step,
 void octo_raft_yield_consider(struct octo_raft *raft, struct octo_step *step)
 {
     const octo_time_ns timeout = raft->config->election_timeout_ns;
-    const bool good = octo_wal_disk_state(raft->wal) == OCTO_DISK_STATE_GOOD;
+    const enum octo_disk_state disk = octo_wal_disk_state(raft->wal);
+    const bool good = disk == OCTO_DISK_STATE_GOOD;
     const bool serves = good && gets_on(raft);
 
     octo_assert(raft->role == OCTO_ROLE_LEADER);
@@ -80,7 +81,10 @@ void octo_raft_yield_consider(struct octo_raft *raft, struct octo_step *step)
     }
     if (good && step->now - raft->serves_at < timeout)
         return;
-    if (!good && octo_members_majority(&raft->members, able(raft, step, false))) {
+    /* Until its no-op is committed it may be the only one that can be elected; and that commit may
+     * be all that its full log needs. */
+    const bool needed = disk == OCTO_DISK_STATE_FULL && raft->commit < raft->term_first;
+    if (!good && !needed && octo_members_majority(&raft->members, able(raft, step, false))) {
         octo_step_mark(step, OCTO_MARK_STEPPED_DOWN_DISK);
         octo_raft_follow(raft, step, 0);
         return;

@@ -89,6 +89,38 @@ Test(yield, it_does_not_stand_again_before_its_disk_makes_progress)
     }
 }
 
+/* The others may lack what it has, so that none of them can be elected. */
+Test(yield, a_new_leader_with_a_full_log_commits_it_first)
+{
+    struct bench *bench = bench_new(1, 3);
+
+    bench->config.log_entries_max = 16;
+    bench->config.log_keep_entries = 0;
+    bench->config.snapshot_entries = 0; /* so it stays full */
+    bench_boot(bench);
+    bench_settle(bench);
+    bench_append(bench, &(struct bench_append){2, 1, 0, 0, 0, "111111111111111"});
+    bench_settle(bench);
+    bench_lead(bench);
+    const octo_term term = bench_view(bench).term;
+    const octo_time_ns until = bench->now + 2 * bench->config.election_timeout_ns;
+    for (octo_index acked = 1; bench->now < until; acked = octo_min_u64(acked + 1, 15)) {
+        bench_forget(bench);
+        bench_ack(bench, 2, term, acked);
+        bench_timer(bench);
+        confirm(bench, OCTO_DISK_STATE_GOOD, OCTO_DISK_STATE_GOOD);
+        cr_assert_eq(bench_view(bench).role, OCTO_ROLE_LEADER);
+    }
+    bench_ack(bench, 2, term, 16);
+    cr_assert_eq(bench_view(bench).commit, 16);
+    for (int i = 0; i < 4 && bench_view(bench).role == OCTO_ROLE_LEADER; i++) {
+        bench_timer(bench);
+        confirm(bench, OCTO_DISK_STATE_GOOD, OCTO_DISK_STATE_GOOD);
+    }
+    cr_assert_eq(bench_mark(bench, OCTO_MARK_STEPPED_DOWN_DISK), 1);
+    bench_free(bench);
+}
+
 /* A process that stood still for a minute has not seen its disk stand still. */
 Test(yield, a_pause_is_not_the_disk)
 {
