@@ -533,10 +533,10 @@ static inline struct wal_segment *wal_segment_now(const struct octo_wal *wal)
     return &wal->segments.items[wal->scan.segment];
 }
 
-/* octo_wal_window_first has the readers fetch the first window of that segment.
- * octo_wal_window_next goes on from the sector that scan->at lies in: a record that
- * straddled the end of the window is then inside, since no batch is longer than it.
- * octo_wal_window_again fetches the same one once more; what could not be read is remembered. */
+/* octo_wal_window_first has the readers fetch the first window of the scan's segment.
+ * octo_wal_window_next goes on from the sector that scan->at lies in: a record that straddled the
+ * end of the window is then inside, since no batch is longer than it. octo_wal_window_again fetches
+ * the same one once more; what could not be read is remembered. */
 void octo_wal_window_first(struct octo_wal *wal);
 void octo_wal_window_next(struct octo_wal *wal);
 void octo_wal_window_again(struct octo_wal *wal);
