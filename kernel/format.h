@@ -54,6 +54,15 @@ static inline uint64_t octo_segment_place(uint32_t segment, uint64_t offset)
 #define OCTO_IDENTITY_OLD       2u /* a version that is still read */
 #define OCTO_IDENTITY_OLD_BYTES 48u
 
+/* octo_block_raw_bytes is how much state a block of a snapshot holds, which is one chunk at most:
+ * the largest buffer that a machine is given to write into. */
+static inline uint32_t octo_block_raw_bytes(uint32_t chunk_bytes)
+{
+    const uint32_t room = (chunk_bytes - OCTO_BLOCK_HEADER_BYTES) & ~7u;
+
+    return room < OCTO_BLOCK_RAW_MAX ? room : OCTO_BLOCK_RAW_MAX;
+}
+
 /* octo_format_seed is the checksum seed of what lies at `place` of a file of `kind`: a record that
  * was written elsewhere, by another node or another cluster does not verify. MAIN and RECOVERY hold
  * the same bytes at the same places, so both use kind MAIN. */

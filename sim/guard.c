@@ -3,7 +3,6 @@
  * A machine's functions have no argument that is ours, so what runs is known by thread. A breach
  * ends the step at once, as a broken assert does: nobody goes on with a machine that is broken. */
 #include "sim/guard.h"
-#include "kernel/snapshot/snapshot.h"
 #include "sim/own.h"
 
 #include <inttypes.h>
@@ -325,7 +324,7 @@ static bool guarded_snapshot(const struct octo_machine_context *context, uint64_
     const bool done = guard->machine->snapshot(context, cursor, out);
     result_judge("snapshot", out);
     const bool idle = !done && out->size == 0 && *cursor == from;
-    if (idle && out->capacity >= octo_snapshot_block_bytes(&place.world->config))
+    if (idle && out->capacity >= octo_block_raw_bytes(place.world->config.snapshot_chunk_bytes))
         fail("snapshot does not get on: at cursor %" PRIu64 " it writes nothing into %u bytes, and "
              "does not say that it is done",
              from, out->capacity);

@@ -70,9 +70,6 @@ void octo_snapshots_drive(struct octo_snapshots *snapshots, struct octo_step *st
 /* octo_snapshots_limits adds what one step can emit at most. */
 void octo_snapshots_limits(const struct octo_config *config, uint64_t *items);
 
-/* octo_snapshot_block_bytes is the largest buffer that a machine is given to write into. */
-uint32_t octo_snapshot_block_bytes(const struct octo_config *config);
-
 /* octo_snapshots_check asserts the invariants. */
 void octo_snapshots_check(const struct octo_snapshots *snapshots);
 

@@ -58,14 +58,6 @@ void octo_snapshots_take(struct octo_snapshots *snapshots, struct octo_step *ste
 
 /* ---- Blocks -------------------------------------------------------------------------------- */
 
-/* A block is one chunk at most. */
-uint32_t octo_snapshot_block_bytes(const struct octo_config *config)
-{
-    const uint32_t room = (config->snapshot_chunk_bytes - OCTO_BLOCK_HEADER_BYTES) & ~7u;
-
-    return (uint32_t)octo_min_u64(room, OCTO_BLOCK_RAW_MAX);
-}
-
 static void header_make(struct octo_snapshots *snapshots, const struct octo_step *step)
 {
     struct octo_snapshot_job *job = &snapshots->job;
@@ -87,8 +79,9 @@ static void block_make(struct octo_snapshots *snapshots, const struct octo_step 
     uint8_t *const at = snapshots->stored;
     uint32_t size;
 
-    job->complete = octo_snapshot_stream_read(snapshots, step, snapshots->raw,
-                                              octo_snapshot_block_bytes(snapshots->config), &size);
+    job->complete = octo_snapshot_stream_read(
+        snapshots, step, snapshots->raw,
+        octo_block_raw_bytes(snapshots->config->snapshot_chunk_bytes), &size);
     if (size > 0)
         job->pending += octo_block_encode(at + job->pending, job->block++, snapshots->raw, size,
                                           job->seed, snapshots->work_memory);
@@ -104,7 +97,7 @@ static void blocks_make(struct octo_snapshots *snapshots, const struct octo_step
 {
     struct octo_snapshot_job *job = &snapshots->job;
     const uint32_t block_most = OCTO_BLOCK_HEADER_BYTES +
-                                octo_snapshot_block_bytes(snapshots->config) +
+                                octo_block_raw_bytes(snapshots->config->snapshot_chunk_bytes) +
                                 OCTO_BLOCK_LAST_BYTES;
 
     octo_assert(job->pending == 0);
