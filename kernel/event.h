@@ -64,6 +64,10 @@ struct octo_disk_op {
     /* READ: what was read before looked damaged. The bytes must come from the disk itself, not from
      * the memory of that read (a page cache). A host that cannot do so reads as ever. */
     bool again;
+    /* READ: where in the node's block the bytes will be copied to; or NULL. A host that fetches
+     * them only as it delivers the completion may put them there and name that as the event's data,
+     * with no step in between: the node is then as after a copy. Others need not look at this. */
+    uint8_t *into;
 };
 
 /* ---- Events -------------------------------------------------------------------------------- */

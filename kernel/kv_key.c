@@ -78,7 +78,8 @@ struct kv_key octo_kv_key_of(const struct octo_allocator *allocator, kv_at at, u
 }
 
 /* The order of two keys of which half a hash is equal. */
-static int order_in_full(const struct octo_allocator *allocator, kv_at at, const struct kv_key *key)
+__attribute__((noinline)) static int order_in_full(const struct octo_allocator *allocator, kv_at at,
+                                                   const struct kv_key *key)
 {
     uint8_t copy[OCTO_KV_CALL_KEY_MAX];
     const struct kv_key own = octo_kv_key_of(allocator, at, copy);

@@ -33,10 +33,15 @@ static kv_at walk_begin(struct walk *walk, struct kv_store *store, uint64_t hash
 {
     uint32_t found = UINT32_MAX;
 
+    if (hash > INT64_MAX) /* no key has such a one */
+        return 0;
     octo_kv_path_begin(&walk->path, &store->root);
     for (kv_at at = octo_kv_path_at(&walk->path); at != 0; at = octo_kv_path_at(&walk->path)) {
         uint8_t copy[OCTO_KV_CALL_KEY_MAX];
-        const bool before = octo_kv_key_of(walk->allocator, at, copy).hash < hash;
+        const uint32_t upper = octo_kv_entry_at(walk->allocator, at)->hash;
+        const bool before = upper != KV_HASH_UPPER(hash)
+                                ? upper < KV_HASH_UPPER(hash)
+                                : octo_kv_key_of(walk->allocator, at, copy).hash < hash;
         if (!before)
             found = walk->path.depth;
         octo_kv_path_down(walk->allocator, &walk->path, before);

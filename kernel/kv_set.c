@@ -126,7 +126,10 @@ enum kv_outcome octo_kv_set(struct kv_run *run)
             return octo_kv_refuse(run, KV_NOT_A_NUMBER);
         outcome = octo_kv_lifetime_end(run, &options.lifetime, true, &when);
     }
-    const kv_at at = octo_kv_run_find(run, &key);
+    /* As a rule what is there does not matter, and the tree is walked once, by the write. */
+    const bool matters = options.get || options.condition != ALWAYS || options.keep_expiry ||
+                         (when != 0 && when <= run->store->now);
+    const kv_at at = matters ? octo_kv_run_find(run, &key) : 0;
     if (outcome == KV_DONE && options.get)
         outcome = octo_kv_answer_value(run, at);
     if (outcome != KV_DONE)

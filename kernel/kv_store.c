@@ -154,7 +154,8 @@ static void entry_leave(struct octo_allocator *allocator, struct kv_store *store
 }
 
 /* Frees the entry that expired first; returns its number of cells. */
-static uint32_t entry_expire(struct octo_allocator *allocator, struct kv_store *store)
+__attribute__((noinline)) static uint32_t entry_expire(struct octo_allocator *allocator,
+                                                       struct kv_store *store)
 {
     uint8_t copy[OCTO_KV_CALL_KEY_MAX];
     const kv_at at = octo_kv_alarm_at(allocator, alarm_first(allocator, store))->entry;

@@ -40,18 +40,19 @@ bool octo_members_majority(const struct octo_members *members, uint32_t set)
 /* Of the half's values, in falling order, the one that more than half have reached. */
 static uint64_t half_reach(uint32_t half, const uint64_t *values)
 {
-    uint64_t sorted[OCTO_NODES_MAX + 1] = {0};
-    uint32_t count = 0;
+    uint64_t sorted[1 + OCTO_NODES_MAX]; /* behind one that none is above */
+    size_t count = 0;
 
-    for (uint32_t slot = 1; half >> slot != 0; slot++) {
-        if ((half & octo_members_bit(slot)) == 0)
-            continue;
-        uint32_t at = count++;
-        for (; at > 0 && sorted[at - 1] < values[slot - 1]; at--)
-            sorted[at] = sorted[at - 1];
-        sorted[at] = values[slot - 1];
+    sorted[0] = UINT64_MAX;
+    sorted[1] = 0;
+    for (; half != 0; half &= half - 1) {
+        const uint64_t value = values[__builtin_ctz(half) - 1];
+        uint64_t *at = &sorted[++count];
+        for (; at[-1] < value; at--)
+            *at = at[-1];
+        *at = value;
     }
-    return sorted[count / 2];
+    return sorted[1 + count / 2];
 }
 
 uint64_t octo_members_reach(const struct octo_members *members, const uint64_t *values)

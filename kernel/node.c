@@ -334,36 +334,47 @@ const char *octo_role_text(enum octo_role role)
     return "unknown";
 }
 
+__attribute__((noinline)) static void floor_look(const struct octo_wal *wal,
+                                                 struct octo_node_view *view)
+{
+    struct octo_position floor;
+
+    if (octo_wal_floor(wal, &floor)) {
+        view->floor_term = floor.term;
+        view->floor_index = floor.index;
+    }
+}
+
+/* Field by field: the simulator looks after every step, and gcc 12 gathers all of a literal in
+ * registers first. */
 void octo_node_look(const struct octo_node *node, struct octo_node_view *view)
 {
-    const struct octo_log *log = octo_wal_log(node->wal);
-    struct octo_position floor;
+    const struct octo_wal *wal = node->wal;
+    const struct octo_log *log = octo_wal_log(wal);
 
     if (node->raft.role == OCTO_ROLE_STARTING) { /* what is in memory so far is not believed yet */
         *view = (struct octo_node_view){.role = OCTO_ROLE_STARTING};
         return;
     }
-    if (!octo_wal_floor(node->wal, &floor))
-        floor = (struct octo_position){0};
-    *view = (struct octo_node_view){
-        .role = node->raft.role,
-        .term = octo_wal_term(node->wal),
-        .vote = octo_wal_vote(node->wal),
-        .leader = node->raft.leader,
-        .base = log->base.index,
-        .base_term = log->base.term,
-        .base_chain = log->base.chain,
-        .last = octo_wal_last(node->wal),
-        .durable = octo_wal_durable(node->wal),
-        .commit = node->raft.commit,
-        .applied = node->applied,
-        .snapshot = octo_snapshots_newest(node->snapshots)->position.index,
-        .floor_term = floor.term,
-        .floor_index = floor.index,
-        .time = node->machine.time,
-        .due = node->machine.due,
-        .clock = octo_raft_time(&node->raft, node->now),
-    };
+    view->role = node->raft.role;
+    view->term = octo_wal_term(wal);
+    view->vote = octo_wal_vote(wal);
+    view->leader = node->raft.leader;
+    view->base = log->base.index;
+    view->base_term = log->base.term;
+    view->base_chain = log->base.chain;
+    view->last = octo_wal_last(wal);
+    view->durable = octo_wal_durable(wal);
+    view->commit = node->raft.commit;
+    view->applied = node->applied;
+    view->snapshot = octo_snapshots_newest(node->snapshots)->position.index;
+    view->floor_term = 0;
+    view->floor_index = 0;
+    view->time = node->machine.time;
+    view->due = node->machine.due;
+    view->clock = octo_raft_time(&node->raft, node->now);
+    if (octo_wal_has_lost(wal))
+        floor_look(wal, view);
 }
 
 bool octo_node_entry(const struct octo_node *node, octo_index index, struct octo_entry *entry)

@@ -121,17 +121,12 @@ void octo_node_members_apply(struct octo_node *node, struct octo_step *step,
     octo_raft_members_settle(&node->raft, step, &members);
 }
 
-void octo_node_members_consider(struct octo_node *node, struct octo_step *step)
+/* A leader has applied the newest change. */
+__attribute__((noinline)) static void change_go_on(struct octo_node *node, struct octo_step *step)
 {
     const struct octo_raft *raft = &node->raft;
     struct octo_members next;
 
-    if (raft->role != OCTO_ROLE_LEADER) {
-        node->change_token = 0;
-        return;
-    }
-    if (raft->members.index == 0 || raft->settled.index != raft->members.index)
-        return;
     if (raft->members.outgoing != 0) {
         if (raft->commit < raft->term_first)
             return;
@@ -145,4 +140,14 @@ void octo_node_members_consider(struct octo_node *node, struct octo_step *step)
     node->change_token = 0;
     if ((raft->members.voters & octo_members_bit(raft->slot)) == 0)
         octo_raft_members_leave(&node->raft, step);
+}
+
+void octo_node_members_consider(struct octo_node *node, struct octo_step *step)
+{
+    const struct octo_raft *raft = &node->raft;
+
+    if (raft->role != OCTO_ROLE_LEADER)
+        node->change_token = 0;
+    else if (raft->members.index != 0 && raft->settled.index == raft->members.index)
+        change_go_on(node, step);
 }

@@ -146,10 +146,9 @@ static void reads_serve(struct octo_node *node, struct octo_step *step)
     }
 }
 
-void octo_node_reads_follow(struct octo_node *node, struct octo_step *step)
+__attribute__((noinline)) static void reads_follow(struct octo_node *node, struct octo_step *step,
+                                                   octo_term leads)
 {
-    const octo_term leads = node->raft.role == OCTO_ROLE_LEADER ? octo_wal_term(node->wal) : 0;
-
     if (node->led != 0 && node->led != leads) {
         reads_abandon(node, step);
         octo_step_abandoned(step, node->led);
@@ -166,6 +165,14 @@ void octo_node_reads_follow(struct octo_node *node, struct octo_step *step)
         octo_step_mark(step, OCTO_MARK_READ_WAITED_APPLY);
     else if (octo_raft_confirm_waits(&node->raft))
         octo_step_deadline(step, step->now); /* its lease has ended: it asks after all */
+}
+
+void octo_node_reads_follow(struct octo_node *node, struct octo_step *step)
+{
+    const octo_term leads = node->raft.role == OCTO_ROLE_LEADER ? octo_wal_term(node->wal) : 0;
+
+    if (node->reads_count > 0 || node->led != leads)
+        reads_follow(node, step, leads);
 }
 
 /* ---- The answer ---------------------------------------------------------------------------- */

@@ -45,6 +45,7 @@ uint64_t octo_step_disk(struct octo_step *step, const struct octo_disk_op *op)
     disk->length = op->length;
     disk->data = op->data;
     disk->again = op->again;
+    disk->into = op->into;
     return disk->id;
 }
 

@@ -45,10 +45,9 @@ void octo_raft_lease_end(struct octo_raft *raft)
 
 bool octo_raft_leased(const struct octo_raft *raft, octo_time_ns now)
 {
-    octo_time_ns until[OCTO_NODES_MAX] = {0};
-
     if (!leases(raft) || raft->role != OCTO_ROLE_LEADER || raft->lease.ended)
         return false;
+    octo_time_ns until[OCTO_NODES_MAX] = {0};
     for (uint32_t i = 0; i < octo_config_slots(raft->config); i++)
         until[i] = i + 1 == raft->slot ? OCTO_NEVER : raft->lease.peers[i].until;
     return now < octo_members_reach(&raft->members, until);

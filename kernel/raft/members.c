@@ -93,17 +93,15 @@ static void lead_adjust(struct octo_raft *raft, struct octo_step *step)
     octo_raft_confirm_count(raft, step);
 }
 
-void octo_raft_members_follow(struct octo_raft *raft, struct octo_step *step)
+/* The log has changed: it has `grown`, or what was seen of it is not there any more. */
+__attribute__((noinline)) static void members_follow(struct octo_raft *raft, struct octo_step *step,
+                                                     bool grown)
 {
     const struct octo_log *log = octo_raft_log(raft);
     const octo_index last = octo_wal_last(raft->wal);
     const octo_index seen = raft->members_seen.index;
-    const bool grown =
-        octo_log_has(log, seen) && octo_log_chain(log, seen) == raft->members_seen.chain;
     const octo_index before = raft->members.index;
 
-    if (grown && last == seen)
-        return;
     raft->members_seen = octo_log_position(log, last);
     if (!grown) {
         raft->members = raft->settled;
@@ -117,6 +115,17 @@ void octo_raft_members_follow(struct octo_raft *raft, struct octo_step *step)
                     raft->members.outgoing, raft->members.learners);
     if (raft->role == OCTO_ROLE_LEADER)
         lead_adjust(raft, step);
+}
+
+void octo_raft_members_follow(struct octo_raft *raft, struct octo_step *step)
+{
+    const struct octo_log *log = octo_raft_log(raft);
+    const octo_index seen = raft->members_seen.index;
+    const bool grown =
+        octo_log_has(log, seen) && octo_log_chain(log, seen) == raft->members_seen.chain;
+
+    if (!grown || octo_wal_last(raft->wal) != seen)
+        members_follow(raft, step, grown);
 }
 
 /* ---- Who is who ---------------------------------------------------------------------------- */

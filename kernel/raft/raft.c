@@ -12,7 +12,6 @@ size_t octo_raft_bytes(const struct octo_config *config)
 void octo_raft_init(struct octo_raft *raft, const struct octo_config *config, struct octo_wal *wal,
                     struct octo_snapshots *snapshots, struct octo_arena *arena)
 {
-    memset(raft, 0, sizeof *raft);
     raft->config = config;
     raft->slot = octo_slot(config->node_id);
     raft->wal = wal;

@@ -39,8 +39,9 @@ struct octo_peer_snapshot {
 };
 
 struct octo_peer {
-    octo_node_id id;   /* who has the slot; 0: nobody has had it in this term */
-    octo_index match;  /* equal to ours and durable there, up to here */
+    /* 256 bytes in all: a peer is found by a shift. */
+    alignas(64) octo_node_id id; /* who has the slot; 0: nobody has had it in this term */
+    octo_index match;            /* equal to ours and durable there, up to here */
     octo_index stored; /* equal to ours and stored there (octo_wal_stored), as last told */
     octo_index next;   /* first entry to send; above match, at most last + 1 */
     octo_time_ns sent_at;
@@ -206,8 +207,8 @@ struct octo_raft {
 
 size_t octo_raft_bytes(const struct octo_config *config);
 
-/* octo_raft_init takes octo_raft_bytes from arena; the node is STARTING. The pointers are the
- * node's and live as long. */
+/* octo_raft_init, of a raft that is all zeros, takes octo_raft_bytes from arena; the node is
+ * STARTING. The pointers are the node's and live as long. */
 void octo_raft_init(struct octo_raft *raft, const struct octo_config *config, struct octo_wal *wal,
                     struct octo_snapshots *snapshots, struct octo_arena *arena);
 

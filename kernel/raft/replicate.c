@@ -312,10 +312,11 @@ void octo_raft_peer_refused(struct octo_raft *raft, struct octo_step *step, stru
 void octo_raft_peers_check(const struct octo_raft *raft)
 {
     const octo_index last = octo_raft_log(raft)->last;
+    const struct octo_peer *const self = &raft->peers[raft->slot - 1];
+    const struct octo_peer *const end = raft->peers + octo_config_slots(raft->config);
 
-    for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
-        const struct octo_peer *peer = &raft->peers[i];
-        if (i + 1 == raft->slot)
+    for (const struct octo_peer *peer = raft->peers; peer < end; peer++) {
+        if (peer == self)
             continue;
         octo_assert(peer->match < peer->next);
         octo_assert(peer->next <= last + 1);

@@ -26,7 +26,7 @@
  * What failed is begun again with fresh files, and with changes to the directory that are changes
  * again (CREATE before UNLINK), so that no sync is asked a second time about the same thing (K8).
  */
-#include "kernel/wal/wal_state.h"
+#include "kernel/wal/scan.h"
 
 #define GENERATION_IN_USE 2u /* the first one that is written after formatting */
 

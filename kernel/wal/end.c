@@ -5,7 +5,7 @@
  * on are read once more, past the page cache: behind the last record, and at the start of every
  * later segment. That happens beside the scan, which has those segments to read to their end, and
  * into the buffers of batches, of which there are none yet. */
-#include "kernel/wal/wal_state.h"
+#include "kernel/wal/scan.h"
 
 #define REFUTATIONS_MAX 8u /* then the scan is believed */
 

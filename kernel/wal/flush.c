@@ -42,7 +42,8 @@ bool octo_wal_flush_settled(const struct octo_wal *wal)
 
 /* ---- Disk operations ----------------------------------------------------------------------- */
 
-static void batch_write(struct octo_wal *wal, struct octo_step *step, struct wal_batch *batch)
+OCTO_FLAT static void batch_write(struct octo_wal *wal, struct octo_step *step,
+                                  struct wal_batch *batch)
 {
     for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
         const struct octo_disk_op op = {
@@ -78,29 +79,20 @@ static bool batches_write(struct octo_wal *wal, struct octo_step *step)
 }
 
 /* The batches that a sync of the topic, submitted now, would cover and that need one. */
-static uint32_t cover_of(struct wal_flush *flush, uint32_t topic)
+static uint32_t cover_of(const struct wal_flush *flush, uint32_t topic)
 {
-    uint32_t cover = 0;
-
-    for (uint32_t i = 0; i < flush->count; i++) {
-        const struct wal_batch *batch = batch_at(flush, i);
-        if ((batch->written & ~batch->synced & 1u << topic) != 0)
-            cover |= 1u << place_of(flush, i);
-    }
-    return cover;
+    return flush->unsynced[topic];
 }
 
-static void topics_sync(struct octo_wal *wal, struct octo_step *step)
+OCTO_FLAT static void topics_sync(struct octo_wal *wal, struct octo_step *step)
 {
     struct wal_flush *flush = &wal->flush;
 
     for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
         struct wal_sync *sync = &flush->syncs[topic];
-        if (sync->op != 0)
+        if (cover_of(flush, topic) == 0 || sync->op != 0)
             continue;
         sync->cover = cover_of(flush, topic);
-        if (sync->cover == 0)
-            continue;
         const struct octo_disk_op op = {
             .kind = OCTO_DISK_SYNC,
             .file = wal_topic_file(topic, wal_segment_current(wal)->number),
@@ -159,7 +151,8 @@ void octo_wal_flush_drive(struct octo_wal *wal, struct octo_step *step)
     }
     if (flush->count == 0)
         return;
-    (void)batches_write(wal, step);
+    if (batch_at(flush, flush->count - 1)->stage == WAL_BATCH_FILLED) /* or none is */
+        (void)batches_write(wal, step);
     topics_sync(wal, step);
 }
 
@@ -198,7 +191,8 @@ static void durable_advance(struct octo_wal *wal)
         flush->replaced = 0;
 }
 
-static void batch_done(struct octo_wal *wal, struct octo_step *step, const struct wal_batch *batch)
+__attribute__((noinline)) static void batch_done(struct octo_wal *wal, struct octo_step *step,
+                                                 const struct wal_batch *batch)
 {
     struct wal_flush *flush = &wal->flush;
     const struct wal_mark *last = &batch->last;
@@ -262,6 +256,7 @@ static void all_again(struct octo_wal *wal, struct octo_step *step)
 
     octo_step_mark(step, OCTO_MARK_FLUSH_FAILED);
     flush->failed = false;
+    memset(flush->unsynced, 0, sizeof flush->unsynced);
     flush->not_before = step->now + wal->config.disk_retry_ns;
     for (uint32_t i = 0; i < flush->count; i++) {
         struct wal_batch *batch = batch_at(flush, i);
@@ -272,8 +267,8 @@ static void all_again(struct octo_wal *wal, struct octo_step *step)
     }
 }
 
-static void operation_over(struct octo_wal *wal, struct octo_step *step, enum octo_err err,
-                           enum octo_disk_kind operation, uint32_t topic)
+static inline void operation_over(struct octo_wal *wal, struct octo_step *step, enum octo_err err,
+                                  enum octo_disk_kind operation, uint32_t topic)
 {
     struct wal_flush *flush = &wal->flush;
 
@@ -296,8 +291,10 @@ static void write_over(struct octo_wal *wal, struct octo_step *step, struct wal_
     const enum octo_err err = octo_wal_result(event, batch->bytes);
 
     batch->ops[topic] = 0;
-    if (err == OCTO_ERR_OK)
+    if (err == OCTO_ERR_OK) {
         batch->written |= (uint8_t)(1u << topic);
+        wal->flush.unsynced[topic] |= 1u << (batch - wal->flush.batches);
+    }
     operation_over(wal, step, err, OCTO_DISK_WRITE, topic);
 }
 
@@ -309,8 +306,10 @@ static void sync_over(struct octo_wal *wal, struct octo_step *step, uint32_t top
 
     sync->op = 0;
     for (uint32_t i = 0; sync->cover >> i != 0 && event->disk.result == OCTO_ERR_OK; i++) {
-        if ((sync->cover & 1u << i) != 0)
-            flush->batches[i].synced |= (uint8_t)(1u << topic);
+        if ((sync->cover & 1u << i) == 0)
+            continue;
+        flush->batches[i].synced |= (uint8_t)(1u << topic);
+        flush->unsynced[topic] &= ~(1u << i);
     }
     operation_over(wal, step, event->disk.result, OCTO_DISK_SYNC, topic);
 }
@@ -326,8 +325,10 @@ bool octo_wal_flush_completion(struct octo_wal *wal, struct octo_step *step,
             sync_over(wal, step, topic, event);
             return true;
         }
-        for (uint32_t i = 0; i < flush->count; i++) {
-            struct wal_batch *batch = batch_at(flush, i);
+    }
+    for (uint32_t i = flush->count; i-- > 0;) { /* as a rule it is the newest */
+        struct wal_batch *batch = batch_at(flush, i);
+        for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
             if (id == batch->ops[topic]) {
                 write_over(wal, step, batch, topic, event);
                 return true;

@@ -1,6 +1,6 @@
 /* What stands at a place of the scan's window, in either topic: a record, harm that came to one, or
  * records to which nothing leads. */
-#include "kernel/wal/wal_state.h"
+#include "kernel/wal/scan.h"
 
 /* Whether both topics hold the same `size` bytes at `in` of the window. */
 static bool topics_agree(const struct wal_scan *scan, uint64_t in, uint64_t size)
@@ -9,28 +9,30 @@ static bool topics_agree(const struct wal_scan *scan, uint64_t in, uint64_t size
            memcmp(scan->buffers[WAL_MAIN] + in, scan->buffers[WAL_RECOVERY] + in, size) == 0;
 }
 
-static struct wal_look record_look(const struct octo_wal *wal, struct octo_record *record)
+static void record_look(const struct octo_wal *wal, struct octo_record *record,
+                        struct wal_look *look)
 {
     const struct wal_scan *scan = &wal->scan;
     const uint64_t place = octo_segment_place(wal_segment_now(wal)->number, scan->at);
     const uint64_t seed = wal_record_seed(wal, place);
     const uint64_t in = scan->at - scan->base;
+    bool more = false;
 
-    struct wal_look look = {0};
     for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
         const uint8_t *bytes = scan->buffers[topic] + in;
         uint64_t needed;
         const enum octo_err err =
-            octo_record_parse(bytes, wal->config.read_bytes - in, seed, record, &needed);
-        look.more = look.more || err == OCTO_ERR_TRUNCATED;
+            octo_record_parse(bytes, scan->filled - in, seed, record, &needed);
+        more = more || err == OCTO_ERR_TRUNCATED;
         /* The twin is compared, which is cheaper than a second checksum. */
-        if (err == OCTO_ERR_OK)
-            return (struct wal_look){.topics =
-                                         topics_agree(scan, in, needed) ? WAL_BOTH : 1u << topic};
+        if (err == OCTO_ERR_OK) {
+            look->topics = topics_agree(scan, in, needed) ? WAL_BOTH : 1u << topic;
+            return;
+        }
         if (err == OCTO_ERR_CHECKSUM && topics_agree(scan, in, needed))
             break;
     }
-    return look;
+    look->more = more;
 }
 
 /* What looks like a record at `in` of a topic's window, and nothing leads to. False if the twin's
@@ -45,15 +47,32 @@ __attribute__((noinline)) OCTO_FLAT static bool stray_parse(const struct octo_wa
     struct octo_record record;
     uint64_t needed;
 
-    const enum octo_err err =
-        octo_record_parse(scan->buffers[topic] + in, wal->config.read_bytes - in,
-                          wal_record_seed(wal, place), &record, &needed);
+    const enum octo_err err = octo_record_parse(scan->buffers[topic] + in, scan->filled - in,
+                                                wal_record_seed(wal, place), &record, &needed);
     look->more = look->more || err == OCTO_ERR_TRUNCATED;
     if (err == OCTO_ERR_OK)
         look->stray_end = octo_max_u64(look->stray_end, at + needed);
     if (err == OCTO_ERR_OK && record.type == OCTO_RECORD_ENTRY)
         look->stray = octo_max_u64(look->stray, record.sequence);
     return err == OCTO_ERR_OK || (err == OCTO_ERR_CHECKSUM && topics_agree(scan, in, needed));
+}
+
+/* The first multiple of 8 from `in` on where the bytes begin as a record does; `end`, a multiple of
+ * 64, if there is none before it. */
+static uint64_t magic_find(const uint8_t *bytes, uint64_t in, uint64_t end)
+{
+    for (; in % 64 != 0; in += 8) {
+        if (octo_get_u32(bytes + in) == OCTO_RECORD_MAGIC)
+            return in;
+    }
+    for (; in < end; in += 64) {
+#pragma GCC unroll 8
+        for (uint64_t i = 0; i < 64; i += 8) {
+            if (octo_get_u32(bytes + in + i) == OCTO_RECORD_MAGIC)
+                return in + i;
+        }
+    }
+    return end;
 }
 
 /* Looks for records that begin behind scan->at in its sector, where nothing leads to them: the
@@ -66,11 +85,9 @@ static void stray_look(const struct octo_wal *wal, uint32_t topic, struct wal_lo
     const uint64_t end = wal_grain_end(wal, scan->at) - scan->base;
     const uint8_t *bytes = scan->buffers[topic];
 
-#pragma GCC unroll 8
-    for (uint64_t in = scan->at - scan->base + 8; in < end; in += 8) {
-        if (octo_get_u32(bytes + in) == OCTO_RECORD_MAGIC)
-            (void)(stray_parse(wal, topic, in, look) || stray_parse(wal, topic ^ 1u, in, look));
-    }
+    for (uint64_t in = magic_find(bytes, scan->at - scan->base + 8, end); in < end;
+         in = magic_find(bytes, in + 8, end))
+        (void)(stray_parse(wal, topic, in, look) || stray_parse(wal, topic ^ 1u, in, look));
 }
 
 /* Whether anything begins at scan->at as a record does. */
@@ -88,7 +105,7 @@ OCTO_FLAT struct wal_look octo_wal_look(const struct octo_wal *wal, struct octo_
     struct wal_look look = {0};
 
     if (begins(scan))
-        look = record_look(wal, record);
+        record_look(wal, record, &look);
 
     if (look.topics == 0) {
         /* What an earlier life of the segment left is the same in both. */

@@ -10,6 +10,8 @@
 
 #include "kernel/probe.h"
 
+#define INTO_BYTES_MIN 4096u /* less is not worth sparing its copy */
+
 void octo_wal_reader_start(struct wal_reader *reader, struct octo_file file, uint64_t offset,
                            uint8_t *buffer, uint32_t want)
 {
@@ -58,6 +60,8 @@ static struct octo_disk_op read_op(const struct octo_step *step, const struct wa
         const uint64_t part = op.length >> octo_min_u64(reader->failures, 31);
         const uint64_t end = octo_align_up(op.offset + octo_max_u64(part, 1), sector);
         op.length = (uint32_t)octo_min_u64(op.length, end - op.offset);
+    } else if (op.length >= INTO_BYTES_MIN) {
+        op.into = reader->buffer + reader->have;
     }
     return op;
 }
@@ -143,7 +147,7 @@ void octo_wal_reader_completion(struct octo_step *step, struct wal_reader *reade
         return;
     }
     const uint32_t length = (uint32_t)octo_min_u64(event->disk.length, reader->asked);
-    if (length > 0)
+    if (length > 0 && event->disk.data != reader->buffer + reader->have)
         memcpy(reader->buffer + reader->have, event->disk.data, length);
     reader->have += length;
     reader->failures = 0;

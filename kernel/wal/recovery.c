@@ -15,7 +15,7 @@
  * or of a failed sync. It is written again, with its old sequences, and then marked; only then is
  * the log READY. A crash on the way leaves the old copies, the new ones, or a mixture, which give
  * the same log, or one with a shorter tail. */
-#include "kernel/wal/wal_state.h"
+#include "kernel/wal/scan.h"
 
 void octo_wal_recovery_start(struct octo_wal *wal)
 {

@@ -5,7 +5,7 @@
  * what neither topic held, and what had been given up before. Only the damaged topic is written to,
  * and only sectors of which the twin has every record, so a crash in the middle of it can harm
  * nothing that is not damaged already. */
-#include "kernel/wal/wal_state.h"
+#include "kernel/wal/scan.h"
 
 #define REPAIR_FAILURES_MAX 8u /* of one segment: then its damage stays, and the twin must do */
 

@@ -14,7 +14,7 @@
  *
  * Both topics may yet be misread alike. Before the last record that shows as a loss; behind it
  * nothing would, but for end.c. */
-#include "kernel/wal/wal_state.h"
+#include "kernel/wal/scan.h"
 
 #define REREADS_MAX 8u /* of one window: then its damage is believed at first sight */
 
@@ -166,7 +166,7 @@ static bool window_empty(const struct octo_wal *wal)
 
     return scan->at == scan->base && scan->taken == scan->base &&
            wal->readers[WAL_MAIN].given == 0 && wal->readers[WAL_RECOVERY].given == 0 &&
-           !bytes_in(scan, 0, wal->config.read_bytes);
+           !bytes_in(scan, 0, scan->filled);
 }
 
 /* Whether neither topic gives the sector of scan->at; then it is behind. Where a marker may have
@@ -212,6 +212,8 @@ __attribute__((noinline)) static bool window_scan(struct octo_wal *wal)
         }
         struct octo_record record;
         const struct wal_look look = octo_wal_look(wal, &record);
+        if (look.more && octo_wal_window_widen(wal))
+            continue;
         if (look.more && wal_sector_start(wal, scan->at) > scan->base)
             break;
         if (in_doubt(scan, &look))

@@ -309,17 +309,24 @@ static uint32_t spares_wanted(const struct octo_wal *wal)
     return (uint32_t)octo_min_u64(WAL_SPARES, limit - segments->live);
 }
 
+static uint32_t spare_bytes(const struct octo_wal *wal)
+{
+    return (uint32_t)octo_max_u64(
+        wal->config.segment_bytes,
+        octo_align_up(wal->segments.need_bytes, wal->config.sector_bytes));
+}
+
 /* Decides what is to be done next, if anything. */
 static void prepare_choose(struct octo_wal *wal, struct octo_step *step)
 {
     struct wal_segments *segments = &wal->segments;
-    const uint32_t bytes = (uint32_t)octo_max_u64(
-        wal->config.segment_bytes, octo_align_up(segments->need_bytes, wal->config.sector_bytes));
 
     if (spares(segments) > 0 && segments->items[segments->live].bytes < segments->need_bytes) {
-        prepare_begin(segments, WAL_PREPARE_EXTEND, segments->items[segments->live].number, bytes);
+        prepare_begin(segments, WAL_PREPARE_EXTEND, segments->items[segments->live].number,
+                      spare_bytes(wal));
     } else if (spares_wanted(wal) > spares(segments)) {
         const uint32_t number = segments->next_number++;
+        const uint32_t bytes = spare_bytes(wal);
         if (segments->old_count > 0) {
             const uint32_t from = old_take(segments);
             octo_step_mark(step, OCTO_MARK_SEGMENT_RECYCLED);

@@ -1,5 +1,5 @@
 /* The durable log's calls: wal.h says what they promise, wal_state.h which file keeps what. */
-#include "kernel/wal/wal_state.h"
+#include "kernel/wal/scan.h"
 
 /* ---- Memory -------------------------------------------------------------------------------- */
 
@@ -153,6 +153,8 @@ bool octo_wal_completion(struct octo_wal *wal, struct octo_step *step,
     octo_assert(event->kind == OCTO_EVENT_DISK);
     if (wal->stage == OCTO_WAL_FAILED || !completion_route(wal, step, event))
         return false;
+    if (step->halfway && wal->stage == OCTO_WAL_READY)
+        return true; /* nothing has changed but what is known of a batch */
     if (wal->stage == OCTO_WAL_OPENING || wal->stage == OCTO_WAL_RECOVERING)
         octo_wal_boot_advance(wal, step);
     if (wal->stage == OCTO_WAL_READY && log_drop(wal))
@@ -220,16 +222,23 @@ static uint64_t reserve_bytes(const struct octo_wal *wal, bool frees)
     return frees ? 0 : wal->config.segment_bytes / 4;
 }
 
-bool octo_wal_space(const struct octo_wal *wal, uint32_t size, bool frees)
+/* octo_wal_space, where no more segments can be had. */
+__attribute__((noinline)) static bool space_left(const struct octo_wal *wal, uint32_t size,
+                                                 bool frees)
 {
-    if (!wal->segments.no_space && wal->segments.live + WAL_SPARES < wal->config.segments_max)
-        return true;
     uint64_t bytes = octo_record_bytes(size);
     struct octo_entry entry;
     for (octo_index i = wal->flush.submitted_index + 1; octo_log_entry(&wal->log, i, &entry); i++)
         bytes += octo_record_bytes(octo_entry_payload(entry.kind, entry.size));
     return bytes + wal->config.sector_bytes + reserve_bytes(wal, frees) <=
            octo_wal_segments_room(wal);
+}
+
+bool octo_wal_space(const struct octo_wal *wal, uint32_t size, bool frees)
+{
+    return (!wal->segments.no_space &&
+            wal->segments.live + WAL_SPARES < wal->config.segments_max) ||
+           space_left(wal, size, frees);
 }
 
 /* Segments are needed from the one on that holds the first live entry above the snapshot; and what
@@ -340,6 +349,11 @@ bool octo_wal_ahead(const struct octo_position *a, const struct octo_position *b
 octo_index octo_wal_last(const struct octo_wal *wal)
 {
     return wal->unproven != 0 ? wal->unproven - 1 : wal->log.last;
+}
+
+bool octo_wal_has_lost(const struct octo_wal *wal)
+{
+    return wal->floor.index != 0;
 }
 
 bool octo_wal_floor(const struct octo_wal *wal, struct octo_position *floor)

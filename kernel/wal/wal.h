@@ -154,6 +154,8 @@ bool octo_wal_past_entry(struct octo_wal *wal, octo_index index, struct octo_ent
  * campaign, and wants the entries after its last one from anybody. False: there is none. chain is 0
  * if it is unknown. */
 bool octo_wal_floor(const struct octo_wal *wal, struct octo_position *floor);
+/* octo_wal_has_lost is false only where octo_wal_floor is, and quicker. */
+bool octo_wal_has_lost(const struct octo_wal *wal);
 
 /* octo_wal_fetched takes a lost entry (the one after the log's end) from a peer that need not lead.
  * It counts when the entries up to the floor are here and their chain is the floor's; until then,

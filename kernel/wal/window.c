@@ -1,5 +1,5 @@
 /* The scan's window: the same range of both topics of a segment, in memory. */
-#include "kernel/wal/wal_state.h"
+#include "kernel/wal/scan.h"
 
 static void window_read(struct octo_wal *wal)
 {
@@ -108,8 +108,14 @@ static void window_fill(struct octo_wal *wal)
         unreadable_end(wal, topic);
     if (scan->base >= wal_topics_end(scan) && scan->window_at == scan->base)
         return;
+    const uint64_t end = octo_min_u64(wal_topics_end(scan), scan->base + wal->config.read_bytes);
+    const uint64_t used = octo_max_u64(octo_max_u64(have[WAL_MAIN], have[WAL_RECOVERY]),
+                                       octo_max_u64(end, scan->base) - scan->base);
+    const uint64_t unit = octo_max_u64(wal->grain, wal->config.sector_bytes);
+    scan->filled = (uint32_t)octo_min_u64(octo_align_up(scan->base + used, unit) - scan->base,
+                                          wal->config.read_bytes);
     for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
-        memset(scan->buffers[topic] + have[topic], 0, wal->config.read_bytes - have[topic]);
+        memset(scan->buffers[topic] + have[topic], 0, scan->filled - have[topic]);
     scan->twins = memcmp(scan->buffers[WAL_MAIN], scan->buffers[WAL_RECOVERY],
                          octo_max_u64(have[WAL_MAIN], have[WAL_RECOVERY])) == 0;
 }
@@ -120,11 +126,12 @@ static uint64_t differences_hash(const struct octo_wal *wal)
     const uint32_t sector = wal->config.sector_bytes;
     uint64_t hash = 0;
 
-    for (uint32_t in = 0; in < wal->config.read_bytes; in += sector) {
+    for (uint32_t in = 0; in < wal->scan.filled; in += sector) {
         const uint8_t *bytes = wal->scan.buffers[WAL_MAIN] + in;
         const uint8_t *twin = wal->scan.buffers[WAL_RECOVERY] + in;
         if (memcmp(bytes, twin, sector) != 0)
-            hash = octo_hash(twin, sector, octo_hash(bytes, sector, hash ^ in));
+            hash = octo_mix(octo_mix(hash ^ in) ^ octo_hash(bytes, sector, 0)) ^
+                   octo_hash(twin, sector, 0);
     }
     return hash;
 }
@@ -144,6 +151,17 @@ void octo_wal_window_take(struct octo_wal *wal)
     window_fill(wal);
     if (wal->scan.rereads > 0)
         differences_compare(wal);
+}
+
+bool octo_wal_window_widen(struct octo_wal *wal)
+{
+    struct wal_scan *scan = &wal->scan;
+    const uint32_t rest = wal->config.read_bytes - scan->filled;
+
+    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
+        memset(scan->buffers[topic] + scan->filled, 0, rest);
+    scan->filled += rest;
+    return rest > 0;
 }
 
 void octo_wal_window_again(struct octo_wal *wal)

@@ -345,8 +345,8 @@ uint32_t octo_message_entries_offset(enum octo_message_type type)
     return OCTO_MESSAGE_HEADER_BYTES + fields_bytes(type);
 }
 
-uint32_t octo_message_encode(const struct octo_message *message, uint64_t cluster_id, uint8_t *out,
-                             uint32_t capacity)
+OCTO_FLAT uint32_t octo_message_encode(const struct octo_message *message, uint64_t cluster_id,
+                                       uint8_t *out, uint32_t capacity)
 {
     octo_assert(carries_tail(message->type) || message->entries_bytes == 0);
     octo_assert(within(message->from, 1, OCTO_NODE_ID_MAX));
@@ -401,8 +401,8 @@ static enum octo_err header_decode(const uint8_t *bytes, uint32_t size,
     return within(message->term, 0, OCTO_WIRE_NUMBER_MAX) ? OCTO_ERR_OK : OCTO_ERR_RANGE;
 }
 
-enum octo_err octo_message_decode(const uint8_t *bytes, uint32_t size, uint64_t cluster_id,
-                                  struct octo_message *message)
+OCTO_FLAT enum octo_err octo_message_decode(const uint8_t *bytes, uint32_t size,
+                                            uint64_t cluster_id, struct octo_message *message)
 {
     message->type = OCTO_MESSAGE_NONE;
     message->entries = NULL;
