@@ -118,13 +118,12 @@ static octo_node_id eraser_find(const struct octo_oracles *oracles, octo_index i
     for (octo_node_id id = 1; id <= oracles->config.node_count; id++) {
         const struct oracle_node *node = &oracles->nodes[id];
         const struct oracle_log *image = oracle_image_log(node);
-        if (oracle_floor_ahead(node, image))
+        const bool on_disk = lacks(image, index, chain);
+        const bool in_memory = node->ready && lacks(&node->log, index, chain);
+        if ((!on_disk && !in_memory) || node->wiped || oracle_floor_ahead(node, image))
             continue;
-        if (node->wiped)
-            continue;
-        if (lacks(image, index, chain) && could_lead(oracles, image))
-            return id;
-        if (node->ready && lacks(&node->log, index, chain) && could_lead(oracles, &node->log))
+        if ((on_disk && could_lead(oracles, image)) ||
+            (in_memory && could_lead(oracles, &node->log)))
             return id;
     }
     return 0;

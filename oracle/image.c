@@ -42,6 +42,10 @@ static void topic_changed(struct oracle_topic *topic, uint32_t number, uint64_t 
     const uint64_t low = octo_segment_place(number, offset);
     uint32_t at = topic->dirty_count;
 
+    if (at > 0 && topic->dirty[at - 1].high == low) { /* as a log grows */
+        topic->dirty[at - 1].high += length;
+        return;
+    }
     if (at == ORACLE_SPANS_MAX) {
         spans_join(topic, at - 2);
         at--;
@@ -68,7 +72,7 @@ void oracle_image_changed(struct oracle_node *node, struct octo_file file, uint6
                           uint64_t length, const struct octo_images *images)
 {
     struct oracle_image *image = &node->image;
-    uint64_t size;
+    uint64_t size; /* a file that goes is reported as a whole */
 
     if (file.kind == OCTO_FILE_VOTE)
         image->ballot_dirty = true;
@@ -80,7 +84,7 @@ void oracle_image_changed(struct oracle_node *node, struct octo_file file, uint6
     if (file.kind != OCTO_FILE_MAIN && file.kind != OCTO_FILE_RECOVERY)
         return;
     struct oracle_topic *topic = &image->topics[file.kind == OCTO_FILE_MAIN ? 0 : 1];
-    if (!images->size(images->context, node->id, file, &size))
+    if (offset == 0 && !images->size(images->context, node->id, file, &size))
         segment_gone(topic, file.number);
     else if (length > 0)
         topic_changed(topic, file.number, offset, length);

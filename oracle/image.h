@@ -146,20 +146,6 @@ struct oracle_echo {
     struct oracle_record records[ORACLE_ECHO_RECORDS];
 };
 
-/* Scratch for decoding; no part of what is known. */
-struct oracle_scratch {
-    uint32_t *segments[ORACLE_TOPICS]; /* numbers of a node's files, rising */
-    uint32_t segment_capacity[ORACLE_TOPICS];
-    uint32_t segment_count[ORACLE_TOPICS];
-    struct oracle_cut *cuts; /* of the topic that is decoded, in the order of their places */
-    uint32_t cut_capacity;
-    uint32_t cut_count;
-    uint8_t *window; /* bytes put together from several sectors */
-    uint32_t window_bytes;
-    struct oracle_topic merged;
-    struct oracle_echo echo;
-};
-
 /* ---- Votes and snapshots ------------------------------------------------------------------- */
 
 struct oracle_ballot {
@@ -184,6 +170,29 @@ struct oracle_snapshot {
 };
 
 #define ORACLE_SNAPSHOTS_MAX 16u /* files that a node keeps at a time, far from reached */
+
+#define ORACLE_DECODED_COUNT 32u
+
+/* A snapshot that some node had. */
+struct oracle_decoded {
+    uint64_t content; /* of the checksums of its header and of its blocks */
+    struct oracle_snapshot snapshot;
+};
+
+/* Scratch for decoding; no part of what is known. */
+struct oracle_scratch {
+    uint32_t *segments[ORACLE_TOPICS]; /* numbers of a node's files, rising */
+    uint32_t segment_capacity[ORACLE_TOPICS];
+    uint32_t segment_count[ORACLE_TOPICS];
+    struct oracle_cut *cuts; /* of the topic that is decoded, in the order of their places */
+    uint32_t cut_capacity;
+    uint32_t cut_count;
+    uint8_t *window; /* bytes put together from several sectors */
+    uint32_t window_bytes;
+    struct oracle_topic merged;
+    struct oracle_echo echo;
+    struct oracle_decoded decoded[ORACLE_DECODED_COUNT]; /* by content */
+};
 
 /* What came of verifying the newest records of a node: image_record.c. No part of what is known. */
 struct oracle_verified;

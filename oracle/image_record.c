@@ -7,6 +7,10 @@
  * record in another segment: that is what a recycled segment is full of. */
 #include "oracle/oracle_state.h"
 
+#if defined(__x86_64__)
+#include <immintrin.h>
+#endif
+
 #define SECTOR_BYTES     512u /* of octo_images */
 #define WINDOW_BYTES_MIN 8192u
 
@@ -28,7 +32,7 @@ struct kept_record {
 
 struct oracle_verified {
     uint64_t places[KEPT_COUNT]; /* UINT64_MAX, which no record has: nothing is kept there */
-    uint64_t signatures[SIGNED_SEQUENCES][2];
+    uint64_t signatures[2 * SIGNED_SEQUENCES];
     struct kept_record records[KEPT_COUNT];
 };
 
@@ -76,10 +80,32 @@ void oracle_sectors(const struct octo_images *images, octo_node_id node, struct 
         bytes[i] = images->sector(images->context, node, file, first + i);
 }
 
+#if defined(__x86_64__)
+__attribute__((target("avx2"))) static bool sector_equal_avx2(const uint8_t *a, const uint8_t *b)
+{
+    __m256i differ = _mm256_setzero_si256();
+#pragma GCC unroll 16
+    for (size_t i = 0; i < SECTOR_BYTES / sizeof differ; i++)
+        differ |= _mm256_loadu_si256((const __m256i_u *)a + i) ^
+                  _mm256_loadu_si256((const __m256i_u *)b + i);
+    return _mm256_testz_si256(differ, differ) != 0;
+}
+#endif
+
+/* They are as a rule, so that to look for the first difference, as memcmp does, is work in vain. */
+static bool sector_equal(const uint8_t *a, const uint8_t *b)
+{
+#if defined(__x86_64__)
+    if (__builtin_cpu_supports("avx2"))
+        return sector_equal_avx2(a, b);
+#endif
+    return memcmp(a, b, SECTOR_BYTES) == 0;
+}
+
 bool oracle_sectors_equal(const uint8_t *const *a, const uint8_t *const *b, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
-        if (a[i] != b[i] && (a[i] == NULL || b[i] == NULL || memcmp(a[i], b[i], SECTOR_BYTES) != 0))
+        if (a[i] != b[i] && (a[i] == NULL || b[i] == NULL || !sector_equal(a[i], b[i])))
             return false;
     }
     return true;
@@ -265,7 +291,7 @@ static bool record_verify(const struct oracle_reader *reader, uint64_t place, co
     if (bytes[5] != OCTO_RECORD_ENTRY)
         return true;
     const struct octo_entry entry = entry_of(bytes, size);
-    *entry_chain = oracle_chain(octo_get_u64(bytes + 40), &entry);
+    *entry_chain = oracle_chain_kept(reader->oracles->chains, octo_get_u64(bytes + 40), &entry);
     return entry.time <= OCTO_FORMAT_NUMBER_MAX;
 }
 
@@ -274,17 +300,16 @@ static uint64_t length_of(const uint8_t *header)
     return OCTO_RECORD_HEADER_BYTES + (uint64_t)octo_get_u32(header + 64);
 }
 
-/* Where a record is kept, if it is. */
+/* Where a record is kept, if it is: by its sequence, and an entry beside its marker. */
 static size_t kept_number(const uint8_t *header)
 {
-    return octo_get_u64(header + 16) % KEPT_SEQUENCES +
-           (header[5] == OCTO_RECORD_MARKER ? KEPT_SEQUENCES : 0);
+    return (2 * octo_get_u64(header + 16) + header[5]) % KEPT_COUNT;
 }
 
 static uint64_t *signature_kept(const struct oracle_reader *reader, const uint8_t *header)
 {
-    return &reader->verified->signatures[octo_get_u64(header + 16) % SIGNED_SEQUENCES]
-                                        [header[5] == OCTO_RECORD_MARKER];
+    return &reader->verified
+                ->signatures[(2 * octo_get_u64(header + 16) + header[5]) % (2 * SIGNED_SEQUENCES)];
 }
 
 static uint64_t signature_of(const struct oracle_reader *reader, const uint8_t *header)

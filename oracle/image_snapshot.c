@@ -1,5 +1,6 @@
 /* The durable snapshot that counts, read as docs/formats.md says. Decoded once for each content: a
- * file is known by its number and its header's checksum, until something changes in it.
+ * file is known by its number and its header's checksum, until something changes in it; and nodes
+ * mostly have the same files, whose blocks are then verified, and not decompressed again.
  */
 #include "oracle/oracle_state.h"
 
@@ -72,19 +73,14 @@ static bool block_look(struct oracle_reader *reader, uint64_t at, uint32_t numbe
            block->stored > 0;
 }
 
-/* The stored bytes of a verified block; NULL if it is damaged. */
-static const uint8_t *block_verify(struct oracle_reader *reader, uint64_t at,
-                                   const struct block *block, uint64_t file_checksum)
+static bool block_verify(struct oracle_reader *reader, uint64_t at, const struct block *block,
+                         uint64_t file_checksum)
 {
     const uint64_t size = OCTO_BLOCK_HEADER_BYTES + (uint64_t)block->stored;
     const uint8_t *bytes = oracle_reader_bytes(reader, at, size);
 
-    if (bytes == NULL)
-        return NULL;
-    const uint64_t seed = file_checksum ^ octo_get_u64(bytes);
-    if (block->checksum != oracle_hash(bytes + 16, size - 16, seed))
-        return NULL;
-    return bytes + OCTO_BLOCK_HEADER_BYTES;
+    return bytes != NULL && block->checksum == oracle_hash(bytes + 16, size - 16,
+                                                           file_checksum ^ octo_get_u64(bytes));
 }
 
 static bool block_take(struct raw *raw, const uint8_t *stored, const struct block *block)
@@ -102,16 +98,20 @@ static bool block_take(struct raw *raw, const uint8_t *stored, const struct bloc
     return made >= 0 && (uint32_t)made == block->raw;
 }
 
-/* How many raw bytes the blocks say they stand for; false if they do not reach a last one. */
-static bool raw_measure(struct oracle_reader *reader, uint64_t *size)
+/* Verifies all blocks: how many raw bytes they say they stand for, and *content for what they hold.
+ * False if one is damaged, or they do not reach a last one. */
+static bool blocks_verify(struct oracle_reader *reader, uint64_t checksum, uint64_t *size,
+                          uint64_t *content)
 {
     uint64_t at = OCTO_SNAPSHOT_HEADER_BYTES;
     struct block block;
 
     *size = 0;
+    *content = checksum;
     for (uint32_t number = 0; at < reader->size; number++, at += block.bytes) {
-        if (!block_look(reader, at, number, &block))
+        if (!block_look(reader, at, number, &block) || !block_verify(reader, at, &block, checksum))
             return false;
+        *content = octo_mix(*content) ^ block.checksum;
         if (block.raw == 0)
             return true;
         *size += block.raw;
@@ -119,7 +119,8 @@ static bool raw_measure(struct oracle_reader *reader, uint64_t *size)
     return false;
 }
 
-static bool raw_read(struct oracle_reader *reader, uint64_t checksum, struct raw *raw)
+/* Of blocks that are verified. */
+static bool raw_read(struct oracle_reader *reader, struct raw *raw)
 {
     uint64_t at = OCTO_SNAPSHOT_HEADER_BYTES;
 
@@ -127,7 +128,8 @@ static bool raw_read(struct oracle_reader *reader, uint64_t checksum, struct raw
         struct block block;
         if (!block_look(reader, at, number, &block))
             return false;
-        const uint8_t *stored = block_verify(reader, at, &block, checksum);
+        const uint8_t *stored =
+            oracle_reader_bytes(reader, at + OCTO_BLOCK_HEADER_BYTES, block.stored);
         if (stored == NULL)
             return false;
         if (block.raw == 0)
@@ -141,12 +143,13 @@ static bool raw_read(struct oracle_reader *reader, uint64_t checksum, struct raw
 
 /* ---- Files --------------------------------------------------------------------------------- */
 
-static bool content_read(struct oracle_reader *reader, struct oracle_snapshot *snapshot)
+static bool content_decode(struct oracle_reader *reader, uint64_t raw_bytes,
+                           struct oracle_snapshot *snapshot)
 {
     struct octo_oracles *oracles = reader->oracles;
-    struct raw raw = {.size = 0};
+    struct raw raw = {.capacity = raw_bytes};
 
-    if (!raw_measure(reader, &raw.capacity) || raw.capacity < 8)
+    if (raw.capacity < 8)
         return false;
     /* The window grows in the arena, and what the blocks stand for goes behind it. */
     if (!oracle_window_room(oracles, OCTO_BLOCK_RAW_MAX + OCTO_BLOCK_HEADER_BYTES))
@@ -157,7 +160,7 @@ static bool content_read(struct oracle_reader *reader, struct oracle_snapshot *s
         oracle_memory_full(oracles);
         return false;
     }
-    if (!raw_read(reader, snapshot->checksum, &raw))
+    if (!raw_read(reader, &raw))
         return false;
     snapshot->sessions_bytes = octo_get_u64(raw.bytes);
     if (snapshot->sessions_bytes > raw.size - 8)
@@ -166,6 +169,26 @@ static bool content_read(struct oracle_reader *reader, struct oracle_snapshot *s
     snapshot->sessions_hash = oracle_hash(raw.bytes + 8, snapshot->sessions_bytes, 0);
     snapshot->machine_bytes = raw.size - 8 - snapshot->sessions_bytes;
     snapshot->machine_hash = oracle_hash(machine, snapshot->machine_bytes, 0);
+    return true;
+}
+
+static bool content_read(struct oracle_reader *reader, struct oracle_snapshot *snapshot)
+{
+    struct oracle_scratch *scratch = &reader->oracles->scratch;
+    uint64_t raw_bytes;
+    uint64_t content;
+
+    if (!blocks_verify(reader, snapshot->checksum, &raw_bytes, &content))
+        return false;
+    struct oracle_decoded *decoded = &scratch->decoded[content % ORACLE_DECODED_COUNT];
+    if (decoded->snapshot.number != 0 && decoded->content == content) {
+        *snapshot = decoded->snapshot;
+        snapshot->number = reader->file.number;
+        return true;
+    }
+    if (!content_decode(reader, raw_bytes, snapshot))
+        return false;
+    *decoded = (struct oracle_decoded){content, *snapshot};
     return true;
 }
 

@@ -10,7 +10,8 @@
  */
 #include "oracle/oracle_state.h"
 
-#define PLACE_MAX (UINT64_MAX >> 1) /* of a slot */
+#define PLACES_FACTOR 0x9e3779b97f4a7c15ull
+#define PLACE_MAX     (UINT64_MAX >> 1) /* of a slot */
 
 struct scan {
     const struct oracle_reading *reading;
@@ -152,7 +153,7 @@ static void record_found(struct scan *scan, const struct oracle_record *record)
 {
     const uint64_t place = record->place;
 
-    scan->topic->places = octo_mix(scan->topic->places ^ place);
+    scan->topic->places = (scan->topic->places ^ scan->topic->places >> 32 ^ place) * PLACES_FACTOR;
     scan->topic->resume = place + record->bytes;
     if (record_void(scan, record->sequence, place))
         return;
@@ -203,28 +204,27 @@ static uint32_t segment_next(const struct oracle_reading *reading, uint32_t numb
 }
 
 /* Where the next batch may begin, behind a place without a record. */
-static uint64_t batch_next(const struct scan *scan, struct oracle_reader *readers, uint64_t at)
+static uint64_t batch_next(struct oracle_reader *readers, bool both, uint64_t sector, uint64_t at)
 {
-    const uint64_t sector = scan->oracles->config.sector_bytes;
-    const uint64_t from = octo_align_up(at + 1, sector);
+    const uint64_t from = (at | (sector - 1)) + 1;
     uint64_t next = oracle_reader_next(&readers[0], from);
 
-    if (scan->reading->count > 1)
+    if (both)
         next = octo_min_u64(next, oracle_reader_next(&readers[1], from));
     return next & ~(sector - 1);
 }
 
 /* Reads the records of a segment that begin in [at, end), and what stands in the same batch behind
  * the last of them: it may have been durable before, but nothing led to it. */
-OCTO_FLAT static void segment_scan(struct scan *scan, uint32_t number, uint64_t at, uint64_t end)
+static inline void segment_read(struct scan *scan, uint32_t number, uint64_t at, uint64_t end,
+                                bool both, struct oracle_echo *echo)
 {
     const struct oracle_reading *reading = scan->reading;
     const uint64_t sector = scan->oracles->config.sector_bytes;
-    struct oracle_echo *echo = reading->echo != NULL && reading->echo->whole ? reading->echo : NULL;
     struct oracle_reader readers[ORACLE_TOPICS];
     uint64_t size = 0;
 
-    for (uint32_t i = 0; i < reading->count; i++) {
+    for (uint32_t i = 0; i < 1u + both; i++) {
         oracle_reader_open(&readers[i], scan->oracles, reading->node->id,
                            oracle_topic_file(reading->first + i, number), reading->images);
         readers[i].wanted = octo_min_u64(readers[i].size, end);
@@ -232,15 +232,17 @@ OCTO_FLAT static void segment_scan(struct scan *scan, uint32_t number, uint64_t 
     }
     if (echo != NULL)
         oracle_reader_pair(&readers[0]);
-    while (at < size && (at < end || (at & (sector - 1)) != 0) && !scan->oracles->stopped) {
+    while (at < size && (at < end || (at & (sector - 1)) != 0)) {
         struct oracle_record alone;
         struct oracle_record *record = echo != NULL ? &echo->records[echo->count] : &alone;
         if (!oracle_record_read(&readers[0], at, record) &&
-            (reading->count == 1 || !oracle_record_read(&readers[1], at, record))) {
-            at = batch_next(scan, readers, at);
+            (!both || !oracle_record_read(&readers[1], at, record))) {
+            at = batch_next(readers, both, sector, at);
             continue;
         }
         record_found(scan, record);
+        if (scan->oracles->stopped)
+            break;
         at += record->bytes;
         if (echo != NULL && ++echo->count == ORACLE_ECHO_RECORDS) {
             echo->whole = false;
@@ -249,6 +251,19 @@ OCTO_FLAT static void segment_scan(struct scan *scan, uint32_t number, uint64_t 
     }
     if (echo != NULL && !readers[0].paired)
         echo->whole = false;
+}
+
+/* segment_read, compiled for each of its three uses: every record of every boot comes by here. */
+OCTO_FLAT static void segment_scan(struct scan *scan, uint32_t number, uint64_t at, uint64_t end)
+{
+    struct oracle_echo *echo = scan->reading->echo;
+
+    if (scan->reading->count > 1)
+        segment_read(scan, number, at, end, true, NULL);
+    else if (echo != NULL && echo->whole)
+        segment_read(scan, number, at, end, false, echo);
+    else
+        segment_read(scan, number, at, end, false, NULL);
 }
 
 static void marked_advance(struct oracle_topic *topic)

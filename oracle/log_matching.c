@@ -188,6 +188,8 @@ void oracle_log_read(struct octo_oracles *oracles, const struct oracle_step *ste
     if (!end_sound(oracles, step))
         return;
     log->last = from - 1;
+    struct oracle_slot before = {.term = oracle_log_term(log, from - 1),
+                                 .chain = oracle_log_chain(log, from - 1)};
     for (octo_index index = from; index <= last && !oracles->stopped; index++) {
         struct octo_entry entry;
         if (!step->node->release->entry(step->seen->node, index, &entry)) {
@@ -199,11 +201,12 @@ void oracle_log_read(struct octo_oracles *oracles, const struct oracle_step *ste
         struct oracle_slot *slot = oracle_slot(log, index);
         *slot = (struct oracle_slot){
             .term = entry.term,
-            .chain = oracle_chain(oracle_log_chain(log, index - 1), &entry),
+            .chain = oracle_chain_kept(oracles->chains, before.chain, &entry),
         };
-        if (!entry_sound(oracles, step, &entry, oracle_log_term(log, index - 1), slot->chain))
+        if (!entry_sound(oracles, step, &entry, before.term, slot->chain))
             return;
         log->last = index;
+        before = *slot;
         position_match(oracles, step, index, slot);
         if (entry.kind == OCTO_ENTRY_MEMBERS && !oracles->stopped)
             oracle_members_read(oracles, &entry);

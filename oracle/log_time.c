@@ -36,7 +36,8 @@ void oracle_time_seen(const struct octo_oracles *oracles, const struct oracle_st
     if (wall == 0)
         return;
     node->wall_high = octo_max_u64(high_now(oracles, node, step->seen->time), wall);
-    node->wall_low = octo_min_u64(node->wall_low, wall);
+    if (wall < node->wall_low)
+        node->wall_low = wall;
     node->wall = wall;
     node->wall_at = step->seen->time;
 }
@@ -48,16 +49,23 @@ void oracle_time_elected(struct octo_oracles *oracles)
     oracles->time_begun = false;
 }
 
-/* The latest that a majority of clocks can have reached, by the members before an entry. */
+/* The latest that a majority of clocks can have reached, by the members before an entry; its own
+ * time, if that is no later. */
 static octo_time_ns majority_high(const struct octo_oracles *oracles,
-                                  const struct oracle_step *step, octo_index index)
+                                  const struct oracle_step *step, const struct octo_entry *entry)
 {
-    const struct oracle_members *members = oracle_members_at(oracles, &step->node->log, index - 1);
+    const struct oracle_members *members =
+        oracle_members_at(oracles, &step->node->log, entry->index - 1);
     octo_time_ns high[OCTO_NODES_MAX + 1];
     octo_time_ns highest = 0;
+    uint32_t beyond = 0;
 
-    for (octo_node_id id = 1; id <= oracles->config.node_count; id++)
+    for (octo_node_id id = 1; id <= oracles->config.node_count; id++) {
         high[id] = high_now(oracles, &oracles->nodes[id], step->seen->time);
+        beyond |= high[id] >= entry->time ? 1u << id : 0;
+    }
+    if (oracle_majority(members, beyond))
+        return entry->time;
     for (octo_node_id id = 1; id <= oracles->config.node_count; id++) {
         if (high[id] <= highest)
             continue;
@@ -82,7 +90,7 @@ static octo_time_ns least_low(const struct octo_oracles *oracles)
 void oracle_time_stamped(struct octo_oracles *oracles, const struct oracle_step *step,
                          const struct octo_entry *entry)
 {
-    octo_time_ns high = majority_high(oracles, step, entry->index);
+    octo_time_ns high = majority_high(oracles, step, entry);
 
     /* Who belongs to the majority may change; log time goes on from where any before has let it
      * come. A leader that was replaced without knowing may be ahead of its successor. */

@@ -19,7 +19,8 @@ bool oracle_table_init(struct octo_oracles *oracles, struct oracle_table *table,
     return table->chunks != NULL;
 }
 
-bool oracle_table_reserve(struct octo_oracles *oracles, struct oracle_table *table, uint64_t count)
+__attribute__((noinline)) bool oracle_table_grow(struct octo_oracles *oracles,
+                                                 struct oracle_table *table, uint64_t count)
 {
     while ((uint64_t)table->chunk_count * ORACLE_CHUNK_ITEMS < count) {
         if (!oracle_room(oracles, &table->chunks, &table->chunks_max, table->chunk_count + 1ull,

@@ -1,6 +1,7 @@
 oracle_sources = files(
   'availability.c',
   'calls_history.c',
+  'chains.c',
   'client_history.c',
   'commit.c',
   'convergence.c',

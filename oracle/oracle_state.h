@@ -4,6 +4,7 @@
  *     names.c           the properties' texts
  *     memory.c          tables in the arena
  *     hash.c            XXH3 and the chain of docs/formats.md
+ *     chains.c          the chains of the newest entries, kept
  *     election.c        election-safety, vote-once
  *     log_matching.c    a node's log, entry by entry
  *     lead.c            steady-lead
@@ -257,6 +258,7 @@ struct octo_oracles {
     struct oracle_saved *saved; /* in rising order of their indexes */
     uint32_t saved_count;
     uint32_t saved_capacity;
+    struct oracle_chains *chains;
     struct oracle_scratch scratch;
     struct oracle_node nodes[OCTO_NODES_MAX + 1]; /* [0] unused */
 };

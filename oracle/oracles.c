@@ -156,8 +156,9 @@ struct octo_oracles *octo_oracles_create(struct octo_arena *arena,
     if (config->index_max == 0)
         oracles->config.index_max = config->log_entries_max;
     const uint32_t index_max = oracles->config.index_max;
-    if (!oracle_table_init(oracles, &oracles->scratch.merged.log.slots, sizeof(struct oracle_slot),
-                           index_max))
+    oracles->chains = oracle_chains_create(arena);
+    if (oracles->chains == NULL || !oracle_table_init(oracles, &oracles->scratch.merged.log.slots,
+                                                      sizeof(struct oracle_slot), index_max))
         return NULL;
     if (!oracle_table_init(oracles, &oracles->positions, sizeof(struct oracle_position),
                            index_max) ||
@@ -253,6 +254,8 @@ static struct findings effects_look(struct oracle_step *step)
 
     for (uint32_t i = 0; i < effects->count; i++) {
         const struct octo_effect *effect = &effects->items[i];
+        if (effect->kind == OCTO_EFFECT_DISK) /* most are */
+            continue;
         if (effect->kind == OCTO_EFFECT_TRACE)
             trace_find(&found, step, &effect->trace);
         else if (effect->kind == OCTO_EFFECT_SEND)
@@ -474,8 +477,10 @@ bool octo_oracles_step(struct octo_oracles *oracles, const struct octo_observati
     oracle_time_seen(oracles, &step);
     const struct findings found = effects_look(&step);
     step.node->release->look(observation->node, &step.view);
-    step.view.vote = octo_oracles_number(step.view.vote);
-    step.view.leader = octo_oracles_number(step.view.leader);
+    if ((step.view.vote | step.view.leader) > OCTO_NODES_MAX) { /* else they are the numbers */
+        step.view.vote = octo_oracles_number(step.view.vote);
+        step.view.leader = octo_oracles_number(step.view.leader);
+    }
     if (step.node->ready || found.ready != NULL)
         node_follow(oracles, &step, &found);
     if (found.closer && !oracles->stopped)

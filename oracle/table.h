@@ -1,4 +1,5 @@
-/* Tables in the oracles' arena, and their hashes. Private to oracle/: memory.c, hash.c. */
+/* Tables in the oracles' arena, and their hashes. Private to oracle/: memory.c, hash.c, chains.c.
+ */
 #ifndef OCTO_ORACLE_TABLE_H
 #define OCTO_ORACLE_TABLE_H
 
@@ -23,11 +24,17 @@ static inline void *oracle_table_at(const struct oracle_table *table, uint64_t i
 /* oracle_table_init makes an empty table that is expected to hold items_max items, and may grow
  * beyond; false if the arena is full.
  * oracle_table_reserve makes room for items [0, count); false, and the oracles stop undecided, if
- * there is none. */
+ * there is none. oracle_table_grow is its way to the arena. */
 bool oracle_table_init(struct octo_oracles *oracles, struct oracle_table *table,
                        uint32_t item_bytes, uint64_t items_max) OCTO_MUST_USE;
-bool oracle_table_reserve(struct octo_oracles *oracles, struct oracle_table *table,
-                          uint64_t count) OCTO_MUST_USE;
+bool oracle_table_grow(struct octo_oracles *oracles, struct oracle_table *table,
+                       uint64_t count) OCTO_MUST_USE;
+OCTO_MUST_USE static inline bool oracle_table_reserve(struct octo_oracles *oracles,
+                                                      struct oracle_table *table, uint64_t count)
+{
+    return (uint64_t)table->chunk_count * ORACLE_CHUNK_ITEMS >= count ||
+           oracle_table_grow(oracles, table, count);
+}
 
 /* oracle_keep copies bytes to memory that stays; NULL, and the oracles stop undecided, if there is
  * none. */
@@ -46,5 +53,12 @@ uint64_t oracle_hash(const void *bytes, size_t size, uint64_t seed);
 
 /* oracle_chain is the chain of docs/formats.md: it stands for an entry and its whole prefix. */
 uint64_t oracle_chain(uint64_t previous, const struct octo_entry *entry);
+
+/* Every node shows an entry, and has it on its disk. oracle_chain_kept is oracle_chain; the newest
+ * entries are kept, and one that is the same as one of those in every byte is not hashed again.
+ * oracle_chains_create: NULL if the arena is full. */
+struct oracle_chains *oracle_chains_create(struct octo_arena *arena) OCTO_MUST_USE;
+uint64_t oracle_chain_kept(struct oracle_chains *chains, uint64_t previous,
+                           const struct octo_entry *entry);
 
 #endif

@@ -67,6 +67,37 @@ Test(image, the_kernel_writes_the_same_records)
     }
 }
 
+Test(image, a_kept_chain_is_of_the_very_same_entry_only)
+{
+    static _Alignas(64) uint8_t block[1u << 18];
+    struct octo_arena own;
+    uint8_t command[600] = {0};
+
+    octo_arena_init(&own, block, sizeof block);
+    struct oracle_chains *chains = oracle_chains_create(&own);
+    cr_assert_not_null(chains);
+    for (uint32_t size = 1; size < sizeof command; size += 13) {
+        const struct octo_entry same = {
+            .index = 4, .term = 3, .kind = OCTO_ENTRY_TIMED, .command = command, .size = size};
+        for (uint32_t what = 0; what < 8; what++) {
+            cr_assert_eq(oracle_chain_kept(chains, 7, &same), oracle_chain(7, &same));
+            cr_assert_eq(oracle_chain_kept(chains, 7, &same), oracle_chain(7, &same));
+            struct octo_entry other = same;
+            const uint64_t previous = 7 + (what == 0);
+            other.term += what == 1;
+            other.client += what == 2;
+            other.sequence += what == 3;
+            other.time += what == 4;
+            other.kind = what == 5 ? OCTO_ENTRY_CALL : same.kind;
+            other.size -= what == 6;
+            command[size - 1] = what == 7;
+            cr_assert_eq(oracle_chain_kept(chains, previous, &other),
+                         oracle_chain(previous, &other), "%u bytes, difference %u", size, what);
+            command[size - 1] = 0;
+        }
+    }
+}
+
 Test(image, every_byte_of_a_record_counts)
 {
     struct script script = {.last = 0};
