@@ -1,0 +1,24 @@
+# The run of seeds/open.txt: segments so small, and clients so many, that what leaders replace fills a follower.
+name: replaced-fill-segments
+summary: Leaders come and go over full logs of small segments
+ceilings:
+  excused: 100%
+nodes: 3
+operations: 400
+mix: disk
+faults:
+  partition-leader: on
+  kill: on
+  disk-full: on
+schedule:
+  window: 200ms
+  crash-rate: 50%
+  partition-rate: 80%
+clients:
+  count: 120
+  duration: 2s
+workload:
+  value-bytes: 1KiB
+storage:
+  snapshot-entries: 10
+  segment-bytes: 4KiB
