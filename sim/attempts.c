@@ -2,20 +2,19 @@
  *
  * A page holds up to PAGE_FULL words, each the upper 40 bits of a fingerprint and a count. A full
  * page is split by one more bit of the fingerprint, so that the table grows by a page at a time,
- * nothing large is ever cleared or moved, and a world begins with one page. Two keys of one
+ * nothing large is ever cleared or moved. Two keys of one
  * fingerprint share a count; that is rare, harmless, and the same in every run. */
 #include "sim/world.h"
 
-#define PAGE_WORDS 512u
-#define PAGE_FULL  384u /* three quarters */
-#define DEPTH_MAX  20u
+#define PAGE_WORDS      512u
+#define PAGE_FULL       384u /* three quarters */
+#define DEPTH_FIRST_MAX 6u
+#define DEPTH_MAX       20u
 
 #define COUNT_BITS 24u
 #define COUNT_MASK ((1ull << COUNT_BITS) - 1)
 
 #define RECENT_BITS 7u
-
-#define FINGERPRINT_SEED 0x452821e638d01377ull
 
 struct attempts_page {
     uint32_t depth; /* bits of the fingerprint that all in this page share */
@@ -47,17 +46,23 @@ static struct attempts_page *page_create(struct octo_arena *arena, uint32_t dept
     return page;
 }
 
-struct octo_attempts *attempts_create(struct octo_arena *arena)
+struct octo_attempts *attempts_create(struct octo_arena *arena, uint64_t keys)
 {
     struct octo_attempts *attempts = octo_arena_alloc(arena, sizeof *attempts);
     if (attempts == NULL)
         return NULL;
     *attempts = (struct octo_attempts){.arena = arena};
-    attempts->pages = octo_arena_alloc(arena, sizeof(struct attempts_page *));
+    while (attempts->depth < DEPTH_FIRST_MAX && PAGE_FULL << attempts->depth < keys)
+        attempts->depth++;
+    attempts->pages = octo_arena_alloc(arena, sizeof(struct attempts_page *) << attempts->depth);
     if (attempts->pages == NULL)
         return NULL;
-    attempts->pages[0] = page_create(arena, 0);
-    return attempts->pages[0] != NULL ? attempts : NULL;
+    for (uint32_t i = 0; i < 1u << attempts->depth; i++) {
+        attempts->pages[i] = page_create(arena, attempts->depth);
+        if (attempts->pages[i] == NULL)
+            return NULL;
+    }
+    return attempts;
 }
 
 /* The word of a tag, or the free one where it would go. The page is never full. A tag holds all
@@ -112,12 +117,17 @@ __attribute__((noinline)) static void page_split(struct octo_attempts *attempts,
     }
 }
 
+static inline uint64_t who_of(const struct octo_key *key)
+{
+    return (uint64_t)key->purpose | (uint64_t)key->detail << 8 | (uint64_t)key->actor << 16 |
+           (uint64_t)key->target << 24 | (uint64_t)key->incarnation << 32;
+}
+
 /* The word of a key; a new one has the count 0, and must be counted at once. */
 static inline uint64_t *word_of(struct octo_attempts *attempts, const struct octo_key *key)
 {
-    struct octo_key plain = *key;
-    plain.attempt = 0;
-    const uint64_t tag = octo_key_hash(FINGERPRINT_SEED, &plain) >> COUNT_BITS;
+    const uint64_t half = octo_fold(who_of(key) ^ OCTO_FOLD_A, key->identity[0] ^ OCTO_FOLD_B);
+    const uint64_t tag = octo_fold(half ^ key->identity[1], OCTO_FOLD_C) >> COUNT_BITS;
 
     for (;;) {
         struct attempts_page *page = attempts->pages[tag & ((1u << attempts->depth) - 1)];
@@ -149,9 +159,7 @@ uint32_t world_attempt(struct octo_world *world, const struct octo_key *key)
 
 uint32_t world_attempt_often(struct octo_world *world, const struct octo_key *key)
 {
-    const uint64_t who = (uint64_t)key->purpose | (uint64_t)key->detail << 8 |
-                         (uint64_t)key->actor << 16 | (uint64_t)key->target << 24 |
-                         (uint64_t)key->incarnation << 32;
+    const uint64_t who = who_of(key);
     const uint64_t spread = (who + (key->identity[0] << 20)) * OCTO_SPLITMIX_STEP;
     struct attempts_recent *recent = &world->attempts->recent[spread >> (64 - RECENT_BITS)];
 

@@ -64,6 +64,13 @@ static void client_timer(struct octo_world *world, uint32_t number, octo_time_ns
     struct client *client = &world->clients->clients[number];
     client->generation++;
     const octo_time_ns when = octo_max_u64(octo_min_u64(time, client->crash_at), world->now);
+    client->timer = 0;
+    /* Few time-outs come: one waits for the item of an earlier one, which spares the heap most. */
+    if (client->watch > world->now && client->watch < when) {
+        client->timer = when;
+        return;
+    }
+    client->watch = octo_max_u64(client->watch, when);
     world_at(world, when, OCTO_ITEM_CLIENT, number, client->generation);
 }
 
@@ -544,8 +551,14 @@ void clients_item(struct octo_world *world, uint32_t number, uint64_t generation
     octo_assert(number < world->clients->count);
     struct client *client = &world->clients->clients[number];
 
-    if (generation != client->generation)
+    if (generation != client->generation) {
+        if (client->timer != 0 && client->watch == world->now) {
+            world_at(world, client->timer, OCTO_ITEM_CLIENT, number, client->generation);
+            client->watch = client->timer;
+            client->timer = 0;
+        }
         return;
+    }
     if (client->crash_at <= world->now && !world_rests(world)) {
         client_crash(world, number);
         return;

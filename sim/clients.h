@@ -18,12 +18,14 @@ enum client_state {
 };
 
 struct client {
-    octo_client_id session;  /* what it calls its session; also the id of one that opens itself */
-    octo_client_id opened;   /* the id that the cluster gave it, 0 if none */
-    bool opens;              /* the cluster is to open it */
-    bool opening;            /* what it asks for is that, and no operation */
-    uint64_t sequence;       /* of the present operation, or the last */
-    uint64_t generation;     /* of its timer: an older item is void */
+    octo_client_id session; /* what it calls its session; also the id of one that opens itself */
+    octo_client_id opened;  /* the id that the cluster gave it, 0 if none */
+    bool opens;             /* the cluster is to open it */
+    bool opening;           /* what it asks for is that, and no operation */
+    uint64_t sequence;      /* of the present operation, or the last */
+    uint64_t generation;    /* of its timer: an older item is void */
+    octo_time_ns watch;     /* a void item comes then, or the present one; 0: none is known */
+    octo_time_ns timer; /* when that is to go off, if it is not in the queue before `watch`; or 0 */
     uint64_t random, choice; /* what the machine's sample makes the command of */
     octo_time_ns give_up_at;
     octo_time_ns crash_at; /* OCTO_NEVER: it does not crash in this operation */
@@ -53,7 +55,7 @@ struct client_packet {
     bool closes;            /* the request to forget it */
     uint64_t sequence;
     uint64_t random, choice; /* request: its command */
-    uint64_t name;           /* the key's hash: what the queue calls it */
+    struct octo_key key;     /* of the last decision before it was filled in: for the queue */
     uint8_t *result;         /* reply: result_short, or a buffer of packets->large */
     uint32_t size;
     enum octo_err status;

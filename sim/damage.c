@@ -278,9 +278,7 @@ static void wipe_strike(struct octo_world *world, uint64_t bits)
         (still_to_come(world, OCTO_FAULT_DISK_SWAP) && impaired_left(world) < 3))
         return;
     disk_lost(world, id, OCTO_FAULT_DISK_WIPE, bits);
-    struct host_context context = {.world = world, .id = id};
-    const struct octo_disk_host disk_host = host_disk_host(&context);
-    octo_simdisk_wipe(world->hosts[id].disk, &disk_host);
+    octo_simdisk_wipe(world->hosts[id].disk, &world->hosts[id].disk_host);
 }
 
 static void swap_strike(struct octo_world *world, uint64_t bits)

@@ -107,8 +107,15 @@ __extension__ typedef unsigned __int128 octo_u128;
 /* octo_fold multiplies two words and folds the 128 bits of the product into 64. */
 static inline uint64_t octo_fold(uint64_t a, uint64_t b)
 {
+#if defined(__x86_64__) && \
+    !defined(__clang__) /* gcc 12 takes a product of 128 bits through memory */
+    uint64_t high;
+    __asm__("mulq %2" : "+a"(a), "=d"(high) : "rm"(b) : "cc");
+    return a ^ high;
+#else
     const octo_u128 product = (octo_u128)a * b;
     return (uint64_t)product ^ (uint64_t)(product >> 64);
+#endif
 }
 
 /* Odd constants without structure: the fractional bits of pi. */

@@ -347,8 +347,7 @@ static bool at_rest(const struct octo_world *world, char *why, size_t size)
 static bool end_judged(struct octo_world *world, const struct octo_node *const *nodes)
 {
     const enum octo_sim_share share = world_share(world, OCTO_SHARE_ORACLES);
-    const struct octo_images images = host_images(world);
-    const bool holds = octo_oracles_finish(world->oracles, world->events, nodes, &images);
+    const bool holds = octo_oracles_finish(world->oracles, world->events, nodes, &world->images);
 
     world_share(world, share);
     return holds;

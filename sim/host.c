@@ -18,6 +18,14 @@
 #define PENDING_MAX 128u           /* disk operations of one node in flight */
 #define HUNG_NS     (50 * OCTO_MS) /* until a disk that hangs is looked at again */
 
+/* For whoever has changed how fast the clock goes. */
+static void rate_follow(struct octo_host_node *host)
+{
+    host->clock_rate = (uint64_t)(PPM + host->clock_drift_ppm + host->clock_away_ppm);
+    host->clock_rate_inverse = UINT64_MAX / octo_max_u64(host->clock_rate, 1);
+    host->clock_plain_until = host->clock_away_ppm == 0 ? host->clock_rate_inverse : 0;
+}
+
 bool host_create(struct octo_world *world, octo_node_id id)
 {
     struct octo_config config = world->config;
@@ -27,10 +35,12 @@ bool host_create(struct octo_world *world, octo_node_id id)
         octo_max_u64(octo_node_bytes(&config), upgrade_release(world, id)->bytes(&config));
     host->block = octo_arena_alloc(&world->arena, host->block_bytes);
     host->disk = octo_simdisk_create(&world->arena, PENDING_MAX);
+    host->world = world;
+    host->id = id;
+    rate_follow(host);
+    host->disk_host = host_disk_host(host);
     host->deadline = OCTO_NEVER;
     host->wanted = OCTO_NEVER;
-    if (host->disk != NULL)
-        octo_simdisk_zeros(host->disk, world->zeros, world->scratch_bytes);
     return host->block != NULL && host->disk != NULL;
 }
 
@@ -53,20 +63,20 @@ static octo_time_ns gained(octo_time_ns passed, int64_t ppm)
 
 /* A node's clock begins with an offset and gains or loses drift_ppm since the world began, so that
  * it never goes back while the drift stays. */
-static inline octo_time_ns clock_now(const struct octo_world *world, octo_node_id id)
+static inline octo_time_ns clock_now(const struct octo_world *world,
+                                     const struct octo_host_node *host)
 {
-    const struct octo_host_node *const host = &world->hosts[id];
-    octo_time_ns clock = CLOCK_START_NS + host->clock_offset_ns + world->now;
-    if (host->clock_drift_ppm != 0)
-        clock += gained(world->now, host->clock_drift_ppm);
-    if (host->clock_away_ppm != 0)
-        clock += gained(world->now - host->clock_away_since, host->clock_away_ppm);
-    return clock;
+    const octo_time_ns start = CLOCK_START_NS + host->clock_offset_ns;
+
+    if (world->now < host->clock_plain_until)
+        return start + world->now * host->clock_rate / PPM;
+    return start + world->now + gained(world->now, host->clock_drift_ppm) +
+           gained(world->now - host->clock_away_since, host->clock_away_ppm);
 }
 
 octo_time_ns host_clock(const struct octo_world *world, octo_node_id id)
 {
-    return clock_now(world, id);
+    return clock_now(world, &world->hosts[id]);
 }
 
 void host_clock_away(struct octo_world *world, octo_node_id id, int64_t ppm)
@@ -75,17 +85,20 @@ void host_clock_away(struct octo_world *world, octo_node_id id, int64_t ppm)
     host->clock_offset_ns += gained(world->now - host->clock_away_since, host->clock_away_ppm);
     host->clock_away_since = world->now;
     host->clock_away_ppm = ppm;
+    rate_follow(host);
 }
 
 /* A wall clock shows what the node's own does, and is set now and then, forwards or back. Bits in
  * the middle of their range say that it is not. */
-static void wall_step(struct octo_world *world, octo_node_id id)
+__attribute__((noinline)) static void wall_step(struct octo_world *world, octo_node_id id)
 {
     struct octo_host_node *const host = &world->hosts[id];
     const struct octo_drawing *const drawing = &world->drawing;
 
-    if (!drawing->on[OCTO_FAULT_CLOCK_OFFSET] || world->now < host->clock_window_end)
+    if (!drawing->on[OCTO_FAULT_CLOCK_OFFSET]) {
+        host->clock_window_end = OCTO_NEVER;
         return;
+    }
     const uint64_t window = 1 + world->now / drawing->window_ns;
     host->clock_window_end = window * drawing->window_ns;
     if (world_calm(world))
@@ -109,21 +122,20 @@ static void wall_step(struct octo_world *world, octo_node_id id)
     record_fault(world, OCTO_FAULT_CLOCK_OFFSET, id, 0, (uint64_t)step);
 }
 
-static octo_time_ns host_wall(struct octo_world *world, octo_node_id id, octo_time_ns clock)
+static octo_time_ns host_wall(struct octo_world *world, const struct octo_host_node *host,
+                              octo_time_ns clock)
 {
     if (world->drawing.clockless)
         return 0;
-    wall_step(world, id);
-    return WALL_START_NS + clock + (uint64_t)world->hosts[id].clock_steps_ns;
+    if (world->now >= host->clock_window_end)
+        wall_step(world, host->id);
+    return WALL_START_NS + clock + (uint64_t)host->clock_steps_ns;
 }
 
-/* value / rate, without a division while the rate stays: there is one every step. */
-static uint64_t rate_divide(struct octo_host_node *host, uint64_t value, uint64_t rate)
+/* value / clock_rate, without a division: there is one every step. */
+static uint64_t rate_divide(const struct octo_host_node *host, uint64_t value)
 {
-    if (host->clock_rate != rate) {
-        host->clock_rate = rate;
-        host->clock_rate_inverse = UINT64_MAX / rate;
-    }
+    const uint64_t rate = host->clock_rate;
     uint64_t quotient = (uint64_t)((octo_u128)value * host->clock_rate_inverse >> 64);
     while (value - quotient * rate >= rate) /* too low by 2 at most */
         quotient++;
@@ -132,26 +144,25 @@ static uint64_t rate_divide(struct octo_host_node *host, uint64_t value, uint64_
 
 /* The virtual time at which the node's clock, which shows `clock` now, shows deadline: rounded up,
  * and at most a nanosecond or two off, which host_timer sees to. */
-static inline octo_time_ns clock_to_virtual(struct octo_world *world, octo_node_id id,
-                                            octo_time_ns clock, octo_time_ns deadline)
+static inline octo_time_ns clock_to_virtual(const struct octo_world *world,
+                                            struct octo_host_node *host, octo_time_ns clock,
+                                            octo_time_ns deadline)
 {
-    struct octo_host_node *const host = &world->hosts[id];
-    if (deadline == OCTO_NEVER)
-        return OCTO_NEVER;
+    const octo_time_ns left = deadline - clock;
+
     if (deadline <= clock)
         return world->now + 1; /* time goes on, whatever a node wants */
-    const octo_time_ns left = deadline - clock;
-    const int64_t gains = host->clock_drift_ppm + host->clock_away_ppm;
-    if (gains == 0)
-        return world->now + left;
-    octo_assert(left < UINT64_MAX / (2 * PPM));
-    const uint64_t rate = (uint64_t)(PPM + gains);
-    return world->now + rate_divide(host, left * PPM + rate - 1, rate);
+    if (left < UINT64_MAX / (2 * PPM))
+        return world->now + rate_divide(host, left * PPM + host->clock_rate - 1);
+    if (deadline == OCTO_NEVER)
+        return OCTO_NEVER;
+    octo_assert(host->clock_rate == PPM);
+    return world->now + left;
 }
 
 octo_time_ns host_clock_reaches(struct octo_world *world, octo_node_id id, octo_time_ns deadline)
 {
-    return clock_to_virtual(world, id, host_clock(world, id), deadline);
+    return clock_to_virtual(world, &world->hosts[id], host_clock(world, id), deadline);
 }
 
 static void clock_draw(struct octo_world *world, octo_node_id id)
@@ -184,15 +195,14 @@ static void clock_draw(struct octo_world *world, octo_node_id id)
 
 /* One TIMER item is under way at a time. An earlier deadline replaces it; for a later one nothing
  * is done until it fires, which spares the queue most of the elections that never come. */
-static void timer_arm(struct octo_world *world, octo_node_id id, octo_time_ns wanted)
+static void timer_arm(struct octo_world *world, struct octo_host_node *host, octo_time_ns wanted)
 {
-    struct octo_host_node *const host = &world->hosts[id];
     host->wanted = wanted;
     if (wanted >= host->deadline)
         return;
     host->deadline = wanted;
     host->timer_generation++;
-    world_at(world, wanted, OCTO_ITEM_TIMER, id, host->timer_generation);
+    world_at(world, wanted, OCTO_ITEM_TIMER, host->id, host->timer_generation);
 }
 
 static void timer_forget(struct octo_host_node *host)
@@ -215,7 +225,7 @@ void host_timer(struct octo_world *world, const struct octo_item *item)
     const octo_time_ns wanted = host->wanted;
     host->deadline = OCTO_NEVER;
     if (wanted > world->now) {
-        timer_arm(world, id, wanted);
+        timer_arm(world, host, wanted);
         return;
     }
     host->wanted = OCTO_NEVER;
@@ -271,63 +281,62 @@ struct octo_images host_images(struct octo_world *world)
 
 /* The oracles look before the effects are executed: what a step promises must be durable by then.
  */
-static void host_observe(struct octo_world *world, octo_node_id id, const struct octo_event *event)
+static void host_observe(struct octo_world *world, const struct octo_host_node *host,
+                         const struct octo_event *event)
 {
     const enum octo_sim_share share = world_share(world, OCTO_SHARE_ORACLES);
     const struct octo_observation observation = {
         .event = world->events,
         .time = world->now,
-        .node_id = id,
-        .incarnation = world->hosts[id].incarnation,
+        .node_id = host->id,
+        .incarnation = host->incarnation,
         .input = event,
         .effects = &world->effects,
-        .node = world->hosts[id].node,
+        .node = host->node,
     };
-    const struct octo_images images = host_images(world);
-    if (!octo_oracles_step(world->oracles, &observation, &images))
+    if (!octo_oracles_step(world->oracles, &observation, &world->images))
         world->over = true;
     world_share(world, share);
 }
 
 /* When the node gets its TIMER: when it wants it, or when the turn ends that event belongs to. */
-static octo_time_ns timer_due(struct octo_world *world, octo_node_id id,
+static octo_time_ns timer_due(const struct octo_world *world, struct octo_host_node *host,
                               const struct octo_event *event)
 {
-    struct octo_host_node *const host = &world->hosts[id];
 
     if (!world->config.gathers || event->kind == OCTO_EVENT_TIMER)
-        return clock_to_virtual(world, id, event->now, world->effects.deadline);
+        return clock_to_virtual(world, host, event->now, world->effects.deadline);
     if (host->turn_ends <= world->now)
         host->turn_ends = world->now + world->drawing.turn_ns;
     return host->turn_ends;
 }
 
-void host_step(struct octo_world *world, octo_node_id id, struct octo_event *event)
+void host_node_step(struct octo_host_node *host, struct octo_event *event)
 {
-    struct octo_host_node *const host = &world->hosts[id];
+    struct octo_world *const world = host->world;
     octo_assert(host->up);
-    event->now = clock_now(world, id);
-    event->wall = host_wall(world, id, event->now);
+    event->now = clock_now(world, host);
+    event->wall = host_wall(world, host, event->now);
     world->events++;
 
     const enum octo_sim_share share = world_share(world, OCTO_SHARE_KERNEL);
-    guard_node(id);
+    guard_node(host->id);
     host->release->step(host->node, event, &world->effects);
     guard_node(0);
     world_share(world, share);
 
     if (world->drawing.successors)
         churn_number(&world->effects);
-    record_event(world, id, event, &world->effects);
-    host_observe(world, id, event);
+    record_event(world, host, event, &world->effects);
+    host_observe(world, host, event);
     if (world->events % CHECK_EVERY == 0)
         host->release->check(host->node);
     if (world->over)
         return;
     if (world->effects.count > 0)
-        host_execute(world, id);
+        host_execute(world, host);
     if (host->up)
-        timer_arm(world, id, timer_due(world, id, event));
+        timer_arm(world, host, timer_due(world, host, event));
 }
 
 void host_disk(struct octo_world *world, const struct octo_item *item)
@@ -345,12 +354,10 @@ void host_disk(struct octo_world *world, const struct octo_item *item)
         return;
     }
     const enum octo_sim_share share = world_share(world, OCTO_SHARE_DISK);
-    struct host_context context = {.world = world, .id = id};
-    const struct octo_disk_host disk_host = host_disk_host(&context);
-    uint8_t *const scratch = world->scratch[world->read.data == world->scratch[0]];
+    uint8_t *const into = octo_simdisk_into(host->disk, (uint32_t)item->token);
     struct octo_event event = {0};
-    octo_simdisk_complete(host->disk, (uint32_t)item->token, &disk_host, scratch,
-                          world->scratch_bytes, &event);
+    octo_simdisk_complete(host->disk, (uint32_t)item->token, &host->disk_host,
+                          into != NULL ? into : world->scratch, world->scratch_bytes, &event);
     world_share(world, share);
     host_step(world, id, &event);
 }
@@ -372,6 +379,7 @@ void host_start(struct octo_world *world, octo_node_id id)
     host->lies_before = host_lies(host);
     timer_forget(host);
     clock_draw(world, id);
+    rate_follow(host);
 
     const struct octo_config config = room_config(world, id);
     host->roomy = config.sessions_max == world->config.sessions_max;
@@ -408,16 +416,13 @@ void host_end(struct octo_world *world, octo_node_id id, bool power_loss)
     shipping_stop(world, id, power_loss);
     clients_forgotten(world, id);
 
-    struct host_context context = {.world = world, .id = id};
-    const struct octo_disk_host disk_host = host_disk_host(&context);
     if (power_loss)
-        octo_simdisk_power_loss(host->disk, &disk_host);
+        octo_simdisk_power_loss(host->disk, &host->disk_host);
     else
         octo_simdisk_kill(host->disk);
-    const struct octo_images images = host_images(world);
     const struct octo_simdisk_stats *const stats = octo_simdisk_stats(host->disk);
     const bool lies = stats->lies_told != stats->lies_ended;
-    if (!octo_oracles_crash(world->oracles, id, world->events, power_loss, lies, &images))
+    if (!octo_oracles_crash(world->oracles, id, world->events, power_loss, lies, &world->images))
         world->over = true;
 }
 

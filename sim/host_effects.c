@@ -20,7 +20,7 @@ static inline bool stalls(const struct octo_world *world, octo_node_id id, uint6
 {
     const uint32_t ppm = world->drawing.disk_stall_ppm;
 
-    return ppm > 0 && octo_strikes(octo_mix(bits), ppm) && !world_calm(world) &&
+    return ppm > 0 && !world_calm(world) && octo_strikes(octo_mix(bits), ppm) &&
            !schedule_disk_spared(world, id);
 }
 
@@ -200,9 +200,10 @@ static uint64_t disk_answer(struct octo_world *world, octo_node_id id,
     return answer_size(world, id, bits, question);
 }
 
-static uint64_t disk_ask(void *context, const struct octo_disk_question *question)
+__attribute__((noinline)) static uint64_t disk_ask(void *context,
+                                                   const struct octo_disk_question *question)
 {
-    const struct host_context *const host = context;
+    const struct octo_host_node *const host = context;
     const uint32_t rated = 1u << OCTO_CHANCE_READ_ERROR | 1u << OCTO_CHANCE_WRITE_ERROR |
                            1u << OCTO_CHANCE_SYNC_ERROR | 1u << OCTO_CHANCE_SHORT_READ |
                            1u << OCTO_CHANCE_LOST_WRITE | 1u << OCTO_CHANCE_MISDIRECTED_WRITE |
@@ -227,13 +228,13 @@ static inline bool any_strikes(const struct octo_drawing *drawing, const struct 
 }
 
 /* The answers of disk_ask, where the seed decides and no fault is to be recorded. */
-static inline uint64_t disk_usual(void *context, const struct octo_disk_question *latency,
-                                  uint32_t kinds)
+__attribute__((always_inline)) static inline uint64_t disk_usual(
+    void *context, const struct octo_disk_question *latency, uint32_t kinds)
 {
-    const struct host_context *const host = context;
+    const struct octo_host_node *const host = context;
     const struct octo_world *const world = host->world;
 
-    if (!world_seeded(world) || dead(world, host->id))
+    if (!world->seeded || dead(world, host->id))
         return 0;
     const struct octo_key key = question_key(world, host->id, latency);
     const struct octo_key_stem stem = octo_stem_of(world->options.seed, &key);
@@ -243,56 +244,71 @@ static inline uint64_t disk_usual(void *context, const struct octo_disk_question
     return stalls(world, host->id, bits) ? 0 : latency_of(world, host->id, bits, 0);
 }
 
-static void disk_durable(void *context, struct octo_file file, uint64_t offset, uint64_t length)
+OCTO_FLAT static void disk_durable(void *context, struct octo_file file, uint64_t offset,
+                                   uint64_t length)
 {
-    const struct host_context *const host = context;
+    const struct octo_host_node *const host = context;
     struct octo_world *const world = host->world;
     const enum octo_sim_share share = world_share(world, OCTO_SHARE_ORACLES);
-    const struct octo_images images = host_images(world);
-    octo_oracles_durable(world->oracles, host->id, file, offset, length, &images);
+    octo_oracles_durable(world->oracles, host->id, file, offset, length, &world->images);
     world_share(world, share);
 }
 
-struct octo_disk_host host_disk_host(struct host_context *context)
+struct octo_disk_host host_disk_host(struct octo_host_node *host)
 {
-    return (struct octo_disk_host){.context = context, .ask = disk_ask, .durable = disk_durable};
+    return (struct octo_disk_host){.context = host, .ask = disk_ask, .durable = disk_durable};
 }
 
 /* ---- Effects --------------------------------------------------------------------------------- */
 
-static void disk_submit(struct octo_world *world, octo_node_id id, const struct octo_disk_op *op)
+__attribute__((noinline)) OCTO_FLAT static void disk_submit(struct octo_host_node *host,
+                                                            const struct octo_disk_op *op)
 {
-    const struct octo_host_node *const host = &world->hosts[id];
+    struct octo_world *const world = host->world;
     const enum octo_sim_share share = world_share(world, OCTO_SHARE_DISK);
-    struct host_context context = {.world = world, .id = id};
-    const struct octo_disk_host disk_host = host_disk_host(&context);
     uint32_t slot = 0;
     const octo_time_ns delay =
-        octo_simdisk_submit_usual(host->disk, op, &disk_host, disk_usual, &slot);
+        octo_simdisk_submit_usual(host->disk, op, &host->disk_host, disk_usual, &slot);
     world_share(world, share);
     if (delay == 0) {
         octo_oracles_break(world->oracles, OCTO_PROPERTY_BOUNDED, world->events,
-                           "n%u has no room for another disk operation", id);
+                           "n%u has no room for another disk operation", host->id);
         world->over = true;
         return;
     }
-    world->hosts[id].disk_until = octo_max_u64(host->disk_until, world->now + delay);
+    host->disk_until = octo_max_u64(host->disk_until, world->now + delay);
     const uint64_t incarnation = (uint64_t)host->incarnation << 32;
-    world_at_named(world, world->now + delay, OCTO_ITEM_DISK, id, incarnation | slot,
-                   octo_mix(op->id + incarnation) + id);
+    world_at_named(world, world->now + delay, OCTO_ITEM_DISK, host->id, incarnation | slot,
+                   op->id + incarnation);
+}
+
+__attribute__((noinline)) static void crash_at_io_strike(struct octo_host_node *host,
+                                                         const struct octo_disk_op *op,
+                                                         uint64_t bits)
+{
+    struct octo_world *const world = host->world;
+
+    if ((bits & 1) != 0)
+        disk_submit(host, op);
+    if (world->over)
+        return;
+    host_crash(world, host->id, true, OCTO_FAULT_CRASH_AT_IO);
+    const octo_time_ns down = 1 + octo_range(octo_mix(bits), world->drawing.down_ns + 1);
+    world_at(world, world->now + down, OCTO_ITEM_START, host->id, host->incarnation);
 }
 
 /* The power fails right at a disk operation: just before it is submitted, or just after. Nothing
  * else of the step's effects happens. Returns true if it did. */
-static bool crash_at_io(struct octo_world *world, octo_node_id id, const struct octo_disk_op *op)
+static bool crash_at_io(struct octo_world *world, struct octo_host_node *host,
+                        const struct octo_disk_op *op)
 {
     if (world->drawing.crash_at_io_ppm == 0 || world_calm(world))
         return false;
     struct octo_key key = {
         .purpose = OCTO_DECIDE_CRASH_AT_IO,
         .detail = op->kind,
-        .actor = (uint8_t)id,
-        .incarnation = world->hosts[id].incarnation,
+        .actor = (uint8_t)host->id,
+        .incarnation = host->incarnation,
         .identity = {file_word(op->file), 0},
     };
     key.attempt = world_attempt_often(world, &key);
@@ -301,14 +317,7 @@ static bool crash_at_io(struct octo_world *world, octo_node_id id, const struct 
     uint64_t bits;
     if (!world_chance(world, &key, world->drawing.crash_at_io_ppm * times, false, &bits))
         return false;
-    bits = octo_mix(bits);
-    if ((bits & 1) != 0)
-        disk_submit(world, id, op);
-    if (world->over)
-        return true;
-    host_crash(world, id, true, OCTO_FAULT_CRASH_AT_IO);
-    const octo_time_ns down = 1 + octo_range(octo_mix(bits), world->drawing.down_ns + 1);
-    world_at(world, world->now + down, OCTO_ITEM_START, id, world->hosts[id].incarnation);
+    crash_at_io_strike(host, op, octo_mix(bits));
     return true;
 }
 
@@ -368,7 +377,6 @@ uint64_t host_lies(const struct octo_host_node *host)
 __attribute__((noinline)) static void repairs_judge(struct octo_world *world, octo_node_id id)
 {
     const struct octo_host_node *const host = &world->hosts[id];
-    const struct octo_images images = host_images(world);
     struct octo_simdisk_rot rot;
 
     if (host_lies(host) != host->lies_before)
@@ -376,7 +384,8 @@ __attribute__((noinline)) static void repairs_judge(struct octo_world *world, oc
     for (uint32_t at = 0; !world->over && octo_simdisk_rotten(host->disk, &at, &rot);) {
         const struct octo_rotten rotten = {
             .file = rot.file, .sector = rot.sector, .bytes = rot.bytes};
-        world->over = !octo_oracles_rotten(world->oracles, id, world->events, &rotten, &images);
+        world->over =
+            !octo_oracles_rotten(world->oracles, id, world->events, &rotten, &world->images);
     }
 }
 
@@ -407,20 +416,21 @@ static void halt_judge(struct octo_world *world, octo_node_id id, enum octo_err 
     world->over = true;
 }
 
-void host_execute(struct octo_world *world, octo_node_id id)
+__attribute__((noinline)) void host_execute(struct octo_world *world, struct octo_host_node *host)
 {
-    const struct octo_effects *const effects = &world->effects;
+    const struct octo_effect *const end = world->effects.items + world->effects.count;
+    const octo_node_id id = host->id;
     bool halt = false;
-    for (uint32_t i = 0; i < effects->count && !world->over; i++) {
-        const struct octo_effect *const effect = &effects->items[i];
+    for (const struct octo_effect *effect = world->effects.items; effect < end && !world->over;
+         effect++) {
         switch (effect->kind) {
         case OCTO_EFFECT_SEND:
             network_send(world, id, effect->send.to, effect->send.bytes, effect->send.size);
             break;
         case OCTO_EFFECT_DISK:
-            if (crash_at_io(world, id, &effect->disk))
+            if (crash_at_io(world, host, &effect->disk))
                 return;
-            disk_submit(world, id, &effect->disk);
+            disk_submit(host, &effect->disk);
             break;
         case OCTO_EFFECT_REPLY:
             clients_reply(world, id, effect);
@@ -449,7 +459,7 @@ void host_execute(struct octo_world *world, octo_node_id id)
     }
     if (!halt || world->over)
         return;
-    world->hosts[id].halted = true;
+    host->halted = true;
     host_end(world, id, false);
-    world_at(world, world->now + HALT_PAUSE_NS, OCTO_ITEM_START, id, world->hosts[id].incarnation);
+    world_at(world, world->now + HALT_PAUSE_NS, OCTO_ITEM_START, id, host->incarnation);
 }

@@ -50,6 +50,7 @@ bool lull_due(const struct octo_world *world)
 void lull_begin(struct octo_world *world)
 {
     world->lull.on = true;
+    world_calm_follow(world);
     world->lull.began = world->now;
     world->catching_up = (struct octo_catching_up){0};
     world->lull.operations =
@@ -61,6 +62,7 @@ void lull_begin(struct octo_world *world)
 void lull_end(struct octo_world *world)
 {
     world->lull.on = false;
+    world_calm_follow(world);
     world->lull.over = true;
     clients_go_on(world);
 }

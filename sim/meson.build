@@ -54,10 +54,10 @@ sim_sources = files(
   'stage.c',
   'steps.c',
   'streams.c',
+  'sum.c',
   'text.c',
   'tuning.c',
   'upgrade.c',
-  'wide.c',
   'world.c',
 )
 # The minimizer: a machine's own program has it, too.
@@ -69,14 +69,9 @@ scenario_files = files(run_command('sh', '-c', 'ls "$1"/*.yaml', 'sh',
 scenario_builtin = custom_target('scenario-builtin', input: scenario_files, output: 'scenario_builtin.c',
   command: [python, files('scenario/embed.py'), '@OUTPUT@', '@INPUT@'])
 subdir('release')
-wide_objects = []
-if host_machine.cpu_family() == 'x86_64'
-  wide_objects = static_library('octo-sim-avx2', 'wide_avx2.c', include_directories: root, c_args: strict + '-mavx2',
-    dependencies: xxhash.partial_dependency(compile_args: true, includes: true)).extract_all_objects(recursive: false)
-endif
 # One archive that a user's program links to become a simulator (octo_sim_main).
 sim_lib = static_library('octo-sim', sim_sources, min_sources, command_sources, view_sources, scenario_builtin,
-  objects: [wide_objects, first_objects], dependencies: [yaml, lz4], include_directories: root,
+  objects: first_objects, dependencies: [yaml, lz4], include_directories: root,
   c_args: simulation_args + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version()),
     '-DOCTO_MANUAL="@0@"'.format(manual)])
 sim = declare_dependency(link_with: sim_lib, dependencies: [oracle, vfs, kernel, yaml, lz4])

@@ -19,10 +19,9 @@ struct network_slot {
     uint32_t size;
     uint32_t next_free;
     uint8_t size_class;
-    uint8_t from;
-    uint8_t to;
     uint8_t lane; /* enum octo_lane: whom it is for, there */
     struct network_name name;
+    struct octo_key key; /* of its latency: from its actor, to its target */
 };
 
 struct network_buffer {
@@ -104,6 +103,11 @@ static struct network_slot *slot_at(const struct octo_network *network, uint32_t
     return &network->chunks[slot / CHUNK_SLOTS][slot % CHUNK_SLOTS];
 }
 
+const struct octo_key *network_key(const struct octo_world *world, uint32_t slot)
+{
+    return &slot_at(world->network, slot)->key;
+}
+
 static uint8_t *buffer_take(struct octo_network *network, uint32_t size_class)
 {
     struct network_buffer *const buffer = network->free_buffers[size_class];
@@ -176,8 +180,8 @@ const struct octo_sim_link *network_link(const struct octo_world *world, const s
     return &world->options.tuning.links[from < to ? from : to][from < to ? to : from];
 }
 
-static octo_time_ns latency_of(const struct octo_world *world, const struct octo_key *key,
-                               uint64_t bits)
+octo_time_ns network_latency_of(const struct octo_world *world, const struct octo_key *key,
+                                uint64_t bits)
 {
     const struct octo_drawing *const drawing = &world->drawing;
     return drawing->latency_base_ns + network_link(world, key)->latency_ns +
@@ -186,7 +190,7 @@ static octo_time_ns latency_of(const struct octo_world *world, const struct octo
 
 octo_time_ns network_latency(struct octo_world *world, const struct octo_key *key)
 {
-    return latency_of(world, key, world_decide(world, key));
+    return network_latency_of(world, key, world_decide(world, key));
 }
 
 bool network_strikes(struct octo_world *world, struct octo_key *key, enum octo_decision purpose,
@@ -270,8 +274,8 @@ static inline uint32_t stow(struct octo_world *world, enum octo_lane lane,
         return SLOT_NONE;
     }
     struct network_slot *const slot = slot_at(world->network, number);
-    slot->from = key->actor;
-    slot->to = key->target;
+    slot->key = *key;
+    slot->key.purpose = OCTO_DECIDE_MESSAGE_LATENCY;
     slot->lane = (uint8_t)lane;
     slot->name = world->network->sending;
     return number;
@@ -293,7 +297,7 @@ static void launch(struct octo_world *world, enum octo_lane lane, struct octo_ke
 
     key->purpose = OCTO_DECIDE_MESSAGE_LATENCY;
     const octo_time_ns when = world->now + late + network_latency(world, key);
-    world_at(world, when, OCTO_ITEM_MESSAGE, number, octo_key_hash(0, key));
+    world_at(world, when, OCTO_ITEM_MESSAGE, number, 0);
 }
 
 static inline bool seed_strikes(const struct octo_key_stem *stem, enum octo_decision purpose,
@@ -302,43 +306,34 @@ static inline bool seed_strikes(const struct octo_key_stem *stem, enum octo_deci
     return ppm != 0 && octo_strikes(octo_stem_seeded(stem, (uint8_t)purpose, detail), ppm);
 }
 
-/* Nearly always the seed decides, and nothing strikes: the message goes on its way as launch would
- * have it, by decisions that share most of their hash. False, and nothing is done, otherwise. */
-static bool launch_usual(struct octo_world *world, enum octo_lane lane, const struct octo_key *key,
-                         const uint8_t *bytes, uint32_t size)
+/* Nearly always the seed decides, and nothing strikes: how long the message then takes, as launch
+ * would have it, by decisions that share most of their hash. 0: they have to be asked for. */
+static octo_time_ns usual_of(const struct octo_world *world, const struct octo_key *key)
 {
     const struct octo_drawing *const drawing = &world->drawing;
     const struct octo_key_stem stem = octo_stem_of(world->options.seed, key);
     const uint8_t type = key->detail;
 
-    if (!world_seeded(world) || drawing->bandwidth_bytes != 0)
-        return false;
+    if (!world->seeded || drawing->bandwidth_bytes != 0)
+        return 0;
     if (!world_calm(world) &&
         (seed_strikes(&stem, OCTO_DECIDE_MESSAGE_LOST, type, network_loss(world, key)) ||
-         seed_strikes(&stem, OCTO_DECIDE_MESSAGE_DUPLICATED, type, drawing->duplicate_ppm) ||
          seed_strikes(&stem, OCTO_DECIDE_MESSAGE_DELAYED, type, drawing->delay_ppm) ||
+         seed_strikes(&stem, OCTO_DECIDE_MESSAGE_DUPLICATED, type, drawing->duplicate_ppm) ||
          seed_strikes(&stem, OCTO_DECIDE_MESSAGE_CORRUPTED, type, drawing->corrupt_ppm)))
-        return false;
-    const octo_time_ns when =
-        world->now + stage_late(world, key->actor) +
-        latency_of(world, key, octo_stem_seeded(&stem, OCTO_DECIDE_MESSAGE_LATENCY, type));
-    const uint64_t name = octo_key_hash(0, key);
-    const uint32_t number = stow(world, lane, key, bytes, size);
-    if (number != SLOT_NONE)
-        world_at(world, when, OCTO_ITEM_MESSAGE, number, name);
-    return true;
+        return 0;
+    return stage_late(world, key->actor) +
+           network_latency_of(world, key,
+                              octo_stem_seeded(&stem, OCTO_DECIDE_MESSAGE_LATENCY, type));
 }
 
-void network_carry(struct octo_world *world, enum octo_lane lane, struct octo_key key,
-                   const uint8_t *bytes, uint32_t size)
+/* One question after the other. */
+__attribute__((noinline)) static void carry_asking(struct octo_world *world, enum octo_lane lane,
+                                                   struct octo_key key, const uint8_t *bytes,
+                                                   uint32_t size)
 {
     uint64_t bits = 0;
 
-    key.purpose = OCTO_DECIDE_MESSAGE_LATENCY;
-    key.attempt = world_attempt(world, &key);
-    if (network_is_cut(world, key.actor, key.target) ||
-        launch_usual(world, lane, &key, bytes, size))
-        return;
     if (network_strikes(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key), &bits)) {
         record_fault(world, OCTO_FAULT_MESSAGE_LOST, key.actor, key.target, octo_key_hash(0, &key));
         return;
@@ -354,8 +349,26 @@ void network_carry(struct octo_world *world, enum octo_lane lane, struct octo_ke
     launch(world, lane, &key, bytes, size);
 }
 
-void network_send(struct octo_world *world, octo_node_id from, octo_node_id to,
-                  const uint8_t *bytes, uint32_t size)
+void network_carry(struct octo_world *world, enum octo_lane lane, struct octo_key key,
+                   const uint8_t *bytes, uint32_t size)
+{
+    key.purpose = OCTO_DECIDE_MESSAGE_LATENCY;
+    key.attempt = world_attempt(world, &key);
+    if (network_is_cut(world, key.actor, key.target))
+        return;
+    const octo_time_ns usual = usual_of(world, &key);
+    if (usual == 0) {
+        carry_asking(world, lane, key, bytes, size);
+        return;
+    }
+    const uint32_t number = stow(world, lane, &key, bytes, size);
+    if (number != SLOT_NONE)
+        world_at(world, world->now + usual, OCTO_ITEM_MESSAGE, number, 0);
+}
+
+__attribute__((noinline)) OCTO_FLAT void network_send(struct octo_world *world, octo_node_id from,
+                                                      octo_node_id to, const uint8_t *bytes,
+                                                      uint32_t size)
 {
     octo_assert(to >= 1);
     octo_assert(to <= world->options.node_count);
@@ -379,25 +392,25 @@ static void arrive(struct octo_world *world, const struct network_slot *slot)
 
     world->deliveries++;
     if (slot->lane == OCTO_LANE_RPC) {
-        rpc_received(world, slot->to, slot->from, slot->bytes, slot->size);
+        rpc_received(world, slot->key.target, slot->key.actor, slot->bytes, slot->size);
         return;
     }
     if (slot->lane == OCTO_LANE_SHIP) {
-        shipping_received(world, slot->to, slot->from, slot->bytes, slot->size);
+        shipping_received(world, slot->key.target, slot->key.actor, slot->bytes, slot->size);
         return;
     }
     world->network->arriving = slot->name;
-    host_step(world, slot->to, &event);
+    host_step(world, slot->key.target, &event);
     world->network->arriving = (struct network_name){0};
 }
 
 void network_arrive(struct octo_world *world, const struct octo_item *item)
 {
     const struct network_slot *const slot = slot_at(world->network, item->subject);
-    const struct octo_host_node *const host = &world->hosts[slot->to];
+    const struct octo_host_node *const host = &world->hosts[slot->key.target];
 
-    if (host->up && !network_is_cut(world, slot->from, slot->to)) {
-        if (host_is_paused(world, slot->to)) {
+    if (host->up && !network_is_cut(world, slot->key.actor, slot->key.target)) {
+        if (host_is_paused(world, slot->key.target)) {
             world_put_off(world, host->paused_until, item);
             return;
         }

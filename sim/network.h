@@ -12,6 +12,8 @@ void network_send(struct octo_world *world, octo_node_id from, octo_node_id to,
 void network_carry(struct octo_world *world, enum octo_lane lane, struct octo_key key,
                    const uint8_t *bytes, uint32_t size);
 void network_arrive(struct octo_world *world, const struct octo_item *item); /* OCTO_ITEM_MESSAGE */
+/* The key of the latency of a message that is on its way. */
+const struct octo_key *network_key(const struct octo_world *world, uint32_t slot);
 struct octo_network *network_create(struct octo_arena *arena, uint32_t message_bytes_max);
 bool network_is_cut(const struct octo_world *world, octo_node_id from, octo_node_id to);
 void network_cut(struct octo_world *world, octo_node_id from, octo_node_id to, bool cut);
@@ -27,7 +29,10 @@ struct network_name network_name(const struct octo_world *world, bool arriving);
 const struct octo_sim_link *network_link(const struct octo_world *world,
                                          const struct octo_key *key);
 uint32_t network_loss(const struct octo_world *world, const struct octo_key *key);
-/* latency of one message or client packet on a link: base + jitter, by the decision under key. */
+/* latency of one message or client packet on a link: base + jitter, by the decision under key, or
+ * by its bits. */
+octo_time_ns network_latency_of(const struct octo_world *world, const struct octo_key *key,
+                                uint64_t bits);
 octo_time_ns network_latency(struct octo_world *world, const struct octo_key *key);
 
 /* network_strikes asks about one kind of fault of the message under key: false at once when it is

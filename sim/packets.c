@@ -30,6 +30,11 @@ static struct client_packet *packet_at(struct client_packets *packets, uint32_t 
     return &packets->chunks[slot / PACKETS_CHUNK][slot % PACKETS_CHUNK];
 }
 
+const struct octo_key *clients_packet_key(const struct octo_world *world, uint32_t slot)
+{
+    return &packet_at(&world->clients->packets, slot)->key;
+}
+
 static uint32_t packet_take(struct octo_world *world)
 {
     struct client_packets *packets = &world->clients->packets;
@@ -99,40 +104,55 @@ static bool packet_fill(struct octo_world *world, struct client_packet *packet,
 /* ---- On the way --------------------------------------------------------------------------------
  */
 
-static bool packet_lost(struct octo_world *world, struct octo_key *key, octo_node_id from,
-                        octo_node_id to)
+/* A packet's way, and what the decisions about it have in common. */
+struct way {
+    struct octo_key *key;
+    struct octo_key_stem stem;
+    octo_node_id from, to;
+};
+
+static inline struct way way_of(const struct octo_world *world, struct octo_key *key,
+                                octo_node_id from, octo_node_id to)
 {
-    if (network_is_cut(world, from, to))
+    return (struct way){key, octo_stem_of(world->options.seed, key), from, to};
+}
+
+static inline bool packet_lost(struct octo_world *world, const struct way *way)
+{
+    if (network_is_cut(world, way->from, way->to))
         return true;
-    const uint32_t loss_ppm = network_loss(world, key);
+    const uint32_t loss_ppm = network_loss(world, way->key);
     if (loss_ppm == 0 || world_calm(world))
         return false;
     uint64_t bits;
-    key->purpose = OCTO_DECIDE_MESSAGE_LOST;
-    if (!world_chance(world, key, loss_ppm, false, &bits))
+    way->key->purpose = OCTO_DECIDE_MESSAGE_LOST;
+    if (!world_chance_stem(world, way->key, &way->stem, loss_ppm, &bits))
         return false;
-    record_fault(world, OCTO_FAULT_MESSAGE_LOST, from, to, key->identity[0]);
+    record_fault(world, OCTO_FAULT_MESSAGE_LOST, way->from, way->to, way->key->identity[0]);
     return true;
 }
 
-/* How long the packet under key travels. */
-static octo_time_ns packet_travel(struct octo_world *world, struct octo_key *key, octo_node_id from,
-                                  octo_node_id to)
+/* How long the packet travels. */
+__attribute__((always_inline)) static inline octo_time_ns packet_travel(struct octo_world *world,
+                                                                        const struct way *way)
 {
     const struct octo_drawing *drawing = &world->drawing;
-    octo_time_ns late = stage_late(world, from);
+    struct octo_key *key = way->key;
+    octo_time_ns late = stage_late(world, way->from);
+    uint64_t bits;
 
     if (drawing->delay_ppm != 0 && !world_calm(world)) {
         key->purpose = OCTO_DECIDE_MESSAGE_DELAYED;
-        uint64_t bits;
-        if (world_chance(world, key, drawing->delay_ppm, false, &bits)) {
+        if (world_chance_stem(world, key, &way->stem, drawing->delay_ppm, &bits)) {
             const octo_time_ns delay = 1 + octo_range(octo_mix(bits), drawing->delay_ns);
-            record_fault(world, OCTO_FAULT_MESSAGE_DELAYED, from, to, delay);
+            record_fault(world, OCTO_FAULT_MESSAGE_DELAYED, way->from, way->to, delay);
             late += delay;
         }
     }
     key->purpose = OCTO_DECIDE_MESSAGE_LATENCY;
-    return late + network_latency(world, key);
+    bits = world->seeded ? octo_stem_seeded(&way->stem, key->purpose, key->detail)
+                         : world_decide(world, key);
+    return late + network_latency_of(world, key, bits);
 }
 
 /* A request of client number `number` to the key's target; NULL if it is lost at once. */
@@ -144,14 +164,15 @@ static struct client_packet *request_send(struct octo_world *world, uint32_t num
     const octo_node_id node = key->target;
 
     clients->packets.sent++;
-    if (packet_lost(world, key, 0, node))
+    const struct way way = way_of(world, key, 0, node);
+    if (packet_lost(world, &way))
         return NULL;
     const uint32_t slot = packet_take(world);
     if (slot == SLOT_NONE) {
         record_fault(world, OCTO_FAULT_MESSAGE_LOST, 0, node, client->sequence);
         return NULL;
     }
-    const octo_time_ns when = world->now + late + packet_travel(world, key, 0, node);
+    const octo_time_ns when = world->now + late + packet_travel(world, &way);
     struct client_packet *packet = packet_at(&clients->packets, slot);
     packet->session = client->session;
     packet->opened = client->opened;
@@ -160,13 +181,13 @@ static struct client_packet *request_send(struct octo_world *world, uint32_t num
     packet->sequence = client->sequence;
     packet->random = client->random;
     packet->choice = client->choice;
-    packet->name = octo_key_hash(0, key);
+    packet->key = *key;
     packet->node = node;
     packet->operation = client->operation;
     packet->read = client->reads && !client->opening;
     packet->waits = false;
     packet->result = NULL;
-    world_at(world, when, OCTO_ITEM_REQUEST, slot, packet->name);
+    world_at(world, when, OCTO_ITEM_REQUEST, slot, 0);
     return packet;
 }
 
@@ -312,8 +333,7 @@ void clients_request_arrives(struct octo_world *world, uint32_t slot)
         return;
     }
     if (host_is_paused(world, node)) {
-        const struct octo_item item = {
-            .kind = OCTO_ITEM_REQUEST, .subject = slot, .token = packet->name};
+        const struct octo_item item = {.kind = OCTO_ITEM_REQUEST, .subject = slot};
         world_put_off(world, world->hosts[node].paused_until, &item);
         return;
     }
@@ -342,7 +362,8 @@ static void answer_send(struct octo_world *world, const struct client_packet *an
     };
     key.attempt = world_attempt(world, &key);
     clients->packets.sent++;
-    if (packet_lost(world, &key, from, 0))
+    const struct way way = way_of(world, &key, from, 0);
+    if (packet_lost(world, &way))
         return;
     const uint32_t slot = packet_take(world);
     if (slot == SLOT_NONE) {
@@ -355,7 +376,7 @@ static void answer_send(struct octo_world *world, const struct client_packet *an
     packet->opens = answer->opens;
     packet->closes = false;
     packet->sequence = answer->sequence;
-    packet->name = octo_key_hash(0, &key);
+    packet->key = key;
     packet->status = answer->status;
     packet->leader = answer->leader;
     packet->node = from;
@@ -370,8 +391,7 @@ static void answer_send(struct octo_world *world, const struct client_packet *an
         packet_give(&clients->packets, slot);
         return;
     }
-    world_at(world, world->now + packet_travel(world, &key, from, 0), OCTO_ITEM_REPLY, slot,
-             packet->name);
+    world_at(world, world->now + packet_travel(world, &way), OCTO_ITEM_REPLY, slot, 0);
 }
 
 /* What its client calls the session that nodes know by id; 0: nobody is in it any more. */

@@ -290,9 +290,9 @@ static void record(const struct octo_world *world, const struct octo_key *key, u
         octo_assert(false); /* out of memory: a recording with holes would lie */
 }
 
-bool world_seeded(const struct octo_world *world)
+void plan_enter(struct octo_world *world)
 {
-    return world->plan == NULL && recorder == NULL;
+    world->seeded = world->plan == NULL && recorder == NULL;
 }
 
 __attribute__((noinline)) static uint64_t decide_planned(struct octo_world *world,
@@ -318,7 +318,7 @@ uint64_t world_decide(struct octo_world *world, const struct octo_key *key)
 {
     octo_assert(key->purpose > OCTO_DECIDE_NONE);
     octo_assert(key->purpose < OCTO_DECISION_COUNT);
-    if (world_seeded(world))
+    if (world->seeded)
         return octo_base_seeded(world->options.seed, key);
     const struct octo_key copy = *key; /* as in world_chance */
     return decide_planned(world, &copy);

@@ -1,12 +1,12 @@
-/* The trace hash: every event, every effect, every fault, as fixed records of words, each two words
- * folded into the running hash by one 128-bit multiplication. Bytes count by what stands for them:
- * a message by the checksum in its header (what was damaged on the way has its own record), the
- * others by their XXH3. */
-#include "sim/wide.h"
+/* The trace hash: every event, every effect, every fault, as fixed records of words, two at a time
+ * taken into the running hash by a step that is one to one in each of them, and in the hash: runs
+ * that differ in one word never have the same. Bytes count by what stands for them:
+ * a message by the checksum in its header (what was damaged on the way has its own record), a
+ * disk's by their sum, the others by their XXH3. */
+#include "sim/sum.h"
 #include "sim/world.h"
 
-#define CHAIN_A 0x9ddfea08eb382d69ull
-#define CHAIN_B 0xc3a5c85c97cb3127ull
+#define CHAIN_FACTOR 0x9ddfea08eb382d69ull
 
 #define MESSAGE_CHECKSUM_OFFSET 8u
 
@@ -14,12 +14,12 @@
 #define RECORD_EVENT  (1ull << 56)
 #define RECORD_EFFECT (2ull << 56)
 #define RECORD_FAULT  (3ull << 56)
-#define RECORD_END    (4ull << 56)
-#define RECORD_ANSWER (5ull << 56)
+#define RECORD_ANSWER (4ull << 56)
 
 static inline uint64_t chain(uint64_t hash, uint64_t a, uint64_t b)
 {
-    return octo_fold(hash ^ a ^ CHAIN_A, b ^ CHAIN_B) + hash;
+    const uint64_t product = (hash ^ a) * CHAIN_FACTOR;
+    return (product << 31 | product >> 33) + b;
 }
 
 static uint64_t message_checksum(const uint8_t *bytes, uint32_t size)
@@ -27,21 +27,7 @@ static uint64_t message_checksum(const uint8_t *bytes, uint32_t size)
     return size < OCTO_MESSAGE_HEADER_BYTES ? 0 : octo_get_u64(bytes + MESSAGE_CHECKSUM_OFFSET);
 }
 
-/* What a boot reads of one topic it reads of the other, too: to compare is cheaper than to hash. */
-static uint64_t read_hash(struct octo_world *world, const struct octo_event *event)
-{
-    const uint8_t *const data = event->disk.data;
-    const uint32_t length = event->disk.length;
-    struct octo_hashed *const last = data == world->zeros ? &world->nothing : &world->read;
-
-    if (last->length != length || (data != world->zeros && memcmp(last->data, data, length) != 0))
-        last->hash = wide_hash(data, length);
-    last->data = data;
-    last->length = length;
-    return last->hash;
-}
-
-static uint64_t event_chain(struct octo_world *world, uint64_t hash, const struct octo_event *event)
+static uint64_t event_chain(uint64_t hash, const struct octo_event *event)
 {
     switch (event->kind) {
     case OCTO_EVENT_BOOT:
@@ -56,7 +42,7 @@ static uint64_t event_chain(struct octo_world *world, uint64_t hash, const struc
                      (uint64_t)event->disk.length << 32 | (uint32_t)event->disk.result);
         if (event->disk.data == NULL || event->disk.length == 0)
             return hash;
-        return chain(hash, read_hash(world, event), 0);
+        return chain(hash, sum_of(event->disk.data, event->disk.length), 0);
     case OCTO_EVENT_REQUEST:
         hash = chain(hash, event->request.client, event->request.sequence);
         return chain(hash, octo_hash(event->request.command, event->request.size, 0),
@@ -80,39 +66,46 @@ static uint64_t event_chain(struct octo_world *world, uint64_t hash, const struc
     return hash;
 }
 
+/* What a step has written last. */
+struct written {
+    const uint8_t *data;
+    uint32_t length;
+    uint64_t sum;
+};
+
 /* A batch goes to both topics in one step. */
-static uint64_t written_hash(struct octo_hashed *last, const struct octo_disk_op *op)
+static uint64_t written_sum(struct written *last, const struct octo_disk_op *op)
 {
     if (last->data != op->data || last->length != op->length)
-        *last = (struct octo_hashed){op->data, op->length, wide_hash(op->data, op->length)};
-    return last->hash;
+        *last = (struct written){op->data, op->length, sum_of(op->data, op->length)};
+    return last->sum;
 }
 
 static uint64_t disk_chain(uint64_t hash, uint64_t first, const struct octo_disk_op *op,
-                           struct octo_hashed *last)
+                           struct written *last)
 {
-    hash = chain(hash, first | (uint64_t)op->kind << 8 | (uint64_t)op->file.kind << 16, op->id);
-    hash = chain(hash, op->offset, (uint64_t)op->length << 32 | op->file.number);
+    first |= (uint64_t)op->file.number << 24 | (uint64_t)op->file.kind << 16 | op->kind << 8;
+    hash = chain(hash, first, op->id);
     switch ((enum octo_disk_kind)op->kind) {
     case OCTO_DISK_WRITE:
-        return chain(hash, written_hash(last, op), 0);
+        return chain(hash + op->length, op->offset, written_sum(last, op));
+    case OCTO_DISK_READ:
+    case OCTO_DISK_ALLOCATE:
+    case OCTO_DISK_LIST:
+        return chain(hash, op->offset, op->length);
     case OCTO_DISK_RENAME:
         return chain(hash, op->target.kind, op->target.number);
     case OCTO_DISK_NONE:
-    case OCTO_DISK_READ:
     case OCTO_DISK_SYNC:
     case OCTO_DISK_CREATE:
     case OCTO_DISK_DIR_SYNC:
     case OCTO_DISK_UNLINK:
-    case OCTO_DISK_ALLOCATE:
-    case OCTO_DISK_LIST:
         break;
     }
     return hash;
 }
 
-static uint64_t effect_chain(uint64_t hash, const struct octo_effect *effect,
-                             struct octo_hashed *last)
+static uint64_t effect_chain(uint64_t hash, const struct octo_effect *effect, struct written *last)
 {
     const uint64_t first = RECORD_EFFECT | effect->kind;
     switch (effect->kind) {
@@ -154,22 +147,21 @@ static uint64_t effect_chain(uint64_t hash, const struct octo_effect *effect,
     return hash;
 }
 
-void record_event(struct octo_world *world, octo_node_id id, const struct octo_event *event,
-                  const struct octo_effects *effects)
+void record_event(struct octo_world *world, const struct octo_host_node *host,
+                  const struct octo_event *event, const struct octo_effects *effects)
 {
-    const uint64_t who = (uint64_t)world->hosts[id].incarnation << 16 | (uint64_t)id << 8;
+    const uint64_t who = (uint64_t)host->incarnation << 16 | (uint64_t)host->id << 8;
     uint64_t hash = chain(world->hash, RECORD_EVENT | who | event->kind, world->events);
     hash = chain(hash, world->now, event->now);
-    if (event->wall != 0)
-        hash = chain(hash, event->wall, 0);
-    hash = event_chain(world, hash, event);
-    struct octo_hashed last = {.data = NULL};
+    hash = chain(hash + effects->count, event->wall, effects->deadline);
+    hash = event_chain(hash, event);
+    struct written last = {.data = NULL};
     const struct octo_effect *const end = effects->items + effects->count;
     for (const struct octo_effect *effect = effects->items; effect < end; effect++)
         hash = effect_chain(hash, effect, &last);
-    world->hash = chain(hash, RECORD_END | effects->count, effects->deadline);
+    world->hash = hash;
     if (text_watched(world))
-        text_event(world, id, event, effects);
+        text_event(world, host->id, event, effects);
 }
 
 void record_answer(struct octo_world *world, const uint8_t *answer, uint32_t size)
@@ -206,8 +198,8 @@ static bool ails_disk(enum octo_fault fault)
     return false;
 }
 
-void record_fault(struct octo_world *world, enum octo_fault fault, octo_node_id a, octo_node_id b,
-                  uint64_t detail)
+__attribute__((noinline)) void record_fault(struct octo_world *world, enum octo_fault fault,
+                                            octo_node_id a, octo_node_id b, uint64_t detail)
 {
     octo_assert((uint32_t)fault < OCTO_FAULT_COUNT);
     world->faults[fault]++;

@@ -401,6 +401,7 @@ void schedule_end(struct octo_world *world)
 {
     octo_assert(!world->quiet);
     world->quiet = true;
+    world_calm_follow(world);
     world->quiet_since = world->now;
     world->catching_up = (struct octo_catching_up){0};
     for (octo_node_id id = 1; id <= world->options.node_count; id++)

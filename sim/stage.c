@@ -248,6 +248,7 @@ void stage_begin(struct octo_world *world)
     octo_assert(stage->drawn);
     octo_assert(!stage->begun);
     stage->begun = true;
+    world_calm_follow(world);
     stage->began = world->now;
     stage->ended_before = clients_ended(world);
     stage->core = ((2u << world->options.node_count) - 2) & ~outside;

@@ -141,9 +141,9 @@ static uint32_t lanes_of(const struct octo_sim_options *options)
 
 size_t streams_bytes(const struct octo_sim_options *options, const struct octo_config *config)
 {
-    struct octo_streams streams = {.transport = registered, .lanes = lanes_of(options)};
     if (!options->transport || registered == NULL)
         return 0;
+    struct octo_streams streams = {.transport = registered, .lanes = lanes_of(options)};
     keys_make(&streams, options->seed, options->node_count);
     const struct octo_transport_config wanted = endpoint_config(&streams, config, 1);
     return sizeof streams + options->node_count * (registered->bytes(&wanted) + 4096);
@@ -231,7 +231,7 @@ static void arm(struct octo_world *world, struct connection *connection, int sid
     const uint32_t number = connection_number(world->streams, connection);
     world_at_named(world, octo_max_u64(when, world->now), OCTO_ITEM_STREAM,
                    2 * number + (uint32_t)side, connection->generation,
-                   octo_mix(connection->name + (uint32_t)side));
+                   connection->name + (uint32_t)side);
 }
 
 static void connection_free(struct octo_streams *streams, struct connection *connection)
@@ -594,8 +594,8 @@ void streams_stop(struct octo_world *world, octo_node_id id, bool power_loss)
     }
 }
 
-void streams_send(struct octo_world *world, octo_node_id from, octo_node_id to,
-                  const uint8_t *bytes, uint32_t size)
+__attribute__((noinline)) void streams_send(struct octo_world *world, octo_node_id from,
+                                            octo_node_id to, const uint8_t *bytes, uint32_t size)
 {
     const struct octo_streams *const streams = world->streams;
     /* What is not sent is lost, as the kernel expects of a network. */

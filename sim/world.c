@@ -44,6 +44,7 @@
 #define INDEXES_BASE 4096u /* retries and no-ops */
 
 /* Items of the queue until a run counts as one that does not end. */
+#define KEYS_PER_OPERATION  8u /* as a rule: messages, mostly */
 #define ITEMS_BASE          2000000ull
 #define ITEMS_PER_OPERATION 100ull /* and 40 for each node */
 
@@ -147,25 +148,23 @@ static bool effects_make(struct octo_world *world)
     effects->bytes = octo_arena_alloc(&world->arena, effects->bytes_capacity);
     effects->machine = guard_machine(world);
     world->scratch_bytes = world->config.read_bytes;
-    for (uint32_t i = 0; i < 2; i++)
-        world->scratch[i] = octo_arena_alloc(&world->arena, world->scratch_bytes);
-    world->zeros = octo_arena_alloc(&world->arena, world->scratch_bytes);
-    if (world->zeros != NULL)
-        memset(world->zeros, 0, world->scratch_bytes);
-    return effects->items != NULL && effects->bytes != NULL && world->scratch[0] != NULL &&
-           world->scratch[1] != NULL && world->zeros != NULL;
+    world->scratch = octo_arena_alloc(&world->arena, world->scratch_bytes);
+    return effects->items != NULL && effects->bytes != NULL && world->scratch != NULL;
 }
 
 static bool parts_make(struct octo_world *world)
 {
     struct octo_arena *const arena = &world->arena;
-    world->queue = queue_create(arena);
-    world->attempts = attempts_create(arena);
+    world->queue = queue_create(world);
+    world->attempts =
+        attempts_create(arena, KEYS_PER_OPERATION * (uint64_t)world->options.operations);
     world->network = network_create(arena, world->config.message_bytes_max);
     if (!guard_create(world) || world->queue == NULL || world->attempts == NULL ||
         world->network == NULL || !streams_create(world) || !rpc_create(world))
         return false;
     drawing_make(world); /* the configuration's, too */
+    world_calm_follow(world);
+    world->images = host_images(world);
     churn_begin(world);
     upgrade_begin(world);
     if (!effects_make(world) || !oracles_make(world))
@@ -213,6 +212,7 @@ static struct octo_world *world_create(void *block, size_t size,
      * nor on the length of its plan. */
     world->arena.size = octo_min_u64(world->arena.size,
                                      octo_world_bytes(options) + (world->arena.used - before_plan));
+    plan_enter(world);
     if (!parts_make(world))
         return NULL;
     clients_begin(world);
@@ -360,6 +360,7 @@ static void world_guarded(struct octo_world *world, uint64_t until, uint64_t ite
         return;
     }
     guard_enter(world);
+    plan_enter(world);
     panic_arm(&jump);
     world_share(world, OCTO_SHARE_OTHER);
     world_go(world, until, items);

@@ -1,8 +1,8 @@
 /* A world from the inside. Private to sim/; the door is sim/sim.h.
  *
  * One block: this struct first, then an arena that everything else comes from. Raw pointers into
- * the block are allowed (a world stays at its address during a run); pointers out of it, code
- * pointers included, are not, but for `machine`, a constant of the program.
+ * the block are allowed (a world stays at its address during a run); pointers out of it are not,
+ * but to constants of the program: the machine, releases, and what disks and oracles call.
  *
  * Files: world.c (create, step, run, save), queue.c (events in time order), plan.c,
  * plan_text.c, attempts.c (how often a key was asked), network.c (messages, cuts of links),
@@ -14,7 +14,7 @@
  * (sessions, retries, history, what travels), stage.c (what breaks for good), lull.c (a pause half
  * way), steps.c (what happens at named times), finish.c (quiet tail, liveness, non-vacuous),
  * guard.c (a user's machine, watched), own.c and models.c (by what its own tests say), asking.c
- * (and asked as they do), record.c (trace hash), wide.c (its XXH3), text.c (trace text, dump),
+ * (and asked as they do), record.c (trace hash), sum.c (its checksum), text.c (trace text, dump),
  * result.c, names.c, panic.c (a broken assert becomes a verdict).
  */
 #ifndef OCTO_SIM_WORLD_H
@@ -23,44 +23,8 @@
 #include <setjmp.h>
 
 #include "sim/decision.h"
+#include "sim/queue.h"
 #include "sim/sim.h"
-
-/* ---- Queue: what is due when ----------------------------------------------------------------- */
-
-enum octo_item_kind {
-    OCTO_ITEM_TIMER = 1,     /* a node's deadline; subject = node, token = its timer generation */
-    OCTO_ITEM_MESSAGE = 2,   /* subject = message slot */
-    OCTO_ITEM_DISK = 3,      /* subject = node, token = incarnation << 32 | disk slot */
-    OCTO_ITEM_START = 4,     /* subject = node: boot it, token = incarnation it follows */
-    OCTO_ITEM_RESUME = 5,    /* subject = node: end of a pause */
-    OCTO_ITEM_CLIENT = 6,    /* subject = client: think time over or timeout, token = generation */
-    OCTO_ITEM_REQUEST = 7,   /* a client's request arrives; subject = request slot */
-    OCTO_ITEM_REPLY = 8,     /* a node's answer arrives; subject = reply slot */
-    OCTO_ITEM_SCHEDULE = 9,  /* subject = fault window number, token = what */
-    OCTO_ITEM_FINISH = 10,   /* quiet tail: look whether all is well */
-    OCTO_ITEM_CRASH = 11,    /* subject = node: it loses power, token = its incarnation */
-    OCTO_ITEM_STREAM = 12,   /* subject = 2 * connection + end whose bytes arrive, token = its
-                                generation */
-    OCTO_ITEM_ENDPOINT = 13, /* a transport's deadline; subject = node, token = its generation */
-    OCTO_ITEM_ROOM = 14,     /* subject = node: it is restarted, to have more room */
-    OCTO_ITEM_STEP = 15,     /* subject = number of a scenario's step, token = it ends */
-    OCTO_ITEM_SHIP_JOB = 17, /* subject = node; token = incarnation << 40 | job << 8 | place */
-    OCTO_ITEM_SHIP_TIMER = 18, /* subject = node, token = its generation; 0: cargo token begins */
-    OCTO_ITEM_LEAD =
-        20, /* somebody wants another leader; subject = how often, token = what is asked */
-    OCTO_ITEM_CHURN = 21, /* token = number of the change of members that is due */
-    OCTO_ITEM_RPC = 19,   /* subject = node whose program asks others; token = its generation */
-};
-
-struct octo_item {
-    octo_time_ns time; /* virtual */
-    uint64_t tie;      /* decision TIE: order within an instant; unique by construction */
-    uint64_t token;
-    uint32_t subject;
-    uint8_t kind; /* enum octo_item_kind */
-};
-
-struct octo_queue; /* in the arena, grown by doubling */
 
 #define WALL_START_NS (1767225600 * OCTO_SECOND) /* of wall clocks: 2026 */
 
@@ -121,7 +85,7 @@ struct octo_drawing {
  */
 
 struct octo_host_node {
-    /* 256 bytes in all: a host is found by a shift, a dozen times a step. */
+    /* 256 bytes in all: a host is found by a shift. */
     alignas(64) const struct octo_release *release; /* of this incarnation: the way to `node` */
     struct octo_node *node;
     struct octo_simdisk *disk;
@@ -140,19 +104,23 @@ struct octo_host_node {
     octo_time_ns paused_until; /* events for a paused node are put off to here, in order */
     octo_time_ns clock_offset_ns;
     int32_t clock_drift_ppm;
+    octo_node_id id;
     int64_t clock_away_ppm;        /* on top of that since clock_away_since: it runs away */
     octo_time_ns clock_away_since; /* virtual */
     int64_t clock_steps_ns;        /* its wall clock was set by so much, in all */
     octo_time_ns clock_window_end; /* virtual: of the window in which that was last thought of */
-    uint64_t clock_rate;           /* what was divided by last, and 2^64 / clock_rate */
+    uint64_t clock_rate;           /* what it counts in a million, and 2^64 / clock_rate */
     uint64_t clock_rate_inverse;
-    octo_time_ns booted_at;  /* virtual */
-    octo_time_ns disk_until; /* by then all that its disk was asked for has returned */
-    bool roomy;              /* it was started with all the room that it ever gets */
-    octo_time_ns turn_ends;  /* virtual: what was gathered since it began goes then */
-    octo_time_ns deadline;   /* armed TIMER, virtual; OCTO_NEVER if none */
-    octo_time_ns wanted;     /* when the node wants its TIMER: never before `deadline` */
+    octo_time_ns clock_plain_until; /* virtual: before it, one product by that rate is the time */
+    octo_time_ns booted_at;         /* virtual */
+    octo_time_ns disk_until;        /* by then all that its disk was asked for has returned */
+    bool roomy;                     /* it was started with all the room that it ever gets */
+    octo_time_ns turn_ends;         /* virtual: what was gathered since it began goes then */
+    octo_time_ns deadline;          /* armed TIMER, virtual; OCTO_NEVER if none */
+    octo_time_ns wanted;            /* when the node wants its TIMER: never before `deadline` */
     uint64_t timer_generation;
+    struct octo_world *world;
+    struct octo_disk_host disk_host; /* its context is this */
 };
 
 /* ---- The schedule: what the present window decided, and what has to be undone (schedule.c) ------
@@ -245,13 +213,6 @@ struct octo_steps {
     uint16_t cuts[OCTO_SIM_NODES_MAX + 1];  /* bit b of cuts[a]: a -> b */
 };
 
-/* Bytes, and the hash that stands for them. */
-struct octo_hashed {
-    const uint8_t *data;
-    uint32_t length;
-    uint64_t hash;
-};
-
 struct octo_network;    /* network.c */
 struct octo_streams;    /* streams.c */
 struct octo_shipping;   /* shipping.c */
@@ -270,14 +231,12 @@ struct octo_world {
     uint64_t events; /* octo_node_step calls so far */
     uint64_t hash;
     bool over, quiet;
+    octo_time_ns strikes_to; /* the drawing's faults_to_ns; 0 while the world is healed */
     octo_time_ns quiet_since;
     struct octo_host_node hosts[OCTO_SIM_NODES_MAX + 1]; /* [0] unused */
     struct octo_effects effects; /* buffers in the arena, shared by all steps */
-    uint8_t *scratch[2];         /* for disk reads, in turn: the one before is compared */
-    uint8_t *zeros;              /* as many, for reads of what was never written */
+    uint8_t *scratch;            /* for disk reads */
     uint32_t scratch_bytes;
-    struct octo_hashed read;    /* the last one into a scratch */
-    struct octo_hashed nothing; /* the last one of zeros */
     struct octo_queue *queue;
     struct octo_network *network;
     struct octo_streams *streams;   /* NULL: messages travel by themselves */
@@ -294,7 +253,9 @@ struct octo_world {
     octo_time_ns churn_ns; /* from one change of members to the next */
     struct octo_attempts *attempts;
     struct octo_world_plan *plan; /* NULL: the seed alone */
+    bool seeded; /* and nobody notes what is asked: every value is octo_base_seeded of the seed */
     struct octo_oracles *oracles;
+    struct octo_images images; /* their way to the disks */
     uint64_t faults[OCTO_FAULT_COUNT];
     uint64_t marks[OCTO_MARK_COUNT]; /* of incarnations that have ended */
     uint32_t elections, crashes, restarts;
@@ -320,12 +281,17 @@ static inline bool world_healed(const struct octo_world *world)
     return world_rests(world) || world->stage.begun;
 }
 
+/* For whoever has changed what world_healed says. */
+static inline void world_calm_follow(struct octo_world *world)
+{
+    world->strikes_to = world_healed(world) ? 0 : world->drawing.faults_to_ns;
+}
+
 /* No fault strikes now: it is too early, too late, a lull, the stage or the quiet tail. What has
  * struck goes on. */
 static inline bool world_calm(const struct octo_world *world)
 {
-    return world_healed(world) || world->now < world->drawing.faults_from_ns ||
-           world->now >= world->drawing.faults_to_ns;
+    return world->now >= world->strikes_to || world->now < world->drawing.faults_from_ns;
 }
 
 /* ---- Calls between the files ------------------------------------------------------------------
@@ -334,8 +300,8 @@ static inline bool world_calm(const struct octo_world *world)
 /* plan.c. world_decide: the value of a decision: the plan's, else the base's. world_chance: whether
  * something strikes that has a rate, or is due; *bits then say how. world_planned: what the plan
  * says about the strike of a window; if it is SILENT, *bits are the seed's, and
- * world_planned_record is told what came of it. world_seeded: every value is octo_base_seeded of
- * the seed, and nobody notes what is asked.
+ * world_planned_record is told what came of it. plan_enter: the world runs from now on, recorded or
+ * not.
  *
  * plan_struck: the strike that is under way hits a node (0: none in particular). For the comments
  * of a recording. */
@@ -344,21 +310,31 @@ enum plan_answer {
     PLAN_NOTHING, /* no strike */
     PLAN_STRIKES, /* *fault does */
 };
-bool world_seeded(const struct octo_world *world);
+void plan_enter(struct octo_world *world);
 uint64_t world_decide(struct octo_world *world, const struct octo_key *key);
 bool world_chance_planned(struct octo_world *world, const struct octo_key *key, uint32_t ppm,
                           bool forced, uint64_t *bits);
-static inline bool world_chance(struct octo_world *world, const struct octo_key *key, uint32_t ppm,
-                                bool forced, uint64_t *bits)
+/* world_chance_stem is world_chance for whoever has the key's stem, of the world's seed. */
+static inline bool world_chance_stem(struct octo_world *world, const struct octo_key *key,
+                                     const struct octo_key_stem *stem, uint32_t ppm, uint64_t *bits)
 {
     /* Nearly always the seed decides, and nothing strikes. */
-    if (world->plan == NULL && !forced) {
-        *bits = octo_base_seeded(world->options.seed, key);
+    if (world->plan == NULL) {
+        *bits = octo_stem_seeded(stem, key->purpose, key->detail);
         if (!octo_strikes(*bits, ppm))
             return false;
     }
     const struct octo_key copy = *key; /* so the caller's can stay in registers */
-    return world_chance_planned(world, &copy, ppm, forced, bits);
+    return world_chance_planned(world, &copy, ppm, false, bits);
+}
+static inline bool world_chance(struct octo_world *world, const struct octo_key *key, uint32_t ppm,
+                                bool forced, uint64_t *bits)
+{
+    const struct octo_key_stem stem = octo_stem_of(world->options.seed, key);
+    if (!forced)
+        return world_chance_stem(world, key, &stem, ppm, bits);
+    const struct octo_key copy = *key;
+    return world_chance_planned(world, &copy, ppm, true, bits);
 }
 enum plan_answer world_planned(struct octo_world *world, const struct octo_key *key, uint64_t *bits,
                                uint8_t *fault);
@@ -380,23 +356,8 @@ octo_time_ns plan_stage_ns(const struct octo_world *world);
 uint32_t world_attempt(struct octo_world *world, const struct octo_key *key);
 /* world_attempt_often is the same, and quicker where a few keys are asked over and over. */
 uint32_t world_attempt_often(struct octo_world *world, const struct octo_key *key);
-
-/* queue.c. world_at schedules; time is at least now. MESSAGE, REQUEST and REPLY are named by token
- * (a semantic identity: subject is but a slot), TIMER by subject, the others by both. */
-void world_at(struct octo_world *world, octo_time_ns time, enum octo_item_kind kind,
-              uint32_t subject, uint64_t token);
-
-/* world_at_named is world_at with the item's identity given; world_put_off schedules an item anew
- * for `time`: before all others of that instant, and what was put off first comes first. */
-void world_at_named(struct octo_world *world, octo_time_ns time, enum octo_item_kind kind,
-                    uint32_t subject, uint64_t token, uint64_t identity);
-void world_put_off(struct octo_world *world, octo_time_ns time, const struct octo_item *item);
-
-struct octo_queue *queue_create(struct octo_arena *arena) OCTO_MUST_USE; /* NULL: arena full */
-bool queue_pop(struct octo_queue *queue, struct octo_item *item);        /* false: empty */
-uint32_t queue_count(const struct octo_queue *queue);
-
-struct octo_attempts *attempts_create(struct octo_arena *arena) OCTO_MUST_USE;
+/* attempts_create begins with room for about so many keys. */
+struct octo_attempts *attempts_create(struct octo_arena *arena, uint64_t keys) OCTO_MUST_USE;
 
 /* host.c. host_start: a boot event of a new incarnation; counts a restart. host_stop: a crash; it
  * records POWER_LOSS or KILL, and CRASH_IN_RECOVERY, and counts; START is the caller's to schedule.
@@ -410,11 +371,15 @@ bool host_is_paused(const struct octo_world *world, octo_node_id id); /* now */
 octo_time_ns host_late(const struct octo_world *world); /* when the last pause's work comes */
 void host_timer(struct octo_world *world, const struct octo_item *item); /* OCTO_ITEM_TIMER */
 void host_disk(struct octo_world *world, const struct octo_item *item);  /* OCTO_ITEM_DISK */
-struct octo_images host_images(struct octo_world *world);
+struct octo_images host_images(struct octo_world *world);                /* for world->images */
 
 /* host_lies counts what made, or may have made, sectors of its disk lie. */
 uint64_t host_lies(const struct octo_host_node *host);
-void host_step(struct octo_world *world, octo_node_id id, struct octo_event *event); /* sets now */
+void host_node_step(struct octo_host_node *host, struct octo_event *event); /* sets now */
+static inline void host_step(struct octo_world *world, octo_node_id id, struct octo_event *event)
+{
+    host_node_step(&world->hosts[id], event);
+}
 octo_time_ns host_clock(const struct octo_world *world, octo_node_id id);
 /* The virtual time at which the node's clock shows `deadline`: rounded up, and at most a nanosecond
  * or two off. */
@@ -546,6 +511,8 @@ void clients_item(struct octo_world *world, uint32_t number, uint64_t generation
 void clients_request_arrives(struct octo_world *world, uint32_t slot);
 void clients_reply(struct octo_world *world, octo_node_id from, const struct octo_effect *effect);
 void clients_reply_arrives(struct octo_world *world, uint32_t slot);
+/* The key of a request or a reply that is on its way. */
+const struct octo_key *clients_packet_key(const struct octo_world *world, uint32_t slot);
 /* Executes a SESSION effect of a node. */
 void clients_session(struct octo_world *world, octo_node_id from, const struct octo_effect *effect);
 /* Executes a READ effect and an ABANDONED effect of a node. clients_forgotten: the node's process
@@ -622,22 +589,18 @@ void finish_look(struct octo_world *world);
 void finish_stuck(struct octo_world *world, const char *why);
 void finish_endless(struct octo_world *world);
 
-/* host_effects.c: executes world->effects of a step of node id. host_disk_host is the disk's way to
- * chance and to the oracles; context must outlive its use. host_crash is host_stop with the fault's
- * name given, host_end is host_stop without any fault. */
-struct host_context {
-    struct octo_world *world;
-    octo_node_id id;
-};
-void host_execute(struct octo_world *world, octo_node_id id);
-struct octo_disk_host host_disk_host(struct host_context *context);
+/* host_effects.c: executes world->effects of a step of its node. host_disk_host is the disk's way
+ * to chance and to the oracles. host_crash is host_stop with the fault's name given, host_end is
+ * host_stop without any fault. */
+void host_execute(struct octo_world *world, struct octo_host_node *host);
+struct octo_disk_host host_disk_host(struct octo_host_node *host);
 void host_crash(struct octo_world *world, octo_node_id id, bool power_loss, enum octo_fault fault);
 void host_end(struct octo_world *world, octo_node_id id, bool power_loss);
 
 /* record.c: the trace hash and the trace text. record_fault counts the fault in world->faults too.
  */
-void record_event(struct octo_world *world, octo_node_id id, const struct octo_event *event,
-                  const struct octo_effects *effects);
+void record_event(struct octo_world *world, const struct octo_host_node *host,
+                  const struct octo_event *event, const struct octo_effects *effects);
 __attribute__((cold)) void record_fault(struct octo_world *world, enum octo_fault fault,
                                         octo_node_id a, octo_node_id b, uint64_t detail);
 void record_answer(struct octo_world *world, const uint8_t *answer, uint32_t size);

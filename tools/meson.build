@@ -1,8 +1,17 @@
 subdir('history')
 
-octo_sim = executable('octo-sim', 'octo-sim.c', dependencies: [sim, transport], c_args: strict, install: true)
+# Where they are optimized as a whole, simulators are compiled for a fixed address, unless b_pie asks otherwise: a run
+# takes a hundredth fewer instructions. Not so what listens to a network.
+fixed = []
+if get_option('b_lto') and not get_option('b_pie') and get_option('b_sanitize') == 'none' and cc.get_id() == 'gcc'
+  fixed = cc.get_supported_link_arguments('-fno-pie', '-no-pie', '-fno-plt')
+endif
 
-octo_min = executable('octo-min', 'octo-min.c', dependencies: [sim, transport], c_args: strict, install: true)
+octo_sim = executable('octo-sim', 'octo-sim.c', dependencies: [sim, transport], c_args: strict, link_args: fixed,
+  install: true)
+
+octo_min = executable('octo-min', 'octo-min.c', dependencies: [sim, transport], c_args: strict, link_args: fixed,
+  install: true)
 
 octo_view = executable('octo-view', 'octo-view.c', dependencies: [view, command],
   c_args: strict + ['-D_GNU_SOURCE'], install: true)
@@ -78,7 +87,7 @@ farm_lib = static_library('octo-farm',
   dependencies: [sim, sqlite, xxhash], c_args: strict + ['-D_GNU_SOURCE'])
 farm = declare_dependency(link_with: farm_lib, dependencies: [sim, sqlite, xxhash,
   cc.find_library('m', required: false)])
-octo_farm = executable('octo-farm', 'octo-farm.c', dependencies: [farm, transport], c_args: strict,
+octo_farm = executable('octo-farm', 'octo-farm.c', dependencies: [farm, transport], c_args: strict, link_args: fixed,
   install: true)
 
 # A node of a real cluster, and what people do to it.

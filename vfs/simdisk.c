@@ -14,8 +14,9 @@ struct octo_simdisk *octo_simdisk_create(struct octo_arena *arena, uint32_t pend
         octo_arena_alloc(arena, pending_max * sizeof(struct simdisk_pending));
     if (disk == NULL || pending == NULL)
         return NULL;
-    memset(disk, 0, sizeof *disk);
+    memset(disk, 0, offsetof(struct octo_simdisk, files));
     disk->pool.arena = arena;
+    disk->pool.base = arena->base;
     disk->pending = pending;
     disk->pending_max = pending_max;
     disk->pending_free = pending_max;
@@ -25,12 +26,6 @@ struct octo_simdisk *octo_simdisk_create(struct octo_arena *arena, uint32_t pend
 const struct octo_simdisk_stats *octo_simdisk_stats(const struct octo_simdisk *disk)
 {
     return &disk->stats;
-}
-
-void octo_simdisk_zeros(struct octo_simdisk *disk, const uint8_t *zeros, uint32_t size)
-{
-    disk->zeros = zeros;
-    disk->zeros_size = size;
 }
 
 /* ---- Questions ------------------------------------------------------------------------------- */
@@ -49,6 +44,7 @@ struct submission {
     const struct octo_disk_op *op;
     const struct octo_disk_host *host;
     struct simdisk_pending *pending;
+    uint8_t kind; /* the operation's */
     uint64_t occurrence;
     octo_time_ns usual_ns; /* its latency, if the host has said that nothing strikes it; else 0 */
 };
@@ -57,7 +53,7 @@ static inline uint64_t ask(const struct submission *at, enum octo_disk_chance_ki
 {
     if (at->usual_ns != 0 && kind != OCTO_CHANCE_NO_SPACE)
         return kind == OCTO_CHANCE_LATENCY ? at->usual_ns : 0;
-    return simdisk_ask(at->host, kind, at->op->file, at->op->kind, at->occurrence);
+    return simdisk_ask(at->host, kind, at->op->file, at->kind, at->occurrence);
 }
 
 void simdisk_struck(struct octo_simdisk *disk, enum octo_disk_chance_kind kind)
@@ -116,8 +112,6 @@ void simdisk_counters_restart(struct octo_simdisk *disk)
 static struct simdisk_pending *pending_take(struct octo_simdisk *disk,
                                             const struct octo_disk_op *op, uint32_t *slot)
 {
-    /* Copied: gcc 12 clears a struct of this size by `rep stos`, which is slow to start. */
-    static const struct simdisk_pending fresh = {.file = SIMDISK_FILE_NONE, .result = OCTO_ERR_OK};
 
     *slot = disk->pending_free;
     if (*slot != disk->pending_max)
@@ -126,7 +120,10 @@ static struct simdisk_pending *pending_take(struct octo_simdisk *disk,
         *slot = disk->pending_used++;
     octo_assert(*slot < disk->pending_max);
     struct simdisk_pending *pending = &disk->pending[*slot];
-    *pending = fresh;
+    /* In two parts: gcc 12 clears a struct of this size by `rep stos`, which is slow to start. */
+    memset(pending, 0, SIMDISK_SLOT_UNIT);
+    memset((uint8_t *)pending + SIMDISK_SLOT_UNIT, 0, sizeof *pending - SIMDISK_SLOT_UNIT);
+    pending->file = SIMDISK_FILE_NONE;
     pending->id = op->id;
     pending->kind = op->kind;
     return pending;
@@ -189,18 +186,18 @@ static enum octo_disk_chance_kind chance_of(uint8_t op)
 
 /* The latency of an operation that nothing strikes; 0 if the host has to be asked one by one. */
 static octo_time_ns ask_usual(octo_disk_usual *usual, void *context, const struct octo_disk_op *op,
-                              uint64_t occurrence)
+                              uint8_t kind, uint64_t occurrence)
 {
     static const uint32_t besides[SIMDISK_COUNTED] = {
         [OCTO_DISK_READ] = 1u << OCTO_CHANCE_SHORT_READ | 1u << OCTO_CHANCE_MISDIRECTED_READ,
         [OCTO_DISK_WRITE] = 1u << OCTO_CHANCE_LOST_WRITE | 1u << OCTO_CHANCE_MISDIRECTED_WRITE,
     };
     const struct octo_disk_question latency = {
-        .kind = OCTO_CHANCE_LATENCY, .file = op->file, .op = op->kind, .occurrence = occurrence};
+        .kind = OCTO_CHANCE_LATENCY, .file = op->file, .op = kind, .occurrence = occurrence};
 
     if (usual == NULL)
         return 0;
-    return usual(context, &latency, 1u << chance_of(op->kind) | besides[op->kind]);
+    return usual(context, &latency, 1u << chance_of(kind) | besides[kind]);
 }
 
 static uint32_t sectors_touched(uint64_t offset, uint32_t size)
@@ -211,23 +208,22 @@ static uint32_t sectors_touched(uint64_t offset, uint32_t size)
 }
 
 /* Takes all the memory that the operation can need, so that nothing fails halfway. */
-static bool room_for(struct octo_simdisk *disk, const struct octo_disk_op *op,
+static bool room_for(struct octo_simdisk *disk, const struct octo_disk_op *op, uint8_t kind,
                      const struct octo_disk_host *host)
 {
     if (disk->pending_free == disk->pending_max && disk->pending_used == disk->pending_max)
         return false;
     uint32_t slots = 1; /* a page of counters */
-    if ((op->kind == OCTO_DISK_WRITE || op->kind == OCTO_DISK_ALLOCATE) &&
+    if ((kind == OCTO_DISK_WRITE || kind == OCTO_DISK_ALLOCATE) &&
         (op->offset > OFFSET_MAX || op->length > OFFSET_MAX - op->offset))
         return false;
-    if (op->kind == OCTO_DISK_WRITE) {
+    if (kind == OCTO_DISK_WRITE) {
         const uint32_t sectors = sectors_touched(op->offset, op->length);
         slots += sectors + simdisk_tree_slots(sectors);
     }
     if (!simdisk_pool_reserve(&disk->pool, slots))
         return false;
-    if (op->kind == OCTO_DISK_CREATE || op->kind == OCTO_DISK_UNLINK ||
-        op->kind == OCTO_DISK_RENAME)
+    if (kind == OCTO_DISK_CREATE || kind == OCTO_DISK_UNLINK || kind == OCTO_DISK_RENAME)
         return simdisk_directory_room(disk, op, host);
     return true;
 }
@@ -245,11 +241,11 @@ static uint32_t write_part(uint32_t length, uint64_t fault)
 }
 
 /* Whether the operation fails for want of space; asked only if it needs any. */
-static bool no_space(const struct submission *at)
+static inline bool no_space(const struct submission *at)
 {
     struct octo_simdisk *disk = at->disk;
     const bool has =
-        at->op->kind == OCTO_DISK_CREATE
+        at->kind == OCTO_DISK_CREATE
             ? simdisk_lookup(disk, simdisk_name_of(at->op->file)) != SIMDISK_FILE_NONE
             : simdisk_cache_has_space(disk, at->pending->file, at->op->offset, at->op->length);
     if (has || ask(at, OCTO_CHANCE_NO_SPACE) == 0)
@@ -322,7 +318,7 @@ static void submit_change(const struct submission *at, uint64_t fault)
     if (fault != 0) {
         simdisk_struck(at->disk, OCTO_CHANCE_WRITE_ERROR);
         pending->result = OCTO_ERR_IO;
-    } else if (at->op->kind != OCTO_DISK_CREATE || !no_space(at)) {
+    } else if (at->kind != OCTO_DISK_CREATE || !no_space(at)) {
         pending->result = simdisk_directory_change(at->disk, at->op, &pending->change);
     }
 }
@@ -333,6 +329,7 @@ static void submit_read(const struct submission *at, uint64_t fault)
     pending->offset = at->op->offset;
     pending->length = at->op->length;
     pending->again = at->op->again;
+    pending->into = at->op->into;
     at->disk->stats.reads++;
     if (fault != 0 || at->op->length == 0)
         return;
@@ -347,7 +344,7 @@ static void submit_kind(const struct submission *at, uint64_t fault)
     struct octo_simdisk *disk = at->disk;
     struct simdisk_pending *pending = at->pending;
     pending->fault = (uint8_t)octo_min_u64(fault, UINT8_MAX);
-    switch ((enum octo_disk_kind)at->op->kind) {
+    switch ((enum octo_disk_kind)at->kind) {
     case OCTO_DISK_NONE:
         break;
     case OCTO_DISK_READ:
@@ -388,35 +385,49 @@ static bool is_on_file(uint8_t kind)
            kind == OCTO_DISK_ALLOCATE;
 }
 
-octo_time_ns octo_simdisk_submit_usual(struct octo_simdisk *disk, const struct octo_disk_op *op,
-                                       const struct octo_disk_host *host, octo_disk_usual *usual,
-                                       uint32_t *slot)
+static inline octo_time_ns submit(struct octo_simdisk *disk, const struct octo_disk_op *op,
+                                  uint8_t kind, const struct octo_disk_host *host,
+                                  octo_disk_usual *usual, uint32_t *slot)
 {
-    octo_assert(op->kind >= OCTO_DISK_READ);
-    octo_assert(op->kind <= OCTO_DISK_LIST);
-    octo_assert(op->kind == OCTO_DISK_DIR_SYNC || op->file.kind != OCTO_FILE_NONE);
-    if (!room_for(disk, op, host))
+    octo_assert(kind >= OCTO_DISK_READ);
+    octo_assert(kind <= OCTO_DISK_LIST);
+    octo_assert(kind == OCTO_DISK_DIR_SYNC || op->file.kind != OCTO_FILE_NONE);
+    if (!room_for(disk, op, kind, host))
         return 0;
     const simdisk_name name = simdisk_name_of(op->file);
-    const uint64_t occurrence = counter_of(disk, name)->counts[op->kind]++;
-    const octo_time_ns usual_ns = ask_usual(usual, host->context, op, occurrence);
+    const uint64_t occurrence = counter_of(disk, name)->counts[kind]++;
+    const octo_time_ns usual_ns = ask_usual(usual, host->context, op, kind, occurrence);
     struct simdisk_pending *pending = pending_take(disk, op, slot);
     const struct submission at = {.disk = disk,
                                   .op = op,
                                   .host = host,
                                   .pending = pending,
+                                  .kind = kind,
                                   .occurrence = occurrence,
                                   .usual_ns = usual_ns};
-    if (is_on_file(op->kind))
+    if (is_on_file(kind))
         pending->file = simdisk_lookup(disk, name);
-    if (is_on_file(op->kind) && pending->file == SIMDISK_FILE_NONE) {
+    if (is_on_file(kind) && pending->file == SIMDISK_FILE_NONE) {
         pending->result = OCTO_ERR_NOT_FOUND;
     } else {
         if (pending->file != SIMDISK_FILE_NONE)
             disk->files[pending->file].users++;
-        submit_kind(&at, ask(&at, chance_of(op->kind)));
+        submit_kind(&at, ask(&at, chance_of(kind)));
     }
     return octo_max_u64(ask(&at, OCTO_CHANCE_LATENCY), 1);
+}
+
+/* Four operations in five are writes and syncs: submit is compiled for each of them apart. */
+OCTO_FLAT octo_time_ns octo_simdisk_submit_usual(struct octo_simdisk *disk,
+                                                 const struct octo_disk_op *op,
+                                                 const struct octo_disk_host *host,
+                                                 octo_disk_usual *usual, uint32_t *slot)
+{
+    if (op->kind == OCTO_DISK_WRITE)
+        return submit(disk, op, OCTO_DISK_WRITE, host, usual, slot);
+    if (op->kind == OCTO_DISK_SYNC)
+        return submit(disk, op, OCTO_DISK_SYNC, host, usual, slot);
+    return submit(disk, op, op->kind, host, usual, slot);
 }
 
 octo_time_ns octo_simdisk_submit(struct octo_simdisk *disk, const struct octo_disk_op *op,
@@ -462,11 +473,6 @@ static void complete_read(struct octo_simdisk *disk, const struct simdisk_pendin
     }
     event->disk.length = (uint32_t)length;
     disk->stats.bytes_read += length;
-    if (!astray && disk->misread_count == 0 && length > 0 && length <= disk->zeros_size &&
-        simdisk_cache_hole(disk, pending->file, offset, length)) {
-        event->disk.data = disk->zeros; /* as of all that was prepared and not written yet */
-        return;
-    }
     const uint32_t got = simdisk_cache_read(disk, pending->file, offset, scratch, (uint32_t)length);
     memset(scratch + got, 0, length - got); /* read from further on, where the file ends */
     if (astray && !pending->again)
@@ -529,6 +535,12 @@ static void complete_sync(struct octo_simdisk *disk, const struct simdisk_pendin
     }
 }
 
+uint8_t *octo_simdisk_into(const struct octo_simdisk *disk, uint32_t slot)
+{
+    octo_assert(slot < disk->pending_used);
+    return disk->pending[slot].into;
+}
+
 void octo_simdisk_complete(struct octo_simdisk *disk, uint32_t slot,
                            const struct octo_disk_host *host, uint8_t *scratch,
                            uint32_t scratch_bytes, struct octo_event *event)
@@ -570,28 +582,44 @@ void octo_simdisk_complete(struct octo_simdisk *disk, uint32_t slot,
 /* ---- The durable image ------------------------------------------------------------------------
  */
 
+/* Of sectors that lie in one leaf, whose entries stand side by side. */
+static inline void durable_run(const struct octo_simdisk *disk, uint32_t index, uint64_t first,
+                               uint32_t count, const uint8_t **bytes)
+{
+    static const struct simdisk_leaf holes;
+    const uint8_t *const slots = simdisk_slot(&disk->pool, 0);
+    const struct simdisk_sector *sector = NULL;
+
+    if (index != SIMDISK_FILE_NONE && first < SIMDISK_SECTOR_NONE)
+        sector = simdisk_tree_find(&disk->pool, &disk->files[index], (uint32_t)first);
+    if (sector == NULL)
+        sector = holes.sectors;
+    for (const uint8_t **end = bytes + count; bytes < end; bytes++, sector++) {
+        const size_t slot = sector->durable;
+        *bytes = slot == SIMDISK_SLOT_NONE ? NULL : slots + slot * SIMDISK_SLOT_UNIT;
+    }
+}
+
+__attribute__((noinline)) static void durable_runs(const struct octo_simdisk *disk, uint32_t index,
+                                                   uint64_t first, uint32_t count,
+                                                   const uint8_t **bytes)
+{
+    for (uint32_t done = 0, run; done < count; done += run) {
+        run = (uint32_t)octo_min_u64(count - done,
+                                     SIMDISK_LEAF_SECTORS - (first + done) % SIMDISK_LEAF_SECTORS);
+        durable_run(disk, index, first + done, run, bytes + done);
+    }
+}
+
 void octo_simdisk_durable_sectors(const struct octo_simdisk *disk, struct octo_file file,
                                   uint64_t first, uint32_t count, const uint8_t **bytes)
 {
-    static const struct simdisk_leaf holes;
     const uint32_t index = simdisk_find_durable(disk, simdisk_name_of(file));
-    const uint8_t *const slots = simdisk_slot(&disk->pool, 0);
 
-    while (count > 0) { /* leaf by leaf, whose entries stand side by side */
-        const uint32_t run =
-            (uint32_t)octo_min_u64(count, SIMDISK_LEAF_SECTORS - first % SIMDISK_LEAF_SECTORS);
-        const struct simdisk_sector *sector = NULL;
-        if (index != SIMDISK_FILE_NONE && first < SIMDISK_SECTOR_NONE)
-            sector = simdisk_tree_find(&disk->pool, &disk->files[index], (uint32_t)first);
-        if (sector == NULL)
-            sector = holes.sectors;
-        for (const uint8_t **end = bytes + run; bytes < end; bytes++, sector++) {
-            const size_t slot = sector->durable;
-            *bytes = slot == SIMDISK_SLOT_NONE ? NULL : slots + slot * SIMDISK_SLOT_UNIT;
-        }
-        first += run;
-        count -= run;
-    }
+    if (first % SIMDISK_LEAF_SECTORS + count <= SIMDISK_LEAF_SECTORS)
+        durable_run(disk, index, first, count, bytes);
+    else
+        durable_runs(disk, index, first, count, bytes);
 }
 
 const uint8_t *octo_simdisk_durable_sector(const struct octo_simdisk *disk, struct octo_file file,

@@ -72,6 +72,7 @@
 /* Sector contents, sector trees and counters all live in slots of one pool. */
 struct simdisk_pool {
     struct octo_arena *arena;
+    uint8_t *base;       /* the arena's */
     uint32_t free_first; /* recycled slots, linked through their first four bytes */
     uint32_t free_count;
     uint32_t fresh_first; /* slots of the newest chunk that were never used */
@@ -96,7 +97,7 @@ void simdisk_pool_give(struct simdisk_pool *pool, uint32_t slot);
 /* simdisk_slot points at the 512 bytes of a slot, aligned to 64, until it is given back. */
 static inline void *simdisk_slot(const struct simdisk_pool *pool, uint32_t slot)
 {
-    return pool->arena->base + (size_t)slot * SIMDISK_SLOT_UNIT;
+    return pool->base + (size_t)slot * SIMDISK_SLOT_UNIT;
 }
 
 /* Whole slots are copied and cleared in lines of 64 bytes: gcc 12 makes `rep movs` of a memcpy
@@ -176,8 +177,8 @@ struct simdisk_file {
     uint64_t durable_size; /* bytes; where the highest durable content ends, or the durable hull */
     uint32_t root;         /* slot: a leaf if height is 0, else a page */
     uint32_t height;
-    uint32_t leaf_number; /* the leaf used last, a shortcut */
-    uint32_t leaf;        /* its slot; SIMDISK_SLOT_NONE if there is none */
+    struct simdisk_sector *leaf; /* the one used last, a shortcut */
+    uint32_t leaf_last;          /* its last sector; 0 if there is none */
     struct simdisk_list dirty;
     struct simdisk_list lost;
     uint64_t sync_stamp; /* of the SYNC submitted last */
@@ -207,8 +208,8 @@ static inline struct simdisk_sector *simdisk_tree_find(const struct simdisk_pool
                                                        const struct simdisk_file *file,
                                                        uint32_t number)
 {
-    if (file->leaf != SIMDISK_SLOT_NONE && file->leaf_number == number / SIMDISK_LEAF_SECTORS)
-        return simdisk_leaf_sector(pool, file->leaf, number);
+    if (file->leaf_last == (number | (SIMDISK_LEAF_SECTORS - 1)))
+        return &file->leaf[number % SIMDISK_LEAF_SECTORS];
     if (file->height != 1 || file->root == SIMDISK_SLOT_NONE ||
         number / SIMDISK_LEAF_SECTORS >= SIMDISK_PAGE_CHILDREN)
         return simdisk_tree_descend(pool, file, number);
@@ -258,6 +259,7 @@ struct simdisk_pending {
     struct simdisk_extent
         extent;            /* ALLOCATE: its range; SYNC: the allocated range that it covers */
     uint64_t offset;       /* READ: bytes; LIST: the least number */
+    uint8_t *into;         /* READ: the operation's */
     uint64_t change;       /* serial of the directory change, 0 if there is none */
     uint32_t length;       /* READ, LIST: bytes asked for; WRITE: bytes to report */
     uint32_t sector_first; /* WRITE: the sectors that it is changing */
@@ -363,11 +365,9 @@ struct octo_simdisk {
     uint32_t file_high;                            /* files at and beyond this were never used */
     simdisk_name names[SIMDISK_FILES_MAX];         /* what the cached directory says; 0: no name */
     simdisk_name durable_names[SIMDISK_FILES_MAX]; /* what a power loss leaves of it */
-    struct simdisk_file files[SIMDISK_FILES_MAX];
     struct simdisk_change changes[SIMDISK_CHANGES_MAX]; /* oldest first */
-    const uint8_t *zeros;                               /* the host's; NULL: none */
-    uint32_t zeros_size;
     struct octo_simdisk_stats stats;
+    struct simdisk_file files[SIMDISK_FILES_MAX]; /* not initialised from file_high on */
 };
 
 /* simdisk.c */
@@ -399,11 +399,6 @@ void simdisk_cache_written(struct octo_simdisk *disk, uint32_t index, uint32_t s
  * `to`. */
 uint32_t simdisk_cache_read(const struct octo_simdisk *disk, uint32_t index, uint64_t offset,
                             uint8_t *to, uint32_t size);
-
-/* simdisk_cache_hole: reads of [offset, offset + size), size > 0, find zeros, of which no sector is
- * kept. */
-bool simdisk_cache_hole(const struct octo_simdisk *disk, uint32_t index, uint64_t offset,
-                        uint64_t size);
 
 /* simdisk_cache_sync_begin returns the stamp of a SYNC that is submitted now;
  * simdisk_cache_sync_end completes it: fault 0 succeeds, 1 loses the pages, 2 and more makes them

@@ -84,12 +84,11 @@ static void durable_reaches(struct simdisk_file *file, uint32_t number)
     file->durable_size = octo_max_u64(file->durable_size, octo_min_u64(end, file->size));
 }
 
-static inline void drop_older(struct octo_simdisk *disk, uint32_t index, uint32_t number,
-                              struct simdisk_sector *sector)
+__attribute__((noinline, cold)) static void overlay_end(struct octo_simdisk *disk, uint32_t index,
+                                                        uint32_t number,
+                                                        struct simdisk_sector *sector)
 {
     struct simdisk_file *file = &disk->files[index];
-    if (sector->older == SIMDISK_SLOT_NONE && (sector->flags & SIMDISK_MIXED) == 0)
-        return;
     if (sector->older != SIMDISK_SLOT_NONE)
         simdisk_pool_give(&disk->pool, sector->older);
     sector->older = SIMDISK_SLOT_NONE;
@@ -97,6 +96,13 @@ static inline void drop_older(struct octo_simdisk *disk, uint32_t index, uint32_
     simdisk_lie_forsaken(disk, index, number, sector, true);
     octo_assert(file->overlaid > 0);
     file->overlaid--;
+}
+
+static inline void drop_older(struct octo_simdisk *disk, uint32_t index, uint32_t number,
+                              struct simdisk_sector *sector)
+{
+    if (sector->older != SIMDISK_SLOT_NONE || (sector->flags & SIMDISK_MIXED) != 0)
+        overlay_end(disk, index, number, sector);
 }
 
 /* A dirty or lost sector becomes clean; which content it keeps is the caller's business. */
@@ -129,6 +135,27 @@ void simdisk_cache_revert(struct octo_simdisk *disk, uint32_t index, uint32_t nu
     sector->cache = lie != NULL ? lie->slot : sector->durable;
 }
 
+#if defined(__x86_64__)
+__attribute__((target("avx2"))) static inline void slot_copy_avx2(void *to, const void *from)
+{
+#pragma GCC unroll 16
+    for (size_t i = 0; i < SIMDISK_SLOT_BYTES / sizeof(__m256i); i++)
+        _mm256_storeu_si256((__m256i_u *)to + i, _mm256_loadu_si256((const __m256i_u *)from + i));
+}
+#endif
+
+/* simdisk_slot_copy, as wide as the processor goes. */
+static void slot_write(void *to, const void *from)
+{
+#if defined(__x86_64__)
+    if (__builtin_cpu_supports("avx2")) {
+        slot_copy_avx2(to, from);
+        return;
+    }
+#endif
+    simdisk_slot_copy(to, from);
+}
+
 /* ---- Writes ---------------------------------------------------------------------------------- */
 
 /* A slot for a new cached content, which begins as the present one unless all of it is overwritten.
@@ -148,8 +175,9 @@ static uint32_t copy_for_write(struct octo_simdisk *disk, uint32_t present, bool
  * be durable when that sync succeeds: it becomes so at once. Otherwise it is kept while the new
  * write is in flight, for a sync that may be submitted meanwhile. Returns whether the sector is
  * clean now. */
-static bool overlay(struct octo_simdisk *disk, uint32_t index, uint32_t number,
-                    struct simdisk_sector *sector, bool whole, const struct octo_disk_host *host)
+__attribute__((noinline)) static bool overlay(struct octo_simdisk *disk, uint32_t index,
+                                              uint32_t number, struct simdisk_sector *sector,
+                                              bool whole, const struct octo_disk_host *host)
 {
     struct simdisk_file *file = &disk->files[index];
     octo_assert(sector->older == SIMDISK_SLOT_NONE);
@@ -212,7 +240,7 @@ __attribute__((noinline)) void simdisk_cache_write(struct octo_simdisk *disk, ui
         sector->inflight++;
         uint8_t *to = simdisk_slot(&disk->pool, sector->cache);
         if (whole)
-            simdisk_slot_copy(to, data);
+            slot_write(to, data);
         else
             memcpy(to + from, data, piece);
         data += piece;
@@ -316,13 +344,6 @@ static inline void leaf_copy(const struct octo_simdisk *disk, const struct simdi
 }
 
 #if defined(__x86_64__)
-__attribute__((target("avx2"))) static inline void slot_copy_avx2(void *to, const void *from)
-{
-#pragma GCC unroll 16
-    for (size_t i = 0; i < SIMDISK_SLOT_BYTES / sizeof(__m256i); i++)
-        _mm256_storeu_si256((__m256i_u *)to + i, _mm256_loadu_si256((const __m256i_u *)from + i));
-}
-
 __attribute__((target("avx2"))) OCTO_FLAT static void leaf_copy_avx2(
     const struct octo_simdisk *disk, const struct simdisk_sector *sector, uint8_t *to,
     uint32_t count)
@@ -370,28 +391,6 @@ uint32_t simdisk_cache_read(const struct octo_simdisk *disk, uint32_t index, uin
     return total;
 }
 
-bool simdisk_cache_hole(const struct octo_simdisk *disk, uint32_t index, uint64_t offset,
-                        uint64_t size)
-{
-    const struct simdisk_file *file = &disk->files[index];
-    const uint32_t end = (uint32_t)((offset + size - 1) / SIMDISK_SLOT_BYTES) + 1;
-    uint32_t number = (uint32_t)(offset / SIMDISK_SLOT_BYTES);
-
-    while (number < end) {
-        const struct simdisk_sector *sector = simdisk_tree_find(&disk->pool, file, number);
-        const uint32_t leaf_end = number - number % SIMDISK_LEAF_SECTORS + SIMDISK_LEAF_SECTORS;
-        if (sector == NULL) { /* nor has any other sector of its leaf */
-            number = leaf_end;
-            continue;
-        }
-        for (; number < end && number < leaf_end; number++, sector++) {
-            if (sector->cache != SIMDISK_SLOT_NONE)
-                return false;
-        }
-    }
-    return true;
-}
-
 /* ---- Syncs ----------------------------------------------------------------------------------- */
 
 /* A sync is submitted while a write is in flight over content that was complete before: that
@@ -437,8 +436,8 @@ static bool covered(const struct simdisk_sector *sector, uint64_t stamp)
     return sector->inflight == 0 && sector->stamp < stamp;
 }
 
-void simdisk_cache_sync_end(struct octo_simdisk *disk, uint32_t index, uint64_t stamp,
-                            uint64_t fault, const struct octo_disk_host *host)
+OCTO_FLAT void simdisk_cache_sync_end(struct octo_simdisk *disk, uint32_t index, uint64_t stamp,
+                                      uint64_t fault, const struct octo_disk_host *host)
 {
     struct simdisk_file *file = &disk->files[index];
     struct simdisk_report report = {0};

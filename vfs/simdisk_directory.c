@@ -153,8 +153,9 @@ static void settle_oldest(struct octo_simdisk *disk, const struct octo_disk_host
     change_ended(disk, change.file);
 }
 
-bool simdisk_directory_room(struct octo_simdisk *disk, const struct octo_disk_op *op,
-                            const struct octo_disk_host *host)
+__attribute__((noinline)) bool simdisk_directory_room(struct octo_simdisk *disk,
+                                                      const struct octo_disk_op *op,
+                                                      const struct octo_disk_host *host)
 {
     if (disk->change_count == SIMDISK_CHANGES_MAX)
         settle_oldest(disk, host);
@@ -233,8 +234,9 @@ static uint64_t rename_file(struct octo_simdisk *disk, simdisk_name target, uint
     return change;
 }
 
-enum octo_err simdisk_directory_change(struct octo_simdisk *disk, const struct octo_disk_op *op,
-                                       uint64_t *change)
+__attribute__((noinline)) enum octo_err simdisk_directory_change(struct octo_simdisk *disk,
+                                                                 const struct octo_disk_op *op,
+                                                                 uint64_t *change)
 {
     const simdisk_name name = simdisk_name_of(op->file);
     *change = 0;

@@ -130,8 +130,9 @@ static void sector_strike(struct octo_simdisk *disk, uint32_t index, uint32_t nu
 
 /* ---- Writes that go astray ------------------------------------------------------------------- */
 
-void simdisk_lie_astray(struct octo_simdisk *disk, uint32_t index, uint32_t sector_first,
-                        uint32_t sector_count, uint32_t astray)
+__attribute__((noinline)) void simdisk_lie_astray(struct octo_simdisk *disk, uint32_t index,
+                                                  uint32_t sector_first, uint32_t sector_count,
+                                                  uint32_t astray)
 {
     octo_assert(astray != 0);
     for (uint32_t number = sector_first; number - sector_first < sector_count; number++) {
@@ -191,16 +192,14 @@ static void former_keep(struct octo_simdisk *disk, uint32_t index, uint32_t numb
     *former = (struct simdisk_former){.sector = number, .slot = slot, .file = index};
 }
 
-void simdisk_lie_durable(struct octo_simdisk *disk, uint32_t index, uint32_t number,
-                         struct simdisk_sector *sector, uint32_t content)
+/* simdisk_lie_durable, of a sector that is in the table. */
+__attribute__((noinline)) static void lie_durable(struct octo_simdisk *disk, uint32_t index,
+                                                  uint32_t number, struct simdisk_sector *sector,
+                                                  uint32_t content)
 {
     const uint32_t before = sector->durable;
     struct simdisk_lie *lie = simdisk_lie_find(disk, index, number, sector);
     sector->durable = content;
-    if (lie == NULL) {
-        former_keep(disk, index, number, before);
-        return;
-    }
     uint32_t *const from = content == sector->older ? &lie->older_astray : &lie->astray;
     const uint32_t astray = *from;
     *from = 0;
@@ -217,6 +216,17 @@ void simdisk_lie_durable(struct octo_simdisk *disk, uint32_t index, uint32_t num
     lie_tidy(disk, lie, sector);
     if (astray != 0 && astray < SIMDISK_SECTOR_NONE - number)
         land(disk, index, number + astray, content);
+}
+
+void simdisk_lie_durable(struct octo_simdisk *disk, uint32_t index, uint32_t number,
+                         struct simdisk_sector *sector, uint32_t content)
+{
+    if ((sector->flags & SIMDISK_LIE) != 0) {
+        lie_durable(disk, index, number, sector, content);
+        return;
+    }
+    former_keep(disk, index, number, sector->durable);
+    sector->durable = content;
 }
 
 /* ---- Crashes --------------------------------------------------------------------------------- */

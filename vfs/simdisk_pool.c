@@ -39,7 +39,7 @@ static uint32_t take_fresh(struct simdisk_pool *pool)
     return slot;
 }
 
-bool simdisk_pool_grow(struct simdisk_pool *pool, uint32_t count)
+__attribute__((noinline)) bool simdisk_pool_grow(struct simdisk_pool *pool, uint32_t count)
 {
     while (pool->free_count + pool->fresh_count < count) {
         uint8_t *chunk =
@@ -134,7 +134,7 @@ struct simdisk_sector *simdisk_tree_get(struct simdisk_pool *pool, struct simdis
 {
     octo_assert(number != SIMDISK_SECTOR_NONE);
     const uint32_t leaf_number = number / SIMDISK_LEAF_SECTORS;
-    if (file->leaf == SIMDISK_SLOT_NONE || file->leaf_number != leaf_number) {
+    if (file->leaf_last != (number | (SIMDISK_LEAF_SECTORS - 1))) {
         tree_grow(pool, file, leaf_number);
         uint32_t *slot = &file->root;
         for (uint32_t level = file->height; level > 0; level--) {
@@ -145,10 +145,10 @@ struct simdisk_sector *simdisk_tree_get(struct simdisk_pool *pool, struct simdis
         }
         if (*slot == SIMDISK_SLOT_NONE)
             *slot = take_cleared(pool);
-        file->leaf = *slot;
-        file->leaf_number = leaf_number;
+        file->leaf = simdisk_leaf_sector(pool, *slot, 0);
+        file->leaf_last = number | (SIMDISK_LEAF_SECTORS - 1);
     }
-    return simdisk_leaf_sector(pool, file->leaf, number);
+    return &file->leaf[number % SIMDISK_LEAF_SECTORS];
 }
 
 uint32_t simdisk_tree_slots(uint32_t sectors)
@@ -191,5 +191,5 @@ void simdisk_tree_free(struct simdisk_pool *pool, struct simdisk_file *file)
         free_below(pool, file->root, file->height);
     file->root = SIMDISK_SLOT_NONE;
     file->height = 0;
-    file->leaf = SIMDISK_SLOT_NONE;
+    file->leaf_last = 0;
 }

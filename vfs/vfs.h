@@ -165,9 +165,9 @@ void octo_simdisk_complete(struct octo_simdisk *disk, uint32_t slot,
                            const struct octo_disk_host *host, uint8_t *scratch,
                            uint32_t scratch_bytes, struct octo_event *event);
 
-/* octo_simdisk_zeros lends the disk `size` bytes, all 0, for good: a READ that finds as many in
- * holes alone then has them for its bytes, and leaves scratch as it is. */
-void octo_simdisk_zeros(struct octo_simdisk *disk, const uint8_t *zeros, uint32_t size);
+/* octo_simdisk_into is `into` of the READ in slot: the scratch that spares its node a copy. NULL if
+ * it has none, and of other operations. */
+uint8_t *octo_simdisk_into(const struct octo_simdisk *disk, uint32_t slot);
 
 /* octo_simdisk_kill ends the process, not the machine: operations in flight are dropped (a write
  * may or may not have reached the page cache: it has), the page cache stays. */

@@ -77,7 +77,7 @@ static void *attempts_start(struct octo_world *world, size_t bytes)
     void *const block = aligned_alloc(4096, bytes);
     cr_assert_not_null(block);
     octo_arena_init(&world->arena, block, bytes);
-    world->attempts = attempts_create(&world->arena);
+    world->attempts = attempts_create(&world->arena, 0);
     cr_assert_not_null(world->attempts);
     return block;
 }

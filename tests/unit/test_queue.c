@@ -17,7 +17,7 @@ static struct octo_world *queue_world(uint64_t seed)
     memset(world, 0, sizeof *world);
     world->arena = arena;
     world->options.seed = seed;
-    world->queue = queue_create(&world->arena);
+    world->queue = queue_create(world);
     cr_assert_not_null(world->queue);
     return world;
 }
@@ -35,8 +35,8 @@ Test(queue, gives_items_in_order_of_time_however_they_came)
         struct octo_item item;
         cr_assert(queue_pop(world->queue, &item));
         cr_assert_geq(item.time, last.time);
-        if (item.time == last.time)
-            cr_assert_lt(last.tie, item.tie);
+        if (i > 0 && item.time == last.time)
+            cr_assert_lt(queue_tie(world->queue, &last), queue_tie(world->queue, &item));
         cr_assert_eq(item.time, octo_mix(item.subject) % 1000);
         cr_assert(!seen[item.subject]);
         seen[item.subject] = true;

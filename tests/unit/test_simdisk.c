@@ -62,6 +62,23 @@ Test(simdisk, of_a_usual_operation_nothing_is_asked_but_for_space)
     rig_free(rig);
 }
 
+Test(simdisk, a_read_knows_where_its_bytes_are_wanted)
+{
+    struct rig *rig = rig_with_main();
+    uint8_t wanted[8];
+    struct octo_disk_op op = {
+        .kind = OCTO_DISK_READ, .file = main_file, .length = sizeof wanted, .into = wanted};
+    uint32_t slot;
+
+    cr_assert_neq(octo_simdisk_submit(rig->disk, &op, &rig->host, &slot), 0);
+    cr_assert_eq(octo_simdisk_into(rig->disk, slot), wanted);
+    cr_assert_eq(rig_complete(rig, slot), OCTO_ERR_OK);
+    op.kind = OCTO_DISK_SYNC; /* in the same slot */
+    cr_assert_neq(octo_simdisk_submit(rig->disk, &op, &rig->host, &slot), 0);
+    cr_assert_null(octo_simdisk_into(rig->disk, slot));
+    rig_free(rig);
+}
+
 Test(simdisk, a_sync_covers_the_writes_that_came_back_before_it_was_submitted)
 {
     struct rig *rig = rig_with_main();

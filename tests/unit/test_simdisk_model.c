@@ -18,8 +18,6 @@
 /* Over all seeds: a run that never saw a fault proves nothing about it. */
 static struct octo_simdisk_stats total;
 static uint64_t total_damaged;
-static uint64_t total_holes; /* reads that were answered with the host's zeros */
-static const uint8_t zeros[4 * SECTOR];
 
 /* ---- Chance ---------------------------------------------------------------------------------- */
 
@@ -130,7 +128,6 @@ static void compare_read(const struct flight *flight, const struct octo_event *e
     if (flight->shift < inode->size - offset)
         offset += flight->shift;
     check(event->disk.length == length, "as much as the file has, or half");
-    total_holes += event->disk.data == zeros;
     for (uint64_t b = 0; b < length; b++)
         check(event->disk.data[b] == (offset + b < inode->size ? inode->cache[offset + b] : 0),
               "a read sees the page cache");
@@ -329,7 +326,6 @@ static void total_check(void)
     cr_assert_gt(total.lies_told, SEEDS);
     cr_assert_gt(total.lies_ended, SEEDS / 10);
     cr_assert_gt(total_damaged, SEEDS / 10);
-    cr_assert_gt(total_holes, SEEDS / 10);
 }
 
 static void run(uint64_t seed, uint8_t *block)
@@ -347,7 +343,6 @@ static void run(uint64_t seed, uint8_t *block)
     octo_arena_init(&arena, block, ARENA_BYTES);
     m->disk = octo_simdisk_create(&arena, PENDING);
     check(m->disk != NULL, "room for a disk");
-    octo_simdisk_zeros(m->disk, zeros, sizeof zeros);
     for (uint32_t i = 0; i < STEPS; i++)
         step();
     crash(true);
