@@ -72,7 +72,7 @@ void oracle_image_changed(struct oracle_node *node, struct octo_file file, uint6
                           uint64_t length, const struct octo_images *images)
 {
     struct oracle_image *image = &node->image;
-    uint64_t size; /* a file that goes is reported as a whole */
+    uint64_t size;
 
     if (file.kind == OCTO_FILE_VOTE)
         image->ballot_dirty = true;
@@ -84,6 +84,7 @@ void oracle_image_changed(struct oracle_node *node, struct octo_file file, uint6
     if (file.kind != OCTO_FILE_MAIN && file.kind != OCTO_FILE_RECOVERY)
         return;
     struct oracle_topic *topic = &image->topics[file.kind == OCTO_FILE_MAIN ? 0 : 1];
+    /* A file that goes is reported as a whole. */
     if (offset == 0 && !images->size(images->context, node->id, file, &size))
         segment_gone(topic, file.number);
     else if (length > 0)

@@ -36,8 +36,7 @@ void oracle_time_seen(const struct octo_oracles *oracles, const struct oracle_st
     if (wall == 0)
         return;
     node->wall_high = octo_max_u64(high_now(oracles, node, step->seen->time), wall);
-    if (wall < node->wall_low)
-        node->wall_low = wall;
+    node->wall_low = octo_min_u64(node->wall_low, wall);
     node->wall = wall;
     node->wall_at = step->seen->time;
 }

@@ -68,6 +68,7 @@ static void client_timer(struct octo_world *world, uint32_t number, octo_time_ns
     /* Few time-outs come: one waits for the item of an earlier one, which spares the heap most. */
     if (client->watch > world->now && client->watch < when) {
         client->timer = when;
+        world->items++; /* whose storm a run is, is judged by their number */
         return;
     }
     client->watch = octo_max_u64(client->watch, when);

@@ -24,8 +24,8 @@ struct client {
     bool opening;           /* what it asks for is that, and no operation */
     uint64_t sequence;      /* of the present operation, or the last */
     uint64_t generation;    /* of its timer: an older item is void */
-    octo_time_ns watch;     /* a void item comes then, or the present one; 0: none is known */
-    octo_time_ns timer; /* when that is to go off, if it is not in the queue before `watch`; or 0 */
+    octo_time_ns watch;     /* when the last of its items in the queue comes, void or not */
+    octo_time_ns timer;     /* when its timer goes off, if that has no item until `watch`; else 0 */
     uint64_t random, choice; /* what the machine's sample makes the command of */
     octo_time_ns give_up_at;
     octo_time_ns crash_at; /* OCTO_NEVER: it does not crash in this operation */

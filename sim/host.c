@@ -303,7 +303,6 @@ static void host_observe(struct octo_world *world, const struct octo_host_node *
 static octo_time_ns timer_due(const struct octo_world *world, struct octo_host_node *host,
                               const struct octo_event *event)
 {
-
     if (!world->config.gathers || event->kind == OCTO_EVENT_TIMER)
         return clock_to_virtual(world, host, event->now, world->effects.deadline);
     if (host->turn_ends <= world->now)

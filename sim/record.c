@@ -84,7 +84,8 @@ static uint64_t written_sum(struct written *last, const struct octo_disk_op *op)
 static uint64_t disk_chain(uint64_t hash, uint64_t first, const struct octo_disk_op *op,
                            struct written *last)
 {
-    first |= (uint64_t)op->file.number << 24 | (uint64_t)op->file.kind << 16 | op->kind << 8;
+    first |=
+        (uint64_t)op->file.number << 24 | (uint64_t)op->file.kind << 16 | (uint64_t)op->kind << 8;
     hash = chain(hash, first, op->id);
     switch ((enum octo_disk_kind)op->kind) {
     case OCTO_DISK_WRITE:

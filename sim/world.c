@@ -43,8 +43,9 @@
 
 #define INDEXES_BASE 4096u /* retries and no-ops */
 
+#define KEYS_PER_OPERATION 8u /* whose attempts are counted, as a rule: of messages, mostly */
+
 /* Items of the queue until a run counts as one that does not end. */
-#define KEYS_PER_OPERATION  8u /* as a rule: messages, mostly */
 #define ITEMS_BASE          2000000ull
 #define ITEMS_PER_OPERATION 100ull /* and 40 for each node */
 
