@@ -2,8 +2,8 @@
  *
  * A page holds up to PAGE_FULL words, each the upper 40 bits of a fingerprint and a count. A full
  * page is split by one more bit of the fingerprint, so that the table grows by a page at a time,
- * nothing large is ever cleared or moved. Two keys of one
- * fingerprint share a count; that is rare, harmless, and the same in every run. */
+ * nothing large is ever cleared or moved. Two keys of one fingerprint share a count; that is rare,
+ * harmless, and the same in every run. */
 #include "sim/world.h"
 
 #define PAGE_WORDS      512u

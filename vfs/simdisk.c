@@ -112,7 +112,6 @@ void simdisk_counters_restart(struct octo_simdisk *disk)
 static struct simdisk_pending *pending_take(struct octo_simdisk *disk,
                                             const struct octo_disk_op *op, uint32_t *slot)
 {
-
     *slot = disk->pending_free;
     if (*slot != disk->pending_max)
         disk->pending_free = disk->pending[*slot].next_free;

@@ -78,21 +78,15 @@ static bool batches_write(struct octo_wal *wal, struct octo_step *step)
     return true;
 }
 
-/* The batches that a sync of the topic, submitted now, would cover and that need one. */
-static uint32_t cover_of(const struct wal_flush *flush, uint32_t topic)
-{
-    return flush->unsynced[topic];
-}
-
 OCTO_FLAT static void topics_sync(struct octo_wal *wal, struct octo_step *step)
 {
     struct wal_flush *flush = &wal->flush;
 
     for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
         struct wal_sync *sync = &flush->syncs[topic];
-        if (cover_of(flush, topic) == 0 || sync->op != 0)
+        if (flush->unsynced[topic] == 0 || sync->op != 0)
             continue;
-        sync->cover = cover_of(flush, topic);
+        sync->cover = flush->unsynced[topic];
         const struct octo_disk_op op = {
             .kind = OCTO_DISK_SYNC,
             .file = wal_topic_file(topic, wal_segment_current(wal)->number),
