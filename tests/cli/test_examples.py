@@ -35,14 +35,21 @@ class Folder(unittest.TestCase):
         out, err = program.communicate(typed, timeout=120)
         return program.returncode, out, err
 
+    def ask(self, program, line):
+        """The line that the program answers with."""
+        program.stdin.write(line + "\n")
+        program.stdin.flush()
+        answer = program.stdout.readline()
+        if not answer:
+            self.fail(f"it ended with {program.wait()}: {program.stderr.read()}")
+        return answer.removesuffix("\n")
+
 
 class Log(Folder):
     def test_notes_outlive_a_kill(self):
         program = self.start(LOG)
         for number in range(1, 6):
-            program.stdin.write(f"note {number}\n")
-            program.stdin.flush()
-            self.assertEqual(program.stdout.readline(), f"{number}\n")
+            self.assertEqual(self.ask(program, f"note {number}"), str(number))
         self.assertIn(f"in use by process {program.pid}", self.run_with("", LOG)[2])
         program.kill()
         program.wait()
@@ -81,23 +88,18 @@ class Bank(Folder):
     def test_no_money_is_lost_when_a_node_is_killed(self):
         port = free_port_of(3)
         nodes = [self.start(BANK, n, port) for n in (1, 2, 3)]
-
-        def ask(node, line):
-            node.stdin.write(line + "\n")
-            node.stdin.flush()
-            return node.stdout.readline().strip()
-
-        self.assertEqual(ask(nodes[0], ""), "800")
-        receipts = [ask(nodes[n % 3], f"{n % 8} {(n + 1) % 8} 1") for n in range(60)]
+        self.assertEqual(self.ask(nodes[0], ""), "800")
+        receipts = [self.ask(nodes[n % 3], f"{n % 8} {(n + 1) % 8} 1") for n in range(60)]
         self.assertEqual(receipts, [str(n) for n in range(1, 61)])
         for n in range(10):  # on their way when it dies
             nodes[0].stdin.write(f"{n % 8} 3 5\n")
         nodes[0].stdin.flush()
         nodes[0].kill()
-        self.assertGreaterEqual(int(ask(nodes[1], "4 5 10")), 61)
-        self.assertEqual([ask(node, "") for node in nodes[1:]], ["800", "800"])
+        self.assertGreaterEqual(int(self.ask(nodes[1], "4 5 10")), 61)
+        self.assertEqual([self.ask(node, "") for node in nodes[1:]], ["800", "800"])
+        nodes[0].wait()  # the signal is sent at once; the directory is held until the process is gone
         back = self.start(BANK, 1, port)
-        self.assertEqual(ask(back, ""), "800")
+        self.assertEqual(self.ask(back, ""), "800")
 
 
 class Counter(Folder):
@@ -105,9 +107,7 @@ class Counter(Folder):
         port = free_port_of(3)
         nodes = [self.start(COUNTER, n, port) for n in (1, 2, 3)]
         for node, line, answer in ((0, "1 3 50", "50"), (1, "2 3 20", "30"), (2, "2 3 31", "refused: 30"), (0, "3 3 0", "30")):
-            nodes[node].stdin.write(line + "\n")
-            nodes[node].stdin.flush()
-            self.assertEqual(nodes[node].stdout.readline().strip(), answer)
+            self.assertEqual(self.ask(nodes[node], line), answer)
 
 
 class Node(Folder):
