@@ -42,7 +42,8 @@ struct octo_config {
                                  batch that is longer gets a segment of its own size */
     /* Segments of one topic, spare ones included; 4 .. 65536. Together they should hold all that
      * memory does, two sectors an entry and twice its bytes: else entries that are not committed
-     * can fill the disk, and none after them commits. */
+     * can fill the disk, and none after them commits. Until a new leader's no-op is committed there
+     * may be twice as many, and a few. */
     uint32_t segments_max;
     /* Acknowledge when the records are durable, the marker following later: one sync less, and a
      * torn tail makes the node recover from its peers. Off unless measured: docs/durability.md. */

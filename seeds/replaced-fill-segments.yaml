@@ -1,4 +1,4 @@
-# The run of seeds/open.txt: segments so small, and clients so many, that what leaders replace fills a follower.
+# Runs of seeds/corpus.txt: segments so small, and clients so many, that what leaders replace fills a follower.
 name: replaced-fill-segments
 summary: Leaders come and go over full logs of small segments
 ceilings:

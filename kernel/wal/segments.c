@@ -180,6 +180,16 @@ static bool noop_waits(const struct octo_wal *wal)
     return false;
 }
 
+/* Whether entries wait that are not committed, and lie before the no-op of this term's leader,
+ * which has not come yet: it is beyond the leader's window until they are acknowledged. */
+static bool noop_is_to_come(const struct octo_wal *wal)
+{
+    const octo_index written = wal->flush.submitted_index;
+
+    return written < octo_wal_last(wal) && written >= wal->flush.committed &&
+           octo_log_term(&wal->log, wal->log.last) < wal->votes.term;
+}
+
 /* Where entries end in the segment that is written to. If it is the last one of a full disk, a
  * marker or a boot has begun it, and all but a quarter is for their like. */
 static uint32_t entries_end(const struct wal_segments *segments)
@@ -295,7 +305,9 @@ static void prepare_again(struct wal_prepare *prepare)
 /* Beyond segments_max there is still the one that entries leave alone: without room for a marker no
  * boot would come to its end, and nothing be given up for a snapshot. Entries get one as well while
  * others that they replace hold segments back, and for the no-op of a new leader: nothing is known
- * to be committed before that one is, so nothing could be applied, and given up for a snapshot. */
+ * to be committed before that one is, so nothing could be applied, and given up for a snapshot.
+ * For one that is still to come they get up to segments_max more: that is room for all that memory
+ * holds, beside as much that was replaced. */
 static uint32_t spares_wanted(const struct octo_wal *wal)
 {
     const struct wal_segments *segments = &wal->segments;
@@ -303,6 +315,8 @@ static uint32_t spares_wanted(const struct octo_wal *wal)
     uint32_t least = 1;
 
     if (segments->live + 2 >= limit && (wal->flush.replaced != 0 || noop_waits(wal)))
+        least = 2;
+    if (segments->live + 2 >= limit && segments->live + 2 <= 2 * limit && noop_is_to_come(wal))
         least = 2;
     if (segments->live + least >= limit)
         return segments->count < wal_files_max(&wal->config) ? least : 0;

@@ -4,12 +4,13 @@
 #include "kernel/wal/wal_state.h"
 #include "tests/unit/wal_life.h"
 
-static void append(struct world *world, enum octo_entry_kind kind, uint32_t size)
+static void append_of_term(struct world *world, octo_term term, enum octo_entry_kind kind,
+                           uint32_t size)
 {
     struct octo_step step = world_step_begin(world);
     const struct octo_entry entry = {
         .index = octo_wal_last(world->wal) + 1,
-        .term = octo_wal_term(world->wal),
+        .term = term,
         .kind = kind,
         .client = kind == OCTO_ENTRY_NOOP ? 0 : 1,
         .sequence = kind == OCTO_ENTRY_NOOP ? 0 : ++world->commands,
@@ -22,6 +23,11 @@ static void append(struct world *world, enum octo_entry_kind kind, uint32_t size
     model_appended(&world->model, &entry, previous, world->commands);
     world_step_end(world, &step);
     world_settle(world);
+}
+
+static void append(struct world *world, enum octo_entry_kind kind, uint32_t size)
+{
+    append_of_term(world, octo_wal_term(world->wal), kind, size);
 }
 
 static bool all_durable(const struct world *world)
@@ -69,6 +75,61 @@ Test(wal_room, for_the_noop_of_a_leader)
     append(world, OCTO_ENTRY_NOOP, 0);
     cr_assert(all_durable(world));
     cr_assert(world->model.complaint == NULL, "%s", world->model.complaint);
+    free(world);
+}
+
+/* A follower is sent a few entries at a time, and the next ones when it has acknowledged those. */
+static void take_from_a_new_leader(struct world *world, uint32_t count)
+{
+    struct octo_step step = world_step_begin(world);
+    const octo_term before = octo_wal_term(world->wal);
+
+    world_vote(world, before + 1, 0);
+    world_step_end(world, &step);
+    world_settle(world);
+    for (uint32_t i = 0; i < count && all_durable(world); i++)
+        append_of_term(world, before, OCTO_ENTRY_COMMAND, 1000);
+}
+
+/* So do the entries of earlier terms before a no-op that has not come yet. */
+Test(wal_room, for_the_way_to_a_noop)
+{
+    struct world *world = world_make();
+
+    fill(world);
+    take_from_a_new_leader(world, 4);
+    cr_assert(all_durable(world));
+    cr_assert_gt(world->wal->segments.live, world->config.segments_max);
+    cr_assert(world->model.complaint == NULL, "%s", world->model.complaint);
+    free(world);
+}
+
+/* That has an end, and boots find room behind it. */
+Test(wal_room, for_boots_after_the_way_to_a_noop)
+{
+    struct world *world = world_make();
+
+    fill(world);
+    take_from_a_new_leader(world, 100);
+    cr_assert(!all_durable(world));
+    cr_assert_leq(world->wal->segments.count, 2 * world->config.segments_max + 1);
+    for (uint32_t boots = 0; boots < 40; boots++) {
+        world_power_loss(world, LOSE_ALL);
+        boot(world);
+        cr_assert(world->model.complaint == NULL, "%u: %s", boots, world->model.complaint);
+    }
+    free(world);
+}
+
+/* What is committed gets no more: a snapshot makes room for it. */
+Test(wal_room, not_for_what_is_committed)
+{
+    struct world *world = world_make();
+
+    fill(world);
+    octo_wal_committed(world->wal, octo_wal_last(world->wal));
+    take_from_a_new_leader(world, 0);
+    cr_assert(!all_durable(world));
     free(world);
 }
 
