@@ -439,6 +439,17 @@ static void answer_overheard(struct octo_world *world, const struct client_packe
         world->over = true;
 }
 
+/* No other node would say anything else. So it counts of an earlier attempt, too: a client whose
+ * time-out is shorter than the way there and back hears no others. */
+static bool refuses_for_good(const struct client_packet *packet)
+{
+    const enum octo_err status = packet->status;
+
+    return !packet->abandoned && (status == OCTO_ERR_STALE || status == OCTO_ERR_SESSIONS_FULL ||
+                                  status == OCTO_ERR_SESSION_GONE || status == OCTO_ERR_RANGE ||
+                                  status == OCTO_ERR_MALFORMED);
+}
+
 void client_hears(struct octo_world *world, uint32_t number, const struct client_packet *packet)
 {
     struct client *client = &world->clients->clients[number];
@@ -460,8 +471,9 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
         hears_result(world, number, packet);
         return;
     }
-    if (client->state != CLIENT_WAITING || packet->node != client->target)
-        return;              /* a late refusal of an earlier attempt */
+    const bool late = client->state != CLIENT_WAITING || packet->node != client->target;
+    if (late && (packet->opens != client->opening || !refuses_for_good(packet)))
+        return;
     if (packet->abandoned) { /* nobody answers there: elsewhere, at once */
         client->hint = 0;
         attempt_again(world, number);

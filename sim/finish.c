@@ -8,6 +8,7 @@
  */
 #include <stdio.h>
 
+#include "kernel/probe.h"
 #include "sim/guard.h"
 #include "sim/rpc.h"
 #include "sim/shipping.h"
@@ -285,13 +286,6 @@ static bool marks_hit(struct octo_world *world)
 /* ---- Liveness ----------------------------------------------------------------------------------
  */
 
-/* An impaired node that stays out and has said why: its directory is gone or another's, or its vote
- * unreadable. It is waited for in vain; a majority does not need it. */
-static bool excused(const struct octo_world *world, octo_node_id id)
-{
-    return world->hosts[id].halted && ledger_impaired(world, id);
-}
-
 /* Writes what keeps the cluster from being at rest, and returns false; or returns true. */
 static bool at_rest(const struct octo_world *world, char *why, size_t size)
 {
@@ -313,7 +307,7 @@ static bool at_rest(const struct octo_world *world, char *why, size_t size)
     world->hosts[leader].release->look(world->hosts[leader].node, &first);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const struct octo_host_node *host = &world->hosts[id];
-        if (excused(world, id) || churn_outside(world, id))
+        if (host_excused(world, id) || churn_outside(world, id))
             continue;
         if (!host->up || !host->ready_seen) {
             (void)snprintf(why, size, "n%u is %s", id,
@@ -450,17 +444,48 @@ static octo_time_ns caught_up_at(struct octo_world *world)
     return up->at;
 }
 
+static uint64_t sectors_given_up(const struct octo_world *world)
+{
+    uint64_t marks[OCTO_MARK_COUNT];
+
+    world_marks(world, marks);
+    return marks[OCTO_MARK_SECTOR_UNREADABLE];
+}
+
+void finish_calm_begins(struct octo_world *world)
+{
+    struct octo_catching_up *up = &world->catching_up;
+
+    *up = (struct octo_catching_up){.unreadable = sectors_given_up(world)};
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        up->disks_until = octo_max_u64(up->disks_until, world->hosts[id].disk_until);
+}
+
+/* What boots have spent on sectors that cannot be read, since it is calm: they try each again and
+ * again, then the disk elsewhere; and a long run leaves hundreds. */
+static octo_time_ns unreadable_ns(const struct octo_world *world)
+{
+    const struct octo_drawing *drawing = &world->drawing;
+    const octo_time_ns try_ns =
+        world->config.disk_retry_ns + drawing->disk_latency_ns + drawing->disk_jitter_ns;
+
+    return (sectors_given_up(world) - world->catching_up.unreadable) *
+           (OCTO_READ_FAILURES_MAX + 1) * try_ns;
+}
+
 /* Whether the cluster has come to rest, now that nothing ails it. What takes too long ends the run.
  */
 static bool comes_to_rest(struct octo_world *world, octo_time_ns calm_since)
 {
     const octo_time_ns progress = octo_max_u64(clients_progress(world), caught_up_at(world));
-    const octo_time_ns since = octo_max_u64(octo_max_u64(calm_since, host_late(world)), progress);
+    const octo_time_ns late = octo_max_u64(host_late(world), world->catching_up.disks_until);
+    const octo_time_ns since = octo_max_u64(octo_max_u64(calm_since, late), progress);
+    const octo_time_ns due = since + world->drawing.heal_ns;
     char why[OCTO_WHY_BYTES / 2];
 
     if (at_rest(world, why, sizeof why))
         return true;
-    if (world->now > since + world->drawing.heal_ns) {
+    if (world->now > due && world->now > due + unreadable_ns(world)) {
         world->over = true;
         restless(world, why, since);
     }
@@ -474,7 +499,7 @@ static bool rest_judged(struct octo_world *world, uint32_t *excuses)
 
     *excuses = 0;
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (excused(world, id))
+        if (host_excused(world, id))
             (*excuses)++;
         else if (!churn_outside(world, id))
             nodes[id - 1] = world->hosts[id].node;

@@ -443,6 +443,11 @@ void host_stop(struct octo_world *world, octo_node_id id, bool power_loss)
     host_crash(world, id, power_loss, power_loss ? OCTO_FAULT_POWER_LOSS : OCTO_FAULT_KILL);
 }
 
+bool host_excused(const struct octo_world *world, octo_node_id id)
+{
+    return world->hosts[id].halted && ledger_impaired(world, id);
+}
+
 bool host_is_paused(const struct octo_world *world, octo_node_id id)
 {
     const struct octo_host_node *const host = &world->hosts[id];

@@ -72,7 +72,7 @@ void leadership_item(struct octo_world *world, uint32_t number, uint64_t what)
 
     if (world->quiet)
         return;
-    if (node != 0 && world->hosts[node].up && !host_is_paused(world, node)) {
+    if (!world->lull.on && node != 0 && world->hosts[node].up && !host_is_paused(world, node)) {
         world->lead_asks++;
         host_step(world, node, &event);
     }

@@ -52,7 +52,7 @@ void lull_begin(struct octo_world *world)
     world->lull.on = true;
     world_calm_follow(world);
     world->lull.began = world->now;
-    world->catching_up = (struct octo_catching_up){0};
+    finish_calm_begins(world);
     world->lull.operations =
         world->clients->begun; /* fewer, if it is for the time that has passed */
     schedule_heal(world, UINT32_MAX);

@@ -403,7 +403,7 @@ void schedule_end(struct octo_world *world)
     world->quiet = true;
     world_calm_follow(world);
     world->quiet_since = world->now;
-    world->catching_up = (struct octo_catching_up){0};
+    finish_calm_begins(world);
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         host_clock_away(world, id, 0);
     schedule_heal(world, UINT32_MAX);

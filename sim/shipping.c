@@ -2,7 +2,8 @@
  * with files that outlive a process and, up to what was synced, a lost power.
  *
  * A *cargo* is one shipment of the run, with bytes that its number gives. It is offered until it
- * has arrived, whatever happens to either node; some are cancelled under way.
+ * has arrived, whatever happens to either node, unless one stays out for good; some are cancelled
+ * under way.
  */
 #include "kernel/ship/ship.h"
 #include "sim/network.h"
@@ -261,6 +262,13 @@ static void drain(struct octo_world *world, octo_node_id id)
 
 /* ---- Items of the queue ---------------------------------------------------------------------- */
 
+/* Nothing goes between two nodes in the quiet tail if one of them stays out. It is up for a moment
+ * at each start: long enough to keep a shipment from its end, and others from its place. */
+static bool in_vain(const struct octo_world *world, octo_node_id from, octo_node_id to)
+{
+    return world->quiet && (host_excused(world, from) || host_excused(world, to));
+}
+
 static void offer(struct octo_world *world, uint32_t number)
 {
     struct cargo *const cargo = &world->shipping->cargoes[number];
@@ -271,7 +279,8 @@ static void offer(struct octo_world *world, uint32_t number)
     cargo->begun = true;
     if (dock->ship == NULL || cargo->over || cargo->sent != 0)
         return; /* when it starts */
-    if (octo_ship_offer(dock->ship, world->now, &what, &cargo->sent) == OCTO_ERR_OK) {
+    if (!in_vain(world, cargo->from, cargo->to) &&
+        octo_ship_offer(dock->ship, world->now, &what, &cargo->sent) == OCTO_ERR_OK) {
         dock->cargoes[octo_ship_place(cargo->sent)] = number;
         drain(world, cargo->from);
     } else {
@@ -282,6 +291,8 @@ static void offer(struct octo_world *world, uint32_t number)
 void shipping_received(struct octo_world *world, octo_node_id id, octo_node_id from,
                        const uint8_t *bytes, uint32_t size)
 {
+    if (in_vain(world, from, id))
+        return;
     octo_ship_received(world->shipping->docks[id].ship, world->now, from, bytes, size);
     drain(world, id);
 }
@@ -426,7 +437,8 @@ bool shipping_rests(const struct octo_world *world, char *why, size_t size)
 
     for (uint32_t i = 0; shipping != NULL && i < shipping->count; i++) {
         const struct cargo *const cargo = &shipping->cargoes[i];
-        if (cargo->over || !world->hosts[cargo->from].up || !world->hosts[cargo->to].up)
+        if (cargo->over || in_vain(world, cargo->from, cargo->to) ||
+            !world->hosts[cargo->from].up || !world->hosts[cargo->to].up)
             continue;
         (void)snprintf(why, size, "shipment %u from n%u to n%u has not ended", i, cargo->from,
                        cargo->to);

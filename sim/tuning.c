@@ -283,6 +283,8 @@ static void log_fit(struct octo_config *config)
     config->log_entries_max =
         (uint32_t)octo_min_u64(config->log_entries_max, sectors / SECTORS_PER_ENTRY);
     config->log_bytes_max = entry_bytes * config->log_entries_max;
+    config->log_keep_entries =
+        (uint32_t)octo_min_u64(config->log_keep_entries, config->log_entries_max - 1);
 }
 
 /* A heartbeat is a fifth of the time-out, unless it is given: as in the usual configuration. */

@@ -47,7 +47,8 @@
 
 /* Items of the queue until a run counts as one that does not end. */
 #define ITEMS_BASE          2000000ull
-#define ITEMS_PER_OPERATION 100ull /* and 40 for each node */
+#define ITEMS_PER_OPERATION 100ull  /* and 40 for each node */
+#define ITEMS_PER_SECOND    5000ull /* while faults last, for each node */
 
 struct octo_sim_options octo_sim_options_default(void)
 {
@@ -318,6 +319,21 @@ static void world_dispatch(struct octo_world *world, const struct octo_item *ite
     octo_assert(false); /* an item of an unknown kind */
 }
 
+/* Faults may go on for hours, and clocks tick meanwhile: the time until the quiet tail has begun,
+ * and disks have done what they were asked before, has items of its own. False: they are used up as
+ * well. */
+__attribute__((noinline)) static bool items_add(struct octo_world *world)
+{
+    const octo_time_ns healed = octo_max_u64(world->quiet_since, world->catching_up.disks_until);
+    const uint64_t seconds =
+        (world->quiet ? octo_min_u64(world->now, healed) : world->now) / OCTO_SECOND;
+
+    world->items_max +=
+        (seconds - world->items_seconds) * ITEMS_PER_SECOND * world->options.node_count;
+    world->items_seconds = seconds;
+    return world->items <= world->items_max;
+}
+
 static void world_advance(struct octo_world *world)
 {
     struct octo_item item;
@@ -325,7 +341,7 @@ static void world_advance(struct octo_world *world)
         finish_stuck(world, "nothing is left to happen, and the run is not over");
         return;
     }
-    if (++world->items > world->items_max) {
+    if (++world->items > world->items_max && !items_add(world)) {
         finish_endless(world);
         return;
     }

@@ -194,8 +194,12 @@ struct octo_lull {
     octo_time_ns began;
 };
 
-/* How far nodes have come that were behind when clients had nothing left to ask (finish.c). */
+/* What the cluster had before it when the lull or the quiet tail began; and how far nodes have come
+ * that were behind when clients had nothing left to ask (finish.c). */
 struct octo_catching_up {
+    octo_time_ns disks_until; /* by then all that disks had been asked for has returned */
+    uint64_t unreadable;      /* sectors that boots had given up */
+
     octo_index to;    /* what was committed then; 0: clients still ask */
     uint64_t reached; /* by all nodes together */
     octo_time_ns at;  /* when the last of it was */
@@ -263,6 +267,7 @@ struct octo_world {
     uint64_t deliveries;
     uint64_t excuses[OCTO_EXCUSE_COUNT];
     uint64_t items, items_max; /* taken from the queue so far; a run that needs more does not end */
+    uint64_t items_seconds;    /* of virtual time, that items_max was raised for */
     uint64_t share_ns[OCTO_SHARE_COUNT];
     uint64_t share_since_ns; /* wall clock: when share_current began; only with options.timing */
     enum octo_sim_share share_current;
@@ -368,6 +373,9 @@ void host_stop(struct octo_world *world, octo_node_id id, bool power_loss);
 void host_pause(struct octo_world *world, octo_node_id id, octo_time_ns until);
 void host_resume(struct octo_world *world, octo_node_id id);
 bool host_is_paused(const struct octo_world *world, octo_node_id id); /* now */
+/* An impaired node that stays out and has said why: its directory is gone or another's, or its vote
+ * unreadable. It is waited for in vain; a majority does not need it. */
+bool host_excused(const struct octo_world *world, octo_node_id id);
 octo_time_ns host_late(const struct octo_world *world); /* when the last pause's work comes */
 void host_timer(struct octo_world *world, const struct octo_item *item); /* OCTO_ITEM_TIMER */
 void host_disk(struct octo_world *world, const struct octo_item *item);  /* OCTO_ITEM_DISK */
@@ -583,6 +591,7 @@ bool leadership_follower_reads(const struct octo_world *world, uint32_t client);
 
 /* finish.c: OCTO_ITEM_FINISH, looked at every few virtual ms of the quiet tail. */
 void finish_look(struct octo_world *world);
+void finish_calm_begins(struct octo_world *world); /* a lull, or the quiet tail */
 
 /* finish_stuck ends a run that does not end by itself, and says why. finish_endless ends one that
  * takes too long: stuck, unless operations end and it is their clients who ask that often. */

@@ -195,6 +195,8 @@ test('octo-min-table', python, args: [files('cli/test_octo_min_table.py'), octo_
   env: test_env)
 test('scenarios', python, args: [files('cli/test_scenarios.py'), octo_sim], suite: 'cli', timeout: 900,
   env: test_env)
+test('scenario-extremes', python, args: [files('cli/test_scenario_extremes.py'), octo_sim], suite: 'cli',
+  timeout: 900, env: test_env)
 test('octo-sweep', python, args: [files('cli/test_octo_sweep.py'), octo_sweep], suite: 'cli',
   timeout: 600, env: test_env)
 farm_trapped = executable('octo-farm-trapped', 'cli/farm_machine.c', dependencies: farm, kwargs: plain,
