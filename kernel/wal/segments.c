@@ -335,6 +335,9 @@ static void prepare_choose(struct octo_wal *wal, struct octo_step *step)
 {
     struct wal_segments *segments = &wal->segments;
 
+    if (spares(segments) >= WAL_SPARES && segments->need_bytes == 0 &&
+        segments->old_count <= OLD_KEPT)
+        return; /* as after nearly every step */
     if (spares(segments) > 0 && segments->items[segments->live].bytes < segments->need_bytes) {
         prepare_begin(segments, WAL_PREPARE_EXTEND, segments->items[segments->live].number,
                       spare_bytes(wal));
