@@ -8,7 +8,6 @@
  */
 #include <stdio.h>
 
-#include "kernel/probe.h"
 #include "sim/guard.h"
 #include "sim/rpc.h"
 #include "sim/shipping.h"
@@ -16,6 +15,7 @@
 #define LOOK_NS           (20 * OCTO_MS)
 #define EXPECTED_AT_LEAST 40u  /* strikes: that none comes then has a chance of one in 10^17 */
 #define WINDOWS_MAX       120u /* every kind is forced within some 20, if it is possible at all */
+#define SECTOR_TRIES      33u  /* until a boot gives one up: 32 there, one elsewhere */
 
 /* ---- Non-vacuous -------------------------------------------------------------------------------
  */
@@ -461,16 +461,15 @@ void finish_calm_begins(struct octo_world *world)
         up->disks_until = octo_max_u64(up->disks_until, world->hosts[id].disk_until);
 }
 
-/* What boots have spent on sectors that cannot be read, since it is calm: they try each again and
- * again, then the disk elsewhere; and a long run leaves hundreds. */
+/* What boots have spent on sectors that cannot be read, since it is calm: a long run leaves
+ * hundreds. */
 static octo_time_ns unreadable_ns(const struct octo_world *world)
 {
     const struct octo_drawing *drawing = &world->drawing;
     const octo_time_ns try_ns =
         world->config.disk_retry_ns + drawing->disk_latency_ns + drawing->disk_jitter_ns;
 
-    return (sectors_given_up(world) - world->catching_up.unreadable) *
-           (OCTO_READ_FAILURES_MAX + 1) * try_ns;
+    return (sectors_given_up(world) - world->catching_up.unreadable) * SECTOR_TRIES * try_ns;
 }
 
 /* Whether the cluster has come to rest, now that nothing ails it. What takes too long ends the run.
