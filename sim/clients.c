@@ -439,6 +439,17 @@ static void answer_overheard(struct octo_world *world, const struct client_packe
         world->over = true;
 }
 
+/* Sessions whose opening nobody heard of may hold all places of a small table. Rather than have the
+ * run end with nothing done, its last operation waits until they have expired. */
+static bool waits_for_place(const struct octo_world *world, const struct client *client)
+{
+    const octo_time_ns began = client->give_up_at - world->drawing.give_up_ns;
+
+    return world->clients->acked == 0 && client->operation + 1 == world->options.operations &&
+           !world->stage.begun &&
+           world->now < began + world->config.session_idle_ns + 2 * world->drawing.timeout_ns;
+}
+
 /* No other node would say anything else. So it counts of an earlier attempt, too: a client whose
  * time-out is shorter than the way there and back hears no others. */
 static bool refuses_for_good(const struct client_packet *packet)
@@ -493,7 +504,7 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
          * effect, or the session would be known. */
         if (client->opening)
             opening_end(world, number);
-        else if (!room_rises(world)) /* if it does, the time-out asks again */
+        else if (!room_rises(world) && !waits_for_place(world, client)) /* else it asks again */
             hears_refusal(world, number,
                           only ||
                               (world->drawing.open_ppm == 0 && world->drawing.room_from_ns == 0));
