@@ -58,6 +58,7 @@ sim_sources = files(
   'text.c',
   'tuning.c',
   'upgrade.c',
+  'vacuous.c',
   'world.c',
 )
 # The minimizer: a machine's own program has it, too.

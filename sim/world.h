@@ -12,7 +12,7 @@
  * windows), shapes.c (what a partition cuts), tuning.c (what a scenario sets), ledger.c (which
  * damage is within the budget), damage.c (what befalls whole disks), clients.c and packets.c
  * (sessions, retries, history, what travels), stage.c (what breaks for good), lull.c (a pause half
- * way), steps.c (what happens at named times), finish.c (quiet tail, liveness, non-vacuous),
+ * way), steps.c (what happens at named times), finish.c (quiet tail, liveness), vacuous.c,
  * guard.c (a user's machine, watched), own.c and models.c (by what its own tests say), asking.c
  * (and asked as they do), record.c (trace hash), sum.c (its checksum), text.c (trace text, dump),
  * result.c, names.c, panic.c (a broken assert becomes a verdict).
