@@ -48,6 +48,15 @@ static void fill(struct world *world)
     }
 }
 
+static void boot_again_and_again(struct world *world)
+{
+    for (uint32_t boots = 0; boots < 40; boots++) {
+        world_power_loss(world, LOSE_ALL);
+        boot(world);
+        cr_assert(world->model.complaint == NULL, "%u: %s", boots, world->model.complaint);
+    }
+}
+
 /* Markers have segments that entries leave alone: so does the first batch of a boot, and of as many
  * as there may be until somebody makes room. */
 Test(wal_room, for_boots)
@@ -55,11 +64,7 @@ Test(wal_room, for_boots)
     struct world *world = world_make();
 
     fill(world);
-    for (uint32_t boots = 0; boots < 40; boots++) {
-        world_power_loss(world, LOSE_ALL);
-        boot(world);
-        cr_assert(world->model.complaint == NULL, "%u: %s", boots, world->model.complaint);
-    }
+    boot_again_and_again(world);
     free(world);
 }
 
@@ -91,7 +96,7 @@ static void take_from_a_new_leader(struct world *world, uint32_t count)
         append_of_term(world, before, OCTO_ENTRY_COMMAND, 1000);
 }
 
-/* So do the entries of earlier terms before a no-op that has not come yet. */
+/* Entries of earlier terms are given segments, too, before a no-op that has not come yet. */
 Test(wal_room, for_the_way_to_a_noop)
 {
     struct world *world = world_make();
@@ -113,11 +118,7 @@ Test(wal_room, for_boots_after_the_way_to_a_noop)
     take_from_a_new_leader(world, 100);
     cr_assert(!all_durable(world));
     cr_assert_leq(world->wal->segments.count, 2 * world->config.segments_max + 1);
-    for (uint32_t boots = 0; boots < 40; boots++) {
-        world_power_loss(world, LOSE_ALL);
-        boot(world);
-        cr_assert(world->model.complaint == NULL, "%u: %s", boots, world->model.complaint);
-    }
+    boot_again_and_again(world);
     free(world);
 }
 
