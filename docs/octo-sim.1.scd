@@ -2,7 +2,7 @@ octo-sim(1)
 
 # NAME
 
-octo-sim - runs a replicated cluster through faults in virtual time, from a seed
+octo-sim - simulate a replicated cluster under injected faults, reproducibly from a seed
 
 # SYNOPSIS
 
@@ -16,220 +16,271 @@ octo-sim - runs a replicated cluster through faults in virtual time, from a seed
 
 # DESCRIPTION
 
-*octo-sim* makes a whole cluster of nodes with the key-value machine (another
-program, linked with its own machine, takes the same flags): network, disks,
-clocks and clients are simulated, the nodes' code is the real one. Crashes,
-partitions, lost and torn sectors, failing syncs, delays and everything else
-follow from one number, the seed. Oracles watch that no property of the protocol
-breaks. The run ends when all operations have ended and the cluster has healed.
+*octo-sim* runs a whole cluster in virtual time. The nodes run the production code
+with the built-in key-value state machine; the network, disks, clocks and clients
+are simulated. A program that links the simulator with its own state machine
+accepts the same flags.
 
-The same seed gives the same run and the same trace hash, on every machine and
-with every compiler.
+Every random choice is derived from one number, the _seed_. That includes crashes,
+partitions, message delays, lost or torn sectors and failed fsyncs. Checkers called
+_oracles_ verify the properties of the protocol throughout the run. The run ends
+when all client operations have finished and the cluster has healed.
 
-The report's first line is the verdict: *ok*, *broken* (with the property and the
-event at which it broke) or *undecided* (a check ran out of budget). A broken run
-also prints why, and the command line that repeats it.
+The same seed produces the same run and the same trace hash on every host and with
+every compiler.
+
+The first line of the report is the verdict:
+
+*ok*
+	All properties held.
+
+*broken*
+	A property was violated. The report names the property and the event, explains
+	the violation, and prints the command that reproduces the run.
+
+*undecided*
+	A check exhausted its budget before it reached a result.
 
 # FLAGS
 
-Flags are never abbreviated. A value follows as the next word or after *=*.
+Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 
 *--seed* _N_
-	The run to make: 0 to 18446744073709551615. Default 1.
+	Run this seed: 0 to 18446744073709551615. The default is 1.
 
 *--seeds* _A..B_
-	Every run from seed _A_ to seed _B_, both included, in one process. Only
-	runs that did not go well are reported one by one; sums follow at the end:
-	verdicts, elections, crashes, faults by kind, operations by outcome, liveness
-	excuses, and marks (rare paths and how often each was taken). Stops at the
-	first failure.
+	Run every seed from _A_ to _B_ inclusive in one process, and stop at the first
+	failure. Only runs that are not *ok* are reported individually. A summary at
+	the end gives the totals of:
+
+	- verdicts, elections and crashes
+	- injected faults, by kind
+	- client operations, by outcome
+	- liveness exemptions (_excuses_)
+	- coverage probes (_marks_), which count how often rare code paths ran
 
 *--keep-going*
-	With *--seeds*: do not stop at the first failure.
+	With *--seeds*, continue after a failure.
 
 *--scenario* _NAME|FILE_
-	What the cluster lives through: the name of a built-in scenario, or a file of
-	your own (a word with a _/_ in it, or that ends in _.yaml_). It sets nodes,
-	operations, faults and everything else; flags that are given besides go over
-	it, wherever they stand. Without *--seed* and *--seeds* the scenario's seeds are
-	run, from 1 on: 50, unless it or the environment says otherwise. A run in
-	which what the scenario is about did not happen is broken (_non-vacuous_).
+	Run a built-in scenario or a scenario file. An argument that contains _/_ or
+	ends in _.yaml_ is a file name. A scenario sets the cluster size, the workload,
+	the faults and all other parameters. Other flags override it, regardless of
+	their position on the command line.
+
+	Without *--seed* or *--seeds*, the seeds 1 to 50 are run; the scenario or
+	*OCTO_SCENARIO_SEEDS* can set another count. A run in which the faults or events
+	that the scenario requires did not occur violates the property _non-vacuous_.
 
 *--list-scenarios*
-	Name the built-in scenarios and say what each is, a line each; with *--json* an
-	object a line.
+	List the built-in scenarios with a one-line summary of each. With *--json*,
+	print one object per line.
 
 *--nodes* _N_
-	Voters in the cluster: 1 to 9. Default 5.
+	Set the number of voters: 1 to 9. The default is 5.
 
 *--ops* _N_
-	Client operations: 1 to 100000. Default 1000.
+	Set the number of client operations: 1 to 100000. The default is 1000.
 
 *--faults* _MIX_
-	*swarm*: each seed draws which kinds of fault are on and how often they
-	strike; a fifth of the seeds draw none (the default). *none*: no faults.
-	*all*: every kind is on. *disk*: disks and crashes only: failing and short
-	reads, failing writes and syncs, torn, lost and misdirected writes, rot, full
-	and slow disks, empty and exchanged ones.
+	Select the kinds of fault to inject. _MIX_ is one of:
+
+	- *swarm* (the default): each seed chooses which kinds are enabled and at what
+	  rates. One seed in five enables none.
+	- *none*: no faults are injected.
+	- *all*: every kind is enabled.
+	- *disk*: only crashes and disk faults are enabled. Disk faults are failed and
+	  short reads; failed writes and fsyncs; torn, lost and misdirected writes; bit
+	  rot; and full, slow, wiped and swapped disks.
 
 *--io-errors* _PERCENT_
-	Reads, writes and syncs fail at this rate, and unsynced sectors tear at power
-	losses, whatever else the seed draws: 1 to 50.
+	Make reads, writes and fsyncs fail at this rate, and tear unsynced sectors on
+	power loss, in addition to the faults that the seed chooses: 1 to 50.
 
 *--crash-cycles* _N_
-	Every node crashes and comes back at least so often, however long that takes:
+	Crash and restart every node at least _N_ times, extending the run as needed:
 	1 to 100.
 
 *--machine-memory* _SIZE_
-	The machine has at least so much for its state, on every node: 64KiB to 256MiB.
-	Without this flag it has 64 KiB at least.
+	Give the state machine on every node at least this much memory: 64KiB to
+	256MiB. Without this flag it gets at least 64 KiB.
 
 *--unbounded*
-	Damage knows no budget: any node may lose anything, majorities included. The
-	cluster need not make progress then and need not keep what all copies lost;
-	judged is only that no node lies, crashes or diverges.
+	Disable the fault budget, so that any node, or even a majority, may lose any
+	data. The cluster is then not required to make progress or to keep data of
+	which every copy was lost. The oracles check only that no node gives a wrong
+	answer, crashes or diverges.
 
 *--trace* _FILE_
-	Write one line a transition, in fixed columns, so that two traces can be
-	compared with *diff*(1). _-_ is standard output; the report then goes to
-	standard error.
+	Write a trace with one line per transition. The columns are fixed, so two
+	traces can be compared with *diff*(1). If _FILE_ is _-_, the trace goes to
+	standard output and the report to standard error.
 
 *--html* _FILE_
-	Write the run as a page to look at: one file for any browser, without network
-	(*octo-view*(1)). It opens with the last second before the verdict, and that of a
-	plan with all of it. _-_ is standard output; the report then goes to standard error.
+	Write the run as an interactive diagram in a self-contained HTML file that
+	works offline in any browser (see *octo-view*(1)). The page initially shows the
+	last second before the verdict, or the whole run if a plan was replayed. If
+	_FILE_ is _-_, the page goes to standard output and the report to standard
+	error.
 
 *--record* _PLAN_
-	Write everything that was done to the cluster as a plan: a text with a line for
-	each fault, delay and choice, to read, change, replay and minimize
-	(*octo-min*(1)). _-_ is standard output; the report then goes to standard error.
+	Record the run as a _plan_: a text file with one line for each fault, delay and
+	random choice. You can read, edit, replay and minimize a plan (see
+	*octo-min*(1)). If _PLAN_ is _-_, the plan goes to standard output and the report
+	to standard error.
 
 *--replay* _PLAN_
-	Run what a plan says, instead of a seed: the cluster, the operations and the
-	faults are the plan's; _-_ is standard input. A recording gives the trace hash of
-	its run, but that a run shows too little (_non-vacuous_) is no failure of a plan. Lines that
-	met no decision are reported, and so is a failure other than the plan expects.
+	Run a plan instead of a seed. The plan defines the cluster, the operations and
+	the faults. If _PLAN_ is _-_, it is read from standard input.
+
+	Replaying a recording reproduces the trace hash of the recorded run. A replay
+	never fails the property _non-vacuous_. *octo-sim* reports plan lines that
+	matched no decision of the run, and a result that differs from the failure
+	that the plan expects.
 
 *--until* _EVENT_
-	Stop after this event: 1 to 18446744073709551615. If nothing broke so far,
-	the verdict is *ok* up to that event.
+	Stop after this event: 1 to 18446744073709551615. If no property has been
+	violated by then, the verdict is *ok* up to that event.
 
 *--dump* _NODE_
-	Show this node's view (role, term, vote, log, disk) at *--until*, or at the
-	end of the run.
+	Print the state of this node (role, term, vote, log and disk) at the event given
+	by *--until*, or at the end of the run.
 
 *--check-determinism*
-	Make the run three times and compare after every event: here; in another
-	process, at another address, over memory and stack filled with another
-	pattern; and here again, saved midway, scribbled over and restored. Stops at
-	the first event after which two runs differ and prints both trace lines. Then
-	replay what the first one recorded, which must come to the same hash.
+	Execute the run three times and compare the executions after every event:
+
+	. in this process;
+	. in another process, at another address, with memory and stack prefilled with
+	  another pattern;
+	. in this process again, with the state saved midway, overwritten and restored.
+
+	The check stops at the first event after which two executions differ, and
+	prints both trace lines. Finally it replays the plan recorded by the first
+	execution, which must produce the same trace hash.
 
 *--json*
-	Print one JSON object a run, each on a line. With *--seeds* an object with
-	_"summary": true_ ends the output.
+	Print one JSON object per run, one per line. With *--seeds*, the output ends with
+	an object that contains _"summary": true_.
 
 *-q*, *--quiet*
-	Report only what went wrong.
+	Report failures only.
 
 *-h*, *--help*
-	Show the flags.
+	Print a summary of the flags.
 
 *--version*
-	Show the version.
+	Print the version.
 
 # JSON
 
-Each run is one object with at least these members:
+The object for a run has at least these members:
 
-_seed_, _nodes_, _scenario_, _ops_, _build_
-	What was run; _scenario_ is "default" without *--scenario*. _fault_mix_ and _machine_ complete it.
+_seed_, _nodes_, _scenario_, _ops_, _fault_mix_, _machine_, _build_
+	The parameters of the run, the name of the state machine and the build of the
+	program. Without *--scenario*, _scenario_ is "default".
 
 _verdict_
-	"ok", "broken" or "undecided". _property_, _event_ and _why_ say more; they
-	are null where there is nothing to say. _complete_ is false if *--until*
-	stopped the run.
+	"ok", "broken" or "undecided".
+
+_property_, _event_, _why_
+	Details of the verdict. They are null where they do not apply.
+
+_complete_
+	False if *--until* stopped the run.
 
 _replay_
-	The command line that repeats the run.
+	The command that reproduces the run.
 
 _hash_
-	The trace hash, 16 hexadecimal digits.
+	The trace hash, as 16 hexadecimal digits.
 
 _events_
-	Events that nodes took. _virtual_ns_ and _wall_ns_ are times; _used_bytes_ is
-	the size of the world at the end.
+	The number of events that the nodes processed.
+
+_virtual_ns_, _wall_ns_
+	The duration of the run in virtual time and in real time, in nanoseconds.
+
+_used_bytes_
+	The memory that the simulation used at the end of the run.
 
 _acked_, _failed_, _unknown_
-	Client operations by outcome.
+	The number of client operations that were acknowledged, that failed, and whose
+	outcome is indeterminate.
 
 _elections_, _crashes_, _restarts_
-	Counts.
+	The number of elections, crashes and restarts.
 
 _impaired_
-	Nodes that the budget of faults leaves without protection: they may lose both
-	copies of something, or their disk.
+	The number of nodes that the fault budget allows to lose data. Such a node may
+	lose both copies of a record, or its whole disk.
 
 _lies_told_, _lies_ended_
-	Sectors that held something else than the disk was told, and those of them
-	that were written anew.
+	The number of sectors whose contents silently differed from what was written,
+	and how many of those were later rewritten.
 
 _faults_, _marks_, _excuses_
-	Maps from name to count. A machine with marks of its own has _own_marks_ as well.
+	Objects that map a name to a count, for injected faults, coverage probes and
+	liveness exemptions. If the state machine defines its own coverage probes, they
+	appear in _own_marks_.
 
-With *--check-determinism* also _deterministic_ and, if false, _differs_in_,
-_differs_at_, _differs_first_, _differs_second_.
+*--check-determinism* adds _deterministic_. If that is false, _differs_in_,
+_differs_at_, _differs_first_ and _differs_second_ describe the first difference.
 
 # EXIT STATUS
 
 *0*
-	All properties held, or *--until* stopped the run before one broke.
+	All properties held, or *--until* stopped the run before any was violated.
 
 *1*
-	A property broke.
+	A property was violated.
 
 *2*
-	Bad usage, a bad plan or scenario, or a file that cannot be written.
+	The command line, plan or scenario is invalid, or a file could not be written.
 
 *3*
-	The simulator itself failed, or two runs of one seed differed.
+	The simulator itself failed, or two runs of the same seed differed.
 
 *4*
-	A check ran out of budget: undecided.
+	The verdict is undecided, because a check exhausted its budget.
 
 # ENVIRONMENT
 
 *NO_COLOR*
-	Set to anything: no colour. Colour and progress appear only on a terminal.
+	If this is set to any value, the output is not colored. Color and progress
+	output are used only on a terminal.
 
 *OCTO_SCENARIO_SEEDS*
-	How many seeds to run of a scenario where neither *--seed* nor *--seeds* says,
-	instead of what the scenario says: 1 to 1000000000.
+	The number of seeds to run for a scenario when neither *--seed* nor *--seeds* is
+	given: 1 to 1000000000. It overrides the count in the scenario.
 
 # EXAMPLES
 
-One run, and what node 2 thought after event 9000 of it:
+Run one seed, then inspect node 2 after event 9000 of the same run:
 
 ```
 octo-sim --seed 42 --nodes 5
 octo-sim --seed 42 --nodes 5 --until 9000 --dump 2
 ```
 
-A thousand runs, with all failures listed:
+Run a thousand seeds and list every failure:
 
 ```
 octo-sim --seeds 1..1000 --nodes 3 --keep-going
 ```
 
-A scenario over its own seeds, on three nodes, and one run of it:
+Run a scenario on three nodes over its default seeds, then run it with one seed:
 
 ```
 octo-sim --scenario partition-leader --nodes 3 --keep-going
 octo-sim --scenario partition-leader --seed 7
 ```
 
-Where two seeds part:
+Find where the runs of two seeds diverge:
 
 ```
 diff <(octo-sim --seed 1 --trace - 2>&-) <(octo-sim --seed 2 --trace - 2>&-)
 ```
+
+# SEE ALSO
+
+*octo-farm*(1), *octo-min*(1), *octo-sweep*(1), *octo-view*(1)
