@@ -2,7 +2,7 @@ octo-view(1)
 
 # NAME
 
-octo-view - makes a picture of a simulated run
+octo-view - render the trace of a simulated run as an interactive diagram
 
 # SYNOPSIS
 
@@ -10,50 +10,58 @@ octo-view - makes a picture of a simulated run
 
 # DESCRIPTION
 
-*octo-view* reads the trace of a run (*octo-sim --trace*) and writes a page that
-shows it: a lane a node with its role and term, messages from sending to arrival
-and what became of them, partitions and other faults, clients' operations, commits,
-and where a property broke. The page is one file for any browser and needs no
-network. _-_ is standard input.
+*octo-view* reads a trace written by *octo-sim --trace* and writes a self-contained
+HTML page that works offline in any browser. If _TRACE_ is _-_, the trace is read from
+standard input. The page shows:
 
-*octo-sim*(1) and *octo-min*(1) write the same page with *--html*.
+- one lane per node, with the node's role and term
+- each message from sender to receiver, and whether it arrived
+- partitions and other injected faults
+- client operations and commits
+- the event at which a property was violated
 
-Traces of older versions are read, too, and so are the episodes in tests/golden/.
-A trace may have 8,388,608 lines.
+*octo-sim*(1) and *octo-min*(1) write the same page when given *--html*.
+
+*octo-view* also reads traces from older versions and the golden traces in
+tests/golden/. A trace can have at most 8,388,608 lines.
 
 # FLAGS
 
-Flags are never abbreviated. A value follows as the next word or after *=*.
+Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 
 *-o*, *--output* _FILE_
-	Where the page goes; _-_ is standard output. Without it, it goes to the trace's
-	name with _.html_, which is printed, and for a trace from standard input to
-	standard output.
+	Write the page to _FILE_, or to standard output if _FILE_ is _-_. By default the
+	page is named after the trace, with the extension _.html_, and that name is
+	printed. If the trace comes from standard input, the default is standard output.
 
 *--whole*
-	Open with all of the run in sight, not with its last second.
+	Make the page open with the whole run in view instead of its last second.
 
 *--perfetto* _FILE_
-	Write trace events for Perfetto and chrome://tracing, not the page: a process a
-	node, messages as flows.
+	Write trace events for Perfetto and chrome://tracing instead of the page. Each
+	node is a process, and each message is a flow.
 
 *--shiviz* _FILE_
-	Write a log with vector clocks for ShiViz, not the page; the expression that
-	reads it is its first line.
+	Write a log with vector clocks for ShiViz instead of the page. The first line
+	is the regular expression that parses the log.
 
 *-h*, *--help*
-	Show the flags.
+	Print a summary of the flags.
 
 *--version*
-	Show the version.
+	Print the version.
 
 # EXIT STATUS
 
 *0*
-	Written.
+	The output was written.
 
 *2*
-	Bad usage, no trace, or a file that cannot be read or written.
+	The command line is invalid, the input is not a trace, or a file could not be
+	read or written.
+
+*3*
+	The program itself failed.
 
 # EXAMPLES
 
