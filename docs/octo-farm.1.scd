@@ -2,7 +2,7 @@ octo-farm(1)
 
 # NAME
 
-octo-farm - runs many seeds of many scenarios on every core
+octo-farm - run many seeds of many scenarios in parallel
 
 # SYNOPSIS
 
@@ -14,74 +14,81 @@ octo-farm - runs many seeds of many scenarios on every core
 
 # DESCRIPTION
 
-*octo-farm* makes the runs of octo-sim(1) in worker processes, one a core, and keeps
-one row a run in a database. A worker that dies, hangs or grows too large is replaced,
-and its run has the verdict _crash_, _hang_ or _memory_. Which runs are made, and what
-they come to, does not depend on the number of workers.
+*octo-farm* runs the simulations of *octo-sim*(1) in worker processes and stores one row
+per run in a SQLite database. If a worker dies, hangs or uses too much memory, the farm
+replaces it and gives its run the verdict _crash_, _hang_ or _memory_. The results do not
+depend on the number of workers.
 
-The database (SQLite) remembers the build, the scenarios and the seeds it is of. The
-same command with the same *--db* makes the runs that are still missing, whatever
-stopped the farm before; a database of another build or other flags is refused.
+The database records the build, the scenarios and the seeds. If a farm was stopped for
+any reason, the same command with the same *--db* runs the missing seeds. The farm refuses
+a database that was written by another build or with other flags.
 
-*report* prints the summary of a database: runs of each scenario, faults and marks with
-those that never came, failures grouped by signature, each with its first seed and the
-line that repeats it, and a digest that is equal for equal results. Its flags stand before
-the name of the database. *merge* makes a new database of those of all shards.
+*report* prints the summary of a database. Its flags must precede the name of the
+database. The summary contains:
 
-A farm and *report* write the same in three more forms, see *OUTPUTS*. Whatever the form,
-it says how much of the farm it is of: "13 of 40 runs: stopped, or still running", or
+- the number of runs of each scenario, by verdict;
+- the counts of injected faults and coverage probes (_marks_), and the names of those
+  that never occurred;
+- the failures, grouped by signature, each with its smallest seed and replay command;
+- a digest that is equal for equal results.
+
+*merge* combines the databases of shards into the new database _OUT_.
+
+Both a farm and *report* can write three more formats; see *OUTPUTS*. Every format states
+when the results are incomplete, for example "13 of 40 runs: stopped, or still running" or
 "20 of 40 runs: shard 1/2, complete".
 
 # FLAGS
 
-Flags are never abbreviated. A value follows as the next word or after *=*.
+Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 
 *--scenario* _NAME_
-	Run this scenario, or _all_. May be repeated. Default: all.
+	Run this built-in scenario or scenario file, or _all_ built-in scenarios. May be
+	repeated. Default: all.
 
 *--seeds* _A..B_
-	Of each scenario the seeds A to B, both included. Default: from 1 to the count
-	of the scenario, or that of *OCTO_SCENARIO_SEEDS*.
+	Run the seeds A to B, inclusive, of each scenario. Default: from 1 to the
+	scenario's own seed count, or to *OCTO_SCENARIO_SEEDS*.
 
 *--for* _TIME_
-	Take seeds from 1 on for so long: 90s, 10m, 2h.
+	Run seeds from 1 upwards for this long, for example 90s, 10m or 2h.
 
 *--shard* _I/N_
-	Only every Nth seed, from the Ith on. N farms, each with another I, share the
-	work without knowing of each other.
+	Run only every Nth seed, starting with the Ith. N farms with different values of I
+	share the work without communicating.
 
 *--jobs* _N_
-	Worker processes: 1 to 1024. Default: one a core.
+	The number of worker processes, 1 to 1024. Default: one per core.
 
 *--budget* _SECONDS_
-	A run that takes longer is a hang. Default: 60.
+	A run that takes longer than this is a _hang_. 1 to 86400. Default: 60.
 
 *--memory* _MIB_
-	A run whose world needs more is a failure, whatever else it did. Default: 1024.
+	A run that needs more memory than this has the verdict _memory_, whatever its other
+	results. 64 to 65536. Default: 1024.
 
 *--db* _FILE_
-	Keep the results there. Without it they are forgotten after the summary.
+	Store the results in this database. Without it, they are discarded after the report.
 
 *--mended*
-	The database is of the program as it was before a change: what failed then is run
-	first, and all the rest anew. Its results of before are gone then. Without this flag
-	such a database is refused.
+	Accept a database that an earlier build of the program wrote. The farm discards its
+	results, runs the seeds that failed before, and then runs all the others.
 
 *--ndjson* _FILE_, *--junit* _FILE_, *--html* _FILE_
-	Write the report in that form, too; each to another file. - is standard output,
-	and the summary then goes to standard error. A file that cannot be written is
-	refused before the first run.
+	Also write the report in this format. Each format needs its own file. The name -
+	means standard output; the summary then goes to standard error. A file that cannot
+	be opened is refused before the first run.
 
 *--pictures*
-	With *--html* _FILE_: make the smallest seed of each way to fail again, and write it
-	as a page to look at (*octo-view*(1)) beside the report, which links it. Of twenty at
-	most, and of no run that crashes or hangs.
+	With *--html* _FILE_: rerun the smallest seed of each failure group, and write its
+	diagram (see *octo-view*(1)) next to the report, which links to it. At most 20 groups
+	get a diagram. Runs that crash or hang get none.
 
 *--list-scenarios*
-	Name the built-in scenarios, a line each.
+	List the built-in scenarios, one per line.
 
 *-q*, *--quiet*
-	No progress, and no summary unless something failed.
+	Show no progress, and print the summary only if something failed.
 
 *-h*, *--help*
 	Show a summary of the flags.
@@ -92,31 +99,37 @@ Flags are never abbreviated. A value follows as the next word or after *=*.
 # OUTPUTS
 
 *--ndjson*
-	One JSON object a line. A run has the names of *octo-sim --json* (_seed_, _nodes_,
-	_scenario_, _fault_mix_, _ops_, _machine_, _build_, _verdict_, _property_, _event_,
-	_why_, _replay_, _hash_, _events_, ..., and _faults_, _marks_ and _excuses_, each an
-	object; with marks of the machine's own tests _own_marks_), and _signature_ and _ended_ms_ (since 1970). What a run has not, as the hash
-	of one that crashed, is null. The last line has _summary_: true, the sums, _planned_
-	(null for *--for*), _complete_, _progress_ (a sentence) and _digest_.
+	One JSON object per line. A run has the fields of *octo-sim --json*, among them
+	_seed_, _scenario_, _verdict_, _property_, _why_, _replay_ and _hash_. The fields
+	_faults_, _marks_ and _excuses_ are objects of counts, and so is _own_marks_ if the
+	state machine's tests define coverage probes. The farm adds _signature_ and _ended_ms_
+	(milliseconds since 1970). A missing value, such as the hash of a run that crashed,
+	is null.
+
+	The last line has _summary_: true, the totals, _planned_ (null with *--for*),
+	_complete_, _progress_ (a sentence) and _digest_.
 
 *--junit*
-	XML as CI systems read it: a suite a scenario, a test a run. A broken property is a
-	failure, with the property as its type and the line that repeats it in its text; so is
-	a vacuous run (_non-vacuous_). Crash, hang and memory are errors, an undecided run is
-	skipped. Each suite ends with three tests of the scenario: that all runs were made (an
-	error if the farm was stopped, skipped in a shard), and that it stays below each of
-	its two ceilings. Of a scenario with more than 1000 runs, those that went well are one
-	test for each thousand seeds.
+	JUnit XML, with one suite per scenario and one test per run. A violated property is a
+	failure whose type is the property and whose text contains the replay command. A
+	vacuous run is a failure of type _non-vacuous_. The verdicts _crash_, _hang_ and
+	_memory_ are errors, and an undecided run is skipped.
+
+	Each suite ends with tests of the whole scenario: that all runs were made (an error if
+	the farm was stopped, skipped in a shard), that each of its two ceilings held, and
+	that its runs together met its requirements, if it has any. In a scenario with more
+	than 1000 runs, the passing runs are combined into one test per 1000 seeds.
 
 *--html*
-	A page that needs nothing else, without scripts: groups of failures with the lines that
-	repeat them, failures by property, time to the first failure, scenarios, runs per
-	second, how often each fault and each mark came in each scenario, the slowest runs.
+	A self-contained page without scripts. It shows the failure groups with their replay
+	commands, the scenarios, heat maps of faults and coverage probes, and the slowest
+	runs. It also plots failures by property, the time to each group's first failure, and
+	runs per second.
 
 # ENVIRONMENT
 
 *OCTO_SCENARIO_SEEDS*
-	The count of seeds of every scenario, without *--seeds* and *--for*.
+	The number of seeds of every scenario, if neither *--seeds* nor *--for* is given.
 
 # EXIT STATUS
 
@@ -124,39 +137,39 @@ Flags are never abbreviated. A value follows as the next word or after *=*.
 	All properties held.
 
 *1*
-	One broke, a run crashed, hung or grew too large, or more runs were excused than
-	the scenario allows.
+	A property was violated, a run crashed, hung or exceeded the memory limit, more runs
+	were excused than the scenario allows, or a requirement of the scenario was not met.
 
 *2*
-	Bad usage or bad input, or a file that cannot be opened.
+	Invalid usage or input, or a file could not be opened.
 
 *3*
 	The farm itself failed, an output could not be written, or the farm was interrupted
-	(and nothing had failed until then).
+	before any run had failed.
 
 *4*
 	More checks were undecided than the scenario allows.
 
 # EXAMPLES
 
-A thousand seeds of everything, kept:
+Run 1000 seeds of every scenario and keep the results:
 
 	octo-farm --seeds 1..1000 --db farm.db
 
-The same on four machines, and joined:
+Run the first of four shards, and merge all four:
 
 	octo-farm --seeds 1..1000 --shard 1/4 --db 1.db
 
 	octo-farm merge farm.db 1.db 2.db 3.db 4.db
 
-All forms of its report:
+Write the report in all formats:
 
 	octo-farm report --ndjson farm.ndjson --junit farm.xml --html farm.html farm.db
 
-The seeds that broke a property, with the lines that repeat them:
+Print the replay command of every run that violated a property:
 
 	octo-farm report -q --ndjson - farm.db | jq -r 'select(.property) | .replay'
 
 # SEE ALSO
 
-octo-sim(1), octo-sweep(1)
+*octo-sim*(1), *octo-min*(1), *octo-view*(1), *octo-sweep*(1)
