@@ -2,7 +2,7 @@ octo-min(1)
 
 # NAME
 
-octo-min - makes a failing run as short as a person can read
+octo-min - minimize a failing simulation run
 
 # SYNOPSIS
 
@@ -12,52 +12,60 @@ octo-min - makes a failing run as short as a person can read
 
 # DESCRIPTION
 
-*octo-min* takes a run that breaks a property, from its seed (with the flags that
-*octo-sim*(1) had) or from its plan, and looks for the shortest plan that breaks
-the same property in the same way: the same property, for the same reason,
-whatever the nodes, numbers and times are. It prints the plan, what it saved, and
-the story of what happens in it, and ends with what breaks.
+*octo-min* takes a run that violates a property and searches for the shortest
+plan with the same failure. The run is given as a seed, with the flags that
+*octo-sim*(1) had, or as a plan. Two failures are the same if they violate the
+same property for the same reason, apart from node ids, numbers and times.
 
-The search first looks, for half of the time at most, for another run that breaks
-alike in a smaller cluster with fewer operations, in a world where nothing but
-faults differs from the usual: with other luck under the same drawing, and under
-other seeds; then deletes lines of the plan, many at a time, then few; then makes numbers
-simpler: fewer operations and nodes, faults that come sooner, another drawing of
-limits and latencies under which the end comes with fewer messages; and again,
-until nothing helps. What a machine of one's own does wrong on a single node without
-faults comes down to the few commands that it takes. A candidate is replayed, within the fault budget like any
-run; verdicts that are known are not asked for twice.
+*octo-min* prints the size of the run before and after, the plan, and the story:
+an account of the run that ends with the violation.
+
+The search has these steps:
+
+. For at most half of the time, it looks for another run with the same failure
+  in a smaller cluster with fewer operations, preferably with default delays.
+  It tries other random decisions under the same swarm configuration, and other
+  seeds.
+. It deletes lines of the plan, first many at a time and then few.
+. It simplifies the rest: fewer operations, fewer nodes, earlier faults, and a
+  swarm configuration under which the failure needs fewer messages.
+. It repeats the last two steps until nothing improves.
+
+If a user's state machine fails on a single node without faults, the search also
+removes commands that the failure does not need. Each candidate is replayed
+within the fault budget, like any run. Verdicts are cached.
 
 # FLAGS
 
-Flags are never abbreviated. A value follows as the next word or after *=*.
+Flags cannot be abbreviated. A value follows as the next word or after *=*.
 
 *--seed*, *--scenario*, *--nodes*, *--ops*, *--faults*, *--io-errors*, *--crash-cycles*, *--unbounded*
-	Which run to begin with, as *octo-sim*(1) has them. A plan says it itself.
+	Select the run to minimize, as in *octo-sim*(1). They cannot be combined with
+	a plan.
 
 *-o*, *--output* _PLAN_
-	Write the plan there. Without it, it goes to standard output.
+	Write the plan to this file instead of standard output.
 
 *--html* _FILE_
-	Write the shortest plan's run as a page to look at (*octo-view*(1)).
+	Write the run of the minimized plan as an HTML page (see *octo-view*(1)).
 
 *--same-seed*
-	Begin with this very run; do not look for another that breaks alike.
+	Start from the given run. Do not look for another run with the same failure.
 
 *--jobs* _N_
-	Replay with so many processes: 1 to 64. Default: one a core. The result does
-	not depend on it.
+	Replay candidates in _N_ processes, 1 to 64. The default is one per core. The
+	result does not depend on _N_.
 
 *--for* _SECONDS_
-	Stop after so long with the best so far: 1 to 86400; 0: when nothing helps any
-	more. Default 60.
+	Stop after this time, 1 to 86400, with the best plan so far. With 0, stop
+	only when nothing improves. The default is 60.
 
 *--json*
-	One JSON object with the figures, instead of the report; the plan is written
-	only with *--output*.
+	Print the figures as one JSON object instead of the report. The plan is
+	written only if *--output* is given.
 
 *-q*, *--quiet*
-	No report, only the plan.
+	Print only the plan.
 
 *-h*, *--help*
 	Show the flags.
@@ -65,16 +73,25 @@ Flags are never abbreviated. A value follows as the next word or after *=*.
 *--version*
 	Show the version.
 
-Ctrl-C stops the search and leaves the best so far.
+Ctrl-C stops the search and writes the best plan so far.
 
 # EXIT STATUS
 
-0 a plan was made; 1 the run breaks nothing; 2 bad usage or bad input; 3 the
-minimizer itself failed.
+*0*
+	A plan was written.
+
+*1*
+	The run does not fail.
+
+*2*
+	Bad usage or bad input.
+
+*3*
+	The minimizer itself failed.
 
 # EXAMPLES
 
-A seed that failed in a farm:
+Minimize a seed that failed in a farm, and trace the result:
 
 ```
 octo-min --seed 4711 --nodes 5 --faults disk -o small.plan
@@ -83,4 +100,4 @@ octo-sim --replay small.plan --trace -
 
 # SEE ALSO
 
-*octo-sim*(1)
+*octo-sim*(1), *octo-view*(1)
