@@ -1,9 +1,11 @@
-/* Decisions: whatever chance decides is one question with a stable key. Private to sim/.
+/* Every random choice in the simulator is a decision with a stable key. This header is installed
+ * because sim/plan.h needs it; it is otherwise internal to the simulator.
  *
- * A key names the purpose, the actors, the incarnation and a semantic identity, never a position in
- * a stream: removing one decision re-rolls no other. The value is the plan's line if there is one,
- * else base(key): seeded (xoshiro256** seeded by splitmix64 from seed and key,
- * Blackman and Vigna 2018) or calm (the constant that stands for "nothing happens").
+ * A key consists of the purpose, the actors, the incarnation and a semantic identity. It never
+ * contains a position in a random stream, so removing one decision does not change any other. If
+ * the plan has a line for the key, that line gives the value. Otherwise the base gives it: the
+ * seeded base uses xoshiro256**, seeded by splitmix64 from the seed and the key (Blackman and Vigna
+ * 2018), and the calm base uses a constant that means "no fault".
  */
 #ifndef OCTO_SIM_DECISION_H
 #define OCTO_SIM_DECISION_H
@@ -12,50 +14,50 @@
 
 OCTO_C_BEGIN
 
-/* Every purpose: name, text. */
-#define OCTO_DECISIONS(D)                                                                          \
-    D(DRAWING, "drawing")                 /* swarm: which kinds are on, and how much */            \
-    D(MESSAGE_LATENCY, "message-latency") /* ns on top of the base latency */                      \
-    D(MESSAGE_LOST, "message-lost")                                                                \
-    D(MESSAGE_DUPLICATED, "message-duplicated")                                                    \
-    D(MESSAGE_DELAYED, "message-delayed")                                                          \
-    D(MESSAGE_CORRUPTED, "message-corrupted")                                                      \
-    D(DISK, "disk")                     /* the disk's own questions; kind rides in identity */     \
-    D(TIE, "tie")                       /* order among events of one instant */                    \
-    D(JITTER, "jitter")                 /* the boot seed of a node */                              \
-    D(CLOCK, "clock")                   /* offset and drift of a node's incarnation */             \
-    D(PARTITION, "partition")           /* schedule: window -> shape, members, length */           \
-    D(CRASH, "crash")                   /* schedule: window -> node, kind, downtime */             \
-    D(CRASH_AT_IO, "crash-at-io")       /* at a disk operation */                                  \
-    D(PAUSE, "pause")                   /* schedule */                                             \
-    D(DAMAGE, "damage")                 /* schedule: window -> what befalls a disk */              \
-    D(CLIENT_COMMAND, "client-command") /* what a client asks */                                   \
-    D(CLIENT_TARGET, "client-target")   /* whom it asks */                                         \
-    D(CLIENT_THINK, "client-think")     /* how long it waits between operations */                 \
-    D(CLIENT_CRASH, "client-crash")                                                                \
-    D(CLIENT_DUPLICATE, "client-duplicate")                                                        \
-    D(CLIENT_READ, "client-read")         /* it reads without a log entry */                       \
-    D(CLIENT_TOLD, "client-told")         /* its node leads no more, and says so */                \
-    D(CLIENT_OPENS, "client-opens")       /* its session is opened by the cluster */               \
-    D(CLIENT_CLOSES, "client-closes")     /* and closed when it is left */                         \
-    D(ROOM, "room")                       /* nodes begin with less room than they get later */     \
-    D(SECTOR, "sector")                   /* their sectors have 4096 bytes, and not 512 */         \
-    D(STAGE, "stage")                     /* what breaks for good beside a sound majority */       \
-    D(SNAPSHOT, "snapshot")               /* somebody asks a node for one */                       \
-    D(TURN, "turn")                       /* they gather what comes in a turn of their loop */     \
-    D(STEP, "step")                       /* a scenario's: it takes place */                       \
-    D(NO_PRE_VOTE, "no-pre-vote")         /* nodes stand for election without asking before */     \
-    D(NO_CHECK_QUORUM, "no-check-quorum") /* a leader that hears nobody stays one */               \
-    D(NODE_ASKS, "node-asks")             /* a node asks another one for something */              \
-    D(SMALL_LOG, "small-log")             /* its segments are, and there is little room for it */  \
-    D(LULL, "lull")                       /* half way faults pause, and all has to come to rest */ \
-    D(MEMBERS, "members")                 /* who is to belong to the cluster */                    \
-    D(CHUNK, "chunk")                     /* snapshots travel in small pieces */                   \
-    D(TRANSFERS, "transfers")             /* leaders are asked to hand over, and nodes to stand */ \
-    D(LEASES, "leases")                   /* leaders answer reads without asking */                \
-    D(NEAR_READS, "near-reads")           /* clients read at a node of their own, whoever leads */ \
-    D(CHURN, "churn")                     /* not all nodes vote at first, and members change */    \
-    D(SUCCESSOR, "successor")             /* a node that joins has the slot of an earlier one */
+/* The table lists every decision purpose as (name, text). Each comment says what is decided. */
+#define OCTO_DECISIONS(D)                                                                      \
+    D(DRAWING, "drawing")                 /* the swarm configuration: fault kinds and rates */ \
+    D(MESSAGE_LATENCY, "message-latency") /* nanoseconds added to the base latency */          \
+    D(MESSAGE_LOST, "message-lost")                                                            \
+    D(MESSAGE_DUPLICATED, "message-duplicated")                                                \
+    D(MESSAGE_DELAYED, "message-delayed")                                                      \
+    D(MESSAGE_CORRUPTED, "message-corrupted")                                                  \
+    D(DISK, "disk")                     /* a disk fault or latency (vfs/vfs.h) */              \
+    D(TIE, "tie")                       /* the order of simultaneous events */                 \
+    D(JITTER, "jitter")                 /* the boot seed of a node */                          \
+    D(CLOCK, "clock")                   /* clock offset and drift of an incarnation */         \
+    D(PARTITION, "partition")           /* a window's partition: shape, nodes, duration */     \
+    D(CRASH, "crash")                   /* a window's crash: node, kind, downtime */           \
+    D(CRASH_AT_IO, "crash-at-io")       /* a power loss at a disk operation */                 \
+    D(PAUSE, "pause")                   /* a window's process pause */                         \
+    D(DAMAGE, "damage")                 /* a window's disk fault */                            \
+    D(CLIENT_COMMAND, "client-command") /* the command that a client sends */                  \
+    D(CLIENT_TARGET, "client-target")   /* the node that a client contacts */                  \
+    D(CLIENT_THINK, "client-think")     /* a client's delay between operations */              \
+    D(CLIENT_CRASH, "client-crash")                                                            \
+    D(CLIENT_DUPLICATE, "client-duplicate")                                                    \
+    D(CLIENT_READ, "client-read")         /* whether a read bypasses the log */                \
+    D(CLIENT_TOLD, "client-told")         /* whether a client is told of a step-down */        \
+    D(CLIENT_OPENS, "client-opens")       /* whether the cluster opens a session */            \
+    D(CLIENT_CLOSES, "client-closes")     /* whether a client closes its session */            \
+    D(ROOM, "room")                       /* whether capacity starts low and grows later */    \
+    D(SECTOR, "sector")                   /* whether sectors have 4096 bytes instead of 512 */ \
+    D(STAGE, "stage")                     /* the permanent fault outside a healthy quorum */   \
+    D(SNAPSHOT, "snapshot")               /* whether a node is asked for a snapshot */         \
+    D(TURN, "turn")                       /* whether nodes batch per event-loop iteration */   \
+    D(STEP, "step")                       /* whether a scenario step takes place */            \
+    D(NO_PRE_VOTE, "no-pre-vote")         /* whether pre-vote is disabled */                   \
+    D(NO_CHECK_QUORUM, "no-check-quorum") /* whether check-quorum is disabled */               \
+    D(NODE_ASKS, "node-asks")             /* a request from one node to another */             \
+    D(SMALL_LOG, "small-log")             /* whether segments and log capacity are small */    \
+    D(LULL, "lull")                       /* whether the run has a fault-free interval */      \
+    D(MEMBERS, "members")                 /* a membership change */                            \
+    D(CHUNK, "chunk")                     /* whether snapshots are sent in small chunks */     \
+    D(TRANSFERS, "transfers")             /* leadership transfers and forced elections */      \
+    D(LEASES, "leases")                   /* whether leaders serve lease reads */              \
+    D(NEAR_READS, "near-reads")           /* whether clients read at a fixed, local node */    \
+    D(CHURN, "churn")                     /* whether the membership changes during the run */  \
+    D(SUCCESSOR, "successor")             /* whether a joining node reuses a slot */
 
 enum octo_decision {
     OCTO_DECIDE_NONE = 0,
@@ -66,45 +68,53 @@ enum octo_decision {
 };
 
 struct octo_key {
-    uint8_t purpose;      /* enum octo_decision */
-    uint8_t detail;       /* purpose's own: a message type, a disk chance, a drawing's item */
-    uint8_t actor;        /* node id, or OCTO_ACTOR_CLIENT + client; 0 for the world */
-    uint8_t target;       /* likewise */
-    uint32_t incarnation; /* of the actor */
-    uint64_t
-        identity[2];  /* e.g. (term, index) of a message, (file, occurrence) of a disk question */
-    uint32_t attempt; /* how many equal keys came before in this run */
+    uint8_t purpose; /* This is an enum octo_decision. */
+    /* The meaning depends on the purpose. It is, for example, a message type, a kind of disk fault
+     * or an item of the swarm configuration. */
+    uint8_t detail;
+    /* This is a node ID, OCTO_ACTOR_CLIENT plus a client number, or 0 for the world. */
+    uint8_t actor;
+    /* This is encoded like `actor`. For a disk decision it is the kind of operation. */
+    uint8_t target;
+    uint32_t incarnation; /* This is the incarnation of the actor. */
+    /* These words identify the subject, such as (term, index) for a message or (file, occurrence)
+     * for a disk decision. */
+    uint64_t identity[2];
+    uint32_t attempt; /* This counts the equal keys that occurred earlier in the run. */
 };
 
 #define OCTO_ACTOR_CLIENT 32u
 
-/* Details of keys. Of CRASH, by a node (0: a window's): at a moment that matters. */
+/* These details of a CRASH key select a critical moment for the node in `actor`. A scheduled crash
+ * has detail 0. */
 enum octo_crash_detail {
-    OCTO_CRASH_AGAIN = 3,      /* while the node recovers from a crash */
-    OCTO_CRASH_FORMAT = 8,     /* while it formats its directory */
-    OCTO_CRASH_ELECTED = 16,   /* as a new leader */
-    OCTO_CRASH_TRUNCATED = 17, /* while it writes entries in place of others */
-    OCTO_CRASH_OUTLASTS = 18,  /* no crash: it stays down until the next term has begun */
+    OCTO_CRASH_AGAIN = 3,      /* The node is recovering from a crash. */
+    OCTO_CRASH_FORMAT = 8,     /* The node is formatting its directory. */
+    OCTO_CRASH_ELECTED = 16,   /* The node has just become leader. */
+    OCTO_CRASH_TRUNCATED = 17, /* The node is overwriting truncated entries. */
+    OCTO_CRASH_OUTLASTS = 18,  /* The crashed node stays down until the next term has begun. */
 };
 
-/* Of messages between a client and a node; among nodes the detail is the message's type. */
+/* These details identify messages between a client and a node. For messages between nodes, the
+ * detail is the message type. */
 enum octo_packet_detail {
     OCTO_PACKET_REQUEST = 1,
     OCTO_PACKET_REPLY = 2,
-    OCTO_PACKET_COPY = 3,      /* the second request of a client that sent it twice */
-    OCTO_PACKET_ABANDONED = 4, /* the node that took the request leads no more */
+    OCTO_PACKET_COPY = 3,      /* This is the second copy of a duplicated request. */
+    OCTO_PACKET_ABANDONED = 4, /* The node that accepted the request has lost leadership. */
 };
 
-/* Of a client's command, beside what it asks: */
+/* These details select additional decisions about a client command. */
 enum octo_command_detail {
-    OCTO_COMMAND_REDIS = 1, /* whether it asks as Redis's clients do */
+    OCTO_COMMAND_REDIS = 1, /* This decides whether the client sends a Redis command. */
 };
 
-#define OCTO_MESSAGE_COPY 0x80u /* on top of the type: the second copy of a duplicated message */
+/* This bit is added to the message type for the second copy of a duplicated message. */
+#define OCTO_MESSAGE_COPY 0x80u
 
 __extension__ typedef unsigned __int128 octo_u128;
 
-/* octo_fold multiplies two words and folds the 128 bits of the product into 64. */
+/* octo_fold multiplies two words and folds the 128-bit product into 64 bits. */
 static inline uint64_t octo_fold(uint64_t a, uint64_t b)
 {
 #if defined(__x86_64__) && \
@@ -118,7 +128,8 @@ static inline uint64_t octo_fold(uint64_t a, uint64_t b)
 #endif
 }
 
-/* Odd constants without structure: the fractional bits of pi. */
+/* These constants are derived from the fractional bits of pi. They are odd and have no
+ * structure. */
 #define OCTO_FOLD_A 0x243f6a8885a308d3ull
 #define OCTO_FOLD_B 0x13198a2e03707345ull
 #define OCTO_FOLD_C 0xa4093822299f31d1ull
@@ -126,8 +137,8 @@ static inline uint64_t octo_fold(uint64_t a, uint64_t b)
 
 #define OCTO_SPLITMIX_STEP 0x9e3779b97f4a7c15ull
 
-/* What the hashes of keys have in common that differ in purpose and detail alone: several questions
- * are asked about one message, or one disk operation. */
+/* A stem is the part of the hash that is shared by keys that differ only in purpose and detail. It
+ * saves work when several decisions concern the same message or disk operation. */
 struct octo_key_stem {
     uint64_t who;
     uint64_t identity;
@@ -145,7 +156,7 @@ static inline struct octo_key_stem octo_stem_of(uint64_t seed, const struct octo
     return stem;
 }
 
-/* octo_stem_hash is octo_key_hash of the stem's key with this purpose and detail. */
+/* octo_stem_hash returns octo_key_hash of the stem's key with this purpose and detail. */
 static inline uint64_t octo_stem_hash(const struct octo_key_stem *stem, uint8_t purpose,
                                       uint8_t detail)
 {
@@ -153,7 +164,7 @@ static inline uint64_t octo_stem_hash(const struct octo_key_stem *stem, uint8_t 
     return octo_mix(octo_fold(stem->who ^ what, stem->identity) ^ stem->rest);
 }
 
-/* octo_stem_seeded is octo_base_seeded, likewise. */
+/* octo_stem_seeded returns octo_base_seeded of the stem's key with this purpose and detail. */
 static inline uint64_t octo_stem_seeded(const struct octo_key_stem *stem, uint8_t purpose,
                                         uint8_t detail)
 {
@@ -162,33 +173,37 @@ static inline uint64_t octo_stem_seeded(const struct octo_key_stem *stem, uint8_
     return (product << 7 | product >> 57) * 9;
 }
 
-/* octo_key_hash stands for the key, its attempt included; different seeds give unrelated hashes. */
+/* octo_key_hash hashes the whole key, including `attempt`. Different seeds give unrelated
+ * hashes. */
 static inline uint64_t octo_key_hash(uint64_t seed, const struct octo_key *key)
 {
     const struct octo_key_stem stem = octo_stem_of(seed, key);
     return octo_stem_hash(&stem, key->purpose, key->detail);
 }
 
-/* octo_base_seeded returns 64 bits for key: the first output of xoshiro256**, seeded by four
- * outputs of splitmix64. It is made of s[1] alone, so that the other three need not be computed. */
+/* octo_base_seeded returns 64 random bits for the key: the first output of xoshiro256**, seeded by
+ * four outputs of splitmix64. That output depends only on s[1], so the other three state words are
+ * not computed. */
 static inline uint64_t octo_base_seeded(uint64_t seed, const struct octo_key *key)
 {
     const struct octo_key_stem stem = octo_stem_of(seed, key);
     return octo_stem_seeded(&stem, key->purpose, key->detail);
 }
 
-/* octo_range maps 64 random bits to 0 .. bound - 1 (bound > 0) by multiplication (Lemire 2019). */
+/* octo_range maps 64 random bits to 0 .. bound - 1 by multiplication (Lemire 2019). `bound` must be
+ * greater than 0. */
 static inline uint64_t octo_range(uint64_t bits, uint64_t bound)
 {
     return (uint64_t)(((octo_u128)bits * bound) >> 64);
 }
 
-/* octo_strikes: an event of probability ppm parts per million. */
+/* octo_strikes returns true with a probability of `ppm` parts per million, given random bits. */
 static inline bool octo_strikes(uint64_t bits, uint32_t ppm)
 {
     return octo_range(bits, 1000000) < ppm;
 }
 
+/* octo_decision_text returns the text of a purpose from the table, as a static string. */
 const char *octo_decision_text(enum octo_decision decision);
 
 OCTO_C_END

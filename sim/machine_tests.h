@@ -1,11 +1,15 @@
-/* What a machine of your own is tested by: who asks for what, and what has to be true.
+/* This header defines the workload and the checks with which the simulator tests your state
+ * machine.
  *
- * struct octo_machine is what runs in production. This one is for the simulator alone, which knows
- * it by octo_machine_tests_use before anything else:
+ * struct octo_machine is the code that runs in production. struct octo_machine_tests is used only
+ * by the simulator. Register it before calling any other simulator function:
  *
  *     static const struct octo_machine_tests tests = {
- *         .size = sizeof tests, .client_bytes = sizeof(struct client), .ask = ask, .invariant =
- * holds};
+ *         .size = sizeof tests,
+ *         .client_bytes = sizeof(struct client),
+ *         .ask = ask,
+ *         .invariant = holds,
+ *     };
  *
  *     int main(int argc, char **argv)
  *     {
@@ -13,9 +17,9 @@
  *         return octo_sim_main(argc, argv, &lease);
  *     }
  *
- * What is left out is as without it. All functions keep the rules of kernel/machine.h: no clock, no
- * randomness and no variables of their own, or runs do not repeat. examples/lease.c uses most
- * members.
+ * Members that are omitted keep their default behavior. All functions must follow the rules of
+ * kernel/machine.h: they use no clock, randomness or global variables, because runs would not be
+ * reproducible otherwise. examples/lease.c uses most of the members.
  */
 #ifndef OCTO_SIM_MACHINE_TESTS_H
 #define OCTO_SIM_MACHINE_TESTS_H
@@ -24,33 +28,41 @@
 
 OCTO_C_BEGIN
 
-/* How a client's last operation has ended. */
+/* These are the possible outcomes of a client's previous operation. */
 enum octo_asked {
-    OCTO_ASKED_NOTHING = 0, /* it is new, or has crashed and begins anew */
+    OCTO_ASKED_NOTHING = 0, /* The client is new, or has restarted after a crash. */
     OCTO_ASKED_ANSWERED,
-    OCTO_ASKED_IN_VAIN, /* no answer came: it has taken effect, or will, or never does */
-    OCTO_ASKED_REFUSED, /* it has no effect, ever */
+    /* No reply arrived, so the outcome is indeterminate. The operation may have taken effect, may
+     * take effect later, or may never do so. */
+    OCTO_ASKED_IN_VAIN,
+    OCTO_ASKED_REFUSED, /* The operation has not taken effect and never will. */
 };
 
-/* A client that is about to ask. What it points at is valid during the call. */
+/* This describes a client that is about to send a request. The pointers are valid only during the
+ * call. */
 struct octo_client {
-    void *state;           /* client_bytes of its own: all 0 at first, and after a crash */
-    uint32_t number;       /* 0 .. count - 1 */
-    uint32_t count;        /* of clients */
-    octo_time_ns time;     /* its clock, ns since 1970; those of others are not the same */
-    enum octo_asked ended; /* its last operation: */
+    /* The client owns these client_bytes bytes. They are zeroed at the start and after a crash. */
+    void *state;
+    uint32_t number; /* The range is 0 .. count - 1. */
+    uint32_t count;  /* This is the number of clients. */
+    /* This is the client's clock, in ns since 1970. The clocks of clients differ. */
+    octo_time_ns time;
+    enum octo_asked ended; /* `ended`, `command` and `answer` describe the previous operation. */
     const uint8_t *command;
     uint32_t command_size;
-    const uint8_t *answer; /* ANSWERED: the machine's result; else NULL */
+    const uint8_t *answer; /* This is the result if `ended` is ANSWERED, and NULL otherwise. */
     uint32_t answer_size;
-    const struct octo_workload *workload; /* as octo_machine.sample has it */
+    const struct octo_workload *workload; /* octo_machine.sample receives the same workload. */
 };
 
-/* A command that a replica has just applied. */
+/* This describes a command that a replica has just applied. */
 struct octo_applied {
-    const struct octo_machine_context *context; /* the state, and log time, after it */
-    const void *before;     /* the first before_bytes of context->state as they were before it */
-    const uint8_t *command; /* NULL: the machine was called because something fell due */
+    /* This holds the state and the log time after the command. */
+    const struct octo_machine_context *context;
+    /* This is a copy of the first before_bytes bytes of context->state before the command. */
+    const void *before;
+    /* This is NULL if the state machine was called because its timer (`due`) expired. */
+    const uint8_t *command;
     uint32_t command_size;
     const uint8_t *result;
     uint32_t result_size;
@@ -59,54 +71,65 @@ struct octo_applied {
 #define OCTO_OWN_MARKS_MAX 32u
 
 struct octo_machine_tests {
-    size_t size; /* of this struct: later versions have more members */
+    size_t size; /* Set this to the size of the struct. Later versions may add members. */
 
-    /* ask writes what the client asks for now, in place of octo_machine.sample. `random` is a
-     * well-mixed word; octo_mix(random + 1) is another. The bytes are kept: retries and copies
-     * carry the same. */
+    /* ask writes the client's next command and replaces octo_machine.sample. `random` is a
+     * uniformly distributed word, and octo_mix(random + 1) yields another. The simulator stores the
+     * command, so retries and duplicates carry the same bytes. */
     void (*ask)(const struct octo_client *client, uint64_t random, struct octo_buffer *command);
     uint32_t client_bytes;
 
-    /* invariant is asked after every command, on every replica. NULL: all is well; else a short
-     * text that says what is wrong, without numbers: runs that break alike are told by it. */
+    /* invariant is called on every replica after every command. It returns NULL if the invariant
+     * holds, or a short description of the violation. The description should contain no numbers,
+     * because it is used to group similar failures. */
     const char *(*invariant)(const struct octo_applied *applied);
-    uint32_t
-        before_bytes; /* of context->state, for applied->before; the state has at least so many */
+    /* This many bytes of context->state are copied to applied->before. The state must be at least
+     * this large. */
+    uint32_t before_bytes;
 
-    /* What should come about sometimes: names of small letters, digits and '-', and a function that
-     * says which of them this command shows, bit by bit. Sums of many runs and farms say how often
-     * each did, and which never; a scenario may `require` them by name. */
+    /* `marks` names the coverage probes: conditions that should occur in some runs. A name consists
+     * of lowercase letters, digits and '-'. `reached` returns a bit set in which bit n means that
+     * this command hit marks[n]. Reports of multiple runs and of farms show how often each probe
+     * was hit, and which were never hit. A scenario can `require` a probe by name. */
     const char *marks[OCTO_OWN_MARKS_MAX];
     uint32_t (*reached)(const struct octo_applied *applied);
 
-    /* A machine that says what is right, in as few words as possible: of it init and apply are
-     * called, in the order in which commands are committed, and it has to give the same results.
-     * What the machine's query answers is compared with the model's query, or if it has none with
-     * its apply. NULL: the machine is its own model. */
+    /* The reference model is a state machine that defines the correct results as simply as
+     * possible. Its init and apply are called, in commit order, and must give the same results as
+     * the state machine under test. The results of query are compared with the model's query, or
+     * with its apply if it has no query. If `model` is NULL, the state machine is its own model. */
     const struct octo_machine *model;
 
-    /* text writes a command, and its result if there is one (result NULL: there is none), as people
-     * say it: one line for traces, stories and messages. No '\0' at the end. */
+    /* text formats a command and its result as one line for traces, failure reports and messages.
+     * `result` is NULL if there is no result. The output has no terminating '\0'. */
     void (*text)(const uint8_t *command, uint32_t command_size, const uint8_t *result,
                  uint32_t result_size, struct octo_buffer *out);
 
-    uint32_t memory_bytes; /* of the machine, at least, without --machine-memory; 0: 64 KiB */
+    /* The state machine gets at least this much memory unless --machine-memory is given. 0 selects
+     * 64 KiB. */
+    uint32_t memory_bytes;
 
-    /* part writes the name of what a command is about, up to 64 bytes: "printer", "account 3". Each
-     * part has a model of its own, which sees the commands of that part alone: so it is of one lock
-     * or one account, and the verdict names it. No two parts may have anything in common (a bank
-     * with transfers is one part). With `part` and no model the machine itself is the model: what
-     * is done to others must change no answer. NULL: all is one part. */
+    /* part writes the name of the partition of the state that a command accesses, such as "printer"
+     * or "account 3". The name has at most 64 bytes. Each partition has its own instance of the
+     * model, which sees only the commands for that partition. The model therefore describes a
+     * single lock or account, and a verdict names the partition.
+     *
+     * Partitions must be independent: a bank with transfers between accounts is one partition. If
+     * `part` is set and `model` is NULL, the state machine itself is the model, which checks that
+     * commands for other partitions change no result. If `part` is NULL, the whole state is one
+     * partition.
+     */
     void (*part)(const uint8_t *command, uint32_t size, struct octo_buffer *part);
 };
 
-/* octo_machine_tests_use has all worlds that are made from now on test their machine by these; a
- * constant of the program, as the machine is. NULL: by none. octo_machine_tests: those in use, or
- * NULL. */
+/* octo_machine_tests_use registers the tests for all worlds that are created afterwards. NULL
+ * removes them. The struct must stay valid and unchanged while the program runs. */
 void octo_machine_tests_use(const struct octo_machine_tests *tests);
+/* octo_machine_tests returns the registered tests, or NULL if there are none. */
 const struct octo_machine_tests *octo_machine_tests(void);
 
-/* octo_own_mark_text is the name of one of the marks of the tests in use; NULL: there are fewer. */
+/* octo_own_mark_text returns the name of coverage probe number `mark` of the registered tests, or
+ * NULL if there is no such probe. */
 const char *octo_own_mark_text(uint32_t mark);
 
 OCTO_C_END

@@ -1,10 +1,16 @@
-/* Plans: everything that is done *to* a cluster, as a text that people read, change and keep.
+/* A plan lists the faults, delays and client requests of one run, in a text format that can be
+ * read, edited and stored. docs/plans.md describes the format.
  *
- * A plan is a header (which cluster, which base) and a line for each decision that differs from the
- * base. The base is *seeded* (what the seed says) or *calm*: no fault, the shortest delay, the
- * usual workload; a power loss loses what was not synced, and nothing is forced. Under either base
- * the drawing (limits, rates, lengths) is the seed's. A decision that can strike does so if, and
- * only if, it has a line: `bits=` say how, `none` that it does not. docs/plans.md has the format.
+ * A plan consists of a header, which describes the cluster and selects a base, and one line for
+ * each decision that differs from that base. The base is one of the following:
+ * - seeded: every decision follows from the seed.
+ * - calm: no fault is injected or forced, delays are minimal, the workload is the default one, and
+ *   a power loss discards all data that was not synced.
+ * - steady: faults follow from the seed, and all other decisions are calm.
+ *
+ * The swarm configuration (limits, rates and durations) follows from the seed under every base. On
+ * the calm base, a fault is injected if and only if the plan has a line for it. The field `bits=`
+ * gives the parameters of the fault, and `none` suppresses a fault.
  */
 #ifndef OCTO_SIM_PLAN_H
 #define OCTO_SIM_PLAN_H
@@ -22,101 +28,120 @@ OCTO_C_BEGIN
 enum octo_plan_base {
     OCTO_BASE_SEEDED = 0,
     OCTO_BASE_CALM = 1,
-    OCTO_BASE_STEADY = 2, /* calm but for what strikes, which is the seed's */
+    OCTO_BASE_STEADY = 2, /* Only the faults follow from the seed. */
 };
 
 struct octo_plan_line {
     struct octo_key key;
     uint64_t bits;
-    /* CRASH, PARTITION, PAUSE, DAMAGE of a window, and STAGE: enum octo_fault that strikes. */
+    /* This is the enum octo_fault to inject. It applies to the CRASH, PARTITION, PAUSE and DAMAGE
+     * decisions of a schedule window, and to STAGE. */
     uint8_t fault;
-    bool none; /* a strike that does not take place */
-    /* Of a recorded line, for people: when it took effect (0: it did not, or nobody looked), and
-     * on which nodes, bit by bit. */
+    bool none; /* The fault is suppressed. */
+    /* These two fields are informational and are set by recording. `struck` has bit n set if the
+     * line affected node n. `at_ns` is the virtual time at which the line took effect, or 0 if it
+     * had no effect or the time was not recorded. */
     uint16_t struck;
     octo_time_ns at_ns;
 };
 
-#define OCTO_PLAN_SCENARIO_BYTES 128u /* a name, or a path */
+#define OCTO_PLAN_SCENARIO_BYTES 128u /* The buffer holds a name or a path. */
 #define OCTO_PLAN_BUG_BYTES      64u
 #define OCTO_PLAN_MACHINE_BYTES  48u
 
 struct octo_plan {
-    char scenario[OCTO_PLAN_SCENARIO_BYTES]; /* what options began with; empty: none */
+    /* This scenario supplied the initial options. It is empty if there is none. */
+    char scenario[OCTO_PLAN_SCENARIO_BYTES];
     struct octo_sim_options options;
     enum octo_plan_base base;
-    uint64_t luck;         /* seeded, steady: other decisions than the seed's, under its drawing; 0:
-                            * the seed's */
-    octo_time_ns quiet_ns; /* calm: the quiet tail begins at this virtual time; unused if seeded */
-    char bug[OCTO_PLAN_BUG_BYTES]; /* of tests/bugs/, with which `expect` is so; empty: without any
-                                    */
-    char expect[OCTO_SIGNATURE_BYTES]; /* what breaks; empty: nothing */
-    bool marks[OCTO_MARK_COUNT];       /* that a run without the bug must still hit */
-    struct octo_plan_line *lines;      /* malloc'ed, `count` of them */
+    /* On the seeded and steady bases, a nonzero value selects different random decisions under the
+     * same swarm configuration. With 0, the decisions are those of the seed. */
+    uint64_t luck;
+    /* On the calm base, the healing phase begins at this virtual time. Other bases ignore it. */
+    octo_time_ns quiet_ns;
+    /* This names the planted bug (tests/bugs/) that causes the failure in `expect`. It is empty if
+     * the plan needs no planted bug. */
+    char bug[OCTO_PLAN_BUG_BYTES];
+    /* This is the signature of the expected failure. It is empty if the run should pass. */
+    char expect[OCTO_SIGNATURE_BYTES];
+    /* A run without the planted bug must still hit these coverage probes. */
+    bool marks[OCTO_MARK_COUNT];
+    struct octo_plan_line *lines; /* The plan owns this malloc'ed array of `count` lines. */
     uint32_t count, capacity;
-    octo_time_ns stage_ns;                 /* calm: likewise the stage, if there is a line for it */
-    char machine[OCTO_PLAN_MACHINE_BYTES]; /* whose commands they are; empty: nobody said */
+    /* On the calm base, the permanent-fault phase begins at this virtual time, provided that the
+     * plan has a STAGE line. */
+    octo_time_ns stage_ns;
+    /* This names the state machine whose commands the clients send. It may be empty. */
+    char machine[OCTO_PLAN_MACHINE_BYTES];
 };
 
-/* octo_key_strikes: whether the decision is about something that befalls the cluster, and not about
- * how long what is usual takes, whom a client asks or what. */
+/* octo_key_strikes returns true if the decision injects a fault or another deviation. It returns
+ * false for routine decisions, such as ordinary latencies and the target or command of a client. */
 bool octo_key_strikes(const struct octo_key *key);
 
-/* octo_plan_free gives the lines back; the plan can be used again. */
+/* octo_plan_free frees the lines of the plan and keeps its header. The plan can be reused. */
 void octo_plan_free(struct octo_plan *plan);
 
-/* octo_plan_named makes `scenario` (a name, a path, or empty) what the plan's options begin with.
- * False, and nothing changed: a plan's text cannot say it, being 128 bytes or longer, with a '#', a
- * line's end, or blanks at the end. */
+/* octo_plan_named copies `scenario` (a name, a path or an empty string) to plan->scenario. It
+ * returns false and changes nothing if the text format cannot represent the string: it is 128 bytes
+ * or longer, contains '#' or a line break, or ends in a blank. */
 bool octo_plan_named(struct octo_plan *plan, const char *scenario) OCTO_MUST_USE;
 #define OCTO_PLAN_NAMED_WANTS "a plan names its scenario by less than 128 bytes without '#'"
 
-/* octo_plan_add appends a line. False: out of memory. */
+/* octo_plan_add appends a copy of the line. It returns false if memory is exhausted. */
 bool octo_plan_add(struct octo_plan *plan, const struct octo_plan_line *line) OCTO_MUST_USE;
 
-/* octo_plan_write writes the text; `name` of the program goes into a comment. False: errno. */
+/* octo_plan_write writes the plan as text. `build` identifies the program and appears in a comment.
+ * The function returns false and leaves the cause in errno if writing fails. */
 bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build) OCTO_MUST_USE;
 
-/* octo_plan_read reads a text into *plan (free it, too, after a failure). False: `error` says
- * line and what was expected. */
+/* octo_plan_read parses a file into *plan. On failure it returns false, and `error` gives the line
+ * number and what was expected. Call octo_plan_free afterwards, even after a failure. */
 bool octo_plan_read(struct octo_plan *plan, FILE *file,
                     char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
 
-/* octo_plan_load reads the plan at a path, - being standard input; a scenario that it names and
- * does not hold may be beside it. False: `error` says where and what is wrong. */
+/* octo_plan_load reads the plan at `path`, or from standard input if the path is "-". If the plan
+ * names a scenario file without embedding it, the file may be in the plan's directory. The function
+ * returns false if the plan cannot be read or parsed, and `error` gives the location and the cause.
+ * Call octo_plan_free afterwards. */
 bool octo_plan_load(struct octo_plan *plan, const char *path,
                     char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
 
-/* octo_plan_fits: whether the plan is of this machine, or names none. False: `error` says whose it
- * is. */
+/* octo_plan_fits returns true if the plan was made for this state machine or names none. Otherwise
+ * it returns false, and `error` names the state machine of the plan. */
 bool octo_plan_fits(const struct octo_plan *plan, const struct octo_machine *machine,
                     char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
 
-/* octo_plan_line_text writes one line as it stands in a plan, without a newline. */
+/* octo_plan_line_text formats one line as it appears in a plan, without a newline. */
 #define OCTO_PLAN_LINE_BYTES 192u
 void octo_plan_line_text(const struct octo_plan_line *line, char text[OCTO_PLAN_LINE_BYTES]);
 
-/* octo_plan_line_parse reads one. False: `error` says what was expected. */
+/* octo_plan_line_parse parses one line. On failure it returns false, and `error` says what was
+ * expected. */
 bool octo_plan_line_parse(const char *text, struct octo_plan_line *line,
                           char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
 
-/* octo_plan_room: bytes of address space that a world needs under a plan of so many lines, besides
- * octo_world_bytes; a multiple of a page. */
+/* octo_plan_room returns the bytes of address space that a world needs, in addition to
+ * octo_world_bytes, for a plan of `lines` lines. The result is a multiple of 4096. */
 size_t octo_plan_room(uint32_t lines);
 
-/* octo_world_create_planned is octo_world_create under a plan, of which it keeps a copy. */
+/* octo_world_create_planned works like octo_world_create, but the world follows the plan and uses
+ * its options. The world keeps a copy, so the caller may free the plan. The function returns NULL
+ * if the block is too small or the options are out of range. */
 struct octo_world *octo_world_create_planned(void *block, size_t size, const struct octo_plan *plan,
                                              const struct octo_machine *machine) OCTO_MUST_USE;
 
-/* octo_world_unmatched: how many lines no decision has asked for so far; *first is the number, from
- * 0, of the first of them. */
+/* octo_world_unmatched returns the number of plan lines that no decision has matched so far. It
+ * sets *first to the zero-based index of the first such line, or to UINT32_MAX if there is none. */
 uint32_t octo_world_unmatched(const struct octo_world *world, uint32_t *first);
 
-/* octo_plan_record makes worlds that this thread creates from now on write what they decide to
- * `plan`, as lines that differ from the calm base; NULL ends it. No part of any world, and decides
- * nothing. octo_plan_record_end fills in the header after the run, but
- * for the scenario's name. */
+/* octo_plan_record starts recording: worlds that this thread creates afterwards append to `plan`
+ * every decision that differs from the calm base. The plan must stay valid until a call with NULL
+ * stops the recording. The recorder is outside the world and does not affect the run. Running out
+ * of memory while recording is an assertion failure. */
 void octo_plan_record(struct octo_plan *plan);
+/* octo_plan_record_end fills in the header of the plan after the run, except for the name of the
+ * scenario. */
 void octo_plan_record_end(struct octo_plan *plan, const struct octo_world *world);
 
 OCTO_C_END

@@ -1,7 +1,7 @@
-/* Scenarios: what people want a cluster to live through, as files that they write.
+/* A scenario is a YAML file that describes a workload and the faults to inject into a cluster.
  *
- * The ones in scenarios/ are built into the program; a path (anything with a '/' or that ends in
- * ".yaml") names a file of the user's own. docs/scenarios.md has the format.
+ * The scenarios in scenarios/ are built into the program. A name that contains '/' or ends in
+ * ".yaml" is the path of a user's file. docs/scenarios.md describes the format.
  */
 #ifndef OCTO_SIM_SCENARIO_H
 #define OCTO_SIM_SCENARIO_H
@@ -16,65 +16,74 @@ OCTO_C_BEGIN
 
 #define OCTO_SCENARIO_SEEDS_DEFAULT  50u
 #define OCTO_SCENARIO_SEEDS_MAX      1000000000u
-#define OCTO_SCENARIO_UNDECIDED_PPM  1000u /* ceiling, where a scenario names none */
+/* This is the default limit on the fraction of undecided runs. */
+#define OCTO_SCENARIO_UNDECIDED_PPM  1000u
 #define OCTO_SCENARIO_SEEDS_VARIABLE "OCTO_SCENARIO_SEEDS"
 
-/* What many runs together have to show; a single one is not judged by it. */
+/* This is a requirement on the total count of a fault or coverage probe over many runs. It is not
+ * applied to individual runs. */
 struct octo_scenario_sum {
-    uint32_t what;  /* enum octo_fault, or OCTO_FAULT_COUNT + enum octo_mark, or behind those a mark
-                       of the machine's own tests */
-    uint32_t seeds; /* from so many runs on it is judged */
-    uint64_t least; /* of all runs */
-    uint64_t most;  /* of each `seeds` runs, + 1; 0: any */
+    /* This selects the counter. It is an enum octo_fault, OCTO_FAULT_COUNT plus an enum octo_mark,
+     * or OCTO_FAULT_COUNT + OCTO_MARK_COUNT plus the number of a probe of octo_machine_tests. */
+    uint32_t what;
+    uint32_t seeds; /* The requirement applies once there are this many runs. */
+    uint64_t least; /* This is the minimum total over all runs. */
+    uint64_t most;  /* This is the maximum per `seeds` runs, plus 1. 0 means no limit. */
 };
 #define OCTO_SCENARIO_SUMS_MAX 32u
 
 struct octo_scenario {
     char name[OCTO_SCENARIO_NAME_BYTES];
-    char summary[OCTO_SCENARIO_SUMMARY_BYTES]; /* one line */
-    struct octo_sim_options options;           /* of every run; the seed is the caller's to set */
-    uint32_t seeds;                            /* runs by default */
-    uint32_t excused_max_ppm;   /* ceiling: runs with a liveness excuse, of all runs */
-    uint32_t undecided_max_ppm; /* ceiling: undecided runs, of all runs */
-    uint64_t digest;            /* of all that the file says; comments say nothing */
+    char summary[OCTO_SCENARIO_SUMMARY_BYTES]; /* The summary is a single line. */
+    struct octo_sim_options options; /* These apply to every run. The caller sets the seed. */
+    uint32_t seeds;                  /* This is the default number of runs. */
+    uint32_t excused_max_ppm;        /* This limits the fraction of runs with a liveness excuse. */
+    uint32_t undecided_max_ppm;      /* This limits the fraction of undecided runs. */
+    uint64_t digest;                 /* This is a hash of the file's contents, without comments. */
     uint32_t sum_count;
     struct octo_scenario_sum sums[OCTO_SCENARIO_SUMS_MAX];
 };
 
-/* octo_scenario_count: how many are built in. octo_scenario_at fills the one numbered 0 .. count-1,
- * in the order of their names. */
+/* octo_scenario_count returns the number of built-in scenarios. */
 uint32_t octo_scenario_count(void);
+/* octo_scenario_at loads a built-in scenario. They are sorted by name, and `number` must be less
+ * than octo_scenario_count(). */
 void octo_scenario_at(uint32_t number, struct octo_scenario *scenario);
 
-/* octo_scenario_load fills the scenario of a name or a path. False: `error` says file, line and
- * what was expected, without a newline. */
+/* octo_scenario_load loads a scenario by name or path. It returns false if the scenario is unknown,
+ * unreadable or invalid. `error` then gives the file, the line and what was expected, without a
+ * newline. */
 bool octo_scenario_load(const char *name, struct octo_scenario *scenario,
                         char error[OCTO_SCENARIO_ERROR_BYTES]) OCTO_MUST_USE;
 
-/* octo_scenario_read fills it from a text that is called `name`. False: likewise. */
+/* octo_scenario_read parses a scenario from `size` bytes of text. It reports errors like
+ * octo_scenario_load, with `name` as the file name. */
 bool octo_scenario_read(const char *name, const char *text, size_t size,
                         struct octo_scenario *scenario,
                         char error[OCTO_SCENARIO_ERROR_BYTES]) OCTO_MUST_USE;
 
-/* octo_scenario_source is what the file of that name said when it was last read, without comments:
- * malloc'ed, the caller's to free. NULL: it is built in, was never read, or there is no memory. */
+/* octo_scenario_source returns the text of the named file as it was last read, without comments.
+ * The caller must free the string. The result is NULL if the scenario is built in, the file was
+ * never read, or memory is exhausted. */
 char *octo_scenario_source(const char *name) OCTO_MUST_USE;
 
-/* octo_scenario_sum_holds judges the count of so many runs; `name` is what was counted. False:
- * `why` says what fell short, or was too much. */
+/* octo_scenario_sum_holds checks a total `count` over `runs` runs against the requirement. It
+ * returns true if the requirement is met or there are too few runs. Otherwise `why` says which
+ * bound was violated, with `name` as the name of the counter. */
 bool octo_scenario_sum_holds(const struct octo_scenario_sum *sum, const char *name, uint64_t count,
                              uint64_t runs, char why[OCTO_SCENARIO_ERROR_BYTES]) OCTO_MUST_USE;
 
-/* octo_scenario_sum_text is the name of what a sum counts. */
+/* octo_scenario_sum_text returns the name of the fault or coverage probe that a sum counts. */
 const char *octo_scenario_sum_text(const struct octo_scenario_sum *sum);
 
-/* octo_scenario_seeds is how many seeds to run where nobody said: default_count, or what the
- * environment's OCTO_SCENARIO_SEEDS says. False: it says no number, and `error` what was wanted. */
+/* octo_scenario_seeds sets *count to the number of seeds to run if the user gave none: the value of
+ * the environment variable OCTO_SCENARIO_SEEDS, or default_count if it is unset or empty. It
+ * returns false and fills `error` if the value is not a number in 1 .. OCTO_SCENARIO_SEEDS_MAX. */
 bool octo_scenario_seeds(uint32_t default_count, uint32_t *count,
                          char error[OCTO_SCENARIO_ERROR_BYTES]) OCTO_MUST_USE;
 
-/* octo_scenario_distance: how many letters to change, add or drop to make a of b (Levenshtein), for
- * "did you mean"; of b the first 64 count. */
+/* octo_scenario_distance returns the Levenshtein distance between two strings, for "did you mean"
+ * hints. Only the first 64 characters of `b` are used. */
 uint32_t octo_scenario_distance(const char *a, const char *b);
 
 OCTO_C_END

@@ -1,9 +1,11 @@
-/* The simulator's door: whole clusters in one block of memory, in virtual time, from one seed.
+/* This is the public interface of the simulator. A world is a whole cluster that runs in one block
+ * of memory, in virtual time, and is reproducible from one seed.
  *
- *     seed -> drawing (which faults, how much) -> world -> events -> trace, oracles -> verdict
+ *     seed -> swarm configuration -> world -> events -> trace, oracles -> verdict
  *
- * Within a run a world stays at its address; where that is, and what the memory held before, has no
- * influence on anything.
+ * The swarm configuration selects the kinds of fault and their rates. A world must stay at the same
+ * address during a run. Neither that address nor the previous contents of the memory affect the
+ * run.
  */
 #ifndef OCTO_SIM_SIM_H
 #define OCTO_SIM_SIM_H
@@ -16,63 +18,66 @@
 
 OCTO_C_BEGIN
 
-/* Fault kinds, as counted and reported. Each is one decision with a stable key. */
-#define OCTO_FAULTS(F)                                                                            \
-    F(MESSAGE_LOST, "message-lost")                                                               \
-    F(MESSAGE_DUPLICATED, "message-duplicated")                                                   \
-    F(MESSAGE_DELAYED, "message-delayed")     /* far beyond the usual: overtaken by others */     \
-    F(MESSAGE_CORRUPTED, "message-corrupted") /* one or more bits flipped */                      \
-    F(PARTITION_SYMMETRIC, "partition-symmetric")                                                 \
-    F(PARTITION_ONE_WAY, "partition-one-way")                                                     \
-    F(PARTITION_LEADER, "partition-leader")                                                       \
-    F(PARTITION_MINORITY, "partition-minority")                                                   \
-    F(PARTITION_BRIDGE, "partition-bridge")                                                       \
-    F(PARTITION_FLAPPING, "partition-flapping")                                                   \
-    F(PARTITION_CLIENTS, "partition-clients")                                                     \
-    F(POWER_LOSS, "power-loss")                                                                   \
-    F(KILL, "kill")                                                                               \
-    F(CRASH_IN_RECOVERY, "crash-in-recovery")                                                     \
-    F(CRASH_AT_IO, "crash-at-io") /* power loss right at a disk operation */                      \
-    F(MAJORITY_CRASH, "majority-crash")                                                           \
-    F(PAUSE, "pause")                                                                             \
-    F(CLOCK_OFFSET, "clock-offset")                                                               \
-    F(CLOCK_DRIFT, "clock-drift")                                                                 \
-    F(DISK_READ_ERROR, "disk-read-error")                                                         \
-    F(DISK_WRITE_ERROR, "disk-write-error")                                                       \
-    F(DISK_SYNC_ERROR, "disk-sync-error")                                                         \
-    F(DISK_SECTOR_LOST, "disk-sector-lost")                                                       \
-    F(DISK_SECTOR_TORN, "disk-sector-torn")                                                       \
-    F(DISK_ENTRY_LOST, "disk-entry-lost")                                                         \
-    F(DISK_STALL, "disk-stall")                                                                   \
-    F(DISK_SECTOR_GARBAGE, "disk-sector-garbage")                                                 \
-    F(DISK_SIZE_WRONG, "disk-size-wrong") /* size and data out of step after a power loss */      \
-    F(DISK_SHORT_READ, "disk-short-read")                                                         \
-    F(DISK_LOST_WRITE, "disk-lost-write")                                                         \
-    F(DISK_MISDIRECTED_WRITE, "disk-misdirected-write")                                           \
-    F(DISK_MISDIRECTED_READ, "disk-misdirected-read")                                             \
-    F(DISK_FULL, "disk-full")         /* a window without space for anything new */               \
-    F(DISK_NO_SPACE, "disk-no-space") /* an operation that found none */                          \
-    F(DISK_SLOW, "disk-slow")         /* a window in which everything takes many times as long */ \
-    F(DISK_ROT, "disk-rot")           /* one copy of something, chosen by its meaning */          \
-    F(DISK_ROT_DOUBLE, "disk-rot-double") /* both copies, on an impaired node */                  \
-    F(DISK_WIPE, "disk-wipe")             /* an impaired node comes back with an empty disk */    \
-    F(DISK_SWAP, "disk-swap")             /* two impaired nodes, each with the other's */         \
-    F(CLIENT_CRASH, "client-crash")                                                               \
-    F(CLIENT_DUPLICATE, "client-duplicate") /* a request sent twice */                            \
-    F(DISK_UNREADABLE, "disk-unreadable")   /* as disk-rot, but the sector fails for ever; both   \
-                                               copies on an impaired node */                      \
-    /* What a stage breaks for good, beside a majority that nothing ails: */                      \
-    F(NODE_DEAF, "node-deaf")       /* hears nobody, and is heard */                              \
-    F(NODE_MUTE, "node-mute")       /* hears, and nobody hears it */                              \
-    F(NODE_ALONE, "node-alone")     /* clients reach it, and no node does */                      \
-    F(NODE_CUT_OFF, "node-cut-off") /* nobody reaches it */                                       \
-    F(DISK_HUNG, "disk-hung")       /* no operation returns */                                    \
-    F(DISK_DEAD, "disk-dead")       /* every operation fails */                                   \
-    F(DISK_STAYS_FULL, "disk-stays-full")                                                         \
-    F(DISK_CRAWLS, "disk-crawls")         /* every operation takes some tenths of a second */     \
-    F(NODE_LATE, "node-late")             /* what it says comes late, up to seconds */            \
-    F(PARTITION_STAYS, "partition-stays") /* it reaches some of the others, or is reached */      \
-    F(CLOCK_RUNS_AWAY, "clock-runs-away") /* many times too fast, or too slow */
+/* The table lists the kinds of fault that are counted and reported. Each injected fault is one
+ * decision with a stable key. An "impaired" node is one that the fault budget allows to lose
+ * data. */
+#define OCTO_FAULTS(F)                                                                         \
+    F(MESSAGE_LOST, "message-lost")                                                            \
+    F(MESSAGE_DUPLICATED, "message-duplicated")                                                \
+    F(MESSAGE_DELAYED, "message-delayed")     /* long enough to be reordered */                \
+    F(MESSAGE_CORRUPTED, "message-corrupted") /* one or more bits are flipped */               \
+    F(PARTITION_SYMMETRIC, "partition-symmetric")                                              \
+    F(PARTITION_ONE_WAY, "partition-one-way")                                                  \
+    F(PARTITION_LEADER, "partition-leader")                                                    \
+    F(PARTITION_MINORITY, "partition-minority")                                                \
+    F(PARTITION_BRIDGE, "partition-bridge")                                                    \
+    F(PARTITION_FLAPPING, "partition-flapping")                                                \
+    F(PARTITION_CLIENTS, "partition-clients")                                                  \
+    F(POWER_LOSS, "power-loss")                                                                \
+    F(KILL, "kill")                                                                            \
+    F(CRASH_IN_RECOVERY, "crash-in-recovery")                                                  \
+    F(CRASH_AT_IO, "crash-at-io") /* power is lost at a disk operation */                      \
+    F(MAJORITY_CRASH, "majority-crash")                                                        \
+    F(PAUSE, "pause")                                                                          \
+    F(CLOCK_OFFSET, "clock-offset")                                                            \
+    F(CLOCK_DRIFT, "clock-drift")                                                              \
+    F(DISK_READ_ERROR, "disk-read-error")                                                      \
+    F(DISK_WRITE_ERROR, "disk-write-error")                                                    \
+    F(DISK_SYNC_ERROR, "disk-sync-error")                                                      \
+    F(DISK_SECTOR_LOST, "disk-sector-lost")                                                    \
+    F(DISK_SECTOR_TORN, "disk-sector-torn")                                                    \
+    F(DISK_ENTRY_LOST, "disk-entry-lost")                                                      \
+    F(DISK_STALL, "disk-stall")                                                                \
+    F(DISK_SECTOR_GARBAGE, "disk-sector-garbage")                                              \
+    F(DISK_SIZE_WRONG, "disk-size-wrong") /* size and data disagree after a power loss */      \
+    F(DISK_SHORT_READ, "disk-short-read")                                                      \
+    F(DISK_LOST_WRITE, "disk-lost-write")                                                      \
+    F(DISK_MISDIRECTED_WRITE, "disk-misdirected-write")                                        \
+    F(DISK_MISDIRECTED_READ, "disk-misdirected-read")                                          \
+    F(DISK_FULL, "disk-full")             /* the disk has no free space for a period */        \
+    F(DISK_NO_SPACE, "disk-no-space")     /* an operation failed for lack of space */          \
+    F(DISK_SLOW, "disk-slow")             /* operations are many times slower for a period */  \
+    F(DISK_ROT, "disk-rot")               /* one copy of a selected item is corrupted */       \
+    F(DISK_ROT_DOUBLE, "disk-rot-double") /* both copies are corrupted (impaired node) */      \
+    F(DISK_WIPE, "disk-wipe")             /* an impaired node restarts with an empty disk */   \
+    F(DISK_SWAP, "disk-swap")             /* two impaired nodes exchange their disks */        \
+    F(CLIENT_CRASH, "client-crash")                                                            \
+    F(CLIENT_DUPLICATE, "client-duplicate") /* a request is sent twice */                      \
+    /* This is like disk-rot, but reads of the sector fail permanently. On an impaired node it \
+     * affects both copies. */                                                                 \
+    F(DISK_UNREADABLE, "disk-unreadable")                                                      \
+    /* The permanent-fault phase injects the following faults outside a healthy majority. */   \
+    F(NODE_DEAF, "node-deaf")       /* the node can send but not receive */                    \
+    F(NODE_MUTE, "node-mute")       /* the node can receive but not send */                    \
+    F(NODE_ALONE, "node-alone")     /* only clients can reach the node */                      \
+    F(NODE_CUT_OFF, "node-cut-off") /* neither nodes nor clients can reach the node */         \
+    F(DISK_HUNG, "disk-hung")       /* no operation completes */                               \
+    F(DISK_DEAD, "disk-dead")       /* every operation fails */                                \
+    F(DISK_STAYS_FULL, "disk-stays-full")                                                      \
+    F(DISK_CRAWLS, "disk-crawls")         /* operations take hundreds of milliseconds */       \
+    F(NODE_LATE, "node-late")             /* outgoing messages are up to seconds late */       \
+    F(PARTITION_STAYS, "partition-stays") /* only some links of the node work */               \
+    F(CLOCK_RUNS_AWAY, "clock-runs-away") /* the clock is many times too fast or slow */
 
 enum octo_fault {
 #define OCTO_FAULT_ENUM(name, text) OCTO_FAULT_##name,
@@ -80,15 +85,16 @@ enum octo_fault {
 #undef OCTO_FAULT_ENUM
         OCTO_FAULT_COUNT,
 };
+/* octo_fault_text returns the text of a fault from the table, as a static string. */
 const char *octo_fault_text(enum octo_fault fault);
 
 #define OCTO_SIM_NODES_MAX 9u
 
-/* ---- Tuning: what a scenario sets beyond the options below ------------------------------------
- */
+/* ---- Tuning: scenario settings beyond the basic options ---- */
 
-/* One number each: NAME, section and key in a scenario's file, unit, least, most. The least and the
- * most are in the unit's base: nanoseconds, parts per million, bytes, or a count. */
+/* The table lists the numeric settings as (name, section and key in a scenario file, unit, minimum,
+ * maximum). The bounds are in nanoseconds, parts per million, bytes or a plain count, according to
+ * the unit. docs/scenarios.md describes each setting. */
 #define OCTO_TUNES(T)                                                                        \
     T(WINDOW, "schedule", "window", NS, 10 * OCTO_MS, 60 * OCTO_SECOND)                      \
     T(FAULTS_FROM, "schedule", "from", NS, 0, 3600 * OCTO_SECOND)                            \
@@ -153,57 +159,59 @@ enum octo_tune {
 };
 
 enum octo_sim_kind {
-    OCTO_SIM_KIND_DRAWN = 0, /* as the mix has it */
-    OCTO_SIM_KIND_ON = 1,    /* and it has to strike, or the run counts as vacuous */
+    OCTO_SIM_KIND_DRAWN = 0, /* The fault mix decides. */
+    OCTO_SIM_KIND_ON = 1,    /* The fault must occur, or the run counts as vacuous. */
     OCTO_SIM_KIND_OFF = 2,
 };
 
-/* Whom a scheduled crash strikes; or a partition, or what ails a disk. */
+/* These values select the node that a scheduled crash, partition or disk fault affects. */
 enum octo_sim_target {
-    OCTO_SIM_TARGET_DRAWN = 0,    /* of crashes the leader in half of the cases, else any node */
-    OCTO_SIM_TARGET_LEADER = 1,   /* while there is none, nobody */
-    OCTO_SIM_TARGET_FOLLOWER = 2, /* any but the leader */
-    OCTO_SIM_TARGET_SAME = 3,     /* one node that the seed draws, every time */
-    OCTO_SIM_TARGET_TURN = 4,     /* one after the other: to crash, each when all others are ready;
-                                     else in each window the next one */
+    /* The target is random. Half of all crashes hit the leader, and the others hit any node. */
+    OCTO_SIM_TARGET_DRAWN = 0,
+    OCTO_SIM_TARGET_LEADER = 1,   /* No node is affected while there is no leader. */
+    OCTO_SIM_TARGET_FOLLOWER = 2, /* The target is any node but the leader. */
+    OCTO_SIM_TARGET_SAME = 3,     /* The seed selects one node for the whole run. */
+    /* The nodes are affected in rotation. A crash waits until all other nodes are ready; other
+     * faults move to the next node in each window. */
+    OCTO_SIM_TARGET_TURN = 4,
 };
 
-/* What rots. */
+/* These values select the data that disk corruption affects. */
 enum octo_sim_rot {
-    OCTO_SIM_ROT_DRAWN = 0, /* any of the following; entries and markers more often */
+    OCTO_SIM_ROT_DRAWN = 0, /* Any kind is chosen, most often an entry or a commit marker. */
     OCTO_SIM_ROT_ENTRY = 1,
     OCTO_SIM_ROT_MARKER = 2,
-    OCTO_SIM_ROT_VOTE = 3,     /* of impaired nodes only */
-    OCTO_SIM_ROT_SNAPSHOT = 4, /* likewise */
+    OCTO_SIM_ROT_VOTE = 3,     /* This applies only to impaired nodes. */
+    OCTO_SIM_ROT_SNAPSHOT = 4, /* This applies only to impaired nodes. */
 };
 
-#define OCTO_SIM_DRIFT_MAX_PPM 500000u /* of a clock */
+#define OCTO_SIM_DRIFT_MAX_PPM 500000u /* This is the largest drift of a clock. */
 
-/* What a scenario does to whom it names, at a time that it names. */
+/* A scenario step applies one of these actions to the given nodes at a given time. */
 enum octo_sim_action {
-    OCTO_SIM_STOP = 1,   /* the process is killed, and stays down */
-    OCTO_SIM_POWER_LOSS, /* likewise, and what was not synced may be lost */
-    OCTO_SIM_START,      /* who was stopped */
-    OCTO_SIM_RESTART,    /* killed, and started a moment later */
+    OCTO_SIM_STOP = 1,   /* The process is killed and stays down. */
+    OCTO_SIM_POWER_LOSS, /* The node stays down, and unsynced data may be lost. */
+    OCTO_SIM_START,      /* A stopped node is started. */
+    OCTO_SIM_RESTART,    /* The process is killed and started shortly afterwards. */
     OCTO_SIM_PAUSE,
-    OCTO_SIM_CUT,     /* links between `whom` and `from` */
-    OCTO_SIM_MUTE,    /* of those, what goes from `whom` to `from` */
-    OCTO_SIM_HEAL,    /* opens the links of `whom` that steps have cut */
-    OCTO_SIM_FILL,    /* the disk has no space for anything new */
-    OCTO_SIM_HANG,    /* its operations do not return */
-    OCTO_SIM_FAIL,    /* every operation fails */
-    OCTO_SIM_SLOW,    /* they take many times as long */
-    OCTO_SIM_CLOCK,   /* the wall clock is set */
-    OCTO_SIM_UPGRADE, /* restarted with today's kernel; see OCTO_TUNE_RELEASE */
+    OCTO_SIM_CUT,     /* The links between `whom` and `from` are partitioned. */
+    OCTO_SIM_MUTE,    /* Only the traffic from `whom` to `from` is dropped. */
+    OCTO_SIM_HEAL,    /* The links of `whom` that steps have partitioned are restored. */
+    OCTO_SIM_FILL,    /* The disk has no free space. */
+    OCTO_SIM_HANG,    /* Disk operations do not complete. */
+    OCTO_SIM_FAIL,    /* Every disk operation fails. */
+    OCTO_SIM_SLOW,    /* Disk operations take many times as long. */
+    OCTO_SIM_CLOCK,   /* The wall clock jumps by `clock_ns`. */
+    OCTO_SIM_UPGRADE, /* The node restarts with the current kernel; see OCTO_TUNE_RELEASE. */
     OCTO_SIM_ACTION_COUNT,
 };
 
-/* Nodes as bits 1 .. 9 by their ids, and besides: */
+/* A set of targets has bit n set for node n (1 .. 9). It may also contain the following bits. */
 enum octo_sim_who {
     OCTO_SIM_CLIENTS = 1u << 0,
-    OCTO_SIM_LEADER = 1u << 10,   /* whoever leads when the time has come */
-    OCTO_SIM_FOLLOWER = 1u << 11, /* one that does not */
-    OCTO_SIM_OTHERS = 1u << 12,   /* of `from`: all nodes but `whom` */
+    OCTO_SIM_LEADER = 1u << 10,   /* This selects the leader at the time of the step. */
+    OCTO_SIM_FOLLOWER = 1u << 11, /* This selects one node that is not the leader. */
+    OCTO_SIM_OTHERS = 1u << 12,   /* In `from`, this selects all nodes except `whom`. */
     OCTO_SIM_ALL = 1u << 13,
 };
 
@@ -211,47 +219,57 @@ enum octo_sim_who {
 #define OCTO_SIM_STEP_MAX_NS (600 * OCTO_SECOND)
 
 struct octo_sim_step {
-    octo_time_ns at, until; /* virtual; until 0: for as long as faults last */
-    int64_t clock_ns;       /* CLOCK: forwards, or back */
-    uint16_t whom, from;    /* enum octo_sim_who and ids, as bits */
-    uint8_t action;         /* enum octo_sim_action */
+    /* These are virtual times. If `until` is 0, the step lasts until the healing phase. */
+    octo_time_ns at, until;
+    int64_t clock_ns;    /* CLOCK moves the clock forward by this much, or back if negative. */
+    uint16_t whom, from; /* These are sets of targets; see enum octo_sim_who. */
+    uint8_t action;      /* This is an enum octo_sim_action. */
 };
 
-/* Zero-initialised it changes nothing. */
+/* A tuning overrides parts of the swarm configuration. A zeroed tuning changes nothing. */
 struct octo_sim_tuning {
-    uint64_t set; /* bit of each tune that has a value; the others are as drawn */
+    uint64_t set; /* Bit n is set if values[n] is given. The seed selects the other settings. */
     uint64_t values[OCTO_TUNE_COUNT];
-    uint8_t kinds[OCTO_FAULT_COUNT];            /* enum octo_sim_kind */
-    uint32_t rates_ppm[OCTO_FAULT_COUNT];       /* of kinds that have one; 0: as drawn */
-    uint32_t required_faults[OCTO_FAULT_COUNT]; /* least count; less is vacuous */
+    uint8_t kinds[OCTO_FAULT_COUNT]; /* Each is an enum octo_sim_kind. */
+    /* These apply to the kinds that have a rate. With 0, the seed selects the rate. */
+    uint32_t rates_ppm[OCTO_FAULT_COUNT];
+    /* These are the minimum counts of faults and coverage probes. A run with fewer is vacuous. */
+    uint32_t required_faults[OCTO_FAULT_COUNT];
     uint32_t required_marks[OCTO_MARK_COUNT];
     enum octo_sim_target crash_target;
     enum octo_sim_rot rot_target;
-    uint32_t unjudged;                      /* properties, as bits; of OCTO_PROPERTIES_OPTIONAL */
-    uint32_t most_faults[OCTO_FAULT_COUNT]; /* greatest count + 1; 0: any */
+    /* The properties in this bit set are not checked. It must be a subset of
+     * OCTO_PROPERTIES_OPTIONAL. */
+    uint32_t unjudged;
+    /* These are the maximum counts of faults and coverage probes, plus 1. 0 means no limit. */
+    uint32_t most_faults[OCTO_FAULT_COUNT];
     uint32_t most_marks[OCTO_MARK_COUNT];
-    /* Of what goes between two nodes (0: clients), in both directions; [a][b] with a < b. */
+    /* links[a][b], with a < b, applies to both directions between two nodes. Index 0 stands for the
+     * clients. */
     struct octo_sim_link {
-        octo_time_ns latency_ns; /* on top of what every message takes */
-        uint32_t loss_ppm;       /* and is lost besides */
+        octo_time_ns latency_ns; /* This is added to the latency of every message. */
+        uint32_t loss_ppm;       /* This is an additional rate of message loss. */
     } links[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
     uint32_t step_count;
     struct octo_sim_step steps[OCTO_SIM_STEPS_MAX];
-    enum octo_sim_target disk_target;      /* whose disk suffers what is drawn */
-    enum octo_sim_target partition_target; /* who is cut off by itself */
-    uint8_t pre_vote, check_quorum;        /* enum octo_sim_kind: of the nodes' configuration */
-    uint16_t node_counts; /* each seed draws one of these numbers of nodes, as bits; 0: none does */
-    uint32_t
-        required_own[OCTO_OWN_MARKS_MAX]; /* marks of the machine's own tests, as those above */
+    enum octo_sim_target disk_target;      /* This selects the node for random disk faults. */
+    enum octo_sim_target partition_target; /* This selects the node that a partition isolates. */
+    /* Each is an enum octo_sim_kind that controls the node setting of the same name. */
+    uint8_t pre_vote, check_quorum;
+    /* If bit n is set, a seed may select a cluster of n nodes. With 0, node_count is used. */
+    uint16_t node_counts;
+    /* These are the bounds for the coverage probes of octo_machine_tests, encoded like
+     * required_marks and most_marks. */
+    uint32_t required_own[OCTO_OWN_MARKS_MAX];
     uint32_t most_own[OCTO_OWN_MARKS_MAX];
 };
 
-/* Which kinds of fault are on, and how people write it. */
-#define OCTO_SIM_MIXES(M)                                                               \
-    M(SWARM, 0, "swarm") /* each seed draws which kinds are on, a fifth of them none */ \
-    M(NONE, 1, "none")                                                                  \
-    M(ALL, 2, "all")   /* every kind on: the reference run of bench/ */                 \
-    M(DISK, 3, "disk") /* disks and crashes only, every kind of them */
+/* A fault mix selects the enabled kinds of fault. The table lists (name, value, text). */
+#define OCTO_SIM_MIXES(M)                                                   \
+    M(SWARM, 0, "swarm") /* each seed selects kinds; a fifth select none */ \
+    M(NONE, 1, "none")                                                      \
+    M(ALL, 2, "all")   /* all kinds, as in the reference run of bench/ */   \
+    M(DISK, 3, "disk") /* all kinds of disk fault and crash */
 
 enum octo_sim_faults {
 #define OCTO_SIM_MIX_ENUM(name, number, text) OCTO_SIM_FAULTS_##name = (number),
@@ -259,72 +277,87 @@ enum octo_sim_faults {
 #undef OCTO_SIM_MIX_ENUM
 };
 
-/* octo_sim_faults_text is the mix's word, "unknown" for none. octo_sim_faults_parse finds the mix
- * of a word; false: there is none, *faults is as before. */
+/* octo_sim_faults_text returns the name of a mix as a static string, or "unknown" for an invalid
+ * value. */
 const char *octo_sim_faults_text(enum octo_sim_faults faults);
+/* octo_sim_faults_parse looks up a mix by name. If there is none, it returns false and leaves
+ * *faults unchanged. */
 bool octo_sim_faults_parse(const char *word, enum octo_sim_faults *faults) OCTO_MUST_USE;
 
 struct octo_sim_options {
     uint64_t seed;
-    uint32_t node_count; /* 1 .. OCTO_SIM_NODES_MAX */
-    uint32_t operations; /* client operations, 1 .. 100000 */
+    uint32_t node_count; /* The range is 1 .. OCTO_SIM_NODES_MAX. */
+    uint32_t operations; /* The clients perform this many operations, 1 .. 100000. */
     enum octo_sim_faults faults;
-    uint32_t io_error_ppm; /* of reads, writes and syncs alike; 0: as drawn */
-    uint32_t crash_cycles; /* every node crashes and comes back so often; 0: as drawn */
-    bool unbounded;        /* damage knows no budget: only "never lie, never crash" is judged */
+    /* Reads, writes and syncs fail at this rate. With 0, the seed selects it. */
+    uint32_t io_error_ppm;
+    /* Every node crashes and restarts this often. With 0, the seed decides. */
+    uint32_t crash_cycles;
+    /* Disk damage ignores the fault budget. The oracles then check only that no node returns wrong
+     * data or crashes. */
+    bool unbounded;
     struct octo_sim_tuning tuning;
-    bool timing;    /* measure where wall time goes (octo_sim_result.share_ns); decides nothing */
-    bool transport; /* messages between nodes go through octo_sim_transport, over byte streams */
+    /* This measures wall time into octo_sim_result.share_ns. It does not affect the run. */
+    bool timing;
+    /* Messages between nodes go through octo_sim_transport, over simulated byte streams. */
+    bool transport;
 };
 
-/* octo_sim_transport_use makes a transport known to all worlds that want one (options.transport):
- * `octo_sim_transport_use(&octo_transport_noise)` before anything else. It is a constant of the
- * program, as the machine is. Without one such worlds are refused, and scenarios that want one are
- * not listed. octo_sim_transport is the one in use; NULL: none. */
+/* octo_sim_transport_use registers the transport for all worlds that set options.transport. Call it
+ * before any other simulator function, for example with &octo_transport_noise. The transport must
+ * stay valid and unchanged while the program runs. Without a transport, such worlds cannot be
+ * created, and the scenarios that need one are not listed. */
 void octo_sim_transport_use(const struct octo_transport *transport);
+/* octo_sim_transport returns the registered transport, or NULL if there is none. */
 const struct octo_transport *octo_sim_transport(void);
 
-/* octo_sim_options_default: seed 1, 5 nodes, 1000 operations, swarm. */
+/* octo_sim_options_default returns seed 1, 5 nodes, 1000 operations and the swarm mix. */
 struct octo_sim_options octo_sim_options_default(void);
 
-/* octo_sim_options_seed makes of options those of one seed: its number of nodes is drawn, if there
- * are several to draw from. Worlds take options as they are. */
+/* octo_sim_options_seed sets the seed. If tuning.node_counts is nonzero, it also selects node_count
+ * from that set. Call it before creating a world, because a world uses its options unchanged. */
 void octo_sim_options_seed(struct octo_sim_options *options, uint64_t seed);
 
 struct octo_world;
 
-/* octo_world_bytes is how much address space a world of these options may need. Only what is used
- * is ever touched; octo_world_used says how much that is. */
+/* octo_world_bytes returns the bytes of address space that a world with these options may need, or
+ * 0 if the options are out of range. A world touches only the memory that it uses; see
+ * octo_world_used. */
 size_t octo_world_bytes(const struct octo_sim_options *options);
 
-/* octo_world_create makes a world at block (4096-byte aligned, the caller's, `size` bytes, any
- * content). The machine is a constant of the program. NULL if size is too small or the options are
- * out of range. Costs well under 200 us. */
+/* octo_world_create creates a world in `block`, which the caller owns. The block has `size` bytes,
+ * must be aligned to 4096 bytes, and need not be initialized. The options are copied. The state
+ * machine must stay valid and unchanged while the program runs. The function returns NULL if the
+ * block is too small or the options are out of range. It takes well under 200 microseconds. */
 struct octo_world *octo_world_create(void *block, size_t size,
                                      const struct octo_sim_options *options,
                                      const struct octo_machine *machine) OCTO_MUST_USE;
 
-/* octo_world_step takes the next event; false when the run is over (finished or a property broke).
- */
+/* octo_world_step processes the next item of the event queue. It returns false when the run is
+ * over, because it has finished or a property was violated. */
 bool octo_world_step(struct octo_world *world);
 
-/* octo_world_run steps until the run is over or event number `until` has been taken (UINT64_MAX: to
- * the end). */
+/* octo_world_run steps until the run is over or event number `until` has been processed. Pass
+ * UINT64_MAX to run to the end. */
 void octo_world_run(struct octo_world *world, uint64_t until);
 
+/* octo_world_over returns true if the run has finished or a property was violated. */
 bool octo_world_over(const struct octo_world *world);
 
-/* octo_world_used: bytes from the start of the block that hold the world (its high-water mark). */
+/* octo_world_used returns the high-water mark of the world: the number of bytes in use, counted
+ * from the start of the block. */
 size_t octo_world_used(const struct octo_world *world);
 
-/* octo_world_save copies the world to `copy` (octo_world_used bytes); octo_world_restore puts it
- * back at the same address. A restored world goes on exactly as the saved one would have. */
+/* octo_world_save copies the world to `copy`, which must hold octo_world_used bytes. */
 void octo_world_save(const struct octo_world *world, void *copy);
+/* octo_world_restore restores a copy of `used` bytes. `world` must be the address from which the
+ * copy was saved. The restored world continues exactly as the saved one would have. */
 void octo_world_restore(struct octo_world *world, const void *copy, size_t used);
 
-/* Liveness excuses: what the liveness oracle forgives, counted and printed. An impaired node that
- * stays out and says why (wiped, another's disk, its vote unreadable) is waited for in vain until
- * there is membership. */
+/* An excuse is a condition that the liveness oracle tolerates. Excuses are counted and reported.
+ * NODE_HALTED is an impaired node that halts and reports why: its disk was wiped, belongs to
+ * another node, or holds an unreadable vote. Such a node cannot return without a membership
+ * change. */
 #define OCTO_EXCUSES(E) E(NODE_HALTED, "node-halted")
 enum octo_excuse {
 #define OCTO_EXCUSE_ENUM(name, text) OCTO_EXCUSE_##name,
@@ -344,68 +377,83 @@ enum octo_sim_share {
 
 struct octo_sim_result {
     struct octo_verdict verdict;
-    uint64_t hash;   /* of the trace: every event, every effect */
-    uint64_t events; /* calls of octo_node_step */
+    uint64_t hash;   /* The trace hash covers every event and every effect. */
+    uint64_t events; /* This counts the calls of octo_node_step. */
     uint64_t deliveries;
     octo_time_ns virtual_ns;
-    uint32_t acked, failed, unknown; /* client operations */
+    uint32_t acked, failed, unknown; /* These count client operations by outcome. */
     uint32_t elections, crashes, restarts;
-    uint32_t impaired;              /* nodes that the budget lets lose both copies, or their disk */
-    uint64_t lies_told, lies_ended; /* sectors; ended: written anew */
+    /* The fault budget allows this many nodes to lose both log copies or their disk. */
+    uint32_t impaired;
+    /* These count the sectors that were silently corrupted, and those of them that were
+     * rewritten. */
+    uint64_t lies_told, lies_ended;
     uint64_t faults[OCTO_FAULT_COUNT];
     uint64_t marks[OCTO_MARK_COUNT];
-    uint64_t share_ns[OCTO_SHARE_COUNT]; /* wall time, only with options.timing */
+    /* This is wall time. It is measured only with options.timing. */
+    uint64_t share_ns[OCTO_SHARE_COUNT];
     size_t used_bytes;
-    uint64_t own_marks[OCTO_OWN_MARKS_MAX]; /* of octo_machine_tests */
+    /* These count the coverage probes of octo_machine_tests. */
+    uint64_t own_marks[OCTO_OWN_MARKS_MAX];
 };
 
-/* octo_world_result sums up what happened so far. */
+/* octo_world_result fills *result with the verdict and the statistics so far. */
 void octo_world_result(const struct octo_world *world, struct octo_sim_result *result);
 
-/* octo_sim_signature says in which way a run broke, without ids, numbers and times: the property
- * and the shape of the reason ("durable-ack: n# starts without entry #"). Two runs with one
- * signature failed alike. Empty if the verdict is no failure. */
+/* octo_sim_signature describes a failure without IDs, numbers or times. The signature consists of
+ * the property and the pattern of the reason, as in "durable-ack: n# starts without entry #". Two
+ * runs with the same signature failed in the same way. The signature is empty if the verdict is not
+ * a failure. */
 #define OCTO_SIGNATURE_BYTES 192u
 void octo_sim_signature(const struct octo_verdict *verdict, char signature[OCTO_SIGNATURE_BYTES]);
 
-/* A watcher sees every transition as text, one line each, fixed columns (docs/trace.md). It is not
- * part of the world and decides nothing. */
+/* A watcher receives every transition as one line of text with fixed columns (docs/trace.md). The
+ * text is valid only during the call. A watcher is outside the world and does not affect the
+ * run. */
 struct octo_watch {
     void *context;
     void (*line)(void *context, uint64_t event, const char *text);
 };
 
-/* octo_world_watch sets (or, with NULL, removes) the watcher; kept outside the block. */
+/* octo_world_watch sets the watcher, or removes it if `watch` is NULL. The struct is copied to
+ * storage outside the block of the world. Only one world is watched at a time. */
 void octo_world_watch(struct octo_world *world, const struct octo_watch *watch);
 
-/* octo_sim_last_lines writes the lines that end a trace: the command that repeats the run, and what
- * it came to. */
+/* octo_sim_last_lines writes the final lines of a trace: the command that reproduces the run, and
+ * the outcome. */
 void octo_sim_last_lines(const struct octo_sim_result *result, const char *command,
                          const struct octo_watch *watch);
 
-/* octo_world_event_hash: the running trace hash after each event, for comparing two runs. */
+/* octo_world_hash returns the trace hash so far. Compare it after each event to find where two runs
+ * diverge. */
 uint64_t octo_world_hash(const struct octo_world *world);
+/* octo_world_events returns the number of events processed so far. */
 uint64_t octo_world_events(const struct octo_world *world);
 
-/* octo_world_dump writes a readable picture of one node (1 .. node_count) line by line to watch. */
+/* octo_world_dump writes the state of one node (1 .. node_count) to `watch` as lines of text. */
 void octo_world_dump(const struct octo_world *world, octo_node_id node,
                      const struct octo_watch *watch);
 
-/* octo_sim_main is the whole program octo-sim for a user's machine: parses argv, runs, reports, and
- * returns the exit status (0 held, 1 broke, 2 usage, 3 harness failed, 4 undecided). */
+/* octo_sim_main runs the program octo-sim for your state machine. It parses argv, performs the
+ * runs, prints a report and returns the exit status:
+ * - 0: all properties held.
+ * - 1: a property was violated.
+ * - 2: the usage was incorrect.
+ * - 3: the harness failed.
+ * - 4: the result is undecided. */
 int octo_sim_main(int argc, char **argv, const struct octo_machine *machine);
 
-/* octo_min_main is likewise the whole program octo-min. With a machine of one's own octo_sim_main
- * has it as `PROGRAM min ...`. */
+/* octo_min_main runs the minimizer octo-min for your state machine and returns its exit status. For
+ * a user-defined state machine, octo_sim_main offers it as `PROGRAM min ...`. */
 int octo_min_main(int argc, char **argv, const struct octo_machine *machine);
 
-/* octo_sim_farm_use makes `PROGRAM farm ...` a farm: octo_farm_use() calls it (tools/farm/farm.h).
- */
+/* octo_sim_farm_use registers the function that implements `PROGRAM farm ...`. Programs normally
+ * call octo_farm_use (tools/farm/farm.h), which calls this function. */
 void octo_sim_farm_use(int (*farm)(int argc, char **argv, const struct octo_machine *machine));
 
 OCTO_C_END
 
-/* The other rooms behind this door. */
+/* These headers complete the interface of the simulator. */
 #include "sim/plan.h"
 #include "sim/scenario.h"
 

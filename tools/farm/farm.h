@@ -1,19 +1,25 @@
-/* The farm's door: many runs on every core, each result a row of a database.
+/* This is the public interface of the farm, which runs many simulations on all cores and stores
+ * each result as a row in a database.
  *
- *     plan (scenarios, seeds, shard) -> workers (one process a core) -> store (SQLite) -> report
+ *     job (scenarios, seeds, shard) -> workers (one process per core) -> SQLite -> report
  */
 #ifndef OCTO_FARM_FARM_H
 #define OCTO_FARM_FARM_H
 
 #include "kernel/kernel.h"
 
-/* octo_farm_main is the whole program octo-farm for a user's machine: parses argv, makes the runs
- * or reports, and returns the exit status (0 held, 1 broke, 2 usage or bad input, 3 the farm itself
- * failed, 4 more checks undecided than their ceiling allows). */
+/* octo_farm_main runs the program octo-farm for your state machine. It parses argv, performs the
+ * runs or writes a report, and returns the exit status:
+ * - 0: all properties held.
+ * - 1: a property was violated.
+ * - 2: the usage or the input was invalid.
+ * - 3: the farm itself failed.
+ * - 4: more checks were undecided than the limit allows. */
 int octo_farm_main(int argc, char **argv, const struct octo_machine *machine);
 
-/* octo_farm_use gives a program of octo_sim_main the command `farm`: octo_farm_main, with lines
- * that repeat a run by that program. Call it first. */
+/* octo_farm_use adds the subcommand `farm` to a program that uses octo_sim_main. The subcommand
+ * runs octo_farm_main, and the commands that it prints to reproduce a run name that program. Call
+ * this function before octo_sim_main. */
 void octo_farm_use(void);
 
 #endif
