@@ -1,18 +1,20 @@
-/* octo_machine: the user's side of a replicated service.
+/* struct octo_machine is the interface of the replicated state machine, which you implement.
  *
- * A machine is a deterministic function from (state, command) to (state, result). The kernel calls
- * it with committed commands, in order, on every node. It may use no clock, no randomness, no
- * address as a value and no memory but what its allocator gives: then it runs inside the simulator,
- * whole worlds of it can be copied, and every replica is equal, byte for byte.
+ * A state machine is a deterministic function from (state, command) to (state, result). The kernel
+ * calls it on every node with the committed commands, in log order. It must not use a clock,
+ * randomness, an address as a value, or any memory other than that of its allocator. These rules
+ * let it run in the simulator, allow whole worlds to be copied, and keep all replicas identical,
+ * byte for byte.
  *
- * Mind one trap. Whether octo_alloc succeeds depends on all allocations before, and a replica that
- * was restored from a snapshot has others behind it. So a machine must decide from its logical
- * state whether a command fits, and never from octo_alloc's answer: the built-in one keeps
- * everything in cells of one size and counts them.
+ * Do not use the result of octo_alloc to decide whether a command fits. Whether an allocation
+ * succeeds depends on all earlier allocations, and a replica that was restored from a snapshot has
+ * a different allocation history. Decide from the logical state instead. For example, the built-in
+ * state machine stores everything in cells of one size and counts them.
  *
- * What it may count on is replicated: `allocator->size` and the capacity of a result are the same
- * on every node that applies the same command. They can be larger with the next command than with
- * the last, and never smaller (kernel/limits.h); restore begins with those of the snapshot.
+ * A state machine may rely on `allocator->size` and on the capacity of the result buffer. Both are
+ * replicated, so they are the same on every node that applies the same command. They may grow from
+ * one command to the next, but never shrink (kernel/limits.h). restore starts with the values that
+ * the snapshot recorded.
  */
 #ifndef OCTO_KERNEL_MACHINE_H
 #define OCTO_KERNEL_MACHINE_H
@@ -21,102 +23,116 @@
 
 OCTO_C_BEGIN
 
-/* What the kernel hands to a machine. `state` is the machine's own root object: init sets it. */
+/* The kernel passes this context to every function of the state machine. */
 struct octo_machine_context {
-    struct octo_allocator *allocator; /* the machine's memory; valid as long as the node */
-    void *state;                      /* set by init; lives in the allocator's region */
+    /* The allocator provides the state machine's memory and is valid as long as the node. */
+    struct octo_allocator *allocator;
+    void *state; /* init sets this to the root object, which it takes from the allocator. */
 
-    /* Log time, ns since 1970: the same on every node that applies the same command, and never
-     * falling. In apply that of the command; in query about now; 0: the hosts have no wall clocks.
-     */
+    /* This is the log time in ns since 1970. It is the same on every node that applies the same
+     * command, and it never decreases. In apply it is the time of the command, and in query it is
+     * approximately the current time. It is 0 if the hosts have no wall clocks. */
     octo_time_ns time;
-    /* When the machine wants to be called next, however idle the cluster; 0: never. apply and
-     * restore set it, as a function of the logical state alone. At or after it an entry is
-     * committed. Before an entry whose time is at or above `due` is applied, apply is called once
-     * with command NULL and size 0, `time` being the entry's; its result is ignored. What is left
-     * to do then is done before the next entry: `due` may stay where it is. */
+    /* This is the state machine's timer: the log time at which it must be called next, even if the
+     * cluster is idle. 0 disables the timer. apply and restore set it, as a function of the logical
+     * state only.
+     *
+     * The cluster commits an entry at or after that time. Before the kernel applies an entry whose
+     * time is at least `due`, it calls apply once with a NULL command, size 0 and the entry's time,
+     * and ignores the result. If work remains, apply may leave `due` unchanged, and it is called
+     * again before the next entry.
+     */
     octo_time_ns due;
 };
 
-/* Where a result or a snapshot goes. The callee writes at most `capacity` bytes and sets `size`. */
+/* This is an output buffer for a result or a snapshot. The callee writes at most `capacity` bytes
+ * and sets `size`. */
 struct octo_buffer {
     uint8_t *bytes;
     uint32_t capacity;
     uint32_t size;
 };
 
-/* What clients ask for, as a scenario has it. Zero members: as the machine likes. */
+/* This describes the client workload that a scenario requests. A member that is zero leaves the
+ * choice to the state machine. */
 struct octo_workload {
-    bool mixed;           /* reads_ppm counts */
-    uint32_t reads_ppm;   /* commands that only read, of all */
-    uint32_t keys;        /* how many things they are about: the fewer, the more clients meet */
-    uint32_t value_bytes; /* largest value */
-    bool calls;           /* the key-value machine: Redis's commands (kernel/kv_calls.h) */
+    bool mixed;           /* reads_ppm applies only if this is true. */
+    uint32_t reads_ppm;   /* This is the fraction of commands that are read-only. */
+    uint32_t keys;        /* This is the number of keys. Fewer keys cause more contention. */
+    uint32_t value_bytes; /* This is the size of the largest value. */
+    bool calls; /* The key-value state machine generates Redis commands (kernel/kv_calls.h). */
 };
 
 struct octo_machine {
-    const char *name; /* short, [a-z0-9-]; in help texts and reports */
-    uint32_t version; /* of the command and snapshot formats */
+    const char *name; /* This short name, made of [a-z0-9-], appears in help texts and reports. */
+    uint32_t version; /* This is the version of the command and snapshot formats. */
 
-    /* init makes an empty state. Returns OCTO_ERR_FULL if the allocator is too small. */
+    /* init creates an empty state. It returns OCTO_ERR_FULL if the allocator is too small. */
     enum octo_err (*init)(struct octo_machine_context *context);
 
-    /* apply executes one committed command and writes its result. A command that makes no sense, or
-     * that does not fit in memory, is a *result* that says so (K9), never an abort: the state is
-     * then unchanged. Deterministic, bounded by the size of the command and of one value. */
+    /* apply executes one committed command and writes its result. If the command is invalid or does
+     * not fit in memory, apply must leave the state unchanged and report the failure in the result
+     * (invariant K9). It must never abort. It must be deterministic, and its work must be bounded
+     * by the size of the command and of one value. */
     void (*apply)(struct octo_machine_context *context, const uint8_t *command, uint32_t size,
                   struct octo_buffer *result);
 
-    /* query answers a read-only command from the state as it is. May be NULL: reads then go through
-     * the log as commands. Must not change the state. */
+    /* query answers a read-only command from the current state, which it must not change. If it is
+     * NULL, reads go through the log as commands. */
     void (*query)(const struct octo_machine_context *context, const uint8_t *command, uint32_t size,
                   struct octo_buffer *result);
 
-    /* snapshot writes the state from *cursor on, as much as fits, and moves *cursor; it returns
-     * true when the last byte is out. *cursor starts at 0; the state must not change in between.
-     * The bytes are a function of the logical state alone (not of the history of allocations). */
+    /* snapshot serializes as much of the state as fits in `out`, starting at *cursor, and advances
+     * *cursor. It returns true once it has written the last byte. *cursor starts at 0, and the
+     * state must not change between the calls. The output must depend only on the logical state and
+     * not on the allocation history. */
     bool (*snapshot)(const struct octo_machine_context *context, uint64_t *cursor,
                      struct octo_buffer *out);
 
-    /* restore consumes the next piece of a snapshot into a freshly initialised state: what one call
-     * of snapshot wrote, or several, never a part of that. `last` is true with the final piece,
-     * which may be empty. OCTO_ERR_MALFORMED or OCTO_ERR_FULL leaves the state unusable. */
+    /* restore loads the next piece of a snapshot into a newly initialized state. A piece is the
+     * complete output of one or more calls of snapshot. `last` is true for the final piece, which
+     * may be empty. If restore returns OCTO_ERR_MALFORMED or OCTO_ERR_FULL, the state is
+     * unusable. */
     enum octo_err (*restore)(struct octo_machine_context *context, const uint8_t *bytes,
                              uint32_t size, bool last);
 
-    /* compact may rearrange memory; the logical state stays. May be NULL. */
+    /* compact may rearrange memory, but must preserve the logical state. It may be NULL. */
     void (*compact)(struct octo_machine_context *context);
 
-    /* digest returns a hash of the logical state: equal states give equal digests whatever the
-     * history of allocations. Called often: keep it incremental. */
+    /* digest returns a hash of the logical state. Equal states must have equal digests, regardless
+     * of the allocation history. It is called often, so maintain the hash incrementally. */
     uint64_t (*digest)(const struct octo_machine_context *context);
 
-    /* sample writes a command for the simulator's clients to try. `random` is a well-mixed word and
-     * `choice` another; equal words and workloads give equal commands. A machine makes of the
-     * workload what fits. Only the simulator calls it. */
+    /* sample generates a command for a simulated client. `random` and `choice` are uniformly
+     * distributed words. The same words and workload must give the same command. The state machine
+     * uses the parts of the workload that apply to it. Only the simulator calls this function. */
     void (*sample)(const struct octo_workload *workload, uint64_t random, uint64_t choice,
                    struct octo_buffer *command);
 
-    /* reads says whether a command only reads, so that query answers it as apply would. Of the
-     * bytes alone. May be NULL: then every command goes through the log. */
+    /* reads returns true if the command is read-only, which means that query gives the same result
+     * as apply. The answer must depend only on the bytes of the command. If reads is NULL, every
+     * command goes through the log. */
     bool (*reads)(const uint8_t *command, uint32_t size);
 
-    /* usage says how many things the state holds, as people count them, and how many bytes of the
-     * allocator they take: for those who look after the node. May be NULL. */
+    /* usage reports statistics for operators: the number of items in the state, such as keys, and
+     * the bytes of allocator memory that they occupy. It may be NULL. */
     void (*usage)(const struct octo_machine_context *context, uint64_t *things, uint64_t *bytes);
 };
 
-/* octo_machine_kv is the built-in key-value machine (SET, GET, DEL, CAS, APPEND). */
+/* octo_machine_kv is the built-in key-value state machine (SET, GET, DEL, CAS, APPEND). */
 extern const struct octo_machine octo_machine_kv;
 
-/* The key-value machine's commands and results. Integers are little-endian.
+/* The key-value state machine encodes commands and results as follows. Integers are little-endian.
  *
- *   command = op u8 | key_size u16 | value_size u32 | expected_size u32 | key | value | expected
- *             (value is empty for GET and DEL; expected only for CAS)
- *   result  = status u8 | value (GET only, when OK)
+ *     command = op u8 | key_size u16 | value_size u32 | expected_size u32 | key | value | expected
+ *     result  = status u8 | value
  *
- * CAS compares the present value with `expected`; an absent key is MISSING. APPEND to an absent key
- * creates it. DEL of an absent key is MISSING. */
+ * In a command, `value` is empty for GET and DEL, and `expected` is used only by CAS. A result
+ * contains a value only for a successful GET.
+ *
+ * CAS compares the current value with `expected`. For a key that does not exist, CAS and DEL return
+ * MISSING, and APPEND creates the key.
+ */
 enum octo_kv_op {
     OCTO_KV_SET = 1,
     OCTO_KV_GET = 2,
@@ -127,11 +143,12 @@ enum octo_kv_op {
 
 enum octo_kv_status {
     OCTO_KV_OK = 1,
-    OCTO_KV_MISSING = 2,   /* GET, DEL, CAS: no such key */
-    OCTO_KV_DIFFERENT = 3, /* CAS: the value is not the expected one */
-    OCTO_KV_TOO_LARGE = 4, /* no memory, the value would pass OCTO_KV_VALUE_MAX, or (GET) it does
-                              not fit into the result */
-    OCTO_KV_MALFORMED = 5, /* not a command */
+    OCTO_KV_MISSING = 2,   /* GET, DEL or CAS did not find the key. */
+    OCTO_KV_DIFFERENT = 3, /* CAS found a value other than the expected one. */
+    /* Memory is exhausted, the value would exceed OCTO_KV_VALUE_MAX, or the value of a GET does not
+     * fit in the result. */
+    OCTO_KV_TOO_LARGE = 4,
+    OCTO_KV_MALFORMED = 5, /* The bytes are not a valid command. */
 };
 
 #define OCTO_KV_HEADER_BYTES 11u
@@ -148,13 +165,13 @@ struct octo_kv_command {
     uint32_t expected_size;
 };
 
-/* octo_kv_encode writes command to out. OCTO_ERR_FULL if it does not fit, OCTO_ERR_RANGE if a size
- * is beyond its limit; out->size is then 0. */
+/* octo_kv_encode writes the command to `out`. It returns OCTO_ERR_FULL if the command does not fit,
+ * and OCTO_ERR_RANGE if a size exceeds its limit. In both cases out->size is 0. */
 enum octo_err octo_kv_encode(const struct octo_kv_command *command,
                              struct octo_buffer *out) OCTO_MUST_USE;
 
-/* octo_kv_decode reads a command; the pointers in *command point into bytes. OCTO_ERR_MALFORMED for
- * anything that octo_kv_encode does not write. */
+/* octo_kv_decode parses a command. The pointers in *command point into `bytes`. It returns
+ * OCTO_ERR_MALFORMED for any input that octo_kv_encode does not produce. */
 enum octo_err octo_kv_decode(const uint8_t *bytes, uint32_t size,
                              struct octo_kv_command *command) OCTO_MUST_USE;
 

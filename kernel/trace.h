@@ -1,7 +1,8 @@
-/* What a node tells about itself: trace records for people and oracles, and marks for rare paths.
+/* A node reports on itself through trace records, for users and oracles, and through coverage
+ * probes ("marks"), which count how often rare code paths are taken.
  *
- * A trace record is an effect like any other, so that the oracles see nothing that the trace file
- * does not show. The table is the documentation: name, text, and the meaning of the four words.
+ * A trace record is an ordinary effect, so the oracles see nothing that the trace file does not
+ * show.
  */
 #ifndef OCTO_KERNEL_TRACE_H
 #define OCTO_KERNEL_TRACE_H
@@ -10,7 +11,7 @@
 
 OCTO_C_BEGIN
 
-/*    name            text           a                 b                c                d */
+/* The table lists each trace record as (name, text, and the meanings of its four words). */
 #define OCTO_TRACES(T)                                                              \
     T(READY, "ready", "term", "vote", "last", "sequence")                           \
     T(ROLE, "role", "from", "to", "term", "leader")                                 \
@@ -45,108 +46,120 @@ enum octo_trace_kind {
 #undef OCTO_TRACE_ENUM
         OCTO_TRACE_COUNT,
 };
-/* REFUSE: error is the negated enum octo_err; event the enum octo_event_kind refused. Words whose
- * text is "" are 0. TERM: vote is the vote in the new term. APPEND: sequence is 0 as long as the
- * entries are not on their way to the disk. RECOVERING: entries from lost-from on are known to have
- * existed, up to the floor, and are not readable any more. SNAPSHOT_SAVED: durable, verified, and
- * the one that counts. SNAPSHOT_INSTALLED: likewise, one that a leader has sent; the state is its.
- * MEMBERS: sets of nodes are bits, 1 << slot.
- */
+/* A word whose name is "" is 0. Some records need more explanation:
+ * - REFUSE: `error` is the negated enum octo_err, and `event` is the enum octo_event_kind that was
+ *   rejected.
+ * - TERM: `vote` is the vote in the new term.
+ * - APPEND: `sequence` is 0 if the write of the entries has not been submitted yet.
+ * - RECOVERING: the entries from `lost-from` up to the acknowledged high-water mark (floor) are
+ *   known to have existed, but are unreadable.
+ * - SNAPSHOT_SAVED: the snapshot is durable and verified, and is now the current one.
+ * - SNAPSHOT_INSTALLED: the same holds for a snapshot from a leader, which has also replaced the
+ *   state.
+ * - MEMBERS: each set of nodes is a bit set, with the bit 1 << slot for each node. */
 
 struct octo_trace {
-    uint32_t kind; /* enum octo_trace_kind */
+    uint32_t kind; /* This is an enum octo_trace_kind. */
     uint32_t reserved;
     uint64_t words[4];
 };
 
-/* Sometimes-marks: counters that say that a rare path was really taken (design, section 6). */
+/* The table lists the coverage probes ("sometimes" assertions) as (name, text). Each probe counts
+ * how often a rare path was taken. In the names, "topic" means a log copy and "marker" means a
+ * commit marker. */
 #define OCTO_MARKS(M)                                                                              \
     M(ELECTION_STARTED, "election-started")                                                        \
     M(ELECTION_WON, "election-won")                                                                \
-    M(ELECTION_CONTESTED, "election-contested") /* a vote refused: already given in the term */    \
-    M(VOTE_REFUSED_LOG, "vote-refused-log")     /* candidate's log is behind */                    \
+    M(ELECTION_CONTESTED, "election-contested") /* the node had already voted in this term */      \
+    M(VOTE_REFUSED_LOG, "vote-refused-log")     /* the candidate's log is behind */                \
     M(PRE_VOTE_REFUSED, "pre-vote-refused")                                                        \
-    M(STEPPED_DOWN_TERM, "stepped-down-term")     /* leader saw a higher term */                   \
-    M(STEPPED_DOWN_QUORUM, "stepped-down-quorum") /* leader lost contact with the majority */      \
-    M(STEPPED_DOWN_DISK, "stepped-down-disk") /* leader's disk makes no progress, others' do */    \
+    M(STEPPED_DOWN_TERM, "stepped-down-term")     /* a leader saw a higher term */                 \
+    M(STEPPED_DOWN_QUORUM, "stepped-down-quorum") /* a leader lost contact with the majority */    \
+    /* A leader's disk made no progress, while the disks of a majority did. */                     \
+    M(STEPPED_DOWN_DISK, "stepped-down-disk")                                                      \
     M(LOG_TRUNCATED, "log-truncated")                                                              \
     M(APPEND_REJECTED, "append-rejected")                                                          \
-    M(APPEND_OVERLAPPED, "append-overlapped") /* entries already here came again */                \
+    M(APPEND_OVERLAPPED, "append-overlapped") /* entries in the log were received again */         \
     M(PROBE_AFTER_REJECT, "probe-after-reject")                                                    \
-    M(WINDOW_FULL, "window-full")               /* pipelining was held back */                     \
-    M(COMMIT_WAITED_TERM, "commit-waited-term") /* majority reached in an older term */            \
-    M(STALE_MESSAGE, "stale-message")           /* of an older term */                             \
-    M(STALE_COMPLETION, "stale-completion")     /* durable bytes already truncated */              \
-    M(DUPLICATE_COMMAND, "duplicate-command")   /* answered from the session */                    \
+    M(WINDOW_FULL, "window-full")               /* back-pressure limited pipelining */             \
+    M(COMMIT_WAITED_TERM, "commit-waited-term") /* an older term's entry reached a quorum */       \
+    M(STALE_MESSAGE, "stale-message")           /* a message had an older term */                  \
+    M(STALE_COMPLETION, "stale-completion")     /* the synced entries were already truncated */    \
+    M(DUPLICATE_COMMAND, "duplicate-command")   /* the session supplied the cached result */       \
     M(STALE_COMMAND, "stale-command")                                                              \
-    M(MESSAGE_REFUSED, "message-refused") /* did not decode */                                     \
+    M(MESSAGE_REFUSED, "message-refused") /* a message failed to decode */                         \
     M(REQUEST_REFUSED, "request-refused")                                                          \
     M(LOG_FULL, "log-full")                                                                        \
-    M(APPLY_PAGED, "apply-paged")   /* more to apply than one step may */                          \
-    M(GROUP_COMMIT, "group-commit") /* a flush of more than one entry */                           \
-    M(FLUSH_FAILED, "flush-failed") /* written again to fresh space */                             \
+    M(APPLY_PAGED, "apply-paged")   /* the backlog exceeded one step's limit */                    \
+    M(GROUP_COMMIT, "group-commit") /* a flush contained more than one entry */                    \
+    M(FLUSH_FAILED, "flush-failed") /* the data is rewritten to fresh space */                     \
     M(VOTE_WRITE_FAILED, "vote-write-failed")                                                      \
     M(READ_FAILED, "read-failed")                                                                  \
-    M(TAIL_TORN, "tail-torn")               /* recovery discarded damaged records */               \
-    M(TAIL_KEPT, "tail-kept")               /* recovery kept unmarked intact records */            \
-    M(TOPIC_REPAIRED, "topic-repaired")     /* a record came from one topic only */                \
-    M(MARKER_ONE_TOPIC, "marker-one-topic") /* newest marker stood in one topic only */            \
+    M(TAIL_TORN, "tail-torn") /* recovery discarded damaged records */                             \
+    M(TAIL_KEPT, "tail-kept") /* recovery kept intact records that no commit marker covers */      \
+    M(TOPIC_REPAIRED, "topic-repaired")     /* a record was intact in only one log copy */         \
+    M(MARKER_ONE_TOPIC, "marker-one-topic") /* one copy lacked the newest commit marker */         \
     M(VOTE_COPY_TORN, "vote-copy-torn")                                                            \
-    M(RECORD_REWRITTEN, "record-rewritten") /* damaged in one topic, copied back from the other */ \
-    M(DAMAGE_REREAD, "damage-reread")       /* damaged when read first, and not the second time */ \
-    M(CUT_OBEYED, "cut-obeyed")     /* old records came up that had been given up before */        \
-    M(RECOVERING, "recovering")     /* came up with entries lost in both topics */                 \
-    M(FETCHED, "fetched-from-peer") /* lost entries came from a peer that does not lead */         \
+    M(RECORD_REWRITTEN, "record-rewritten") /* a record was repaired from the other copy */        \
+    M(DAMAGE_REREAD, "damage-reread")       /* a second read found no damage */                    \
+    M(CUT_OBEYED, "cut-obeyed")             /* a truncation record voided old records */           \
+    M(RECOVERING, "recovering")     /* a node booted with entries lost in both log copies */       \
+    M(FETCHED, "fetched-from-peer") /* lost entries came from a peer other than the leader */      \
     M(RECOVERED, "recovered")                                                                      \
     M(SERVED_BELOW_MATCH, "served-below-match")                                                    \
     M(SEGMENT_ROLLED, "segment-rolled")                                                            \
     M(SEGMENT_RECYCLED, "segment-recycled")                                                        \
     M(SEGMENT_REMOVED, "segment-removed")                                                          \
-    M(PIPELINED, "pipelined") /* a batch was written while another was on its way */               \
+    M(PIPELINED, "pipelined") /* a batch was written while another was in flight */                \
     M(NO_SPACE, "no-space")                                                                        \
     M(SPACE_RETURNED, "space-returned")                                                            \
     M(SNAPSHOT_SAVED, "snapshot-saved")                                                            \
     M(SNAPSHOT_FAILED, "snapshot-failed")                                                          \
-    M(SNAPSHOT_SENT, "snapshot-sent") /* the last chunk of one */                                  \
+    M(SNAPSHOT_SENT, "snapshot-sent") /* the last chunk of a snapshot was sent */                  \
     M(SNAPSHOT_INSTALLED, "snapshot-installed")                                                    \
     M(SNAPSHOT_OVER_LONGER, "snapshot-over-longer-log")                                            \
-    M(SNAPSHOT_DAMAGED, "snapshot-damaged") /* found at boot; an older one or a peer must do */    \
-    M(SNAPSHOT_DOUBTED, "snapshot-doubted") /* what was sent of it was no good: taken anew */      \
+    /* Boot found a damaged snapshot and needs an older one or a peer's. */                        \
+    M(SNAPSHOT_DAMAGED, "snapshot-damaged")                                                        \
+    /* A snapshot that was sent proved to be invalid, so a new one is taken. */                    \
+    M(SNAPSHOT_DOUBTED, "snapshot-doubted")                                                        \
     M(SNAPSHOT_RESTORED, "snapshot-restored")                                                      \
-    M(LEAD_CONFIRMED, "lead-confirmed")       /* a majority answered a confirm round */            \
-    M(SECTOR_UNREADABLE, "sector-unreadable") /* given up: the disk answers elsewhere */           \
-    M(MACHINE_DUE, "machine-due")             /* what it waited for had fallen due */              \
+    M(LEAD_CONFIRMED, "lead-confirmed") /* a majority answered a confirmation round */             \
+    /* A sector was treated as damaged, because the disk can read others. */                       \
+    M(SECTOR_UNREADABLE, "sector-unreadable")                                                      \
+    M(MACHINE_DUE, "machine-due") /* the state machine's timer expired */                          \
     M(READ_SERVED, "read-served")                                                                  \
     M(READ_REFUSED, "read-refused")                                                                \
-    M(READ_WAITED_TERM, "read-waited-term")   /* nothing of the leader's own term was committed */ \
-    M(READ_WAITED_APPLY, "read-waited-apply") /* confirmed, but not applied yet */                 \
-    M(READS_SHARED, "reads-shared")           /* a read came while others waited */                \
+    M(READ_WAITED_TERM, "read-waited-term")   /* the leader's term had no commit yet */            \
+    M(READ_WAITED_APPLY, "read-waited-apply") /* a confirmed read waited for apply */              \
+    M(READS_SHARED, "reads-shared")           /* a read arrived while others were waiting */       \
     M(SESSION_OPENED, "session-opened")                                                            \
-    M(SESSION_GONE, "session-gone")       /* a command of one was refused when it was applied */   \
-    M(SESSIONS_FULL, "sessions-full")     /* likewise, for want of room */                         \
-    M(SESSION_EXPIRED, "session-expired") /* its place is free again */                            \
+    M(SESSION_GONE, "session-gone")       /* apply rejected a command of an ended session */       \
+    M(SESSIONS_FULL, "sessions-full")     /* apply found the session table full */                 \
+    M(SESSION_EXPIRED, "session-expired") /* the session's slot is free again */                   \
     M(LIMITS_RAISED, "limits-raised")                                                              \
-    M(SNAPSHOT_ASKED, "snapshot-asked") /* by who looks after the node, and taken for that */      \
-    M(SNAPSHOT_KEPT, "snapshot-kept")   /* replaced by a newer one while it was being sent */      \
-    M(ENTRIES_READ_BACK, "entries-read-back") /* sent from segments: memory had dropped them */    \
+    M(SNAPSHOT_ASKED, "snapshot-asked") /* a snapshot was taken on an operator's request */        \
+    M(SNAPSHOT_KEPT, "snapshot-kept")   /* a snapshot was superseded while being sent */           \
+    /* Entries were evicted from memory and were sent from segment files. */                       \
+    M(ENTRIES_READ_BACK, "entries-read-back")                                                      \
     M(TRANSFER_BEGUN, "transfer-begun")                                                            \
-    M(TRANSFER_MADE, "transfer-made")     /* the other one leads, and the former leader knows */   \
-    M(TRANSFER_FAILED, "transfer-failed") /* given up: the leader goes on */                       \
+    M(TRANSFER_MADE, "transfer-made")     /* the old leader knows that the target leads */         \
+    M(TRANSFER_FAILED, "transfer-failed") /* the transfer was aborted; the leader continues */     \
     M(TRANSFER_REFUSED, "transfer-refused")                                                        \
-    M(TRANSFER_PREFERRED, "transfer-preferred")   /* begun for the sake of a higher priority */    \
-    M(CAMPAIGN_ASKED, "campaign-asked")           /* and begun */                                  \
-    M(MEMBERS_CHANGED, "members-changed")         /* others count from here on */                  \
-    M(NOT_A_MEMBER, "not-a-member")               /* a message of one is dropped */                \
-    M(CHANGE_REFUSED, "change-refused")           /* of the members */                             \
-    M(STEPPED_DOWN_MEMBER, "stepped-down-member") /* a leader that has removed itself */           \
-    M(READ_LEASED, "read-leased")                 /* answered without asking anybody */            \
-    M(READ_FOLLOWED, "read-followed")             /* by a follower */                              \
-    M(LEASE_DOUBTED, "lease-doubted")             /* a clock has gained or lost too much */        \
-    M(VOTE_REFUSED_LEASE, "vote-refused-lease")   /* promised to a leader that was heard */        \
-    M(CHUNK_RESENT, "chunk-resent")         /* a later one had come, or an answer without it */    \
-    M(SNAPSHOT_RESUMED, "snapshot-resumed") /* another leader had sent the beginning */            \
+    M(TRANSFER_PREFERRED, "transfer-preferred")   /* the target has a higher priority */           \
+    M(CAMPAIGN_ASKED, "campaign-asked")           /* a requested election was started */           \
+    M(MEMBERS_CHANGED, "members-changed")         /* a new membership took effect */               \
+    M(NOT_A_MEMBER, "not-a-member")               /* a message from a non-member was dropped */    \
+    M(CHANGE_REFUSED, "change-refused")           /* a membership change was rejected */           \
+    M(STEPPED_DOWN_MEMBER, "stepped-down-member") /* a leader removed itself */                    \
+    M(READ_LEASED, "read-leased")                 /* a read was served under the leader's lease */ \
+    M(READ_FOLLOWED, "read-followed")             /* a follower served a read */                   \
+    M(LEASE_DOUBTED, "lease-doubted")             /* a clock drifted too far to trust the lease */ \
+    M(VOTE_REFUSED_LEASE, "vote-refused-lease")   /* the node had granted a lease to a leader */   \
+    /* A chunk was resent because a later chunk arrived first or a reply did not cover it. */      \
+    M(CHUNK_RESENT, "chunk-resent")                                                                \
+    M(SNAPSHOT_RESUMED, "snapshot-resumed") /* a previous leader had sent the first part */        \
     M(SLOT_TAKEN_OVER,                                                                             \
-      "slot-taken-over") /* by a new member, from one that this leader has removed */
+      "slot-taken-over") /* a new member reused the slot of one that this leader removed */
 
 enum octo_mark {
 #define OCTO_MARK_ENUM(name, text) OCTO_MARK_##name,
@@ -155,8 +168,9 @@ enum octo_mark {
         OCTO_MARK_COUNT,
 };
 
-/* octo_mark_text and octo_trace_text give the names above; octo_trace_word_text the name of a word
- * (0 .. 3), "" if unused. Static storage, never NULL. */
+/* octo_mark_text and octo_trace_text return the texts from the tables. octo_trace_word_text returns
+ * the name of a word (0 .. 3), or "" if the word is unused. The strings are static and never
+ * NULL. */
 const char *octo_mark_text(enum octo_mark mark);
 const char *octo_trace_text(enum octo_trace_kind kind);
 const char *octo_trace_word_text(enum octo_trace_kind kind, uint32_t word);

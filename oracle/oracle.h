@@ -1,9 +1,15 @@
-/* The oracles' door: they watch a world and name the first property that broke.
+/* This is the public interface of the oracles. They observe a simulated cluster and report the
+ * first property that is violated.
  *
- * They see what anyone may see: each event that a node took, each effect that it gave, the declared
- * view of the node (octo_node_look, octo_node_entry, octo_node_digest), the durable images of the
- * disks, and what clients asked and were told. They never reach into the kernel's structures, and
- * they decode the disk by their own reader, written from docs/formats.md.
+ * The oracles use only externally visible information:
+ * - each event that a node processed, and each effect that it produced;
+ * - the declared view of the node (octo_node_look, octo_node_entry, octo_node_digest);
+ * - the durable images of the disks;
+ * - the requests of clients and the replies to them.
+ *
+ * They never access the kernel's internal structures. They decode the disk with an independent
+ * reader that was written from docs/formats.md. Unless stated otherwise, an octo_oracles_* function
+ * that returns bool returns false once a property has been violated.
  */
 #ifndef OCTO_ORACLE_ORACLE_H
 #define OCTO_ORACLE_ORACLE_H
@@ -13,7 +19,7 @@
 OCTO_C_BEGIN
 
 /* clang-format off */
-/*    name                    text                      what it says                               */
+/* The table lists each property as (name, text, description). */
 #define OCTO_PROPERTIES(P)                                                                         \
     P(ASSERT,                 "assert",                 "no internal invariant of the kernel breaks") \
     P(ELECTION_SAFETY,        "election-safety",        "at most one leader per term, elected by a majority") \
@@ -52,11 +58,12 @@ enum octo_property {
         OCTO_PROPERTY_COUNT,
 };
 
+/* These functions return the text and the description of a property, as static strings. */
 const char *octo_property_text(enum octo_property property);
 const char *octo_property_what(enum octo_property property);
 
-/* Properties on which nothing else rests, as bits (1u << property): who wants may leave them
- * unjudged. The others are what the oracles follow the cluster by. */
+/* These properties, as bits (1u << property), may be disabled because no other check depends on
+ * them. The oracles need the other properties to track the state of the cluster. */
 #define OCTO_PROPERTIES_OPTIONAL                                                  \
     (1u << OCTO_PROPERTY_LINEARIZABLE | 1u << OCTO_PROPERTY_RECOVERY_IDEMPOTENT | \
      1u << OCTO_PROPERTY_CONVERGENCE | 1u << OCTO_PROPERTY_LIVENESS |             \
@@ -64,13 +71,14 @@ const char *octo_property_what(enum octo_property property);
 
 #define OCTO_WHY_BYTES 512u
 
-/* The first property that broke. `why` is one readable line without a newline; it names nodes,
- * terms and indices, e.g. "n2 and n4 are both leaders of term 7 (since events 812 and 901)". */
+/* A verdict records the first property that was violated. `why` is one readable line without a
+ * newline. It names nodes, terms and indices, as in "n2 and n4 are both leaders of term 7 (since
+ * events 812 and 901)". */
 struct octo_verdict {
-    enum octo_property property; /* NONE: all held so far */
-    uint64_t event;              /* number of the event at which it broke */
+    enum octo_property property; /* This is NONE if all properties have held so far. */
+    uint64_t event;              /* The violation occurred at the event with this number. */
     char why[OCTO_WHY_BYTES];
-    bool undecided; /* a check ran out of budget: neither held nor broke */
+    bool undecided; /* A check exhausted its budget before it reached a result. */
     char undecided_why[OCTO_WHY_BYTES];
 };
 
@@ -80,111 +88,124 @@ struct octo_oracles_config {
     uint64_t cluster_id;
     uint32_t node_count;
     uint32_t sector_bytes;
-    uint32_t log_entries_max; /* that a node's memory holds */
-    uint32_t index_max;       /* expected; a log may grow beyond. 0: log_entries_max */
-    uint32_t operations_max;  /* client operations, retries not counted */
+    uint32_t log_entries_max; /* A node holds at most this many entries in memory. */
+    /* This is the expected highest log index, which a log may exceed. 0 selects log_entries_max. */
+    uint32_t index_max;
+    uint32_t operations_max; /* This limits the client operations, not counting retries. */
     const struct octo_machine *machine;
-    uint32_t machine_memory_bytes; /* for the oracle's own replay */
+    uint32_t machine_memory_bytes; /* This memory is for the oracles' own replay of the log. */
     uint32_t sessions_max;
     uint32_t result_bytes_max;
-    uint32_t unjudged;        /* properties, as bits; of OCTO_PROPERTIES_OPTIONAL */
-    uint32_t reads_max;       /* as octo_config has it */
-    octo_time_ns election_ns; /* likewise its time-out; 0: steady-lead is not judged */
+    /* The properties in this bit set are not checked. It must be a subset of
+     * OCTO_PROPERTIES_OPTIONAL. */
+    uint32_t unjudged;
+    uint32_t reads_max; /* This is the same value as in octo_config. */
+    /* This is the election timeout of octo_config. With 0, steady-lead is not checked. */
+    octo_time_ns election_ns;
 };
 
-/* How an oracle reads durable images; passed with each call, never kept. */
+/* The oracles read durable images through these callbacks. The struct is passed with each call and
+ * is never stored. */
 struct octo_images {
     void *context;
-    /* sector points at 512 bytes, or NULL for a hole or beyond the end. */
+    /* sector returns the 512 bytes of a sector, or NULL for a hole or beyond the end of the
+     * file. */
     const uint8_t *(*sector)(void *context, octo_node_id node, struct octo_file file,
                              uint64_t sector);
-    /* size returns false if the file does not durably exist. */
+    /* size sets *size in bytes. It returns false if the file does not durably exist. */
     bool (*size)(void *context, octo_node_id node, struct octo_file file, uint64_t *size);
-    /* files writes the numbers of the durable files of `kind`, rising, at most count of them, and
-     * returns how many there are. */
+    /* files writes at most `count` numbers of durable files of `kind`, in ascending order, and
+     * returns the total number of such files. */
     uint32_t (*files)(void *context, octo_node_id node, uint8_t kind, uint32_t *numbers,
                       uint32_t count);
-    /* next returns the first sector from `sector` on that is no hole, UINT64_MAX if there is none.
-     * May be NULL: then holes are looked at one by one. */
+    /* next returns the first sector at or after `sector` that is not a hole, or UINT64_MAX if there
+     * is none. If it is NULL, the oracles examine holes one by one. */
     uint64_t (*next)(void *context, octo_node_id node, struct octo_file file, uint64_t sector);
-    /* sectors writes what `sector` gives for each of the `count` from `first` on. May be NULL: then
-     * they are asked for one by one. */
+    /* sectors stores the result of `sector` for `count` sectors, starting at `first`. If it is
+     * NULL, the oracles request the sectors one by one. */
     void (*sectors)(void *context, octo_node_id node, struct octo_file file, uint64_t first,
                     uint32_t count, const uint8_t **bytes);
 };
 
-/* octo_oracles_create takes its memory from arena (uncleared memory is cleared only as used;
- * creation costs microseconds). NULL if the arena is full. Memory that grows with the run is taken
- * from the same arena in chunks. No pointer outside the arena is kept but `machine` of the config,
- * which is a constant of the program. */
+/* octo_oracles_create allocates the oracles from `arena`, and returns NULL if the arena is full.
+ * Creation takes microseconds, because memory is cleared only when it is first used. As the run
+ * grows, the oracles take more chunks from the same arena. The only pointer that they keep to
+ * memory outside the arena is config->machine, which must stay valid while the program runs. */
 struct octo_oracles *octo_oracles_create(struct octo_arena *arena,
                                          const struct octo_oracles_config *config) OCTO_MUST_USE;
 
-/* octo_oracles_drift says that clocks of nodes go up to so many parts in a million slower or faster
- * than the world's. Before the first step; without it: none. */
+/* octo_oracles_drift declares that node clocks run up to drift_ppm parts per million slower or
+ * faster than the world's clock. Call it before the first step. The default is no drift. */
 void octo_oracles_drift(struct octo_oracles *oracles, uint32_t drift_ppm);
 
-/* octo_oracles_limits says which limits are in force before the first entry. Before the first step;
- * without it: those of the configuration, which are the most that there is room for, and sessions
- * that never expire. */
+/* octo_oracles_limits declares the limits that apply before the first log entry. Call it before the
+ * first step. The default is the limits of the configuration, which are the full capacity, with
+ * sessions that never expire. */
 void octo_oracles_limits(struct octo_oracles *oracles, const struct octo_limits *limits);
 
-/* octo_oracles_members says that only the nodes 1 .. node_count vote before the first entry. Before
- * the first step; without it all do. */
+/* octo_oracles_members declares that only the nodes 1 .. node_count are voters before the first log
+ * entry. Call it before the first step. By default, all nodes are voters. */
 void octo_oracles_members(struct octo_oracles *oracles, uint32_t node_count);
 
-/* Here nodes are *numbered* 1 .. node_count, in the effects of an observation, too. That is also
- * their id, unless octo_oracles_id gives node n the id OCTO_NODES_MAX * n + slot before the first
- * step: so nodes that share a slot run side by side. octo_oracles_number is the way back. */
+/* The oracles identify nodes by the numbers 1 .. node_count, including in the effects of an
+ * observation. By default, a node's number is also its ID. octo_oracles_id assigns node n the ID
+ * OCTO_NODES_MAX * n + slot, so that nodes that share a slot can run at the same time. Call it
+ * before the first step. */
 void octo_oracles_id(struct octo_oracles *oracles, octo_node_id node, octo_node_id id);
 
+/* octo_oracles_number converts such an ID back to the node's number. */
 static inline octo_node_id octo_oracles_number(octo_node_id id)
 {
     return id <= OCTO_NODES_MAX ? id : (id - 1) / OCTO_NODES_MAX;
 }
 
-/* What one step of one node was. */
+/* An observation describes one step of one node. */
 struct octo_observation {
-    uint64_t event;    /* number of the event in the world, from 1 */
-    octo_time_ns time; /* virtual time of the world */
+    uint64_t event;    /* The events of a world are numbered from 1. */
+    octo_time_ns time; /* This is the virtual time of the world. */
     octo_node_id node_id;
-    uint32_t incarnation; /* of the node, from 1 */
+    uint32_t incarnation; /* The incarnations of a node are numbered from 1. */
     const struct octo_event *input;
     const struct octo_effects *effects;
-    const struct octo_node *node; /* after the step; only the declared view is used */
+    /* This is the node after the step. Only its declared view is used. */
+    const struct octo_node *node;
 };
 
-/* octo_oracles_step is called after every step, before its effects are executed. Returns false once
- * a property broke (octo_oracles_verdict says which). O(what changed). */
+/* octo_oracles_step checks one step. Call it after every step, before executing the effects. It
+ * returns false once a property has been violated; octo_oracles_verdict says which. Its cost is
+ * proportional to what the step changed. */
 bool octo_oracles_step(struct octo_oracles *oracles, const struct octo_observation *observation,
                        const struct octo_images *images);
 
-/* octo_oracles_durable: whole sectors of a file became durable (or changed durably); all of it when
- * its durable name comes or goes. The image shows the change already. */
+/* octo_oracles_durable reports that whole sectors of a file have new durable content. When the
+ * durable directory entry of a file appears or disappears, report the whole file. The image must
+ * already show the change. */
 void octo_oracles_durable(struct octo_oracles *oracles, octo_node_id node, struct octo_file file,
                           uint64_t offset, uint64_t length, const struct octo_images *images);
 
-/* octo_oracles_crash: the node's process ended (after a power loss: when its disk is resolved). A
- * full decode of the durable image is compared with the incremental one, and what the node
- * acknowledged must be in it. After a power loss, and without `lies` on its disk
- * (octo_simdisk_lies), the image foretells what the node will have when it is ready again. Returns
- * false once a property broke. */
+/* octo_oracles_crash reports that the node's process has ended. After a power loss, call it once
+ * the disk has resolved the unsynced data. The oracles compare a full decode of the durable image
+ * with their incremental one, and check that it contains everything that the node acknowledged.
+ * After a power loss on a disk without silent corruption (`lies`; see octo_simdisk_lies), the image
+ * also predicts the node's state after recovery. */
 bool octo_oracles_crash(struct octo_oracles *oracles, octo_node_id node, uint64_t event,
                         bool power_loss, bool lies, const struct octo_images *images);
 
-/* ---- Losses ---------------------------------------------------------------------------------
+/* ---- Data loss ----
  *
- * Images are honest: they show what a disk was told, not what it lies about. So what a node
- * promised is in its image whatever its disk did to it; what the node itself can find may be less.
+ * The images show what was written to a disk, without silent corruption. An image therefore
+ * contains everything that the node acknowledged, even if the node itself cannot read all of it.
  *
- * octo_oracles_impaired says whether the budget of faults allows this node to lose both copies of
- * what it acknowledged. It may then be READY with a floor that covers its loss; a node that is not
- * impaired, never. */
+ * octo_oracles_impaired declares whether the fault budget allows the node to lose both copies of
+ * acknowledged data. Such a node may become READY with an acknowledged high-water mark (floor) that
+ * covers the loss. Any other node must not.
+ */
 void octo_oracles_impaired(struct octo_oracles *oracles, octo_node_id node, bool impaired);
 
-/* The kernel of one release: the calls of kernel/node.h that every release has. */
+/* This describes the kernel of one release, through the functions of kernel/node.h that all
+ * releases provide. */
 struct octo_release {
-    enum octo_entry_kind entry_last; /* it reads the kinds up to this one */
+    enum octo_entry_kind entry_last; /* The release reads entry kinds up to this one. */
     size_t (*bytes)(const struct octo_config *config);
     enum octo_err (*init)(void *block, size_t size, const struct octo_config *config,
                           struct octo_node **node);
@@ -197,48 +218,55 @@ struct octo_release {
     void (*check)(const struct octo_node *node);
 };
 
+/* This is the kernel of the current release. */
 extern const struct octo_release octo_release_present;
 
-/* octo_oracles_release says which kernel a node that is down starts with from now on: a constant of
- * the program. At first it is octo_release_present. */
+/* octo_oracles_release declares the kernel with which a node starts from now on. The node must be
+ * down, and `release` must stay valid while the program runs. The default is
+ * octo_release_present. */
 void octo_oracles_release(struct octo_oracles *oracles, octo_node_id node,
                           const struct octo_release *release);
 
-/* octo_oracles_damaged: the disk of a node that is down, or is starting, lies from now on: its
- * image foretells nothing. */
+/* octo_oracles_damaged reports silent corruption on the disk of a node that is down or starting.
+ * The oracles then stop using the image to predict the node's state after recovery. */
 void octo_oracles_damaged(struct octo_oracles *oracles, octo_node_id node);
 
-/* octo_oracles_rotten: the node has become READY, and reads of this sector of its disk find
- * something else than its image, as they did before it began to start. Returns false if that is a
- * breach. */
+/* octo_oracles_rotten reports a sector that is still corrupted when the node becomes READY: reads
+ * of it differ from the image, as they did before the node started. The function returns false if
+ * this violates a property, because recovery should have repaired the sector from the other log
+ * copy. */
 struct octo_rotten {
     struct octo_file file;
-    uint64_t sector;      /* its number in the file, of 512 bytes each */
-    const uint8_t *bytes; /* what reads find; NULL: nothing */
+    uint64_t sector;      /* The sectors of a file have 512 bytes and are numbered from 0. */
+    const uint8_t *bytes; /* Reads return these bytes, or nothing if this is NULL. */
 };
 bool octo_oracles_rotten(struct octo_oracles *oracles, octo_node_id node, uint64_t event,
                          const struct octo_rotten *rotten, const struct octo_images *images);
 
-/* octo_oracles_wiped: a node that is down got a new, empty disk. Its promises are gone, and it must
- * not be READY again if it made any. */
+/* octo_oracles_wiped reports that a node that is down has received an empty disk. If the node had
+ * ever voted or acknowledged anything, it must not become READY again. */
 void octo_oracles_wiped(struct octo_oracles *oracles, octo_node_id id);
 
-/* Client operations. `operation` counts 0, 1, 2 … over the whole world. Times are the world's, and
- * order is the order of the calls. The command's bytes are copied as far as needed. */
+/* octo_oracles_invoke reports the start of a client operation. Operations are numbered 0, 1, 2, ...
+ * across the whole world. Times are those of the world, and the order of the calls defines the
+ * real-time order. The oracles copy as much of the command as they need. */
 bool octo_oracles_invoke(struct octo_oracles *oracles, uint32_t operation, uint64_t event,
                          octo_client_id client, uint64_t sequence, const uint8_t *command,
                          uint32_t size);
-/* returned: the client got OK and this result. failed: the client knows that it did not and will
- * not take effect (never sent, or refused for good). What is neither at the end is unknown. */
+/* octo_oracles_returned reports that the client received OK with this result. */
 bool octo_oracles_returned(struct octo_oracles *oracles, uint32_t operation, uint64_t event,
                            const uint8_t *result, uint32_t size);
+/* octo_oracles_failed reports that the operation has not taken effect and never will, because it
+ * was never sent or was definitively rejected. An operation that has neither returned nor failed at
+ * the end of the run is indeterminate. */
 bool octo_oracles_failed(struct octo_oracles *oracles, uint32_t operation, uint64_t event);
 
-/* Reads that are no log entries, among the others: octo_oracles_asked is octo_oracles_invoke for
- * one of them, octo_oracles_answered is octo_oracles_returned: this state gave the result. */
+/* The following functions report reads that bypass the log. octo_oracles_asked corresponds to
+ * octo_oracles_invoke, and octo_oracles_answered to octo_oracles_returned. `state` identifies the
+ * state that produced the result. */
 struct octo_read_state {
     octo_index index;
-    octo_time_ns time; /* log time, as the machine was told */
+    octo_time_ns time; /* This is the log time that the state machine was given. */
 };
 bool octo_oracles_asked(struct octo_oracles *oracles, uint32_t operation, uint64_t event,
                         octo_client_id client, uint64_t sequence, const uint8_t *command,
@@ -247,69 +275,87 @@ bool octo_oracles_answered(struct octo_oracles *oracles, uint32_t operation, uin
                            const struct octo_read_state *state, const uint8_t *result,
                            uint32_t size);
 
-/* octo_oracles_overheard is octo_oracles_answered for an answer of `node` that reached a client who
- * waits for it no longer. */
+/* octo_oracles_overheard works like octo_oracles_answered for a reply from `node` that arrived
+ * after the client had stopped waiting for it. */
 bool octo_oracles_overheard(struct octo_oracles *oracles, uint32_t operation, uint64_t event,
                             octo_node_id node, const struct octo_read_state *state,
                             const uint8_t *result, uint32_t size);
 
-/* ---- Availability ----------------------------------------------------------------------------
+/* ---- Availability ----
  *
- * While a majority of the nodes is *sound* (up, connected to each other and to the clients, with
- * disks that make progress), every operation is answered within a bound, whatever the others do.
- * The bound runs from when it was asked or from when the majority became sound, whichever is later:
+ * A majority is healthy ("sound") if its nodes are up, are connected to each other and to the
+ * clients, and have disks that make progress. While such a majority exists, every operation must be
+ * answered within a bound, regardless of what the other nodes do. The time counts from the request
+ * or from when the majority became healthy, whichever is later. The bound is the sum of these
+ * terms:
  *
- *     boot      1000 * disk + 100 * (message + retry)    reads its log, or is sent a snapshot
- *   + step-down    4 * election                           until a leader that cannot serve makes
- * way
- *   + elections   12 * (2 * election + disk + 4 * message)
- *   + client   nodes * time-out                           asks one node after the other
+ *     boot        1000 * disk + 100 * (message + retry)
+ *     step-down   4 * election
+ *     elections   12 * (2 * election + disk + 4 * message)
+ *     client      nodes * timeout
+ *
+ * The boot term lets a node read its log or receive a snapshot. The step-down term lets a leader
+ * that cannot serve give up leadership. The client term lets a client try every node.
  */
 struct octo_service {
     uint32_t node_count;
-    octo_time_ns election_ns; /* the shortest election time-out, on the slowest clock */
-    octo_time_ns message_ns;  /* what a message takes at most */
-    octo_time_ns disk_ns;     /* what a disk operation takes at most */
-    octo_time_ns retry_ns;    /* the pause after one that failed: a sector may be unreadable */
-    octo_time_ns timeout_ns;  /* after which a client asks another node */
-    uint32_t clocks_away;     /* nodes beside the majority whose clocks run away */
+    octo_time_ns election_ns; /* This is the shortest election timeout, on the slowest clock. */
+    octo_time_ns message_ns;  /* This is the maximum latency of a message. */
+    octo_time_ns disk_ns;     /* This is the maximum latency of a disk operation. */
+    /* This is the delay after a failed disk operation, such as a read of an unreadable sector. */
+    octo_time_ns retry_ns;
+    octo_time_ns timeout_ns; /* A client tries another node after this time. */
+    uint32_t clocks_away; /* This counts the nodes outside the majority that have runaway clocks. */
 };
+/* octo_service_bound returns the bound in nanoseconds. */
 octo_time_ns octo_service_bound(const struct octo_service *service);
 
-/* octo_oracles_sound: from virtual time `since` on a majority is sound. octo_oracles_waits: at
- * `now` somebody waits for the answer to what was asked at `asked`; false if that is too long.
- * Nodes as for octo_nodes_say. */
+/* octo_oracles_sound declares that a majority is healthy from the virtual time `since` on. */
 void octo_oracles_sound(struct octo_oracles *oracles, const struct octo_service *service,
                         octo_time_ns since);
+/* octo_oracles_waits reports that an operation that started at `asked` is still unanswered at
+ * `now`. It returns false if that exceeds the bound. Call octo_oracles_sound first. `nodes` is the
+ * same as for octo_nodes_say. */
 bool octo_oracles_waits(struct octo_oracles *oracles, uint64_t event, octo_time_ns asked,
                         octo_time_ns now, const struct octo_node *const *nodes);
 
-/* octo_nodes_say writes what each node is at, for people: its term, the end of its log, and whom it
- * waits for. nodes[0] is node 1; NULL: it is down. Begins with "; ": a verdict's detail. */
+/* octo_nodes_say writes a readable summary of each node to `text`: its term, the end of its log,
+ * and the nodes that it is waiting for. nodes[0] is node 1, and a node that is down is NULL. The
+ * text begins with "; ", so that it can be appended to a verdict. */
 void octo_nodes_say(const struct octo_oracles *oracles, const struct octo_node *const *nodes,
                     char *text, size_t size);
 
-/* octo_oracles_finish runs the checks of the end: linearizability, no-lost-write (replay through
- * the machine), exactly-once, convergence over `nodes` (nodes[0] is node 1; all alive and caught
- * up, or NULL for those that are excused: all, of a cluster that need not come to rest), full
- * decodes. The free end of the arena is
- * scratch for them: machine_memory_bytes, the largest snapshot and some 500 bytes an operation;
- * without that much the verdict is undecided. Returns false if any broke. */
+/* octo_oracles_finish runs the final checks:
+ * - linearizability;
+ * - no-lost-write, by replaying the log through the state machine;
+ * - exactly-once;
+ * - convergence of `nodes`;
+ * - a full decode of every durable image.
+ *
+ * nodes[0] is node 1. Each node must be running and caught up, or be NULL if it is excused. All
+ * nodes are NULL if the cluster is not required to converge.
+ *
+ * The checks use the free end of the arena as scratch memory. They need machine_memory_bytes, the
+ * size of the largest snapshot, and about 500 bytes per operation. With less, the verdict is
+ * undecided. The function returns false if a property was violated.
+ */
 bool octo_oracles_finish(struct octo_oracles *oracles, uint64_t event,
                          const struct octo_node *const *nodes, const struct octo_images *images);
 
-/* octo_oracles_break records a property that the world itself judges (ASSERT, LIVENESS, BOUNDED,
- * NON_VACUOUS). The first one counts, and none that is unjudged. printf-like. */
+/* octo_oracles_break records a violation that the world itself detected (ASSERT, LIVENESS, BOUNDED
+ * or NON_VACUOUS). The reason is formatted as by printf. Only the first violation is kept, and
+ * violations of disabled properties are ignored. */
 void octo_oracles_break(struct octo_oracles *oracles, enum octo_property property, uint64_t event,
                         const char *format, ...) __attribute__((format(printf, 4, 5)));
 
-/* octo_oracles_undecided says that the run is more than the world can follow: nothing is judged any
- * more, and what did not break is undecided. */
+/* octo_oracles_undecided reports that the run exceeds what the world can track. The oracles stop
+ * checking, and the verdict is undecided unless a property was already violated. */
 void octo_oracles_undecided(struct octo_oracles *oracles, const char *why);
 
-/* octo_oracles_committed is the highest index known to be committed in the cluster. */
+/* octo_oracles_committed returns the highest index that is known to be committed in the cluster. */
 octo_index octo_oracles_committed(const struct octo_oracles *oracles);
 
+/* octo_oracles_verdict returns the verdict so far. The oracles own the struct. */
 const struct octo_verdict *octo_oracles_verdict(const struct octo_oracles *oracles);
 
 OCTO_C_END

@@ -1,14 +1,15 @@
-/* The disks' door: what executes a node's disk operations.
+/* This is the public interface of the disks, which execute a node's disk operations. There is a
+ * simulated disk and a POSIX disk.
  *
- * The contract (K4) that every disk keeps:
- *   - operations are asynchronous; completions may come in any order;
- *   - a SYNC covers exactly the writes to its file whose completions were returned before it was
- *     submitted; a DIR_SYNC likewise covers creates, renames and unlinks;
- *   - overlapping operations are never in flight together (the caller's duty);
- *   - a failed SYNC says nothing about any of the bytes it should have covered;
- *   - ALLOCATE gives a range its space, so that writing there never fails for want of it; the size
- * is durable, like content, when a SYNC has covered the ALLOCATE;
- *   - LIST shows the directory as it is, synced or not.
+ * Every disk follows this contract (invariant K4):
+ * - Operations are asynchronous and may complete in any order.
+ * - A SYNC covers exactly the writes to its file whose completions were returned before the SYNC
+ *   was submitted. A DIR_SYNC covers creates, renames and unlinks in the same way.
+ * - The caller must not have overlapping operations in flight at the same time.
+ * - After a failed SYNC, the state of all bytes that it should have covered is unknown.
+ * - ALLOCATE reserves space for a range, so that writes to the range never fail for lack of space.
+ *   Like the content, the new size is durable once a SYNC has covered the ALLOCATE.
+ * - LIST returns the current directory, including changes that have not been synced.
  */
 #ifndef OCTO_VFS_VFS_H
 #define OCTO_VFS_VFS_H
@@ -19,46 +20,59 @@ OCTO_C_BEGIN
 
 #define OCTO_SIMDISK_SECTOR_BYTES 512u
 
-/* ---- The simulated disk ---------------------------------------------------------------------
+/* ---- The simulated disk ----
  *
- * One per node. Each file has two images that share what is equal: the page cache (what reads see)
- * and the durable image (what a power loss leaves). All memory comes from a world's arena in chunks
- * and is recycled; it holds no function pointer, so a world can be copied. All chance is asked of
- * the host, one keyed question at a time. */
+ * Each node has one simulated disk. A file has two images, which share identical sectors: the page
+ * cache, which reads see, and the durable image, which survives a power loss. The disk takes its
+ * memory in chunks from the arena of a world and reuses it. It stores no function pointers, so a
+ * world can be copied. It has no randomness of its own: for each random choice it asks the host one
+ * keyed question.
+ */
 struct octo_simdisk;
 
-/* What a disk asks of chance, and what an answer means; 0 is always "no fault". */
-#define OCTO_DISK_CHANCES(C)                                                                        \
-    C(LATENCY, "disk-latency")           /* nanoseconds until the completion, at least 1 */         \
-    C(READ_ERROR, "disk-read-error")     /* 1: EIO */                                               \
-    C(WRITE_ERROR, "disk-write-error")   /* 1: EIO, nothing written; 2: EIO, a part written;        \
-                                            3: a short write, reported as such. CREATE, UNLINK,     \
-                                            RENAME: any but 0 is EIO, nothing changed */            \
-    C(SYNC_ERROR, "disk-sync-error")     /* 1: EIO, dirty pages gone (old bytes read again);        \
-                                            2: EIO, pages readable but never durable, whatever sync \
-                                            follows, until written anew */                          \
-    C(CRASH_SECTOR, "disk-crash-sector") /* for one unsynced sector at a power loss: 0: lost;       \
-                                            1: kept; 2 .. 64: torn, the first (n - 1) * 8 bytes     \
-                                            new (n - 1 in 1 .. 63), the rest old; 65 ..: garbage,   \
-                                            drawn from the answer */                                \
-    C(CRASH_ENTRY, "disk-crash-entry")   /* for one unsynced directory change: 0: lost; 1: kept */  \
-    C(CRASH_SIZE, "disk-crash-size")     /* for a file whose size is not synced, at a power loss:   \
-                                            0: it ends where its durable content does; 1: the new   \
-                                            size arrived without the data: zeros up to it; 2: the   \
-                                            old size stays, whatever content arrived beyond it */   \
-    C(SHORT_READ, "disk-short-read")     /* READ: 1: about half of what could be read */            \
-    C(NO_SPACE, "disk-no-space")         /* CREATE of a new file, ALLOCATE and WRITE that need      \
-                                            space which was not allocated: 1: NO_SPACE, nothing     \
-                                            changed */                                              \
-    C(LOST_WRITE, "disk-lost-write")     /* WRITE: 1: reported as done, and readable from the page  \
-                                            cache until that is gone, but the sectors keep their    \
-                                            old content on the disk, whatever sync says */          \
-    C(MISDIRECTED_WRITE,                                                                            \
-      "disk-misdirected-write")                  /* WRITE: n: what reaches the disk goes n sectors  \
-                                          further on in the same file, within its size; its own     \
-                                          place keeps the old content, as for a lost write */       \
-    C(MISDIRECTED_READ, "disk-misdirected-read") /* READ: n: the bytes of n sectors further on in   \
-                                            the same file; the page cache keeps them */
+/* The table lists the questions that a disk asks, and the meaning of the answers. Unless stated
+ * otherwise, 0 means that no fault is injected. */
+#define OCTO_DISK_CHANCES(C)                                                                     \
+    /* The answer is the time until completion in nanoseconds, at least 1. */                    \
+    C(LATENCY, "disk-latency")                                                                   \
+    /* 1: The read fails with EIO. */                                                            \
+    C(READ_ERROR, "disk-read-error")                                                             \
+    /* 1: The write fails with EIO, and nothing is written.                                      \
+     * 2: The write fails with EIO after a part was written.                                     \
+     * 3: The write is short and is reported as short.                                           \
+     * For CREATE, UNLINK and RENAME, any nonzero answer causes EIO and changes nothing. */      \
+    C(WRITE_ERROR, "disk-write-error")                                                           \
+    /* 1: The sync fails with EIO and drops the dirty pages, so reads return the old bytes.      \
+     * 2: The sync fails with EIO. The pages stay readable, but no later sync makes them durable \
+     * until they are rewritten. */                                                              \
+    C(SYNC_ERROR, "disk-sync-error")                                                             \
+    /* A power loss asks this for each unsynced sector.                                          \
+     * 0: The sector is lost.                                                                    \
+     * 1: The sector is kept.                                                                    \
+     * 2 .. 64: The sector is torn. The first (n - 1) * 8 bytes are new, and the rest are old.   \
+     * 65 or more: The sector holds garbage that is derived from the answer. */                  \
+    C(CRASH_SECTOR, "disk-crash-sector")                                                         \
+    /* A power loss asks this for each unsynced directory change. 0 loses it, and 1 keeps it. */ \
+    C(CRASH_ENTRY, "disk-crash-entry")                                                           \
+    /* A power loss asks this for each file whose size is not synced.                            \
+     * 0: The file ends where its durable content ends.                                          \
+     * 1: The new size is persisted without the data, so the file is padded with zeros.          \
+     * 2: The old size remains, even if content beyond it was persisted. */                      \
+    C(CRASH_SIZE, "disk-crash-size")                                                             \
+    /* 1: The READ returns about half of the available bytes. */                                 \
+    C(SHORT_READ, "disk-short-read")                                                             \
+    /* 1: The operation fails with NO_SPACE and changes nothing. This applies to the CREATE of a \
+     * new file, and to an ALLOCATE or WRITE that needs unallocated space. */                    \
+    C(NO_SPACE, "disk-no-space")                                                                 \
+    /* 1: The WRITE is reported as successful and is readable while it stays in the page cache.  \
+     * The sectors on disk keep their old content, even after a successful sync. */              \
+    C(LOST_WRITE, "disk-lost-write")                                                             \
+    /* n: The WRITE reaches the disk n sectors later in the same file, within the file's size.   \
+     * The intended sectors keep their old content, as in a lost write. */                       \
+    C(MISDIRECTED_WRITE, "disk-misdirected-write")                                               \
+    /* n: The READ returns the bytes from n sectors later in the same file. The page cache keeps \
+     * the wrong bytes. */                                                                       \
+    C(MISDIRECTED_READ, "disk-misdirected-read")
 
 enum octo_disk_chance_kind {
     OCTO_CHANCE_NONE = 0,
@@ -68,256 +82,297 @@ enum octo_disk_chance_kind {
         OCTO_CHANCE_COUNT,
 };
 
-/* A question is asked only where its fault could strike, each kind once: an operation on a file
- * that is not there asks LATENCY only. First comes the error of the operation's kind, and only if
- * that is 0: NO_SPACE, where space is needed that was neither allocated nor written; for a WRITE of
- * anything, after it, LOST_WRITE, and if that is 0, MISDIRECTED_WRITE; for a READ of anything
- * SHORT_READ (of more than one byte) and MISDIRECTED_READ. LATENCY comes last. A write that goes
- * astray does so with the last content that was written before it reaches the disk: written over by
- * another, it does not matter any more. A power loss before it is synced leaves the former content
- * here, on an honest disk too. A fault for which the disk has no memory left does not strike: it
- * keeps 250 sectors' lies. A misdirected read strikes where the other sectors begin within the
- * file, and reads zeros beyond its end. */
-
-/* The semantic identity of one question: the same question is never asked twice in an incarnation.
+/* The disk asks a question only where the fault could occur, and asks each kind at most once per
+ * operation. An operation on a missing file asks only LATENCY. Otherwise the order is:
+ * - The error question for the kind of operation comes first. If its answer is not 0, only LATENCY
+ *   follows.
+ * - NO_SPACE is asked if the operation needs space that was neither allocated nor written.
+ * - A nonempty WRITE then asks LOST_WRITE and, if the answer is 0, MISDIRECTED_WRITE.
+ * - A nonempty READ asks SHORT_READ (if it has more than one byte) and MISDIRECTED_READ.
+ * - LATENCY comes last.
+ *
+ * A lost or misdirected write affects the last content that was written before the sector reaches
+ * the disk. If another write overwrites the sector first, the fault has no effect. A power loss
+ * before the sync leaves the previous content in place, as it would on a correct disk. The disk
+ * tracks at most 250 corrupted sectors and does not inject a fault that would need more. A
+ * misdirected read occurs only if the other sectors begin within the file, and it returns zeros
+ * beyond the end of the file.
  */
+
+/* This identifies one question. The same question is never asked twice in an incarnation. */
 struct octo_disk_question {
     enum octo_disk_chance_kind kind;
     struct octo_file file;
-    uint8_t op;          /* enum octo_disk_kind; 0 for CRASH_* */
-    uint64_t occurrence; /* of (file, op) since the node started; CRASH_SECTOR: the sector's number;
-                            CRASH_SIZE: 0; CRASH_ENTRY: 0, 1 ... of the unsynced changes of that
-                            entry, oldest first (a rename is a change of its target) */
+    uint8_t op; /* This is an enum octo_disk_kind, or 0 for the CRASH_* questions. */
+    /* This numbers the operations with the same (file, op) since the node started. For CRASH_SECTOR
+     * it is the sector number, and for CRASH_SIZE it is 0. For CRASH_ENTRY it numbers the unsynced
+     * changes of the directory entry from 0, oldest first. A rename counts as a change of its
+     * target. */
+    uint64_t occurrence;
 };
 
-/* The host as a disk sees it; passed with each call, never kept. */
+/* These are the callbacks from a disk to its host. The struct is passed with each call and is never
+ * stored. */
 struct octo_disk_host {
     void *context;
     uint64_t (*ask)(void *context, const struct octo_disk_question *question);
-    /* durable reports that [offset, offset + length) of file has new durable content, after the
-     * image has changed. Whole sectors, never none; all of the file when its durable directory
-     * entry comes or goes. Unsynced content may become durable at any time, so it may be called by
-     * submit too. It may look at the durable image, and nothing else. May be NULL. */
+    /* durable reports that [offset, offset + length) of the file has new durable content. It is
+     * called after the image has changed. The range consists of one or more whole sectors, and
+     * covers the whole file when its durable directory entry appears or disappears. Unsynced
+     * content may become durable at any time, so octo_simdisk_submit may also call it. The callback
+     * may inspect the durable image and nothing else. It may be NULL. */
     void (*durable)(void *context, struct octo_file file, uint64_t offset, uint64_t length);
 };
 
-/* ---- Lies -----------------------------------------------------------------------------------
+/* ---- Silent corruption ("lies") ----
  *
- * A lost or misdirected write, and what octo_simdisk_damage does, are lies: the disk holds
- * something else than it was told. The *honest* content is kept beside the lie:
- * octo_simdisk_durable_sector shows that one, so that an oracle can tell what a node owed to its
- * disk from what the disk did to it. A lie shows when the page cache no longer hides it: at once
- * for damage (the cached copy of a clean sector goes with it), after a power loss for the others,
- * or when a READ has the flag `again`, which goes past the page cache for what is clean there. So
- * does the mistake of a misdirected read: the page cache keeps what was brought, until then.
- * Writing a sector anew, and syncing it, ends its lie. */
+ * Lost writes, misdirected writes and octo_simdisk_damage cause silent corruption, which the names
+ * in this interface call a lie: a sector holds something other than what was written to it. The
+ * disk keeps the correct content beside the corrupted one. octo_simdisk_durable_sector returns the
+ * correct content, so an oracle can distinguish what a node failed to write from what the disk
+ * corrupted.
+ *
+ * Corruption becomes visible when the page cache stops hiding it. Damage is visible immediately,
+ * because the cached copy of a clean sector is dropped. Lost and misdirected writes become visible
+ * after a power loss, or to a READ with the flag `again`, which bypasses clean pages in the cache.
+ * The wrong bytes of a misdirected read stay in the page cache until the same events. Rewriting and
+ * syncing a sector repairs it.
+ */
 
 enum octo_disk_damage {
-    OCTO_DAMAGE_FLIP = 1,    /* one bit of each sector */
-    OCTO_DAMAGE_GARBAGE = 2, /* the whole of it */
+    OCTO_DAMAGE_FLIP = 1,    /* One bit of each sector is flipped. */
+    OCTO_DAMAGE_GARBAGE = 2, /* The whole sector is replaced with garbage. */
     OCTO_DAMAGE_ZERO = 3,
-    OCTO_DAMAGE_OLD = 4, /* what stood there before the last write that became durable; zeros if
-                            that is not kept any more */
-    OCTO_DAMAGE_UNREADABLE =
-        5, /* a READ ends before it; one that begins there is EIO, every time */
+    /* The sector reverts to its content before the last durable write, or to zeros if the disk has
+     * not kept that content. */
+    OCTO_DAMAGE_OLD = 4,
+    /* A READ stops short of the sector. A READ that starts at the sector always fails with EIO. */
+    OCTO_DAMAGE_UNREADABLE = 5,
 };
 
-/* Statistics: injected faults that struck, by kind; and work done. */
+/* These counters record the injected faults by kind, and the work done. */
 struct octo_simdisk_stats {
-    uint64_t faults[OCTO_CHANCE_COUNT];                /* answers other than 0, LATENCY excluded */
-    uint64_t sectors_lost, sectors_kept, sectors_torn; /* at power losses, of unsynced ones */
-    uint64_t sectors_garbage;                          /* likewise */
-    uint64_t sizes_wrong;                              /* CRASH_SIZE other than 0 */
-    uint64_t entries_lost;                             /* directory changes undone */
-    uint64_t lies_told, lies_ended;                    /* sectors; ended: written anew */
+    uint64_t faults[OCTO_CHANCE_COUNT]; /* These count nonzero answers, except for LATENCY. */
+    /* These four counters record what power losses did to unsynced sectors. */
+    uint64_t sectors_lost, sectors_kept, sectors_torn;
+    uint64_t sectors_garbage;
+    uint64_t sizes_wrong;  /* This counts nonzero answers to CRASH_SIZE. */
+    uint64_t entries_lost; /* This counts directory changes that were lost. */
+    /* These count the sectors that were corrupted, and those of them that were rewritten. */
+    uint64_t lies_told, lies_ended;
     uint64_t reads, writes, syncs, bytes_written, bytes_read;
-    uint64_t lies_changed; /* sectors that lied already, and were struck again */
+    uint64_t lies_changed; /* This counts corrupted sectors that were corrupted again. */
 };
 
-/* octo_simdisk_create makes an empty disk (no files) with memory from arena; arena must outlive it.
- * Up to `pending_max` operations in flight. NULL if the arena is full. */
+/* octo_simdisk_create creates a disk without files. It allocates from `arena`, which must outlive
+ * the disk. At most `pending_max` operations may be in flight. The function returns NULL if the
+ * arena is full. */
 struct octo_simdisk *octo_simdisk_create(struct octo_arena *arena,
                                          uint32_t pending_max) OCTO_MUST_USE;
 
-/* octo_simdisk_submit starts op and returns after how many nanoseconds it completes; *slot names it
- * for octo_simdisk_complete. A WRITE's bytes are copied now (op->data may then change). Returns 0
- * if the disk has no room for the operation's bytes or slot: a configuration error. */
+/* octo_simdisk_submit starts the operation and returns its latency in nanoseconds. *slot identifies
+ * the operation for octo_simdisk_complete. The data of a WRITE is copied, so op->data may change
+ * after the call. The function returns 0 if the disk has no free slot or no memory for the data,
+ * which indicates a configuration error. */
 octo_time_ns octo_simdisk_submit(struct octo_simdisk *disk, const struct octo_disk_op *op,
                                  const struct octo_disk_host *host, uint32_t *slot) OCTO_MUST_USE;
 
-/* A host may answer the questions of an operation at once, where nothing strikes it. `latency` is
- * its LATENCY question, `kinds` (bits 1 << kind) are the others that it may have, but for NO_SPACE.
- * Returns the latency if the answer to all of those is 0: then none is asked. Or 0, having done
- * nothing: then they are asked one by one. */
+/* This callback is a fast path with which a host answers all questions of a fault-free operation at
+ * once. `latency` is the LATENCY question. `kinds` has the bit 1 << kind set for each other
+ * question that the operation may ask, except NO_SPACE. If all of those answers are 0, the callback
+ * returns the latency, and the disk does not ask them. Otherwise it returns 0 without side effects,
+ * and the disk asks the questions one by one. */
 typedef uint64_t octo_disk_usual(void *context, const struct octo_disk_question *latency,
                                  uint32_t kinds);
 
-/* octo_simdisk_submit_usual is octo_simdisk_submit that asks `usual` first, with the host's
- * context; NULL: nobody. */
+/* octo_simdisk_submit_usual works like octo_simdisk_submit, but first calls `usual` with the host's
+ * context. `usual` may be NULL. */
 octo_time_ns octo_simdisk_submit_usual(struct octo_simdisk *disk, const struct octo_disk_op *op,
                                        const struct octo_disk_host *host, octo_disk_usual *usual,
                                        uint32_t *slot) OCTO_MUST_USE;
 
-/* octo_simdisk_complete ends the operation in slot and fills event (kind, disk.*); the bytes of a
- * READ lie in `scratch` (scratch_bytes >= the operation's length), the caller's. event->now is left
- * alone. */
+/* octo_simdisk_complete completes the operation in `slot` and sets event->kind and event->disk. It
+ * does not change event->now. The data of a READ is placed in the caller's `scratch` buffer, and
+ * scratch_bytes must be at least the length of the operation. */
 void octo_simdisk_complete(struct octo_simdisk *disk, uint32_t slot,
                            const struct octo_disk_host *host, uint8_t *scratch,
                            uint32_t scratch_bytes, struct octo_event *event);
 
-/* octo_simdisk_into is `into` of the READ in slot: the scratch that spares its node a copy. NULL if
- * it has none, and of other operations. */
+/* octo_simdisk_into returns the `into` buffer of the READ in `slot`. Passing it as `scratch` saves
+ * the node a copy. The result is NULL if the READ has no such buffer or the operation is not a
+ * READ. */
 uint8_t *octo_simdisk_into(const struct octo_simdisk *disk, uint32_t slot);
 
-/* octo_simdisk_kill ends the process, not the machine: operations in flight are dropped (a write
- * may or may not have reached the page cache: it has), the page cache stays. */
+/* octo_simdisk_kill simulates a process crash while the host keeps running. Operations in flight
+ * never complete, but writes among them have reached the page cache. The page cache is kept. */
 void octo_simdisk_kill(struct octo_simdisk *disk);
 
-/* octo_simdisk_power_loss drops what is in flight and resolves every unsynced sector and directory
- * change by chance; afterwards page cache and durable image are equal. */
+/* octo_simdisk_power_loss drops the operations in flight and asks the host for the outcome of every
+ * unsynced sector and directory change. Afterwards the page cache equals the durable image. */
 void octo_simdisk_power_loss(struct octo_simdisk *disk, const struct octo_disk_host *host);
 
-/* octo_simdisk_damage damages the sectors that [offset, offset + length) of file touches; bits draw
- * what the damage is. Sectors that are dirty, never written or beyond the end are left alone.
- * Returns how many it struck. */
+/* octo_simdisk_damage corrupts the sectors that overlap [offset, offset + length) of the file.
+ * `bits` supplies the randomness for the damage. Sectors that are dirty, were never written or lie
+ * beyond the end of the file are skipped. The function returns the number of damaged sectors. */
 uint32_t octo_simdisk_damage(struct octo_simdisk *disk, struct octo_file file, uint64_t offset,
                              uint64_t length, enum octo_disk_damage damage, uint64_t bits);
 
-/* octo_simdisk_lies: the number of sectors of [offset, offset + length) of file that hold a lie, or
- * will when what was written reaches the disk. */
+/* octo_simdisk_lies returns the number of sectors in [offset, offset + length) of the file that are
+ * corrupted, or will be once the written data reaches the disk. */
 uint32_t octo_simdisk_lies(const struct octo_simdisk *disk, struct octo_file file, uint64_t offset,
                            uint64_t length);
 
-/* octo_simdisk_rotten gives the next sector of which reads find a lie. *at begins as 0. False if
- * there is no other one. */
+/* octo_simdisk_rotten iterates over the sectors whose corruption is visible to reads. Set *at to 0
+ * before the first call. The function fills *rot, or returns false if no sector is left. */
 struct octo_simdisk_rot {
     struct octo_file file;
-    uint64_t sector;      /* its number in the file, of 512 bytes each */
-    const uint8_t *bytes; /* what reads find; NULL: nothing. Valid until the disk changes */
+    uint64_t sector; /* The sectors of a file have 512 bytes and are numbered from 0. */
+    /* Reads return these bytes. The pointer is NULL if they return nothing, and is valid until the
+     * disk changes. */
+    const uint8_t *bytes;
 };
 bool octo_simdisk_rotten(const struct octo_simdisk *disk, uint32_t *at,
                          struct octo_simdisk_rot *rot);
 
-/* octo_simdisk_heal ends every lie: the honest content is back. */
+/* octo_simdisk_heal restores the correct content of every corrupted sector. */
 void octo_simdisk_heal(struct octo_simdisk *disk);
 
-/* octo_simdisk_wipe removes every file, durably: a new, empty disk. No operation may be in flight.
- */
+/* octo_simdisk_wipe durably removes every file, as if the disk had been replaced. No operation may
+ * be in flight. */
 void octo_simdisk_wipe(struct octo_simdisk *disk, const struct octo_disk_host *host);
 
-/* octo_simdisk_files writes the numbers of the files of `kind` with a durable name, rising, at most
- * count of them, and returns how many there are. */
+/* octo_simdisk_files lists the files of `kind` that have a durable directory entry. It writes at
+ * most `count` file numbers, in ascending order, and returns the total number of such files. */
 uint32_t octo_simdisk_files(const struct octo_simdisk *disk, uint8_t kind, uint32_t *numbers,
                             uint32_t count);
 
-/* octo_simdisk_durable_sector points at the 512 durable, honest bytes of a sector, NULL where the
- * durable image has none (a hole reads as zeros, or the file does not durably exist). */
+/* octo_simdisk_durable_sector returns the 512 durable bytes of a sector, without silent corruption.
+ * It returns NULL if the sector is a hole, which reads as zeros, or if the file does not durably
+ * exist. */
 const uint8_t *octo_simdisk_durable_sector(const struct octo_simdisk *disk, struct octo_file file,
                                            uint64_t sector);
 
-/* octo_simdisk_durable_sectors writes that into bytes[0 .. count - 1], for the sectors from `first`
- * on. What they point at is the disk's, and good until that is changed. */
+/* octo_simdisk_durable_sectors stores the result of octo_simdisk_durable_sector for `count`
+ * sectors, starting at `first`, in bytes[0 .. count - 1]. The disk owns the sectors, and the
+ * pointers are valid until it changes. */
 void octo_simdisk_durable_sectors(const struct octo_simdisk *disk, struct octo_file file,
                                   uint64_t first, uint32_t count, const uint8_t **bytes);
 
-/* octo_simdisk_durable_next returns the first sector from `sector` on that the durable image has,
- * UINT64_MAX if there is none. */
+/* octo_simdisk_durable_next returns the first sector at or after `sector` that exists in the
+ * durable image, or UINT64_MAX if there is none. */
 uint64_t octo_simdisk_durable_next(const struct octo_simdisk *disk, struct octo_file file,
                                    uint64_t sector);
 
-/* octo_simdisk_durable_size: bytes of the file in the durable image; false if it is not there (its
- * directory entry included). */
+/* octo_simdisk_durable_size sets *size to the size of the file in the durable image, in bytes. It
+ * returns false if the file or its directory entry is not durable. */
 bool octo_simdisk_durable_size(const struct octo_simdisk *disk, struct octo_file file,
                                uint64_t *size);
 
-/* octo_simdisk_stats points at the counters, since creation. */
+/* octo_simdisk_stats returns the disk's counters, which start at its creation. */
 const struct octo_simdisk_stats *octo_simdisk_stats(const struct octo_simdisk *disk);
 
-/* octo_simdisk_check asserts the invariants: every sector has one owner or is free. */
+/* octo_simdisk_check asserts the internal invariants: every sector has one owner or is free. */
 void octo_simdisk_check(const struct octo_simdisk *disk);
 
-/* octo_disk_chance_text and octo_disk_kind_text: names as in the tables. */
+/* These functions return the name of a question, an operation or a kind of file, as a static
+ * string. */
 const char *octo_disk_chance_text(enum octo_disk_chance_kind kind);
 const char *octo_disk_kind_text(enum octo_disk_kind kind);
 const char *octo_file_kind_text(enum octo_file_kind kind);
 
-/* ---- The POSIX disk -------------------------------------------------------------------------
+/* ---- The POSIX disk ----
  *
- * The same contract on a real directory, which it owns: one process at a time. A few threads
- * execute the operations, so that those on different files run in parallel; the threads see nothing
- * but the disk. Calls come from one thread, the owner's. Linux only; links with `posixdisk`. */
+ * The POSIX disk implements the same contract on a real directory, which only one process may use
+ * at a time. A small thread pool executes the operations, so operations on different files run in
+ * parallel. The threads access nothing but the disk. All calls must come from the one thread that
+ * owns the disk. The POSIX disk requires Linux and the library `posixdisk`.
+ */
 struct octo_posixdisk;
 
-/* The system calls that a test replaces. Each returns what the call returned (bytes, or 0), or
- * -errno. They are called by the disk's threads, several at a time. */
+/* A test can replace these system calls. Each returns the result of the call (a byte count or 0),
+ * or -errno. The disk's threads call them concurrently. */
 struct octo_posix_calls {
     int64_t (*read_at)(int file, uint8_t *bytes, uint64_t size, uint64_t offset);
     int64_t (*write_at)(int file, const uint8_t *bytes, uint64_t size, uint64_t offset);
-    int (*sync_data)(int file);                                /* fdatasync */
-    int (*sync_directory)(int directory);                      /* fsync */
-    int (*allocate)(int file, uint64_t offset, uint64_t size); /* fallocate; extends the file */
+    int (*sync_data)(int file);           /* This stands for fdatasync. */
+    int (*sync_directory)(int directory); /* This stands for fsync. */
+    /* This stands for fallocate, and extends the file. */
+    int (*allocate)(int file, uint64_t offset, uint64_t size);
 };
 
-/* octo_posix_calls are the real ones. */
+/* octo_posix_calls contains the real system calls. */
 extern const struct octo_posix_calls octo_posix_calls;
 
-/* With the option `direct`, a WRITE bypasses the page cache if its data, offset and length are
- * multiples of this; others go through it. */
+/* With the option `direct`, a WRITE bypasses the page cache if its data address, offset and length
+ * are multiples of this value. Other writes use the page cache. */
 #define OCTO_POSIXDISK_ALIGNMENT 4096u
 
 struct octo_posixdisk_options {
-    bool create;          /* make the directory if it is not there; its parent must be */
-    bool direct;          /* O_DIRECT for WRITEs that are aligned, where the system has it */
-    uint32_t threads;     /* 0: 8 */
-    uint32_t pending_max; /* operations submitted and not yet returned; 0: 256 */
-    const struct octo_posix_calls *calls; /* NULL: the real ones; must outlive the disk */
-    /* A WRITE to the log or the vote is synced by the thread that wrote it, and returns when it is
-     * durable. The SYNC that a node submits then has nothing to do: its completion waits to be
-     * returned at once, and does not make the descriptor readable. */
+    bool create;      /* This creates a missing directory. Its parent must exist. */
+    bool direct;      /* Aligned WRITEs use O_DIRECT where the system supports it. */
+    uint32_t threads; /* This is the size of the thread pool. 0 selects 8. */
+    /* This limits the operations that are submitted and not yet returned. 0 selects 256. */
+    uint32_t pending_max;
+    /* NULL selects the real system calls. The struct must outlive the disk. */
+    const struct octo_posix_calls *calls;
+    /* If this is set, the thread that executes a WRITE to the log or the vote also syncs it, and
+     * the WRITE completes when it is durable. The SYNC that the node submits next has nothing to
+     * do. Its completion is available immediately and does not make the descriptor readable. */
     bool log_synced;
 };
 
-/* octo_posixdisk_open takes the directory for this process and starts the threads. Of itself it
- * makes only the file `lock` in it. On an error *disk is NULL and `why` says what is wrong, naming
- * the directory (why_bytes of room, its end included): NOT_FOUND: there is no such directory;
- * LOCKED: another process has it; IO: no directory, or no permission, or what else the system says;
- * FULL: no memory or no threads. */
+/* octo_posixdisk_open locks the directory for this process and starts the threads. The only file
+ * that it creates is `lock`. Release the disk with octo_posixdisk_close. On an error, *disk is
+ * NULL, and `why` receives a message that names the directory and has at most why_bytes bytes,
+ * including the terminator. The errors are:
+ * - OCTO_ERR_NOT_FOUND: the directory does not exist.
+ * - OCTO_ERR_LOCKED: another process has locked the directory.
+ * - OCTO_ERR_IO: the path is not a directory, permission is denied, or another system error
+ *   occurred.
+ * - OCTO_ERR_FULL: memory or threads are exhausted. */
 enum octo_err octo_posixdisk_open(const char *directory,
                                   const struct octo_posixdisk_options *options,
                                   struct octo_posixdisk **disk, char *why,
                                   size_t why_bytes) OCTO_MUST_USE;
 
-/* Where the directory lies, for a host to say at its start. Opening it has the files that are made
- * in it written in place, on file systems that copy on write and can do without (btrfs). */
+/* This describes the file system of the directory, so that a host can log it at startup. On file
+ * systems that allow it (btrfs), opening the disk disables copy-on-write for new files in the
+ * directory. */
 struct octo_posixdisk_place {
-    const char *system; /* "ext4", "btrfs" ...; "unknown" */
-    const char *advice; /* what the file system cannot promise, and what to do; "": all is well */
+    const char *system; /* This is a name such as "ext4" or "btrfs", or "unknown". */
+    /* This explains which guarantees the file system lacks and what to do about it. It is "" if
+     * there is no problem. */
+    const char *advice;
 };
 
-/* octo_posixdisk_place: its texts are constants. */
+/* octo_posixdisk_place describes the file system of the disk. The strings are static. */
 struct octo_posixdisk_place octo_posixdisk_place(const struct octo_posixdisk *disk);
 
-/* octo_posixdisk_submit starts op. A WRITE's bytes are not copied: they stay as they are until the
- * completion was returned. FULL: pending_max operations are in flight, or no memory for the bytes
- * of a READ or LIST; nothing was started. */
+/* octo_posixdisk_submit starts the operation. The data of a WRITE is not copied and must stay
+ * unchanged until the completion has been returned. The function returns OCTO_ERR_FULL and starts
+ * nothing if pending_max operations are in flight, or if there is no memory for the data of a READ
+ * or LIST. */
 enum octo_err octo_posixdisk_submit(struct octo_posixdisk *disk,
                                     const struct octo_disk_op *op) OCTO_MUST_USE;
 
-/* octo_posixdisk_wait returns the next completion in event (kind, disk.*; event->now is left
- * alone), waiting for one up to timeout_ns: 0 only looks, OCTO_NEVER waits as long as it takes.
- * False: none came in time, or nothing is in flight. The bytes of a READ are the disk's, valid
- * until the next call of wait or close. A WRITE that the system refused within is a short one, and
- * OK; one of which it took nothing has the error as its result. */
+/* octo_posixdisk_wait returns the next completion in event->kind and event->disk. It does not
+ * change event->now. It waits for at most timeout_ns: 0 polls, and OCTO_NEVER waits indefinitely.
+ * It returns false on a timeout, or if no operation is in flight.
+ *
+ * The disk owns the data of a READ, which is valid until the next call of octo_posixdisk_wait or
+ * octo_posixdisk_close. A WRITE that fails partway completes as a successful short write. A WRITE
+ * that fails before any byte is written has the error as its result.
+ */
 bool octo_posixdisk_wait(struct octo_posixdisk *disk, octo_time_ns timeout_ns,
                          struct octo_event *event) OCTO_MUST_USE;
 
-/* octo_posixdisk_descriptor: the file descriptor that is readable while a completion waits to be
- * returned, for an event loop. The disk reads it and closes it. With `log_synced` it is readable
- * when the writes to both topics of the log have ended. */
+/* octo_posixdisk_descriptor returns a file descriptor for an event loop. It is readable while a
+ * completion is available. Only the disk may read or close it. With `log_synced`, it becomes
+ * readable when the writes to both log copies have completed. */
 int octo_posixdisk_descriptor(const struct octo_posixdisk *disk);
 
-/* octo_posixdisk_close lets the operations end that have begun, drops the others and all
- * completions, and frees the directory and the disk. NULL is allowed. */
+/* octo_posixdisk_close waits for the operations that have started, and drops the other operations
+ * and all completions. It then unlocks the directory and frees the disk. `disk` may be NULL. */
 void octo_posixdisk_close(struct octo_posixdisk *disk);
 
 OCTO_C_END
