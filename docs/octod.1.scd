@@ -2,7 +2,7 @@ octod(1)
 
 # NAME
 
-octod - runs a node of a cluster that Redis clients use as one server
+octod - replicated, linearizable key-value server that speaks the Redis protocol
 
 # SYNOPSIS
 
@@ -10,126 +10,154 @@ octod - runs a node of a cluster that Redis clients use as one server
 
 # DESCRIPTION
 
-*octod* runs one node. Clients connect to any node, with any client library for
-Redis; what they write is answered when a majority of the nodes has it on its
-disks, and survives the loss of all others. A read never answers what is out of
-date, unless the connection asks for that (_READONLY_).
+*octod* runs one node of a cluster. Clients may connect to any node. A write is
+acknowledged once it is durable on a majority of the nodes, and it survives the
+loss of any minority. Reads are linearizable unless the connection has requested
+stale reads with _READONLY_.
 
-The nodes know each other by their keys (*octoctl keygen*). The directory of each
-is made once (*octoctl init*). Messages go to standard error, a line each: time,
-level, what, and _key=value_ words. No key, value or password of a client is in
-them.
+Redis client libraries work for string commands and _MULTI_ transactions. Lock
+and rate-limit libraries need server-side scripts, and do not work.
 
-SIGTERM and SIGINT stop the node in order: it takes no more requests, answers those
-that it has, and closes its log. A node that is killed instead loses nothing that
-it acknowledged.
+Nodes authenticate each other with the keys that *octoctl keygen* generates.
+Each node's data directory must be created once with *octoctl init*.
+
+The log goes to standard error, one event per line, with a time, a level, an
+event name and _key=value_ fields. It never contains a client's keys, values or
+password.
+
+SIGTERM and SIGINT shut the node down gracefully: it stops accepting requests,
+completes those in flight, and closes its write-ahead log. Killing a node does
+not lose any acknowledged write.
 
 # SETTINGS
 
-Each is a line _name: value_ of the file, or a flag, which goes over the file.
-Flags are never abbreviated; a value follows as the next word or after *=*. Times
-have a unit (_500ms_, _10s_), sizes too (_256MiB_). Relative paths start from the
-folder of the file; those of flags, from where the program was started.
+Each setting can be given as a _name: value_ line in the YAML configuration file
+or as a flag. Flags override the file and cannot be abbreviated. A flag's value
+follows as the next argument or after *=*.
+
+- Durations and sizes have a unit: _500ms_, _10s_, _256MiB_.
+- A switch is a flag without a value, such as *--follower-reads*. In the file,
+  enable it with _on_, _true_ or _yes_, and disable it with _off_, _false_ or
+  _no_.
+- An IPv6 address is written in brackets, as in _[::1]:7001_. It needs no quotes
+  in the file.
+- Relative paths in the file are resolved from the file's directory. Relative
+  paths in flags are resolved from the working directory.
 
 *-c*, *--config* _FILE_
-	The file of settings. Only on the command line.
+	The configuration file. This setting is valid only on the command line.
 
 *--cluster-id* _N_
-	Names the cluster: the same on all its nodes, and no other cluster's.
+	The cluster's ID. It must be the same on all nodes of the cluster and
+	different from that of any other cluster.
 
 *--node-id* _N_
-	Which of the nodes this one is.
+	This node's ID.
 
 *--directory* _DIR_
-	The node's own data.
+	This node's data directory.
 
 *--client-listen* _HOST:PORT_
-	For clients; 127.0.0.1:7001 by default. An address that other machines can
-	reach wants *--password-file*.
+	The address for client connections. The default is 127.0.0.1:7001. Any
+	address other than loopback requires *--password-file*.
 
 *--node-listen* _HOST:PORT_
-	For the other nodes; by default this node's address under _nodes_.
+	The address for peer connections. The default is this node's address in the
+	_nodes_ section.
 
 *--metrics-listen* _HOST:PORT_
-	For Prometheus: _GET /metrics_. A port by itself is one on loopback. Nowhere by
-	default. @manual@/docs/running.md explains each metric, and has alerts.
+	The address of the Prometheus endpoint, _GET /metrics_. A port without a host
+	listens on loopback. The endpoint is disabled by default.
+	@manual@/docs/running.md describes the metrics and provides alerting rules.
 
 *--key-file* _FILE_
-	This node's private key; by default _key_ in its directory.
+	This node's private key. The default is _key_ in the data directory.
 
 *--keys* _DIR_
-	The public keys of all nodes: _1.pub_, _2.pub_ ...; by default _keys_ beside
-	the file of settings.
+	The directory with the public keys of all nodes, named _1.pub_, _2.pub_ and
+	so on. The default is _keys_ next to the configuration file.
 
 *--password-file* _FILE_
-	Its first line is what clients must tell (_AUTH_).
+	A file whose first line is the password that clients must send with _AUTH_.
 
 *--memory-bytes* _SIZE_
-	For keys and values, 1MiB to 1GiB; 256MiB by default. Alike on all nodes: a
-	higher value counts once every node has it.
+	The memory limit for keys and values, from 1MiB to 1GiB. The default is
+	256MiB. Use the same value on all nodes. A higher value takes effect once
+	every node has it.
 
 *--sessions-max* _N_
-	Clients that write, in the whole cluster; 16384 by default. Likewise. One that
-	has not written for three times the _request-timeout_ makes room for others.
+	The maximum number of sessions (client connections that write) in the whole
+	cluster. The default is 16384. A higher value takes effect once every node
+	has it. A session that has not written for three times _request-timeout_ can
+	be evicted in favour of a new one.
 
 *--clients-max* _N_
-	Connections of clients to this node; 10000 by default.
+	The maximum number of client connections to this node. The default is 10000.
 
 *--request-bytes-max* _SIZE_
-	One command of a client; 1MiB by default.
+	The maximum size of a client command, from 4KiB to 16MiB. The default is
+	1MiB. A higher value takes effect once every node has it.
 
 *--output-bytes-max* _SIZE_
-	Answers that one client has not read yet; 32MiB by default. A client that is
-	slower is disconnected.
+	The maximum size of the replies that one client has not yet read. A client
+	that exceeds it is disconnected. The default is 32MiB, and the value must be
+	at least twice _request-bytes-max_.
 
 *--request-timeout* _TIME_
-	A client is answered within this, if only that the outcome is not known; 10s
-	by default.
+	The time within which every request gets a reply, even if the reply is that
+	the outcome is unknown. The default is 10s.
 
 *--idle-timeout* _TIME_
-	A client that says nothing for so long is disconnected; never by default.
+	Disconnect a client that has sent nothing for this long. By default, idle
+	clients stay connected.
 
 *--election-timeout* _TIME_
-	Without a word from the leader for so long, and up to twice as long, another
-	is elected; 500ms by default. Many times the way between the nodes and back.
+	A node starts an election when it has not heard from the leader for a random
+	period between one and two times this value. The default is 500ms. Choose a
+	value many times the round-trip time between the nodes.
 
 *--priority* _N_
-	Who is to lead, 0 (default) to 1000: a leader hands over to a node with a
-	higher priority than its own that has been up to date for ten election
-	time-outs without a break. So does a leader that was chosen by *octoctl
-	transfer*: that holds for as long.
+	This node's leader priority, from 0 (the default) to 1000. A leader transfers
+	leadership to a node with a higher priority once that node has been
+	continuously up to date for ten election timeouts. This also applies to a
+	leader chosen with *octoctl transfer*, so such a choice lasts only that long.
 
 *--never-leads*
-	This node votes and keeps the data, and never leads. Some others have to.
+	This node votes and stores the data, but never becomes the leader. Other
+	nodes must remain eligible.
 
 *--lease-drift* _N_
-	The leader answers reads without asking the others, as long as they have
-	promised to elect nobody else. Safe where no node's clock gains or loses more
-	than _N_ millionths of the time: 1000 is plenty for clocks that NTP steers. A
-	clock that is seen to do so is not relied upon, and the others are asked. To be
-	set on all nodes: those without it promise nothing. Not for virtual machines
-	that may be paused or moved while they run: their clocks stand still meanwhile.
-	0, the default: off. With it a node votes for nobody for an election time-out
-	after its start.
+	Enable lease reads. The leader then serves reads without contacting a quorum
+	for as long as the followers have promised not to elect another leader. The
+	default is 0, which disables leases.
+
+	Leases are safe if no node's clock drifts by more than _N_ parts per million;
+	1000 is ample for clocks disciplined by NTP. If a clock is observed to exceed
+	the bound, the leader does not rely on it and falls back to quorum reads. Do
+	not use leases on virtual machines that may be paused or live-migrated,
+	because their clocks stop in the meantime.
+
+	Set the option on all nodes, because a node without it grants no lease. A
+	node with it does not vote for one election timeout after it starts.
 
 *--follower-reads*
-	Reads of this node's clients are answered by this node, as of now, whoever
-	leads: the leader is only asked how far it has to be. By default the leader
-	answers them.
+	Serve the reads of this node's clients locally, even when it is a follower.
+	The reads remain linearizable, because the node first obtains a read index
+	from the leader. By default, reads are forwarded to the leader.
 
 *--joins*
-	For *octoctl init* alone: the node joins a cluster that runs, of which
-	*octoctl members* has made it a member.
+	Used only by *octoctl init*. The node joins a running cluster to which it has
+	been added with *octoctl members*.
 
 *--stop-timeout* _TIME_
-	A stop takes no longer than this; 5s by default.
+	The maximum duration of a graceful shutdown. The default is 5s.
 
 *--log-level* _LEVEL_
-	_error_, _warning_, _info_ (default) or _debug_.
+	One of _error_, _warning_, _info_ (the default) and _debug_.
 
 *--log-format* _FORMAT_
-	_text_ (default), or _json_: one object a line, with _time_, _level_, _event_ and
-	what the words of the text say.
+	Either _text_ (the default) or _json_. The JSON format has one object per
+	line, with _time_, _level_, _event_ and the same fields as the text format.
 
 *-h*, *--help*
 	Show the flags.
@@ -137,26 +165,32 @@ folder of the file; those of flags, from where the program was started.
 *--version*
 	Show the version.
 
-Two sections stand in the file alone. _nodes_ says where each node listens for the
-others, _id: HOST:PORT_ a line; _clients_ where clients reach each, which _INFO_ then
-tells. The nodes that begin a cluster all name each other. One that joins names itself
-and a member that runs; members that are not named are known from the log.
+Two sections exist only in the configuration file. Each has one _id: HOST:PORT_
+line per node.
+
+_nodes_
+	The peer address of each node. The initial members of a cluster must all list
+	each other. A node that joins later lists itself and at least one running
+	member, and learns the other members from the log.
+
+_clients_
+	The client address of each node, as reported by _INFO_.
 
 # EXIT STATUS
 
 *0*
-	Stopped as asked.
+	The node was shut down on request.
 
 *1*
-	The node cannot go on, and a restart would not help; the last message says
-	why, and what to do.
+	The node cannot continue, and a restart would not help. The last log message
+	gives the reason and the remedy.
 
 *2*
-	Settings, directory or key are not usable.
+	The configuration, the data directory or the key is not usable.
 
 # EXAMPLE
 
-_/etc/octo/octod.yaml_ on the first of three machines:
+This is _/etc/octo/octod.yaml_ on the first of three hosts:
 
 ```
 cluster-id: 7411
@@ -169,14 +203,23 @@ nodes:
   3: 10.0.0.3:7101
 ```
 
-	$ octoctl keygen /etc/octo/key
-	$ octoctl init --config /etc/octo/octod.yaml
-	$ octod --config /etc/octo/octod.yaml
+On each host, generate _key_ and _key.pub_:
 
-The first line makes _key_ and _key.pub_; before the second, the three _key.pub_
-are copied to every machine as _/etc/octo/keys/1.pub_, _2.pub_ and _3.pub_.
-@manual@/docs/running.md goes on from there: systemd, backup, upgrade, alarms.
+```
+$ octoctl keygen /etc/octo/key
+```
+
+Copy the three _key.pub_ files to every host as _/etc/octo/keys/1.pub_, _2.pub_
+and _3.pub_. Then initialize and start each node:
+
+```
+$ octoctl init --config /etc/octo/octod.yaml
+$ octod --config /etc/octo/octod.yaml
+```
+
+@manual@/docs/running.md covers systemd, backups, upgrades and alerts.
 
 # SEE ALSO
 
-*octoctl*(1), *octo-wal*(1), *redis-cli*(1). @manual@/docs/commands.md lists the commands.
+*octoctl*(1), *octo-load*(1), *octo-wal*(1), *redis-cli*(1).
+@manual@/docs/commands.md and @manual@/docs/clients.md list the supported commands.
