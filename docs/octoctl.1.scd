@@ -2,7 +2,7 @@ octoctl(1)
 
 # NAME
 
-octoctl - makes, shows and stops the nodes of a cluster
+octoctl - set up, inspect and administer the nodes of an Octo cluster
 
 # SYNOPSIS
 
@@ -32,71 +32,110 @@ octoctl - makes, shows and stops the nodes of a cluster
 
 # DESCRIPTION
 
-*keygen* draws a new key. _FILE_ is the private one, which only its node ever has;
-_FILE.pub_ goes to every node. Neither replaces a file that is there.
+*octoctl* administers nodes on the local host. A node is identified by its data
+directory, _DIR_.
 
-*init* makes the directory of a new node, as the settings of *octod*(1) say. Once a
-node: one whose directory was lost has forgotten its votes, and must not come back
-under the same id.
+# COMMANDS
 
-*status* shows a line for each of the nodes that run on these directories: role,
-term, leader, the last entry of its log, how far it is committed and applied,
-connections of clients, and how many of the other nodes it is connected to. Below
-it stands why a node halted last, if it did, and what to do.
+*keygen*
+	Generate a key pair. _FILE_ is the private key, which must stay on its node.
+	_FILE.pub_ is the public key, which is copied to every node. Existing files
+	are never overwritten.
 
-*stop* stops the nodes in order and waits until they have ended, 30 seconds at most.
+*init*
+	Create the data directory of a new node from its *octod*(1) settings. Run
+	this only once per node ID. A node that has lost its directory has no record
+	of its votes and must not rejoin under the same ID.
 
-*transfer* has the node that runs on this directory hand over, if it leads: to node
-_NODE_, or to the one that can take over best. Clients wait for a moment, and
-nothing is lost. It is done when the other node leads. If none has taken over within
-an election time-out, the node leads on and the exit status is 1. Where another node
-leads already, there is nothing to do.
+*status*
+	Print one line for each node that runs on one of the given directories. If a
+	node has halted, the most recent reason and its remedy follow. The line shows:
 
-*members* shows who belongs to the cluster, or changes it while it serves; the leader
-has to be asked. *add* makes a learner, which gets all data and does not vote, and says
-its number. It listens for nodes at _ADDRESS_ and for clients at _CLIENTS_; _KEY_ is the
-file of its public key. On its machine *init --joins* makes its directory.
-*promote* has it vote when it has caught up, *demote* makes a voter a learner, and
-*remove* ends a membership for good: its number is not given again. Each returns
-when the change is done, and leaves the cluster able to serve at any moment between.
+	- the role, the term and the leader
+	- the last log index, the commit index and the applied index
+	- the number of client connections
+	- the number of connected peers
 
-*campaign* has the node that runs on this directory stand for election at once, where no
-leader has been heard for an election time-out. It wins if a majority would have it.
+*stop*
+	Shut the nodes down gracefully, and wait up to 30 seconds for them to exit.
 
-*snapshot* has running nodes take a snapshot and waits until it is durable.
+*transfer*
+	If the node is the leader, transfer leadership to _NODE_ or, by default, to
+	the best candidate. Clients see a short delay, and no request is lost. The
+	command returns when the other node has become the leader. If that does not
+	happen within an election timeout, the node remains the leader and the exit
+	status is 1. If another node is already the leader, the command does nothing.
 
-*backup* copies the state of a node, whichever, into one file: all that
-clients had been told was done when the command began. The file is verified
-before it gets its name, and may replace an older one. It holds every key and
-value. Of a node that does not run all that its log holds is in it, also what was
-on its way; _FILE.node_ is a copy of the node meanwhile.
+*members*
+	List the members, or change the membership while the cluster is serving.
+	Any node can list the members, but a change requires the leader's _DIR_. Each
+	change returns when it is complete, and the cluster remains available
+	throughout.
 
-*restore* makes the directory of a new node of a backup, as *init* does of nothing:
-once on each machine, from the same file. The nodes are a new cluster. It has the
-keys and values of the backup, and the times when they expire; nodes of the old
-cluster, of *init* and of other backups are refused. To restore the same backup a
-second time, give the settings another _cluster-id_, or a node that was forgotten
-from the first time is one of them.
+	*add* adds a learner, which receives all data but does not vote, and prints
+	its ID. _ADDRESS_ is its peer address, _KEY_ is its public key file, and
+	_CLIENTS_ is its client address. Afterwards, run *init --joins* on the new
+	host to create its data directory.
 
-*recover* is for a cluster whose majority is lost for good. Of the nodes that are
-left, in directories where none runs or in backups from other machines, it takes the
-one that lacks the least, tells what each has, and makes a backup of it for *restore*.
-Writes that lost nodes alone had acknowledged are lost; writes that were on their way
-may be done. Directories of a majority are refused: started, they have lost nothing.
+	*promote* makes a learner a voter, provided that it has caught up.
 
-*wal* is *octo-wal*(1).
+	*demote* makes a voter a learner.
+
+	*remove* removes a member permanently. Its ID is never reused.
+
+*campaign*
+	Make the node start an election immediately, provided that no leader has been
+	heard from for an election timeout. It still needs a majority of the votes to
+	win.
+
+*snapshot*
+	Make running nodes take a snapshot, and wait until it is durable.
+
+*backup*
+	Copy the state of any one node into a single file. The backup of a running
+	node includes every write that was acknowledged before the command started.
+	The file is verified before it is renamed to _FILE_, which replaces any
+	existing file. It contains every key and value.
+
+	The backup of a stopped node includes every entry in its log, even writes that
+	were still in flight. The command uses _FILE.node_ as a temporary copy of the
+	node.
+
+*restore*
+	Create the data directory of a new node from a backup. Run it once on each
+	host, in place of *init*, with the same backup file. The restored nodes form a
+	new cluster with the keys, values and expiry times of the backup. That cluster
+	rejects nodes of the old cluster, nodes created with a plain *init*, and nodes
+	restored from other backups.
+
+	To restore the same backup a second time, change _cluster-id_ first.
+	Otherwise a node left over from the first restore would be accepted as a
+	member.
+
+*recover*
+	Recover from the permanent loss of a majority of the nodes. Each _PLACE_ is
+	the directory of a stopped surviving node, or a backup of a survivor on
+	another host. The command reports what each survivor holds, picks the one with
+	the most recent log, and writes a backup of it for *restore*.
+
+	Writes that only the lost nodes had acknowledged are lost. Writes that were in
+	flight may take effect. The command refuses to run on the directories of a
+	majority, because those nodes can be restarted without losing data.
+
+*wal*
+	Inspect the node's files. This is the same as *octo-wal*(1).
 
 # FLAGS
 
 *-o*, *--output* _FILE_
-	*backup*, *recover*: where it goes.
+	For *backup* and *recover*: the backup file to write.
 
 *--json*
-	*status*: one JSON object a node, each on a line: all that it says of itself.
+	For *status*: print each node's full status as a JSON object, one per line.
 
 *-h*, *--help*
-	Show what the command does, and its flags. Those of *init* and *restore*
-	are those of *octod*(1).
+	Show the description and flags of a command. *init* and *restore* accept the
+	flags of *octod*(1).
 
 *--version*
 	Show the version.
@@ -104,14 +143,14 @@ may be done. Directories of a majority are refused: started, they have lost noth
 # EXIT STATUS
 
 *0*
-	Done.
+	The command succeeded.
 
 *1*
-	It could not be done, or a node does not run.
+	The command failed, or a node is not running.
 
 *2*
-	Bad usage, or settings that are not usable.
+	The command line or the configuration is invalid.
 
 # SEE ALSO
 
-*octod*(1), *octo-wal*(1). @manual@/docs/running.md tells when to use what.
+*octod*(1), *octo-wal*(1). @manual@/docs/running.md describes the operating procedures.
