@@ -2,7 +2,7 @@ octo-load(1)
 
 # NAME
 
-octo-load - drives a cluster, measures it and records what it answered
+octo-load - generate load on a cluster, measure it and record a history
 
 # SYNOPSIS
 
@@ -10,94 +10,116 @@ octo-load - drives a cluster, measures it and records what it answered
 
 # DESCRIPTION
 
-*octo-load* connects clients to the nodes of a cluster of *octod*(1), or to a Redis
-server, and lets them read and write for a while. Then it prints, for each kind of
-operation, how many there were, how many a second, and the latencies that 50, 99 and
-99.9 % of them did not pass; for each node how many it answered, how many connections
-broke, and its longest silence; and the longest time in which no operation succeeded.
-It runs on one thread.
+*octo-load* is a single-threaded load generator. It connects clients to an
+*octod*(1) cluster or to a Redis server, and runs reads and writes for a given
+time. It then reports:
 
-An operation is _ok_, _failed_ if it certainly had no effect, or _unknown_ if it may
-have had one, or may have it still: the connection broke, there was no answer in time,
-or the node says so (_UNKNOWN_, _FORGOTTEN_). Latencies are those of _ok_ ones. After a
-failure a client pauses for 10 ms, and for longer if it goes on, at most 500 ms.
+- for each kind of operation, the count, the throughput, and the p50, p99 and
+  p99.9 latencies
+- for each node, the number of operations that it served, the number of broken
+  connections, and its longest silence
+- the longest period in which no operation succeeded
 
-Each node is asked five times a second whether it leads, on a connection of its own.
-What is called its silence is the time without any answer from it, to this either.
+Every operation has one of three outcomes:
 
-Interrupted (SIGINT, SIGTERM), it waits for the answers that are on their way, and
-reports; interrupted again, at once.
+_ok_
+	The operation succeeded. Only these operations count towards the latencies.
+
+_failed_
+	The operation definitely had no effect.
+
+_unknown_
+	The operation may have taken effect, or may still do so. Either the
+	connection broke, the operation timed out, or the node returned _UNKNOWN_ or
+	_FORGOTTEN_.
+
+After a failure, a client backs off for 10 ms. The delay grows to at most 500 ms
+if the failures continue.
+
+*octo-load* asks each node five times per second, on a separate connection,
+whether it is the leader. A node's _silence_ is a period in which it answered
+neither these probes nor any operation.
+
+On SIGINT or SIGTERM, *octo-load* waits for the operations in flight and prints
+its report. A second signal makes it report immediately.
 
 # FLAGS
 
-Flags are never abbreviated. A value follows as the next word or after *=*. Times have a
-unit (_500ms_, _10s_).
+Flags cannot be abbreviated. A value follows as the next argument or after *=*.
+Durations have a unit, as in _500ms_ or _10s_.
 
 *--connect* _HOST:PORT_,...
-	The nodes, 16 at most. Default: those of _tools/cluster_.
+	The client addresses of up to 16 nodes. The default is the local cluster that
+	_tools/cluster_ starts, on ports 7001 to 7003 of 127.0.0.1.
 
 *--at* _PLACE_
-	Which node the clients use. _leader_ (default): the one that leads, and the next one
-	when that changes. _spread_: client _n_ has the _n_-th node of the list, and begins
-	anew after the last. _first_: the first one of the list. Where that one is not there
-	another takes its place, until it is back.
+	The node that the clients use. If that node is unavailable, they use another
+	until it returns.
+
+	- _leader_ (the default): the current leader, following leader changes
+	- _spread_: the listed nodes, assigned to the clients round-robin
+	- _first_: the first listed node
 
 *-c*, *--clients* _N_
-	Connections; 64 by default. 10,000 and more are possible, as far as open files are
-	allowed (_ulimit -n_).
+	The number of connections. The default is 64. 10,000 or more are possible if
+	the limit on open files (_ulimit -n_) allows it.
 
 *--pipeline* _N_
-	Operations that a client sends before it has the answer to the first; 1 by default.
+	The number of operations that each client keeps in flight. The default is 1.
 
 *-t*, *--time* _TIME_
-	How long, from when all clients are connected; 10s by default.
+	The duration of the run, measured from when all clients are connected. The
+	default is 10s.
 
 *--rate* _N/s_
-	Operations a second, all clients together. Latencies count from when an operation was
-	due, so that one slow answer shows in all that had to wait for it. What found no
-	client free until the end is counted apart. By default a client sends the next
-	operation when one is answered: then a stall shows in one operation a client.
+	Send a fixed total number of operations per second (open loop). Latency is
+	measured from each operation's scheduled time, which avoids coordinated
+	omission: a slow reply also shows in the operations that queued behind it.
+	Operations for which no client became free before the end are counted
+	separately.
+
+	By default, each client sends its next operation when the previous one
+	completes (closed loop). A stall then shows in only one operation per client.
 
 *--mix* _KIND=N_,...
-	How many of each kind, in proportion: _get_; _set_; _cas_, which sets a key if it holds
-	the value that was last seen to be set (_SET_ ... _IFEQ_: octod and Valkey); _append_;
-	_del_. Default: _get=50,set=50_.
+	The relative weights of the operation kinds. The default is _get=50,set=50_.
+	The kinds are _get_, _set_, _cas_, _append_ and _del_. A _cas_ sets a key if
+	it holds the last value that was seen to be set. It uses _SET_ ... _IFEQ_,
+	which octod and Valkey support.
 
 *--keys* _N_
-	Different keys, drawn evenly; 1000 by default.
+	The number of distinct keys, which are chosen uniformly. The default is 1000.
 
 *--value-bytes* _N_
-	Size of a value that is set; 256 by default. It begins with its writer, _17.42_ for
-	the 42nd operation of client 17, and is never shorter than that. What is appended is
-	the writer and a comma.
+	The size of the values that are set. The default is 256. Each value begins
+	with a tag that identifies the write, such as _17.42_ for operation 42 of
+	client 17, and is never shorter than that tag. An _append_ adds the tag and a
+	comma.
 
 *--read* _HOW_
-	_linearizable_ (default), or _stale_: from the state of the node that is asked, which
-	may be behind (_READONLY_).
+	Either _linearizable_ (the default) or _stale_. Stale reads use _READONLY_ and
+	are served from the node's local state, which may lag.
 
 *--timeout* _TIME_
-	After so long without an answer an operation is given up, and its client connects
-	anew; 5s by default.
+	Abandon an operation that has had no reply for this long, and reconnect its
+	client. The default is 5s.
 
 *--history* _FILE_
-	Record every operation, for octo-check. The keys are this run's own, so that they begin
-	without a value. A client whose operation has an unknown outcome goes on under another
-	number; with *--pipeline* each operation on its way has a number of its own. Stale
-	reads are comments: no promise covers them.
+	Record every operation for *octo-check*(1). The run uses its own keys, so that
+	every key starts without a value. After an operation with an unknown outcome,
+	the client continues under a new client number. With *--pipeline*, each
+	operation in flight has its own client number. Stale reads are recorded as
+	comments, because no consistency guarantee applies to them.
 
 *--password-file* _FILE_
-	The first line is told to the nodes (_AUTH_).
+	Send the first line of this file as the password (_AUTH_).
 
 *--seed* _N_
-	Draws the same kinds and keys again.
+	The seed for the choice of operation kinds and keys. The same seed repeats the
+	same choices. The default is a random seed.
 
 *--json*
-	Print one JSON object: _operations_, _ok_, _failed_, _unknown_, _per_second_, _p50_us_,
-	_p99_us_, _p999_us_, _max_us_, and the same for each kind under _kinds_;
-	_longest_gap_ms_ without an operation that succeeded, and _longest_gap_at_ms_ after the
-	beginning; _unsent_; _time_ms_; _processor_ms_ of octo-load itself; _clients_; _seed_;
-	under _nodes_ by address _ok_, _broken_, _longest_gap_ms_, _longest_gap_at_ms_ and
-	_leader_; under _errors_ how often which was given.
+	Print the report as one JSON object; see *JSON OUTPUT*.
 
 *-h*, *--help*
 	Show the flags.
@@ -105,33 +127,70 @@ unit (_500ms_, _10s_).
 *--version*
 	Show the version.
 
+# JSON OUTPUT
+
+*operations*, *ok*, *failed*, *unknown*
+	The number of operations, in total and by outcome.
+
+*per_second*
+	The throughput in operations per second.
+
+*p50_us*, *p99_us*, *p999_us*, *max_us*
+	The latencies in microseconds.
+
+*kinds*
+	The fields above for each kind of operation.
+
+*longest_gap_ms*, *longest_gap_at_ms*
+	The longest period without a successful operation, and its offset from the
+	start of the run.
+
+*unsent*
+	The number of operations that *--rate* scheduled but no client was free to
+	send.
+
+*time_ms*, *processor_ms*
+	The duration of the run, and the CPU time of *octo-load* itself.
+
+*clients*, *seed*
+	The number of clients and the seed.
+
+*nodes*
+	For each address: *ok*, *broken*, *longest_gap_ms*, *longest_gap_at_ms* and
+	*leader*.
+
+*errors*
+	The number of times that each error was returned.
+
 # EXIT STATUS
 
 *0*
-	Done, even if operations failed.
+	The run completed, even if some operations failed.
 
 *2*
-	Bad usage.
+	The command line is invalid.
 
 *3*
-	No node answered, or none took the password; or the history or the report could not be
-	written.
+	No node responded or accepted the password, or the history or the report could
+	not be written.
 
 # EXAMPLES
 
-How fast is it?
+Measure the throughput with 64 clients:
 
 	$ octo-load --connect 10.0.0.1:7001,10.0.0.2:7001,10.0.0.3:7001 --clients 64 --time 30s
 
-How fast does it answer what it has to bear every day?
+Measure the latency at a typical production load:
 
 	$ octo-load --connect 10.0.0.1:7001 --rate 2000/s --mix get=90,set=10 --time 5m
 
-Does it keep its promises while nodes are killed?
+Record a history while you kill nodes, then check it for linearizability:
 
-	$ octo-load --time 60s --keys 100 --mix get=40,set=40,cas=20 --history history
-	$ octo-check history
+```
+$ octo-load --time 60s --keys 100 --mix get=40,set=40,cas=20 --history history
+$ octo-check history
+```
 
 # SEE ALSO
 
-*octod*(1), *octoctl*(1). @manual@/docs/clients.md has the errors and what they mean.
+*octod*(1), *octoctl*(1), *octo-check*(1). @manual@/docs/clients.md explains the error codes.
