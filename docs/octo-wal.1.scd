@@ -2,7 +2,7 @@ octo-wal(1)
 
 # NAME
 
-octo-wal - shows, verifies and explains the directory of a node
+octo-wal - dump, verify and explain a node's data directory
 
 # SYNOPSIS
 
@@ -14,66 +14,118 @@ octo-wal - shows, verifies and explains the directory of a node
 
 # DESCRIPTION
 
-*octo-wal* looks at the files of a node: its identity, its term and vote, the two
-topics of its log and its snapshots. It changes nothing, and needs nothing but the
-permission to read. It may be used while a node is running on the directory; it
-says so then, and what it shows may change meanwhile.
+*octo-wal* inspects the files of a node: its identity, its term and vote, its
+write-ahead log and its snapshots. It never modifies them and needs only read
+permission. You can run it while a node is using the directory. It then reports
+that the node is running, because the files may change while it reads them.
 
-*dump* prints one line a record of the log, in the order of the places where they
-stand, in fixed columns: the topic that holds it (_main_, _recovery_ or _both_),
-segment, offset, type (_entry_, _marker_, _base_, _cut_), sequence, index, term,
-chain, kind (_no-op_, _command_, _timed_, _call_, _open_, _close_, _limits_,
-_tick_), client and client sequence (of a marker: term
-and index of its floor), size of the command in bytes, log time (UTC) and state. The state is
-_ok_, _twin lacks it_, _twin holds another_, or _passed over_ and why.
+The log is stored twice, in the _main_ and _recovery_ copies. Flags and output
+call a log copy a _topic_, and the other copy its _twin_.
 
-*verify* checks every file and prints one line for each, and then what was found:
-a _note_ is nothing to worry about, _damage_ is something that a node can live
-with, after a _fatal_ one it does not start. Each says where it is, whether the
-twin has what is missing, and what a node will do about it. Records at the log's
-end that no marker covers were being written when the node stopped; nobody was
-told that they are safe, and it is no damage if they are not whole.
+If the identity file is damaged, *octo-wal* infers the cluster ID and node ID
+from the other files, whose checksums match only with the correct IDs. If that
+fails, specify the IDs with *--cluster* and *--node*.
 
-*explain* tells in words whose directory this is, what it promised, where the log
-begins and ends, what is damaged or lost, what the next start of the node will do,
-and what one might do before it.
+# COMMANDS
 
-Where the identity is damaged, cluster and node are found out: with them, and no
-others, the other files' checksums are right. Where that fails, *--cluster* and
-*--node* say them.
+## dump
+
+Print one line per log record, in on-disk order, with these fixed columns:
+
+- The log copy that holds the record: _main_, _recovery_ or _both_.
+- The segment and the offset.
+- The record type: _entry_, _marker_ (a commit marker), _base_ or _cut_ (a
+  truncation record).
+- The sequence number, the index, the term and the chain hash.
+- The entry kind: _no-op_, _command_, _timed_, _call_, _open_, _close_, _limits_,
+  _tick_ or _members_.
+- The client and the client's sequence number. For a commit marker, these columns
+  hold the term and index of the acknowledged high-water mark (_floor_).
+- The size of the command in bytes.
+- The log time, in UTC.
+- The state of the record.
+
+The state is one of:
+
+_ok_
+	Both copies hold the record, and it is valid.
+
+_twin lacks it_
+	The other copy does not have the record.
+
+_twin holds another_
+	The other copy has a different record at this position.
+
+_passed over_
+	Recovery ignores the record. The reason follows.
+
+## verify
+
+Check every file, print one line for each, and then list the findings. Each
+finding gives its location, whether the other log copy has the missing data, and
+what a node will do about it. There are three severities:
+
+_note_
+	The finding is harmless.
+
+_damage_
+	Data is damaged, but the node can still start.
+
+_fatal_
+	The node will not start.
+
+Records at the end of the log that no commit marker covers were being written
+when the node stopped. They were never acknowledged, so an incomplete one does
+not count as damage.
+
+## explain
+
+Describe the directory in plain language:
+
+- which cluster and node it belongs to
+- what the node has promised with its vote and its acknowledgements
+- where the log begins and ends
+- what is damaged or lost
+- what the node will do at its next start, and what you can do beforehand
 
 # FLAGS
 
-Flags are never abbreviated. A value follows as the next word or after *=*.
+Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 
 *--topic* _TOPIC_
-	*dump*: _main_ or _recovery_: only the records that this topic holds.
+	For *dump*: print only the records in this log copy, _main_ or _recovery_.
 
 *--segment* _N_
-	*dump*: only the records of this segment.
+	For *dump*: print only the records in this segment.
 
 *--from* _SEQ_
-	*dump*: only records of this sequence and above.
+	For *dump*: print only records with this sequence number or a higher one.
 
 *--limit* _N_
-	*dump*: at most so many records.
+	For *dump*: print at most _N_ records.
 
 *--cluster* _ID_
-	The cluster whose directory it is, where the identity cannot be read. Where
-	it can, the two are compared.
+	The cluster ID to use if the identity file is unreadable. If the file is
+	readable, the two IDs are compared.
 
 *--node* _N_
-	Likewise: its number.
+	The node ID, which is used in the same way as *--cluster*.
 
 *--json*
-	Print JSON, one object a line. *dump*: a record. *verify*: a file (_file_,
-	_state_, _what_), a finding (_finding_, _file_, _offset_, _bytes_, _what_,
-	_twin_, _remedy_), and last one with _"summary": true_. *explain*: a
-	paragraph (_topic_, _text_), and the same summary.
+	Print one JSON object per line.
+
+	*dump* prints one object per record.
+
+	*verify* prints one object per file (_file_, _state_, _what_), one per finding
+	(_finding_, _file_, _offset_, _bytes_, _what_, _twin_, _remedy_), and a final
+	one with _"summary": true_.
+
+	*explain* prints one object per paragraph (_topic_, _text_), followed by the
+	same summary.
 
 *-q*, *--quiet*
-	*dump*: no heading. *verify*: only damage; nothing if there is none.
-	*explain*: no hints.
+	*dump* omits the header. *verify* prints only damage, and nothing if there is
+	none. *explain* omits the hints.
 
 *-h*, *--help*
 	Show the flags.
@@ -84,37 +136,38 @@ Flags are never abbreviated. A value follows as the next word or after *=*.
 # EXIT STATUS
 
 *0*
-	All is sound. *dump*: the records were printed, whatever their state.
+	The directory is intact. For *dump*, the records were printed, whatever their
+	state.
 
 *1*
 	Something is damaged, or the node would not start.
 
 *2*
-	Bad usage, or no directory of a node: it cannot be read, it is empty, it was
-	never formatted, or it is of another version.
+	The command line is invalid, or _DIR_ is not a node's data directory: it is
+	unreadable, empty, unformatted or in another format version.
 
 *3*
-	octo-wal itself failed: no memory, or its output could not be written.
+	*octo-wal* ran out of memory or could not write its output.
 
 # ENVIRONMENT
 
 *NO_COLOR*
-	If set to anything, no colour; it appears only on a terminal anyway.
+	If set to any value, this disables colour. Colour is used only on a terminal.
 
 # EXAMPLES
 
-Is the directory of this node sound?
+Check that a node's directory is intact:
 
-	$ octo-wal verify -q /var/lib/octo/node-2 && echo sound
+	$ octo-wal verify -q /var/lib/octo/node-2 && echo intact
 
-What happened here?
+Find out what happened to a node:
 
 	$ octo-wal explain /var/lib/octo/node-2
 
-The last records that both topics hold:
+Show the last five log records:
 
 	$ octo-wal dump --json /var/lib/octo/node-2 | tail -n 5
 
 # SEE ALSO
 
-*octo-sim*(1). @manual@/docs/formats.md describes every byte.
+*octod*(1), *octoctl*(1), *octo-sim*(1). @manual@/docs/formats.md specifies the on-disk formats.
