@@ -2,7 +2,7 @@ octo-sweep(1)
 
 # NAME
 
-octo-sweep - makes a node's disk fail at every point in turn
+octo-sweep - inject a fault at every disk operation of a node, exhaustively
 
 # SYNOPSIS
 
@@ -12,125 +12,159 @@ octo-sweep - makes a node's disk fail at every point in turn
 
 # DESCRIPTION
 
-*octo-sweep* runs a fixed workload over simulated disks, in virtual time, and
-counts the disk operations of one node. Then it runs it again and again, and each
-time something goes wrong at another one of them, until every operation has been
-struck in every way. Nothing is drawn and nothing is left out: where octo-sim(1)
-samples the faults of large and long runs, *octo-sweep* covers all of a small one.
+*octo-sweep* runs a fixed workload on simulated disks in virtual time and counts the
+disk operations of one node. It then repeats the workload once for every _point_,
+which is one kind of fault at one of those operations. Nothing is random and
+nothing is skipped: *octo-sim*(1) samples the faults of large, long runs, whereas
+*octo-sweep* covers every fault of a small run.
 
-There are two workloads. In the first one a single voter is formatted, elected, and
-given commands, small, empty, and larger than a segment of its log; the log rolls
-over and its segments are recycled, snapshots are taken, the process is killed and
-the power fails. In the second one three voters do the same, one of them is down
-for so long that it needs the leader's snapshot, and a leader is cut off and has
-its last entries truncated; each of the three has its disk struck in turn.
+## Workloads
 
-The sweeps:
+In the first workload, a single voter is formatted and elected. It receives small
+commands, empty commands, and commands larger than a log segment. The log rolls
+over, segments are recycled, snapshots are taken, the process is killed, and the
+power fails.
+
+In the second workload, three voters do the same. In addition, one node stays down
+until it needs a snapshot from the leader, and a leader is partitioned and later
+has its last entries truncated. The sweep is repeated for the disk of each node.
+
+## Sweeps
 
 *fail*
-	Each operation fails in each way that there is for its kind: an error, once or
-	for 300 ms; a part written; a sync that fails and takes the pages with it, or
-	leaves them readable and never durable; a short read, a short write; no space;
-	and, in one topic of the log, a write that is lost or lands on other sectors. A
-	read is once given the bytes of the next sector.
+	Each operation fails in every way that applies to it:
+
+	- an error, either once or for 300 ms
+	- a partial write
+	- a failed fsync that drops the dirty pages, or that leaves them readable but
+	  never makes them durable
+	- a short read or a short write
+	- no space on the disk
+	- a lost or misdirected write, in one of the two log copies
+	- a misdirected read, which once returns the next sector
 
 *crash*
-	The process is killed, or the power fails, just before and just after each
-	operation is submitted. What is not synced is then kept, lost, kept in every
-	other sector, torn in the middle, or garbage; new names are kept or lost; a
-	file's size and its data part.
+	The process is killed, or the power fails, immediately before and immediately
+	after each operation is submitted. These outcomes are tried:
+
+	- Unsynced data is kept, lost, kept in every second sector, torn in the middle,
+	  or replaced with garbage.
+	- New directory entries are kept or lost.
+	- The size of a file disagrees with its data.
 
 *twice*
-	The power fails just before and just after each operation, and again just before
-	and just after each operation of the recovery that follows.
+	The power fails immediately before and after each operation. It then fails again
+	immediately before and after each operation of the recovery that follows.
 
 *damage*
-	After the workload and a clean kill, each sector of each file in one topic of the
-	log has a bit flipped, is overwritten with garbage, or with zeros. The node must
-	start without having lost anything, and have repaired it: the same place of the
-	twin is damaged next. Likewise each copy of the vote, which have no such second
-	turn; the identity, without which a node stays out; and each sector of the
-	snapshot, of which there is one: a node alone must say that it is recovering,
-	one among others has everything again.
+	After the workload and a clean kill, each sector is corrupted in three ways: a
+	bit is flipped, or the sector is overwritten with garbage or with zeros. The
+	required result depends on the file:
+
+	- One log copy: the node must start without data loss and repair the sector. To
+	  verify the repair, the same sector of the other copy is corrupted next.
+	- One copy of the vote: the node must start without data loss. There is no
+	  second corruption.
+	- The identity file: the node may stay out of the cluster.
+	- The snapshot, which has only one copy: a single node must report that it is
+	  recovering, and a node with peers must regain all its data.
 
 *mend*
-	A sector of one topic or one copy of the vote is damaged, likewise, and the power
-	fails just before and just after each operation of the recovery that repairs it.
+	A sector of one log copy or of one copy of the vote is corrupted as in *damage*.
+	The power then fails immediately before and after each operation of the recovery
+	that repairs it.
 
-Every run goes on to the workload's end. There all nodes must be up and equal; then
-the power fails everywhere at once, everything unsynced is lost, and they must be
-equal again. Judged is after each step that every command is applied once and in
-order, that no acknowledged one is missing, that each node's state equals that of a
-replay of the log, that no promised term and vote is ever taken back, that no term
-has two leaders and no assert fails; and in the end, that the nodes came up in time.
+## Checks
 
-A power loss leaves the disk and nothing else. Where it leaves what another one had
-left (the same bytes on the disk, the same roles, terms and logs on the other
-nodes, the same commands asked for and committed), the point is counted as _same_
-and not run again, unless *--every* says so. Such points may differ in the time, in
-messages under way, and in the draws for election timeouts.
+After every step, *octo-sweep* checks that:
 
-The table says for each sweep, workload and node struck: how many points there are,
-how many were run, how many were the same as one of those; in how many a node stayed
-out and may, in how many something was lost, nodes diverged, or something else
-broke; what struck, by kind; and the marks: rare paths, and how often each was taken.
+- every command is applied once and in order
+- no acknowledged command is missing
+- the state of each node equals the result of replaying the log
+- no node retracts a term or vote that it has promised
+- no term has two leaders
+- no assertion fails
+
+Every run continues to the end of the workload. All nodes must then have come up
+in time and have identical state. Finally all nodes lose power at once, which drops
+all unsynced data, and their state must be identical again after recovery.
+
+## Equivalent points
+
+Only the disk survives a power loss, so many points lead to the same situation. Two
+points are equivalent if they leave the same bytes on the disk, the same roles,
+terms and logs on the other nodes, and the same submitted and committed commands.
+They may still differ in the current time, the messages in flight and the random
+election timeouts. A point that is equivalent to an earlier one is counted as _same_
+and is not run, unless *--every* is given.
+
+## Output
+
+The table has a row for each sweep, workload and target node. It reports:
+
+- the number of points, how many were run, and how many were equivalent
+- the runs in which a node stayed out of the cluster and was allowed to
+- the runs with data loss, with diverging nodes, and with other failures
+- the injected faults, by kind
+- the coverage probes (_marks_), which count how often rare code paths ran
 
 # FLAGS
 
-Flags are never abbreviated. A value follows as the next word or after *=*.
+Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 
 *--only* _SWEEP_
-	One sweep alone: _fail_, _crash_, _twice_, _damage_ or _mend_.
+	Run only one sweep: _fail_, _crash_, _twice_, _damage_ or _mend_.
 
 *--nodes* _N_
-	The workload of one voter alone (1), or of three (3).
+	Run only the workload with one voter (1) or the one with three (3).
 
 *--quick*
-	Every 7th point only. Not exhaustive, and the summary says so.
+	Run only every 7th point. The summary states that the result is not exhaustive.
 
 *--every*
-	Run again what is the same. Takes many times as long.
+	Also run equivalent points. This takes many times as long.
 
 *--point* _N_
-	With *--only*: this point alone, and every transition of its run, from the strike
-	on. Numbers count on over the workloads; those of *--nodes* are its own.
+	With *--only*, run only this point, and print every transition from the injected
+	fault onward. Points are numbered consecutively across the workloads. With
+	*--nodes*, the numbers refer to that workload alone.
 
 *--failures* _N_
-	Tell at most so many failures of a row, each with its point (default 10).
+	Report at most _N_ failures per row, each with its point. The default is 10.
 
 *--json*
-	One JSON object instead of the table; failures go to standard error.
+	Print one JSON object instead of the table. Failures go to standard error.
 
 *-h*, *--help*
-	Show a summary of the flags.
+	Print a summary of the flags.
 
 *--version*
-	Show the version.
+	Print the version.
 
 # EXIT STATUS
 
 *0*
-	All points held.
+	All points passed.
 
 *1*
-	One did not.
+	At least one point failed.
 
 *2*
-	Bad usage.
+	The command line is invalid.
 
 *3*
 	The program itself failed.
 
 # EXAMPLES
 
-Everything:
+Run all sweeps:
 
 	octo-sweep
 
-A failure, once more, with its trace:
+Repeat one failed point and print its trace:
 
 	octo-sweep --only crash --point 4711
 
 # SEE ALSO
 
-octo-sim(1), octo-wal(1)
+*octo-sim*(1), *octo-wal*(1)
