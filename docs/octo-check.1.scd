@@ -2,7 +2,7 @@ octo-check(1)
 
 # NAME
 
-octo-check - judges whether what clients of a store saw is linearizable
+octo-check - check recorded client histories for linearizability
 
 # SYNOPSIS
 
@@ -10,94 +10,119 @@ octo-check - judges whether what clients of a store saw is linearizable
 
 # DESCRIPTION
 
-*octo-check* looks for one order of all operations of a recorded history that
-respects real time and explains every answer. Each key is searched by itself. An
-operation whose outcome is unknown may take effect at any time after its call, or
-never.
+*octo-check* searches for a total order of the operations in a history that
+respects real time and explains every response. It searches each key separately.
+An operation with an indeterminate outcome may take effect at any time after its
+invocation, or never.
 
-It reads what *octo-load*(1) records, Jepsen's EDN (one vector, or one map an
-event) and log, and Porcupine's key-value histories. Format and model are seen
-from the content. _-_ is standard input. @manual@/docs/histories.md tells what each format
-may contain.
+It reads histories recorded by *octo-load*(1), Jepsen's EDN histories (one
+vector, or one map per event), Jepsen's logs, and Porcupine's key-value
+histories. It detects the format and the model from the content. The file name
+_-_ means standard input. @manual@/docs/histories.md describes the formats.
 
-Where there is no order, it shows one that goes as far as any, the operation that
-must come next and cannot, what that needs, and who writes such a value.
+If no valid order exists, *octo-check* prints the longest order that it found,
+the operation that cannot follow it, the value that this operation requires, and
+the operations that write that value.
 
 # FLAGS
 
-Flags are never abbreviated. A value follows as the next word or after *=*.
+Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 
 *-f*, *--format* _FORMAT_
-	_octo_, _edn_ or _log_.
+	Read the files as _octo_, _edn_ or _log_.
 
 *-m*, *--model* _MODEL_
-	_register_ (read, write), _cas-register_ (and cas) or _kv_ (get, put, append,
-	delete, cas; keys begin empty).
+	Use the model _register_ (read, write), _cas-register_ (read, write, cas) or
+	_kv_ (get, put, append, delete, cas; keys are initially empty).
 
 *--initial* _VALUE_
-	What every key holds at the beginning, as the file would write it.
+	Set the initial value of every key, in the syntax of the file.
 
 *--failed-cas* _MEANING_
-	What a compare-and-set that failed says. _different_: the key held something
-	else. _nothing_: it may have failed for any reason. Without the flag it is
-	_different_ in Jepsen's log where no reason stands behind the value, and
-	_nothing_ in EDN. Octo's own format says itself which it was.
+	Set the meaning of a failed compare-and-set. With _different_, the key held a
+	different value. With _nothing_, the operation may have failed for any reason.
+	The default is _different_ for a line of a Jepsen log that has no error after
+	the value, and _nothing_ for EDN. The Octo format records the meaning itself.
 
 *--steps* _N_
-	Give up a search after _N_ steps: the history is undecided. 1,000,000,000 if
-	not given.
+	Stop a search after _N_ steps and report the history as undecided. The default
+	is 1,000,000,000.
 
 *--memory* _SIZE_
-	Likewise, when it has taken so much memory beside the history itself. 2GiB if
-	not given; only what is used is taken from the system.
+	Stop a search that needs more than _SIZE_ of memory, not counting the history
+	itself, and report the history as undecided. The default is 2GiB. Only the
+	pages that the search uses become resident.
 
 *--html* _FILE_
-	Write a page to look at: operations as bars, a lane a client. Where there is no
-	order, those of the key in question, numbered in the longest order that explains
-	their answers, and the one that cannot be placed. For one history.
+	Write an HTML page that shows operations as bars, with one lane per client. If
+	the history is not linearizable, the page shows the operations of the affected
+	key, numbers those in the longest valid order, and marks the one that cannot be
+	placed. This flag requires a single history.
 
 *--json*
-	Print JSON, one object a file: _file_, _verdict_ (_ok_, _broken_, _undecided_,
-	_refused_), _format_, _model_, _operations_, _steps_. Broken: _key_,
-	_key\_operations_, _order_ (lines of the file), _holds_, _operation_, _client_,
-	_called\_line_, _answered\_line_, _needs_. Refused: _line_, _error_.
+	Print one JSON object per file. See *JSON OUTPUT*.
 
 *-q*, *--quiet*
-	Say nothing of histories that are linearizable.
+	Print nothing for linearizable histories.
 
 *-h*, *--help*
-	Show the flags.
+	Print a summary of the flags.
 
 *--version*
-	Show the version.
+	Print the version.
+
+# JSON OUTPUT
+
+_file_, _verdict_
+	The file name, and one of _ok_, _broken_ (not linearizable), _undecided_ and
+	_refused_ (invalid input).
+
+_format_, _model_, _operations_, _steps_
+	How the file was read, the number of operations, and the number of search
+	steps. These fields are absent if the file was refused.
+
+_key_, _key\_operations_
+	The key that has no valid order, and the number of operations on it.
+
+_order_, _holds_
+	The longest valid order as line numbers, and the value of the key after it.
+
+_operation_, _client_, _called\_line_, _answered\_line_, _needs_
+	The operation that cannot be placed, its client, the lines of its invocation
+	and response, and the value that it requires.
+
+_line_, _error_
+	The location and the reason, if the file was refused.
 
 # EXIT STATUS
 
-Of several files, the first of 3, 1, 2, 4 that applies to one.
+With several files, the exit status is the first of 3, 1, 2 and 4 that applies
+to any of them.
 
 *0*
-	All are linearizable.
+	All histories are linearizable.
 
 *1*
-	One is not.
+	A history is not linearizable.
 
 *2*
-	Bad usage, or a file that is no history: the message has the line.
+	The usage is wrong, or a file is not a valid history. The message gives the
+	line.
 
 *3*
-	octo-check itself failed: no memory, or its output could not be written.
+	*octo-check* itself failed: it ran out of memory or could not write its output.
 
 *4*
-	Undecided: a search took all its steps or memory.
+	A history is undecided, because a search reached its step or memory limit.
 
 # EXAMPLES
 
-What did the clients of this cluster see?
+Record and check the history of a cluster:
 
 	$ octo-load --connect 127.0.0.1:7001 --time 30s --history run.txt
 	$ octo-check run.txt
 
-The operations of the longest order, by line:
+List the line numbers of the operations in the longest valid order:
 
 	$ octo-check --json history.edn | jq .order
 
