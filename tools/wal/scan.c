@@ -1,4 +1,4 @@
-/* The topics, place by place: docs/formats.md, "Log topics". Both files of a segment are looked at
+/* The topics, place by place: docs/formats.md, "Log copies". Both files of a segment are looked at
  * together: a record counts if either has it. */
 #include "tools/wal/tool.h"
 
