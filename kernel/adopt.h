@@ -1,6 +1,6 @@
-/* The file of a snapshot outside of its node: looked through, and made the first one of another
- * cluster. For backups. Bytes in, bytes out; nothing here trusts them (K5).
- */
+/* These functions support backup and restore. They verify a snapshot file outside its node, and
+ * convert it into the first snapshot of a new cluster. They perform no I/O and treat their input as
+ * untrusted (invariant K5). */
 #ifndef OCTO_KERNEL_ADOPT_H
 #define OCTO_KERNEL_ADOPT_H
 
@@ -8,37 +8,42 @@
 
 OCTO_C_BEGIN
 
-/* What a snapshot says of itself. */
+/* This is the metadata of a snapshot. */
 struct octo_snapshot_facts {
     uint64_t cluster;
-    octo_index index; /* of the last entry applied, and its term */
+    octo_index index; /* `index` and `term` identify the last applied entry. */
     octo_term term;
-    octo_time_ns time;         /* log time then, 0 if there was none */
-    uint64_t bytes;            /* of the file that mean something */
-    struct octo_limits limits; /* in force then: a node of the new cluster needs that much room */
+    octo_time_ns time; /* This is the log time at that entry, or 0 if there was none. */
+    uint64_t bytes;    /* The snapshot occupies this many bytes at the start of the file. */
+    /* These limits applied at that entry. A node of the new cluster needs at least this
+     * capacity. */
+    struct octo_limits limits;
 };
 
-/* octo_adopt_bytes is what both calls need to work in: so many bytes, aligned to 64. */
+/* octo_adopt_bytes returns the size of the scratch buffer `room` that the two functions below need.
+ * The caller owns the buffer and must align it to 64 bytes. */
 size_t octo_adopt_bytes(void);
 
-/* octo_snapshot_look verifies a whole file of `size` bytes, which may go on behind the snapshot.
- * TRUNCATED, CHECKSUM, MALFORMED: it is damaged, or no snapshot. VERSION: of a format that this
- * code does not know, or version 1, which has no limits: a node writes it while its cluster's log
- * has neither time nor limits. */
+/* octo_snapshot_look verifies a whole snapshot file of `size` bytes and fills *facts. The file may
+ * have extra bytes after the snapshot. The errors (OCTO_ERR_*) are:
+ * - TRUNCATED, CHECKSUM, MALFORMED: the file is damaged or is not a snapshot.
+ * - VERSION: the format is unknown, or is version 1, which records no limits. A node writes version
+ *   1 while its cluster's log contains neither log time nor limits. */
 enum octo_err octo_snapshot_look(const uint8_t *file, uint64_t size, void *room,
                                  struct octo_snapshot_facts *facts) OCTO_MUST_USE;
 
 struct octo_adoption {
-    uint64_t cluster; /* the new one; not 0 */
+    uint64_t cluster; /* This is the ID of the new cluster. It must not be 0. */
     void *context;
-    /* Takes the next bytes of the new file; false ends it all. */
+    /* write receives the next bytes of the new file. It returns false to abort. */
     bool (*write)(void *context, const uint8_t *bytes, uint32_t size);
 };
 
-/* octo_snapshot_adopt writes the snapshot as the new cluster's. It has the index, the term, the log
- * time, the limits and the machine's state of the old one, but none of its sessions, and another
- * chain: no entry of the old log follows on it. The same file and cluster give the same bytes. As
- * octo_snapshot_look, and IO if `write` gave up. */
+/* octo_snapshot_adopt writes a copy of the snapshot that belongs to the new cluster. The copy keeps
+ * the index, term, log time, limits and state machine state. It has no sessions, and it has a
+ * different chain hash, so no entry of the old log can follow it. The same file and cluster ID
+ * always give the same bytes. The function returns the errors of octo_snapshot_look, or OCTO_ERR_IO
+ * if `write` returned false. */
 enum octo_err octo_snapshot_adopt(const uint8_t *file, uint64_t size, void *room,
                                   const struct octo_adoption *adoption) OCTO_MUST_USE;
 

@@ -1,6 +1,8 @@
-/* The words that every part of Octo shares: domain integers, errors, asserts, byte order.
+/* This header defines the basics that all parts of Octo share: integer types, error codes,
+ * assertions and byte order.
  *
- * Everything here is freestanding: no I/O, no heap, no clock (contract K1, K2).
+ * Everything here is freestanding and uses no I/O, heap or clock (invariants K1 and K2 in
+ * ARCHITECTURE.md).
  */
 #ifndef OCTO_KERNEL_BASE_H
 #define OCTO_KERNEL_BASE_H
@@ -11,7 +13,7 @@
 #include <stdint.h>
 #include <string.h>
 
-/* What a public header declares has C's linkage, from C++ too. */
+/* These macros give the declarations of a public header C linkage when it is included from C++. */
 #ifdef __cplusplus
 #define OCTO_C_BEGIN extern "C" {
 #define OCTO_C_END   }
@@ -22,28 +24,31 @@
 
 OCTO_C_BEGIN
 
-typedef uint64_t octo_term;      /* Raft term; 0 before the first election */
-typedef uint64_t octo_index;     /* log index; the first entry is 1, 0 means "none" */
-typedef uint64_t octo_sequence;  /* position in the physical log; the first record is 1 */
-typedef uint64_t octo_time_ns;   /* nanoseconds on the clock named by the context */
-typedef uint32_t octo_node_id;   /* 1 .. OCTO_NODE_ID_MAX; 0 means "nobody" */
-typedef uint64_t octo_client_id; /* names a session; 0 is invalid */
+typedef uint64_t octo_term;      /* A Raft term is 0 before the first election. */
+typedef uint64_t octo_index;     /* Log indexes start at 1, and 0 means "none". */
+typedef uint64_t octo_sequence;  /* Records of the physical log are numbered from 1. */
+typedef uint64_t octo_time_ns;   /* A time is in nanoseconds. Each use says which clock applies. */
+typedef uint32_t octo_node_id;   /* Node IDs are 1 .. OCTO_NODE_ID_MAX, and 0 means "none". */
+typedef uint64_t octo_client_id; /* A client ID identifies a session. 0 is invalid. */
 
-#define OCTO_NODES_MAX   15u /* members at a time; their slots 1..15 fit a 16-bit set */
+/* A cluster has at most this many members at a time, so their slots 1 .. 15 fit in a 16-bit set. */
+#define OCTO_NODES_MAX   15u
 #define OCTO_NODE_ID_MAX 999999999u
-#define OCTO_NEVER       UINT64_MAX    /* a deadline that does not come */
-#define OCTO_MS          1000000ull    /* nanoseconds in a millisecond */
-#define OCTO_SECOND      1000000000ull /* nanoseconds in a second */
+#define OCTO_NEVER       UINT64_MAX    /* This deadline never expires. */
+#define OCTO_MS          1000000ull    /* This is one millisecond in nanoseconds. */
+#define OCTO_SECOND      1000000000ull /* This is one second in nanoseconds. */
 
-/* octo_slot is a node's place in tables and sets, 1 .. OCTO_NODES_MAX: ids 1, 16, 31 … have slot 1,
- * and are members one after the other (kernel/members.h). 0 of nobody. */
+/* octo_slot returns a node's position in tables and sets, 1 .. OCTO_NODES_MAX, or 0 for ID 0. IDs
+ * 1, 16, 31, ... share slot 1, so only one of them can be a member at a time (kernel/members.h). */
 static inline uint32_t octo_slot(octo_node_id id)
 {
     return id <= OCTO_NODES_MAX ? id : 1 + (id - 1) % OCTO_NODES_MAX;
 }
 
-/* Errors. Zero is success; every other code is negative and stands for a refusal of outside input
- * or for an exhausted capacity. Broken internal invariants are asserts, never errors (K5). */
+/* The table lists the error codes as (name, value, text). Zero means success. Every other code is
+ * negative and means that external input was rejected or a capacity was exhausted. A violated
+ * internal invariant is an assertion failure and never an error code (invariant K5). Comments in
+ * the headers often omit the prefix OCTO_ERR_. */
 #define OCTO_ERRORS(E)                                                            \
     E(OK, 0, "ok")                                                                \
     E(FULL, -1, "capacity exhausted")                                             \
@@ -87,27 +92,30 @@ enum octo_err {
 #undef OCTO_ERR_ENUM
 };
 
-/* octo_err_text returns a static, English description of err, never NULL. */
+/* octo_err_text returns a static English description of `err`. The result is never NULL. */
 const char *octo_err_text(enum octo_err err);
 
 #define OCTO_MUST_USE __attribute__((warn_unused_result))
 
-/* Of a function that runs for every entry or record, and whose small callees cost less than calling
- * them: they are all inlined. Not where the machine is called: with a profile gcc would inline all
- * of it. */
+/* This attribute inlines all callees of a function. It is meant for functions that run for every
+ * entry or record and whose callees cost less than a call. Do not use it on a function that calls
+ * the state machine: with profile-guided optimization, gcc would inline the whole state machine. */
 #define OCTO_FLAT __attribute__((flatten))
 
-/* octo_assert_failed reports a broken internal invariant. The host supplies it (the simulator turns
- * it into the verdict "assert", the real node stops at once); it must not return. */
+/* octo_assert_failed reports a violated internal invariant and must not return. The host provides
+ * it. The simulator turns the failure into the verdict "assert", and a real node stops
+ * immediately. */
 __attribute__((noreturn)) void octo_assert_failed(const char *expression, const char *file,
                                                   int line);
 
-/* octo_assert is always on, in release builds too (K5). No side effects in the expression. */
+/* octo_assert is always enabled, even in release builds (invariant K5). The expression must have no
+ * side effects. */
 #define octo_assert(expression) \
     ((expression) ? (void)0 : octo_assert_failed(#expression, __FILE__, __LINE__))
 
-/* Little-endian stores and loads, for every format that reaches a disk or a wire. (Byte by byte
- * they would say it without an #if; gcc 12 makes a dozen instructions of some of those.) */
+/* The following functions store and load the little-endian integers of all disk and wire formats.
+ * The addresses need no alignment. Byte-by-byte code would avoid the #if, but gcc 12 compiles some
+ * of it into a dozen instructions. */
 #if __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
 #define OCTO_LITTLE(bits, value) (value)
 #else
@@ -153,7 +161,7 @@ static inline uint64_t octo_get_u64(const uint8_t *at)
     return OCTO_LITTLE(64, little);
 }
 
-/* octo_align_up rounds value up to a multiple of alignment (a power of two). */
+/* octo_align_up rounds `value` up to a multiple of `alignment`, which must be a power of two. */
 static inline uint64_t octo_align_up(uint64_t value, uint64_t alignment)
 {
     return (value + alignment - 1) & ~(alignment - 1);
@@ -169,12 +177,13 @@ static inline uint64_t octo_max_u64(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-/* octo_hash is XXH3-64 of size bytes with a seed, in canonical form: the same on every compiler and
- * CPU. Not cryptographic: it finds accidents, not adversaries. */
+/* octo_hash returns the seeded XXH3-64 hash of `size` bytes. The result is the same with every
+ * compiler and CPU. The hash is not cryptographic: it detects accidental corruption but not
+ * tampering. */
 uint64_t octo_hash(const void *bytes, size_t size, uint64_t seed);
 
-/* octo_mix is a bijective 64-bit finalizer (the last steps of splitmix64, Steele et al. 2014), for
- * combining small integers into keys. */
+/* octo_mix is a bijective 64-bit finalizer (the last steps of splitmix64, Steele et al. 2014). Use
+ * it to combine small integers into keys. */
 static inline uint64_t octo_mix(uint64_t x)
 {
     x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9ull;

@@ -1,7 +1,7 @@
-/* Every limit and every interval of a node, as one value.
+/* struct octo_config holds all limits and intervals of a node.
  *
- * The size of a node's memory is a function of this struct (K2). Nothing in it changes while the
- * node lives.
+ * The configuration determines the size of the node's memory (invariant K2). It does not change
+ * while the node runs.
  */
 #ifndef OCTO_KERNEL_CONFIG_H
 #define OCTO_KERNEL_CONFIG_H
@@ -13,128 +13,161 @@ OCTO_C_BEGIN
 #define OCTO_READS_USUAL 64u
 
 struct octo_config {
-    uint64_t cluster_id;  /* names the cluster; not 0 */
-    octo_node_id node_id; /* this node: 1 .. node_count, or the id that it was given to join */
-    /* The voters that the cluster begins with are 1 .. node_count; at most OCTO_NODES_MAX. 0, with
-     * members_max: this node joins a cluster, and learns from its log who belongs to it. */
+    uint64_t cluster_id; /* This identifies the cluster and must not be 0. */
+    /* This is the ID of this node: 1 .. node_count, or the ID that it was assigned to join a
+     * cluster. */
+    octo_node_id node_id;
+    /* The initial voters are the nodes 1 .. node_count, and node_count is at most OCTO_NODES_MAX.
+     * If it is 0 and members_max is set, the node joins an existing cluster and learns the
+     * membership from the log. */
     uint32_t node_count;
-    uint32_t machine; /* index in the host's registry of machines */
+    uint32_t machine; /* This is an index into the host's registry of state machines. */
 
-    octo_time_ns election_timeout_ns; /* minimum; the jitter adds 0 .. 1 times this */
-    octo_time_ns heartbeat_ns;        /* leader's interval; below a third of the above */
-    octo_time_ns disk_retry_ns;       /* pause before a failed write or read is tried afresh */
+    /* This is the minimum election timeout. Random jitter adds up to the same amount again. */
+    octo_time_ns election_timeout_ns;
+    /* The leader sends heartbeats at this interval, which must be less than a third of the election
+     * timeout. */
+    octo_time_ns heartbeat_ns;
+    octo_time_ns disk_retry_ns; /* A failed write or read is retried after this delay. */
 
-    uint32_t command_bytes_max;  /* one client command */
-    uint32_t message_bytes_max;  /* one encoded message; at least command_bytes_max + 512 */
-    uint32_t append_entries_max; /* entries in one append message */
-    uint32_t inflight_max;       /* append messages in flight to one follower; 1 .. 64 */
-    uint32_t apply_max;          /* commands applied in one step */
+    uint32_t command_bytes_max; /* This limits the size of a client command. */
+    /* This limits the size of an encoded message. It is at least command_bytes_max + 512. */
+    uint32_t message_bytes_max;
+    uint32_t append_entries_max; /* This limits the entries in an append message (1 .. 65536). */
+    /* This limits the append messages in flight to one follower (1 .. 64). */
+    uint32_t inflight_max;
+    uint32_t apply_max; /* This limits the commands applied in one step. */
 
-    uint32_t log_entries_max; /* entries held in memory */
-    uint32_t log_bytes_max;   /* payload bytes held in memory; should be 4 commands or more */
-    uint32_t sector_bytes;    /* a batch begins on a multiple: 512 simulated, 4096 in production */
-    uint32_t flush_bytes_max; /* one write to the log; a multiple of sector_bytes, at least
-                                 command_bytes_max + 2 sectors */
-    uint32_t read_bytes;      /* one read while recovering; a multiple of sector_bytes, at least
-                                 flush_bytes_max */
-    uint32_t batches_max;     /* batches on their way to the disk at a time; 1 .. 8 */
-    uint32_t segment_bytes;   /* of a log segment; a multiple of sector_bytes, at least 4 of them. A
-                                 batch that is longer gets a segment of its own size */
-    /* Segments of one topic, spare ones included; 4 .. 65536. Together they should hold all that
-     * memory does, two sectors an entry and twice its bytes: else entries that are not committed
-     * can fill the disk, and none after them commits. Until a new leader's no-op is committed there
-     * may be twice as many, and a few. */
+    uint32_t log_entries_max; /* This limits the log entries held in memory. */
+    /* This limits the payload bytes held in memory. It should hold at least four of the largest
+     * commands. */
+    uint32_t log_bytes_max;
+    /* Each batch starts at a multiple of this size, which is a power of two in 512 .. 65536. The
+     * simulator normally uses 512, and real nodes use 4096. */
+    uint32_t sector_bytes;
+    /* This limits the size of one write to the log. It is a multiple of sector_bytes, and at least
+     * command_bytes_max plus two sectors. */
+    uint32_t flush_bytes_max;
+    /* This is the size of one read during recovery. It is a multiple of sector_bytes, and at least
+     * flush_bytes_max. */
+    uint32_t read_bytes;
+    uint32_t batches_max; /* This limits the batches in flight to the disk (1 .. 8). */
+    /* This is the size of a log segment: a multiple of sector_bytes, and at least four sectors. A
+     * larger batch gets a segment of its own size. */
+    uint32_t segment_bytes;
+    /* This limits the segments of one log copy, including spare segments (4 .. 65536). Together
+     * they should hold the whole in-memory log, at two sectors per entry plus twice its bytes.
+     * Otherwise uncommitted entries can fill the disk and prevent later entries from committing.
+     * Until a new leader's no-op entry is committed, the node may use slightly more than twice this
+     * number. */
     uint32_t segments_max;
-    /* Acknowledge when the records are durable, the marker following later: one sync less, and a
-     * torn tail makes the node recover from its peers. Off unless measured: docs/durability.md. */
+    /* If this is set, the node acknowledges records as soon as they are durable and writes the
+     * commit marker later. That saves one fsync, but after a torn tail the node has to recover from
+     * its peers. Leave it off unless you have measured a benefit (docs/durability.md). */
     bool marker_lazy;
 
-    uint32_t snapshot_entries; /* applied since the last one, until the next is taken; 0: never */
-    /* Entries below a snapshot kept in memory for slow followers; a quarter of what memory holds at
-     * most. */
+    /* The node takes a snapshot after applying this many entries since the previous one. 0 disables
+     * automatic snapshots. */
+    uint32_t snapshot_entries;
+    /* Compaction keeps this many entries below a snapshot in memory, for slow followers. It keeps
+     * at most a quarter of the in-memory log's capacity. */
     uint32_t log_keep_entries;
-    /* Of one write, read or message; at most message_bytes_max - 512. */
+    /* This is the size of one snapshot write, read or message (512 .. message_bytes_max - 512). */
     uint32_t snapshot_chunk_bytes;
-    uint32_t snapshot_reserve_bytes; /* space held for the next snapshot, a multiple of 512 */
+    /* The node reserves this much disk space for the next snapshot. It is a multiple of 512. */
+    uint32_t snapshot_reserve_bytes;
 
-    /* What this node has room for. What the cluster decides by is replicated, and rises when every
-     * node has room for more: kernel/limits.h. */
-    uint32_t sessions_max;         /* clients remembered for exactly-once */
-    uint32_t result_bytes_max;     /* longest result of a command that is kept for a retry */
-    uint32_t machine_memory_bytes; /* for the machine's allocator; a multiple of 64 */
+    /* The next three fields are this node's capacity. The limits that the cluster enforces are
+     * replicated, and increase once every node has more capacity (kernel/limits.h). */
+    uint32_t sessions_max; /* This limits the client sessions kept for exactly-once semantics. */
+    uint32_t result_bytes_max; /* This limits the size of a result, which is cached for retries. */
+    /* This is the size of the state machine's allocator: a multiple of 64, from 1 KiB to 1 GiB. */
+    uint32_t machine_memory_bytes;
 
-    bool pre_vote;     /* ask before disturbing (thesis 9.6); on unless a test says otherwise */
-    bool check_quorum; /* a leader that hears no majority steps down (thesis 6.2) */
+    /* This enables pre-vote (Raft thesis, section 9.6), which avoids disruptive elections. Only
+     * tests should disable it. */
+    bool pre_vote;
+    /* A leader that does not hear from a majority steps down (Raft thesis, section 6.2). */
+    bool check_quorum;
 
-    /* A session that was opened (OCTO_EVENT_SESSION) and is not used for longer expires; 0: one
-     * hour; at most OCTO_SESSION_IDLE_MAX. In whole milliseconds. */
+    /* A session that was opened with OCTO_EVENT_SESSION expires after being idle for longer than
+     * this. The value is a whole number of milliseconds, at most OCTO_SESSION_IDLE_MAX. 0 selects
+     * one hour. */
     octo_time_ns session_idle_ns;
 
-    uint32_t reads_max; /* reads that may wait at a time; 0: OCTO_READS_USUAL */
+    uint32_t reads_max; /* This limits the pending reads. 0 selects OCTO_READS_USUAL. */
 
-    /* Entries are sent and disk operations submitted by TIMER events only, for which the deadline
-     * asks at once: all events that the host brings before share one message and one write. */
+    /* This enables batching (group commit). The node then sends entries and submits disk operations
+     * only on TIMER events, which it requests with an immediate deadline. All events that the host
+     * delivers before that TIMER share one message and one write. */
     bool gathers;
 
-    /* Nodes may be formatted with different room: a new log begins without limits, and its first
-     * leader has it say which ones hold before it takes a request (kernel/limits.h). Without, all
-     * have to be formatted with the same room. All nodes alike. */
+    /* If this is set, nodes may be formatted with different capacities. A new log then starts
+     * without limits, and the first leader appends the limits before it accepts a request
+     * (kernel/limits.h). Otherwise all nodes must be formatted with the same capacity. The setting
+     * must be the same on all nodes. */
     bool limits_from_log;
 
-    /* With limits_from_log: the memory that a machine is made in, until the log says how much there
-     * is. 0: 16 KiB. All nodes alike. */
+    /* With limits_from_log, the state machine is initialized with this many bytes of memory, until
+     * the log sets the real size. 0 selects 16 KiB. The value must be the same on all nodes. */
     uint32_t machine_memory_first;
 
-    /* Blocks of a snapshot that this node takes go to the disk together while they fit into so
-     * much; 0: one by one. No command is applied before the last is made, and each write is a round
-     * trip. */
+    /* When the node takes a snapshot, it combines blocks into writes of up to this many bytes. With
+     * 0, it writes them one by one. Larger writes shorten the pause, because no command is applied
+     * until the last block has been produced, and each write takes a round trip to the disk. */
     uint32_t snapshot_write_bytes;
 
-    /* Of nodes that can lead, those with the highest priority should: a leader hands over to one
-     * with a higher priority than its own that has been up to date for ten election time-outs. */
+    /* Among the nodes that can lead, those with the highest priority are preferred. A leader
+     * transfers leadership to a node with a higher priority once that node has been up to date for
+     * ten election timeouts. */
     uint32_t priority;
-    bool never_leads; /* votes and keeps the log, but never stands for election; not for the only
-                         node of a cluster */
+    /* The node votes and stores the log, but never becomes a candidate. This is not allowed in a
+     * single-node cluster. */
+    bool never_leads;
 
-    /* A batch is begun while others are being written, up to batches_max. For hosts whose writes
-     * take as long as a sync, since they return when they are durable. Else it waits until those
-     * before it are written, and gathers more. */
+    /* If this is set, the node starts a batch while others are still being written, up to
+     * batches_max. This suits hosts whose writes complete only when they are durable, and so take
+     * as long as an fsync. Otherwise a batch waits for the earlier writes and collects more entries
+     * meanwhile. */
     bool batches_overlap;
 
-    /* Members may come to have the slots 1 .. members_max (kernel/members.h), at most
-     * OCTO_NODES_MAX; this node has room for as many peers. 0: the voters never change. */
+    /* Members may occupy the slots 1 .. members_max (kernel/members.h), and the node has capacity
+     * for that many peers. The maximum is OCTO_NODES_MAX. With 0, the membership never changes. */
     uint32_t members_max;
 
-    /* A leader answers reads without asking the others while they have promised to elect nobody
-     * else. Safe where no clock gains or loses more than so many parts in a million of true time;
-     * kernel/raft/lease.c says what is done about clocks that do. 0: no such promise is given or
-     * relied upon; at most OCTO_LEASE_DRIFT_MAX. A node that gives it votes for nobody for an
-     * election time-out after its boot. */
+    /* A nonzero value enables lease reads: the leader answers reads without contacting the
+     * followers, as long as they have promised to elect no other node. This is safe if no clock
+     * deviates from the true rate by more than this many parts per million. kernel/raft/lease.c
+     * describes the handling of clocks that do. The maximum is OCTO_LEASE_DRIFT_MAX. With 0, the
+     * node neither grants leases nor relies on them. A node that grants leases does not vote for
+     * one election timeout after it boots. */
     uint32_t lease_drift_ppm;
-    /* Of a snapshot that this node is sent: so many bytes may be on their way, or wait for those
-     * before them or for the disk. 0: four chunks. What takes a tenth of a second to be answered
-     * brings ten times as much a second. */
+    /* This is the receive window for snapshots, in bytes. It covers the bytes that are in flight,
+     * or are waiting for earlier bytes or for the disk. 0 selects four chunks. Throughput is at
+     * most one window per round trip, such as ten windows per second at 100 ms. */
     uint32_t snapshot_window_bytes;
 };
 
 #define OCTO_LEASE_DRIFT_MAX  200000u
 #define OCTO_SESSION_IDLE_MAX (30 * 24 * 3600 * OCTO_SECOND)
 
-/* octo_config_slots: all that this node talks to have the slots 1 .. so many. */
+/* octo_config_slots returns the highest slot that a peer of this node can have. */
 static inline uint32_t octo_config_slots(const struct octo_config *config)
 {
     return config->members_max != 0 ? config->members_max : config->node_count;
 }
 
-/* octo_config_check says whether config is consistent: OCTO_ERR_OK or OCTO_ERR_RANGE. */
+/* octo_config_check returns OCTO_ERR_OK if the configuration is valid, and OCTO_ERR_RANGE
+ * otherwise. */
 enum octo_err octo_config_check(const struct octo_config *config) OCTO_MUST_USE;
 
-/* octo_config_limits_ok says whether some configuration may have these. */
+/* octo_config_limits_ok returns true if these three values are valid in a configuration. */
 bool octo_config_limits_ok(uint32_t sessions_max, uint32_t result_bytes_max,
                            uint32_t machine_memory_bytes);
 
-/* octo_config_small fills config with the limits that simulations and tests use: node node_id of
- * node_count in cluster cluster_id, memory for about operation_count commands of up to 2 KiB. */
+/* octo_config_small fills `config` with the small limits that simulations and tests use. It
+ * configures node node_id of node_count nodes in cluster cluster_id. Commands may have up to 4 KiB,
+ * and the log has memory for about operation_count commands that average less than 96 bytes. */
 void octo_config_small(struct octo_config *config, uint64_t cluster_id, octo_node_id node_id,
                        uint32_t node_count, uint32_t operation_count);
 

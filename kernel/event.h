@@ -1,7 +1,8 @@
-/* What can happen to a node (events) and what a node can ask for (effects).
+/* Events are the inputs of a node, and effects are its outputs.
  *
- * Both are plain data. A host delivers one event to octo_node_step and executes the effects in
- * order; it decides nothing. The simulator and the real node are two hosts of the same kernel.
+ * Both are plain data. A host passes one event to octo_node_step and executes the resulting effects
+ * in order. It makes no decisions of its own. The simulator and the real node are two hosts for the
+ * same kernel.
  */
 #ifndef OCTO_KERNEL_EVENT_H
 #define OCTO_KERNEL_EVENT_H
@@ -13,12 +14,13 @@ OCTO_C_BEGIN
 
 /* ---- Files and disk operations ------------------------------------------------------------- */
 
-/* A node's files, by meaning. A file's name is (kind, number): the host maps it to a path. */
-#define OCTO_FILES(F)                                                            \
-    F(IDENTITY, 1, "identity") /* cluster and node that own the directory */     \
-    F(VOTE, 2, "vote")         /* term and vote: two generations x two copies */ \
-    F(MAIN, 3, "main")         /* the log's main topic */                        \
-    F(RECOVERY, 4, "recovery") /* its twin */                                    \
+/* The table lists the kinds of file that a node uses. The kernel names a file by (kind, number),
+ * and the host maps that to a path. */
+#define OCTO_FILES(F)                                                             \
+    F(IDENTITY, 1, "identity") /* the cluster and node that own the directory */  \
+    F(VOTE, 2, "vote")         /* term and vote: two copies of two generations */ \
+    F(MAIN, 3, "main")         /* the main copy of the log */                     \
+    F(RECOVERY, 4, "recovery") /* the recovery copy of the log */                 \
     F(SNAPSHOT, 5, "snapshot")
 
 enum octo_file_kind {
@@ -29,22 +31,31 @@ enum octo_file_kind {
 };
 
 struct octo_file {
-    uint8_t kind;    /* enum octo_file_kind */
-    uint32_t number; /* segment or snapshot number; 0 where there is one file only */
+    uint8_t kind;    /* This is an enum octo_file_kind. */
+    uint32_t number; /* This numbers segments and snapshots. It is 0 for other kinds. */
 };
 
-#define OCTO_DISK_OPS(D)                                                                           \
-    D(READ, 1, "read")        /* length bytes at offset; fewer at the end of the file */           \
-    D(WRITE, 2, "write")      /* length bytes at offset; extends the file */                       \
-    D(SYNC, 3, "sync")        /* fdatasync: what returned before this was submitted is durable */  \
-    D(CREATE, 4, "create")    /* make an empty file, or leave the one that is there */             \
-    D(DIR_SYNC, 5, "dirsync") /* creates, renames and unlinks that returned before are durable */  \
-    D(UNLINK, 6, "unlink")                                                                         \
-    D(RENAME, 7, "rename")     /* file becomes `target`, replacing it */                           \
-    D(ALLOCATE, 8, "allocate") /* length bytes at offset get space and read as zeros where nothing \
-                                  was written; extends the file; NO_SPACE if there is none */      \
-    D(LIST, 9, "list") /* the numbers of the files of file.kind from number `offset` on, rising,   \
-                          as u32 each: at most length bytes of them, as a READ gives its bytes */
+/* The table lists the disk operations. vfs/vfs.h states the contract that a disk must follow. */
+#define OCTO_DISK_OPS(D)                                                                         \
+    /* READ reads `length` bytes at `offset`, or fewer at the end of the file. */                \
+    D(READ, 1, "read")                                                                           \
+    /* WRITE writes `length` bytes at `offset` and extends the file if necessary. */             \
+    D(WRITE, 2, "write")                                                                         \
+    /* SYNC (fdatasync) persists the writes that completed before it was submitted. */           \
+    D(SYNC, 3, "sync")                                                                           \
+    /* CREATE creates an empty file. It leaves an existing file unchanged. */                    \
+    D(CREATE, 4, "create")                                                                       \
+    /* DIR_SYNC persists the creates, renames and unlinks that completed before it. */           \
+    D(DIR_SYNC, 5, "dirsync")                                                                    \
+    D(UNLINK, 6, "unlink")                                                                       \
+    /* RENAME renames `file` to `target`, which it replaces. */                                  \
+    D(RENAME, 7, "rename")                                                                       \
+    /* ALLOCATE reserves space for `length` bytes at `offset` and extends the file if necessary. \
+     * Unwritten bytes read as zeros. It fails with NO_SPACE if the disk is full. */             \
+    D(ALLOCATE, 8, "allocate")                                                                   \
+    /* LIST returns the numbers of the files of file.kind, in ascending order from `offset` on.  \
+     * Each is a u32. At most `length` bytes are returned, in the same way as for a READ. */     \
+    D(LIST, 9, "list")
 
 enum octo_disk_kind {
     OCTO_DISK_NONE = 0,
@@ -54,19 +65,23 @@ enum octo_disk_kind {
 };
 
 struct octo_disk_op {
-    uint64_t id;  /* never reused within an incarnation (K3) */
-    uint8_t kind; /* enum octo_disk_kind */
+    uint64_t id;  /* IDs are never reused within an incarnation (invariant K3). */
+    uint8_t kind; /* This is an enum octo_disk_kind. */
     struct octo_file file;
-    struct octo_file target; /* RENAME only */
-    uint64_t offset;         /* bytes; LIST: the least number */
-    uint32_t length;         /* bytes */
-    const uint8_t *data;     /* WRITE: in the node's block, unchanged until the completion */
-    /* READ: what was read before looked damaged. The bytes must come from the disk itself, not from
-     * the memory of that read (a page cache). A host that cannot do so reads as ever. */
+    struct octo_file target; /* Only RENAME uses this. */
+    uint64_t offset;         /* This is a byte offset, or the lowest file number for LIST. */
+    uint32_t length;         /* The length is in bytes. */
+    /* The data of a WRITE is in the node's block and stays unchanged until the completion. */
+    const uint8_t *data;
+    /* For a READ, this means that an earlier read of the range looked damaged. The bytes must come
+     * from the device and not from the page cache. A host that cannot bypass the cache performs a
+     * normal read. */
     bool again;
-    /* READ: where in the node's block the bytes will be copied to; or NULL. A host that fetches
-     * them only as it delivers the completion may put them there and name that as the event's data,
-     * with no step in between: the node is then as after a copy. Others need not look at this. */
+    /* For a READ, this is the address in the node's block to which the node will copy the bytes, or
+     * NULL. It is an optional way to save that copy. A host that fetches the bytes only when it
+     * delivers the completion may store them here and pass this address as the event's data,
+     * provided that no other step happens in between. The node ends up in the same state either
+     * way. */
     uint8_t *into;
 };
 
@@ -75,91 +90,100 @@ struct octo_disk_op {
 struct octo_members_change;
 
 enum octo_event_kind {
-    OCTO_EVENT_BOOT = 1,    /* first event of an incarnation, and only then */
-    OCTO_EVENT_TIMER = 2,   /* the deadline has passed; harmless when it has not */
-    OCTO_EVENT_MESSAGE = 3, /* bytes from the network, untrusted */
-    OCTO_EVENT_DISK = 4,    /* a disk operation came back */
-    OCTO_EVENT_REQUEST = 5, /* a client's command, untrusted */
-    OCTO_EVENT_READ = 6,    /* a client wants to read: a READ effect answers */
-    OCTO_EVENT_SESSION = 7, /* a session is to be opened, or closed */
-    /* Whoever looks after the node wants a snapshot of all that is applied by now. The view's
-     * `snapshot` says when there is one: later, if the disk fails or a peer is being sent one. */
+    OCTO_EVENT_BOOT = 1,  /* This must be the first event of an incarnation, and only the first. */
+    OCTO_EVENT_TIMER = 2, /* The deadline has passed. An early TIMER is harmless. */
+    OCTO_EVENT_MESSAGE = 3, /* Untrusted bytes have arrived from the network. */
+    OCTO_EVENT_DISK = 4,    /* A disk operation has completed. */
+    OCTO_EVENT_REQUEST = 5, /* A client submits an untrusted command. */
+    OCTO_EVENT_READ = 6,    /* A client requests a read. A READ effect answers. */
+    OCTO_EVENT_SESSION = 7, /* A session is to be opened or closed. */
+    /* An operator requests a snapshot of everything applied so far. The field `snapshot` of the
+     * view shows when it exists. It is delayed if the disk fails or a snapshot is being sent to a
+     * peer. */
     OCTO_EVENT_SNAPSHOT = 8,
-    /* Whoever looks after the cluster wants another leader. A LEAD effect answers both. */
-    OCTO_EVENT_TRANSFER = 9,  /* this node, which leads, is to hand over */
-    OCTO_EVENT_CAMPAIGN = 10, /* this node is to stand for election without waiting any longer */
-    OCTO_EVENT_MEMBERS = 11,  /* the members are to change: a MEMBERS effect answers */
+    /* An operator requests another leader. A LEAD effect answers each of these two events. */
+    OCTO_EVENT_TRANSFER = 9,  /* This node, the leader, is to transfer leadership. */
+    OCTO_EVENT_CAMPAIGN = 10, /* This node is to start an election immediately. */
+    OCTO_EVENT_MEMBERS = 11,  /* The membership is to change. A MEMBERS effect answers. */
 };
 
 struct octo_event {
     enum octo_event_kind kind;
-    octo_time_ns now; /* the node's clock; never goes back within an incarnation */
+    octo_time_ns now; /* This is the node's clock. It never decreases within an incarnation. */
     union {
         struct {
-            uint64_t seed; /* for election jitter (K6) */
-            bool format;   /* explicitly make this directory this node's; only ever for a new one */
+            uint64_t seed; /* This seeds the election jitter (invariant K6). */
+            /* This formats the directory for this node. Set it only for a new directory. */
+            bool format;
         } boot;
         struct {
-            const uint8_t *bytes; /* valid during the step */
+            const uint8_t *bytes; /* The bytes must be valid during the step. */
             uint32_t size;
         } message;
         struct {
             uint64_t id;
-            enum octo_err result; /* OK, IO, NO_SPACE, NOT_FOUND */
-            const uint8_t *data;  /* READ: what was read, valid during the step */
-            uint32_t length;      /* READ: bytes read; WRITE: bytes written */
+            enum octo_err result; /* This is OK, IO, NO_SPACE or NOT_FOUND. */
+            const uint8_t *data;  /* The data of a READ must be valid during the step. */
+            uint32_t length;      /* This is the number of bytes read or written. */
         } disk;
         struct {
             octo_client_id client;
-            uint64_t sequence; /* 1, 2, 3 … within the session; a retry repeats it */
+            /* A session numbers its commands 1, 2, 3, ... A retry uses the same number. */
+            uint64_t sequence;
             const uint8_t *command;
             uint32_t size;
-            /* `client` was opened by an OCTO_EVENT_SESSION: where that session is gone the command
-             * is refused with SESSION_GONE, and with OLD_RELEASE where that event would be. Else
-             * the first command opens the session, for good. */
+            /* Set this if `client` was opened with OCTO_EVENT_SESSION. The command is then rejected
+             * with SESSION_GONE if the session has ended, and with OLD_RELEASE whenever that event
+             * would be. If this is not set, the first command opens a session that never
+             * expires. */
             bool opened;
-            /* It only frees space: on a full disk there is some in reserve for it. */
+            /* The command only frees space, so it may use the reserve when the disk is full. */
             bool frees;
         } request;
         struct {
-            uint64_t id; /* the host's, not 0; comes back in the effect, need not be unique */
-            /* A follower answers, too: it asks the leader how far it has to be. */
+            /* The host chooses this nonzero ID, and the effect returns it. It need not be
+             * unique. */
+            uint64_t id;
+            /* This allows a follower read: the follower asks the leader for the read index. */
             bool anywhere;
         } read;
         struct {
-            uint64_t token;       /* opens one: not 0, the host's, comes back with the answer. The
-                                     same one again while nothing has come of it is a retry */
-            octo_client_id close; /* closes one: the session; the token is 0 then */
+            /* To open a session, the host chooses a nonzero token, which the answer returns.
+             * Repeating a token that has not been answered is a retry. */
+            uint64_t token;
+            octo_client_id close; /* To close a session, set this to its ID and `token` to 0. */
         } session;
         struct {
-            uint64_t id;     /* the host's, not 0; comes back in the effect */
-            octo_node_id to; /* TRANSFER: who is to lead; 0: whoever can do so best */
+            uint64_t id;     /* The host chooses this nonzero ID, and the effect returns it. */
+            octo_node_id to; /* This is the target of a TRANSFER. 0 selects the best candidate. */
         } lead;
         struct {
-            uint64_t token; /* not 0, the host's: comes back with the answer */
-            const struct octo_members_change *change; /* kernel/members.h; valid during the step */
+            uint64_t token; /* The host chooses this nonzero token, and the effect returns it. */
+            /* The change (kernel/members.h) must be valid during the step. */
+            const struct octo_members_change *change;
         } members;
     };
-    octo_time_ns wall; /* the host's wall clock: ns since 1970; it may be wrong, and step. 0: the
-                          host has none */
+    /* This is the host's wall clock in ns since 1970, or 0 if it has none. It may be wrong and may
+     * jump. */
+    octo_time_ns wall;
 };
 
 /* ---- Effects ------------------------------------------------------------------------------- */
 
 enum octo_effect_kind {
-    OCTO_EFFECT_SEND = 1,  /* bytes to another node; may be lost */
-    OCTO_EFFECT_DISK = 2,  /* submit a disk operation */
-    OCTO_EFFECT_REPLY = 3, /* answer a client, if it is still there */
-    OCTO_EFFECT_TRACE = 4, /* what happened inside, for people and oracles */
-    OCTO_EFFECT_HALT = 5,  /* the node can promise nothing more: stop it, start it anew later */
-    OCTO_EFFECT_READ = 6,  /* answers a READ event */
-    /* This node led and does no more: no request that it took and has not answered will be answered
-     * by it. Each may still take effect, or not: repeat it, same client and sequence, at any node.
-     */
+    OCTO_EFFECT_SEND = 1,  /* Send bytes to another node. They may be lost. */
+    OCTO_EFFECT_DISK = 2,  /* Submit a disk operation. */
+    OCTO_EFFECT_REPLY = 3, /* Reply to a client, if it is still connected. */
+    OCTO_EFFECT_TRACE = 4, /* This is a trace record for users and oracles. */
+    OCTO_EFFECT_HALT = 5,  /* The node cannot continue safely. Stop it, and restart it later. */
+    OCTO_EFFECT_READ = 6,  /* This answers a READ event. */
+    /* This node has lost leadership and will not answer the requests that it has accepted. Their
+     * outcome is indeterminate. Retry each one on any node, with the same client and sequence
+     * number. */
     OCTO_EFFECT_ABANDONED = 7,
-    OCTO_EFFECT_SESSION = 8,  /* answer to an OCTO_EVENT_SESSION */
-    OCTO_EFFECT_LEAD = 9,     /* answers a TRANSFER or a CAMPAIGN event */
-    OCTO_EFFECT_MEMBERS = 10, /* answer to an OCTO_EVENT_MEMBERS */
+    OCTO_EFFECT_SESSION = 8,  /* This answers a SESSION event. */
+    OCTO_EFFECT_LEAD = 9,     /* This answers a TRANSFER or CAMPAIGN event. */
+    OCTO_EFFECT_MEMBERS = 10, /* This answers a MEMBERS event. */
 };
 
 struct octo_effect {
@@ -167,17 +191,20 @@ struct octo_effect {
     union {
         struct {
             octo_node_id to;
-            const uint8_t *bytes; /* in effects->bytes */
+            const uint8_t *bytes; /* This points into effects->bytes. */
             uint32_t size;
         } send;
         struct octo_disk_op disk;
         struct {
             octo_client_id client;
             uint64_t sequence;
-            enum octo_err status;  /* OK: applied; otherwise refused and not applied by this node */
-            octo_node_id leader;   /* a hint with NOT_LEADER, 0 if unknown */
-            const uint8_t *result; /* in effects->bytes or in the node's block; valid until the
-                                      next step of this node */
+            /* OK means that the command was applied. Any other status means that this node rejected
+             * it and did not apply it. */
+            enum octo_err status;
+            octo_node_id leader; /* With NOT_LEADER, this is a hint, or 0 if unknown. */
+            /* This points into effects->bytes or the node's block. It is valid until the node's
+             * next step. */
+            const uint8_t *result;
             uint32_t size;
         } reply;
         struct octo_trace trace;
@@ -186,71 +213,93 @@ struct octo_effect {
         } halt;
         struct {
             uint64_t id;
-            /* OK: now, before the node's next step, its state holds all that was committed when the
-             * event came: what octo_node_query answers is linearizable. NOT_LEADER, NOT_READY,
-             * FULL: not here; ask again anywhere, a read has no effect. RANGE: the id is 0. */
+            /* The status is one of the following:
+             * - OK: the state contains everything that was committed when the event arrived. Until
+             *   the node's next step, octo_node_query gives a linearizable result.
+             * - NOT_LEADER, NOT_READY, FULL: this node cannot serve the read. It is safe to retry
+             *   on any node, because a read has no effect.
+             * - RANGE: the ID is 0. */
             enum octo_err status;
-            octo_node_id leader; /* a hint with NOT_LEADER, 0 if unknown */
-            octo_index index;    /* OK: what the state holds */
-            octo_time_ns time;   /* OK: log time, as octo_node_query tells it the machine */
+            octo_node_id leader; /* With NOT_LEADER, this is a hint, or 0 if unknown. */
+            octo_index index;    /* With OK, this is the applied index of the state. */
+            /* With OK, this is the log time that octo_node_query passes to the state machine. */
+            octo_time_ns time;
         } read;
         struct {
-            octo_term term; /* the one that it led */
+            octo_term term; /* The node was the leader of this term. */
         } abandoned;
         struct {
             uint64_t token;
-            /* OK: opened, or closed. NOT_LEADER, NOT_READY, FULL: not here, or not now.
-             * OLD_RELEASE: not before all members are known to be upgraded (docs/consensus.md).
-             * SESSIONS_FULL: there is no room for another. SESSION_GONE: it was closed or had
-             * expired before. Without an answer an OPEN may have left a session, which expires. */
+            /* The status is one of the following:
+             * - OK: the session was opened or closed.
+             * - NOT_LEADER, NOT_READY, FULL: retry on another node or later.
+             * - OLD_RELEASE: not all members are known to be upgraded (docs/consensus.md).
+             * - SESSIONS_FULL: the session table is full.
+             * - SESSION_GONE: the session was already closed or had expired.
+             *
+             * An open request that is never answered may leave a session behind, which expires.
+             */
             enum octo_err status;
-            octo_node_id leader;   /* a hint with NOT_LEADER, 0 if unknown */
-            octo_client_id client; /* the session; 0 if none was opened */
+            octo_node_id leader;   /* With NOT_LEADER, this is a hint, or 0 if unknown. */
+            octo_client_id client; /* This is the session, or 0 if none was opened. */
         } session;
         struct {
             uint64_t id;
-            /* OK: TRANSFER: `leader` leads now; CAMPAIGN: this node stands for election, or leads.
-             * NOT_LEADER: another one does, `leader` if it is known. RANGE: the id is 0, or a
-             * leader is to hand over to itself. NOT_FOUND: the cluster has no such node.
-             * NOT_CONNECTED, CANNOT_LEAD: that one cannot take over now. FULL: another transfer is
-             * under way. NOT_READY: the node is starting. TIMED_OUT: nobody has taken over within
-             * an election time-out; this node leads on if it still does. */
+            /* The status is one of the following:
+             * - OK: after a TRANSFER, `leader` is the new leader. After a CAMPAIGN, this node is a
+             *   candidate or the leader.
+             * - NOT_LEADER: another node is the leader, and `leader` names it if it is known.
+             * - RANGE: the ID is 0, or the leader was asked to transfer leadership to itself.
+             * - NOT_FOUND: the cluster has no such node.
+             * - NOT_CONNECTED, CANNOT_LEAD: the target cannot take over now.
+             * - FULL: another transfer is in progress.
+             * - NOT_READY: the node is starting.
+             * - TIMED_OUT: no node took over within an election timeout. If this node is still the
+             *   leader, it continues to lead. */
             enum octo_err status;
             octo_node_id leader;
         } lead;
         struct {
             uint64_t token;
-            /* OK: it is done, and committed. NOT_LEADER, NOT_READY, FULL, NO_SPACE: not here, or
-             * not now. CHANGING: another change is under way. BEHIND: a learner that would vote has
-             * not caught up. OLD_RELEASE: a member could not read the entry. ID_USED, NOT_FOUND,
-             * LAST_VOTER, RANGE: as octo_members_change; RANGE, too, where members never change
-             * (config.members_max). Nothing has changed then. Without an answer it may or may not
-             * be done: octo_node_members tells. */
+            /* OK means that the change is complete and committed. After any of the following
+             * errors, nothing has changed:
+             * - NOT_LEADER, NOT_READY, FULL, NO_SPACE: retry on another node or later.
+             * - CHANGING: another change is in progress.
+             * - BEHIND: a learner that would become a voter has not caught up.
+             * - OLD_RELEASE: a member runs a release that could not read the entry.
+             * - ID_USED, NOT_FOUND, LAST_VOTER, RANGE: see octo_members_change. RANGE also means
+             *   that membership changes are disabled (config.members_max).
+             *
+             * If no answer arrives, the outcome is indeterminate; check octo_node_members.
+             */
             enum octo_err status;
-            octo_node_id leader; /* a hint with NOT_LEADER, 0 if unknown */
-            octo_index index;    /* OK: of the entry that brought the members in force */
+            octo_node_id leader; /* With NOT_LEADER, this is a hint, or 0 if unknown. */
+            octo_index index; /* With OK, the entry at this index established the new membership. */
         } members;
     };
 };
 
-/* The host's buffers for one step, reused for every step. octo_effects_limits says how large they
- * must be; the kernel clears `count`, `bytes_used` and `deadline` on entry. */
+/* These are the output buffers of a step. The host owns them and reuses them for every step.
+ * octo_effects_limits gives the required capacities. The kernel resets `count`, `bytes_used` and
+ * `deadline` at the start of each step. */
 struct octo_effects {
     struct octo_effect *items;
-    uint32_t capacity; /* items */
+    uint32_t capacity; /* This is the number of elements in `items`. */
     uint32_t count;
     uint8_t *bytes;
     uint32_t bytes_capacity;
     uint32_t bytes_used;
-    octo_time_ns deadline;              /* when the node wants a TIMER event, on its own clock;
-                                           OCTO_NEVER if it wants none */
-    const struct octo_machine *machine; /* set by the host: the registry entry config.machine */
+    /* The node needs a TIMER event at this time on its own clock. OCTO_NEVER means that it needs
+     * none. */
+    octo_time_ns deadline;
+    /* The host sets this to the state machine that config.machine selects in its registry. */
+    const struct octo_machine *machine;
 };
 
 struct octo_config;
 
-/* octo_effects_limits gives the capacities that one step of a node with this configuration can
- * need. */
+/* octo_effects_limits returns the largest number of effects (*items) and of bytes (*bytes) that one
+ * step of a node with this configuration can produce. */
 void octo_effects_limits(const struct octo_config *config, uint32_t *items, uint32_t *bytes);
 
 OCTO_C_END

@@ -1,7 +1,6 @@
-/* The disk formats as numbers. The byte tables and the "valid if and only if" conditions are in
- * docs/formats.md; the oracle's own decoder is written from that page and shares only the magics
- * below with the kernel's code. All integers are little-endian.
- */
+/* This header defines the constants of the disk formats. docs/formats.md gives the byte layouts and
+ * the exact conditions for validity. The oracles' decoder was written from that page and shares
+ * only the magic numbers below with the kernel. All integers are little-endian. */
 #ifndef OCTO_KERNEL_FORMAT_H
 #define OCTO_KERNEL_FORMAT_H
 
@@ -9,53 +8,60 @@
 
 OCTO_C_BEGIN
 
-/* Sequences, indexes, terms and generations end well before 2^64, so that adding to one cannot
- * wrap. */
+/* Sequence numbers, indexes, terms and generations stay far below 2^64, so that adding to them
+ * cannot overflow. */
 #define OCTO_FORMAT_NUMBER_MAX (UINT64_MAX / 4)
 
 #define OCTO_RECORD_MAGIC        0x5254434fu /* "OCTR" */
 #define OCTO_RECORD_VERSION      2u
-#define OCTO_RECORD_HEADER_BYTES 72u /* then the command, padded with zeros to a multiple of 8 */
+/* The header is followed by the command, which is padded with zeros to a multiple of 8 bytes. */
+#define OCTO_RECORD_HEADER_BYTES 72u
 #define OCTO_RECORD_ENTRY        1u
-#define OCTO_RECORD_MARKER       2u
-#define OCTO_RECORD_BASE         3u /* the log goes on after an installed snapshot */
-#define OCTO_RECORD_CUT          4u /* what stands before with a higher sequence is void */
+#define OCTO_RECORD_MARKER       2u /* This is a commit marker. */
+#define OCTO_RECORD_BASE         3u /* The log continues after an installed snapshot. */
+/* A truncation record voids all earlier records that have a higher sequence number. */
+#define OCTO_RECORD_CUT          4u
 
-/* Entries of the kinds from 3 on begin their payload with their log time. */
+/* The payload of an entry of kind 3 or higher starts with its log time. */
 #define OCTO_LOG_TIME_BYTES 8u
 
-/* The place of a byte in a topic: segments are numbered from 1. */
+/* Segments are numbered from 1. */
 #define OCTO_SEGMENT_FIRST 1u
+/* octo_segment_place returns the position of a byte in a log copy, given its segment and its offset
+ * in that segment. */
 static inline uint64_t octo_segment_place(uint32_t segment, uint64_t offset)
 {
     return (uint64_t)segment << 32 | offset;
 }
 
-#define OCTO_SNAPSHOT_MAGIC   0x5354434fu /* "OCTS" */
-#define OCTO_SNAPSHOT_VERSION 2u
-#define OCTO_SNAPSHOT_VERSION_MIN \
-    1u /* of one in which nothing is that the first release cannot read */
-#define OCTO_SNAPSHOT_MEMBERS      3u /* the version of one that says who the members are */
+#define OCTO_SNAPSHOT_MAGIC        0x5354434fu /* "OCTS" */
+#define OCTO_SNAPSHOT_VERSION      2u
+/* A snapshot has this version if it contains nothing that the first release cannot read. */
+#define OCTO_SNAPSHOT_VERSION_MIN  1u
+#define OCTO_SNAPSHOT_MEMBERS      3u /* A snapshot that records the membership has this version. */
 #define OCTO_SNAPSHOT_HEADER_BYTES 64u
 #define OCTO_BLOCK_MAGIC           0x4254434fu /* "OCTB" */
 #define OCTO_BLOCK_HEADER_BYTES    32u
 #define OCTO_BLOCK_RAW_MAX         65536u
-#define OCTO_SNAPSHOT_SPARE        0u /* number of the file that only holds space */
+/* The snapshot file with this number only reserves disk space. */
+#define OCTO_SNAPSHOT_SPARE        0u
 
 #define OCTO_VOTE_MAGIC   0x5654434fu /* "OCTV" */
 #define OCTO_VOTE_VERSION 1u
 #define OCTO_VOTE_BYTES   48u
 #define OCTO_SECTOR_LEAST 512u
-#define OCTO_VOTE_SLOTS   4u /* slot s at s * sector_bytes; generation g in slots 2*(g%2) and +1 */
+/* Slot s is at offset s * sector_bytes. Generation g is stored in slot 2 * (g % 2) and in the slot
+ * after it. */
+#define OCTO_VOTE_SLOTS   4u
 
 #define OCTO_IDENTITY_MAGIC     0x4954434fu /* "OCTI" */
 #define OCTO_IDENTITY_VERSION   3u
 #define OCTO_IDENTITY_BYTES     64u
-#define OCTO_IDENTITY_OLD       2u /* a version that is still read */
+#define OCTO_IDENTITY_OLD       2u /* This older version can still be read. */
 #define OCTO_IDENTITY_OLD_BYTES 48u
 
-/* octo_block_raw_bytes is how much state a block of a snapshot holds, which is one chunk at most:
- * the largest buffer that a machine is given to write into. */
+/* octo_block_raw_bytes returns how many bytes of state fit in one snapshot block, which is at most
+ * one chunk. This is the largest buffer that the state machine's `snapshot` receives. */
 static inline uint32_t octo_block_raw_bytes(uint32_t chunk_bytes)
 {
     const uint32_t room = (chunk_bytes - OCTO_BLOCK_HEADER_BYTES) & ~7u;
@@ -63,9 +69,10 @@ static inline uint32_t octo_block_raw_bytes(uint32_t chunk_bytes)
     return room < OCTO_BLOCK_RAW_MAX ? room : OCTO_BLOCK_RAW_MAX;
 }
 
-/* octo_format_seed is the checksum seed of what lies at `place` of a file of `kind`: a record that
- * was written elsewhere, by another node or another cluster does not verify. MAIN and RECOVERY hold
- * the same bytes at the same places, so both use kind MAIN. */
+/* octo_format_seed returns the checksum seed for the data at `place` in a file of `kind`. A record
+ * that was written at another position, by another node or in another cluster therefore fails
+ * verification. The two log copies hold the same bytes at the same positions, so both use the kind
+ * MAIN. */
 static inline uint64_t octo_format_seed(uint64_t cluster_id, octo_node_id node, uint8_t kind,
                                         uint64_t place)
 {

@@ -1,4 +1,4 @@
-/* The kernel's door: everything another folder may use. */
+/* This is the public interface of the kernel. Code outside kernel/ includes only this header. */
 #ifndef OCTO_KERNEL_KERNEL_H
 #define OCTO_KERNEL_KERNEL_H
 

@@ -1,14 +1,17 @@
-/* Redis's commands for the built-in key-value machine: the table of calls, and how they travel.
+/* This header defines the Redis commands of the built-in key-value state machine, and their
+ * encoding. One Redis command is a "call", and one state machine command carries one or more calls.
  *
- * Whoever serves Redis clients turns what they typed into a command of the machine, has it
- * committed (or asks octo_machine.query, if octo_kv_calls_only says that all of it reads), and
- * passes on the replies. The machine checks arguments, knows the options and words the errors.
+ * A Redis front end encodes the client's input as a state machine command. It commits the command,
+ * or passes it to octo_machine.query if octo_kv_calls_only shows that it is read-only, and then
+ * forwards the replies. The state machine validates the arguments, parses the options and produces
+ * the error messages.
  *
- *    command = op u8 (6) | flags u8 | calls u16 | per call: call u8 | arguments u32
- *                                               | per argument: size u32 | its bytes
- *    result  = status u8 | done u16 | replies, RESP3, back to back
+ *     command = op u8 (6) | flags u8 | calls u16 | per call: call u8 | arguments u32
+ *                                                   | per argument: size u32 | its bytes
+ *     result  = status u8 | done u16 | concatenated RESP3 replies
  *
- * Integers are little-endian. The name of a call is no argument of it: GET has one.
+ * Integers are little-endian. The name of a call does not count as an argument, so GET has one
+ * argument.
  */
 #ifndef OCTO_KERNEL_KV_CALLS_H
 #define OCTO_KERNEL_KV_CALLS_H
@@ -17,29 +20,34 @@
 
 OCTO_C_BEGIN
 
-/* The op of such a command, beside those of enum octo_kv_op; and its flags. */
+/* These are the op code of such a command, which extends enum octo_kv_op, and its only flag. */
 #define OCTO_KV_CALLS     6u
-#define OCTO_KV_CALLS_ALL 1u /* all of them or none: MULTI */
+#define OCTO_KV_CALLS_ALL 1u /* The calls are executed atomically, as in MULTI. */
 
 #define OCTO_KV_CALLS_HEADER_BYTES 4u
-#define OCTO_KV_REPLIES_AT         3u /* where the replies begin in a result */
+#define OCTO_KV_REPLIES_AT         3u /* The replies start at this offset in a result. */
 
-/* Limits. What passes them gets an error as its reply; the host's command_bytes_max and
- * result_bytes_max may be lower. A result shorter than OCTO_KV_RESULT_MIN has no room for any
- * reply. */
-#define OCTO_KV_CALLS_MAX      65535u   /* calls in a command */
-#define OCTO_KV_CALL_KEY_MAX   4096u    /* bytes of a key */
-#define OCTO_KV_CALL_VALUE_MAX 1048576u /* bytes of a value */
-#define OCTO_KV_ARGUMENTS_MAX  1048576u /* arguments of a call */
+/* A call that exceeds one of these limits gets an error reply. The host's command_bytes_max and
+ * result_bytes_max may impose lower limits. A result buffer smaller than OCTO_KV_RESULT_MIN cannot
+ * hold any reply. */
+#define OCTO_KV_CALLS_MAX      65535u   /* This limits the calls in a command. */
+#define OCTO_KV_CALL_KEY_MAX   4096u    /* This limits the bytes in a key. */
+#define OCTO_KV_CALL_VALUE_MAX 1048576u /* This limits the bytes in a value. */
+#define OCTO_KV_ARGUMENTS_MAX  1048576u /* This limits the arguments of a call. */
 #define OCTO_KV_RESULT_MIN     256u
 
-/* What a call does; see octo_kv_calls_only. */
-#define OCTO_KV_READ  1u /* changes nothing: may go to query */
-#define OCTO_KV_FREES 2u /* only frees memory: never fails for want of it */
+/* These flags classify a call; see octo_kv_calls_only. */
+#define OCTO_KV_READ  1u /* The call is read-only and may be passed to query. */
+#define OCTO_KV_FREES 2u /* The call only frees memory, so it never runs out of it. */
 
-/* The calls: symbol, number (it is in logs: never used again), name, arity as Redis counts it (the
- * name included; negative: at least so many), flags, and where the keys are among the words of the
- * command: first, last (-1: the last word) and step; 0, 0, 0: it has none. */
+/* The table lists the calls, with these columns:
+ * - the symbol;
+ * - the number, which is stored in logs and must never be reused;
+ * - the name;
+ * - the arity as Redis counts it, including the name, where -n means at least n;
+ * - the flags;
+ * - the positions of the keys among the words of the Redis command: first, last (-1 for the last
+ *   word) and step. A call without keys has 0, 0, 0. */
 #define OCTO_KV_CALL_TABLE(C)                          \
     C(GET, 1, "get", 2, OCTO_KV_READ, 1, 1, 1)         \
     C(SET, 2, "set", -3, 0, 1, 1, 1)                   \
@@ -74,89 +82,97 @@ enum octo_kv_call {
 #undef OCTO_KV_CALL_ENUM
 };
 
-/* A line of the table. */
+/* This is one row of the table. */
 struct octo_kv_call_info {
-    const char *name; /* in lower case */
-    uint8_t call;     /* enum octo_kv_call */
-    uint8_t flags;    /* OCTO_KV_READ, OCTO_KV_FREES */
+    const char *name; /* The name is in lowercase. */
+    uint8_t call;     /* This is an enum octo_kv_call. */
+    uint8_t flags;    /* The flags are OCTO_KV_READ and OCTO_KV_FREES. */
     int8_t arity;
     int8_t first_key;
     int8_t last_key;
     int8_t key_step;
 };
 
-/* octo_kv_call_at returns the table's lines one after the other, position 0 first, and NULL after
- * the last. */
+/* octo_kv_call_at returns the row at a zero-based position, or NULL beyond the last row. All rows
+ * are static. */
 const struct octo_kv_call_info *octo_kv_call_at(uint32_t position);
 
-/* octo_kv_call_named returns the line of the call with this name, upper or lower case, or NULL;
- * octo_kv_call_of that of a call, or NULL if there is none with this number. */
+/* octo_kv_call_named returns the row with this name, ignoring case, or NULL if there is none. */
 const struct octo_kv_call_info *octo_kv_call_named(const uint8_t *name, uint32_t size);
+/* octo_kv_call_of returns the row with this call number, or NULL if there is none. */
 const struct octo_kv_call_info *octo_kv_call_of(uint32_t call);
 
-/* octo_kv_call_arity_ok says whether a call may have so many arguments, its name not counted. The
- * machine checks it as well, and answers "ERR wrong number of arguments for 'get' command"; who
- * queues calls for MULTI wants to know it earlier. */
+/* octo_kv_call_arity_ok returns true if the call accepts this many arguments, not counting its
+ * name. The state machine makes the same check and replies "ERR wrong number of arguments for 'get'
+ * command". A front end uses this function to reject a call when it is queued for MULTI. */
 bool octo_kv_call_arity_ok(const struct octo_kv_call_info *info, uint32_t arguments);
 
-/* Bytes as the client typed them. */
+/* An argument holds the bytes exactly as the client sent them. */
 struct octo_kv_argument {
-    const uint8_t *bytes; /* may be NULL if size is 0 */
+    const uint8_t *bytes; /* This may be NULL if size is 0. */
     uint32_t size;
 };
 
-/* octo_kv_calls_begin writes the header of a command without calls to out (flags: OCTO_KV_CALLS_ALL
- * or 0); octo_kv_calls_add adds a call. A command has one call or more. Errors leave out as it was:
- * OCTO_ERR_FULL if the call does not fit into out, OCTO_ERR_RANGE if it is none, or beyond
- * OCTO_KV_CALLS_MAX or OCTO_KV_ARGUMENTS_MAX. */
+/* octo_kv_calls_begin writes the header of an empty command to `out`. `flags` is OCTO_KV_CALLS_ALL
+ * or 0. Add at least one call afterwards. The function returns OCTO_ERR_RANGE for other flags, and
+ * OCTO_ERR_FULL if the header does not fit. An error leaves `out` unchanged. */
 enum octo_err octo_kv_calls_begin(struct octo_buffer *out, uint32_t flags) OCTO_MUST_USE;
+/* octo_kv_calls_add appends a call and copies its arguments. It returns OCTO_ERR_FULL if the call
+ * does not fit in `out`. It returns OCTO_ERR_RANGE if the call is unknown, or if OCTO_KV_CALLS_MAX
+ * or OCTO_KV_ARGUMENTS_MAX would be exceeded. An error leaves `out` unchanged. */
 enum octo_err octo_kv_calls_add(struct octo_buffer *out, enum octo_kv_call call,
                                 const struct octo_kv_argument *arguments,
                                 uint32_t count) OCTO_MUST_USE;
 
-/* octo_kv_call_bytes is what octo_kv_calls_add needs for a call whose `count` arguments have
- * `bytes` bytes together. */
+/* octo_kv_call_bytes returns the space that octo_kv_calls_add needs for a call with `count`
+ * arguments of `bytes` bytes in total. */
 uint64_t octo_kv_call_bytes(uint64_t count, uint64_t bytes);
 
-/* A way through the calls of a command. */
+/* This is an iterator over the calls of a command. */
 struct octo_kv_calls {
-    const uint8_t *at; /* into the command's bytes */
+    const uint8_t *at; /* This points into the command. */
     uint32_t flags;
-    uint32_t calls;     /* that octo_kv_calls_next has not returned yet */
-    uint32_t arguments; /* of the present call, that octo_kv_argument_next has not returned yet */
+    uint32_t calls;     /* octo_kv_calls_next has this many calls left to return. */
+    uint32_t arguments; /* The current call has this many unread arguments. */
 };
 
-/* octo_kv_calls_open checks the whole command and stands before its first call. The bytes must stay
- * where they are. OCTO_ERR_MALFORMED for anything that octo_kv_calls_add does not write. */
+/* octo_kv_calls_open validates the whole command and positions the iterator before the first call.
+ * The bytes must stay valid while the iterator is in use. It returns OCTO_ERR_MALFORMED for any
+ * input that octo_kv_calls_add does not produce. */
 enum octo_err octo_kv_calls_open(const uint8_t *bytes, uint32_t size,
                                  struct octo_kv_calls *calls) OCTO_MUST_USE;
 
-/* octo_kv_calls_next goes to the next call, arguments that were not asked for are passed over; NULL
- * after the last. octo_kv_argument_next returns the present call's next argument; there must be
- * one. */
+/* octo_kv_calls_next advances to the next call and skips any unread arguments. It returns NULL
+ * after the last call. */
 const struct octo_kv_call_info *octo_kv_calls_next(struct octo_kv_calls *calls);
+/* octo_kv_argument_next returns the next argument of the current call, which must have one left.
+ * The argument points into the command. */
 struct octo_kv_argument octo_kv_argument_next(struct octo_kv_calls *calls);
 
-/* octo_kv_calls_only says whether bytes are such a command, and each of its calls has at least one
- * of these flags: OCTO_KV_READ: it may go to query; OCTO_KV_READ | OCTO_KV_FREES: it can free
- * memory, and takes none. */
+/* octo_kv_calls_only returns true if the bytes are a valid command and each of its calls has at
+ * least one of `flags`. With OCTO_KV_READ, true means that the command may be passed to query. With
+ * OCTO_KV_READ | OCTO_KV_FREES, it means that the command may free memory but allocates none. */
 bool octo_kv_calls_only(const uint8_t *bytes, uint32_t size, uint32_t flags);
 
-/* What the machine answered.
+/* This is a decoded result.
  *
- * OCTO_KV_OK: `done` calls, 1 or more, were done, and there is a reply for each. The rest has had
- * no effect, because its replies did not fit into the result: ask for it in a command of its own.
- * With OCTO_KV_CALLS_ALL all were done, or none, and done is 0: then there is one reply, an error,
- * for all of them. OCTO_KV_MALFORMED, OCTO_KV_TOO_LARGE (a result shorter than OCTO_KV_RESULT_MIN):
- * nothing was done, there are no replies. */
+ * With OCTO_KV_OK, the first `done` calls (at least one) were executed, and each has a reply. The
+ * remaining calls had no effect, because their replies did not fit in the result; submit them again
+ * in a new command. With OCTO_KV_CALLS_ALL, either all calls were executed or none were. In the
+ * latter case, `done` is 0, and there is a single error reply for all of them.
+ *
+ * With OCTO_KV_MALFORMED or OCTO_KV_TOO_LARGE, nothing was executed, and there are no replies.
+ * OCTO_KV_TOO_LARGE means that the result buffer is smaller than OCTO_KV_RESULT_MIN.
+ */
 struct octo_kv_replies {
     enum octo_kv_status status;
     uint32_t done;
-    const uint8_t *bytes; /* into the result */
+    const uint8_t *bytes; /* This points into the result. */
     uint32_t size;
 };
 
-/* octo_kv_replies_read reads a result. OCTO_ERR_MALFORMED if it is none of such a command. */
+/* octo_kv_replies_read decodes a result. It returns OCTO_ERR_MALFORMED if the bytes are not the
+ * result of such a command. */
 enum octo_err octo_kv_replies_read(const uint8_t *result, uint32_t size,
                                    struct octo_kv_replies *replies) OCTO_MUST_USE;
 

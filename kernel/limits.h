@@ -1,14 +1,16 @@
-/* Replicated limits: what every node must decide alike, because it decides what a command does.
+/* Limits that affect the result of a command are replicated, because every node must enforce the
+ * same values.
  *
- * The configuration says what a node has *room* for. What is in force is part of the replicated
- * state: at first the room of the nodes when their directories were formatted (identity), later
- * what a LIMITS entry says. A leader appends one when every node of the cluster has told that it
- * has more room than the limits in force, so a raise is made node by node: configure, restart,
- * next.
+ * The configuration gives a node's capacity ("room" in the names). The limits in effect are part of
+ * the replicated state. Initially they are the capacity with which the directories were formatted,
+ * as recorded in the identity file. Later, a LIMITS entry replaces them. The leader appends such an
+ * entry once every node has reported a capacity above the current limits. To raise a limit,
+ * reconfigure and restart the nodes one at a time.
  *
- * With limits_from_log a directory is formatted with *none*: the least that there are, the same on
- * every node whatever room it has. The first leader appends what those nodes have room for that
- * tell it within an election time-out, and takes no request before that is applied.
+ * With limits_from_log, a directory is formatted with placeholder limits ("none"). These are
+ * minimal and are the same on every node, regardless of its capacity. The first leader appends
+ * limits that fit all nodes that report their capacity within one election timeout. It accepts no
+ * request until that entry is applied.
  */
 #ifndef OCTO_KERNEL_LIMITS_H
 #define OCTO_KERNEL_LIMITS_H
@@ -18,31 +20,33 @@
 OCTO_C_BEGIN
 
 struct octo_limits {
-    uint32_t sessions_max;         /* clients remembered for exactly-once */
-    uint32_t result_bytes_max;     /* longest result of a command */
-    uint32_t machine_memory_bytes; /* of the machine's allocator */
-    octo_time_ns session_idle_ns;  /* an opened session is gone when unused for longer */
+    uint32_t sessions_max; /* This limits the client sessions kept for exactly-once semantics. */
+    uint32_t result_bytes_max;     /* This limits the size of a command's result. */
+    uint32_t machine_memory_bytes; /* This is the size of the state machine's allocator. */
+    octo_time_ns session_idle_ns;  /* An opened session expires when it is idle for longer. */
 };
 
-/* octo_limits_of says what a node with this configuration has room for. */
+/* octo_limits_of returns the capacity of a node with this configuration. */
 struct octo_limits octo_limits_of(const struct octo_config *config);
 
-/* octo_limits_first gives those that a new directory is formatted with. octo_limits_none says
- * whether the log has yet to say which ones hold. octo_limits_exceed_none says whether a node with
- * this configuration has room for any at all. */
+/* octo_limits_first returns the limits with which a new directory is formatted. */
 struct octo_limits octo_limits_first(const struct octo_config *config);
+/* octo_limits_none returns true if `limits` is the placeholder, so the log has not set them yet. */
 bool octo_limits_none(const struct octo_limits *limits, const struct octo_config *config);
+/* octo_limits_exceed_none returns true if the configured capacity exceeds the placeholder limits,
+ * which limits_from_log requires. */
 bool octo_limits_exceed_none(const struct octo_config *config);
 
 bool octo_limits_equal(const struct octo_limits *a, const struct octo_limits *b);
 
-/* octo_limits_room judges whether a node with this configuration has room for limits: OK,
- * ROOM_SESSIONS, ROOM_RESULTS or ROOM_MEMORY. */
+/* octo_limits_room checks whether a node with this configuration has the capacity for `limits`. It
+ * returns OK, or the first of ROOM_SESSIONS, ROOM_RESULTS and ROOM_MEMORY that applies. */
 enum octo_err octo_limits_room(const struct octo_limits *limits,
                                const struct octo_config *config) OCTO_MUST_USE;
 
-/* Their bytes, in the identity, in a snapshot and in a LIMITS entry: docs/formats.md, "Limits".
- * Decoding gives MALFORMED for what no configuration allows. */
+/* This is the encoding of limits in the identity file, in a snapshot and in a LIMITS entry
+ * (docs/formats.md, "Limits"). Decoding returns MALFORMED for values that no configuration
+ * allows. */
 #define OCTO_LIMITS_BYTES 24u
 void octo_limits_encode(uint8_t at[OCTO_LIMITS_BYTES], const struct octo_limits *limits);
 enum octo_err octo_limits_decode(const uint8_t at[OCTO_LIMITS_BYTES],

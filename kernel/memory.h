@@ -1,9 +1,9 @@
-/* Memory without a heap: a bump arena over a caller's block, and a recycling allocator on top of it
- * for a machine's state.
+/* This header provides memory management without a heap: a bump arena over a block that the caller
+ * owns, and a free-list allocator for the state machine.
  *
- * Neither clears memory; neither ever asks the system for more. Exhaustion is NULL. Under
- * AddressSanitizer an allocator's free bytes are poisoned: unpoison a region before copying it
- * whole.
+ * Neither clears memory or requests more from the system. Both return NULL when they are exhausted.
+ * Under AddressSanitizer, the free bytes of an allocator are poisoned, so unpoison a region before
+ * copying all of it.
  */
 #ifndef OCTO_KERNEL_MEMORY_H
 #define OCTO_KERNEL_MEMORY_H
@@ -12,46 +12,49 @@
 
 OCTO_C_BEGIN
 
-/* A bump arena. base is the caller's, aligned to 64; used never shrinks (except by
- * octo_arena_init). The high-water mark is `used`. */
+/* This is a bump arena. The caller owns the memory at `base`. `used` is the high-water mark, and
+ * only octo_arena_init reduces it. */
 struct octo_arena {
     uint8_t *base;
-    size_t size; /* bytes */
-    size_t used; /* bytes */
+    size_t size; /* This is the capacity in bytes. */
+    size_t used; /* This many bytes are allocated. */
 };
 
-/* octo_arena_init takes over size bytes at base. The bytes stay the caller's; nothing is cleared.
- */
+/* octo_arena_init creates an arena over `size` bytes at `base`, which must be aligned to 64 bytes.
+ * The caller still owns the memory, and it is not cleared. */
 void octo_arena_init(struct octo_arena *arena, void *base, size_t size);
 
-/* octo_arena_alloc returns size bytes aligned to 64, uncleared, or NULL when the arena is full. */
+/* octo_arena_alloc returns `size` uninitialized bytes, aligned to 64, or NULL if the arena is
+ * full. */
 void *octo_arena_alloc(struct octo_arena *arena, size_t size) OCTO_MUST_USE;
 
-#define OCTO_ALLOCATOR_CLASSES 24u /* block sizes 16 B .. 128 MiB, powers of two */
+#define OCTO_ALLOCATOR_CLASSES 24u /* Block sizes are the powers of two from 16 B to 128 MiB. */
 
-/* A recycling allocator: power-of-two blocks from an arena region, one free list per size. Lives at
- * the start of the region it hands out; a zeroed free list is empty. Links are offsets from the
- * allocator itself, so that its region may be copied aside and back. */
+/* The allocator divides a region into blocks whose sizes are powers of two, and keeps one free list
+ * per size. This struct is stored at the start of the region. A zeroed free list is empty. Links
+ * are offsets from the allocator, so the region can be saved and restored by copying. */
 struct octo_allocator {
-    uint32_t size;   /* bytes of the whole region, this header included */
-    uint32_t used;   /* high-water mark in bytes, header included */
-    uint32_t in_use; /* bytes handed out and not returned */
-    uint32_t free_list[OCTO_ALLOCATOR_CLASSES]; /* offset of the first free block, 0 if none */
+    uint32_t size;   /* This is the size of the region in bytes, including this header. */
+    uint32_t used;   /* This is the high-water mark in bytes, including this header. */
+    uint32_t in_use; /* This many bytes are allocated and not yet freed. */
+    /* Each element is the offset of the first free block of one size, or 0 if there is none. */
+    uint32_t free_list[OCTO_ALLOCATOR_CLASSES];
 };
 
-/* octo_allocator_init makes an allocator of the size bytes at region (aligned to 16) and returns it
- * (it lies at region). size is at least sizeof(struct octo_allocator) and below 2 GiB. */
+/* octo_allocator_init creates an allocator over `size` bytes at `region` and returns it. The result
+ * has the same address as `region`, which must be aligned to 16 bytes. `size` must be at least
+ * sizeof(struct octo_allocator) and less than 2 GiB. */
 struct octo_allocator *octo_allocator_init(void *region, uint32_t size);
 
-/* octo_allocator_grow makes its region end later: there are size bytes at the allocator now, no
- * fewer than before. */
+/* octo_allocator_grow extends the region in place to `size` bytes. The caller must own that memory,
+ * and `size` must not be less than the current size. */
 void octo_allocator_grow(struct octo_allocator *allocator, uint32_t size);
 
-/* octo_alloc returns size bytes (1 or more) aligned to 16, uncleared, or NULL when none are left.
- */
+/* octo_alloc returns `size` uninitialized bytes, aligned to 16, or NULL if memory is exhausted.
+ * `size` must be at least 1. */
 void *octo_alloc(struct octo_allocator *allocator, uint32_t size) OCTO_MUST_USE;
 
-/* octo_free returns what octo_alloc(allocator, size) gave, with that same size. */
+/* octo_free frees a block from octo_alloc. `size` must be the size with which it was allocated. */
 void octo_free(struct octo_allocator *allocator, void *block, uint32_t size);
 
 OCTO_C_END

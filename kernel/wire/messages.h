@@ -1,31 +1,39 @@
-/* The message table: the one place that knows what travels between nodes.
+/* This table is the single definition of the messages between nodes. The structs, the encoder, the
+ * decoder with its bounds checks, and the trace text are generated from it.
  *
- * Structs, encoder, decoder with its bounds checks, and trace text are all generated from it.
+ * OCTO_MESSAGES lists each message as (NAME, name, code). OCTO_MESSAGE_<NAME>_FIELDS lists its
+ * fields as (type, field, minimum, maximum), where the type is u8, u32 or u64. Some messages also
+ * have a tail, which is a list of log entries or a range of a snapshot file.
  *
- *   MESSAGE(NAME, name, code)      and, per message, OCTO_MESSAGE_<NAME>_FIELDS(F) of
- *   F(type, field, minimum, maximum)   with type u8, u32, u64; or
- *   a tail                             of some: a list of log entries, or bytes of a snapshot
+ * Every message starts with a 40-byte header. All integers are little-endian.
  *
- * Header of every message, 40 bytes, little-endian:
+ *      0  magic      u32  "OCTM"
+ *      4  version    u8   1
+ *      5  type       u8
+ *      6  zero       u16
+ *      8  checksum   u64
+ *     16  from       u32
+ *     20  to         u32
+ *     24  term       u64
+ *     32  body size  u32  the number of bytes after the header
+ *     36  zero       u32
+ *     40  the fields, packed in order, followed by the tail
  *
- *    0  magic u32 "OCTM"     16  from u32    32  body size u32: all that follows the header
- *    4  version u8 (1)       20  to u32      36  zero u32
- *    5  type u8              24  term u64    40  fields in order, packed; then the tail
- *    6  zero u16
- *    8  checksum u64: XXH3-64 of all bytes from 16 on, seeded with octo_mix(cluster id) XOR bytes
- *       0 to 7 as one integer, so that type and version are covered too
+ * The checksum is the XXH3-64 hash of all bytes from offset 16 on. Its seed is octo_mix(cluster ID)
+ * XOR bytes 0 to 7 read as one integer, so it also covers the type and the version.
  *
- * Entry, 32 + n bytes: term u64, client u64, sequence u64, size u32 (n), kind u8, zero u8 x 3, then
- * n bytes of payload: docs/formats.md, "Entries", which also says what holds for each kind.
+ * An entry has 32 + n bytes: term u64, client u64, sequence u64, size u32 (n), kind u8, three zero
+ * bytes, and n bytes of payload. docs/formats.md, "Entries", describes the payload and the
+ * constraints for each kind.
  *
- * What holds between fields is checked as well: a request's last or prev index is 0 exactly when
- * its term is; the terms of entries do not fall, begin at prev_term or later, and do not pass the
- * message's.
+ * The decoder also checks constraints between fields. The last or previous index of a request is 0
+ * if and only if its term is 0. The terms of the entries never decrease, are at least prev_term,
+ * and do not exceed the term of the message.
  */
 #ifndef OCTO_KERNEL_WIRE_MESSAGES_H
 #define OCTO_KERNEL_WIRE_MESSAGES_H
 
-/* Terms and indexes from outside end well before 2^64, so that adding to one cannot wrap. */
+/* Incoming terms and indexes must stay far below 2^64, so that adding to them cannot overflow. */
 #define OCTO_WIRE_NUMBER_MAX (UINT64_MAX / 4)
 
 #define OCTO_MESSAGES(M)                                \
@@ -51,13 +59,14 @@
     M(CHUNK_REQUEST, chunk_request, 20)                 \
     M(CHUNK_RESPONSE, chunk_response, 21)
 
-/* PRE_VOTE_REQUEST: the header's term is the one the sender would campaign in; the receiver must
- * not take it over. */
+/* In a PRE_VOTE_REQUEST, the header carries the term in which the sender would campaign. The
+ * receiver must not adopt that term. */
 #define OCTO_MESSAGE_PRE_VOTE_REQUEST_FIELDS(F) \
     F(u64, last_index, 0, OCTO_WIRE_NUMBER_MAX) \
     F(u64, last_term, 0, OCTO_WIRE_NUMBER_MAX)
 
-/* PRE_VOTE_RESPONSE: the header's term is the request's when granted, the replier's own if not. */
+/* In a PRE_VOTE_RESPONSE, the header carries the term of the request if the vote is granted, and
+ * otherwise the responder's own term. */
 #define OCTO_MESSAGE_PRE_VOTE_RESPONSE_FIELDS(F) F(u8, granted, 0, 1)
 
 #define OCTO_MESSAGE_VOTE_REQUEST_FIELDS(F)     \
@@ -66,8 +75,8 @@
 
 #define OCTO_MESSAGE_VOTE_RESPONSE_FIELDS(F) F(u8, granted, 0, 1)
 
-/* APPEND_REQUEST: a heartbeat is one without entries. round counts the leader's heartbeat rounds
- * and comes back in the response. */
+/* An APPEND_REQUEST without entries is a heartbeat. `round` numbers the leader's heartbeat rounds
+ * and is echoed in the response. */
 #define OCTO_MESSAGE_APPEND_REQUEST_FIELDS(F)   \
     F(u64, prev_index, 0, OCTO_WIRE_NUMBER_MAX) \
     F(u64, prev_term, 0, OCTO_WIRE_NUMBER_MAX)  \
@@ -75,12 +84,19 @@
     F(u64, round, 0, UINT64_MAX)                \
     F(u32, entry_count, 0, 65536)
 
-/* APPEND_RESPONSE: granted: `index` is the last one that matches the leader and is durable here;
- * hint_index is the last one that matches, durable or not: it need not be sent again; hint_term is
- * no term but the last index that matches and is stored here (octo_wal_stored; 0 of nodes that do
- * not tell). Refused: `index` is the refused prev_index; hint_index and hint_term say where to try
- * next (the follower's last index at or below prev_index whose term may match, and its term); lost
- * says that it had acknowledged entries beyond its log's end. */
+/* If an APPEND_RESPONSE has `granted` set:
+ * - `index` is the last index that matches the leader's log and is durable on the follower.
+ * - hint_index is the last matching index, durable or not. The leader need not resend entries up to
+ *   it.
+ * - hint_term holds an index instead of a term: the last matching index that is stored on the
+ *   follower (octo_wal_stored). Nodes that do not report it send 0.
+ *
+ * If the request was rejected:
+ * - `index` is the rejected prev_index.
+ * - hint_index and hint_term say where to try next. They give the follower's last index at or below
+ *   prev_index whose term may match, and that term.
+ * - `lost` means that the follower had acknowledged entries beyond the end of its log.
+ */
 #define OCTO_MESSAGE_APPEND_RESPONSE_FIELDS(F)  \
     F(u8, granted, 0, 1)                        \
     F(u64, index, 0, OCTO_WIRE_NUMBER_MAX)      \
@@ -89,9 +105,9 @@
     F(u64, round, 0, UINT64_MAX)                \
     F(u8, lost, 0, 1)
 
-/* SNAPSHOT_REQUEST: a leader's, in place of entries that it no longer has: bytes of the file of its
- * snapshot at (index, snapshot_term, chain), from offset on; last: they are the last ones. Without
- * bytes it is a heartbeat, and asks how far the follower is. */
+/* A leader sends a SNAPSHOT_REQUEST in place of entries that it has compacted. The tail holds bytes
+ * of the snapshot file for (index, snapshot_term, chain), starting at `offset`. `last` marks the
+ * final bytes. A request without bytes is a heartbeat that asks for the follower's progress. */
 #define OCTO_MESSAGE_SNAPSHOT_REQUEST_FIELDS(F)    \
     F(u64, index, 1, OCTO_WIRE_NUMBER_MAX)         \
     F(u64, snapshot_term, 1, OCTO_WIRE_NUMBER_MAX) \
@@ -100,17 +116,19 @@
     F(u64, round, 0, UINT64_MAX)                   \
     F(u8, last, 0, 1)
 
-/* SNAPSHOT_RESPONSE: `offset` is where the bytes begin that are wanted next of the snapshot at
- * index; installed: none, all up to index is committed and durable here. */
+/* In a SNAPSHOT_RESPONSE, `offset` is the next byte that the follower needs of the snapshot at
+ * `index`. `installed` means that it needs no more, because everything up to `index` is committed
+ * and durable on the follower. */
 #define OCTO_MESSAGE_SNAPSHOT_RESPONSE_FIELDS(F) \
     F(u64, index, 0, OCTO_WIRE_NUMBER_MAX)       \
     F(u64, offset, 0, OCTO_WIRE_NUMBER_MAX)      \
     F(u64, round, 0, UINT64_MAX)                 \
     F(u8, installed, 0, 1)
 
-/* CHUNK_REQUEST: SNAPSHOT_REQUEST for followers that take chunks in any order
- * (OCTO_FORMATS_CHUNKS): several are on their way at a time. content and file_bytes say which file
- * it is: two of one index, content and length are the same bytes, whoever has them. */
+/* A CHUNK_REQUEST replaces SNAPSHOT_REQUEST for followers that accept chunks in any order
+ * (OCTO_FORMATS_CHUNKS), so that several can be in flight. `content` and file_bytes identify the
+ * file. Two files with the same index, content and length are identical, on whichever node they are
+ * stored. */
 #define OCTO_MESSAGE_CHUNK_REQUEST_FIELDS(F)       \
     F(u64, index, 1, OCTO_WIRE_NUMBER_MAX)         \
     F(u64, snapshot_term, 1, OCTO_WIRE_NUMBER_MAX) \
@@ -120,10 +138,15 @@
     F(u64, offset, 0, OCTO_WIRE_NUMBER_MAX)        \
     F(u64, round, 0, UINT64_MAX)
 
-/* CHUNK_RESPONSE: what a follower has of a snapshot: the one that it is sent, or another that it
- * has a part of, and goes on with if it can. offset: of the first byte that has not come; ahead:
- * where those begin that have come after it (offset: nowhere); room: so many bytes it takes from
- * offset on. When all of it is installed, SNAPSHOT_RESPONSE says so. */
+/* A CHUNK_RESPONSE reports how much of a snapshot the follower has. It describes the snapshot being
+ * sent, or another one that the follower has partly received and will resume if possible.
+ * - `offset` is the first missing byte.
+ * - `ahead` is the start of the first bytes received beyond that gap, or equals `offset` if there
+ *   are none.
+ * - `room` is the receive window: the follower accepts this many bytes from `offset` on.
+ *
+ * A SNAPSHOT_RESPONSE reports when the snapshot is installed.
+ */
 #define OCTO_MESSAGE_CHUNK_RESPONSE_FIELDS(F) \
     F(u64, index, 1, OCTO_WIRE_NUMBER_MAX)    \
     F(u64, content, 1, UINT64_MAX)            \
@@ -132,29 +155,31 @@
     F(u32, room, 0, UINT32_MAX)               \
     F(u64, round, 0, UINT64_MAX)
 
-/* FETCH_REQUEST: sent to everyone by a node that lost acknowledged entries and hears no leader:
- * `index` is the first one that it lacks, `chain` that of its log before. The header's term is its
- * own and means nothing. */
+/* A node that has lost acknowledged entries and hears from no leader sends a FETCH_REQUEST to all
+ * peers. `index` is the first missing entry, and `chain` is the chain hash of its log before that
+ * entry. The header carries the sender's term, which the receiver ignores. */
 #define OCTO_MESSAGE_FETCH_REQUEST_FIELDS(F) \
     F(u64, index, 1, OCTO_WIRE_NUMBER_MAX)   \
     F(u64, chain, 0, UINT64_MAX)
 
-/* FETCH_RESPONSE: entries after prev_index, from whoever has them. */
+/* A FETCH_RESPONSE carries the entries after prev_index. Any node that has them may send it. */
 #define OCTO_MESSAGE_FETCH_RESPONSE_FIELDS(F)   \
     F(u64, prev_index, 0, OCTO_WIRE_NUMBER_MAX) \
     F(u64, prev_term, 0, OCTO_WIRE_NUMBER_MAX)  \
     F(u32, entry_count, 1, 65536)
 
-/* CONFIRM_REQUEST: a leader asks every peer whether it still follows. round counts these questions
- * within a term, from 1; none is ever asked twice. */
+/* A leader sends a CONFIRM_REQUEST to every peer to confirm that it is still the leader. `round`
+ * numbers these requests within a term, starting at 1, and is never reused. */
 #define OCTO_MESSAGE_CONFIRM_REQUEST_FIELDS(F) F(u64, round, 1, UINT64_MAX)
 
-/* CONFIRM_RESPONSE: the sender followed the leader of the header's term when it was asked in that
- * round (0: the question was of an older term, and is not answered); and what the leader may want
- * to know of it. wall: its wall clock, ns since 1970, 0: it has none. formats: the newest set of
- * entries and snapshots that it can read (1; OCTO_FORMATS_CHUNKS: CHUNK_REQUEST, too;
- * OCTO_FORMATS_MEMBERS: and changes of members). Then what its configuration has room for, 0: it
- * does not say. disk: enum octo_disk_state. */
+/* A CONFIRM_RESPONSE confirms that the sender was following the leader of the header's term when it
+ * received the request of this round. Round 0 means that the request had an older term and is not
+ * confirmed. The other fields describe the sender:
+ * - `wall` is its wall clock in ns since 1970, or 0 if it has none.
+ * - `formats` is the newest set of entry and snapshot formats that it can read. 1 is the base set,
+ *   OCTO_FORMATS_CHUNKS adds CHUNK_REQUEST, and OCTO_FORMATS_MEMBERS also adds membership changes.
+ * - The next four fields are its configured capacity, or 0 if it does not report it.
+ * - `disk` is an enum octo_disk_state. */
 #define OCTO_MESSAGE_CONFIRM_RESPONSE_FIELDS(F) \
     F(u64, round, 0, UINT64_MAX)                \
     F(u64, wall, 0, OCTO_WIRE_NUMBER_MAX)       \
@@ -165,18 +190,21 @@
     F(u32, session_idle_ms, 0, UINT32_MAX)      \
     F(u8, disk, 0, 3)
 
-/* TIMEOUT_NOW: the leader of the header's term hands over to the receiver, which has its whole log,
- * up to last_index: it is to stand for election at once (thesis 3.10). */
+/* With TIMEOUT_NOW, the leader of the header's term transfers leadership to the receiver, which has
+ * the leader's whole log up to last_index. The receiver starts an election immediately (Raft
+ * thesis, section 3.10). */
 #define OCTO_MESSAGE_TIMEOUT_NOW_FIELDS(F) F(u64, last_index, 1, OCTO_WIRE_NUMBER_MAX)
 
-/* TRANSFER_VOTE_REQUEST: a VOTE_REQUEST of who was told to stand by the leader itself: nobody
- * refuses it for that leader's sake. The VOTE_REQUEST follows, for nodes that do not know this. */
+/* A TRANSFER_VOTE_REQUEST is the vote request of a candidate that the leader itself told to
+ * campaign. Receivers do not reject it on the grounds that they have a current leader. An ordinary
+ * VOTE_REQUEST follows, for nodes that do not know this message. */
 #define OCTO_MESSAGE_TRANSFER_VOTE_REQUEST_FIELDS(F) \
     F(u64, last_index, 0, OCTO_WIRE_NUMBER_MAX)      \
     F(u64, last_term, 0, OCTO_WIRE_NUMBER_MAX)
 
-/* STANDING: a follower says to its leader what it would be as one. able: it can lead; of two that
- * can, the one with the higher priority should. Who says nothing is able, with priority 0. */
+/* With STANDING, a follower reports its eligibility for leadership to the leader. `able` means that
+ * it can lead. Among the nodes that can lead, the one with the highest priority is preferred. A
+ * follower that sends no report counts as able, with priority 0. */
 #define OCTO_MESSAGE_STANDING_FIELDS(F) \
     F(u32, priority, 0, UINT32_MAX)     \
     F(u8, able, 0, 1)
@@ -184,32 +212,35 @@
 #define OCTO_FORMATS_CHUNKS  2u
 #define OCTO_FORMATS_MEMBERS 3u
 
-/* LEASE_REQUEST: a leader asks for the promise to vote for nobody for a while. round counts these
- * questions within a term, from 1. */
+/* With a LEASE_REQUEST, the leader asks a follower to promise not to vote for some time. `round`
+ * numbers these requests within a term, starting at 1. */
 #define OCTO_MESSAGE_LEASE_REQUEST_FIELDS(F) F(u64, round, 1, UINT64_MAX)
 
-/* LEASE_RESPONSE: given, for so many nanoseconds of the sender's clock, which showed `clock` then.
- * A vote that the leader itself has asked for is no breach. */
+/* A LEASE_RESPONSE grants the lease for `promise` nanoseconds of the sender's clock, which read
+ * `clock` at that moment. A vote in an election that the leader itself requested does not violate
+ * the lease. */
 #define OCTO_MESSAGE_LEASE_RESPONSE_FIELDS(F) \
     F(u64, round, 1, UINT64_MAX)              \
     F(u64, clock, 0, OCTO_WIRE_NUMBER_MAX)    \
     F(u64, promise, 1, OCTO_WIRE_NUMBER_MAX / 1000000)
 
-/* READ_INDEX_REQUEST: a follower asks its leader what its state has to hold to answer reads that
- * came before. number names the question, and none after it. */
+/* With a READ_INDEX_REQUEST, a follower asks the leader which index it must apply before it can
+ * serve the reads that it has received so far. `number` identifies the request and is not reused by
+ * a later one. */
 #define OCTO_MESSAGE_READ_INDEX_REQUEST_FIELDS(F) F(u64, number, 1, UINT64_MAX)
 
-/* READ_INDEX_RESPONSE: all that was committed when the question came is at or below index. */
+/* A READ_INDEX_RESPONSE says that every entry that was committed when the request arrived is at or
+ * below `index`. */
 #define OCTO_MESSAGE_READ_INDEX_RESPONSE_FIELDS(F) \
     F(u64, number, 1, UINT64_MAX)                  \
     F(u64, index, 1, OCTO_WIRE_NUMBER_MAX)
 
-/* How a node's disk does, by its own word. */
+/* A node reports the health of its own disk with these values. */
 enum octo_disk_state {
     OCTO_DISK_STATE_UNKNOWN = 0,
-    OCTO_DISK_STATE_GOOD = 1, /* makes progress */
+    OCTO_DISK_STATE_GOOD = 1, /* The disk makes progress. */
     OCTO_DISK_STATE_FULL = 2,
-    OCTO_DISK_STATE_FAILED = 3, /* fails or hangs */
+    OCTO_DISK_STATE_FAILED = 3, /* The disk fails or hangs. */
 };
 
 #endif

@@ -1,4 +1,4 @@
-/* The codec of messages between nodes, generated from kernel/wire/messages.h. */
+/* This is the codec for messages between nodes. It is generated from kernel/wire/messages.h. */
 #ifndef OCTO_KERNEL_WIRE_WIRE_H
 #define OCTO_KERNEL_WIRE_WIRE_H
 
@@ -10,7 +10,9 @@ OCTO_C_BEGIN
 
 #define OCTO_MESSAGE_HEADER_BYTES 40u
 #define OCTO_WIRE_VERSION         1u
-#define OCTO_WIRE_ENTRY_BYTES     32u /* term 8, client 8, sequence 8, size 4, kind 1, zero 3 */
+/* This is the size of an entry's header: term 8, client 8, sequence 8, size 4, kind 1 and 3 zero
+ * bytes. */
+#define OCTO_WIRE_ENTRY_BYTES     32u
 
 typedef uint8_t octo_wire_u8;
 typedef uint32_t octo_wire_u32;
@@ -42,8 +44,9 @@ struct octo_message {
         OCTO_MESSAGES(OCTO_MESSAGE_MEMBER)
 #undef OCTO_MESSAGE_MEMBER
     };
-    /* The tail. APPEND_REQUEST, FETCH_RESPONSE: entry_count encoded entries. SNAPSHOT_REQUEST,
-     * CHUNK_REQUEST: bytes of the snapshot's file. Else NULL. */
+    /* This is the tail. It holds entry_count encoded entries for APPEND_REQUEST and FETCH_RESPONSE,
+     * and bytes of the snapshot file for SNAPSHOT_REQUEST and CHUNK_REQUEST. It is NULL for other
+     * messages. */
     union {
         const uint8_t *entries;
         const uint8_t *bytes;
@@ -54,54 +57,56 @@ struct octo_message {
     };
 };
 
-/* octo_message_encode writes message to out. Where a message has a tail, its encoded entries
- * (octo_entry_encode) or its bytes may already stand at their place, out +
- * octo_message_entries_offset(type): then message->entries points there and is not copied. Returns
- * the size, or 0 if capacity is too small.
- */
+/* octo_message_encode writes the message to `out` and returns its size, or 0 if `capacity` is too
+ * small. To avoid a copy, the caller may build the tail (entries from octo_entry_encode, or
+ * snapshot bytes) at out + octo_message_entries_offset(type) and point message->entries there. */
 uint32_t octo_message_encode(const struct octo_message *message, uint64_t cluster_id, uint8_t *out,
                              uint32_t capacity);
+/* octo_message_entries_offset returns the offset of the tail in an encoded message of this type. */
 uint32_t octo_message_entries_offset(enum octo_message_type type);
 
-/* octo_message_decode reads and checks a message, its whole entry list included, so that
- * octo_entry_decode over message->entries cannot fail. message->entries points into bytes.
- * CHECKSUM, VERSION, WRONG_TYPE, TRUNCATED, TRAILING, RANGE, MALFORMED as base.h says. */
+/* octo_message_decode parses and validates a message. It validates all entries too, so
+ * octo_entry_decode cannot fail on message->entries, which points into `bytes`. The errors are
+ * CHECKSUM, VERSION, WRONG_TYPE, TRUNCATED, TRAILING, RANGE and MALFORMED (kernel/base.h). */
 enum octo_err octo_message_decode(const uint8_t *bytes, uint32_t size, uint64_t cluster_id,
                                   struct octo_message *message) OCTO_MUST_USE;
 
-/* octo_entry_encode appends one entry at out; returns its size, or 0 if it does not fit. */
+/* octo_entry_encode writes one entry to `out` and returns its size, or 0 if it does not fit. */
 uint32_t octo_entry_encode(const struct octo_entry *entry, uint8_t *out, uint32_t capacity);
 
-/* octo_entry_decode reads the entry at bytes and sets *used; index and chain are 0, and the
- * caller's to fill in. The command points into bytes. TRUNCATED or MALFORMED: *used is 0, *entry
- * undefined. */
+/* octo_entry_decode parses the entry at `bytes` and sets *used to its size. It sets `index` and
+ * `chain` to 0, and the caller fills them in. entry->command points into `bytes`. If the function
+ * returns TRUNCATED or MALFORMED, *used is 0 and *entry is undefined. */
 enum octo_err octo_entry_decode(const uint8_t *bytes, uint32_t size, struct octo_entry *entry,
                                 uint32_t *used) OCTO_MUST_USE;
 
-/* octo_entry_view is octo_entry_decode of an entry in a message that octo_message_decode has
- * accepted, and returns its size. */
+/* octo_entry_view works like octo_entry_decode for an entry of a message that octo_message_decode
+ * has accepted. It cannot fail, and it returns the size of the entry. */
 uint32_t octo_entry_view(const uint8_t *bytes, struct octo_entry *entry);
 
-/* octo_message_peek reads type, from, to, term and the message's main index (last_index,
- * prev_index, index or round; 0 if it has none) of a message of the sender's own making, without
- * the checksum. False if it is too short or of no known type. For hosts and tools, which name
- * messages by these. */
+/* Hosts and tools identify a message by these fields. `index` is the main index of the message
+ * (last_index, prev_index, index or round), or 0 if it has none. */
 struct octo_message_name {
     enum octo_message_type type;
     octo_node_id from;
     octo_node_id to;
     octo_term term;
     octo_index index;
-    uint64_t checksum; /* as in the header: stands for the content */
+    uint64_t checksum; /* This is the checksum from the header, which identifies the content. */
 };
+/* octo_message_peek fills *name without verifying the checksum, so it is meant for messages that
+ * the local node produced. It returns false if the message is too short or its type is unknown. */
 bool octo_message_peek(const uint8_t *bytes, uint32_t size, struct octo_message_name *name);
 
-/* octo_message_begins: whether bytes begin as a message of that type does, with the same eight. */
+/* octo_message_begins returns true if `bytes` holds a complete header whose first eight bytes are
+ * those of a message of this type. */
 bool octo_message_begins(const uint8_t *bytes, uint32_t size, enum octo_message_type type);
 
-/* octo_message_text writes "append-request prev_index=4 …" (all fields) to out, NUL-terminated,
- * cut at capacity; returns the length without the NUL. octo_message_type_text: the name alone. */
+/* octo_message_text writes the type and all fields to `out`, as in "append-request prev_index=4
+ * ...". The text is NUL-terminated and truncated to `capacity`. The function returns its length
+ * without the NUL. */
 uint32_t octo_message_text(const struct octo_message *message, char *out, uint32_t capacity);
+/* octo_message_type_text returns the name of a message type, as a static string. */
 const char *octo_message_type_text(enum octo_message_type type);
 
 OCTO_C_END
