@@ -1,4 +1,4 @@
-/* What becomes of a request. */
+/* This header defines the outcomes of a request. The names call an outcome a "fate". */
 #ifndef OCTO_SHIM_FATE_H
 #define OCTO_SHIM_FATE_H
 
@@ -6,7 +6,8 @@
 
 OCTO_C_BEGIN
 
-/* All but DONE, FORGOTTEN and UNKNOWN: it had no effect, and will have none. */
+/* DONE and FORGOTTEN mean that the request took effect. UNKNOWN means that the outcome is
+ * indeterminate. After any other outcome, the request has had no effect and never will. */
 #define OCTO_FATES(F)                                                   \
     F(DONE, "done")                                                     \
     F(FORGOTTEN, "done, but its result is no longer known")             \
@@ -27,8 +28,8 @@ enum octo_fate {
 
 #define OCTO_FATE_COUNT (OCTO_FATE_NOT_READY + 1u)
 
-/* octo_fate_text returns the text above, never NULL; octo_fate_word names it in a word: "done",
- * "no-leader" ... */
+/* octo_fate_text returns the text from the table and never NULL. octo_fate_word returns a one-word
+ * name, such as "done" or "no-leader". Both strings are static. */
 const char *octo_fate_text(enum octo_fate fate);
 const char *octo_fate_word(enum octo_fate fate);
 

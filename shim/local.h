@@ -1,8 +1,8 @@
-/* A whole cluster on this machine, to try a service and to test it: each node a process of its own,
- * or all in one.
+/* This header sets up a whole cluster on the local host, for trying out and testing a service. The
+ * nodes may run in separate processes or in one.
  *
  *     struct octo_shim_local local = {.folder = "data", .port = 7301};
- *     node.node_id = 1;                          ...2 and 3 elsewhere...
+ *     node.node_id = 1;               ...nodes 2 and 3 do the same...
  *     node.node_count = 3;
  *     if (octo_shim_local(&local, &node, why, sizeof why) == OCTO_ERR_OK)
  *         ...octo_service_start(&node, ...
@@ -17,19 +17,26 @@ OCTO_C_BEGIN
 #define OCTO_SHIM_LOCAL_PATH 1024u
 
 struct octo_shim_local {
-    const char *folder; /* of all nodes' directories and keys; made by whoever comes first */
-    uint16_t port;      /* of node 1, on loopback; the next ones are the others' */
+    /* This folder holds the directories and keys of all nodes. The first node to start creates
+     * it. */
+    const char *folder;
+    /* Node 1 listens on this loopback port, and the other nodes on the following ones. */
+    uint16_t port;
 
-    /* What octo_shim_local has options point to. */
+    /* octo_shim_local fills these buffers, and the options then point into them. */
     struct octo_shim_node nodes[OCTO_NODES_MAX];
     char addresses[OCTO_NODES_MAX][24];
     char directory[OCTO_SHIM_LOCAL_PATH], key_file[OCTO_SHIM_LOCAL_PATH];
 };
 
-/* octo_shim_local fills in cluster_id, nodes, directory and key_file of options, which have all
- * else. It formats every node's directory when it makes the folder, and never again; the files of a
- * new cluster take a folder of their own. local stays as long as options are used. RANGE: options,
- * or the folder's name is too long; else as octo_shim_key and octo_shim_format. */
+/* octo_shim_local sets cluster_id, nodes, directory and key_file in `options`. The caller sets all
+ * other options first. The function formats the directories of all nodes when it creates the
+ * folder, and never afterwards, so a new cluster needs a new folder. *local must stay valid as long
+ * as the options are in use.
+ *
+ * It returns RANGE if the options are invalid or the folder's name is too long. The other errors
+ * are those of octo_shim_key and octo_shim_format. `why` describes the error.
+ */
 enum octo_err octo_shim_local(struct octo_shim_local *local, struct octo_shim_options *options,
                               char *why, size_t why_bytes) OCTO_MUST_USE;
 

@@ -1,4 +1,5 @@
-/* A node of a cluster: who it is, where it listens, what it has room for, where its data are. */
+/* This header configures a real node: its identity, its addresses, its capacity and its data
+ * directory. */
 #ifndef OCTO_SHIM_NODE_H
 #define OCTO_SHIM_NODE_H
 
@@ -6,109 +7,138 @@
 
 OCTO_C_BEGIN
 
-#define OCTO_SHIM_KEY_BYTES 32u  /* of a public key */
-#define OCTO_SHIM_WHY_BYTES 512u /* room for any complaint of this header, its end included */
+#define OCTO_SHIM_KEY_BYTES 32u /* This is the size of a public key. */
+/* A `why` buffer of this size holds any error message of this header, including the terminator. */
+#define OCTO_SHIM_WHY_BYTES 512u
 
-/* Bytes of a member's two addresses, with one between them, that its cluster can keep. */
+/* The cluster stores at most this many bytes for a member's two addresses, including one
+ * separator. */
 #define OCTO_SHIM_ADDRESSES_MAX 96u
 
 enum octo_shim_level {
-    OCTO_SHIM_ERROR = 1, /* somebody has to do something */
+    OCTO_SHIM_ERROR = 1, /* An operator has to take action. */
     OCTO_SHIM_WARNING = 2,
     OCTO_SHIM_INFO = 3,
     OCTO_SHIM_DEBUG = 4,
 };
 
-/* A node of the cluster, as every other node knows it. Addresses are text everywhere: HOST:PORT,
- * an IPv6 address in brackets. */
+/* This describes a node of the cluster to the other nodes. All addresses are strings of the form
+ * HOST:PORT, with an IPv6 address in brackets. */
 struct octo_shim_node {
-    octo_node_id id;     /* 1 .. OCTO_NODE_ID_MAX; no two of a list have one slot */
-    const char *address; /* where it listens for the other nodes */
-    uint8_t public_key[OCTO_SHIM_KEY_BYTES]; /* it is who holds this key, and nobody else is */
-    const char *client_address;              /* where clients reach it, for INFO; NULL: not told */
+    /* The range is 1 .. OCTO_NODE_ID_MAX. No two nodes in a list may share a slot (octo_slot). */
+    octo_node_id id;
+    const char *address; /* The node listens for its peers at this address. */
+    /* Only the holder of the matching private key is accepted as this node. */
+    uint8_t public_key[OCTO_SHIM_KEY_BYTES];
+    const char *client_address; /* INFO reports this address for clients. It may be NULL. */
 };
 
-/* All that a node needs to know. Strings and arrays stay the caller's, unchanged as long
- * as the node runs. 0 or NULL means the default that is told, but where it says "needed". */
+/* These are the options of a node. The caller owns all strings and arrays, and must keep them
+ * unchanged while the node runs. Unless an option is required, 0 or NULL selects its default. */
 struct octo_shim_options {
-    const char *directory; /* needed: this node's own; made by octo_shim_format */
-    uint64_t cluster_id;   /* needed */
-    octo_node_id node_id;  /* needed */
+    /* This is the node's data directory, which octo_shim_format creates. It is required. */
+    const char *directory;
+    uint64_t cluster_id;  /* This is required. */
+    octo_node_id node_id; /* This is required. */
 
-    /* Needed. The nodes that begin a cluster all name each other and themselves, as 1 ..
-     * node_count. One that joins names itself and a member that runs, or more. Members that are not
-     * named here are known from the log; what is said here goes before that. */
+    /* The list of nodes is required. Each initial node of a cluster lists all initial nodes,
+     * including itself, with the IDs 1 .. node_count. A joining node lists itself and at least one
+     * running member. The node learns about other members from the log, and this list takes
+     * precedence over the log. */
     const struct octo_shim_node *nodes;
     uint32_t node_count;
-    const char *key_file; /* this node's private key; NULL: "key" in the directory */
+    /* This file holds the node's private key. The default is "key" in the data directory. */
+    const char *key_file;
 
-    const char *client_listen; /* for Redis clients; NULL: 127.0.0.1:7001 */
-    const char *node_listen;   /* for the other nodes; NULL: this node's address in `nodes` */
-    const char *password;      /* clients must tell it (AUTH); NULL: none. Without one the node
-                                  listens for clients on loopback only */
+    /* The node listens for Redis clients at this address. The default is 127.0.0.1:7001. */
+    const char *client_listen;
+    /* The node listens for its peers at this address. The default is its own address in `nodes`. */
+    const char *node_listen;
+    /* Clients must send this password with AUTH. If it is NULL, there is no password, and the node
+     * listens for clients only on loopback. */
+    const char *password;
 
-    uint64_t memory_bytes;          /* for keys and values, 1 MiB .. 1 GiB; 0: 256 MiB */
-    uint32_t sessions_max;          /* clients with a session, in the whole cluster; 0: 16384 */
-    uint32_t clients_max;           /* connections of clients to this node; 0: 10000 */
-    uint32_t request_bytes_max;     /* one command of a client, 4 KiB .. 16 MiB; 0: 1 MiB */
-    uint64_t output_bytes_max;      /* answers that one client has not read yet, twice
-                                       request_bytes_max or more; 0: 32 MiB */
-    uint32_t request_timeout_ms;    /* a client is answered within this, if only that the outcome is
-                                       not known; 0: 10000 */
-    uint32_t idle_timeout_ms;       /* a client that says nothing is disconnected; 0: never */
-    uint32_t election_timeout_ms;   /* the least; 0: 500 */
-    uint32_t stop_timeout_ms;       /* a stop takes no longer than this; 0: 5000 */
-    enum octo_shim_level log_level; /* 0: OCTO_SHIM_INFO */
-    const char *metrics_listen; /* for Prometheus; a port by itself: on loopback; NULL: nowhere */
-    bool log_json;              /* lines are JSON objects */
+    /* This is the memory for keys and values (1 MiB .. 1 GiB). The default is 256 MiB. */
+    uint64_t memory_bytes;
+    /* This limits the client sessions in the whole cluster. The default is 16384. */
+    uint32_t sessions_max;
+    /* This limits the client connections to this node. The default is 10000. */
+    uint32_t clients_max;
+    /* This limits the size of a client command (4 KiB .. 16 MiB). The default is 1 MiB. */
+    uint32_t request_bytes_max;
+    /* This limits the unread replies buffered for one client. It is at least twice
+     * request_bytes_max. The default is 32 MiB. */
+    uint64_t output_bytes_max;
+    /* A client gets a reply within this time, even if it only says that the outcome is
+     * indeterminate. The default is 10000. */
+    uint32_t request_timeout_ms;
+    /* A client that is idle for this long is disconnected. By default, there is no limit. */
+    uint32_t idle_timeout_ms;
+    uint32_t election_timeout_ms;   /* This is the minimum election timeout. The default is 500. */
+    uint32_t stop_timeout_ms;       /* A shutdown takes at most this long. The default is 5000. */
+    enum octo_shim_level log_level; /* The default is OCTO_SHIM_INFO. */
+    /* The node serves Prometheus metrics at this address. A port without a host means loopback. By
+     * default, metrics are not served. */
+    const char *metrics_listen;
+    bool log_json; /* Each log line is a JSON object. */
 
-    /* What the cluster replicates; NULL: keys and values, for Redis clients (octod). A directory is
-     * of one machine for good: its name is kept there. Its `init` has 16 MiB, `apply` memory_bytes,
-     * which are then 16 MiB or more. */
+    /* This is the replicated state machine. NULL selects the key-value store for Redis clients
+     * (octod). A directory records the name of its state machine and cannot be used with another
+     * one. A user-defined state machine has 16 MiB of memory in `init` and memory_bytes in `apply`,
+     * so memory_bytes must be at least 16 MiB. */
     const struct octo_machine *machine;
 
-    /* Who is to lead. Of nodes that can, one with the highest priority does, as soon as it has been
-     * up to date for ten election time-outs; one that never leads votes, and keeps the data. */
-    uint32_t priority; /* 0 .. 1000 */
+    /* These two options control which node leads. Among the nodes that can lead, one with the
+     * highest priority takes over once it has been up to date for ten election timeouts. A node
+     * with never_leads votes and stores the data, but never becomes leader. */
+    uint32_t priority; /* The range is 0 .. 1000. */
     bool never_leads;
-    /* The leader answers reads without asking the others, as long as they have promised to elect
-     * nobody else. Safe where no clock gains or loses more than so many millionths, 1 .. 200000; on
-     * all nodes, or it has no effect. 0: it asks. */
+    /* A value in 1 .. 200000 enables lease reads: the leader answers reads without contacting the
+     * followers, as long as they have promised to elect no other node. This is safe if no clock
+     * drifts by more than this many parts per million. It has no effect unless it is set on all
+     * nodes. With 0, the leader confirms reads with a quorum. */
     uint32_t lease_drift_ppm;
-    bool follower_reads; /* this node answers its clients' reads from its own state, when the leader
-                            has said how far that has to be; else the leader answers them */
+    /* If this is set, the node serves its clients' reads from its own state, after it has obtained
+     * the read index from the leader. Otherwise the leader serves them. */
+    bool follower_reads;
 
-    /* octo_shim_format: the node joins a cluster that runs, of which it is a member by the time
-     * that it starts (octo_shim_add). Without, it is one of those that begin one. */
+    /* octo_shim_format uses this option. If it is set, the node joins a running cluster, and must
+     * be added with octo_shim_add before it starts. Otherwise it is one of the initial nodes of a
+     * new cluster. */
     bool joins;
 };
 
-/* octo_shim_defaults clears options and fills in every default that the comments above tell. */
+/* octo_shim_defaults clears the options and sets all defaults that are documented above. */
 void octo_shim_defaults(struct octo_shim_options *options);
 
-/* octo_shim_check says whether a node can be run with these options: OK, or RANGE and a complaint
- * in `why` that begins with the option's name: its member's, with dashes. It looks at no file and
- * no socket. */
+/* octo_shim_check validates the options without accessing files or sockets. It returns OK or RANGE.
+ * With RANGE, the message in `why` begins with the name of the invalid option, written with dashes
+ * instead of underscores. */
 enum octo_err octo_shim_check(const struct octo_shim_options *options, char *why,
                               size_t why_bytes) OCTO_MUST_USE;
 
-/* octo_shim_config gives the kernel's configuration for these options, for real disks: sectors of
- * 4096 bytes, memory for the log in line with that for the data. options must pass octo_shim_check.
- */
+/* octo_shim_config derives the kernel configuration for real disks from the options. It uses
+ * 4096-byte sectors and sizes the in-memory log in proportion to the data. The options must pass
+ * octo_shim_check. */
 void octo_shim_config(const struct octo_shim_options *options, struct octo_config *config);
 
-/* octo_shim_format makes the directory (its parent must be there) this node's, and returns when
- * that is durable. Once per node, explicitly: a node whose directory was lost has forgotten its
- * votes, and must not come back under the same id. `why` tells what went wrong: RANGE: the options;
- * IDENTITY: it is a node's already; LOCKED: in use; else as octo_posixdisk_open, or what the kernel
- * halted with. */
+/* octo_shim_format initializes the directory for this node, and returns when the result is durable.
+ * The parent directory must exist. Format each node explicitly and only once: a node that has lost
+ * its directory has forgotten its votes and must not rejoin under the same ID. `why` describes the
+ * error, which is one of the following:
+ * - RANGE: the options are invalid.
+ * - IDENTITY: the directory already belongs to a node.
+ * - LOCKED: the directory is in use.
+ * - Any other error comes from octo_posixdisk_open, or is the reason for which the kernel
+ *   halted. */
 enum octo_err octo_shim_format(const struct octo_shim_options *options, char *why,
                                size_t why_bytes) OCTO_MUST_USE;
 
-/* octo_shim_key gives the public half of the private key in key_file, for public_key of struct
- * octo_shim_node. If there is no such file, it draws a key, and makes the file, with key_file.pub
- * for the other machines beside it. RANGE: the file holds no key, or others may read it; IO: what
- * the system says. */
+/* octo_shim_key returns the public key for the private key in key_file, as needed for public_key in
+ * struct octo_shim_node. If the file does not exist, the function generates a key, creates the
+ * file, and writes the public key to key_file.pub for use on the other hosts. It returns RANGE if
+ * the file holds no key or is readable by other users, and IO for a system error. `why` describes
+ * the error. */
 enum octo_err octo_shim_key(const char *key_file, uint8_t public_key[OCTO_SHIM_KEY_BYTES],
                             char *why, size_t why_bytes) OCTO_MUST_USE;
 

@@ -1,27 +1,28 @@
-/* A replicated service of your own: this program is one of its nodes.
+/* This header embeds a node of a replicated service, with your own state machine, in your program.
  *
  *     struct octo_shim_options node;
  *     octo_shim_defaults(&node);
- *     node.machine = &counter;            ...your state machine, who the node is (shim/node.h)...
+ *     node.machine = &counter;        ...also set the node's identity (shim/node.h)...
  *     if (octo_service_start(&node, NULL, &service, why, sizeof why) != OCTO_ERR_OK)
- *         ...say why...
+ *         ...report why...
  *     octo_service_ask(service, OCTO_PROPOSE, command, size, done, context);
  *     octo_service_free(service);
  *
- * Any node may be asked: it carries requests to whoever leads, and repeats them there under a
- * session, so that a command that is DONE took effect once, however many leaders came and went.
- * Requests that are on their way together take effect in any order; what has to follow waits for
- * the answer.
+ * Every node accepts requests. It forwards them to the leader and retries them within a session, so
+ * a command whose outcome is DONE took effect exactly once, even across leader changes. Concurrent
+ * requests may take effect in any order. To order two requests, wait for the outcome of the first.
  *
- * Threads. The node runs on a thread of its own, which makes every callback; or, with own_loop,
- * within octo_service_turn. A callback holds the node up: it should return soon, and it may call
- * all functions here but octo_service_call and octo_service_free. All but octo_service_turn and
- * octo_service_free may be called from any thread at any time. There may be several nodes in a
- * process.
+ * Threads: the node runs on its own thread, which makes all callbacks. With own_loop, it runs
+ * inside octo_service_turn instead. A callback blocks the node, so it should return quickly. It may
+ * call every function in this header except octo_service_call and octo_service_free. All functions
+ * except octo_service_turn and octo_service_free may be called from any thread at any time. A
+ * process may run several nodes.
  *
- * Octo changes no signal's action, but for SIGPIPE with own_loop: where that would end the program,
- * it is ignored. The node logs to standard error (log_level), and octoctl(1) shows, stops and backs
- * it up as it does octod.
+ * Signals: Octo changes no signal disposition, with one exception. With own_loop, it ignores
+ * SIGPIPE if that signal would otherwise terminate the program.
+ *
+ * The node logs to standard error (see log_level). octoctl(1) can inspect it, stop it and back it
+ * up, just as it can octod.
  */
 #ifndef OCTO_SHIM_SERVICE_H
 #define OCTO_SHIM_SERVICE_H
@@ -35,108 +36,135 @@ OCTO_C_BEGIN
 struct octo_service;
 struct octo_rpc_options;
 
-/* All may be 0 or NULL. */
+/* Any member may be 0 or NULL. */
 struct octo_service_options {
-    uint32_t requests_max; /* on their way from this node at a time, 1 .. 100000; 0: 1024. Each has
-                              a session: sessions_max is for those of all nodes */
-    bool own_loop;         /* no thread: octo_service_turn is called */
-    void *context;         /* of these callbacks */
+    /* This limits the requests in flight from this node (1 .. 100000). 0 selects 1024. Each request
+     * uses a session, so sessions_max must cover the requests of all nodes. */
+    uint32_t requests_max;
+    bool own_loop; /* The node starts no thread, and the program calls octo_service_turn. */
+    void *context; /* This is the first argument of the callbacks below. */
 
-    /* Who leads has changed, or leads another term; 0: nobody, as far as this node knows. */
+    /* leader is called when the leader or its term changes. A `leader` of 0 means that this node
+     * knows of no leader. */
     void (*leader)(void *context, octo_node_id leader, octo_term term);
 
-    /* The node has ended, all requests have their fate, and this is the last callback. OK: it was
-     * to stop (octo_service_stop, octo_service_free, octoctl stop); else it cannot go on, `why`
-     * says what to do, and a new start would not help before that is done. */
+    /* ended is the last callback. It is called when the node has ended and every request has its
+     * outcome. `reason` is OK after a requested stop (octo_service_stop, octo_service_free or
+     * octoctl stop). Otherwise the node cannot continue, and `why` says what must be done before a
+     * restart can succeed. */
     void (*ended)(void *context, enum octo_err reason, const char *why);
 
-    const struct octo_ships_options *ships; /* bulk data to and from other nodes: shim/ship.h */
-    const struct octo_rpc_options *rpc;     /* requests between nodes (shim/rpc.h); NULL: none */
+    /* This enables bulk data transfers between nodes (shim/ship.h). */
+    const struct octo_ships_options *ships;
+    const struct octo_rpc_options *rpc; /* This enables RPCs between nodes (shim/rpc.h). */
 };
 
-/* octo_service_start starts the node that node->directory was made for (octo_shim_format, with the
- * same machine). Members of *node for Redis clients do not matter: client_listen, password,
- * clients_max, output_bytes_max, idle_timeout_ms. What *node points to stays until
- * octo_service_free; options, which may be NULL, are copied. *started is there before the first
- * callback. On an error nothing runs, it is NULL, and `why` says what went wrong: RANGE: an option,
- * the key, an address; UNFORMATTED, IDENTITY, LOCKED, NOT_FOUND, IO: the directory; FULL: no
- * memory. */
+/* octo_service_start starts the node in node->directory, which octo_shim_format must have formatted
+ * with the same state machine. The options for Redis clients are ignored: client_listen, password,
+ * clients_max, output_bytes_max and idle_timeout_ms. Everything that *node points to must stay
+ * valid until octo_service_free. `options` is copied and may be NULL. *started is set before the
+ * first callback.
+ *
+ * After an error, nothing is running, *started is NULL, and `why` describes the problem. The errors
+ * are:
+ * - RANGE: an option, the key or an address is invalid.
+ * - UNFORMATTED, IDENTITY, LOCKED, NOT_FOUND, IO: the directory is unusable.
+ * - FULL: memory is exhausted.
+ */
 enum octo_err octo_service_start(const struct octo_shim_options *node,
                                  const struct octo_service_options *options,
                                  struct octo_service **started, char *why,
                                  size_t why_bytes) OCTO_MUST_USE;
 
 enum octo_ask {
-    OCTO_PROPOSE = 1,       /* the machine applies it, on every node */
-    OCTO_PROPOSE_FREES = 2, /* likewise; it only frees space: there is some for it on a full disk */
-    OCTO_QUERY = 3,         /* the machine's query answers: all that was done before is seen */
-    OCTO_QUERY_STALE = 4,   /* from this node's state, however old that is: without the others */
+    OCTO_PROPOSE = 1, /* The command is replicated and applied on every node. */
+    /* This is like OCTO_PROPOSE for a command that only frees space. It may use the reserve when
+     * the disk is full. */
+    OCTO_PROPOSE_FREES = 2,
+    /* This is a linearizable read: the state machine's query sees all earlier completed
+     * commands. */
+    OCTO_QUERY = 3,
+    /* This reads the local state without contacting other nodes. The result may be arbitrarily
+     * stale. */
+    OCTO_QUERY_STALE = 4,
 };
 
-/* A request has come to its end. result, `size` bytes, is there when it is DONE, until the callback
- * returns. */
+/* This callback reports the outcome of a request. With DONE, `result` holds `size` bytes and is
+ * valid until the callback returns. */
 typedef void octo_service_done(void *context, enum octo_fate fate, const uint8_t *result,
                                uint32_t size);
 
-/* octo_service_ask begins a request, and returns at once; the command is copied. Its fate is told
- * by `done`, once, within request_timeout_ms, and never from within this call. On an error there is
- * no request: RANGE: the command is empty, or longer than request_bytes_max; FULL: requests_max are
- * on their way; NOT_READY: the node stops, or has ended. A machine without a query has queries go
- * through the log, as commands. */
+/* octo_service_ask starts a request and returns immediately. The command is copied. `done` is
+ * called exactly once, within request_timeout_ms, and never from within this call. If the state
+ * machine has no query, queries go through the log as commands. After an error, no request was
+ * started. The errors are:
+ * - RANGE: the command is empty or exceeds request_bytes_max.
+ * - FULL: requests_max requests are in flight.
+ * - NOT_READY: the node is stopping or has ended. */
 enum octo_err octo_service_ask(struct octo_service *service, enum octo_ask how,
                                const uint8_t *command, uint32_t size, octo_service_done *done,
                                void *context) OCTO_MUST_USE;
 
-/* octo_service_call does the same, waits, and returns the fate: TOO_LARGE, BUSY and NOT_READY where
- * octo_service_ask refuses. result->size is the answer's; of a longer one than result->capacity the
- * first bytes are there. NULL: the answer is not wanted. Not with own_loop. */
+/* octo_service_call is the blocking form of octo_service_ask and returns the outcome. Where that
+ * function would return an error, this one returns TOO_LARGE, BUSY or NOT_READY. result->size is
+ * set to the full size of the result; if it exceeds result->capacity, only the first bytes are
+ * stored. `result` may be NULL. Do not call this function with own_loop. */
 enum octo_fate octo_service_call(struct octo_service *service, enum octo_ask how,
                                  const uint8_t *command, uint32_t size, struct octo_buffer *result);
 
-/* How the node is. Counts are since its start. */
+/* These are the metrics of a node. The counters start when the node starts. */
 struct octo_service_metrics {
     enum octo_role role;
-    octo_node_id leader; /* 0: none is known */
+    octo_node_id leader; /* This is 0 if no leader is known. */
     octo_term term;
-    octo_index last, commit, applied, snapshot; /* of the log, and the newest snapshot's */
-    uint32_t nodes_connected;                   /* others */
-    uint32_t requests_waiting;                  /* on their way from this node */
-    uint64_t fates[OCTO_FATE_COUNT];            /* of its requests, by enum octo_fate */
-    uint64_t things, things_bytes;              /* what the machine's `usage` says */
+    /* These are the indexes of the log and of the newest snapshot. */
+    octo_index last, commit, applied, snapshot;
+    uint32_t nodes_connected;  /* This counts the connected peers. */
+    uint32_t requests_waiting; /* This counts the requests in flight from this node. */
+    /* These count this node's requests by outcome (enum octo_fate). */
+    uint64_t fates[OCTO_FATE_COUNT];
+    uint64_t things, things_bytes; /* The state machine's `usage` reports these items and bytes. */
     uint64_t disk_errors;
-    uint32_t restarts;                  /* after errors of the disk */
-    octo_time_ns sync_usual, sync_slow; /* until what was written is durable: half of all take no */
-    octo_time_ns commit_usual, commit_slow; /* longer, and 99 in 100. Likewise from a leader's log
-                                               to a majority's disks. OCTO_NEVER: more than 10 s */
+    uint32_t restarts; /* This counts the restarts after disk errors. */
+    /* These are the median and the 99th percentile of the time until a write is durable. OCTO_NEVER
+     * means more than 10 s. */
+    octo_time_ns sync_usual, sync_slow;
+    /* These are the same percentiles of the time from the leader's log to the disks of a quorum. */
+    octo_time_ns commit_usual, commit_slow;
 
-    uint32_t voters, learners;            /* as this node's log has them: bit n is slot n */
-    octo_node_id members[OCTO_NODES_MAX]; /* [slot - 1]: who has it; 0: nobody */
-    octo_index match[OCTO_NODES_MAX];     /* likewise: how far the others' logs are; leaders know */
-    uint64_t elections[OCTO_CAUSE_COUNT]; /* that it began, by enum octo_cause */
-    uint32_t disk_waiting;                /* operations on their way */
+    uint32_t voters, learners; /* These sets come from this node's log. Bit n stands for slot n. */
+    /* Element slot - 1 is the ID of the member in that slot, or 0 if the slot is free. */
+    octo_node_id members[OCTO_NODES_MAX];
+    /* Element slot - 1 is the match index of that member. Only a leader knows it. */
+    octo_index match[OCTO_NODES_MAX];
+    /* These count the elections that this node started, by enum octo_cause. */
+    uint64_t elections[OCTO_CAUSE_COUNT];
+    uint32_t disk_waiting; /* This counts the disk operations in flight. */
 };
 
-/* octo_service_metrics tells how the node was a moment ago. */
+/* octo_service_metrics returns a recent copy of the node's metrics. */
 void octo_service_metrics(struct octo_service *service, struct octo_service_metrics *metrics);
 
-/* octo_service_stop begins a stop, and returns at once. New requests are refused, those on their
- * way are waited for, up to stop_timeout_ms; then comes `ended`. */
+/* octo_service_stop starts a shutdown and returns immediately. The node rejects new requests, waits
+ * up to stop_timeout_ms for those in flight, and then calls `ended`. */
 void octo_service_stop(struct octo_service *service);
 
-/* octo_service_free stops the node if it runs, waits until it has ended, and frees it. NULL:
- * nothing happens. */
+/* octo_service_free stops the node if it is running, waits until it has ended, and frees it.
+ * `service` may be NULL. */
 void octo_service_free(struct octo_service *service);
 
-/* ---- With own_loop: any loop that watches descriptors -----------------------------------------
- */
+/* ---- With own_loop: integration into an event loop that polls file descriptors ---- */
 
-/* octo_service_descriptor is readable (poll, epoll, uv_poll_t) when there is something to do; it
- * stays the same until octo_service_free. There is, too, when octo_service_timeout_ms have gone,
- * -1: never; it is to be asked anew after each turn. */
+/* octo_service_descriptor returns a file descriptor (for poll, epoll or uv_poll_t) that is readable
+ * when the node has work to do. It stays the same until octo_service_free. */
 int octo_service_descriptor(const struct octo_service *service);
+/* octo_service_timeout_ms returns the time after which the node has work to do even if the
+ * descriptor is not readable, or -1 if there is no timeout. Call it again after each
+ * octo_service_turn. */
 int octo_service_timeout_ms(const struct octo_service *service);
 
-/* octo_service_turn does what there is to do, without waiting. Always by the same thread. */
+/* octo_service_turn runs one iteration of the node's event loop without blocking. Always call it
+ * from the same thread. */
 void octo_service_turn(struct octo_service *service);
 
 OCTO_C_END

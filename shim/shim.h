@@ -1,15 +1,17 @@
-/* The shim's door: one node of a cluster, on a real disk and real sockets. It is a part of a
- * program of your own, with a machine of your own (shim/service.h), or a process that serves Redis
- * clients:
+/* This is the public interface of the shim, which runs one node of a cluster on a real disk and
+ * real sockets. The node is either embedded in your program with your own state machine
+ * (shim/service.h), or is a process that serves Redis clients:
  *
  *     struct octo_shim_options options;
  *     octo_shim_defaults(&options);
- *     options.directory = "octo-data/n1";          ...who the node is, where it listens...
+ *     options.directory = "octo-data/n1";   ...also set the identity and addresses...
  *     if (octo_shim_check(&options, why, sizeof why) != OCTO_ERR_OK)
- *         ...say why, exit 2...
+ *         ...report why, exit with status 2...
  *     return octo_shim_run(&options);
  *
- * The shim executes the kernel's effects as the simulator's host does, and decides nothing.
+ * Like the simulator's host, the shim executes the kernel's effects and makes no decisions of its
+ * own. When a function with a `why` parameter fails, it writes a message of at most why_bytes bytes
+ * there.
  */
 #ifndef OCTO_SHIM_SHIM_H
 #define OCTO_SHIM_SHIM_H
@@ -22,104 +24,160 @@
 
 OCTO_C_BEGIN
 
-/* Files in a node's directory beside those of its disk. */
-#define OCTO_SHIM_PID_FILE "pid"     /* decimal, a newline; there as long as the node runs */
-#define OCTO_SHIM_SOCKET   "control" /* UNIX socket for octo_shim_ask, mode 0600 */
+/* A node's directory contains these files in addition to those of its disk. */
+/* This file holds the process ID in decimal and a newline. It exists while the node runs. */
+#define OCTO_SHIM_PID_FILE "pid"
+/* This is the UNIX socket for octo_shim_ask. It has mode 0600. */
+#define OCTO_SHIM_SOCKET   "control"
 
-/* octo_shim_snapshot has the node that runs on directory take a snapshot of at least all that
- * clients were told is done, and waits until it is durable. *index: of the last entry in it.
- * NOT_FOUND: no node runs there; NOT_READY: the cluster has no leader, or the node stops; IO, FULL,
- * as octo_shim_ask. */
+/* octo_shim_snapshot asks the node running in `directory` to take a snapshot that contains at least
+ * all acknowledged commands, and waits until it is durable. *index is set to the last entry in the
+ * snapshot. The errors are:
+ * - NOT_FOUND: no node is running there.
+ * - NOT_READY: the cluster has no leader, or the node is stopping.
+ * - IO, FULL: see octo_shim_ask. */
 enum octo_err octo_shim_snapshot(const char *directory, octo_index *index, char *why,
                                  size_t why_bytes) OCTO_MUST_USE;
 
-/* octo_shim_transfer has the node that runs on directory hand its lead over: to node `to`, 0: to
- * the one that can take over best. OK: *leader leads now. NOT_LEADER: it is another one that leads,
- * *leader, 0 if that is not known. NOT_FOUND: no node runs there, or there is no node `to`; RANGE:
- * it is that node itself, which leads; NOT_CONNECTED, CANNOT_LEAD: `to` cannot take over now;
- * TIMED_OUT: it has not within an election time-out, and the node leads on; FULL: another transfer
- * is under way; NOT_READY: the node starts, or stops; IO as octo_shim_ask. */
+/* octo_shim_transfer asks the node running in `directory` to transfer leadership to node `to`, or
+ * to the best candidate if `to` is 0. On success, *leader is the new leader. The errors are:
+ * - NOT_LEADER: another node is the leader. *leader is that node, or 0 if it is unknown.
+ * - NOT_FOUND: no node is running there, or node `to` does not exist.
+ * - RANGE: `to` is that node itself, which is already the leader.
+ * - NOT_CONNECTED, CANNOT_LEAD: `to` cannot take over now.
+ * - TIMED_OUT: `to` did not take over within an election timeout, and the node remains leader.
+ * - FULL: another transfer is in progress.
+ * - NOT_READY: the node is starting or stopping.
+ * - IO: see octo_shim_ask. */
 enum octo_err octo_shim_transfer(const char *directory, octo_node_id to, octo_node_id *leader,
                                  char *why, size_t why_bytes) OCTO_MUST_USE;
 
-/* octo_shim_campaign has that node stand for election at once, without waiting any longer for a
- * leader. OK: it does, or leads (*leader). NOT_LEADER: a leader was heard within an election
- * time-out, *leader, 0 if the next one is being elected; CANNOT_LEAD; NOT_FOUND, NOT_READY, IO as
- * above. */
+/* octo_shim_campaign asks the node running in `directory` to start an election without waiting for
+ * its election timeout. On success, the node is a candidate or is already the leader (*leader). The
+ * errors are:
+ * - NOT_LEADER: the node has heard from a leader within an election timeout. *leader is that
+ *   leader, or 0 if the next one is being elected.
+ * - CANNOT_LEAD: the node is unable or not allowed to lead.
+ * - NOT_FOUND: no node is running there.
+ * - NOT_READY: the node is starting or stopping.
+ * - IO: see octo_shim_ask. */
 enum octo_err octo_shim_campaign(const char *directory, octo_node_id *leader, char *why,
                                  size_t why_bytes) OCTO_MUST_USE;
 
-/* octo_shim_add has the leader, which runs on directory, make a learner of `node`, and waits until
- * that is committed. node->id is not read: *id is the number that it was given, to be formatted
- * with (`joins`). All members learn its key and addresses. RANGE: one of these is none, they are
- * longer than OCTO_SHIM_ADDRESSES_MAX, or the leader was alone and cannot listen for others;
- * IDENTITY: a member has that key or address; FULL: all numbers were given; else as
- * octo_shim_change. */
+/* octo_shim_add asks the leader, which must be running in `directory`, to add `node` as a learner,
+ * and waits until the change is committed. All members learn the node's key and addresses. node->id
+ * is ignored. *id is set to the assigned ID, with which the new node must be formatted (option
+ * `joins`). In addition to the errors of octo_shim_change, the function returns:
+ * - RANGE: the key or an address is invalid, the addresses exceed OCTO_SHIM_ADDRESSES_MAX, or the
+ *   leader was the only node and cannot listen for peers.
+ * - IDENTITY: a member already has that key or address.
+ * - FULL: no ID is available. */
 enum octo_err octo_shim_add(const char *directory, const struct octo_shim_node *node,
                             octo_node_id *id, char *why, size_t why_bytes) OCTO_MUST_USE;
 
-/* octo_shim_change likewise has node `id` vote (OCTO_MEMBERS_PROMOTE), learn (DEMOTE) or leave for
- * good (REMOVE). Nothing has changed after NOT_LEADER; NOT_READY, CHANGING, FULL, NO_SPACE: not
- * now; BEHIND: it has not caught up; NOT_FOUND: no node runs there, or `id` is no such member;
- * LAST_VOTER; OLD_RELEASE; RANGE: another kind. It may be done or not after TIMED_OUT: the node
- * leads no more; and IO: no answer within a minute. Not from a callback of that node. */
+/* octo_shim_change asks the leader, which must be running in `directory`, to make node `id` a voter
+ * (OCTO_MEMBERS_PROMOTE), to make it a learner (DEMOTE), or to remove it permanently (REMOVE). It
+ * waits until the change is committed. Do not call it from a callback of the node in `directory`.
+ *
+ * After these errors, nothing has changed:
+ * - NOT_LEADER: the node is not the leader.
+ * - NOT_READY, CHANGING, FULL, NO_SPACE: retry later.
+ * - BEHIND: the learner has not caught up.
+ * - NOT_FOUND: no node is running there, or `id` is not a member to which the change applies.
+ * - LAST_VOTER: no voter would remain.
+ * - OLD_RELEASE: a member may run a release that cannot read the change.
+ * - RANGE: `kind` is not one of the three above.
+ *
+ * After these errors, the outcome is indeterminate:
+ * - TIMED_OUT: the node lost leadership.
+ * - IO: no answer arrived within a minute.
+ */
 enum octo_err octo_shim_change(const char *directory, enum octo_members_change_kind kind,
                                octo_node_id id, char *why, size_t why_bytes) OCTO_MUST_USE;
 
-/* What is known of a backup. Times in ns since 1970. */
+/* This is the metadata of a backup. Times are in ns since 1970. */
 struct octo_shim_backup {
-    uint64_t cluster;  /* whose state it is */
-    octo_node_id node; /* which of the nodes gave it */
-    octo_index index;  /* of the last entry that it holds, and its term */
+    uint64_t cluster;  /* The state belongs to this cluster. */
+    octo_node_id node; /* The backup was taken from this node. */
+    octo_index index;  /* `index` and `term` identify the last entry in the backup. */
     octo_term term;
-    octo_time_ns time;  /* log time then, 0 if there was none */
-    octo_time_ns taken; /* when the backup was made */
-    uint64_t bytes;     /* of the snapshot in it */
-    uint64_t restored;  /* octo_shim_restore: the new cluster's identity */
-    /* octo_shim_backup of a node that does not run: who voted, [slot - 1], else 0. All 0: not
-     * known, or that was changing. */
+    octo_time_ns time;  /* This is the log time at that entry, or 0 if there was none. */
+    octo_time_ns taken; /* The backup was made at this time. */
+    uint64_t bytes;     /* This is the size of the snapshot in the backup. */
+    uint64_t restored;  /* octo_shim_restore sets this to the identity of the new cluster. */
+    /* For octo_shim_backup of a stopped node, element slot - 1 is the ID of the voter in that slot,
+     * or 0. All elements are 0 if the voters are unknown or were changing. */
     octo_node_id voters[OCTO_NODES_MAX];
 };
 
-/* octo_shim_backup makes `file`, which it may replace, of the state of the node on directory. All
- * that clients had been told was done when it began is in it; or, if the node does not run, all
- * that its log holds. The file is whole, was verified and is durable when it gets its name.
- * NOT_FOUND: there is no node; IO, NO_SPACE: what the system says; NOT_READY: the cluster has no
- * leader, or the node cannot take a snapshot; DAMAGED: it has lost entries that others have. */
+/* octo_shim_backup writes the state of the node in `directory` to `file`, replacing any existing
+ * file, and fills *told. If the node is running, the backup contains all commands that were
+ * acknowledged before the call. If it is stopped, the backup contains everything in its log. The
+ * file gets its name only after it is complete, verified and durable. The errors are:
+ * - NOT_FOUND: the directory holds no node.
+ * - RANGE: the file name is too long.
+ * - IO, NO_SPACE: the system reported an error.
+ * - NOT_READY: the cluster has no leader, or the node cannot take a snapshot.
+ * - DAMAGED: the node has lost entries that other nodes have. */
 enum octo_err octo_shim_backup(const char *directory, const char *file,
                                struct octo_shim_backup *told, char *why,
                                size_t why_bytes) OCTO_MUST_USE;
 
-/* octo_shim_recover is for a cluster that has lost its majority for good: `file` becomes a backup
- * of the node that lacks the least, of those that are left. `places` are directories of nodes that
- * do not run, and backups of others; told[i] says what places[i] holds, and *best which one it was.
- * RANGE: the directories are a majority, which has lost nothing; CLUSTER: they are of several
- * clusters; else as octo_shim_backup and, of a backup, octo_shim_restore. */
+/* octo_shim_recover is for a cluster that has permanently lost its quorum. It writes a backup of
+ * the surviving node with the most recent log to `file`. `places` lists `count` paths, each of
+ * which is the directory of a stopped node or a backup of another node. told[i] describes
+ * places[i], and *best is the index of the one that was chosen. The errors are:
+ * - RANGE: the directories form a majority, so nothing has been lost.
+ * - CLUSTER: the places belong to different clusters.
+ * - Any other error comes from octo_shim_backup or, for a backup file, from octo_shim_restore. */
 enum octo_err octo_shim_recover(const char *const *places, uint32_t count, const char *file,
                                 struct octo_shim_backup *told, uint32_t *best, char *why,
                                 size_t why_bytes) OCTO_MUST_USE;
 
-/* octo_shim_restore makes a new node's directory of a backup, as octo_shim_format does of nothing.
- * The node is of a new cluster, with all others that are restored from the same file under the same
- * cluster_id; no node of another cluster, of the old one or formatted, talks to it. On an error the
- * directory is as it was. */
+/* octo_shim_restore creates the directory of a new node from a backup, in the way that
+ * octo_shim_format creates an empty one, and fills *told. All nodes that are restored from the same
+ * file with the same cluster_id form a new cluster. They do not communicate with nodes of any other
+ * cluster, including the old cluster and newly formatted nodes.
+ *
+ * After an error, the directory is unchanged. The errors are:
+ * - RANGE: the options are invalid, or `joins` is set.
+ * - MALFORMED, CHECKSUM, TRUNCATED, TRAILING: the file is damaged or is not a backup.
+ * - VERSION: a newer release made the backup.
+ * - ROOM_SESSIONS, ROOM_RESULTS, ROOM_MEMORY: the options give less capacity than the old cluster
+ *   had.
+ * - IDENTITY: the directory already holds a node's data.
+ * - DAMAGED: the new node did not find the restored state.
+ * - FULL: memory is exhausted.
+ * - Any other error comes from the file system, or is an error of octo_shim_format.
+ */
 enum octo_err octo_shim_restore(const struct octo_shim_options *options, const char *file,
                                 struct octo_shim_backup *told, char *why,
                                 size_t why_bytes) OCTO_MUST_USE;
 
-/* octo_shim_run runs the node until SIGTERM, SIGINT or a `stop` ends it, and returns the process's
- * exit status: 0: stopped as asked; 1: it cannot go on, and a restart would not help; 2: the
- * options, the directory or the key are not usable. (An internal error aborts the process.) It
- * logs to standard error, a line each: time, level, what, key=value ... */
+/* octo_shim_run runs the node until it receives SIGTERM, SIGINT or a `stop` request, and returns
+ * the exit status for the process:
+ * - 0: the node stopped as requested.
+ * - 1: the node cannot continue, and a restart would not help.
+ * - 2: the options, the directory or the key are unusable.
+ *
+ * An internal error aborts the process. The node logs one line per event to standard error, with
+ * the time, the level, the message and key=value pairs.
+ */
 int octo_shim_run(const struct octo_shim_options *options);
 
-/* octo_shim_ask sends one request to the node that runs on directory, and writes its answer, one
- * JSON object without the newline, to `answer`, ended by a zero byte. Requests are "status",
- * "snapshot" (takes one of all that clients were told is done; answered when it is durable),
- * "transfer" or "transfer N" (answered when another node leads, or none has taken over), "campaign"
- * and "stop" (answered at once; the node has ended when its pid file is gone). NOT_FOUND: no node
- * runs there; IO: no answer within timeout_ms, or what the system says; FULL: it does not fit (64
- * KiB is plenty). `why` tells which. */
+/* octo_shim_ask sends one control request to the node running in `directory`. It writes the reply
+ * to `answer` as one NUL-terminated JSON object without a newline. The requests are:
+ * - "status" returns the status of the node.
+ * - "snapshot" takes a snapshot of all acknowledged commands and replies when it is durable.
+ * - "transfer" or "transfer N" replies when another node is the leader or the transfer has failed.
+ * - "campaign" asks the node to start an election.
+ * - "stop" replies immediately. The node has ended once its pid file is gone.
+ *
+ * The errors are:
+ * - NOT_FOUND: no node is running there.
+ * - IO: no reply arrived within timeout_ms, or the system reported an error.
+ * - FULL: the reply does not fit in `answer`; 64 KiB is enough.
+ */
 enum octo_err octo_shim_ask(const char *directory, const char *request, uint32_t timeout_ms,
                             struct octo_buffer *answer, char *why, size_t why_bytes) OCTO_MUST_USE;
 

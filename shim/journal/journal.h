@@ -1,20 +1,21 @@
-/* A write-ahead log alone: the one that a node has, for a program that has no other nodes.
+/* A journal is a node's write-ahead log as a standalone library, for programs that need no
+ * replication.
  *
  *     struct octo_journal *journal;
  *     if (octo_journal_open("data", NULL, &journal, why, sizeof why) != OCTO_ERR_OK)
- *         ...say why...
+ *         ...report why...
  *     for (n = octo_journal_first(journal); octo_journal_read(journal, n, &record); n++)
- *         ...do again what the record says...
+ *         ...replay the record...
  *     octo_journal_append(journal, bytes, size);
- *     octo_journal_sync(journal);             ...from here on it outlives a power loss...
+ *     octo_journal_sync(journal);     ...the record now survives a power loss...
  *     octo_journal_close(journal);
  *
- * Records are bytes, numbered 1, 2, 3 ... After a crash all that was synced is there, whole and in
- * order, and perhaps some of what was appended since. Each record is on the disk twice: what one
- * copy loses is mended from the other (docs/durability.md).
+ * Records are byte strings, numbered 1, 2, 3, ... After a crash, all synced records are intact and
+ * in order, and some of the records appended later may also be present. Each record is stored
+ * twice, and damage in one copy is repaired from the other (docs/durability.md).
  *
- * The records that were not dropped are in memory, too. One thread at a time uses a journal, and
- * one process has its directory. octo-wal(1) shows what is in it.
+ * All records that have not been dropped are also kept in memory. Only one thread at a time may use
+ * a journal, and only one process may open its directory. octo-wal(1) shows its contents.
  */
 #ifndef OCTO_SHIM_JOURNAL_JOURNAL_H
 #define OCTO_SHIM_JOURNAL_JOURNAL_H
@@ -25,58 +26,70 @@ OCTO_C_BEGIN
 
 struct octo_journal;
 
-/* Each may be 0. */
+/* Any member may be 0, which selects its default. */
 struct octo_journal_options {
-    uint32_t record_bytes_max; /* of one record, at most 64 MiB; 0: 1 MiB */
-    uint32_t memory_bytes; /* of all records together, at least 4 of the longest, at most 1 GiB; 0:
-                              64 MiB, or so many */
-    uint32_t records_max;  /* at most 16777216; 0: 65536 */
-    bool after_loss;       /* go on, although records are lost that had been synced */
+    /* This limits the size of one record. The maximum is 64 MiB, and the default is 1 MiB. */
+    uint32_t record_bytes_max;
+    /* This limits the total size of all records. It must hold at least four records of the maximum
+     * size, and is at most 1 GiB. The default is 64 MiB, or four such records if that is more. */
+    uint32_t memory_bytes;
+    /* This limits the number of records. The maximum is 16777216, and the default is 65536. */
+    uint32_t records_max;
+    bool after_loss; /* This opens the journal even if synced records were lost. */
 };
 
-/* octo_journal_open takes the directory, which it makes if it is not there, and reads the records.
- * options may be NULL. On an error *journal is NULL, nothing is lost, and `why` says what is wrong
- * (why_bytes: 512 are plenty). RANGE: an option; DAMAGED: the disk has lost both copies of records
- * that had been synced, and all after them is gone: see after_loss; FULL: no memory, or the records
- * need more than the options give; IDENTITY: it holds something else; LOCKED: another process has
- * it; NOT_FOUND, IO, NO_SPACE, VERSION. */
+/* octo_journal_open locks the directory, creating it if necessary, and reads the records. `options`
+ * may be NULL. On an error, *journal is NULL, no data is lost, and `why` describes the problem; 512
+ * bytes are enough for it. The errors are:
+ * - RANGE: an option is out of range.
+ * - DAMAGED: both copies of some synced records are lost, and with them all later records. See
+ *   after_loss.
+ * - FULL: memory is exhausted, or the records exceed the limits in the options.
+ * - IDENTITY: the directory holds something other than a journal.
+ * - LOCKED: another process has the directory open.
+ * - NOT_FOUND, IO, NO_SPACE: the file system reported an error.
+ * - VERSION: the format version is unknown. */
 enum octo_err octo_journal_open(const char *directory, const struct octo_journal_options *options,
                                 struct octo_journal **journal, char *why,
                                 size_t why_bytes) OCTO_MUST_USE;
 
-/* octo_journal_append adds a record of `size` bytes, 1 .. record_bytes_max, which are copied; its
- * number is octo_journal_last then. Nothing is written before octo_journal_sync. On an error
- * nothing has changed: RANGE: its size; FULL: records have to be dropped first; NO_SPACE: the disk
- * is full.
- */
+/* octo_journal_append copies a record of 1 .. record_bytes_max bytes to the end of the journal.
+ * octo_journal_last then returns its number. The record is not written until octo_journal_sync.
+ * After an error, nothing has changed. The errors are:
+ * - RANGE: the size is out of range.
+ * - FULL: the journal is at its limits, so records must be dropped first.
+ * - NO_SPACE: the disk is full. */
 enum octo_err octo_journal_append(struct octo_journal *journal, const void *bytes,
                                   uint32_t size) OCTO_MUST_USE;
 
-/* octo_journal_sync returns when all records are durable: one wait for as many as there are. IO,
- * NO_SPACE: the disk has made no progress for 5 s. The records are kept, and it is not known which
- * of them are durable: call it again, or drop some. */
+/* octo_journal_sync blocks until all records are durable, and syncs them together (group commit).
+ * It returns IO or NO_SPACE if the disk makes no progress for 5 s. The records are then kept, but
+ * it is unknown which of them are durable. Call the function again, or drop some records. */
 enum octo_err octo_journal_sync(struct octo_journal *journal) OCTO_MUST_USE;
 
-/* octo_journal_first and octo_journal_last: numbers of the records that are there; last is first -
- * 1 if there are none. */
+/* These functions return the numbers of the first and the last record. If the journal is empty,
+ * last is first - 1. */
 uint64_t octo_journal_first(const struct octo_journal *journal);
 uint64_t octo_journal_last(const struct octo_journal *journal);
 
 struct octo_journal_record {
-    const uint8_t *bytes; /* the journal's; valid until the record is dropped */
+    /* The journal owns the bytes, which are valid until the record is dropped. */
+    const uint8_t *bytes;
     uint32_t size;
 };
 
-/* octo_journal_read fills in *record, or returns false: there is none of this number. */
+/* octo_journal_read fills *record. It returns false if there is no record with this number. */
 bool octo_journal_read(const struct octo_journal *journal, uint64_t number,
                        struct octo_journal_record *record);
 
-/* octo_journal_drop has the journal begin after the record `number`: what those up to it led to is
- * durable elsewhere. Their space is used again. On an error nothing is dropped. RANGE: it is not
- * synced yet, or there is no such record; IO, NO_SPACE. */
+/* octo_journal_drop discards all records up to and including `number`, and reuses their space. Call
+ * it once their effects are durable elsewhere. It returns RANGE if the record does not exist or is
+ * not synced yet, and IO or NO_SPACE if the disk fails or is full. After an error, nothing is
+ * dropped. */
 enum octo_err octo_journal_drop(struct octo_journal *journal, uint64_t number) OCTO_MUST_USE;
 
-/* octo_journal_close gives the directory back. It syncs nothing. NULL: nothing happens. */
+/* octo_journal_close unlocks the directory and frees the journal. It does not sync. `journal` may
+ * be NULL. */
 void octo_journal_close(struct octo_journal *journal);
 
 OCTO_C_END
