@@ -14,8 +14,6 @@
 /* ---- Keys at the top ---------------------------------------------------------------------------
  */
 
-static const char *const switch_words[] = {"off", "on", NULL};
-
 static bool set_name(const struct apply *apply)
 {
     const char *value = apply->entry->value;
@@ -84,12 +82,7 @@ static bool set_crash_cycles(const struct apply *apply)
 
 static bool set_unbounded(const struct apply *apply)
 {
-    uint32_t number = 0;
-
-    if (!value_word(apply, switch_words, "on or off", &number))
-        return false;
-    apply->scenario->options.unbounded = number == 1;
-    return true;
+    return value_switch(apply, &apply->scenario->options.unbounded);
 }
 
 static bool set_transport(const struct apply *apply)
@@ -141,24 +134,24 @@ static bool set_partition_target(const struct apply *apply)
     return target(apply, &apply->scenario->options.tuning.partition_target);
 }
 
-static bool guard(const struct apply *apply, uint8_t *kind)
+static bool set_kind(const struct apply *apply, uint8_t *kind)
 {
-    uint32_t number = 0;
+    bool on = false;
 
-    if (!value_word(apply, switch_words, "on or off", &number))
+    if (!value_switch(apply, &on))
         return false;
-    *kind = number == 1 ? OCTO_SIM_KIND_ON : OCTO_SIM_KIND_OFF;
+    *kind = on ? OCTO_SIM_KIND_ON : OCTO_SIM_KIND_OFF;
     return true;
 }
 
 static bool set_pre_vote(const struct apply *apply)
 {
-    return guard(apply, &apply->scenario->options.tuning.pre_vote);
+    return set_kind(apply, &apply->scenario->options.tuning.pre_vote);
 }
 
 static bool set_check_quorum(const struct apply *apply)
 {
-    return guard(apply, &apply->scenario->options.tuning.check_quorum);
+    return set_kind(apply, &apply->scenario->options.tuning.check_quorum);
 }
 
 static bool set_rot_target(const struct apply *apply)
@@ -208,26 +201,20 @@ static bool set_fault(const struct apply *apply, enum octo_fault fault)
     struct octo_sim_tuning *tuning = &apply->scenario->options.tuning;
     const char *value = apply->entry->value;
     uint64_t ppm = 0;
+    bool on = false;
 
-    if (strcmp(value, "on") == 0) {
-        tuning->kinds[fault] = OCTO_SIM_KIND_ON;
-        return true;
-    }
-    tuning->kinds[fault] = OCTO_SIM_KIND_OFF;
-    if (strcmp(value, "off") == 0)
-        return true;
-    if (!drawing_has_rate(fault))
-        return value_refuse(apply, "on or off");
+    if (command_switch(value, &on) || !drawing_has_rate(fault))
+        return set_kind(apply, &tuning->kinds[fault]);
     const uint32_t most = fault == OCTO_FAULT_CLOCK_DRIFT ? OCTO_SIM_DRIFT_MAX_PPM : 1000000;
     if (!value_percent(value, &ppm) || ppm > most) {
-        char wants[64];
-        (void)snprintf(wants, sizeof wants, "on, off or a percentage from 0%% to %u%%",
+        char wants[96];
+        (void)snprintf(wants, sizeof wants,
+                       COMMAND_SWITCH_WORDS ", or a percentage from 0%% to %u%%",
                        most / PPM_OF_A_PERCENT);
         return value_refuse(apply, wants);
     }
     tuning->rates_ppm[fault] = (uint32_t)ppm;
-    if (ppm > 0)
-        tuning->kinds[fault] = OCTO_SIM_KIND_ON;
+    tuning->kinds[fault] = ppm > 0 ? OCTO_SIM_KIND_ON : OCTO_SIM_KIND_OFF;
     return true;
 }
 
@@ -275,14 +262,14 @@ static bool set_link(const struct apply *apply, bool lossy)
 static bool set_judged(const struct apply *apply, enum octo_property property)
 {
     uint32_t *unjudged = &apply->scenario->options.tuning.unjudged;
-    uint32_t number = 0;
+    bool on = false;
 
-    if (!value_word(apply, switch_words, "on or off", &number))
+    if (!value_switch(apply, &on))
         return false;
-    if (number == 0 && (OCTO_PROPERTIES_OPTIONAL >> property & 1) == 0)
+    if (!on && (OCTO_PROPERTIES_OPTIONAL >> property & 1) == 0)
         return value_refuse(apply, "on: other oracles rest on it");
     *unjudged &= ~(1u << property);
-    if (number == 0)
+    if (!on)
         *unjudged |= 1u << property;
     return true;
 }

@@ -69,6 +69,11 @@ bool value_small_number(const struct apply *apply, enum value_unit unit, uint32_
     return true;
 }
 
+bool value_switch(const struct apply *apply, bool *on)
+{
+    return command_switch(apply->entry->value, on) || value_refuse(apply, COMMAND_SWITCH_WORDS);
+}
+
 bool value_word(const struct apply *apply, const char *const *words, const char *wants,
                 uint32_t *number)
 {

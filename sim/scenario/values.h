@@ -36,6 +36,9 @@ bool value_small_number(const struct apply *apply, enum value_unit unit, uint32_
  * nothing of a wrong one. */
 bool value_percent(const char *text, uint64_t *ppm);
 
+/* value_switch reads on or off, in any spelling that command_switch accepts. */
+bool value_switch(const struct apply *apply, bool *on);
+
 /* value_word: which of the words it is, up to NULL. */
 bool value_word(const struct apply *apply, const char *const *words, const char *wants,
                 uint32_t *number);

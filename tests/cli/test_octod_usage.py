@@ -51,6 +51,7 @@ class Usage(unittest.TestCase):
                 (GOOD + "colour: red\n", ":6: there is no setting 'colour'"),
                 (GOOD.replace("node-id: 1", "node-id: 1000000000"), ":2: 'node-id' wants a whole number"),
                 (GOOD + "election-timeout: 5\n", ":6: 'election-timeout' wants a time"),
+                (GOOD + "joins: maybe\n", ":6: 'joins' wants on/off, true/false or yes/no, not 'maybe'"),
                 (GOOD + "log-level: loud\n", "log-level wants error, warning, info or debug"),
                 (GOOD + "  1000000000: 127.0.0.1:7102\n", "is no node"),
                 (GOOD + "  16: 127.0.0.1:7102\n", "leave the earlier one out"),

@@ -15,6 +15,7 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 PROGRAM = ""
 HEAD = "name: mine\nsummary: A test\n"
+SWITCH = "on/off, true/false or yes/no"
 KINDS = {2: "vote", 3: "main", 4: "recovery", 5: "snapshot"}  # of files, as traces number them
 
 # A file, and what the one line on standard error must say of it.
@@ -78,14 +79,14 @@ REFUSED = [
     (HEAD + "operations: [3, 10]\n", ":3: 'operations' wants one value, not a section or a list"),
     (HEAD + "operations: 0\n", "from 1 to 100000"),
     (HEAD + "mix: some\n", ":3: 'mix' wants swarm, none, all or disk, not 'some'"),
-    (HEAD + "unbounded: yes\n", "on or off"),
+    (HEAD + "unbounded: 1\n", f":3: 'unbounded' wants {SWITCH}, not '1'"),
     (HEAD + "faults:\n  message-lost: many\n",
-     ":4: 'message-lost' wants on, off or a percentage from 0% to 100%, not 'many'"),
+     f":4: 'message-lost' wants {SWITCH}, or a percentage from 0% to 100%, not 'many'"),
     (HEAD + "faults:\n  message-lost: 5\n", "percentage"),
     (HEAD + "faults:\n  message-lost: 101%\n", "percentage"),
     (HEAD + "faults:\n  message-lost: -1%\n", "percentage"),
     (HEAD + "faults:\n  message-lost: 0.00001%\n", "percentage"),
-    (HEAD + "faults:\n  kill: 5%\n", ":4: 'kill' wants on or off, not '5%'"),
+    (HEAD + "faults:\n  kill: 5%\n", f":4: 'kill' wants {SWITCH}, not '5%'"),
     (HEAD + "faults:\n  clock-drift: 51%\n", "0% to 50%"),
     (HEAD + "schedule:\n  window: 5\n", ":4: 'window' wants a time (ns, us, ms, s, m, h)"),
     (HEAD + "schedule:\n  window: 5m\n", "10ms to 1m"),
@@ -93,7 +94,7 @@ REFUSED = [
     (HEAD + "schedule:\n  from: 2s\n  to: 1s\n", "'from' has to come before 'to'"),
     (HEAD + "schedule:\n  crash-target: nobody\n", "any, leader, follower, same or turn"),
     (HEAD + "schedule:\n  disk-target: nobody\n", "any, leader, follower, same or turn"),
-    (HEAD + "consensus:\n  pre-vote: maybe\n", ":4: 'pre-vote' wants on or off, not 'maybe'"),
+    (HEAD + "consensus:\n  pre-vote: maybe\n", f":4: 'pre-vote' wants {SWITCH}, not 'maybe'"),
     (HEAD + "schedule:\n  rot-target: disk\n", "any, entry, marker, vote or snapshot"),
     (HEAD + "crash-cycles: 3\nschedule:\n  crash-target: turn\n", "goes without 'crash-target'"),
     (HEAD + "storage:\n  segment-bytes: 1KiB\n", "a size (B, KiB, MiB, GiB) from 2KiB to 128KiB"),
@@ -107,9 +108,11 @@ REFUSED = [
     (HEAD + "slow-links:\n  n2-n2: 50ms\n", "is no link"),
     (HEAD + "lossy-links:\n  n2: 50ms\n", "percentage"),
     (HEAD + "faults:\n  kill: off\nrequire:\n  kill: 1\n", "'kill' is off and required"),
-    (HEAD + "oracles:\n  liveness: maybe\n", ":4: 'liveness' wants on or off, not 'maybe'"),
+    (HEAD + "oracles:\n  liveness: maybe\n", f":4: 'liveness' wants {SWITCH}, not 'maybe'"),
     (HEAD + "oracles:\n  linearisable: off\n", "did you mean 'linearizable'?"),
     (HEAD + "oracles:\n  durable-ack: off\n", ":4: 'durable-ack' wants on: other oracles rest"),
+    (HEAD + "oracles:\n  durable-ack: False\n", ":4: 'durable-ack' wants on: other oracles rest"),
+    (HEAD + "faults:\n  kill: no\nrequire:\n  kill: 1\n", "'kill' is off and required"),
     (HEAD + "ceilings:\n  excused: 2\n", "percentage"),
     (70000 * "#", "at most 65536 bytes"),
 ]
@@ -170,6 +173,22 @@ class BuiltIn(unittest.TestCase):
                 path = pathlib.Path(folder) / "mine.yaml"
                 path.write_bytes(text.replace("\n", "\r\n").encode(encoding))
                 self.assertEqual(run_json("--scenario", path, "--seed", 3)["hash"], plain)
+
+    def test_every_spelling_of_a_switch_gives_the_same_run(self):
+        text = (HEAD + "nodes: 3\noperations: 40\nmix: none\nunbounded: {off}\n"
+                "faults:\n  kill: {on}\n  message-lost: {on}\n  pause: {off}\n"
+                "consensus:\n  pre-vote: {off}\n  check-quorum: {on}\n"
+                "oracles:\n  liveness: {off}\n  durable-ack: {on}\n")
+        hashes = set()
+        with tempfile.TemporaryDirectory() as folder:
+            path = pathlib.Path(folder) / "mine.yaml"
+            for on, off in (("on", "off"), ("true", "false"), ("Yes", "No"), ("TRUE", "OFF")):
+                path.write_text(text.format(on=on, off=off))
+                run = run_json("--scenario", path, "--seed", 1)
+                self.assertGreater(run["faults"]["kill"], 0, on)
+                self.assertEqual(run["faults"]["pause"], 0, off)
+                hashes.add(run["hash"])
+        self.assertEqual(len(hashes), 1)
 
     def test_reference_and_swarm_are_the_mixes(self):
         for name, mix in (("reference", "all"), ("swarm", "swarm")):

@@ -125,6 +125,30 @@ Test(command, a_file_sets_the_same_values, .init = cr_redirect_stderr)
     cr_assert_not(command_settle(&command, &entries, &values));
 }
 
+Test(command, a_switch_is_read_as_yaml_writers_spell_it, .init = cr_redirect_stderr)
+{
+    static const struct {
+        const char *word;
+        bool good, on;
+    } rows[] = {
+        {"on", true, true},  {"off", true, false},  {"true", true, true},   {"false", true, false},
+        {"yes", true, true}, {"no", true, false},   {"True", true, true},   {"FALSE", true, false},
+        {"YES", true, true}, {"Off", true, false},  {"'true'", true, true}, {"", false, false},
+        {"1", false, false}, {"tru", false, false}, {"none", false, false},
+    };
+    static struct entries entries;
+    char error[ENTRIES_ERROR_BYTES];
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct values values = {.quiet = !rows[i].on};
+        char text[32];
+        const int size = snprintf(text, sizeof text, "quiet: %s\n", rows[i].word);
+        cr_assert(read(text, (size_t)size, &entries, error), "%s", error);
+        cr_assert_eq(command_settle(&command, &entries, &values), rows[i].good, "%s", text);
+        cr_assert_eq(values.quiet, rows[i].good ? rows[i].on : !rows[i].on, "%s", text);
+    }
+}
+
 /* As editors save it: with a byte-order mark, or in UTF-16. */
 Test(command, a_file_is_read_in_the_encoding_that_its_mark_names)
 {

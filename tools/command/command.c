@@ -89,7 +89,7 @@ static void wants_text(const struct command_flag *flag, char *out, size_t bytes)
     char high[32];
 
     if (flag->kind == COMMAND_SWITCH) {
-        (void)snprintf(out, bytes, "on or off");
+        (void)snprintf(out, bytes, COMMAND_SWITCH_WORDS);
     } else if (flag->kind == COMMAND_TEXT || flag->kind == COMMAND_LINE_ONLY) {
         (void)snprintf(out, bytes, "a value that is not empty");
     } else {
@@ -106,11 +106,8 @@ static bool value_set(const struct command_flag *flag, const char *word, void *v
     uint64_t number;
 
     switch (flag->kind) {
-    case COMMAND_SWITCH: {
-        const bool on = strcmp(word, "on") == 0;
-        memcpy(member, &on, sizeof on);
-        return on || strcmp(word, "off") == 0;
-    }
+    case COMMAND_SWITCH:
+        return command_switch(word, (bool *)member);
     case COMMAND_NUMBER:
     case COMMAND_DURATION:
     case COMMAND_SIZE:

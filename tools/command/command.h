@@ -22,7 +22,7 @@
 #include <stdio.h>
 
 enum command_kind {
-    COMMAND_SWITCH = 1,    /* bool; in a file: on or off */
+    COMMAND_SWITCH = 1,    /* bool; in a file: COMMAND_SWITCH_WORDS */
     COMMAND_NUMBER = 2,    /* uint64_t: a count, minimum to maximum */
     COMMAND_DURATION = 3,  /* uint64_t: nanoseconds */
     COMMAND_SIZE = 4,      /* uint64_t: bytes */

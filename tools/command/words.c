@@ -3,6 +3,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 
 const char *command_digits(const char *word, uint64_t *value)
@@ -28,6 +29,19 @@ bool command_range(const char *word, uint64_t maximum, uint64_t *first, uint64_t
     const char *rest = command_digits(word, first);
     return rest != NULL && rest[0] == '.' && rest[1] == '.' &&
            command_number(rest + 2, *first, maximum, last);
+}
+
+bool command_switch(const char *word, bool *on)
+{
+    static const char *const words[] = {"off", "on", "false", "true", "no", "yes"};
+
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        if (strcasecmp(word, words[i]) == 0) {
+            *on = i % 2 == 1;
+            return true;
+        }
+    }
+    return false;
 }
 
 const char *command_flag_name(const struct option *options, const char *word)

@@ -17,6 +17,13 @@ bool command_number(const char *word, uint64_t minimum, uint64_t maximum, uint64
 /* command_range reads "A..B", A <= B <= maximum. */
 bool command_range(const char *word, uint64_t maximum, uint64_t *first, uint64_t *last);
 
+/* The words that command_switch accepts, for error messages. */
+#define COMMAND_SWITCH_WORDS "on/off, true/false or yes/no"
+
+/* command_switch reads one of COMMAND_SWITCH_WORDS, in any letter case. For any other word it
+ * returns false and leaves *on unchanged. */
+bool command_switch(const char *word, bool *on);
+
 /* What a number counts. */
 enum command_unit {
     COMMAND_COUNT = 1, /* nothing behind it */
