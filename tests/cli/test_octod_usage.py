@@ -62,6 +62,17 @@ class Usage(unittest.TestCase):
             with self.subTest(mention):
                 self.refused(text, mention)
 
+    def test_init_reads_unquoted_ipv6_addresses_and_yaml_booleans(self):
+        path = self.folder / "octod.yaml"
+        text = (GOOD.replace("127.0.0.1", "[::1]") + "clients:\n  1: [::1]:7001  # local\n"
+                "client-listen: [::1]:7001\nfollower-reads: True\njoins: no\n")
+        path.write_text(text)
+        done = run(OCTOCTL, "init", "--config", path)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertTrue((self.folder / "n1" / "identity").exists())
+        self.refused(text.replace("listen: [::1]", "listen: [::]"), "password")
+        self.refused(text + "node-listen: [::1]\n", ":11: lists are not used here (put an IPv6 address in quotes")
+
     def test_a_line_that_is_wrong_is_refused(self):
         for words, mention in (((), "--config"), (("--conf", "x"), "never abbreviated"),
                                (("--config", "nowhere"), "nowhere"), (("one",), "unexpected")):

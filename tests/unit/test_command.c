@@ -168,6 +168,54 @@ Test(command, a_file_is_read_in_the_encoding_that_its_mark_names)
     cr_assert_str_eq(entries.items[0].value, "2");
 }
 
+Test(command, an_ipv6_address_needs_no_quotes)
+{
+    static const struct {
+        const char *text, *values; /* the values of all entries, each followed by '|' */
+    } rows[] = {
+        {"a: [::1]:7001", "[::1]:7001|"},
+        {"a:\t[::]:7001 \t# not [::2]:7002\n", "[::]:7001|"},
+        {"a: [fe80::1%eth0]:1\nb: [::ffff:10.0.0.1]:2\n", "[fe80::1%eth0]:1|[::ffff:10.0.0.1]:2|"},
+        {"nodes:\n  1: [::1]:1\n  2: '[::2]:2'\n  3: [fd00::]:3\n", "|[::1]:1|[::2]:2|[fd00::]:3|"},
+        {"a: [::1]:1\nnodes:\n\t1: [::2]:2\n\t2: [::3]:3\n", "[::1]:1||[::2]:2|[::3]:3|"},
+        {"nodes: {1: [::1]:1, 2: [::2]:2}\n", "|[::1]:1|[::2]:2|"},
+        {"a:\n  [::1]:1\n", "[::1]:1|"},
+        {"\xef\xbb\xbfk\xc3\xb6: [::1]:1\r\nb: [::2]:2\rc: [::3]:3\r", "[::1]:1|[::2]:2|[::3]:3|"},
+        {"a: \"b: [::1]:1\"\nc: at [::2]:2\nd: [::3]:3\n", "b: [::1]:1|at [::2]:2|[::3]:3|"},
+    };
+    static struct entries entries;
+    char error[ENTRIES_ERROR_BYTES];
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char values[128] = "";
+        cr_assert(read(rows[i].text, strlen(rows[i].text), &entries, error), "%zu: %s", i, error);
+        for (uint32_t n = 0; n < entries.count; n++)
+            strcat(strcat(values, entries.items[n].value), "|");
+        cr_assert_str_eq(values, rows[i].values);
+    }
+}
+
+Test(command, an_address_that_cannot_be_read_gets_a_hint)
+{
+    static const char *const texts[] = {
+        "a: [::1]:1\nb: [::1]\n",  "a: 1\nb: [::1]:",        "a: 1\nb: [::1]: 7001\n",
+        "a: 1\nb: [ ::1 ]:7001\n", "a:\n  [fd00::]: 7001\n",
+    };
+    static const char wide[] = "\xff\xfe"
+                               "a\0:\0 \0[\0:\0:\0]\0:\0"
+                               "1\0";
+    static struct entries entries;
+    char error[ENTRIES_ERROR_BYTES];
+
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        cr_assert_not(read(texts[i], strlen(texts[i]), &entries, error), "%s", texts[i]);
+        cr_assert_not_null(strstr(error, "file:2: "), "%s", error);
+        cr_assert_not_null(strstr(error, "in quotes"), "%s", error);
+    }
+    cr_assert_not(read(wide, sizeof wide - 1, &entries, error));
+    cr_assert_not_null(strstr(error, "in quotes"), "%s", error);
+}
+
 Test(command, a_measure_is_written_as_people_would)
 {
     static const struct {

@@ -22,6 +22,8 @@ bool entries_refuse(const struct entries *entries, uint32_t line, const char *fo
     return false;
 }
 
+#define ADDRESS_HINT " (put an IPv6 address in quotes: \"[::1]:7001\")"
+
 /* Where the reader stands. */
 struct reader {
     struct entries *entries;
@@ -29,7 +31,9 @@ struct reader {
     char section[ENTRY_KEY_BYTES];
     uint32_t depth; /* mappings that are open */
     bool has_key, in_list, done;
-    bool no_yaml; /* that is what is wrong */
+    bool no_yaml;        /* that is what is wrong */
+    bool bracket_failed; /* a value starts with '[', and may be an address instead of a list */
+    yaml_mark_t bracket;
 };
 
 static uint32_t line_of(const yaml_event_t *event)
@@ -122,8 +126,13 @@ static bool take_list(struct reader *reader, const yaml_event_t *event)
 {
     const uint32_t line = line_of(event);
 
-    if (!reader->entries->lists || reader->depth != 1 || !reader->has_key)
-        return entries_refuse(reader->entries, line, "lists are not used here");
+    if (!reader->entries->lists || reader->depth != 1 || !reader->has_key) {
+        reader->bracket_failed = !reader->entries->lists && reader->has_key &&
+                                 event->data.sequence_start.style == YAML_FLOW_SEQUENCE_STYLE;
+        reader->bracket = event->start_mark;
+        return entries_refuse(reader->entries, line, "lists are not used here%s",
+                              reader->bracket_failed ? ADDRESS_HINT : "");
+    }
     if (event->data.sequence_start.anchor != NULL || event->data.sequence_start.tag != NULL)
         return entries_refuse(reader->entries, line, "anchors and tags are not used here");
     memcpy(reader->section, reader->next.key, sizeof reader->section);
@@ -195,13 +204,15 @@ static bool refuse_syntax(struct reader *reader, const yaml_parser_t *parser)
     const char *problem = parser->problem != NULL ? parser->problem : "unreadable";
     const bool colon = strstr(problem, "mapping values") != NULL;
     const bool token = strstr(problem, "start any token") != NULL;
+    const bool address = strstr(problem, "unexpected ':'") != NULL;
 
     return entries_refuse(
         reader->entries, (uint32_t)parser->problem_mark.line + 1, "this is not YAML: %s%s", problem,
-        colon   ? " (is it indented as the lines above? a value with ': ' in it wants "
-                  "quotes)"
-        : token ? " (tabs do not indent: use blanks; '@', '`' and '%' want quotes)"
-                : "");
+        colon     ? " (is it indented as the lines above? a value with ': ' in it wants "
+                    "quotes)"
+        : token   ? " (tabs do not indent: use blanks; '@', '`' and '%' want quotes)"
+        : address ? ADDRESS_HINT
+                  : "");
 }
 
 static bool parse(struct reader *reader, yaml_parser_t *parser)
@@ -241,19 +252,86 @@ static char *indents_even(const char *text, size_t size, size_t *even_size)
     return even;
 }
 
-static bool text_read(struct entries *entries, const char *text, size_t size, bool *no_yaml)
+/* The byte offset of a parser position in UTF-8 text, or size if there is no such position. The
+ * parser counts characters, and does not count a byte-order mark. */
+static size_t mark_offset(const char *text, size_t size, yaml_mark_t mark)
 {
-    struct reader reader = {.entries = entries};
+    size_t line = 0;
+    size_t column = 0;
+
+    for (size_t at = size >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0; at < size; at++) {
+        if (((unsigned char)text[at] & 0xc0) == 0x80)
+            continue;
+        if (line == mark.line && column == mark.column)
+            return at;
+        const bool crlf = text[at] == '\r' && at + 1 < size && text[at + 1] == '\n';
+        const bool ends = text[at] == '\n' || (text[at] == '\r' && !crlf);
+        line += ends;
+        column = ends ? 0 : column + 1;
+    }
+    return size;
+}
+
+/* The length of the word "[HOST]:PORT" at the start of text, or 0 if it has another form. Whether
+ * host and port are valid is checked where the address is used. */
+static size_t address_size(const char *text, size_t size)
+{
+    size_t used = 0;
+
+    while (used < size && (unsigned char)text[used] > ' ' && strchr(",}'", text[used]) == NULL)
+        used++;
+    const char *close = memchr(text, ']', used);
+    const bool has_port = close != NULL && (size_t)(close - text) + 2 < used && close[1] == ':';
+    return has_port && text[0] == '[' ? used : 0;
+}
+
+/* A copy of text, two bytes longer, with the address at the mark in quotes. NULL: there is no
+ * address at the mark, or no memory. */
+static char *address_quote(const char *text, size_t size, yaml_mark_t mark)
+{
+    const size_t from = mark_offset(text, size, mark);
+    const size_t to = from + address_size(text + from, size - from);
+    char *quoted = to > from ? malloc(size + 2) : NULL;
+
+    if (quoted == NULL)
+        return NULL;
+    memcpy(quoted, text, from);
+    quoted[from] = '\'';
+    memcpy(quoted + from + 1, text + from, to - from);
+    quoted[to + 1] = '\'';
+    memcpy(quoted + to + 2, text + to, size - to);
+    return quoted;
+}
+
+static bool text_parse(struct reader *reader, const char *text, size_t size)
+{
     yaml_parser_t parser;
 
-    entries->count = 0;
+    reader->entries->count = 0;
     if (yaml_parser_initialize(&parser) == 0)
-        return entries_refuse(entries, 0, "no memory to read it");
+        return entries_refuse(reader->entries, 0, "no memory to read it");
     yaml_parser_set_input_string(&parser, (const unsigned char *)text, size);
-    const bool good = parse(&reader, &parser);
+    const bool good = parse(reader, &parser);
     yaml_parser_delete(&parser);
-    *no_yaml = reader.no_yaml;
     return good;
+}
+
+/* To YAML, an unquoted [::1]:7001 is the start of a list. Quote it where the parser stopped and
+ * parse again; this never touches a comment or the inside of another value. Each round gets one
+ * entry further, so ENTRIES_MAX bounds the rounds. */
+static bool text_read(struct entries *entries, const char *text, size_t size, bool *no_yaml)
+{
+    for (char *copy = NULL;; size += 2) {
+        struct reader reader = {.entries = entries};
+        const bool good = text_parse(&reader, text, size);
+        char *quoted = reader.bracket_failed ? address_quote(text, size, reader.bracket) : NULL;
+
+        free(copy);
+        *no_yaml = reader.no_yaml;
+        if (quoted == NULL)
+            return good;
+        text = copy = quoted;
+    }
 }
 
 bool entries_read(struct entries *entries, const char *text, size_t size)

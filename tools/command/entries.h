@@ -4,7 +4,8 @@
  * lists of scalars in place of the inner ones. What YAML would let pass and people do not mean is
  * refused: a key given twice, anchors and aliases, tags, a second document, values of more than one
  * line. UTF-8 and, by their mark, UTF-16 files are read. Where YAML sees none,
- * lines that are indented by tabs, or unevenly, are in their section all the same.
+ * lines that are indented by tabs, or unevenly, are in their section all the same. An unquoted
+ * IPv6 address, [::1]:7001, is a text value wherever a list is not allowed.
  */
 #ifndef OCTO_TOOLS_COMMAND_ENTRIES_H
 #define OCTO_TOOLS_COMMAND_ENTRIES_H
