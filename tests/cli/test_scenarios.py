@@ -26,6 +26,7 @@ REFUSED = [
     (HEAD + "name: yours\n", ":3: 'name' is given twice, first in line 1"),
     (HEAD + "faults:\n  kill: on\nfaults:\n  kill: on\n", ":5: 'faults' is given twice"),
     (HEAD + "faults:\n  kill: on\n  kill: off\n", ":5: 'kill' is given twice, first in line 4"),
+    (HEAD + "nodes:\u00a03\n", "line 3 has a no-break space"),
     ("name: &a mine\n", ":1: anchors"),
     ("name: *a\n", ":1: aliases"),
     ("name: !!str mine\n", ":1: tags"),

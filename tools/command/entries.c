@@ -334,7 +334,7 @@ static bool text_read(struct entries *entries, const char *text, size_t size, bo
     }
 }
 
-bool entries_read(struct entries *entries, const char *text, size_t size)
+static bool indented_read(struct entries *entries, const char *text, size_t size)
 {
     char first[ENTRIES_ERROR_BYTES];
     size_t even_size = 0;
@@ -350,4 +350,20 @@ bool entries_read(struct entries *entries, const char *text, size_t size)
     if (!good)
         memcpy(entries->error, first, sizeof first);
     return good;
+}
+
+bool entries_read(struct entries *entries, const char *text, size_t size)
+{
+    if (indented_read(entries, text, size))
+        return true;
+    /* Text pasted from a web page looks correct, so the parser's error alone would not help. */
+    for (size_t at = 0, line = 1; at + 3 <= size; line += text[at++] == '\n') {
+        if (memcmp(text + at, ":\xc2\xa0", 3) != 0)
+            continue;
+        const size_t used = strlen(entries->error);
+        (void)snprintf(entries->error + used, ENTRIES_ERROR_BYTES - used,
+                       "; line %zu has a no-break space after ':', use an ordinary space", line);
+        break;
+    }
+    return false;
 }
