@@ -1,5 +1,5 @@
-# What is installed for programs elsewhere (docs/installing.md): doors with what they include, and for each
-# package an archive and how to link it.
+# What is installed for other programs (docs/installing.md): the public headers with what they include, and for
+# each package an archive and how to link it.
 fs = import('fs')
 pkgconfig = import('pkgconfig')
 public_headers = [
@@ -34,3 +34,7 @@ foreach name, parts : sdk
   pkgconfig.generate(name: name, description: parts[2], requires: parts[1], subdirs: 'octo',
     libraries: ['-L${libdir}', '-l' + name, '-pthread', '-lm'])
 endforeach
+if get_option('b_lto')
+  meson.add_install_script(python, files('remove_lto.py'), get_option('libdir'), sdk_archives, '--', cc.cmd_array(),
+    install_tag: 'devel')
+endif
