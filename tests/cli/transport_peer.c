@@ -28,7 +28,7 @@ static octo_stream stream = OCTO_STREAM_NONE; /* the one that the test plays the
 _Noreturn void octo_assert_failed(const char *expression, const char *file, int line)
 {
     fprintf(stderr, "%s:%d: octo_assert(%s)\n", file, line, expression);
-    _exit(77);
+    _exit(70);
 }
 
 static octo_time_ns now(void)

@@ -1,6 +1,6 @@
-/* The host's answer to a broken invariant, for tests: its own exit code, so that a test can expect
- * it
- * (`.exit_code = 77`) and no sanitizer's abort is mistaken for it. */
+/* Ends a test whose assertion failed. The exit status is distinct, so that a test can expect it
+ * (`.exit_code = 70`) and a sanitizer's abort is not mistaken for it. It must not be 77, which
+ * Meson reads as a skipped test. */
 #include "kernel/base.h"
 
 #include <stdio.h>
@@ -10,5 +10,5 @@ _Noreturn void octo_assert_failed(const char *expression, const char *file, int 
 {
     fprintf(stderr, "%s:%d: octo_assert(%s)\n", file, line, expression);
     fflush(NULL);
-    _exit(77);
+    _exit(70);
 }

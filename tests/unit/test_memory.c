@@ -148,7 +148,7 @@ Test(memory, smallest_region_is_always_full)
     free(region);
 }
 
-Test(memory, freeing_what_lies_outside_is_a_broken_invariant, .exit_code = 77)
+Test(memory, freeing_what_lies_outside_is_a_broken_invariant, .exit_code = 70)
 {
     uint8_t *region = block_new(1024);
     struct octo_allocator *allocator = octo_allocator_init(region, 512);
@@ -156,7 +156,7 @@ Test(memory, freeing_what_lies_outside_is_a_broken_invariant, .exit_code = 77)
     octo_free(allocator, region + 512, 16);
 }
 
-Test(memory, freeing_with_another_size_is_a_broken_invariant, .exit_code = 77)
+Test(memory, freeing_with_another_size_is_a_broken_invariant, .exit_code = 70)
 {
     uint8_t *region = block_new(1024);
     struct octo_allocator *allocator = octo_allocator_init(region, 1024);

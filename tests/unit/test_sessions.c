@@ -247,7 +247,7 @@ Test(sessions, memory_is_bounded_in_a_simulated_world)
     cr_assert_lt(octo_sessions_bytes(&config), 64 * 1024);
 }
 
-Test(sessions, recording_an_applied_sequence_is_a_broken_invariant, .exit_code = 77)
+Test(sessions, recording_an_applied_sequence_is_a_broken_invariant, .exit_code = 70)
 {
     const struct octo_config config = config_of(SESSIONS, RESULT_MAX);
     struct table table = table_new(&config, 0);
@@ -255,7 +255,7 @@ Test(sessions, recording_an_applied_sequence_is_a_broken_invariant, .exit_code =
     record_text(&table, 1, 2, "a");
 }
 
-Test(sessions, recording_beyond_the_limit_is_a_broken_invariant, .exit_code = 77)
+Test(sessions, recording_beyond_the_limit_is_a_broken_invariant, .exit_code = 70)
 {
     const struct octo_config config = config_of(1, RESULT_MAX);
     struct table table = table_new(&config, 0);

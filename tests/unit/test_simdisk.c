@@ -478,7 +478,7 @@ Test(simdisk, no_more_operations_in_flight_than_agreed)
     rig_free(rig);
 }
 
-Test(simdisk, a_dropped_operation_cannot_complete, .exit_code = 77)
+Test(simdisk, a_dropped_operation_cannot_complete, .exit_code = 70)
 {
     struct rig *rig = rig_with_main();
     const uint32_t slot = rig_submit_write(rig, 0, SECTOR, 'x');

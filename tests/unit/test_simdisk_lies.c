@@ -458,7 +458,7 @@ Test(simdisk_lies, a_wiped_disk_is_empty_and_says_so)
     rig_free(rig);
 }
 
-Test(simdisk_lies, a_disk_at_work_is_not_wiped, .exit_code = 77)
+Test(simdisk_lies, a_disk_at_work_is_not_wiped, .exit_code = 70)
 {
     struct rig *rig = rig_with_content(1);
     rig_submit_write(rig, 0, SECTOR, 'x');

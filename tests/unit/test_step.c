@@ -111,7 +111,7 @@ Test(step, bytes_are_kept_as_far_as_they_are_named)
     cr_assert_eq(f.items[4].reply.result, elsewhere);
 }
 
-Test(step, too_many_effects_is_a_broken_invariant, .exit_code = 77)
+Test(step, too_many_effects_is_a_broken_invariant, .exit_code = 70)
 {
     struct fixture f;
     fixture_init(&f);
@@ -119,7 +119,7 @@ Test(step, too_many_effects_is_a_broken_invariant, .exit_code = 77)
         octo_step_halt(&f.step, OCTO_ERR_IO);
 }
 
-Test(step, too_many_bytes_is_a_broken_invariant, .exit_code = 77)
+Test(step, too_many_bytes_is_a_broken_invariant, .exit_code = 70)
 {
     struct fixture f;
     fixture_init(&f);

@@ -595,7 +595,7 @@ Test(wire, text_shows_every_field_and_is_cut_to_fit)
     cr_assert_str_eq(octo_message_type_text((enum octo_message_type)99), "unknown");
 }
 
-Test(wire, sending_what_a_peer_would_refuse_is_a_broken_invariant, .exit_code = 77)
+Test(wire, sending_what_a_peer_would_refuse_is_a_broken_invariant, .exit_code = 70)
 {
     uint8_t bytes[64];
     const struct octo_message message = {
