@@ -140,7 +140,7 @@ class ByName(Named):
                     old.send("GET", "stale")  # asked before the new value, so either may be the answer...
                     self.cluster.wait(lambda: new("SET", "stale", number) == b"OK", "a new value")
                     old.send("GET", "stale")  # ...but not to who asks after it
-                    time.sleep(0.1)
+                    time.sleep(0.1)  # the length of the fault: time for a wrong answer, which must not come
                 self.assertIn(old.receive(), (b"old", b"%d" % number))
                 self.assertEqual(old.receive(), b"%d" % number)
 
@@ -151,8 +151,11 @@ class ByName(Named):
             follower = self.leader % 3 + 1
             with self.fault("cut-off", follower):
                 self.cluster.wait(lambda: len(crowd.failed) > 3, "writes that fail")
+            self.serves(follower)
             with self.fault("cut-off", self.leader):
-                time.sleep(1)
+                self.cluster.wait(lambda: self.cluster.leader() != self.leader, "another leader")
+                before = len(crowd.done)
+                self.cluster.wait(lambda: len(crowd.done) > before + 50, "writes under the new leader")
         with self.cluster.client(1) as client:
             seen = client("MGET", *(f"aborted:{number}" for number in sorted(crowd.failed)))
             self.assertEqual(seen, [None] * len(crowd.failed))
@@ -217,7 +220,7 @@ class ByName(Named):
                 for client in old.values():
                     client("SET", "key", "before")
                 with self.fault(kind, node):
-                    time.sleep(0.7)
+                    time.sleep(0.7)  # the length of the fault, not a wait for something
                 begun = time.monotonic()
                 for client in old.values():
                     self.cluster.wait(lambda: client("SET", "key", "after") == b"OK", "an old connection",
@@ -248,7 +251,7 @@ class ByName(Named):
                 client("SET", "short", "mine", "PX", 300)
                 try:
                     self.rig.machines[leader].set(wall_ns=wall_s * 10 ** 9)
-                    time.sleep(0.3)
+                    self.serves(leader)  # it has appended an entry with that clock
                     with self.fault("pause", leader):  # who follows has another clock
                         self.assertIsNone(client("SET", "lock", "yours", "NX"))
                     self.rig.machines[leader].set(wall_ns=wall_s * 10 ** 9)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The lead is handed over each second, by octoctl, under load at all nodes: every history is linearizable,
+"""Leadership is transferred about once a second, by octoctl, under load at all nodes: every history is linearizable,
 and no client waits for long; also with reads by lease and at followers.
 
 usage: test_transfer.py BUILD [unittest arguments]
@@ -9,7 +9,6 @@ import pathlib
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 
 import bounds
@@ -18,6 +17,7 @@ from rig import Programs, Rig
 
 PROGRAMS: Programs
 TRANSFERS = 8
+WRITES_BETWEEN = 200  # of about 300 a second
 LEASES = "lease-drift: 1000\nfollower-reads: on\n"
 
 
@@ -50,6 +50,14 @@ class Transfer(unittest.TestCase):
         if words:
             self.assertEqual(done.stdout.split()[-2], words[0])
 
+    def await_writes(self, load: "subprocess.Popen[str]") -> None:
+        """Waits until the leader has committed most of a second's writes."""
+        cluster = self.rig.cluster
+        leader = cluster.leader()
+        wanted = cluster.status(leader)["applied"] + WRITES_BETWEEN
+        cluster.wait(lambda: load.poll() is not None or cluster.status(leader)["applied"] >= wanted, "writes")
+        self.assertIsNone(load.poll(), "the load ended before the last transfer")
+
     def under_load(self, settings: str) -> None:
         with tempfile.TemporaryDirectory(prefix="octo-transfer-") as path, \
                 Rig(PROGRAMS, pathlib.Path(path), bounds.SETTINGS + settings) as self.rig:
@@ -58,10 +66,9 @@ class Transfer(unittest.TestCase):
             history = pathlib.Path(path) / "history"
             load = self.load(history)
             try:
-                time.sleep(1)
                 for number in range(TRANSFERS):
+                    self.await_writes(load)
                     self.hand_over(number)
-                    time.sleep(1)
             finally:
                 answer, errors = load.communicate(timeout=60)
             self.assertEqual(load.returncode, 0, errors)

@@ -252,8 +252,9 @@ Test(ships, ends_early)
         cr_assert_neq(access(part, F_OK), 0, "the part is left");
         taken = 0;
     }
-    ship(NULL, 0);
-    usleep(300000);
+    const octo_shipment last = ship(NULL, 0);
+    while (taken == 0)
+        cr_assert(octo_service_ship_progress(nodes_up[0], last, &taken, &size));
     octo_service_free(nodes_up[0]); /* its shipment has ended by then */
     cr_assert_eq(heard.sent, OCTO_SHIP_CANCELLED);
     for (uint32_t i = 0; heard.got == OCTO_SHIP_END_NONE; i++) {
