@@ -36,7 +36,10 @@ def table():
 class Unchanged:
     """Programs in which no bug changes anything."""
 
-    def clean_program(self, _):
+    def prepare(self, _):
+        pass
+
+    def clean_program(self):
         return SIM
 
     def bug_program(self, _):
@@ -50,7 +53,7 @@ class Check(unittest.TestCase):
             options = types.SimpleNamespace(check=pathlib.Path(folder), only=only)
             out = io.StringIO()
             with contextlib.redirect_stdout(out), concurrent.futures.ThreadPoolExecutor(2) as pool:
-                status = table().check(options, [types.SimpleNamespace(name="known")], Unchanged(), pool)
+                status = table().check(options, [types.SimpleNamespace(name="known", program="")], Unchanged(), pool)
         return status, out.getvalue()
 
     def test_a_plan_that_holds(self):

@@ -47,7 +47,8 @@ def octo_bugs():
 def pages():
     """Runs every plan; returns the page of each."""
     bugs = octo_bugs()
-    build = bugs.Build(BUILD, os.environ.get("CC", "gcc"))
+    build = bugs.Build(BUILD, os.environ.get("CC"))
+    build.prepare({bugs.PROGRAM})
 
     def run(bug):
         program = build.bug_program(bug)
@@ -59,7 +60,6 @@ def pages():
         return bug.name, page
 
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        build.clean_program(pool)
         return dict(pool.map(run, bugs.load(list(PLANS))))
 
 
