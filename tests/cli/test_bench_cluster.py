@@ -18,6 +18,7 @@ SKIPPED = 77
 def main():
     program, build = sys.argv[1:]
     if not all(map(shutil.which, ("etcd", "h2load", "redis-server", "strace"))):
+        print("etcd, h2load, redis-server or strace is not installed")
         return SKIPPED
     with tempfile.TemporaryDirectory() as folder:
         answer = subprocess.run([program, "--build", build, "--dir", folder, "--clients", "3", "--seconds", "1",

@@ -122,13 +122,23 @@ class Installed(unittest.TestCase):
     def test_every_header_compiles_alone(self):
         headers = sorted((self.prefix / "include/octo").rglob("*.h"))
         self.assertGreater(len(headers), 20)
-        languages = [("cc", "c", "-std=c11")]
-        if shutil.which("c++"):
-            languages += [("c++", "c++", "-std=c++11")]
-        for compiler, language, standard in languages:
-            done = run(compiler, "-x", language, standard, "-Wall", "-Wextra", "-Wpedantic", "-Werror",
-                       "-fsyntax-only", *self.flags("--cflags", "octo", "octo-sim"), *headers)
+        for compiler, language, standard in (("cc", "c", "-std=c11"), ("c++", "c++", "-std=c++11")):
+            with self.subTest(language):
+                if not shutil.which(compiler):
+                    self.skipTest(f"{compiler} is not installed")
+                done = run(compiler, "-x", language, standard, "-Wall", "-Wextra", "-Wpedantic", "-Werror",
+                           "-fsyntax-only", *self.flags("--cflags", "octo", "octo-sim"), *headers)
+                self.assertEqual((done.returncode, done.stderr), (0, ""))
+
+    def test_archives_hold_machine_code_only(self):
+        """With intermediate code in them, each link of a user's program would optimize all of Octo again."""
+        archives = sorted(self.pkgconfig.parent.glob("libocto*.a"))
+        self.assertEqual(len(archives), 4)
+        for archive in archives:
+            done = run("readelf", "--section-headers", "--wide", archive)
             self.assertEqual((done.returncode, done.stderr), (0, ""))
+            self.assertIn(".text", done.stdout)
+            self.assertNotIn(".gnu.lto_", done.stdout)
 
     @unittest.skipUnless(shutil.which("c++"), "no C++ compiler")
     def test_program_in_cpp(self):

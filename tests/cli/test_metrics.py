@@ -108,7 +108,9 @@ class Metrics(unittest.TestCase):
         for name in re.findall(r"octo_[a-z_]+", rules):
             self.assertIn(re.sub("_(bucket|sum|count)$", "", name), kinds)
         promtool = shutil.which("promtool")
-        if promtool:
+        with self.subTest("promtool"):
+            if not promtool:
+                self.skipTest("promtool is not installed")
             done = subprocess.run([promtool, "check", "metrics"], input=self.page(leader),
                                   capture_output=True, text=True)
             self.assertEqual((done.returncode, done.stdout + done.stderr), (0, ""))

@@ -347,5 +347,8 @@ if __name__ == "__main__":
     if len(sys.argv) < 2:
         print(__doc__)
         sys.exit(2)
+    if not shutil.which("redis-cli"):
+        print("redis-cli is not installed")
+        sys.exit(77)
     SERVER = sys.argv.pop(1)
     unittest.main()

@@ -79,6 +79,7 @@ class Unit(unittest.TestCase):
 
 if __name__ == "__main__":
     if not shutil.which("systemd-analyze") or not shutil.which("strace"):
+        print("systemd-analyze or strace is not installed")
         sys.exit(77)
     UNIT, OCTOD, OCTOCTL = (os.path.abspath(sys.argv.pop(1)) for _ in range(3))
     unittest.main()

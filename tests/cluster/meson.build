@@ -13,6 +13,6 @@ foreach name, args : {
   'cluster-transfer': [files('test_transfer.py'), meson.project_build_root()],
   'cluster-leaks': [files('leaks.py'), meson.project_build_root()],
 }
-  test(name, python, args: args, suite: 'cluster', depends: cluster_needs, env: test_env,
+  test(name, python, args: [runner, args], suite: ['cluster', 'timed'], depends: cluster_needs, env: test_env,
     timeout: 300, priority: name == 'cluster-by-name' ? 1 : 0)
 endforeach

@@ -7,6 +7,8 @@ A file may include its own folder's headers, and from other folders only their d
 (folder/folder.h), of layers that it may use; PRIVATE lists the exceptions. Each part of shim/ has a
 door of its own (shim/part/part.h), and so has what a node can do without. Fuzzers look inside, as unit tests do. Exit status 0 or 1.
 """
+import concurrent.futures
+import os
 import pathlib
 import re
 import subprocess
@@ -75,14 +77,16 @@ def layer_offences(root):
 
 
 def compile_offences(root, compiler):
-    for path in sorted(p for folder in LAYERS for p in (root / folder).rglob("*.h")):
+    def offence(path):
         name = path.relative_to(root)
         twice = f'#include "{name}"\n#include "{name}"\n'
         run = subprocess.run([*compiler, "-std=c11", "-D_GNU_SOURCE", "-Wall", "-Wextra", "-Werror",
                               "-fsyntax-only", f"-I{root}", "-x", "c", "-"], input=twice,
                              capture_output=True, text=True)
-        if run.returncode != 0:
-            yield f"{name}: does not compile alone:\n{run.stderr}"
+        return run.returncode != 0 and f"{name}: does not compile alone:\n{run.stderr}"
+
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        return filter(None, pool.map(offence, sorted(p for folder in LAYERS for p in (root / folder).rglob("*.h"))))
 
 
 def main():

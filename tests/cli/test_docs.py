@@ -1,0 +1,154 @@
+#!/usr/bin/env python3
+"""Runs the commands whose output the README and docs/ show, and checks the pages' links.
+
+usage: test_docs.py BUILD [--update] [PAGE]...
+
+In a code block of language `console`, a line that starts with "$ " is a command and the lines after it are its output.
+"..." stands for any text, or, as a whole line, for any lines. Each page runs in a folder of its own, which has the
+examples and build/tools. A comment in the line before a block changes what happens to it:
+
+    <!-- file: NAME -->        the block is saved under that name
+    <!-- kernel bug: NAME -->  from here on the programs have this planted bug, or "none"
+    <!-- tested by: PATH -->   the block is an interactive session with real nodes, which that test covers
+
+--update rewrites output lines that differ only in numbers and hashes.
+"""
+import concurrent.futures
+import importlib.machinery
+import importlib.util
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+BLOCK = re.compile(r"^(?:<!-- ([a-z ]+): (\S+) -->\n)?```(\w*)\n(.*?)^```$", re.M | re.S)
+COMMAND = re.compile(r"^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)", re.M)
+NUMBER = re.compile(r" *\b[0-9a-f]{12,}\b| *\d+")
+EXAMPLES = ("bank", "counter", "lease", "node", "requests", "ship")
+SIMULATORS = ("octo-sim", "octo-min", "octo-farm")
+
+
+def octo_bugs():
+    loader = importlib.machinery.SourceFileLoader("octo_bugs", str(ROOT / "tools" / "octo-bugs"))
+    module = importlib.util.module_from_spec(importlib.util.spec_from_loader("octo_bugs", loader))
+    loader.exec_module(module)
+    return module
+
+
+def link_tools(build, folder, bug):
+    """Fills folder/build/tools with the build's programs, or with simulators that have the bug."""
+    programs = {path.name: path for path in (build / "tools").glob("octo*") if path.is_file()}
+    if bug != "none":
+        bugs = octo_bugs()
+        planter = bugs.Build(build)
+        planter.prepare({f"tools/{name}.c" for name in SIMULATORS})
+        programs.update({name: planter.bug_program(bugs.load([bug])[0], f"tools/{name}.c") for name in SIMULATORS})
+    (folder / "build/tools").mkdir(parents=True, exist_ok=True)
+    for name, path in programs.items():
+        (folder / "build/tools" / name).unlink(missing_ok=True)
+        (folder / "build/tools" / name).symlink_to(path)
+
+
+def matching(shown, printed, shape=str):
+    """For each shown line the printed line that it stands for, or None if the two texts do not match."""
+    printed = [line.rstrip() for line in printed]
+    patterns = [None if line.strip() == "..." else
+                re.compile(".*".join(re.escape(shape(part)) for part in line.rstrip().split("..."))) for line in shown]
+    ways = {0: []}  # from a number of printed lines to the earliest way to match them
+    for line, pattern in zip(shown, patterns):
+        if pattern is None:
+            first = min(ways, default=len(printed) + 1)
+            ways = {end: ways[first] + [line] for end in range(first, len(printed) + 1)}
+        else:
+            ways = {end + 1: way + [line if "..." in line else printed[end]] for end, way in ways.items()
+                    if end < len(printed) and pattern.fullmatch(shape(printed[end]))}
+    return ways.get(len(printed))
+
+
+def run_block(text, folder, update, problems):
+    """Runs the commands of a block; returns the block, with today's numbers if `update` is set."""
+    def run(match):
+        command, shown = match[1], match[2].splitlines()
+        done = subprocess.run(command, shell=True, cwd=folder, text=True, timeout=300, stdin=subprocess.DEVNULL,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              env={**os.environ, "PATH": f"{folder}/build/tools:{os.environ['PATH']}"})
+        printed = done.stdout
+        if done.returncode != 0 and set(shown) <= {"..."}:
+            problems.append(f"$ {command}\nexits with status {done.returncode}, which the page does not show")
+        if matching(shown, printed.splitlines()) is not None:
+            return match[0]
+        fresh = matching(shown, printed.splitlines(), lambda line: NUMBER.sub("#", line)) if update else None
+        if fresh is None:
+            problems.append(f"$ {command}\n--- the page shows\n{match[2]}--- it prints\n{printed[-6000:]}")
+            return match[0]
+        return f"$ {command}\n" + "".join(line + "\n" for line in fresh)
+    return COMMAND.sub(run, text)
+
+
+def anchors(page):
+    headings = re.findall(r"^#+ (.*)$", BLOCK.sub("", page.read_text()), re.M)
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def broken_links(page):
+    for path, anchor in re.findall(r"\]\((?!\w+:)([^)#]*)#?([^)]*)\)", BLOCK.sub("", page.read_text())):
+        target = page.parent / path if path else page
+        if not target.exists() or anchor and anchor not in anchors(target):
+            yield f"the link to {path}#{anchor} leads nowhere"
+
+
+def check_page(page, build, update):
+    """Returns the page's problems, and how many commands it has."""
+    problems, commands = list(broken_links(page)), 0
+    with tempfile.TemporaryDirectory() as name:
+        folder = pathlib.Path(name)
+        link_tools(build, folder, "none")
+        for example in EXAMPLES:
+            (folder / example).symlink_to(build / "examples" / example)
+        for source in ("scenarios", "tests"):
+            (folder / source).symlink_to(ROOT / source)
+
+        def block(match):
+            nonlocal commands
+            directive, argument, language, text = match.groups()
+            if directive == "file":
+                (folder / argument).write_text(text)
+            elif directive == "kernel bug":
+                link_tools(build, folder, argument)
+            elif directive == "tested by" and (ROOT / argument).is_file():
+                return match[0]
+            elif directive is not None:
+                problems.append(f"'{directive}: {argument}' is not understood")
+            if language != "console":
+                if text.startswith("$ "):
+                    problems.append(f"this block shows a command, so its language must be console:\n{text}")
+                return match[0]
+            commands += len(COMMAND.findall(text))
+            return match[0].replace(text, run_block(text, folder, update, problems))
+        fresh = BLOCK.sub(block, page.read_text())
+    if fresh != page.read_text():
+        page.write_text(fresh)
+    return [f"{page.relative_to(ROOT)}: {problem}" for problem in problems], commands
+
+
+def main():
+    words = [word for word in sys.argv[1:] if word != "--update"]
+    if not words:
+        print(__doc__)
+        return 2
+    build = pathlib.Path(words[0]).resolve()
+    pages = [pathlib.Path(word).resolve() for word in words[1:]] or [*ROOT.glob("*.md"), *ROOT.glob("docs/*.md")]
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        results = list(pool.map(lambda page: check_page(page, build, "--update" in sys.argv), sorted(pages)))
+    problems = [problem for found, _ in results for problem in found]
+    commands = sum(count for _, count in results)
+    print("\n".join([*problems, f"{len(pages)} pages, {commands} commands, {len(problems)} problems"]))
+    return 1 if problems or not (commands or words[1:]) else 0
+
+
+if __name__ == "__main__":
+    sys.dont_write_bytecode = True
+    sys.exit(main())

@@ -1,0 +1,111 @@
+"""The four builds, and the Meson tests that run in each."""
+import dataclasses
+import json
+import pathlib
+import re
+from collections.abc import Sequence
+
+from report import CORES, ROOT, Check, Report, run
+
+# Tests of real processes mostly wait, so more of them than cores run at a time.
+TIMED_JOBS = 3
+# tests/run.py prints this line for each test case that is skipped.
+SKIPPED_CASE = re.compile(r"^skipped case (\S+): (.*)$", re.M)
+# The only skip that --fail-on-skip accepts starts with these words, and only in the build with sanitizers.
+SANITIZER_SKIP = "a sanitizer "
+
+
+@dataclasses.dataclass(frozen=True)
+class Test:
+    name: str
+    suites: frozenset[str]
+    targets: tuple[str, ...]  # what Ninja must build for it
+
+
+@dataclasses.dataclass
+class Build:
+    name: str
+    compiler: str
+    options: list[str]
+    suites: set[str]  # the tests that the full suite runs in this build
+    made: set[str] = dataclasses.field(default_factory=set)  # targets that this process brought up to date
+
+    @property
+    def folder(self) -> pathlib.Path:
+        return ROOT / f"build-check-{self.name}"
+
+    def configure(self, report: Report) -> None:
+        if not (self.folder / "build.ninja").exists():
+            done = run(["meson", "setup", self.folder, "--werror", *self.options], {"CC": self.compiler})
+        else:
+            done = run(["ninja", "-C", self.folder, "build.ninja"])
+        if done.returncode != 0:
+            report.result(f"configure {self.name}", False, done.stdout)
+            raise BuildFailed(self.name)
+
+    def make(self, report: Report, *targets: str) -> None:
+        """Brings targets up to date, so that no stage runs a stale program."""
+        missing = sorted(set(targets) - self.made)
+        if not missing or "all" in self.made:
+            return
+        self.configure(report)
+        what = ", ".join(missing) if len(missing) < 3 else f"{len(missing)} targets"
+        print(f"        building {self.name}: {what}", flush=True)
+        if not report.check(Check(f"{self.name}: {what} built without warnings",
+                                  ["ninja", "-C", self.folder, "-j", str(CORES + 1), *missing])):
+            raise BuildFailed(self.name)
+        self.made.update(missing)
+
+    def program(self, report: Report, target: str) -> pathlib.Path:
+        self.make(report, target)
+        return self.folder / target
+
+    def tests(self, report: Report) -> list[Test]:
+        self.configure(report)
+        info = self.folder / "meson-info"
+        files = {target["id"]: str(pathlib.Path(target["filename"][0]).relative_to(self.folder))
+                 for target in json.loads((info / "intro-targets.json").read_text())}
+        return [Test(test["name"], frozenset(suite.partition(":")[2] for suite in test["suite"]),
+                     tuple(files[name] for name in test["depends"]))
+                for test in json.loads((info / "intro-tests.json").read_text())]
+
+    def run_tests(self, report: Report, tests: Sequence[Test]) -> None:
+        """Runs tests that are built. Those with time bounds run after all others, so never beside a compiler."""
+        for timed in (False, True):
+            names = [test.name for test in tests if ("timed" in test.suites) == timed]
+            if names:
+                self.meson_test(report, names, TIMED_JOBS if timed else CORES)
+
+    def meson_test(self, report: Report, names: list[str], jobs: int) -> None:
+        log = self.folder / "meson-logs" / "testlog.json"
+        log.unlink(missing_ok=True)
+        done = run(["meson", "test", "-C", self.folder, "--no-rebuild", "--num-processes", str(jobs), *names])
+        results = [json.loads(line) for line in log.read_text().splitlines()] if log.exists() else []
+        if len(results) != len(names):
+            report.result(f"{self.name}: {len(results)} of {len(names)} tests ran", False, done.stdout)
+        for test in results:
+            name = f"{self.name}: {test['name'].split(' / ')[-1]}"
+            output = test.get("stdout", "") + test.get("stderr", "")
+            if test["result"] == "SKIP":
+                report.skip(name, output.strip().rpartition("\n")[2] or "no reason given")
+                continue
+            report.result(f"{name} ({test['duration']:.0f} s)", test["result"] == "OK",
+                          f"{output}{test['result']}, exit status {test['returncode']}")
+            for case, reason in SKIPPED_CASE.findall(output):
+                report.skip(f"{name}: {case}", reason, self is SANITIZE and reason.startswith(SANITIZER_SKIP))
+
+
+class BuildFailed(Exception):
+    """The failure has been reported. Later stages would only repeat it."""
+
+
+# -march=native shows that trace hashes do not depend on vector instructions either.
+RELEASE = Build("release", "gcc",
+                ["--buildtype=release", "-Db_lto=true", "-Db_lto_threads=2", "-Dc_args=-march=native"],
+                {"unit", "golden", "cli", "view", "lint", "fuzz", "bench", "cluster"})
+SANITIZE = Build("sanitize", "gcc",
+                 ["--buildtype=debug", "-Doptimization=1", "-Db_sanitize=address,undefined", "-Db_lundef=false"],
+                 {"unit", "golden", "cli", "lint", "fuzz"})
+PLAIN = Build("plain", "gcc", ["--buildtype=plain", "-Doptimization=0"], {"golden"})
+CLANG = Build("clang", "clang-14", ["--buildtype=plain", "-Doptimization=2"], {"unit", "golden", "tidy"})
+BUILDS = (RELEASE, SANITIZE, PLAIN, CLANG)

@@ -1,0 +1,71 @@
+"""Runs the project's checks, and first installs the Debian packages that they need.
+
+By default it makes one build and runs the short part of each stage: format and type checks, unit
+and golden tests, fuzz corpora, samples of earlier releases, one real cluster, stored trace hashes,
+300 seeds, one seed of each scenario, and the kept plans.
+
+The last line is "N passed, N failed, N skipped". The exit status is 0 if nothing failed, 1 if
+something did, and 2 for bad usage. Builds are kept in build-check-* and reused.
+"""
+import argparse
+import subprocess
+import sys
+import time
+
+import stages
+from builds import BuildFailed
+from report import ROOT, Report
+
+STAGES = {stage.__name__: stage for stage in stages.FULL + stages.LONG}
+
+
+def arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(
+        prog="tools/check", description=__doc__, allow_abbrev=False,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+        epilog="stages:\n" + "\n".join(f"  {name:<13}{stage.__doc__}" for name, stage in STAGES.items()))
+    extent = parser.add_mutually_exclusive_group()
+    extent.add_argument("--full", action="store_true",
+                        help="four builds with all their tests, thousands of seeds, every planted bug")
+    extent.add_argument("--remaining", action="store_true", help="only what --full adds to the default")
+    extent.add_argument("--long", action="store_true",
+                        help="--full, and the long stages: " + ", ".join(stage.__name__ for stage in stages.LONG))
+    parser.add_argument("--quick", action="store_true", help="fewer seeds and crash points in each stage")
+    parser.add_argument("--only", choices=STAGES, metavar="STAGE", action="append",
+                        help="all of this stage and nothing else; may be repeated")
+    parser.add_argument("--fail-on-skip", action="store_true", help="count an unexpected skip as a failure")
+    parser.add_argument("--list", action="store_true", help="list the stages")
+    return parser.parse_args()
+
+
+def duration(began: float) -> str:
+    minutes, seconds = divmod(round(time.monotonic() - began), 60)
+    return f"{minutes} min {seconds} s"
+
+
+def main() -> int:
+    options = arguments()
+    if options.list:
+        print("\n".join(STAGES))
+        return 0
+    began = time.monotonic()
+    chosen = [STAGES[name] for name in options.only or []] or stages.FULL + stages.LONG * options.long
+    scope = stages.Scope(Report(options.fail_on_skip), short=not options.remaining, quick=options.quick,
+                         remaining=options.full or options.remaining or options.long or bool(options.only))
+    packages = "--long" if set(chosen) & set(stages.LONG) else "--full" if scope.remaining else "--check"
+    if subprocess.run([ROOT / "tools/install", packages]).returncode != 0:
+        return 1
+    try:
+        for stage in chosen:
+            stage_began, before = time.monotonic(), scope.report.count()
+            stage(scope)
+            if scope.report.count() > before:
+                print(f"== {stage.__name__} took {duration(stage_began)}", flush=True)
+    except BuildFailed as failure:
+        print(f"stopped, because the build '{failure}' failed")
+    print(f"== all stages took {duration(began)}")
+    return scope.report.close()
+
+
+if __name__ == "__main__":
+    sys.exit(main())

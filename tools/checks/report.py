@@ -1,0 +1,96 @@
+"""Runs commands as checks, and counts their results."""
+import concurrent.futures
+import dataclasses
+import os
+import pathlib
+import subprocess
+import threading
+import time
+from collections.abc import Iterable, Mapping, Sequence
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+CORES = len(os.sched_getaffinity(0))
+OUTPUT_MAX = 6000  # characters shown of a failed check
+STATUS_SKIPPED = 77
+
+Command = Sequence[str | pathlib.Path]
+
+
+@dataclasses.dataclass
+class Check:
+    """A command that passes if it exits with `status`."""
+
+    name: str
+    command: Command
+    status: int = 0
+    show: bool = False  # print its output even if it passes
+    may_skip: bool = False  # exit status 77 means that the system lacks something
+    advice: str = ""  # printed if it fails
+
+
+def run(command: Command, environment: Mapping[str, str] | None = None) -> subprocess.CompletedProcess[str]:
+    """Runs a command at the top of the checkout. Its output is captured, and a missing program is status 127."""
+    try:
+        return subprocess.run(command, cwd=ROOT, text=True, errors="replace", stdin=subprocess.DEVNULL,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              env={**os.environ, **(environment or {})})
+    except FileNotFoundError as error:
+        return subprocess.CompletedProcess(command, 127, str(error))
+
+
+class Report:
+    """Prints one line for each result. Its methods may be called from any thread."""
+
+    def __init__(self, fail_on_skip: bool) -> None:
+        self.fail_on_skip = fail_on_skip
+        self.passed = 0
+        self.failed: list[str] = []
+        self.skipped: list[str] = []
+        self.lock = threading.Lock()
+
+    def count(self) -> int:
+        return self.passed + len(self.failed) + len(self.skipped)
+
+    def result(self, name: str, good: bool, output: str = "") -> None:
+        with self.lock:
+            print(f"{'ok     ' if good else 'FAILED '} {name}", flush=True)
+            if good:
+                self.passed += 1
+            else:
+                self.failed.append(name)
+                print(output[-OUTPUT_MAX:], flush=True)
+
+    def skip(self, name: str, reason: str, expected: bool = False) -> None:
+        if self.fail_on_skip and not expected:
+            self.result(name, False, f"unexpected skip: {reason}")
+            return
+        with self.lock:
+            self.skipped.append(f"{name}: {reason}")
+            print(f"skipped {name}: {reason}", flush=True)
+
+    def check(self, check: Check) -> bool:
+        began = time.monotonic()
+        done = run(check.command)
+        if check.may_skip and done.returncode == STATUS_SKIPPED:
+            self.skip(check.name, done.stdout.strip())
+            return False
+        good = done.returncode == check.status
+        self.result(f"{check.name} ({time.monotonic() - began:.0f} s)", good,
+                    f"{done.stdout}exit status {done.returncode}\n{check.advice}")
+        if good and check.show:
+            print(done.stdout, flush=True)
+        return good
+
+    def in_parallel(self, checks: Iterable[Check]) -> None:
+        """Runs one check on each core at a time, in the order given. Put the long ones first."""
+        with concurrent.futures.ThreadPoolExecutor(CORES) as pool:
+            list(pool.map(self.check, checks))
+
+    def close(self) -> int:
+        """Prints the summary and returns the exit status. A run that checked nothing fails."""
+        for name in self.skipped:
+            print(f"skipped {name}")
+        for name in self.failed:
+            print(f"FAILED  {name}")
+        print(f"{self.passed} passed, {len(self.failed)} failed, {len(self.skipped)} skipped", flush=True)
+        return 1 if self.failed or self.passed == 0 else 0

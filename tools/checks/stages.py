@@ -1,0 +1,221 @@
+"""The stages of tools/check.
+
+A stage has a short part, which tools/check runs by default with the release build alone, and a remaining part, which
+--full adds. The two parts never repeat each other's work.
+"""
+import dataclasses
+import os
+import pathlib
+import sys
+from collections.abc import Callable, Iterator
+
+from builds import BUILDS, RELEASE, SANITIZE, Build
+from report import ROOT, Check, Report, run
+
+# Python that is older than the type check.
+UNTYPED = {"sim/scenario/embed.py", "tools/lint/headers.py", "tools/lint/kernel_purity.py", "tools/octo-bugs",
+           "tools/octo-min-table"}
+SHORT_SEEDS = 100  # for each cluster size
+
+
+@dataclasses.dataclass
+class Scope:
+    report: Report
+    short: bool  # run the short part of each stage
+    remaining: bool  # run the remaining part
+    quick: bool  # with fewer seeds
+
+    def sim(self, build: Build = RELEASE) -> pathlib.Path:
+        return build.program(self.report, "tools/octo-sim")
+
+
+def source_files() -> list[str]:
+    """The files that Git tracks, or, in an unpacked archive, all files outside the build folders."""
+    tracked = run(["git", "ls-files"])
+    if tracked.returncode == 0 and tracked.stdout:
+        return [name for name in tracked.stdout.splitlines() if (ROOT / name).is_file()]
+    names = []
+    for folder, folders, files in os.walk(ROOT):
+        if folder == str(ROOT):
+            folders[:] = [name for name in folders if name == ".ci" or not name.startswith((".", "build"))]
+        names += [os.path.relpath(os.path.join(folder, name), ROOT) for name in files]
+    return sorted(names)
+
+
+def scripts(suffix: str, interpreter: bytes) -> list[str]:
+    """Source files with this suffix, or with this interpreter in their first line."""
+    def first_line(name: str) -> bytes:
+        with open(ROOT / name, "rb") as file:
+            return file.readline(80)
+    return [name for name in source_files() if name.endswith(suffix) or
+            (line := first_line(name)).startswith(b"#!") and interpreter in line]
+
+
+def seed_list(name: str, columns: int) -> Iterator[list[str]]:
+    for line in (ROOT / "seeds" / name).read_text().splitlines():
+        if line and not line.startswith("#"):
+            yield line.split(maxsplit=columns - 1)
+
+
+def lint(scope: Scope) -> None:
+    """clang-format and shellcheck"""
+    if scope.short:
+        sources = [name for name in source_files() if name.endswith((".c", ".h"))]
+        scope.report.in_parallel([Check("clang-format", ["clang-format-14", "--dry-run", "--Werror", *sources]),
+                                  Check("shellcheck", ["shellcheck", *scripts(".sh", b"sh")])])
+
+
+def python(scope: Scope) -> None:
+    """pyflakes, and mypy for everything but tests"""
+    if scope.short:
+        names = scripts(".py", b"python3")
+        # One folder at a time, because modules in different folders may have the same name.
+        typed: dict[str, list[str]] = {}
+        for name in names:
+            if name not in UNTYPED and not name.startswith("tests/"):
+                typed.setdefault(os.path.dirname(name), []).append(name)
+        scope.report.in_parallel(
+            [Check("pyflakes", ["pyflakes3", *names])] +
+            [Check(f"types of {folder}/", ["mypy", "--strict", "--scripts-are-modules", *files])
+             for folder, files in typed.items()])
+
+
+def builds(scope: Scope) -> None:
+    """each build without warnings, then its tests"""
+    for build in BUILDS if scope.remaining else [RELEASE]:
+        tests = [test for test in build.tests(scope.report) if test.suites & build.suites and
+                 (scope.short if build is RELEASE and "short" in test.suites else scope.remaining)]
+        targets = ["all"] if scope.remaining else [target for test in tests for target in test.targets]
+        build.make(scope.report, *targets)
+        build.run_tests(scope.report, tests)
+
+
+def hashes(scope: Scope) -> None:
+    """each build has the stored trace hashes"""
+    scope.report.in_parallel([
+        Check(f"{build.name}: stored trace hashes", [sys.executable, "tests/golden/hashes.py", scope.sim(build)])
+        for build in BUILDS if (scope.short if build is RELEASE else scope.remaining)])
+
+
+def determinism(scope: Scope) -> None:
+    """runs repeat and replay exactly"""
+    if scope.remaining:
+        seeds = 5 if scope.quick else 25
+        scope.report.in_parallel([
+            Check(f"determinism of {seeds} seeds, {nodes} nodes",
+                  [scope.sim(), "--seeds", f"1..{seeds}", "--nodes", nodes, "--ops", "300", "-q",
+                   "--check-determinism"]) for nodes in "753"])
+
+
+def seeds(scope: Scope) -> None:
+    """default seeds, damaged disks, and seeds that once found a bug"""
+    sim = scope.sim()
+    short, many, some = (20, 100, 20) if scope.quick else (SHORT_SEEDS, 1000, 100)
+    span = f"{1 if scope.short else short + 1}..{many if scope.remaining else short}"
+    checks = [Check(f"seeds {span}, {nodes} nodes", [sim, "--seeds", span, "--nodes", nodes], show=scope.remaining)
+              for nodes in "753"]
+    if scope.remaining:
+        sanitized = scope.sim(SANITIZE)
+        checks += [Check("20 seeds, 5 nodes, with sanitizers", [sanitized, "--seeds", "1..20", "--nodes", "5", "-q"]),
+                   Check("10 seeds, 3 nodes, damaged disks, with sanitizers",
+                         [sanitized, "--seeds", "1..10", "--nodes", "3", "-q", "--faults", "disk"])]
+        checks += [Check(f"seeds 1..{some}, 5 nodes, {flags}",
+                         [sim, "--seeds", f"1..{some}", "--nodes", "5", "-q", *flags.split()])
+                   for flags in ("--faults disk", *(f"--faults disk --io-errors {rate}" for rate in (5, 15, 25)),
+                                 "--crash-cycles 5", "--unbounded")]
+        checks += [Check(f"known failure: seed {seed}, {flags}: {cause}",
+                         [sim, "--seed", seed, "--nodes", nodes, "--ops", ops, *flags.split(",")], status=1,
+                         advice="If it no longer fails, explain why and move it to seeds/corpus.txt.")
+                   for seed, nodes, ops, flags, cause in seed_list("open.txt", 5)]
+        checks += [Check(f"seed {seed}, {nodes} nodes, once {cause.split(':')[0]}",
+                         [sim, "--seed", seed, "--nodes", nodes, "--ops", ops,
+                          *([] if flags == "-" else flags.split(","))])
+                   for _, seed, nodes, ops, flags, cause in seed_list("corpus.txt", 6)]
+    scope.report.in_parallel(checks)
+
+
+def scenarios(scope: Scope) -> None:
+    """one seed of each scenario, repeated and replayed; then five seeds"""
+    sim = scope.sim()
+    names = [line.split()[0] for line in run([sim, "--list-scenarios"]).stdout.splitlines()]
+    files = {path.stem for path in (ROOT / "scenarios").glob("*.yaml")}
+    checks = []
+    if scope.short:
+        scope.report.result(f"all {len(files)} scenarios are built in", set(names) == files,
+                            " ".join(sorted(set(names) ^ files)))
+        checks += [Check(f"scenario {name}, seed 1, repeated and replayed",
+                         [sim, "--scenario", name, "--seed", "1", "-q", "--check-determinism"]) for name in names]
+    if scope.remaining:
+        # Seed 1 is part of this run too, because some scenarios require sums over their first seeds.
+        count = 3 if scope.quick else 5
+        checks += [Check(f"scenario {name}, {count} seeds", [sim, "--scenario", name, "--seeds", f"1..{count}", "-q"])
+                   for name in names]
+    scope.report.in_parallel(checks)
+
+
+def sweep(scope: Scope) -> None:
+    """every point at which a disk can fail"""
+    if scope.remaining:
+        scope.report.check(Check("every point at which a disk can fail", show=True, command=[
+            RELEASE.program(scope.report, "tools/octo-sweep"), *["--quick"] * scope.quick]))
+
+
+def bugs(scope: Scope) -> None:
+    """every planted bug is caught"""
+    if scope.remaining:
+        scope.sim()
+        scope.report.check(Check("every planted bug is caught", show=True, command=[
+            "tools/octo-bugs", "--build", RELEASE.folder, "--starts", "1"]))
+
+
+def plans(scope: Scope) -> None:
+    """kept plans fail with their bugs and pass without; then the minimizer makes a new one"""
+    scope.sim()
+    table = ["tools/octo-min-table", "--build", str(RELEASE.folder)]
+    if scope.short:
+        for folder in ("seeds", "tests/plans"):
+            scope.report.check(Check(f"every plan of {folder}/ fails with its bug and passes without",
+                                     [*table, "--check", folder]))
+    if scope.remaining:
+        scope.report.check(Check("a failing seed becomes a plan", show=True, command=[
+            *table, "--only", "grant-before-durable", "--count", "1", "--seconds", "30"]))
+
+
+def docs(scope: Scope) -> None:
+    """the commands in the manual print what it shows"""
+    if scope.remaining:
+        RELEASE.make(scope.report, "all")
+        scope.report.check(Check("the manual's commands and links",
+                                 [sys.executable, "tests/cli/test_docs.py", RELEASE.folder],
+                                 advice="If only numbers and hashes changed, run that script with --update."))
+
+
+def example(scope: Scope) -> None:
+    """the example state machine"""
+    if scope.remaining:
+        scope.report.check(Check("the example state machine", [
+            RELEASE.program(scope.report, "examples/counter"), "--seed", "7", "--nodes", "3", "--ops", "200"]))
+
+
+def bench(scope: Scope) -> None:
+    """the simulator's benchmark"""
+    if scope.remaining:
+        scope.report.check(Check("benchmark", show=True, command=[
+            RELEASE.program(scope.report, "bench/octo-bench"), "--runs", "50" if scope.quick else "200"]))
+
+
+def cluster(scope: Scope) -> None:
+    """real clusters under faults for half an hour, also with sanitizers, and leaks"""
+    runs = ((RELEASE, "suite.py", "--seconds 1200 --pairs 0.5"), (SANITIZE, "suite.py", "--seconds 400 --pairs 0.5"),
+            (RELEASE, "test_by_name.py", "Long"), (RELEASE, "leaks.py", "--requests 1000000 --connections 10000"))
+    for build, script, flags in runs:
+        build.make(scope.report, "all")
+        scope.report.check(Check(f"real clusters, {build.name}: {script} {flags}", show=True, command=[
+            sys.executable, "tests/run.py", f"tests/cluster/{script}", build.folder, *flags.split()]))
+
+
+Stage = Callable[[Scope], None]
+# What fails fastest comes first.
+FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, docs, example,
+                     bench]
+LONG: list[Stage] = [cluster]
