@@ -10,6 +10,8 @@ import socket
 import subprocess
 import time
 
+CRASHES = (signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV)
+
 
 class Failure(Exception):
     """An error that the server replied."""
@@ -106,6 +108,13 @@ def free_port_of(count):
                 pass
 
 
+def assert_no_crash(status, log):
+    """A cluster survives the loss of one node, so a failed assertion or a sanitizer's report in that node fails a
+    test only through this check. `status` is the node's return code, and `log` the path of its standard error."""
+    assert -status not in CRASHES, (f"a node crashed with {signal.Signals(-status).name}:\n"
+                                    f"{pathlib.Path(log).read_text(errors='replace')[-3000:]}")
+
+
 class Cluster:
     """Nodes 1 .. count in a directory; stop() ends all that were started. `way` may put something
     between them: way(node, other, port) is the port at which `node` finds `other`, which listens at
@@ -164,14 +173,16 @@ class Cluster:
                     env={**os.environ, **(self.environment(node) if self.environment else {})})
 
     def end(self, node, number=signal.SIGKILL, timeout=20):
-        """Ends a node and returns its exit status."""
+        """Ends a node and returns its exit status. Fails if the node crashed."""
         process = self.processes.pop(node)
         process.send_signal(number)
-        return process.wait(timeout)
+        assert_no_crash(process.wait(timeout), self.path / f"n{node}.log")
+        return process.returncode
 
     def stop(self):
-        for node in list(self.processes):
-            self.end(node)
+        with contextlib.ExitStack() as stack:  # ends every node, even if one has crashed
+            for node in self.processes:
+                stack.callback(self.end, node)
 
     def status(self, node):
         """What the node tells on its control socket."""

@@ -11,7 +11,7 @@ import tempfile
 import time
 import unittest
 
-from octo_cluster import free_port_of
+from octo_cluster import assert_no_crash, free_port_of
 
 PEER = OCTOCTL = NODE = LEASE = REQUESTS = ""
 EACH = 15000  # numbers that a node proposes
@@ -56,6 +56,7 @@ class Program:
         self.process.kill()
         self.process.wait()
         self.process.stdin.close()
+        assert_no_crash(self.process.returncode, f"{self.said}.log")
 
     def end(self):
         self.process.stdin.close()
@@ -67,15 +68,11 @@ class Service(unittest.TestCase):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.folder = folder.name
-        self.programs = []
-
-    def tearDown(self):
-        for program in self.programs:
-            program.kill()
 
     def start(self, *words, name):
-        self.programs.append(Program(words, self.folder, name))
-        return self.programs[-1]
+        program = Program(words, self.folder, name)
+        self.addCleanup(program.kill)
+        return program
 
     def test_leaders_killed_under_load(self):
         port = free_port_of(3)

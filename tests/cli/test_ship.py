@@ -16,7 +16,7 @@ import tempfile
 import time
 import unittest
 
-from octo_cluster import free_port_of
+from octo_cluster import assert_no_crash, free_port_of
 
 SHIP = OCTOCTL = ""
 MEGABYTES = int(os.environ.get("OCTO_SHIP_MB", "128"))
@@ -28,7 +28,8 @@ class Node:
 
     def __init__(self, home, number, port):
         self.number = number
-        with open(home / f"log-{number}", "ab") as log:
+        self.log = home / f"log-{number}"
+        with open(self.log, "ab") as log:
             self.process = subprocess.Popen([SHIP, str(number), str(port)], cwd=home, text=True, stderr=log,
                                             stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
@@ -48,6 +49,7 @@ class Node:
     def kill(self):
         self.process.kill()
         self.process.communicate()
+        assert_no_crash(self.process.returncode, self.log)
 
 
 class Ship(unittest.TestCase):

@@ -72,8 +72,10 @@ class Rig:
         return self
 
     def __exit__(self, *_: typing.Any) -> None:
-        self.cluster.stop()
-        self.ways.__exit__()
+        try:
+            self.cluster.stop()
+        finally:
+            self.ways.__exit__()
 
     def environment(self, node: int) -> dict[str, str]:
         options = os.environ.get("ASAN_OPTIONS", "")
