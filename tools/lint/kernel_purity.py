@@ -4,9 +4,12 @@
 usage: kernel_purity.py ARCHIVE [--allow SYMBOL ...]
 
 Every symbol that the archive needs from outside must be on the allow-list, and it may define no
-data that can change. Exit status 0 if pure, 1 if not (each offence on a line), 2 on bad usage.
+data that can change. Exit status 0 if pure, 1 if not (each offence on a line), 2 on bad usage,
+77 if the archive holds only intermediate code, in which offences cannot be seen.
 """
 import argparse
+import os
+import re
 import subprocess
 import sys
 
@@ -19,18 +22,19 @@ ALLOWED = LZ4 | BLAKE2B | {"memcpy", "memmove", "memset", "memcmp", "bcmp", "oct
                  "_GLOBAL_OFFSET_TABLE_", "__stack_chk_fail"}
 # Added by instrumented builds only.
 INSTRUMENTED = ("__asan_", "__ubsan_", "__sanitizer_", "__gcov_", "__llvm_prof", "__lsan_")
+WRITABLE = re.compile(r"\.[lst]?(data|bss)(?!\.rel\.ro)|\*COM\*")  # constant tables of pointers are in .data.rel.ro
+SYMBOL = re.compile(r"[0-9a-f]+ (.{7}) (\S+)\s+[0-9a-f]+ (?:\.\w+ )?(\S+)")
+SKIPPED = 77
 
 
-def symbols(archive):
-    out = subprocess.run(["nm", "--format=posix", archive], check=True, capture_output=True,
-                         text=True).stdout
-    member = archive
-    for line in out.splitlines():
-        fields = line.split()
-        if len(fields) == 1 and line.endswith(":"):
-            member = line.rstrip(":")
-        elif len(fields) >= 2:
-            yield member, fields[0], fields[1]
+def symbols(table):
+    """Yields the member, name, section and locality of each symbol in the output of objdump -t."""
+    member = ""
+    for line in table.splitlines():
+        if " file format " in line:
+            member = line.split(":")[0]
+        elif (found := SYMBOL.fullmatch(line)) and "d" not in found[1]:  # "d" marks the name of a section or file
+            yield member, found[3], found[2], found[1].startswith("l")
 
 
 def main():
@@ -39,32 +43,30 @@ def main():
     parser.add_argument("--allow", action="append", default=[])
     arguments = parser.parse_args()
     allowed = ALLOWED | set(arguments.allow)
-    every = list(symbols(arguments.archive))
-    if not every:
-        print(f"{arguments.archive}: no symbols: nothing was checked")
+    # Not nm: for an LTO archive it lists the compiler's own table, which has neither static variables nor calls of
+    # built-in functions such as malloc and printf.
+    dump = subprocess.run(["objdump", "-t", arguments.archive], capture_output=True, text=True,
+                          env={**os.environ, "LC_ALL": "C"})
+    if "__gnu_lto_slim" in dump.stdout or "file format not recognized" in dump.stderr:
+        print(f"{arguments.archive} holds no machine code: check a build without LTO, or with -ffat-lto-objects")
+        return SKIPPED
+    every = list(symbols(dump.stdout))
+    if dump.returncode != 0 or not every:
+        print(f"{dump.stderr}{arguments.archive}: no symbols: nothing was checked")
         return 1
-    defined = {name for _, name, kind in every if kind not in "Uw"}
+    defined = {name for _, name, section, local in every if section != "*UND*" and not local}
     offences = []
-    for member, name, kind in every:
+    for member, name, section, _ in every:
         if name.startswith(INSTRUMENTED) or name.startswith("__odr_asan"):
             continue
-        if kind in "Uw" and name not in defined and name not in allowed:
+        if section == "*UND*" and name not in defined and name not in allowed:
             offences.append(f"{member}: needs {name}, which is not on the allow-list")
-        if kind in "DdBbCcSsGg" and not name.startswith((".L", "_.asan", ".LASAN")):
-            if kind in "dD" and is_relocated_constant(arguments.archive, name):
-                continue
+        if WRITABLE.match(section) and not name.startswith((".L", "_.asan")):
             offences.append(f"{member}: defines {name}, data that can change")
     for offence in sorted(set(offences)):
         print(offence)
     print(f"{arguments.archive}: {len(defined)} symbols, {len(set(offences))} offences")
     return 1 if offences else 0
-
-
-def is_relocated_constant(archive, name):
-    """Constant tables of pointers live in .data.rel.ro in position-independent code."""
-    out = subprocess.run(["objdump", "-t", archive], check=True, capture_output=True, text=True).stdout
-    return any(line.split()[-1] == name and ".data.rel.ro" in line
-               for line in out.splitlines() if line.split())
 
 
 if __name__ == "__main__":
