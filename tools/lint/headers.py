@@ -57,7 +57,7 @@ def layer_offences(root):
         for path in sorted((root / folder).rglob("*.[ch]")):
             for kind, name in includes(path):
                 where = f"{path.relative_to(root)}: includes {name}"
-                if kind == "<":
+                if kind == "<" and not (root / name).is_file():
                     if folder == "kernel" and name not in SYSTEM_IN_KERNEL:
                         yield f"{where}: the kernel may use freestanding headers only"
                     continue
@@ -94,6 +94,10 @@ def main():
         print(__doc__)
         return 2
     root = pathlib.Path(sys.argv[1])
+    missing = [folder for folder in LAYERS if not (root / folder).is_dir()]
+    if missing:
+        print(f"{root} has no folder {', '.join(missing)}: nothing was checked")
+        return 1
     offences = list(layer_offences(root)) + list(compile_offences(root, sys.argv[2:]))
     for offence in offences:
         print(offence)

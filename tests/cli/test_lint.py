@@ -1,0 +1,59 @@
+#!/usr/bin/env python3
+"""Shows that the lints in tools/lint/ report planted offences.
+
+usage: test_lint.py [unittest arguments]
+"""
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+LINT = pathlib.Path(__file__).resolve().parent.parent.parent / "tools/lint"
+IMPURE = """void *malloc(unsigned long);
+static int counter;
+static const char *const names[] = {"a", "b"};
+const char *next(void) { return names[++counter % 2]; }
+void *get(void) { return malloc(8); }
+"""
+
+
+class Lint(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.path = pathlib.Path(folder.name)
+
+    def lint(self, script, *words):
+        done = subprocess.run([sys.executable, LINT / script, *words], cwd=self.path, capture_output=True, text=True)
+        self.assertEqual(done.stderr, "")
+        return done.returncode, done.stdout.splitlines()[:-1]
+
+    def purity(self, *flags):
+        (self.path / "impure.c").write_text(IMPURE)
+        subprocess.run(["gcc", "-O2", "-fPIC", *flags, "-c", "impure.c"], cwd=self.path, check=True)
+        subprocess.run(["ar", "rc", "impure.a", "impure.o"], cwd=self.path, check=True)
+        return self.lint("kernel_purity.py", "impure.a")
+
+    def test_impurity_is_found_with_and_without_lto(self):
+        for flags in ([], ["-flto", "-ffat-lto-objects"]):
+            with self.subTest(flags):
+                self.assertEqual(self.purity(*flags), (1, ["impure.o: defines counter, data that can change",
+                                                           "impure.o: needs malloc, which is not on the allow-list"]))
+
+    def test_an_archive_without_machine_code_does_not_pass(self):
+        self.assertEqual(self.purity("-flto", "-fno-fat-lto-objects"), (77, []))
+
+    def test_layers_hold_for_both_forms_of_include(self):
+        self.assertEqual(self.lint("headers.py", ".", "gcc"), (1, []), "an empty tree")
+        for folder in ("kernel", "vfs", "oracle", "sim", "shim", "tools", "examples", "bench", "fuzz"):
+            (self.path / folder).mkdir()
+        (self.path / "sim/sim.h").write_text("int simulate(void);\n")
+        for name in ('"sim/sim.h"', "<sim/sim.h>"):
+            (self.path / "vfs/disk.c").write_text(f"#include {name}\n")
+            self.assertEqual(self.lint("headers.py", ".", "gcc"),
+                             (1, ["vfs/disk.c: includes sim/sim.h: vfs/ may not use sim/"]))
+
+
+if __name__ == "__main__":
+    unittest.main()
