@@ -39,7 +39,7 @@ Test(drawing, a_fifth_of_the_seeds_has_no_faults)
     uint32_t faultless = 0;
     for (uint64_t seed = 1; seed <= SEEDS; seed++)
         faultless += kinds_on(draw(seed, 5, OCTO_SIM_FAULTS_SWARM)) == 0;
-    cr_assert(gt(u32, faultless, SEEDS * 17 / 100));
+    cr_assert(lt(u32, SEEDS * 17 / 100, faultless));
     cr_assert(lt(u32, faultless, SEEDS * 23 / 100));
 }
 
@@ -52,7 +52,7 @@ Test(drawing, every_kind_is_on_in_some_seeds_and_off_in_others)
             on[i] += drawing->on[i];
     }
     for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++) {
-        cr_assert(gt(u32, on[i], SEEDS / 4), "%s", octo_fault_text((enum octo_fault)i));
+        cr_assert(lt(u32, SEEDS / 4, on[i]), "%s", octo_fault_text((enum octo_fault)i));
         cr_assert(lt(u32, on[i], SEEDS * 4 / 5), "%s", octo_fault_text((enum octo_fault)i));
     }
 }
@@ -150,7 +150,7 @@ Test(shapes, cut_links_of_the_cluster_only)
                     cr_assert(a <= nodes || links[a] == 0);
                     cut += links[a] != 0;
                 }
-                cr_assert(gt(u32, cut, 0));
+                cr_assert(lt(u32, 0, cut));
             }
         }
     }
@@ -171,7 +171,7 @@ Test(shapes, a_bridge_leaves_a_majority_in_sight)
                     seen += (links[a] >> b & 1) == 0;
                 best = seen > best ? seen : best;
             }
-            cr_assert(gt(u32, 2 * best, nodes));
+            cr_assert(lt(u32, nodes, 2 * best));
         }
     }
 }
