@@ -202,7 +202,12 @@ static int replay(const char *path)
         return 2;
     }
     const size_t size = fread(bytes, 1, sizeof bytes, file);
+    const bool failed = ferror(file) != 0;
     fclose(file);
+    if (failed) {
+        fprintf(stderr, "%s: cannot be read\n", path);
+        return 2;
+    }
     LLVMFuzzerTestOneInput(bytes, size);
     return 0;
 }

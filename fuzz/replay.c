@@ -37,6 +37,10 @@ static void replay(const char *path)
         exit(2);
     }
     const size_t size = fread(bytes, 1, INPUT_MAX, file);
+    if (ferror(file) || fgetc(file) != EOF) {
+        fprintf(stderr, "%s: cannot be read, or has more than %u bytes\n", path, INPUT_MAX);
+        exit(2);
+    }
     fclose(file);
     LLVMFuzzerTestOneInput(bytes, size);
     free(bytes);
