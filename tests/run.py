@@ -4,12 +4,16 @@
 usage: run.py SCRIPT [ARGUMENT]...
 
 unittest counts a skipped case as a success, and passes when it finds no case at all. Under this runner each skipped
-case prints a line, which tools/check counts, and a run without cases fails.
+case prints a line, which tools/check counts, and a run without cases fails. An exception that ends a
+thread fails the run too; Python itself only prints it.
 """
 import os
 import runpy
 import sys
+import threading
 import unittest
+
+FAILED_THREADS = []
 
 
 class Result(unittest.TextTestResult):
@@ -21,6 +25,11 @@ class Result(unittest.TextTestResult):
         return super().wasSuccessful() and (self.testsRun > 0 or bool(self.skipped))
 
 
+def on_thread_failure(failure):
+    FAILED_THREADS.append(repr(failure.exc_value))
+    threading.__excepthook__(failure)
+
+
 if __name__ == "__main__":
     if not __debug__:
         sys.exit("the tests use assert statements: unset PYTHONOPTIMIZE")
@@ -28,4 +37,9 @@ if __name__ == "__main__":
     del sys.argv[0]
     sys.path[0] = os.path.dirname(os.path.abspath(sys.argv[0]))
     sys.argv[0] = os.path.abspath(sys.argv[0])
-    runpy.run_path(sys.argv[0], run_name="__main__")
+    threading.excepthook = on_thread_failure
+    try:
+        runpy.run_path(sys.argv[0], run_name="__main__")
+    finally:
+        if FAILED_THREADS:
+            sys.exit(f"a thread of the test failed: {FAILED_THREADS[0]}")
