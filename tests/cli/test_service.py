@@ -78,22 +78,26 @@ class Service(unittest.TestCase):
         port = free_port_of(3)
         nodes = {n: self.start(PEER, "data", port, n, EACH * (n - 1), EACH, name=f"n{n}") for n in (1, 2, 3)}
         killed = []
+
+        def outcomes(lines):
+            return sum(line[0].isdigit() for line in lines)
+
+        def new_leader(lines):
+            named = [int(line.split()[1]) for line in lines if line.startswith("leader")]
+            return named and named[-1] not in killed and named[-1]
+        leader = nodes[1].wait(new_leader, "a leader")
         for _ in range(2):
-            alive = next(node for n, node in nodes.items() if n not in killed)
-            leader = alive.wait(lambda lines: int(([line for line in lines if line.startswith("leader")] or
-                                                   ["leader 0"])[-1].split()[1]), "a leader")
-            if leader in killed:
-                break
-            before = len(nodes[leader].lines())
-            nodes[leader].wait(lambda lines: len(lines) > before + 500, "load")
+            wanted = min(outcomes(nodes[leader].lines()) + 500, EACH)
+            nodes[leader].wait(lambda lines: outcomes(lines) >= wanted, "load")
             nodes[leader].kill()
             killed.append(leader)
-            # Back, with nothing to propose: its numbers are those of before.
-            nodes[leader] = self.start(PEER, "data", port, leader, 0, 0, name=f"n{leader}")
-        self.assertTrue(killed)
+            if len(killed) == 1:  # the restart follows the election, so that another node wins
+                leader = nodes[leader % 3 + 1].wait(new_leader, "another leader")
+            # The node returns with nothing to propose, and appends to the output of its earlier incarnation.
+            nodes[killed[-1]] = self.start(PEER, "data", port, killed[-1], 0, 0, name=f"n{killed[-1]}")
         for n, node in nodes.items():
             if n not in killed:
-                node.wait(lambda lines: sum(line[0].isdigit() for line in lines) == EACH, "every fate")
+                node.wait(lambda lines: outcomes(lines) == EACH, "every outcome")
         total = 0
         for n, node in nodes.items():
             fates = [line.split() for line in node.lines() if line[0].isdigit()]
