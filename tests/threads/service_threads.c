@@ -23,16 +23,16 @@ const char *__tsan_default_suppressions(void)
 }
 
 static struct octo_service *asked; /* the one that is asked */
-static atomic_uint taken, told;
+static atomic_uint taken, told, done, answered;
 
 /* Every other answer asks again, from the node's thread. */
 static void on_done(void *again, enum octo_fate fate, const uint8_t *result, uint32_t size)
 {
     const uint8_t command[4] = {0};
 
-    (void)fate;
     (void)result;
     (void)size;
+    done += fate == OCTO_FATE_DONE;
     told++;
     if (again != NULL && octo_service_ask(asked, OCTO_PROPOSE, command, sizeof command, on_done,
                                           NULL) == OCTO_ERR_OK)
@@ -42,9 +42,9 @@ static void on_done(void *again, enum octo_fate fate, const uint8_t *result, uin
 static void on_end(void *again, enum octo_rpc_end end, const uint8_t *bytes, uint32_t size)
 {
     (void)again;
-    (void)end;
     (void)bytes;
     (void)size;
+    answered += end == OCTO_RPC_ANSWERED;
     told++;
 }
 
@@ -87,9 +87,10 @@ static void *hammer(void *context)
     return context;
 }
 
+/* Refusals count as outcomes too, so this also waits for successes. */
 static void wait_for(uint32_t count)
 {
-    while (told < count)
+    while (told < count || done == 0 || answered == 0)
         usleep(1000);
 }
 
