@@ -211,11 +211,7 @@ def test_altered_records():
         assert peer.end() == (1, ["closed altered"])
 
 
-def test_published_vectors():
-    path = os.environ.get("OCTO_NOISE_VECTORS")
-    if not path:
-        print("no published vectors: OCTO_NOISE_VECTORS is not set")
-        return
+def compare_published_vectors(path):
     with open(path, encoding="utf-8") as file:
         vectors = [v for v in json.load(file)["vectors"]
                    if v.get("protocol_name", v.get("name")) == "Noise_XX_25519_ChaChaPoly_BLAKE2b"]
@@ -234,6 +230,9 @@ def main():
         if name.startswith("test_"):
             test()
             print(f"ok {name}")
+    if path := os.environ.get("OCTO_NOISE_VECTORS"):
+        compare_published_vectors(path)
+        print(f"ok the vectors in {path}")
 
 
 main()
