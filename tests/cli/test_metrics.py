@@ -133,12 +133,12 @@ class Metrics(unittest.TestCase):
                 visitor.sendall(b"GET /metrics HTTP/1.1\r\nA: ")
         self.assertIn("octo_term", self.page(1))
         endless = self.connect()
-        with contextlib.suppress(OSError):
+        with contextlib.suppress(ConnectionError):  # not a timeout: the node must close the connection
             for _ in range(100):
                 endless.sendall(b"A" * 1000)
             self.assertEqual(endless.recv(10), b"")
         for request, status in ((b"GET / HTTP/1.1\r\n\r\n", b"404"), (b"POST /metrics\r\n\r\n", b"405"),
-                                (b"\0\xff\r\n\r\n", b"405"), (b"GET /metricsx HTTP/1.0\n\n", b"404"),
+                                (b"\0\xff\r\n\r\n", None), (b"GET /metricsx HTTP/1.0\n\n", b"404"),
                                 (b"GET /metrics?a=b HTTP/1.0\r\n\r\n", b"200"),
                                 (b"HEAD /metrics HTTP/1.0\r\n\r\n", b"200"), (b"GET \r\n\r\n", b"404")):
             with self.subTest(request):
@@ -148,8 +148,7 @@ class Metrics(unittest.TestCase):
                 answer = b""
                 while chunk := visitor.recv(65536):
                     answer += chunk
-                if b"\0" not in request:
-                    self.assertEqual(answer.split(b" ")[1], status)
+                self.assertEqual(answer.split(b" ")[1] if answer else None, status)
         with cluster.client(1) as client:
             self.assertEqual(client("SET", "a", "1"), b"OK")
         last = self.connect()

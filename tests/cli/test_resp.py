@@ -327,7 +327,7 @@ class SameAsRedis(unittest.TestCase):
         try:
             self.assertEqual(talk(server.connect(), sent), talk(other, b"flushall\r\n" + sent)[5:])
         finally:
-            server.stop()
+            self.assertEqual(server.stop(), 0)
 
     def test_words(self):
         for words in SAME:

@@ -137,7 +137,7 @@ class Ship(unittest.TestCase):
         waits = []
         while not (self.home / "ship-data/at-2/large").exists():
             asked = time.monotonic()
-            self.nodes[3].ask("nothing")
+            self.assertEqual(self.nodes[3].ask("nothing"), "nobody has it")
             waits.append(time.monotonic() - asked)
             self.assertLess(time.monotonic() - began, 240, "it does not go on")
         self.assertEqual(self.nodes[1].process.stdout.readline(), "large: complete\n")
