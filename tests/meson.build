@@ -308,6 +308,7 @@ endif
 
 test('kernel-purity', python, args: [files('../tools/lint/kernel_purity.py'), kernel_lib],
   suite: 'lint', depends: kernel_lib)
+test('lints', python, args: [runner, files('cli/test_lint.py')], suite: 'lint', is_parallel: false)
 test('headers', python, args: [files('../tools/lint/headers.py'), meson.project_source_root(),
   cc.cmd_array()], suite: 'lint', timeout: 120, is_parallel: false)
 
