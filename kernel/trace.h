@@ -159,7 +159,9 @@ struct octo_trace {
     M(CHUNK_RESENT, "chunk-resent")                                                                \
     M(SNAPSHOT_RESUMED, "snapshot-resumed") /* a previous leader had sent the first part */        \
     M(SLOT_TAKEN_OVER,                                                                             \
-      "slot-taken-over") /* a new member reused the slot of one that this leader removed */
+      "slot-taken-over") /* a new member reused the slot of one that this leader removed */        \
+    M(READ_BACK_OTHER_COPY, "read-back-other-copy") /* read-back used the other log copy */        \
+    M(READ_BACK_FAILED, "read-back-failed")         /* neither log copy had the entry */
 
 enum octo_mark {
 #define OCTO_MARK_ENUM(name, text) OCTO_MARK_##name,

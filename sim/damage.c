@@ -1,5 +1,6 @@
 /* What befalls a disk as a whole, or a thing on it that is chosen by its meaning: a window without
- * space, a slow window, rot in an entry, a marker, a vote, a snapshot, a wipe, a swap. */
+ * space, a slow window, rot in an entry, a marker, a vote, a snapshot, a wipe, a swap. Also rot in
+ * the part of the log that a running node is about to read. */
 #include "sim/world.h"
 
 #define FILES_MAX  128u
@@ -26,6 +27,7 @@ enum {
     PART_DOWN,
     PART_TOPIC,
     PART_BOTH,
+    PART_KIND,
 };
 
 static uint64_t part(uint64_t bits, uint32_t number)
@@ -125,6 +127,23 @@ static bool rot_at(struct octo_world *world, octo_node_id id, struct octo_file f
     return true;
 }
 
+/* The same segment in the other log copy. */
+static struct octo_file other_copy(struct octo_file file)
+{
+    file.kind = file.kind == OCTO_FILE_MAIN ? OCTO_FILE_RECOVERY : OCTO_FILE_MAIN;
+    return file;
+}
+
+/* One sector of a segment, in this log copy or in both, if the fault budget allows it. */
+static bool rot_log(struct octo_world *world, octo_node_id id, struct octo_file file,
+                    uint64_t sector, uint64_t bits, enum octo_fault fault, bool both)
+{
+    if (both ? !ledger_allows_double(world, id) : !ledger_allows(world, id, file))
+        return false;
+    return rot_at(world, id, file, sector, bits, fault) &&
+           (!both || rot_at(world, id, other_copy(file), sector, octo_mix(bits), fault));
+}
+
 /* An entry or a marker of one topic, or of both. */
 static bool rot_record(struct octo_world *world, octo_node_id id, uint8_t type, uint64_t bits,
                        enum octo_fault fault, bool both)
@@ -138,16 +157,8 @@ static bool rot_record(struct octo_world *world, octo_node_id id, uint8_t type, 
         !record_find(world, id, file, type, part(bits, PART_PLACE), &sector))
         return false;
     if (!both && !ledger_allows(world, id, file))
-        file.kind = topic == OCTO_FILE_MAIN ? OCTO_FILE_RECOVERY : OCTO_FILE_MAIN;
-    if (both ? !ledger_allows_double(world, id) : !ledger_allows(world, id, file))
-        return false;
-    if (!both)
-        return rot_at(world, id, file, sector, bits, fault);
-    const struct octo_file twin = {.kind = file.kind == OCTO_FILE_MAIN ? OCTO_FILE_RECOVERY
-                                                                       : OCTO_FILE_MAIN,
-                                   .number = file.number};
-    return rot_at(world, id, file, sector, bits, fault) &&
-           rot_at(world, id, twin, sector, octo_mix(bits), fault);
+        file = other_copy(file);
+    return rot_log(world, id, file, sector, bits, fault, both);
 }
 
 /* One of the sectors that were ever written: most of a snapshot's file is room. */
@@ -229,6 +240,93 @@ static void rot_strike(struct octo_world *world, uint64_t bits, enum octo_fault 
     if (world->hosts[id].up && octo_strikes(part(bits, PART_CRASH), CRASH_PPM))
         schedule_crash(world, id, octo_strikes(part(bits, PART_POWER), POWER_PPM),
                        part(bits, PART_DOWN));
+}
+
+/* ---- Rot under a read ------------------------------------------------------------------------ */
+
+/* A leader reads its log while it runs, for a follower that is far behind (kernel/wal/past.c).
+ * Scheduled rot seldom lands in the few sectors that are read, and is usually followed by a crash.
+ * So this rot is decided per read. Damage replaces the cached sector too, as if the page had been
+ * evicted, and the read returns it. */
+
+#define READ_BACK_PPM 500000u /* high, because few runs read their log back at all */
+
+/* It is part of the random mixes. A scenario that chooses its own faults, or says how often or
+ * where rot occurs, gets it only by asking for it. */
+static uint32_t read_back_ppm(const struct octo_sim_options *options)
+{
+    const struct octo_sim_tuning *tuning = &options->tuning;
+
+    if (tuning_has(tuning, OCTO_TUNE_READ_BACK_ROT))
+        return (uint32_t)tuning->values[OCTO_TUNE_READ_BACK_ROT];
+    if (tuning_has(tuning, OCTO_TUNE_DAMAGE_RATE) || tuning->rot_target != OCTO_SIM_ROT_DRAWN)
+        return 0;
+    return options->faults == OCTO_SIM_FAULTS_SWARM || options->faults == OCTO_SIM_FAULTS_DISK
+               ? READ_BACK_PPM
+               : 0;
+}
+
+/* Picks one of the kinds of rot that are on and that the node may suffer; COUNT: there is none. */
+static enum octo_fault read_back_kind(const struct octo_world *world, octo_node_id id,
+                                      uint64_t bits)
+{
+    static const enum octo_fault kinds[] = {OCTO_FAULT_DISK_ROT, OCTO_FAULT_DISK_UNREADABLE,
+                                            OCTO_FAULT_DISK_ROT_DOUBLE};
+    enum octo_fault found[sizeof kinds / sizeof kinds[0]];
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        if (world->drawing.on[kinds[i]] &&
+            (kinds[i] != OCTO_FAULT_DISK_ROT_DOUBLE || ledger_impaired(world, id)))
+            found[count++] = kinds[i];
+    }
+    return count == 0 ? OCTO_FAULT_COUNT : found[octo_range(bits, count)];
+}
+
+/* Picks a sector with durable content in the range of the read; false if there is none. */
+static bool read_back_sector(const struct octo_simdisk *disk, const struct octo_disk_op *op,
+                             uint64_t bits, uint64_t *sector)
+{
+    const uint64_t count = op->length / SECTOR;
+    const uint64_t start = octo_range(bits, count + 1);
+
+    for (uint64_t i = 0; i < count; i++) {
+        *sector = op->offset / SECTOR + (start + i) % count;
+        if (octo_simdisk_durable_sector(disk, op->file, *sector) != NULL)
+            return true;
+    }
+    return false;
+}
+
+void damage_read_back(struct octo_world *world, octo_node_id id, const struct octo_disk_op *op)
+{
+    const struct octo_host_node *host = &world->hosts[id];
+    const uint32_t ppm = read_back_ppm(&world->options);
+
+    if ((op->file.kind != OCTO_FILE_MAIN && op->file.kind != OCTO_FILE_RECOVERY) || ppm == 0 ||
+        world_calm(world) || schedule_disk_spared(world, id) ||
+        read_back_kind(world, id, 0) == OCTO_FAULT_COUNT)
+        return;
+    /* One damaged sector per segment is enough: the retries that it causes must not add more. */
+    if (octo_simdisk_lies(host->disk, op->file, 0, UINT64_MAX) > 0)
+        return;
+    struct octo_key key = {
+        .purpose = OCTO_DECIDE_READ_BACK_ROT,
+        .actor = (uint8_t)id,
+        .incarnation = host->incarnation,
+        .identity = {(uint64_t)op->file.kind << 32 | op->file.number, 0},
+    };
+    key.attempt = world_attempt(world, &key);
+    uint64_t bits;
+    uint64_t sector;
+    if (!world_chance(world, &key, ppm, false, &bits) ||
+        !read_back_sector(host->disk, op, part(bits, PART_PLACE), &sector))
+        return;
+    const enum octo_fault fault = read_back_kind(world, id, part(bits, PART_KIND));
+    const bool both = fault == OCTO_FAULT_DISK_ROT_DOUBLE ||
+                      (fault == OCTO_FAULT_DISK_UNREADABLE && ledger_impaired(world, id) &&
+                       octo_strikes(part(bits, PART_BOTH), BOTH_PPM));
+    (void)rot_log(world, id, op->file, sector, bits, fault, both);
 }
 
 /* ---- Whole disks ------------------------------------------------------------------------------

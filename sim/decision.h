@@ -57,7 +57,8 @@ OCTO_C_BEGIN
     D(LEASES, "leases")                   /* whether leaders serve lease reads */              \
     D(NEAR_READS, "near-reads")           /* whether clients read at a fixed, local node */    \
     D(CHURN, "churn")                     /* whether the membership changes during the run */  \
-    D(SUCCESSOR, "successor")             /* whether a joining node reuses a slot */
+    D(SUCCESSOR, "successor")             /* whether a joining node reuses a slot */           \
+    D(READ_BACK_ROT, "read-back-rot")     /* whether a log sector rots under a read */
 
 enum octo_decision {
     OCTO_DECIDE_NONE = 0,

@@ -430,6 +430,8 @@ __attribute__((noinline)) void host_execute(struct octo_world *world, struct oct
         case OCTO_EFFECT_DISK:
             if (crash_at_io(world, host, &effect->disk))
                 return;
+            if (effect->disk.kind == OCTO_DISK_READ && host->ready_seen)
+                damage_read_back(world, id, &effect->disk);
             disk_submit(host, &effect->disk);
             break;
         case OCTO_EFFECT_REPLY:

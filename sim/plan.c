@@ -238,6 +238,7 @@ static uint64_t calm_bits(const struct octo_key *key)
     case OCTO_DECIDE_NEAR_READS:
     case OCTO_DECIDE_CHURN:
     case OCTO_DECIDE_SUCCESSOR:
+    case OCTO_DECIDE_READ_BACK_ROT:
     case OCTO_DECISION_COUNT:
         break;
     }

@@ -29,7 +29,8 @@ static bool among_nodes(const struct octo_key *key)
 
 static bool is_disk(const struct octo_key *key)
 {
-    return key->purpose == OCTO_DECIDE_DISK || key->purpose == OCTO_DECIDE_CRASH_AT_IO;
+    return key->purpose == OCTO_DECIDE_DISK || key->purpose == OCTO_DECIDE_CRASH_AT_IO ||
+           key->purpose == OCTO_DECIDE_READ_BACK_ROT;
 }
 
 /* The names of the two words of an identity. A line may also call them `of` and `at`. */

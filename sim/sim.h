@@ -149,7 +149,8 @@ const char *octo_fault_text(enum octo_fault fault);
     T(CHUNK_BYTES, "storage", "chunk-bytes", BYTES, 512, 8192)                               \
     T(PRIORITIES, "consensus", "priorities", COUNT, 2, OCTO_SIM_NODES_MAX)                   \
     T(RELEASE, "consensus", "release", COUNT, 1, 1)                                          \
-    T(SUCCESSORS, "consensus", "successors", PPM, 1, 1000000)
+    T(SUCCESSORS, "consensus", "successors", PPM, 1, 1000000)                                \
+    T(READ_BACK_ROT, "disk", "read-back-rot", PPM, 0, 1000000)
 
 enum octo_tune {
 #define OCTO_TUNE_ENUM(name, section, key, unit, least, most) OCTO_TUNE_##name,

@@ -106,6 +106,8 @@ const char *tuning_idle(const struct octo_sim_options *options, const bool on[OC
         {OCTO_TUNE_DAMAGE, "damage", KIND(DISK_FULL) | KIND(DISK_SLOW)},
         {OCTO_TUNE_DELAY, "delay", KIND(MESSAGE_DELAYED)},
         {OCTO_TUNE_STALL, "stall", KIND(DISK_STALL)},
+        {OCTO_TUNE_READ_BACK_ROT, "read-back-rot",
+         KIND(DISK_ROT) | KIND(DISK_ROT_DOUBLE) | KIND(DISK_UNREADABLE)},
         {OCTO_TUNE_CLOCK_OFFSET, "offset", KIND(CLOCK_OFFSET)},
     };
 #undef KIND

@@ -457,6 +457,9 @@ bool ledger_allows_read(struct octo_world *world, octo_node_id id, struct octo_f
 /* damage.c: a disk fills, slows down, rots, is wiped or swapped: what and whom, the bits say. */
 void damage_strike(struct octo_world *world, enum octo_fault kind, uint64_t bits);
 
+/* damage_read_back may rot a sector in the range of a READ that a ready node is about to submit. */
+void damage_read_back(struct octo_world *world, octo_node_id id, const struct octo_disk_op *op);
+
 /* Whether rot, a wipe or a swap had whom to strike: nodes (impaired ones, for all but simple rot)
  * that were ready with a log often enough before faults ended, which at the highest rates of
  * failing disks not all are. True for every other kind. */

@@ -226,6 +226,8 @@ bool octo_wal_past_entry(struct octo_wal *wal, octo_index index, struct octo_ent
         octo_assert(past->now.next <= index);
         switch (find(wal, &record)) {
         case FOUND_RECORD:
+            past->rescued = past->rescued || past->missed;
+            past->missed = false;
             if (past->now.next == index) {
                 *entry = octo_record_entry(&record);
                 return true;
@@ -236,7 +238,7 @@ bool octo_wal_past_entry(struct octo_wal *wal, octo_index index, struct octo_ent
             window_read(wal);
             break;
         case FOUND_NOTHING: /* the other topic may have it, at the same place */
-            past->over = past->missed;
+            past->over = past->lost = past->missed;
             past->missed = true;
             past->topic ^= 1u;
             past->now = past->sought;
@@ -289,6 +291,11 @@ bool octo_wal_past_drive(struct octo_wal *wal, struct octo_step *step)
 
     if (!past->kept)
         return false;
+    if (past->rescued)
+        octo_step_mark(step, OCTO_MARK_READ_BACK_OTHER_COPY);
+    if (past->lost)
+        octo_step_mark(step, OCTO_MARK_READ_BACK_FAILED);
+    past->rescued = past->lost = false;
     past->over = ends(wal, step->now);
     for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
         octo_wal_reader_drive(step, &wal->readers[topic]);

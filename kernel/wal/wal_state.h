@@ -359,6 +359,8 @@ struct wal_past {
     octo_node_id reader; /* who was served last; 0: nobody */
     uint32_t topic;      /* that is read */
     bool missed;         /* the other one lacks the next entry */
+    bool rescued;        /* an entry came from the other copy: for the coverage probe */
+    bool lost;           /* neither copy has an entry: likewise */
     struct wal_place now;
     struct wal_place sought; /* where looking for the next entry began */
     struct wal_place from;   /* what is before is there: reading begins anew here after a loss */

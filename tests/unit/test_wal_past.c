@@ -172,3 +172,103 @@ Test(wal_past, schedules)
     free(committed);
     free(world);
 }
+
+/* ---- A sector that goes bad while the node runs ---------------------------------------------- */
+
+#define LONG_ENTRIES 12u
+#define LONG_BYTES   1500u /* the sector after an entry's header holds nothing but its payload */
+#define VICTIM       7u
+
+/* Commits long entries and drops them from memory, so that only the segments have them. */
+static void long_log(struct world *world, struct committed *committed)
+{
+    world_reset(world, 1);
+    world->config.segments_max = 256;
+    *committed = (struct committed){.last = 0};
+    world_boot(world, true);
+    world_settle(world);
+    for (octo_index index = 1; index <= LONG_ENTRIES; index++) {
+        struct octo_step step = world_step_begin(world);
+        cr_assert_eq(world_append(world, index, LONG_BYTES), OCTO_ERR_OK);
+        world_step_end(world, &step);
+        world_settle(world);
+    }
+    commit(committed, world->wal, LONG_ENTRIES);
+    octo_wal_retain(world->wal, 0, world->now);
+    struct octo_step step = world_step_begin(world);
+    world_compact(world, &step, LONG_ENTRIES, LONG_ENTRIES);
+    world_step_end(world, &step);
+}
+
+/* Damages one sector of the payload of an entry, in one log copy. */
+static void payload_damage(struct world *world, uint8_t copy, octo_index index,
+                           enum octo_disk_damage damage)
+{
+    uint32_t numbers[256];
+    const uint32_t files = octo_simdisk_files(world->disk, copy, numbers, 256);
+
+    for (uint32_t i = 0; i < files; i++) {
+        const struct octo_file file = {.kind = copy, .number = numbers[i]};
+        for (uint64_t sector = 0; sector < world->config.segment_bytes / 512; sector++) {
+            const uint8_t *bytes = octo_simdisk_durable_sector(world->disk, file, sector);
+            for (uint32_t at = 0; bytes != NULL && at + OCTO_RECORD_HEADER_BYTES <= 512; at += 8) {
+                if (octo_get_u32(bytes + at) != OCTO_RECORD_MAGIC ||
+                    bytes[at + 5] != OCTO_RECORD_ENTRY || octo_get_u64(bytes + at + 24) != index)
+                    continue;
+                cr_assert_eq(
+                    octo_simdisk_damage(world->disk, file, (sector + 1) * 512, 512, damage, 1), 1);
+                return;
+            }
+        }
+    }
+    cr_assert_fail("entry %llu is not on the disk", (unsigned long long)index);
+}
+
+/* Reads entries from the first one on, and returns the last index that could be read. */
+static octo_index read_all(struct world *world, const struct committed *committed)
+{
+    octo_index next = 1;
+
+    while (octo_wal_past_has(world->wal, next))
+        next += message(world, committed, next, next);
+    struct octo_step step = world_step_begin(world);
+    world_step_end(world, &step);
+    cr_assert_null(world->model.complaint, "%s", world->model.complaint);
+    return next - 1;
+}
+
+static const enum octo_disk_damage damages[] = {OCTO_DAMAGE_FLIP, OCTO_DAMAGE_GARBAGE,
+                                                OCTO_DAMAGE_ZERO, OCTO_DAMAGE_UNREADABLE};
+
+Test(wal_past, each_copy_supplies_what_the_other_has_lost)
+{
+    struct world *world = world_make();
+    static struct committed committed;
+
+    for (size_t i = 0; i < sizeof damages / sizeof damages[0]; i++) {
+        long_log(world, &committed);
+        payload_damage(world, OCTO_FILE_MAIN, VICTIM, damages[i]);
+        payload_damage(world, OCTO_FILE_RECOVERY, VICTIM + 2, damages[i]);
+        cr_assert_eq(read_all(world, &committed), LONG_ENTRIES, "damage %d", damages[i]);
+        cr_assert_eq(world->marks[OCTO_MARK_READ_BACK_OTHER_COPY], 2);
+        cr_assert_eq(world->marks[OCTO_MARK_READ_BACK_FAILED], 0);
+        cr_assert(octo_wal_retains(world->wal));
+    }
+    free(world);
+}
+
+Test(wal_past, reading_ends_at_an_entry_that_both_copies_have_lost)
+{
+    struct world *world = world_make();
+    static struct committed committed;
+
+    for (size_t i = 0; i < sizeof damages / sizeof damages[0]; i++) {
+        long_log(world, &committed);
+        payload_damage(world, OCTO_FILE_MAIN, VICTIM, damages[i]);
+        payload_damage(world, OCTO_FILE_RECOVERY, VICTIM, damages[i]);
+        cr_assert_eq(read_all(world, &committed), VICTIM - 1, "damage %d", damages[i]);
+        cr_assert_eq(world->marks[OCTO_MARK_READ_BACK_FAILED], 1);
+        cr_assert_not(octo_wal_retains(world->wal));
+    }
+    free(world);
+}
