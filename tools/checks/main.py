@@ -8,9 +8,9 @@ The last line is "N passed, N failed, N skipped". The exit status is 0 if nothin
 something did, and 2 for bad usage. Builds are kept in build-check-* and reused.
 """
 import argparse
+import os
 import subprocess
 import sys
-import time
 
 import stages
 from builds import BuildFailed
@@ -38,9 +38,15 @@ def arguments() -> argparse.Namespace:
     return parser.parse_args()
 
 
-def duration(began: float) -> str:
-    minutes, seconds = divmod(round(time.monotonic() - began), 60)
-    return f"{minutes} min {seconds} s"
+def clocks() -> tuple[float, float]:
+    """The elapsed time and the CPU time of all finished commands, in seconds."""
+    times = os.times()
+    return times.elapsed, times.children_user + times.children_system
+
+
+def duration(began: tuple[float, float]) -> str:
+    elapsed, cpu = (round(now - then) for now, then in zip(clocks(), began))
+    return f"{elapsed // 60} min {elapsed % 60} s ({cpu} s of CPU time)"
 
 
 def main() -> int:
@@ -48,7 +54,7 @@ def main() -> int:
     if options.list:
         print("\n".join(STAGES))
         return 0
-    began = time.monotonic()
+    began = clocks()
     chosen = [STAGES[name] for name in options.only or []] or stages.FULL + stages.LONG * options.long
     scope = stages.Scope(Report(options.fail_on_skip), short=not options.remaining, quick=options.quick,
                          remaining=options.full or options.remaining or options.long or bool(options.only))
@@ -57,7 +63,7 @@ def main() -> int:
         return 1
     try:
         for stage in chosen:
-            stage_began, before = time.monotonic(), scope.report.count()
+            stage_began, before = clocks(), scope.report.count()
             stage(scope)
             if scope.report.count() > before:
                 print(f"== {stage.__name__} took {duration(stage_began)}", flush=True)
