@@ -3,7 +3,9 @@
  * A machine's functions have no argument that is ours, so what runs is known by thread. A breach
  * ends the step at once, as a broken assert does: nobody goes on with a machine that is broken. */
 #include "sim/guard.h"
+#include "sim/due.h"
 #include "sim/own.h"
+#include "sim/trap.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -32,7 +34,8 @@ struct outcome {
 /* A snapshot on its way out of the machine, or into it. */
 struct stream {
     uint64_t hash, bytes;
-    uint64_t digest; /* out: of the state that it is of */
+    uint64_t digest;  /* out: of the state that it is of */
+    octo_time_ns due; /* likewise */
 };
 
 struct guard {
@@ -43,10 +46,13 @@ struct guard {
     struct stream out[NODES], in[NODES];
     struct {
         uint64_t hash, digest;
+        octo_time_ns due;
     } saved[SAVED];
     uint32_t saved_count;
     uint64_t hash;
     struct own own;
+    struct due_notes due;
+    bool diverged; /* the failure is a wrong state or result */
     struct outcome outcomes[OUTCOMES];
     struct {
         octo_index index;
@@ -56,6 +62,7 @@ struct guard {
 
 static _Thread_local struct guard_place place;
 static _Thread_local char failure[OCTO_WHY_BYTES]; /* "": none */
+static _Thread_local bool ended;                   /* the step has broken off */
 
 const struct guard_place *guard_place(void)
 {
@@ -66,6 +73,8 @@ void guard_enter(struct octo_world *world)
 {
     place = (struct guard_place){.world = world};
     failure[0] = '\0';
+    ended = false;
+    trap_call_end();
 }
 
 void guard_node(octo_node_id id)
@@ -93,10 +102,32 @@ __attribute__((format(printf, 1, 2))) static _Noreturn void fail(const char *for
     octo_assert_failed(failure, "kernel/machine.h", 0);
 }
 
+/* Ends the step in place of a call that has killed an earlier process (trap.h). */
+static _Noreturn void fail_trapped(const char *why)
+{
+    char node[24] = "";
+
+    if (place.node != 0)
+        (void)snprintf(node, sizeof node, "; on n%u", place.node);
+    if (place.command != NULL)
+        fail("%s%s; the command: %s", why, node, command_text().text);
+    fail("%s%s", why, node);
+}
+
+/* `text` has just been called for the trace. Within another failure's message, a crash in `text`
+ * only changes the wording to hexadecimal. */
+static void text_judge(void)
+{
+    if (!ended && place.world != NULL && trap_text_reached(place.world))
+        fail_trapped(trap_get()->text.why);
+}
+
 bool guard_blames(const char *assertion, char why[OCTO_WHY_BYTES])
 {
     char who[16] = "an oracle";
 
+    ended = true;
+    trap_call_end();
     if (failure[0] != '\0') {
         memcpy(why, failure, OCTO_WHY_BYTES);
         return true;
@@ -114,24 +145,43 @@ bool guard_blames(const char *assertion, char why[OCTO_WHY_BYTES])
 /* ---- Calls -------------------------------------------------------------------------------------
  */
 
-static struct guard *enter(const char *call, const uint8_t *command, uint32_t size)
+static inline void call_begin(const char *name)
 {
-    octo_assert(place.world != NULL);
-    place.command = command;
-    place.size = size;
-    place.call = call;
-    return place.world->guard;
-}
-
-static void leave(void)
-{
-    place.call = NULL;
-    place.command = NULL;
+    if (!trap_call_begin(place.world, name))
+        fail_trapped(trap_get()->call.why);
 }
 
 void guard_calls(const char *name)
 {
     place.call = name;
+    call_begin(name);
+}
+
+static inline struct guard *enter(const char *call, const uint8_t *command, uint32_t size)
+{
+    octo_assert(place.world != NULL);
+    place.command = command;
+    place.size = size;
+    place.call = call;
+    call_begin(call);
+    return place.world->guard;
+}
+
+static inline void leave(void)
+{
+    place.call = NULL;
+    place.command = NULL;
+    trap_call_end();
+}
+
+void guard_rpc_begin(const char *name)
+{
+    call_begin(name);
+}
+
+void guard_rpc_end(void)
+{
+    trap_call_end();
 }
 
 static void result_judge(const char *call, const struct octo_buffer *result)
@@ -173,6 +223,7 @@ static enum octo_err guarded_init(struct octo_machine_context *context)
         fail("init fails: %s", octo_err_text(err));
     leave();
     guard->known[place.node] = false;
+    due_reset(&guard->due, place.node);
     guard->in[place.node] = (struct stream){.hash = HASH_BASIS};
     return err;
 }
@@ -206,6 +257,7 @@ static void applied_text(struct guard *guard, const struct outcome *outcome)
     guard->applied[index % APPLIED].index = index;
     (void)snprintf(guard->applied[index % APPLIED].text, sizeof guard->applied[0].text,
                    " state=%016" PRIx64 " | %s", outcome->after, outcome_text(outcome).text);
+    text_judge();
 }
 
 /* Replicas in one state make one state and one result of a command. */
@@ -215,6 +267,13 @@ static void outcome_judge(struct guard *guard, const struct outcome *outcome)
 
     guard->hash = octo_mix(guard->hash ^ outcome->entry ^ octo_mix(outcome->after ^ place.node) ^
                            outcome->result_hash);
+    /* Otherwise the oracles report replicas that have diverged, as the kernel's fault. */
+    if (guard->due.lost.node != 0 && place.command != NULL && outcome->entry > 1 &&
+        first->entry == outcome->entry && first->before != outcome->before) {
+        guard->diverged = true;
+        fail("the state of n%u before entry %" PRIu64 " differs from that of n%u at event %" PRIu64,
+             outcome->node, outcome->entry / 2, first->node, first->event);
+    }
     if (first->entry != outcome->entry || first->before != outcome->before) {
         if (first->entry < outcome->entry)
             *first = *outcome;
@@ -222,6 +281,7 @@ static void outcome_judge(struct guard *guard, const struct outcome *outcome)
     }
     if (first->result_hash == outcome->result_hash && first->after == outcome->after)
         return;
+    guard->diverged = true;
     fail("the machine is not deterministic: from one state, entry %" PRIu64
          " gave n%u: %s, and the state %016" PRIx64 " (event %" PRIu64
          "); and n%u: %s, and the state %016" PRIx64,
@@ -244,7 +304,14 @@ static void applied_judge(struct guard *guard, struct outcome *outcome,
     memcpy(outcome->result, result->bytes, octo_min_u64(result->size, RESULT_BYTES));
     applied_text(guard, outcome);
     outcome_judge(guard, outcome);
-    if (!own_judge(&guard->own, outcome->entry, &applied, why))
+    if (context->due == 0 || context->due > context->time)
+        due_reset(&guard->due, place.node);
+    else if (place.command == NULL &&
+             !due_overdue(&guard->due, place.node, context,
+                          outcome->before != (outcome->after ^ octo_mix(context->time)), why))
+        fail("%s", why);
+    guard->diverged = !own_judge(&guard->own, outcome->entry, &applied, why);
+    if (guard->diverged)
         fail("%.440s; entry %" PRIu64 " on n%u", why, outcome->entry / 2, place.node);
 }
 
@@ -255,9 +322,9 @@ static void guarded_apply(struct octo_machine_context *context, const uint8_t *c
     struct guard *guard = world->guard;
     const uint64_t before = place.node != 0 ? digest_of_node(guard, context) : 0;
 
+    (void)enter("apply", command, size);
     if (place.node != 0)
         own_before(&guard->own, context);
-    (void)enter("apply", command, size);
     guard->machine->apply(context, command, size, result);
     result_judge("apply", result);
     if (place.node != 0) {
@@ -296,7 +363,9 @@ void guard_answered(struct octo_world *world, octo_node_id id, const struct octo
     if (world->guard == NULL)
         return;
     (void)enter("query", command->bytes, command->size);
-    if (!models_read(&world->guard->own.models, state->index, state->time, command, answer, why))
+    world->guard->diverged =
+        !models_read(&world->guard->own.models, state->index, state->time, command, answer, why);
+    if (world->guard->diverged)
         fail("%.440s; a read on n%u, of entries up to %" PRIu64, why, id, state->index);
     leave();
 }
@@ -319,7 +388,8 @@ static bool guarded_snapshot(const struct octo_machine_context *context, uint64_
     const uint64_t from = *cursor;
 
     if (from == 0)
-        *stream = (struct stream){.hash = HASH_BASIS, .digest = guarded_digest(context)};
+        *stream = (struct stream){
+            .hash = HASH_BASIS, .digest = guarded_digest(context), .due = context->due};
     (void)enter("snapshot", NULL, 0);
     const bool done = guard->machine->snapshot(context, cursor, out);
     result_judge("snapshot", out);
@@ -333,6 +403,7 @@ static bool guarded_snapshot(const struct octo_machine_context *context, uint64_
     if (done) {
         guard->saved[guard->saved_count % SAVED].hash = stream->hash;
         guard->saved[guard->saved_count % SAVED].digest = stream->digest;
+        guard->saved[guard->saved_count % SAVED].due = stream->due;
         guard->saved_count++;
     }
     return done;
@@ -347,8 +418,11 @@ static void restored_judge(struct guard *guard, const struct octo_machine_contex
         if (guard->saved[i].hash != stream->hash)
             continue;
         const uint64_t digest = digest_of_node(guard, context);
-        if (digest == guard->saved[i].digest)
+        if (digest == guard->saved[i].digest) {
+            due_restored(&guard->due, place.node, place.world->events, guard->saved[i].due,
+                         context);
             return;
+        }
         fail("the machine does not come back from its own snapshot as it was: n%u restores %" PRIu64
              " bytes and has the digest %016" PRIx64 "; the state that wrote them had %016" PRIx64
              " (is a field left out by snapshot or restore?)",
@@ -454,6 +528,13 @@ void guard_ask(struct octo_world *world, const struct octo_client *client, uint6
     leave();
 }
 
+void guard_verdict(const struct octo_world *world, struct octo_verdict *verdict)
+{
+    *verdict = *octo_oracles_verdict(world->oracles);
+    if (world->guard != NULL)
+        due_explain(&world->guard->due, world->guard->diverged, verdict);
+}
+
 void guard_marks(const struct octo_world *world, uint64_t marks[OCTO_OWN_MARKS_MAX])
 {
     if (world->guard != NULL)
@@ -489,4 +570,5 @@ void guard_says(const struct octo_world *world, const struct octo_buffer *comman
                                result != NULL ? result->bytes : NULL,
                                result != NULL ? result->size : 0)
                            .text);
+    text_judge();
 }

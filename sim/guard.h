@@ -13,10 +13,10 @@
 
 /* What runs on this thread, for a report of a crash: a signal handler may read it. */
 struct guard_place {
-    const struct octo_world *world; /* NULL: none runs */
-    octo_node_id node;              /* whose step it is; 0: nobody's */
-    const char *call;               /* of the machine, as kernel/machine.h has it; NULL: none */
-    const uint8_t *command;         /* what that is about; NULL: nothing */
+    struct octo_world *world; /* NULL: none runs */
+    octo_node_id node;        /* whose step it is; 0: nobody's */
+    const char *call;         /* of the machine, as kernel/machine.h has it; NULL: none */
+    const uint8_t *command;   /* what that is about; NULL: nothing */
     uint32_t size;
 };
 const struct guard_place *guard_place(void);
@@ -40,6 +40,11 @@ void guard_node(octo_node_id id);
 /* guard_calls: what is called now, for the command that the machine is at: a part of its tests. */
 void guard_calls(const char *name);
 
+/* guard_rpc_begin and guard_rpc_end surround a callback of sim/rpc_tests.h, so that a crash in it
+ * gets a verdict. A failed octo_assert in it still breaks the property `assert`. */
+void guard_rpc_begin(const char *name);
+void guard_rpc_end(void);
+
 /* guard_answered judges by the model what node id answers to a read, from a state that holds the
  * entries up to index, at log time `time`. */
 void guard_answered(struct octo_world *world, octo_node_id id, const struct octo_read_state *state,
@@ -47,6 +52,9 @@ void guard_answered(struct octo_world *world, octo_node_id id, const struct octo
 
 /* guard_blames: whether an assert that has just broken is the machine's. `why` says where. */
 bool guard_blames(const char *assertion, char why[OCTO_WHY_BYTES]);
+
+/* guard_verdict is the oracles' verdict, reworded if a mistake with `due` explains it (due.h). */
+void guard_verdict(const struct octo_world *world, struct octo_verdict *verdict);
 
 /* guard_marks: how often each of the tests' marks was reached. guard_hash covers what all replicas
  * have made of all commands; 0 without guard. */

@@ -120,6 +120,11 @@ struct octo_machine_tests {
      * partition.
      */
     void (*part)(const uint8_t *command, uint32_t size, struct octo_buffer *part);
+
+    /* A run fails when apply has been called for `due` this many times in a row on one node without
+     * changing the state or moving `due` past log time. Eight times as many calls are allowed if
+     * they change the state, as when apply works through a backlog. 0 selects 1000. */
+    uint32_t overdue_calls_max;
 };
 
 /* octo_machine_tests_use registers the tests for all worlds that are created afterwards. NULL

@@ -1,6 +1,7 @@
 #include "sim/own.h"
 
 #include "sim/guard.h"
+#include "sim/trap.h"
 
 #include <stdio.h>
 
@@ -73,13 +74,15 @@ struct own_text own_say(const struct octo_machine_tests *tests, const uint8_t *c
 {
     struct own_text own = {.text = ""};
     struct octo_buffer out = {.bytes = (uint8_t *)own.text, .capacity = OWN_TEXT_BYTES - 1};
+    const struct octo_buffer asked = {.bytes = (uint8_t *)(uintptr_t)command, .size = size};
+    const struct octo_buffer answer = {.bytes = (uint8_t *)(uintptr_t)result, .size = result_size};
 
     if (command == NULL) {
         (void)snprintf(own.text, sizeof own.text, "what fell due");
         return own;
     }
-    if (tests != NULL && tests->text != NULL) {
-        tests->text(command, size, result, result_size, &out);
+    if (tests != NULL && tests->text != NULL &&
+        trap_text(guard_place()->world, tests, &asked, &answer, &out)) {
         octo_assert(out.size <= out.capacity);
         own.text[out.size] = '\0';
         return *own_line(&own);

@@ -1,7 +1,7 @@
 /* Plans: the table that a world asks, and the recorder. */
 #include "sim/plan.h"
 
-#include "sim/world.h"
+#include "sim/guard.h"
 
 #include <stdlib.h>
 
@@ -392,8 +392,9 @@ void octo_plan_record(struct octo_plan *plan)
 
 void octo_plan_record_end(struct octo_plan *plan, const struct octo_world *world)
 {
-    const struct octo_verdict *verdict = octo_oracles_verdict(world->oracles);
+    struct octo_verdict verdict;
 
+    guard_verdict(world, &verdict);
     plan->options = world->options;
     plan->options.timing = false;
     (void)snprintf(plan->machine, sizeof plan->machine, "%s", world->machine->name);
@@ -401,8 +402,8 @@ void octo_plan_record_end(struct octo_plan *plan, const struct octo_world *world
     plan->quiet_ns = world->quiet ? world->quiet_since : world->now + AFTER_BREAK_NS;
     /* A stage that had not begun never does. */
     plan->stage_ns = world->stage.begun ? world->stage.began : plan->quiet_ns;
-    if (verdict->property == OCTO_PROPERTY_NON_VACUOUS)
+    if (verdict.property == OCTO_PROPERTY_NON_VACUOUS)
         plan->expect[0] = '\0'; /* that a run shows too little is no failure of a plan */
     else
-        octo_sim_signature(verdict, plan->expect);
+        octo_sim_signature(&verdict, plan->expect);
 }

@@ -18,7 +18,6 @@ void world_marks(const struct octo_world *world, uint64_t marks[OCTO_MARK_COUNT]
 void octo_world_result(const struct octo_world *world, struct octo_sim_result *result)
 {
     *result = (struct octo_sim_result){
-        .verdict = *octo_oracles_verdict(world->oracles),
         .hash = world->hash,
         .events = world->events,
         .deliveries = world->deliveries,
@@ -34,6 +33,7 @@ void octo_world_result(const struct octo_world *world, struct octo_sim_result *r
         result->lies_told += stats->lies_told;
         result->lies_ended += stats->lies_ended;
     }
+    guard_verdict(world, &result->verdict);
     clients_count(world, &result->acked, &result->failed, &result->unknown);
     memcpy(result->faults, world->faults, sizeof result->faults);
     world_marks(world, result->marks);
@@ -48,7 +48,8 @@ static bool word_letter(char letter)
 }
 
 /* A word with a digit in it (a node, a number, a hash) becomes '#'. What follows the first ';' is
- * detail. It is cut when it is made, so that where does not depend on how long numbers are. */
+ * detail. It is cut when it is made, so that where does not depend on how long numbers are. A crash
+ * site (" at <apply+0x4c>") keeps its digits, which tell two crashes in one function apart. */
 void octo_sim_signature(const struct octo_verdict *verdict, char signature[OCTO_SIGNATURE_BYTES])
 {
     char text[OCTO_WHY_BYTES + 64]; /* a property's name, too */
@@ -59,12 +60,14 @@ void octo_sim_signature(const struct octo_verdict *verdict, char signature[OCTO_
         return;
     (void)snprintf(text, sizeof text, "%s: %s", octo_property_text(verdict->property),
                    verdict->why);
+    const char *const site = strstr(text, " at <");
     for (const char *at = text; *at != '\0' && *at != ';';) {
         uint32_t length = 0;
         bool digit = false;
         for (; word_letter(at[length]); length++)
             digit = digit || (at[length] >= '0' && at[length] <= '9');
         length += length == 0;
+        digit = digit && (site == NULL || at < site);
         const uint32_t size = digit ? 1 : length;
         if (used + size >= OCTO_SIGNATURE_BYTES)
             break;

@@ -4,6 +4,7 @@
  * never sees: so it is known which request a handler runs for, and whose answer came. */
 #include "sim/network.h"
 #include "sim/rpc.h"
+#include "sim/guard.h"
 #include "sim/rpc_tests.h"
 #include "sim/streams.h"
 
@@ -123,6 +124,11 @@ void octo_rpc_tests_use(const struct octo_rpc_tests *tests)
 {
     octo_assert(tests == NULL || tests->size == sizeof *tests); /* the first version has these */
     used = tests == NULL ? &own_tests : tests;
+}
+
+bool rpc_tests_given(void)
+{
+    return used != &own_tests;
 }
 
 /* NULL: there is none. */
@@ -327,7 +333,10 @@ static void on_asked(struct octo_world *world, octo_node_id id, struct octo_rpc_
                  event->handler, event->size);
     octo_rpc_handler *const run = handler_find(rpc->tests, event->handler);
     octo_assert(run != NULL);
-    if (!run(rpc->askers[id].state, event, &answer) || event->kind == OCTO_RPC_EVENT_TOLD)
+    guard_rpc_begin("an RPC handler");
+    const bool answers = run(rpc->askers[id].state, event, &answer);
+    guard_rpc_end();
+    if (!answers || event->kind == OCTO_RPC_EVENT_TOLD)
         return;
     octo_assert(answer.size <= answer.capacity);
     octo_put_u64(owed.bytes, number);
@@ -364,7 +373,9 @@ static void on_end(struct octo_world *world, octo_node_id id, struct octo_rpc_ev
     }
     if (rpc->tests->ended == NULL)
         return;
+    guard_rpc_begin("the RPC tests' 'ended'");
     const char *const wrong = rpc->tests->ended(asker->state, id, event);
+    guard_rpc_end();
     if (wrong != NULL)
         broken(world, id, (uint32_t)event->label, wrong);
 }
@@ -412,9 +423,12 @@ static void ask(struct octo_world *world, octo_node_id id, uint64_t bits, octo_n
     uint32_t place = 0;
     while (place < REQUESTS_MAX && asker->live[place] != 0)
         place++;
-    if (rpc->asked_count + 1 >= rpc->asked_max ||
-        (to == 0 &&
-         !rpc->tests->ask(asker->state, id, world->options.node_count, bits, &request, &bytes)))
+    guard_rpc_begin("the RPC tests' 'ask'");
+    const bool asks = rpc->asked_count + 1 < rpc->asked_max &&
+                      (to != 0 || rpc->tests->ask(asker->state, id, world->options.node_count, bits,
+                                                  &request, &bytes));
+    guard_rpc_end();
+    if (!asks)
         return;
     octo_assert(bytes.size <= bytes.capacity);
     const uint32_t number = rpc->asked_count + 1;

@@ -25,6 +25,9 @@ void rpc_connected(struct octo_world *world, octo_node_id id, octo_node_id other
  * on its way or waits. False: `why` says what there is. */
 bool rpc_at_rest(const struct octo_world *world, char *why, size_t size);
 
+/* rpc_tests_given says whether the program has called octo_rpc_tests_use with its own tests. */
+bool rpc_tests_given(void);
+
 /* rpc_vacuous: there were to be requests, and too few were answered. */
 bool rpc_vacuous(const struct octo_world *world);
 

@@ -234,6 +234,7 @@ struct octo_world {
     octo_time_ns now;
     uint64_t events; /* octo_node_step calls so far */
     uint64_t hash;
+    uint64_t calls, text_calls; /* of a user's callbacks so far: trap.h */
     bool over, quiet;
     octo_time_ns strikes_to; /* the drawing's faults_to_ns; 0 while the world is healed */
     octo_time_ns quiet_since;

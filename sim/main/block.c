@@ -67,6 +67,18 @@ void sim_block_fill(const struct sim_block *block, uint8_t pattern, size_t bytes
     memset(block->base, pattern, bytes);
 }
 
+void *sim_shared_map(size_t size)
+{
+    void *memory = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    return memory == MAP_FAILED ? NULL : memory;
+}
+
+void sim_shared_unmap(void *memory, size_t size)
+{
+    if (memory != NULL)
+        (void)munmap(memory, size);
+}
+
 __attribute__((noinline)) void sim_stack_fill(uint8_t pattern)
 {
     uint8_t below[STACK_BYTES];

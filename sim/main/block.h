@@ -20,6 +20,11 @@ void sim_block_unmap(struct sim_block *block);
  * there. */
 void sim_block_fill(const struct sim_block *block, uint8_t pattern, size_t bytes);
 
+/* sim_shared_map returns zeroed memory that forked processes share, or NULL with errno set.
+ * sim_shared_unmap accepts NULL. */
+void *sim_shared_map(size_t size);
+void sim_shared_unmap(void *memory, size_t size);
+
 /* sim_stack_fill writes pattern over the stack below the caller, where later calls will have their
  * variables. */
 void sim_stack_fill(uint8_t pattern);

@@ -1,29 +1,34 @@
 #include "sim/main/crash.h"
 
+#include <errno.h>
 #include <signal.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "sim/guard.h"
+#include "sim/main/isolate.h"
 
 #define LOOK_SECONDS  2u
 #define COMMAND_BYTES 64u
-#define STACK_BYTES   65536u
 #define TEXT_BYTES    (3 * SIM_REPLAY_BYTES + 1024)
 
-static const int fatal[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
-#define FATAL (sizeof fatal / sizeof fatal[0])
+/* What a supervisor and its child both see. */
+struct shared {
+    struct sim_death death;
+    struct traps traps; /* of the current run */
+    uint32_t attempts;  /* children that died in the current run */
+    bool returned;      /* the body did, with this status: */
+    enum sim_exit status;
+};
 
-static struct sigaction before[FATAL];
+static struct shared unshared;
+static struct shared *shared = &unshared;
+static bool flushed, needs_trace;
 static char name[128];
 static char replay[SIM_REPLAY_BYTES];
-static uint8_t stack[STACK_BYTES]; /* that of the machine may be what has run out */
 
-static uint64_t looked_seed, looked_event; /* at the last look */
-static const uint8_t *looked_command;
-static bool looked_told;
-
-/* ---- What a signal handler may do: no printf ---------------------------------------------------
- */
+/* ---- The report on standard error: signal handlers write it, so it uses no printf ------------ */
 
 struct text {
     char bytes[TEXT_BYTES];
@@ -63,39 +68,24 @@ static void put_command(struct text *text, const struct guard_place *place)
     put(text, " bytes)");
 }
 
-static const char *signal_text(int number)
-{
-    switch (number) {
-    case SIGSEGV:
-        return "segmentation fault";
-    case SIGBUS:
-        return "bus error";
-    case SIGFPE:
-        return "division by zero, or the like";
-    case SIGILL:
-        return "illegal instruction";
-    case SIGABRT:
-        return "abort";
-    default:
-        return "no return";
-    }
-}
-
 static void tell(const char *what, const char *why)
 {
     static struct text text;
     const struct guard_place *place = guard_place();
+    const char *const call = shared->death.call.name;
 
+    if (place->world == NULL)
+        return;
     text.size = 0;
     put(&text, name);
-    put(&text, place->call != NULL ? ": the machine " : ": the simulator ");
+    put(&text, call != NULL ? ": the machine " : ": the simulator ");
     put(&text, what);
     put(&text, " (");
     put(&text, why);
     put(&text, ")");
-    if (place->call != NULL) {
+    if (call != NULL) {
         put(&text, " in ");
-        put(&text, place->call);
+        put(&text, call);
     }
     if (place->node != 0) {
         put(&text, ", for n");
@@ -132,65 +122,245 @@ static void tell(const char *what, const char *why)
     }
 }
 
-/* Then it takes its course, under whoever had it before: a sanitizer, or the system. */
-static void crashed(int number, siginfo_t *info, void *context)
+static void report(const struct sim_death *death)
 {
-    (void)context;
-    if (guard_place()->world != NULL)
-        tell("crashes", signal_text(number));
-    for (size_t i = 0; i < FATAL; i++) {
-        if (fatal[i] == number)
-            (void)sigaction(number, &before[i], NULL);
-    }
-    if (number == SIGABRT || info->si_code <= 0)
-        (void)raise(number); /* else the same instruction fails again */
+    tell(death->cause == SIM_CAUSE_LOOP ? "does not return" : "crashes",
+         sim_death_text(death->cause, death->signal));
 }
 
-/* A machine that is at the same command as at the last look does not return. */
-static void looks(int number)
+/* A callback that is blocked uses no CPU time and gets no verdict, so wall time gives a warning. */
+static void on_alarm(int number)
 {
-    const struct guard_place *place = guard_place();
-    const struct octo_world *world = place->world;
+    static uint64_t seen, told;
+    const uint64_t serial = shared->death.call.serial;
+    const int saved = errno;
 
     (void)number;
-    if (world != NULL && place->call != NULL) {
-        const bool same = looked_seed == world->options.seed && looked_event == world->events &&
-                          looked_command == place->command;
-        if (same && !looked_told)
-            tell("does not return", "it has been at one call for seconds");
-        looked_told = same;
-        looked_seed = world->options.seed;
-        looked_event = world->events;
-        looked_command = place->command;
+    if (shared->death.call.name != NULL && serial == seen && serial != told) {
+        tell("does not return", "it has been at one call for seconds");
+        told = serial;
     }
+    seen = serial;
     (void)alarm(LOOK_SECONDS);
+    errno = saved;
 }
 
-/* ---- The program -------------------------------------------------------------------------------
- */
+static void alarm_start(void)
+{
+    struct sigaction action = {.sa_handler = on_alarm, .sa_flags = SA_RESTART | SA_ONSTACK};
+
+    (void)sigemptyset(&action.sa_mask);
+    (void)sigaction(SIGALRM, &action, NULL);
+    (void)alarm(LOOK_SECONDS);
+}
 
 void sim_crash_watch(const struct sim_program *program)
 {
-    struct sigaction action = {.sa_sigaction = crashed, .sa_flags = SA_SIGINFO | SA_ONSTACK};
-    struct sigaction look = {.sa_handler = looks, .sa_flags = SA_RESTART | SA_ONSTACK};
-    const stack_t own = {.ss_sp = stack, .ss_size = sizeof stack};
-    stack_t present;
-
     (void)snprintf(name, sizeof name, "%s", program->name);
-    if (sigaltstack(NULL, &present) == 0 && (present.ss_flags & SS_DISABLE) != 0)
-        (void)sigaltstack(&own, NULL);
-    (void)sigemptyset(&action.sa_mask);
-    (void)sigemptyset(&look.sa_mask);
-    for (size_t i = 0; i < FATAL; i++)
-        (void)sigaction(fatal[i], &action, &before[i]);
-    if (program->machine == &octo_machine_kv)
-        return;
-    (void)sigaction(SIGALRM, &look, NULL);
-    (void)alarm(LOOK_SECONDS);
+    sim_death_watch(&shared->death, report);
 }
 
 void sim_crash_expect(const struct sim_program *program, const struct octo_sim_options *options)
 {
     (void)fflush(program->out);
     sim_replay_text(program, options, replay);
+}
+
+/* ---- The supervisor -------------------------------------------------------------------------- */
+
+struct process {
+    long tracer, threads;
+};
+
+static struct process process_read(void)
+{
+    struct process process = {.tracer = 0, .threads = 1};
+    FILE *const file = fopen("/proc/self/status", "r");
+    char line[256];
+
+    while (file != NULL && fgets(line, sizeof line, file) != NULL) {
+        if (sscanf(line, "TracerPid: %ld", &process.tracer) != 1)
+            (void)sscanf(line, "Threads: %ld", &process.threads);
+    }
+    if (file != NULL)
+        (void)fclose(file);
+    return process;
+}
+
+void sim_crash_raise(int number)
+{
+    const struct rlimit none = {0, 0};
+    sigset_t only;
+
+    if (number == 0)
+        return;
+    (void)fflush(NULL);
+    (void)setrlimit(RLIMIT_CORE, &none); /* the process that crashed has written the useful one */
+    (void)signal(number, SIG_DFL);
+    (void)sigemptyset(&only);
+    (void)sigaddset(&only, number);
+    (void)sigprocmask(SIG_UNBLOCK, &only, NULL);
+    (void)raise(number);
+}
+
+static _Noreturn void end_as(int status)
+{
+    sim_crash_raise(WIFSIGNALED(status) ? WTERMSIG(status) : 0);
+    _exit(WIFEXITED(status) ? WEXITSTATUS(status) : SIM_EXIT_HARNESS);
+}
+
+struct work {
+    enum sim_exit (*body)(void *context);
+    void *context;
+    uint64_t limit_ns;
+};
+
+static void work_call(void *context)
+{
+    const struct work *const work = context;
+
+    shared->status = work->body(work->context);
+    shared->returned = true;
+}
+
+static enum sim_exit work_do(struct work *work, bool in_child)
+{
+    sim_death_watch(&shared->death, report);
+    trap_set(&shared->traps);
+    sim_death_limit(work->limit_ns, !in_child);
+    alarm_start();
+    if (in_child)
+        sim_isolate_call(work_call, work);
+    else
+        work_call(work);
+    (void)alarm(0);
+    sim_death_limit(0, false);
+    return shared->status;
+}
+
+/* A child has none of the program's other threads. If there are any, the parent returns instead. */
+static enum sim_exit supervise(const struct sim_program *program, struct work *work, bool threads)
+{
+    for (pid_t child; (child = sim_isolate_fork(&shared->death)) >= 0;) {
+        if (child == 0 && !threads)
+            return work_do(work, true);
+        if (child == 0) {
+            const enum sim_exit status = work_do(work, true);
+            _exit((int)(fflush(NULL) == 0 ? status : SIM_EXIT_HARNESS));
+        }
+        const int status = sim_isolate_wait(child);
+        if (shared->returned && threads && WIFEXITED(status))
+            return (enum sim_exit)WEXITSTATUS(status);
+        if (shared->returned || !sim_isolate_learn(&shared->death, status, &shared->traps))
+            end_as(status);
+        flushed = shared->death.flushed;
+        if (++shared->attempts == SIM_ISOLATE_ATTEMPTS) {
+            sim_complain(program, "the run crashes at a different call each time it is repeated");
+            return SIM_EXIT_HARNESS;
+        }
+    }
+    sim_complain(program, "cannot start a process: %s", strerror(errno));
+    return SIM_EXIT_HARNESS;
+}
+
+enum sim_exit sim_crash_supervise(const struct sim_program *program,
+                                  enum sim_exit (*body)(void *context), void *context)
+{
+    struct sim_isolation isolation;
+    char error[SIM_ISOLATE_ERROR_BYTES];
+
+    if (!sim_isolation_read(&isolation, program->machine, error)) {
+        sim_complain(program, "%s", error);
+        return SIM_EXIT_USAGE;
+    }
+    if (!isolation.wanted && isolation.limit_ns == 0)
+        return body(context);
+    struct work work = {.body = body, .context = context, .limit_ns = isolation.limit_ns};
+    const struct process process = process_read();
+    if (!isolation.wanted || process.tracer != 0) /* a debugger follows the parent */
+        return work_do(&work, false);
+    shared = sim_shared_map(sizeof *shared);
+    enum sim_exit status = SIM_EXIT_HARNESS;
+    if (shared != NULL)
+        status = supervise(program, &work, process.threads > 1);
+    else
+        sim_complain(program, "cannot map shared memory: %s", strerror(errno));
+    sim_death_watch(&unshared.death, report);
+    sim_shared_unmap(shared, sizeof *shared);
+    shared = &unshared;
+    return status;
+}
+
+bool sim_crash_flushed(void)
+{
+    return flushed;
+}
+
+/* ---- Runs ------------------------------------------------------------------------------------ */
+
+struct probe {
+    const struct octo_sim_options *options;
+    const struct octo_machine *machine;
+};
+
+static void probe_run(void *context)
+{
+    const struct probe *const probe = context;
+    struct sim_outcome outcome;
+    struct sim_block block;
+
+    if (!sim_block_map(&block, probe->options, 0, NULL) ||
+        !sim_outcome_make(&outcome, &block, probe->options, probe->machine))
+        _exit(SIM_EXIT_HARNESS); /* the real run reports it */
+}
+
+void sim_crash_probe(const struct sim_program *program, const struct octo_sim_options *options)
+{
+    struct probe probe = {options, program->machine};
+    struct sim_isolation isolation;
+    char error[SIM_ISOLATE_ERROR_BYTES];
+
+    if (sim_isolation_read(&isolation, program->machine, error) && isolation.wanted &&
+        process_read().tracer == 0)
+        (void)sim_isolate_probe(probe_run, &probe, isolation.limit_ns);
+    shared->traps = *trap_get();
+}
+
+int sim_crash_settle(struct sim_outcome *outcome)
+{
+    const struct traps traps = shared->traps;
+    const struct trap *const trap = traps.call.number != 0 ? &traps.call : &traps.text;
+    struct octo_verdict *const verdict = &outcome->result.verdict;
+
+    shared->traps = (struct traps){.call.number = 0};
+    shared->attempts = 0;
+    trap_set(NULL);
+    if (trap->number != 0 && verdict->property == OCTO_PROPERTY_NONE) {
+        verdict->property = OCTO_PROPERTY_MACHINE;
+        verdict->event = outcome->result.events;
+        (void)snprintf(verdict->why, sizeof verdict->why,
+                       "%s; a repetition of the run did not reach that call, so the machine is not "
+                       "deterministic",
+                       trap->why);
+    }
+    needs_trace = traps.text.number != 0 &&
+                  strncmp(verdict->why, traps.text.why, strlen(traps.text.why)) == 0;
+    return needs_trace ? traps.text.signal : traps.call.signal;
+}
+
+bool sim_crash_needs_trace(void)
+{
+    return needs_trace;
+}
+
+static size_t without_site(const char *signature)
+{
+    const char *const site = strstr(signature, " at <");
+
+    return site != NULL ? (size_t)(site - signature) : strlen(signature);
+}
+
+bool sim_crash_alike(const char *a, const char *b)
+{
+    return without_site(a) == without_site(b) && memcmp(a, b, without_site(a)) == 0;
 }

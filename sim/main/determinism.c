@@ -1,6 +1,7 @@
 #include "sim/main/determinism.h"
 
 #include "sim/guard.h"
+#include "sim/main/crash.h"
 #include "sim/plan.h"
 
 #include <errno.h>
@@ -199,6 +200,7 @@ static int witness_run(const struct sim_program *program, FILE *pipe, uint64_t s
     struct octo_sim_result result;
 
     octo_sim_options_seed(&options, seed);
+    sim_crash_probe(program, &options);
     if (!sim_block_map(&block, &options, 0, apart)) {
         sim_complain(program, "no memory for the second process");
         return SIM_EXIT_HARNESS;
@@ -489,6 +491,7 @@ bool sim_determinism_check(const struct sim_program *program,
     struct octo_plan recording = {0};
     *difference = (struct sim_difference){.found = false};
     *outcome = (struct sim_outcome){.options = *options};
+    sim_crash_probe(program, options);
     bool good =
         first_and_second(program, options, block, &history, &recording, outcome, difference);
     if (good && !difference->found)

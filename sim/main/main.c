@@ -69,7 +69,7 @@ static bool tool_run(struct sim_program *program, int argc, char **argv, int *st
         return false;
     argv[1] = argv[0];
     if (min) {
-        sim_crash_watch(program); /* a run that ends the program has no plan */
+        sim_crash_watch(program);
         *status = octo_min_main(argc - 1, argv + 1, program->machine);
     } else if (farm_main != NULL) {
         *status = farm_main(argc - 1, argv + 1, program->machine);

@@ -11,8 +11,11 @@
 
 #define PROGRESS_NS (100 * OCTO_MS)
 
+/* In shared memory: after a crash, a new process resumes at `seed`. */
 struct many {
     const struct sim_program *program;
+    uint64_t seed;
+    int signal; /* that killed the last run; 0: none */
     struct sim_block block;
     struct sim_sums sums;
     struct sim_outcome outcome;
@@ -143,11 +146,12 @@ static bool run_all(struct many *many)
 {
     const struct sim_arguments *arguments = &many->program->arguments;
     struct octo_sim_options options = arguments->options;
-    for (uint64_t seed = arguments->first;; seed++) {
-        octo_sim_options_seed(&options, seed);
+    for (;; many->seed++) {
+        octo_sim_options_seed(&options, many->seed);
         progress(many, options.seed);
         if (!run(many, &options))
             return false;
+        many->signal = sim_crash_settle(&many->outcome);
         add(&many->sums, &many->outcome);
         many->sums.different += many->difference.found;
         report(many);
@@ -158,25 +162,42 @@ static bool run_all(struct many *many)
     }
 }
 
-enum sim_exit sim_many(const struct sim_program *program)
+static enum sim_exit run_and_sum(void *context)
 {
-    static struct many many;
-    many = (struct many){.program = program, .begin_ns = sim_clock_ns()};
-    many.shows_progress = !program->arguments.quiet && isatty(STDERR_FILENO) == 1;
-    if (!sim_block_map(&many.block, &program->arguments.options, 0, NULL)) {
+    struct many *const many = context;
+    const struct sim_program *const program = many->program;
+    if (!sim_block_map(&many->block, &program->arguments.options, 0, NULL)) {
         sim_complain(program, "no address space for a world: %s", strerror(errno));
         return SIM_EXIT_HARNESS;
     }
-    const bool good = run_all(&many);
-    progress_clear(&many);
-    sim_block_unmap(&many.block);
+    const bool good = run_all(many);
+    progress_clear(many);
+    sim_block_unmap(&many->block);
     if (!good)
         return SIM_EXIT_HARNESS;
-    many.sums.wall_ns = sim_clock_ns() - many.begin_ns;
-    judge_sums(program, &many.sums);
+    many->sums.wall_ns = sim_clock_ns() - many->begin_ns;
+    judge_sums(program, &many->sums);
     if (program->arguments.json)
-        sim_json_sums(program, &many.sums);
+        sim_json_sums(program, &many->sums);
     else if (!program->arguments.quiet)
-        sim_report_sums(program, &many.sums);
-    return status_of(&many.sums);
+        sim_report_sums(program, &many->sums);
+    if (!program->arguments.keep_going)
+        sim_crash_raise(many->signal);
+    return status_of(&many->sums);
+}
+
+enum sim_exit sim_many(const struct sim_program *program)
+{
+    struct many *const many = sim_shared_map(sizeof *many);
+    if (many == NULL) {
+        sim_complain(program, "cannot map shared memory: %s", strerror(errno));
+        return SIM_EXIT_HARNESS;
+    }
+    many->program = program;
+    many->seed = program->arguments.first;
+    many->begin_ns = sim_clock_ns();
+    many->shows_progress = !program->arguments.quiet && isatty(STDERR_FILENO) == 1;
+    const enum sim_exit status = sim_crash_supervise(program, run_and_sum, many);
+    sim_shared_unmap(many, sizeof *many);
+    return status;
 }

@@ -2,6 +2,7 @@
 
 #include <stdarg.h>
 
+#include "sim/main/crash.h"
 #include "sim/world.h"
 #include "tools/command/command.h"
 
@@ -126,6 +127,8 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
         line_add(&line, " --replay %s", word);
         return;
     }
+    if (sim_crash_needs_trace())
+        line_add(&line, " --trace /dev/null");
     if (arguments->scenario_name != NULL) {
         usual = arguments->scenario.options;
         shell_word(arguments->scenario_name, word, sizeof word);

@@ -83,7 +83,7 @@ static void plan_report(const struct sim_program *program, const struct octo_wor
     }
     octo_sim_signature(&outcome->result.verdict, signature);
     const bool fine =
-        strcmp(signature, plan->expect) == 0 || (plan->bug[0] != '\0' && signature[0] == '\0');
+        sim_crash_alike(signature, plan->expect) || (plan->bug[0] != '\0' && signature[0] == '\0');
     if (!fine && !outcome->stopped)
         sim_complain(program, "the plan expects '%s'; this run: '%s'",
                      plan->expect[0] == '\0' ? "ok" : plan->expect,
@@ -92,6 +92,16 @@ static void plan_report(const struct sim_program *program, const struct octo_wor
 
 /* ---- The run ----------------------------------------------------------------------------------
  */
+
+/* A crash that a plan expects is an ordinary failure. Any other ends the program with its signal.
+ */
+static bool is_expected(const struct octo_plan *plan, const struct sim_outcome *outcome)
+{
+    char signature[OCTO_SIGNATURE_BYTES];
+
+    octo_sim_signature(&outcome->result.verdict, signature);
+    return plan != NULL && sim_crash_alike(signature, plan->expect);
+}
 
 static enum sim_exit run(const struct sim_program *program, const struct sim_block *block,
                          struct sim_watching *watching, const struct octo_plan *plan,
@@ -111,13 +121,14 @@ static enum sim_exit run(const struct sim_program *program, const struct sim_blo
                      arguments->options.node_count, arguments->options.operations);
         return SIM_EXIT_HARNESS;
     }
-    sim_watching_begin(watching, world);
+    sim_watching_begin(watching, world, plan);
     octo_world_run(world, arguments->until);
     const uint64_t wall_ns = sim_clock_ns() - begin;
     octo_world_watch(world, NULL);
     octo_plan_record(NULL);
 
     sim_outcome_take(&outcome, world, &arguments->options, wall_ns);
+    const int signal = sim_crash_settle(&outcome);
     if (!sim_watching_close(program, watching, &outcome))
         return SIM_EXIT_USAGE;
     if (recording != NULL) {
@@ -139,6 +150,8 @@ static enum sim_exit run(const struct sim_program *program, const struct sim_blo
         plan_report(program, world, plan, &outcome);
     if (arguments->dump != 0)
         dump(program, world);
+    if (!is_expected(plan, &outcome))
+        sim_crash_raise(signal);
     return sim_outcome_exit(&outcome);
 }
 
@@ -148,13 +161,34 @@ static enum sim_exit run_compared(const struct sim_program *program, const struc
     struct sim_outcome outcome;
     if (!sim_determinism_check(program, &program->arguments.options, block, &outcome, &difference))
         return SIM_EXIT_HARNESS;
+    const int signal = sim_crash_settle(&outcome);
     if (program->arguments.json)
         sim_json_run(program, &outcome, &difference);
     else if (difference.found)
         sim_determinism_report(program, &outcome, &difference);
     else
         report(program, &outcome);
+    if (!difference.found)
+        sim_crash_raise(signal);
     return difference.found ? SIM_EXIT_HARNESS : sim_outcome_exit(&outcome);
+}
+
+struct single {
+    const struct sim_program *program;
+    const struct sim_block *block;
+    struct sim_watching *watching;
+    const struct octo_plan *plan;
+    struct octo_plan *recording;
+};
+
+static enum sim_exit run_supervised(void *context)
+{
+    const struct single *const single = context;
+
+    return single->program->arguments.check_determinism
+               ? run_compared(single->program, single->block)
+               : run(single->program, single->block, single->watching, single->plan,
+                     single->recording);
 }
 
 enum sim_exit sim_single(struct sim_program *program)
@@ -178,10 +212,9 @@ enum sim_exit sim_single(struct sim_program *program)
         sim_complain(program, "no address space for a world: %s", strerror(errno));
         return SIM_EXIT_HARNESS;
     }
-    const enum sim_exit status =
-        program->arguments.check_determinism
-            ? run_compared(program, &block)
-            : run(program, &block, &watching, replay ? &plan : NULL, record ? &recording : NULL);
+    struct single single = {program, &block, &watching, replay ? &plan : NULL,
+                            record ? &recording : NULL};
+    const enum sim_exit status = sim_crash_supervise(program, run_supervised, &single);
     sim_block_unmap(&block);
     octo_plan_free(&plan);
     octo_plan_free(&recording);

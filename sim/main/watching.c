@@ -1,5 +1,7 @@
 #include "sim/main/watching.h"
 
+#include "sim/main/crash.h"
+#include "sim/trap.h"
 #include "tools/view/view.h"
 
 #include <errno.h>
@@ -32,29 +34,60 @@ bool sim_watching_open(const struct sim_program *program, struct sim_watching *w
     if (!open_file(program, "--trace", arguments->trace, &watching->trace) ||
         !open_file(program, "--html", arguments->html, &watching->page))
         return false;
-    if (watching->trace != NULL)
+    if (watching->trace != NULL) {
         (void)setvbuf(watching->trace, buffer, _IOFBF, sizeof buffer);
+        watching->lines = sim_shared_map(sizeof *watching->lines);
+        if (watching->lines == NULL) {
+            complain(program, "--trace", arguments->trace);
+            return false;
+        }
+    }
     if (watching->page != NULL)
         watching->view = view_create();
     return true;
 }
 
+/* Flushes before the buffer is full, so that the stream never writes part of a line by itself. */
+static void trace_line(struct sim_watching *watching, const char *text)
+{
+    if (watching->skip > 0) {
+        watching->skip--;
+        return;
+    }
+    fputs(text, watching->trace);
+    fputc('\n', watching->trace);
+    watching->lines->buffered++;
+    watching->unflushed += strlen(text) + 1;
+    if (watching->unflushed < TRACE_BUFFER_BYTES / 2)
+        return;
+    (void)fflush(watching->trace); /* an error is reported when the file is closed */
+    watching->lines->flushed = watching->lines->buffered;
+    watching->unflushed = 0;
+}
+
 static void take_line(void *context, uint64_t event, const char *text)
 {
-    const struct sim_watching *const watching = context;
+    struct sim_watching *const watching = context;
     (void)event;
-    if (watching->trace != NULL) {
-        fputs(text, watching->trace);
-        fputc('\n', watching->trace);
-    }
+    if (watching->trace != NULL)
+        trace_line(watching, text);
     if (watching->view != NULL)
         (void)view_line(watching->view, text, strlen(text)); /* what fails is told at the end */
 }
 
-void sim_watching_begin(struct sim_watching *watching, struct octo_world *world)
+void sim_watching_begin(struct sim_watching *watching, struct octo_world *world,
+                        const struct octo_plan *plan)
 {
     const struct octo_watch watch = {.context = watching, .line = take_line};
-    if (watching->trace != NULL || watching->page != NULL)
+    struct sim_trace_lines *const lines = watching->lines;
+    /* Only a watched run calls `text` for every command. */
+    const bool needs_text = plan != NULL && strstr(plan->expect, " " TRAP_TEXT_CALL) != NULL;
+
+    if (lines != NULL) {
+        watching->skip = sim_crash_flushed() ? lines->buffered : lines->flushed;
+        lines->buffered = lines->flushed = watching->skip;
+    }
+    if (watching->trace != NULL || watching->page != NULL || needs_text)
         octo_world_watch(world, &watch);
 }
 
@@ -108,6 +141,7 @@ bool sim_watching_close(const struct sim_program *program, struct sim_watching *
 
     if (watching->trace == NULL && watching->page == NULL)
         return true;
+    watching->skip = 0;
     last_lines(program, watching, outcome);
     if (watching->trace != NULL)
         good = close_file(program, "--trace", arguments->trace, watching->trace);
@@ -116,5 +150,6 @@ bool sim_watching_close(const struct sim_program *program, struct sim_watching *
         good = close_file(program, "--html", arguments->html, watching->page) && good;
     }
     view_destroy(watching->view);
+    sim_shared_unmap(watching->lines, sizeof *watching->lines);
     return good;
 }

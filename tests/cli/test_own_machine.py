@@ -1,25 +1,39 @@
 #!/usr/bin/env python3
 """What a user is told whose machine is wrong: it is the machine, where, and what repeats it.
 
-usage: test_own_machine.py OWN LEASE OCTO_SIM
+usage: test_own_machine.py OWN LEASE OCTO_SIM [TEST]...
 """
 import json
 import os
 import re
+import resource
 import shlex
+import shutil
+import signal
 import subprocess
 import sys
 import tempfile
 import unittest
 
-OWN, LEASE, OCTO_SIM = sys.argv[1:]
+OWN, LEASE, OCTO_SIM = sys.argv[1:4]
 SANITIZED = b"__asan_init" in open(OWN, "rb").read()
+resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 
 
-def run(fault, *words, program=OWN):
-    # A sanitizer has its own say after ours, and a machine's fault is no leak.
-    environment = {**os.environ, "OWN_FAULT": fault, "NO_COLOR": "1"}
+def run(fault, *words, program=OWN, **variables):
+    environment = {**os.environ, "OWN_FAULT": fault, "NO_COLOR": "1", **variables}
     return subprocess.run([program, *words], capture_output=True, text=True, env=environment, timeout=120)
+
+
+def field(name, text):
+    return re.search(rf"^ *{name} +(.*)$", text, re.M).group(1)
+
+
+def library(name):
+    """The path of one of the compiler's runtime libraries, or None."""
+    compiler = shutil.which("gcc")
+    path = compiler and subprocess.run([compiler, f"-print-file-name={name}"], capture_output=True, text=True).stdout.strip()
+    return path if path and os.path.isabs(path) else None
 
 
 class OwnMachine(unittest.TestCase):
@@ -215,7 +229,7 @@ class OwnMachine(unittest.TestCase):
 
     def test_does_not_return(self):
         process = subprocess.Popen([OWN, "--seed", "7"], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True,
-                                   env={**os.environ, "OWN_FAULT": "hang"})
+                                   env={**os.environ, "OWN_FAULT": "blocked"})
         try:
             self.assertIn("the machine does not return", process.stderr.readline())
         finally:
@@ -223,5 +237,203 @@ class OwnMachine(unittest.TestCase):
             process.communicate()
 
 
+SMALL = ("--nodes", "3", "--ops", "40")
+SHORT = {"OCTO_CALLBACK_LIMIT": "500ms" if SANITIZED else "60ms"}
+
+
+class FatalBugs(unittest.TestCase):
+    """A callback that crashes, exits or loops is a failure like any other."""
+
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.plan, self.trace, self.page = (os.path.join(folder.name, name) for name in ("plan", "trace", "page"))
+
+    def text(self, path):
+        with open(path) as file:
+            return file.read()
+
+    def verdict(self, fault, why, status, words=("--seed", "1", *SMALL), **variables):
+        """The run has a verdict, and both its replay line and its plan repeat it. Returns the signature."""
+        done = run(fault, *words, "--json", "--record", self.plan, **variables)
+        self.assertIn(done.returncode, (1, status, -signal.SIGABRT) if SANITIZED else (status,), done.stderr)
+        row = json.loads(done.stdout)
+        self.assertEqual((row["verdict"], row["property"]), ("broken", "machine"))
+        self.assertRegex(row["why"], why)
+        again = run(fault, *shlex.split(row["replay"])[1:], **variables)
+        self.assertEqual((field("why", again.stdout), field("event", again.stdout)), (row["why"], str(row["event"])))
+        again = run(fault, "--replay", self.plan, "--json", **variables)
+        self.assertEqual(again.returncode, 1, again.stderr)
+        self.assertNotIn("the plan expects", again.stderr)
+        self.assertEqual([json.loads(again.stdout)[key] for key in ("why", "event", "hash")],
+                         [row["why"], row["event"], row["hash"]])
+        return field("expect", self.text(self.plan))
+
+    def minimized(self, fault, *words, **variables):
+        """The minimized plan fails as the run did. Returns the minimizer's figures."""
+        done = run(fault, "min", *words, "--jobs", "1", "--json", "-o", self.plan, "--html", self.page, **variables)
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        figures = json.loads(done.stdout)
+        self.assertLess(figures["events"], figures["events_before"])
+        again = run(fault, "--replay", self.plan, "--record", self.trace, **variables)
+        self.assertEqual(again.returncode, 1, again.stderr)
+        self.assertEqual(field("expect", self.text(self.trace)), figures["signature"])
+        self.assertIn("</html>", self.text(self.page))
+        return figures
+
+    def test_every_way_to_die(self):
+        site = r" in apply at <[\w.]+\+0x\w+( from [\w.]+\+0x\w+)?>; on n\d; the command: 0"
+        ways = [("abort", r"crashes \(abort\)" + site, -signal.SIGABRT),
+                ("wrecks", r"crashes \(abort\)" + site, -signal.SIGABRT),
+                ("bus", r"crashes \(bus error\)" + site, -signal.SIGBUS),
+                ("stack", r"crashes \(stack overflow\) in apply; on n", -signal.SIGSEGV),
+                ("c-assert", r"crashes \(failed assertion: zero == 1 && 'quoted\? text'\)" + site, -signal.SIGABRT),
+                ("exit", r"crashes \(exit\)" + site, 1),
+                ("_exit", r"crashes \(exit\) in apply; on n", 1),
+                ("hang", r"does not return from apply; .*OCTO_CALLBACK_LIMIT.*; the command: 0", 1)]
+        if SANITIZED:  # the sanitizer reports the others before they happen
+            ways[1] = ("segfault", r"crashes \((sanitizer error|segmentation fault)", 1)
+        else:
+            ways += [("segfault", r"crashes \(segmentation fault\)" + site, -signal.SIGSEGV),
+                     ("divide", r"crashes \(division by zero, or the like\)" + site, -signal.SIGFPE)]
+        signatures = set()
+        for fault, why, status in ways:
+            with self.subTest(fault):
+                signatures.add(self.verdict(fault, why, status, **(SHORT if fault == "hang" else {})))
+        self.assertEqual(len(signatures), len(ways))
+
+    @unittest.skipIf(SANITIZED or os.uname().machine != "x86_64", "depends on the code that the compiler generates")
+    def test_callers_of_one_helper_differ(self):
+        self.assertNotEqual(*(self.verdict(fault, r"at <fatal\S+ from ", -signal.SIGABRT) for fault in ("helper", "helper-too")))
+
+    def test_every_callback(self):
+        for callback in ("init", "query", "reads", "snapshot", "restore", "digest", "sample", "ask", "'invariant'",
+                         "'reached'", "'part'", "its model", "an RPC handler"):
+            with self.subTest(callback):
+                words = ("--scenario", "node-requests") if "RPC" in callback else ()
+                found = run("exit", *words, "--seeds", "1..40", "--nodes", "3", "--ops", "200", OWN_IN=callback)
+                self.verdict("exit", rf"crashes \(exit\) in {callback} at <", 1,
+                             shlex.split(field("replay", found.stdout))[1:], OWN_IN=callback)
+
+    def test_text_is_only_called_for_a_trace(self):
+        self.assertEqual(run("exit", *SMALL, OWN_IN="'text'").returncode, 0)
+        self.verdict("exit", r"crashes \(exit\) in 'text' at <", 1, (*SMALL, "--trace", self.trace), OWN_IN="'text'")
+
+    @unittest.skipIf(SANITIZED or not library("libstdc++.so.6"), "needs to preload the C++ library")
+    def test_exception(self):
+        self.verdict("throw", r"crashes \(uncaught exception: std::out_of_range\) in apply at <", -signal.SIGABRT,
+                     LD_PRELOAD=library("libstdc++.so.6"))
+
+    @unittest.skipIf(not SANITIZED and not library("libasan.so"), "needs AddressSanitizer")
+    def test_sanitizer(self):
+        variables = {"ASAN_OPTIONS": "symbolize=0", **({} if SANITIZED else {"LD_PRELOAD": library("libasan.so")})}
+        self.verdict("heap", r"crashes \(sanitizer error: heap-buffer-overflow\) in apply at <", 1, **variables)
+        done = run("heap", "--seeds", "1..2", "--keep-going", *SMALL, **variables)
+        self.assertEqual(done.stderr.count("ERROR: AddressSanitizer"), 2)
+        self.assertIn("2 runs, 0 ok, 2 broken", done.stdout)
+
+    def test_keep_going(self):
+        words = ("--seeds", "1..12", "--keep-going", "--nodes", "3", "--ops", "100", "--json")
+        done = run("two", *words)
+        self.assertEqual(done.returncode, 1)
+        *rows, sums = map(json.loads, done.stdout.splitlines())
+        self.assertEqual([row["seed"] for row in rows], list(range(1, 13)))
+        broken = [row for row in rows if row["verdict"] == "broken"]
+        self.assertEqual((sums["runs"], sums["broken"]), (12, len(broken)))
+        self.assertTrue(0 < len(broken) < 12)
+        healthy = list(map(json.loads, run("", *words).stdout.splitlines()))
+        for row, other in zip(rows, healthy):
+            self.assertEqual(row["hash"] == other["hash"], row["verdict"] == "ok")
+        # The two bugs differ only in their place, and the minimizer stays with each.
+        seeds = {re.search("<.*>", row["why"]).group(): row for row in broken}
+        self.assertEqual(sorted(row["why"][-2:] for row in seeds.values()), ["0b", "0c"])
+        for site, row in () if SANITIZED else seeds.items():
+            figures = self.minimized("two", *shlex.split(row["replay"])[1:], "--same-seed")
+            self.assertIn(site, figures["signature"])
+            self.assertEqual(field("why", run("two", "--replay", self.plan).stdout)[-2:], row["why"][-2:])
+
+    def test_trace_has_each_line_once(self):
+        words = ("--seed", "3", "--nodes", "5", "--ops", "400")
+        for fault in "abort", "exit", "_exit":
+            done = run(fault, *words, "--trace", "-", "--html", self.page, OWN_AT="390")
+            event = re.search(r"broken: machine at event (\d+)", done.stderr).group(1)
+            before = run("", *words, "--trace", "-", "--until", str(int(event) - 1)).stdout
+            before = before[:before.rindex("\n", 0, before.rindex("--seed 3"))]
+            self.assertGreater(len(before), 1 << 20)  # more than the stream's buffer
+            self.assertTrue(done.stdout.startswith(before))
+            self.assertLess(done.stdout.count("\n") - before.count("\n"), 60)
+            self.assertIn("the machine crashes", done.stdout[len(before):])
+            self.assertIn("</html>", self.text(self.page))
+
+    def test_minimizer_of_an_endless_loop(self):
+        self.assertIn("does not return from apply",
+                      self.minimized("hang", *SMALL, "--same-seed", OWN_AT="2", **SHORT)["signature"])
+
+    def test_check_determinism(self):
+        done = run("exit", "--seeds", "1..2", "--keep-going", *SMALL, "--check-determinism", "--json")
+        self.assertEqual(done.returncode, 1, done.stderr)
+        for row in map(json.loads, done.stdout.splitlines()[:2]):
+            self.assertEqual((row["verdict"], row["deterministic"]), ("broken", True))
+
+    def test_crash_that_does_not_repeat(self):
+        done = run("global-crash", "--seeds", "1..20", "--keep-going", *SMALL)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("crashes (abort) in apply", field("why", done.stdout))
+
+    def test_limit_counts_cpu_time(self):
+        self.assertEqual(run("sleeps", *SMALL, OCTO_CALLBACK_LIMIT="100ms").returncode, 0)
+        self.assertIn("does not return from apply", run("slow", *SMALL, OCTO_CALLBACK_LIMIT="40ms").stdout)
+        for limit in "", "off", "1s":
+            self.assertEqual(run("slow", *SMALL, OCTO_CALLBACK_LIMIT=limit).returncode, 0)
+
+    def test_bad_settings(self):
+        for name, value in (("OCTO_CALLBACK_LIMIT", "5"), ("OCTO_CALLBACK_LIMIT", "1ms"), ("OCTO_CALLBACK_LIMIT", "25h"),
+                            ("OCTO_ISOLATE", "maybe")):
+            for words in (), ("--seeds", "1..2"), ("min",):
+                done = run("", *words, **{name: value})
+                self.assertEqual((done.returncode, done.stdout), (2, ""))
+                self.assertRegex(done.stderr, f"{name} must be .*, not '{value}'")
+
+    def test_signal_from_outside_is_no_verdict(self):
+        done = run("killed", *SMALL)
+        self.assertEqual((done.returncode, done.stdout), (-signal.SIGTERM, ""))
+
+    def test_program_goes_on_after_the_runs(self):
+        self.assertRegex(run("counts", *SMALL, "-q").stdout, r"^applied [1-9]\d+\n$")
+        self.assertEqual(run("", *SMALL, OWN_THREAD="1").returncode, 0)
+        done = run("exit", *SMALL, OWN_THREAD="1")
+        self.assertEqual((done.returncode, done.stdout.count("broken: machine")), (1, 1))
+
+    def test_without_isolation(self):
+        done = run("abort", *SMALL, OCTO_ISOLATE="off")
+        self.assertEqual((done.returncode != 0, done.stdout), (True, ""))
+        self.assertIn("the machine crashes (abort) in apply", done.stderr)
+
+    @unittest.skipIf(SANITIZED or not shutil.which("gdb"), "needs gdb")
+    def test_debugger_stops_at_the_fault(self):
+        for fault, stop in ("segfault", "SIGSEGV"), ("hang", "SIGTRAP"):
+            done = run(fault, "-nx", "-batch", "-ex", "run", "-ex", "backtrace", "--args", OWN, *SMALL, program="gdb", **SHORT)
+            if "ptrace" in done.stderr:
+                self.skipTest("tracing is not permitted")
+            self.assertRegex(done.stdout, f"(?s)received signal {stop}.*own_apply.*octo_sim_main")
+
+    def test_due(self):
+        words = ("--seeds", "1..20", "--nodes", "3", "--ops", "300", "--keep-going", "-q")
+        for fault in "due", "due-early":
+            done = run(fault, *words)
+            self.assertEqual((done.returncode, done.stdout), (0, ""))
+        done = run("due-forgotten", *words)
+        whys = re.findall(r"^  why +(.*?);", done.stdout, re.M)
+        self.assertEqual(set(whys), {"restore does not set context->due as apply did"})
+        self.verdict("due-forgotten", "restored a snapshot at event", 1, shlex.split(field("replay", done.stdout))[1:])
+
+    def test_due_that_never_advances(self):
+        words, why = ("--nodes", "1", "--ops", "5", "--faults", "none"), "^apply never moves context->due past log time;"
+        self.verdict("due-stuck", why + " n1 was called for it 1000 times", 1, words)
+        self.verdict("due-busy", why + " n1 was called for it 160 times", 1, words, OWN_OVERDUE="20")
+        self.assertRegex(field("why", run("due-stuck", *words, OWN_OVERDUE="1000000").stdout), why + ".*; then liveness: ")
+        self.assertIn("context->due", self.minimized("due-stuck", *SMALL, "--same-seed", OWN_OVERDUE="5")["signature"])
+
+
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=[sys.argv[0], *sys.argv[4:]])

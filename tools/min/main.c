@@ -471,7 +471,8 @@ static int search_run(struct program *program, struct min_search *search, uint64
         fputs("\r\033[K", stderr);
     memcpy(search->best.expect, search->signature, sizeof search->best.expect);
     if (min_normalize(&search->best, search->machine, UINT64_MAX, &replay) &&
-        strcmp(replay.signature, search->signature) == 0)
+        strcmp(replay.signature, search->signature) == 0 &&
+        min_confirm(&search->best, search->machine))
         return EXIT_OK;
     complain("the shortest plan does not break when it is replayed once more: the simulator is not "
              "deterministic, or there is no memory");

@@ -73,6 +73,10 @@ bool min_record(const struct octo_plan *from, const struct octo_machine *machine
 bool min_normalize(struct octo_plan *plan, const struct octo_machine *machine, uint64_t events,
                    struct min_replay *replay);
 
+/* min_confirm checks that a plan for an endless loop also exceeds the full limit on a callback's
+ * CPU time, not only the search's short one. It returns true for every other failure. */
+bool min_confirm(const struct octo_plan *plan, const struct octo_machine *machine);
+
 /* min_run replays in this process, with a watcher if there is one (NULL: none). False: no memory.
  */
 bool min_run(const struct octo_plan *plan, const struct octo_machine *machine, uint64_t events,

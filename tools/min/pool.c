@@ -1,8 +1,11 @@
-/* Processes that replay plans. Each has memory shared with the parent, where a candidate's lines
- * are put, and a pipe each way. A process that dies (a bug may do anything) is a candidate that
- * does not break alike, and is replaced. So is one that takes far longer than the run that was to
- * be minimized, in time of its core: what else the machine does decides nothing. */
+/* Processes that replay plans. Each worker shares memory with the parent, which puts a candidate's
+ * lines there, and has a pipe in each direction. A worker that dies in a user's callback is
+ * replaced, and the candidate is replayed with a trap that gives it a verdict (sim/trap.h). Any
+ * other death counts as a candidate that does not fail alike. So does a replay that takes far more
+ * CPU time than the original run; the load on the host decides nothing. */
 #include "tools/min/min.h"
+
+#include "sim/main/isolate.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -10,7 +13,6 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/time.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -20,11 +22,19 @@
 #define TRIAL_S     20u /* a replay may take so long, */
 #define TRIAL_TIMES 10u /* or so many times what the recording took */
 
+/* Most candidates for an endless loop loop too, so the search cannot wait for the full limit on a
+ * callback's CPU time. It waits this long, plus so many times the longest call that returned. */
+#define LOOP_NS    (20 * OCTO_MS)
+#define LOOP_TIMES 10u
+#define EXIT_USAGE 2
+
 volatile sig_atomic_t min_stop;
 
 struct order {
     struct octo_plan plan; /* its lines follow */
     uint64_t events;
+    struct traps traps;
+    struct sim_death death;
     struct octo_plan_line lines[MIN_LINES_MAX];
 };
 
@@ -50,6 +60,15 @@ struct min_pool {
     struct cached *cache;
     uint64_t replays, hits;
 };
+
+static struct {
+    bool known;
+    struct sim_isolation settings;
+    uint64_t limit_ns; /* of a callback during the search */
+    uint64_t original; /* name of the recording of the original run; 0: not yet known */
+} isolation;
+
+static uint64_t plan_name(const struct octo_plan *plan, uint64_t events);
 
 /* ---- Replays --------------------------------------------------------------------------------- */
 
@@ -82,6 +101,59 @@ static bool replay_in(void *block, size_t bytes, const struct octo_plan *plan, u
     return true;
 }
 
+struct probe {
+    const struct octo_plan *plan;
+    const struct octo_machine *machine;
+    uint64_t events;
+    bool watched;
+    void *block;
+    size_t bytes;
+};
+
+static void line_ignore(void *context, uint64_t event, const char *text)
+{
+    (void)context;
+    (void)event;
+    (void)text;
+}
+
+static void probe_run(void *context)
+{
+    const struct probe *probe = context;
+    const struct octo_watch watch = {.line = line_ignore};
+    struct octo_sim_result result;
+
+    (void)replay_in(probe->block, probe->bytes, probe->plan, probe->events, probe->machine,
+                    probe->watched ? &watch : NULL, &result);
+}
+
+static bool is_loop(const struct trap *trap)
+{
+    return strncmp(trap->why, SIM_LOOP_WHY, strlen(SIM_LOOP_WHY)) == 0;
+}
+
+/* Sets the traps under which this process survives a replay. The first replay is the original run,
+ * and has the full limit. */
+static void traps_find(struct probe *probe)
+{
+    const bool first = !isolation.known;
+    char error[SIM_ISOLATE_ERROR_BYTES];
+
+    if (first && !sim_isolation_read(&isolation.settings, probe->machine, error)) {
+        fprintf(stderr, "%s min: %s\n", min_simulator, error);
+        exit(EXIT_USAGE);
+    }
+    if (first)
+        isolation.limit_ns = isolation.settings.limit_ns;
+    isolation.known = true;
+    trap_set(NULL);
+    if (!isolation.settings.wanted)
+        return;
+    const uint64_t longest_ns = sim_isolate_probe(probe_run, probe, isolation.limit_ns);
+    if (first && is_loop(&trap_get()->call))
+        isolation.limit_ns = octo_min_u64(isolation.limit_ns, LOOP_NS + LOOP_TIMES * longest_ns);
+}
+
 bool min_run(const struct octo_plan *plan, const struct octo_machine *machine, uint64_t events,
              const struct octo_watch *watch, struct octo_sim_result *result)
 {
@@ -89,6 +161,7 @@ bool min_run(const struct octo_plan *plan, const struct octo_machine *machine, u
     void *block = block_map(bytes);
     if (block == NULL)
         return false;
+    traps_find(&(struct probe){plan, machine, events, watch != NULL, block, bytes});
     const bool ran = replay_in(block, bytes, plan, events, machine, watch, result);
     (void)munmap(block, bytes);
     return ran;
@@ -101,6 +174,7 @@ bool min_record(const struct octo_plan *from, const struct octo_machine *machine
     void *block = block_map(bytes);
     if (block == NULL)
         return false;
+    traps_find(&(struct probe){from, machine, UINT64_MAX, false, block, bytes});
     octo_plan_record(plan);
     struct octo_world *world = octo_world_create_planned(block, bytes, from, machine);
     if (world != NULL) {
@@ -134,7 +208,22 @@ bool min_normalize(struct octo_plan *plan, const struct octo_machine *machine, u
     plan->lines = asked.lines;
     plan->count = asked.count;
     plan->capacity = asked.capacity;
+    if (isolation.original == 0)
+        isolation.original = plan_name(plan, 0);
     return true;
+}
+
+bool min_confirm(const struct octo_plan *plan, const struct octo_machine *machine)
+{
+    const uint64_t limit_ns = isolation.limit_ns;
+    struct octo_sim_result result;
+
+    if (limit_ns == isolation.settings.limit_ns || plan_name(plan, 0) == isolation.original)
+        return true;
+    isolation.limit_ns = isolation.settings.limit_ns;
+    const bool ran = min_run(plan, machine, UINT64_MAX, NULL, &result);
+    isolation.limit_ns = limit_ns;
+    return ran && is_loop(&trap_get()->call);
 }
 
 /* ---- Workers --------------------------------------------------------------------------------- */
@@ -155,33 +244,47 @@ static bool read_all(int file, void *bytes, size_t size)
 static void trial_limit(uint32_t seconds)
 {
     const struct itimerval limit = {.it_value = {.tv_sec = (time_t)seconds}};
-    (void)setitimer(ITIMER_VIRTUAL, &limit, NULL);
+    (void)setitimer(ITIMER_PROF, &limit, NULL);
+}
+
+struct work {
+    const struct min_pool *pool;
+    struct order *order;
+    int orders, answers;
+};
+
+static void work_loop(void *context)
+{
+    const struct work *work = context;
+    const struct min_pool *pool = work->pool;
+    const struct order *order = work->order;
+    void *block = block_map(pool->block_bytes);
+    char go;
+
+    while (block != NULL && read_all(work->orders, &go, 1)) {
+        struct min_replay replay = {0};
+        struct octo_sim_result result;
+        struct octo_plan plan = order->plan;
+        plan.lines = work->order->lines;
+        trap_set(&order->traps);
+        trial_limit(pool->trial_s);
+        if (replay_in(block, pool->block_bytes, &plan, order->events, pool->machine, NULL, &result))
+            replay_take(&result, &replay);
+        trial_limit(0);
+        if (write(work->answers, &replay, sizeof replay) != (ssize_t)sizeof replay)
+            break;
+    }
 }
 
 static _Noreturn void work(const struct min_pool *pool, struct order *order, int orders,
                            int answers)
 {
-    static const int fatal[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGALRM};
-    void *block = block_map(pool->block_bytes);
-    char go;
-
     (void)signal(SIGINT, SIG_IGN); /* the parent's to answer */
     (void)signal(SIGTERM, SIG_DFL);
-    (void)signal(SIGVTALRM, SIG_DFL); /* ends a replay that takes too long */
-    for (size_t i = 0; i < sizeof fatal / sizeof fatal[0]; i++)
-        (void)signal(fatal[i], SIG_DFL); /* a candidate that dies is no news */
-    while (block != NULL && read_all(orders, &go, 1)) {
-        struct min_replay replay = {0};
-        struct octo_sim_result result;
-        struct octo_plan plan = order->plan;
-        plan.lines = order->lines;
-        trial_limit(pool->trial_s);
-        if (replay_in(block, pool->block_bytes, &plan, order->events, pool->machine, NULL, &result))
-            replay_take(&result, &replay);
-        trial_limit(0);
-        if (write(answers, &replay, sizeof replay) != (ssize_t)sizeof replay)
-            break;
-    }
+    (void)signal(SIGPROF, SIG_DFL); /* ends a replay that takes too long */
+    sim_isolate_silence(&order->death);
+    sim_death_limit(isolation.limit_ns, false);
+    sim_isolate_call(work_loop, &(struct work){pool, order, orders, answers});
     _exit(0);
 }
 
@@ -197,7 +300,7 @@ static bool worker_start(struct min_pool *pool, struct worker *worker)
         (void)close(down[1]);
         return false;
     }
-    worker->process = fork();
+    worker->process = sim_isolate_fork(&worker->order->death);
     if (worker->process == 0) {
         for (uint32_t i = 0; i < pool->jobs; i++) { /* the others' pipes */
             if (pool->workers[i].process > 0 && &pool->workers[i] != worker) {
@@ -216,15 +319,17 @@ static bool worker_start(struct min_pool *pool, struct worker *worker)
     return worker->process > 0;
 }
 
-static void worker_end(struct worker *worker)
+/* Returns the wait status. */
+static int worker_end(struct worker *worker)
 {
     if (worker->process <= 0)
-        return;
+        return SIGKILL;
     (void)close(worker->orders);
     (void)close(worker->answers);
     (void)kill(worker->process, SIGKILL);
-    (void)waitpid(worker->process, NULL, 0);
+    const int status = sim_isolate_wait(worker->process);
     worker->process = 0;
+    return status;
 }
 
 struct min_pool *min_pool_create(uint32_t jobs, const struct octo_sim_options *largest,
@@ -259,7 +364,7 @@ void min_pool_destroy(struct min_pool *pool)
     if (pool == NULL)
         return;
     for (uint32_t i = 0; i < pool->jobs; i++) {
-        worker_end(&pool->workers[i]);
+        (void)worker_end(&pool->workers[i]);
         if (pool->workers[i].order != NULL)
             (void)munmap(pool->workers[i].order, sizeof *pool->workers[i].order);
     }
@@ -313,6 +418,7 @@ static void order_send(struct min_pool *pool, struct worker *worker, const struc
     octo_assert(plan->count <= MIN_LINES_MAX);
     order->plan = *plan;
     order->events = events;
+    order->traps = (struct traps){.call.number = 0};
     if (plan->count > 0)
         memcpy(order->lines, plan->lines, plan->count * sizeof *plan->lines);
     pool->replays++;
@@ -322,7 +428,7 @@ static void order_send(struct min_pool *pool, struct worker *worker, const struc
 /* The worker is gone or has to go: its successor. */
 static void worker_replace(struct min_pool *pool, struct worker *worker)
 {
-    worker_end(worker);
+    (void)worker_end(worker);
     if (worker_start(pool, worker))
         return;
     perror("octo-min: cannot start a process; what was found so far is the result");
@@ -332,18 +438,26 @@ static void worker_replace(struct min_pool *pool, struct worker *worker)
 /* Waits for an answer; false, and the replay is ended, when the search is stopped before. */
 static bool answer_take(struct min_pool *pool, struct worker *worker, struct min_replay *replay)
 {
-    struct pollfd polled = {.fd = worker->answers, .events = POLLIN};
+    struct order *order = worker->order;
 
     *replay = (struct min_replay){0};
-    while (poll(&polled, 1, LOOK_MS) <= 0) {
-        if (min_stop) {
-            worker_replace(pool, worker);
-            return false;
+    for (uint32_t attempt = 1;; attempt++) {
+        struct pollfd polled = {.fd = worker->answers, .events = POLLIN};
+        while (poll(&polled, 1, LOOK_MS) <= 0) {
+            if (min_stop) {
+                worker_replace(pool, worker);
+                return false;
+            }
         }
-    }
-    if (!read_all(worker->answers, replay, sizeof *replay))
+        if (read_all(worker->answers, replay, sizeof *replay))
+            return true;
+        const int status = worker_end(worker);
+        const bool trapped = sim_isolate_learn(&order->death, status, &order->traps);
         worker_replace(pool, worker);
-    return true;
+        if (!trapped || pool->failed || attempt == SIM_ISOLATE_ATTEMPTS)
+            return true;
+        (void)!write(worker->orders, "g", 1);
+    }
 }
 
 struct trial {

@@ -1,0 +1,48 @@
+/* Runs a user's callbacks in a child process, and turns the child's death into a trap (sim/trap.h).
+ * Private to sim/main/ and tools/min/. docs/crashes.md describes what users see. */
+#ifndef OCTO_SIM_MAIN_ISOLATE_H
+#define OCTO_SIM_MAIN_ISOLATE_H
+
+#include "sim/main/death.h"
+
+#include <sys/types.h>
+
+#define SIM_ISOLATE_ERROR_BYTES 200u
+#define SIM_LOOP_WHY            "the machine does not return" /* begins the reason of a loop */
+
+/* A run that dies in more places than this is not deterministic enough to get a verdict. */
+#define SIM_ISOLATE_ATTEMPTS 16u
+
+struct sim_isolation {
+    bool wanted;       /* the program has callbacks of a user, and OCTO_ISOLATE is not "off" */
+    uint64_t limit_ns; /* CPU time of one callback; 0: no limit */
+};
+
+/* sim_isolation_read takes the settings from the environment. It returns false, with a message in
+ * `error`, if a variable has a bad value. */
+bool sim_isolation_read(struct sim_isolation *isolation, const struct octo_machine *machine,
+                        char error[SIM_ISOLATE_ERROR_BYTES]) OCTO_MUST_USE;
+
+/* sim_isolate_fork is fork(), for a child that dies with its parent. *death is in shared memory,
+ * and is cleared. sim_isolate_wait returns the child's wait status. */
+pid_t sim_isolate_fork(struct sim_death *death);
+int sim_isolate_wait(pid_t child);
+
+/* sim_isolate_silence prepares a child whose death is expected: it discards standard output and
+ * standard error, writes no core file, and records its death in *death. */
+void sim_isolate_silence(struct sim_death *death);
+
+/* sim_isolate_call calls body. No C++ exception unwinds out of it. */
+void sim_isolate_call(void (*body)(void *context), void *context);
+
+/* sim_isolate_learn adds the trap that avoids a child's death. It returns false if no callback
+ * caused that death: none was running, or the child was killed from outside. */
+bool sim_isolate_learn(const struct sim_death *death, int status,
+                       struct traps *traps) OCTO_MUST_USE;
+
+/* sim_isolate_probe makes the run of `body` in silent children until one survives, and sets the
+ * traps under which it did (trap_set). It returns the CPU time of the longest call that returned.
+ */
+uint64_t sim_isolate_probe(void (*body)(void *context), void *context, uint64_t limit_ns);
+
+#endif
