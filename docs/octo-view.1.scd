@@ -18,7 +18,7 @@ standard input. The page shows:
 - each message from sender to receiver, and whether it arrived
 - partitions and other injected faults
 - client operations and commits
-- the event at which a property was violated
+- the event at which a property was violated, and the chain of its causes
 
 *octo-sim*(1) and *octo-min*(1) write the same page when given *--html*.
 
@@ -44,6 +44,10 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 *--shiviz* _FILE_
 	Write a log with vector clocks for ShiViz instead of the page. The first line
 	is the regular expression that parses the log.
+
+*--story* _FILE_
+	Write the causes of the violation as text instead of the page, in at most 40
+	lines. This is the story that *octo-min*(1) prints. _FILE_ may be _-_.
 
 *-h*, *--help*
 	Print a summary of the flags.

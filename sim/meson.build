@@ -67,9 +67,8 @@ sim_sources = files(
   'world.c',
 )
 # The minimizer: a machine's own program has it, too.
-min_sources = files('../tools/min/commands.c', '../tools/min/elections.c', '../tools/min/main.c', '../tools/min/output.c',
-  '../tools/min/picture.c', '../tools/min/pool.c', '../tools/min/shrink.c', '../tools/min/story.c',
-  '../tools/min/waits.c')
+min_sources = files('../tools/min/commands.c', '../tools/min/main.c', '../tools/min/output.c',
+  '../tools/min/picture.c', '../tools/min/pool.c', '../tools/min/shrink.c', '../tools/min/story.c')
 scenario_files = files(run_command('sh', '-c', 'ls "$1"/*.yaml', 'sh',
   meson.project_source_root() / 'scenarios', check: true).stdout().strip().split('\n'))
 scenario_builtin = custom_target('scenario-builtin', input: scenario_files, output: 'scenario_builtin.c',

@@ -210,6 +210,8 @@ test('octo-sim', python, args: [runner, files('cli/test_octo_sim.py'), octo_sim]
   env: test_env)
 test('view-page', python, args: [runner, files('view/test_page.py'), octo_view, octo_sim, octo_check], suite: 'view', timeout: 600,
   env: test_env)
+test('view-stories', python, args: [runner, files('view/test_stories.py'), octo_view], suite: 'view',
+  env: test_env)
 test('view-plans', python, args: [runner, files('view/test_plans.py'), meson.project_build_root()], suite: 'view', timeout: 1800,
   depends: octo_sim,  env: test_env, is_parallel: false)
 test('page-types', sh, args: [if_installed, 'tsc', '--noEmit', '--allowJs', '--checkJs', '--strict', '--target',

@@ -9,7 +9,7 @@
 enum { EXIT_DONE = 0, EXIT_INPUT = 2, EXIT_HARNESS = 3 };
 
 struct options {
-    const char *output, *perfetto, *shiviz;
+    const char *output, *perfetto, *shiviz, *story;
     bool whole;
 };
 
@@ -25,6 +25,8 @@ static const struct command_flag flags[] = {
      COMMAND_TEXT, offsetof(struct options, perfetto), 0, 0},
     {"shiviz", 0, "FILE", "write a log with vector clocks for ShiViz, not the page", COMMAND_TEXT,
      offsetof(struct options, shiviz), 0, 0},
+    {"story", 0, "FILE", "write the causes of the violation as text, not the page", COMMAND_TEXT,
+     offsetof(struct options, story), 0, 0},
 };
 
 static const struct command command = {
@@ -70,12 +72,18 @@ static struct view *load(const char *path)
     return view;
 }
 
+static bool write_story(struct view *view, const struct view_about *about, FILE *out)
+{
+    (void)about;
+    return view_story(view, NULL, out);
+}
+
 /* One of what there is to write, to a file or, as "-", to standard output. */
 static int write_to(const char *path, struct view *view, const struct view_about *about,
                     bool (*write)(struct view *, const struct view_about *, FILE *))
 {
     const bool standard = strcmp(path, "-") == 0;
-    if (standard && isatty(STDOUT_FILENO) == 1) {
+    if (standard && write != write_story && isatty(STDOUT_FILENO) == 1) {
         command_complain(&command, "this is nothing for a terminal: name a file");
         return EXIT_INPUT;
     }
@@ -141,14 +149,17 @@ static int write_all(struct view *view, const struct options *options, const cha
 {
     int status = EXIT_DONE;
     if (is_trace(options->output, trace) || is_trace(options->perfetto, trace) ||
-        is_trace(options->shiviz, trace))
+        is_trace(options->shiviz, trace) || is_trace(options->story, trace))
         return EXIT_INPUT;
     if (options->perfetto != NULL)
         status = write_to(options->perfetto, view, NULL, write_perfetto);
     if (options->shiviz != NULL && status == EXIT_DONE)
         status = write_to(options->shiviz, view, NULL, write_shiviz);
-    if (status != EXIT_DONE ||
-        (options->output == NULL && (options->perfetto != NULL || options->shiviz != NULL)))
+    if (options->story != NULL && status == EXIT_DONE)
+        status = write_to(options->story, view, NULL, write_story);
+    const bool others =
+        options->perfetto != NULL || options->shiviz != NULL || options->story != NULL;
+    if (status != EXIT_DONE || (options->output == NULL && others))
         return status;
     return write_page(view, options, trace);
 }

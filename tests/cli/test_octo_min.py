@@ -89,8 +89,9 @@ class Usage(unittest.TestCase):
             self.assertGreater(len(story), 3)
             told = "\n".join(story)
             self.assertRegex(told, r"\n  and then: liveness: .*\d.*\n {12}n1 .*term \d+, log \d+.*\n")
-            self.assertRegex(told, r" n\d stands for election \d+ times in vain, until .* ms; n\d \w")
-            self.assertRegex(story[-1], r"^ {12}a client asks since \d+ ms, \d+ times: n1 .*; n\d ")
+            self.assertRegex(told, r" n\d sends .* a (pre-)?vote request for term \d+ .*\[\d+ times since \d+ ms\]")
+            self.assertRegex(told, r" n\d answers .* with the error: .*\[\d+ times since \d+ ms\]")
+            self.assertLessEqual(len(story), 40)
             self.assertNotIn("detail=", "".join(story))
 
     def test_a_run_that_shows_too_little_is_not_minimized(self):

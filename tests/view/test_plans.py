@@ -37,6 +37,21 @@ PLANS = {
 }
 
 
+# The step of each story that shows the broken rule, and the client whose operation is at fault, if any.
+STORIES = {
+    "vote-erased": (r"n2 sends n1 a vote for term 1.*n2 has saved term 1 with no vote", None),
+    "grant-counted-twice": (r"a vote for term 1; it is a duplicate.*n1 becomes leader", None),
+    "commit-by-own-last": (r"n3 appends entry 1 \(term 1\).*a heartbeat \(term 2, after entry 0 .*n3 moves its commit", None),
+    "truncate-on-overlap": (r"n2 sends n1 an acknowledgement up to entry 4.*n2 removes entry 4", 19),
+    "snapshot-matches-by-index": (r"installs the snapshot at entry 33 \(term 3\); its log had ended at entry 40 \(term 2", None),
+    "rotten-snapshot-resent": (r"snapshot.1 corrupted.*checksum does not match.*the transfer is stuck", None),
+    "sync-error-ignored": (r"the sync fails.*n1 considers its log durable up to entry 2", 19),
+    "deaf-leader-stays": (r"n1 stops receiving.*it heard from leader n1.*n1 sends n2 a heartbeat", 18),
+    "retry-told-nothing": (r"a 1-byte result; the answer is lost.*a 0-byte result", 6),
+    "read-without-quorum": (r"n3 becomes leader.*n1 receives a read.*no node has confirmed its leadership", 18),
+}
+
+
 def octo_bugs():
     loader = importlib.machinery.SourceFileLoader("octo_bugs", str(ROOT / "tools" / "octo-bugs"))
     module = importlib.util.module_from_spec(importlib.util.spec_from_loader("octo_bugs", loader))
@@ -76,6 +91,9 @@ class Plans(unittest.TestCase):
                     words = [word.removeprefix("word: ") for word in chromium.run(shapes.WORDS)]
                     for word in wanted:
                         self.assertGreaterEqual(words.count(word), wanted.count(word), f"{word!r} in {words}")
+                    pattern, client = STORIES[name]
+                    self.assertRegex(chromium.run("element('story').textContent"), pattern)
+                    self.assertEqual(chromium.run("page.run.tables.operation.client[page.model.clients.accused] ?? null"), client)
                     chromium.size(1280, 800, dark=True)
                     chromium.frame()
                     shapes.keep(chromium, f"{name}-dark")

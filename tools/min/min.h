@@ -1,8 +1,6 @@
 /* The minimizer from the inside: pool.c (replays on every core), shrink.c (what is tried, and in
- * which order), commands.c (what a machine is asked), story.c (the run in words), elections.c
- * (those in vain, for the story), waits.c (clients that wait, likewise), output.c (where the plan
- * goes), picture.c (the run to look at),
- * ../octo-min.c (the program).
+ * which order), commands.c (what a machine is asked), story.c (the run in words), output.c
+ * (where the plan goes), picture.c (the run to look at), ../octo-min.c (the program).
  *
  *     seed or plan -> plan on the calm base -> shorter plans that break alike -> plan, story
  *
@@ -110,68 +108,6 @@ void min_reseed(struct min_search *search);
 /* min_story tells the events of a replay that matter, in words, and what breaks in the end: lines,
  * the caller's to free. NULL: no memory. */
 char *min_story(const struct octo_plan *plan, const struct octo_machine *machine);
-
-#define MIN_TEXT_BYTES 192u
-#define MIN_TIME_BYTES 20u
-
-/* A line of a trace (docs/trace.md), taken apart; `what` without the space before it. */
-struct min_line {
-    uint64_t event;
-    const char *time, *who, *what, *detail;
-};
-
-struct min_sentence {
-    uint64_t event;
-    char time[MIN_TIME_BYTES]; /* as in the trace: microseconds */
-    char who[8];
-    char text[MIN_TEXT_BYTES];
-};
-
-/* What the trace has said of a node so far, and the elections that it has stood for since it last
- * had a leader. */
-struct min_seat {
-    uint64_t term, last, last_term; /* of its log's last entry, 0: not known */
-    uint32_t leader;                /* whom it follows; itself: it leads; 0: nobody */
-    bool down;
-    uint32_t times;
-    uint64_t asked; /* the term of its last pre-vote; 0: a vote followed upon it */
-    uint64_t event; /* of the first time */
-    char time[MIN_TIME_BYTES], until[MIN_TIME_BYTES];
-    const char *answers[OCTO_SIM_NODES_MAX + 1]; /* the last one of each node; NULL: none */
-};
-
-/* Zeroed: of a run that begins. */
-struct min_elections {
-    struct min_seat seats[OCTO_SIM_NODES_MAX + 1];
-    uint32_t count;
-};
-
-/* min_elections_line follows the trace. True if that ends a node's elections in vain: *sentence
- * says how many there were, and why. min_elections_end: the run ends. */
-bool min_elections_line(struct min_elections *elections, const struct min_line *line,
-                        struct min_sentence *sentence);
-bool min_elections_end(struct min_elections *elections, uint32_t id, struct min_sentence *sentence);
-
-#define MIN_WAITS_MAX 256u /* clients: more are not followed */
-
-struct min_wait {
-    uint64_t client;
-    bool waits;
-    uint32_t asks; /* since then */
-    char since[MIN_TIME_BYTES];
-    char said[OCTO_SIM_NODES_MAX + 1][40]; /* each node, since then; empty: it was not asked */
-};
-
-/* Zeroed: of a run that begins. */
-struct min_waits {
-    struct min_wait items[MIN_WAITS_MAX];
-    uint32_t count;
-};
-
-/* min_waits_line follows the trace; min_waits_print speaks of the client that has asked most often
- * since its last answer: others may have gone. */
-void min_waits_line(struct min_waits *waits, const struct min_line *line);
-void min_waits_print(const struct min_waits *waits, uint32_t nodes, FILE *out);
 
 /* ---- Output ---------------------------------------------------------------------------------- */
 

@@ -21,7 +21,8 @@ static uint64_t name_of(const struct parts *parts, bool read, double *client)
         !text_number(parts->detail, read ? "read" : "sequence", &number))
         return 0;
     *client = (double)id;
-    return (id * 0x100000001b3u ^ number) << 1 | read;
+    /* The shift drops a bit, which must not be the one that marks an opened session. */
+    return ((id ^ id >> 32) * 0x100000001b3u ^ number) << 1 | read;
 }
 
 static bool attempt_add(struct view *view, uint32_t operation, enum attempt_kind kind,
@@ -66,8 +67,15 @@ bool clients_asked(struct view *view, const struct parts *parts, uint32_t line)
     return attempt_add(view, *row, ATTEMPT_ASKED, UNANSWERED, 0, line);
 }
 
-/* "client=7 sequence=3 ok size=3": ok. */
-static struct text status_of(struct text detail)
+uint32_t clients_find(struct view *view, const struct parts *parts, bool read)
+{
+    double client = 0;
+    const uint64_t name = name_of(parts, read, &client);
+    const uint32_t *const row = name == 0 ? NULL : map_at(&view->by_operation, name);
+    return row == NULL ? VIEW_NONE : *row;
+}
+
+struct text clients_status(struct text detail)
 {
     (void)text_word(&detail);
     (void)text_word(&detail);
@@ -99,7 +107,7 @@ bool clients_answered(struct view *view, const struct parts *parts, uint32_t lin
     if (*row == VIEW_NONE)
         return true;
     struct operation_row *const operation = operation_at(view, *row);
-    const struct text text = status_of(parts->detail);
+    const struct text text = clients_status(parts->detail);
     const uint8_t status = words_find(&view->status_words, text.at, text.size);
     (void)text_number(parts->detail, read ? "index" : "size", &says);
     if (operation->answered_line == VIEW_NONE) {

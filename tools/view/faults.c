@@ -106,27 +106,12 @@ static void watch(struct view *view, uint32_t band)
 
 /* ---- What strikes ---------------------------------------------------------------------------- */
 
-static uint64_t detail_of(struct text words)
-{
-    uint64_t value = 0;
-    for (struct text word = text_word(&words); word.size > 0; word = text_word(&words)) {
-        if (word.size <= 7 || memcmp(word.at, "detail=", 7) != 0)
-            continue;
-        for (size_t i = 7; i < word.size; i++) {
-            const char c = word.at[i];
-            const unsigned digit = c >= 'a' ? (unsigned)(c - 'a') + 10 : (unsigned)(c - '0');
-            value = value << 4 | (digit & 15);
-        }
-    }
-    return value;
-}
-
 static bool partition(struct view *view, struct text kind, const struct parts *parts, uint32_t line)
 {
     struct text list;
     if (view->partition != VIEW_NONE && band_at(view, view->partition)->to > parts->time)
         band_at(view, view->partition)->to = parts->time; /* one at a time */
-    const double length = (double)detail_of(parts->detail) / 1000;
+    const double length = (double)text_detail(parts->detail) / 1000;
     view->partition = band_add(view, kind, 0, parts->time, parts->time + length, line);
     if (view->partition == VIEW_NONE)
         return false;
@@ -175,14 +160,14 @@ bool faults_struck(struct view *view, const struct parts *parts, uint32_t line)
     static const char *const crashes[] = {"power-loss", "kill", "crash-at-io", "power", NULL};
     struct text words = parts->detail;
     const struct text kind = text_word(&words);
-    const double detail = (double)detail_of(parts->detail) / 1000;
+    const double detail = (double)text_detail(parts->detail) / 1000;
 
     if (parts->untimed && text_is(kind, "is")) { /* "n1 is cut off" */
         static const struct text cut_off = {"node-cut-off", 12};
         return stays(view, cut_off, parts, line);
     }
     if (text_is(kind, "message-lost") && parts->node != 0 && text_node(text_word(&words)) == 0) {
-        clients_missed(view, parts->node, detail_of(parts->detail));
+        clients_missed(view, parts->node, text_detail(parts->detail));
         return true;
     }
     if (kind.size > 8 && memcmp(kind.at, "message-", 8) == 0)

@@ -60,6 +60,21 @@ bool text_number(struct text text, const char *name, uint64_t *value)
     return false;
 }
 
+uint64_t text_detail(struct text words)
+{
+    uint64_t value = 0;
+    for (struct text word = text_word(&words); word.size > 0; word = text_word(&words)) {
+        if (word.size <= 7 || memcmp(word.at, "detail=", 7) != 0)
+            continue;
+        for (size_t i = 7; i < word.size; i++) {
+            const char c = word.at[i];
+            const unsigned digit = c >= 'a' ? (unsigned)(c - 'a') + 10 : (unsigned)(c - '0');
+            value = value << 4 | (digit & 15);
+        }
+    }
+    return value;
+}
+
 uint8_t text_node(struct text word)
 {
     const bool is = word.size == 2 && word.at[0] == 'n' && word.at[1] >= '1' && word.at[1] <= '9';
@@ -89,7 +104,7 @@ static enum view_what what_find(const char *word, size_t size, bool effect)
         if (name[0] == word[0] && strlen(name) == size && memcmp(name, word, size) == 0)
             return (enum view_what)what;
     }
-    return WHAT_OTHER;
+    return effect ? WHAT_OTHER_DONE : WHAT_OTHER;
 }
 
 /* Microseconds with three decimals. */
@@ -134,6 +149,7 @@ static bool run_line(struct text line, struct parts *parts)
     if (what.size == 0)
         return false;
     parts->what = what_find(what.at, what.size, effect);
+    parts->word = what;
     skip_blanks(&line);
     parts->detail = line;
     return true;

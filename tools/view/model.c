@@ -286,6 +286,7 @@ static bool deal(struct view *view, const struct parts *parts, uint32_t line)
     case WHAT_SNAPSHOT:
     case WHAT_LEAVES:
     case WHAT_SESSION_DONE:
+    case WHAT_OTHER_DONE:
     case WHAT_COUNT:
         break;
     }
@@ -294,7 +295,7 @@ static bool deal(struct view *view, const struct parts *parts, uint32_t line)
 
 static bool is_effect(enum view_what what)
 {
-    return what >= WHAT_SEND && what <= WHAT_SESSION_DONE;
+    return what >= WHAT_SEND && what <= WHAT_OTHER_DONE;
 }
 
 /* A line that is none of the trace's stands at the time of the line before it. */
@@ -316,9 +317,12 @@ static bool take(struct view *view, struct text text)
     if (before != NULL && parts.time < before->time)
         parts.time = before->time; /* no trace goes back */
     const bool effect = known && is_effect(parts.what);
+    /* A step that broke off has effects, but no line for its event. */
+    const bool caused = effect && view->event_line != VIEW_NONE &&
+                        view_line_at(view, view->event_line)->event == (uint32_t)parts.event;
     *row = (struct line_row){.time = parts.time,
                              .event = (uint32_t)parts.event,
-                             .cause = effect ? view->event_line : VIEW_NONE,
+                             .cause = caused ? view->event_line : VIEW_NONE,
                              .node = parts.node,
                              .what = known ? (uint8_t)parts.what : WHAT_OTHER};
     if (!known)

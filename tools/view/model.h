@@ -67,6 +67,7 @@ uint32_t *map_at(struct map *map, uint64_t key);
     W(TRACE, "  trace")          \
     W(HALT, "  halt")            \
     W(SESSION_DONE, "  session") \
+    W(OTHER_DONE, "  other")     \
     W(FAULT, "fault")            \
     W(CALM, "calm")              \
     W(RUN, "run")                \
@@ -95,6 +96,7 @@ struct parts {
     uint8_t node; /* 0: nobody's */
     char role;    /* as in the trace; 0: the line does not say */
     enum view_what what;
+    struct text word; /* `what` as the line spells it; empty in an episode */
     struct text detail;
     bool untimed; /* of an episode: time and event are not the line's */
 };
@@ -110,6 +112,8 @@ bool text_is(struct text text, const char *word);
 bool text_number(struct text text, const char *name, uint64_t *value);
 /* Decimal digits that the text begins with. */
 uint64_t text_digits(struct text *text);
+/* The hexadecimal number after "detail=" in a fault's text; 0 if there is none. */
+uint64_t text_detail(struct text words);
 /* "n1": 1. 0: it is none. */
 uint8_t text_node(struct text word);
 
@@ -300,6 +304,10 @@ bool faults_end(struct view *view);
 
 bool clients_asked(struct view *view, const struct parts *parts, uint32_t line);
 bool clients_answered(struct view *view, const struct parts *parts, uint32_t line);
+/* The operation that a line names by its client and its sequence or read number, or VIEW_NONE. */
+uint32_t clients_find(struct view *view, const struct parts *parts, bool read);
+/* The status in an answer: "ok" in "client=7 sequence=3 ok size=3". */
+struct text clients_status(struct text detail);
 /* What a node answered the client in its last event is lost. */
 void clients_missed(struct view *view, uint8_t node, uint64_t client);
 void clients_end(struct view *view); /* attempts stand operation by operation then */

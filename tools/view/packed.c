@@ -50,6 +50,10 @@ bool packed_add(struct packed *packed, uint32_t line, struct text text)
     if (packed->open_bytes == 0)
         packed->open_line = line;
     memcpy(packed->open + packed->open_bytes, text.at, text.size);
+    /* A state machine's own words may contain a newline, which would shift all later lines. */
+    char *const copy = packed->open + packed->open_bytes;
+    for (char *at; (at = memchr(copy, '\n', text.size)) != NULL;)
+        *at = ' ';
     packed->open_bytes += (uint32_t)text.size;
     packed->open[packed->open_bytes++] = '\n';
     return true;

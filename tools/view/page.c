@@ -4,6 +4,7 @@
  *
  * little-endian, as base64. The header says where each column stands. */
 #include "tools/view/page.h"
+#include "tools/view/story.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -215,7 +216,21 @@ static void opens_write(FILE *out, const struct view *view, bool whole)
     fprintf(out, ",\"opens\":[%.3f,%.3f]", from, to > end ? end : to);
 }
 
-static void header_write(FILE *out, const struct view *view, const struct view_about *about)
+static void story_write(FILE *out, const struct story *story)
+{
+    fprintf(out, ",\"story\":{\"operation\":%u,\"incomplete\":%s,\"steps\":[", story->operation,
+            story->incomplete ? "true" : "false");
+    for (uint32_t i = 0; i < story->count; i++) {
+        const struct sentence *const sentence = &story->sentences[i];
+        fprintf(out, "%s{\"line\":%u", i == 0 ? "" : ",", sentence->line);
+        member(out, "text", sentence->text, strlen(sentence->text));
+        fputc('}', out);
+    }
+    fputs("]}", out);
+}
+
+static void header_write(FILE *out, const struct view *view, const struct story *story,
+                         const struct view_about *about)
 {
     static const char *const types[] = {[U8] = "u8", [U32] = "u32", [F64] = "f64"};
     size_t at = 0;
@@ -224,6 +239,7 @@ static void header_write(FILE *out, const struct view *view, const struct view_a
     member(out, "title", about->title, strlen(about->title));
     member(out, "command", view->run, strlen(view->run));
     verdict_write(out, view);
+    story_write(out, story);
     fprintf(out, ",\"nodes\":%u,\"untimed\":%s,\"history\":%s", view->node_count,
             view->untimed ? "true" : "false", view->is_history ? "true" : "false");
     opens_write(out, view, about->whole);
@@ -257,12 +273,13 @@ bool view_page(struct view *view, const struct view_about *about, FILE *out)
     size_t size = 0;
     struct base64 base64 = {.out = out};
 
-    if (!view_end(view))
-        return false;
-    FILE *const memory = open_memstream(&header, &size);
+    struct story *const story = view_end(view) ? story_create(view) : NULL;
+    FILE *const memory = story == NULL ? NULL : open_memstream(&header, &size);
+    if (memory != NULL)
+        header_write(memory, view, story, about);
+    story_destroy(story);
     if (memory == NULL)
         return false;
-    header_write(memory, view, about);
     while ((ftell(memory) + 4) % 8 != 0)
         fputc(' ', memory);
     if (fclose(memory) != 0) {

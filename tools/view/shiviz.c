@@ -25,6 +25,7 @@ static bool is_event(const struct line_row *line)
     case WHAT_HALT:
         return line->node != 0;
     case WHAT_OTHER:
+    case WHAT_OTHER_DONE:
     case WHAT_TIMER:
     case WHAT_DISK:
     case WHAT_SESSION:

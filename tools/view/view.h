@@ -59,4 +59,13 @@ bool view_page(struct view *view, const struct view_about *about, FILE *out)
 bool view_perfetto(struct view *view, FILE *out) __attribute__((warn_unused_result));
 bool view_shiviz(struct view *view, FILE *out) __attribute__((warn_unused_result));
 
+#define VIEW_STORY_LINES 40u
+
+/* view_story writes why the run broke a property: the events that led to the violation, one
+ * sentence each, and then the verdict, in at most VIEW_STORY_LINES lines. The page shows the same
+ * events. `why` replaces the verdict's text, which a trace may have cut off; NULL keeps it. For a
+ * run that broke nothing, view_story writes one line that says so. Afterwards the view takes no
+ * more lines. False: no memory, or writing failed (errno). */
+bool view_story(struct view *view, const char *why, FILE *out) __attribute__((warn_unused_result));
+
 #endif

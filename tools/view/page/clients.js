@@ -112,7 +112,7 @@ function drawOperationWords(sheet, row, x, end, y, beside) {
     }
     const from = beside ? slots.beside(y, x, end, width, frame) : NaN;
     if (from > 0)
-        drawWords(sheet, from, y, text, colors.soft);
+        drawWords(sheet, from, y, text, row === frame.model.clients.accused ? colors.bad : colors.soft);
 }
 
 /**
@@ -174,7 +174,8 @@ class Clients {
                 this.waiting.set(row, next.get(operation.client[row]) ?? run.end);
             next.set(operation.client[row], operation.asked[row]);
         }
-        this.accused = this.findAccused();
+        /** The operation at fault, or -1. */
+        this.accused = run.header.story.operation === NONE ? -1 : run.header.story.operation;
     }
 
     /**
@@ -184,37 +185,6 @@ class Clients {
      */
     attempts(row) {
         return [this.starts[row], this.starts[row + 1]];
-    }
-
-    /** The operation that the broken property is about, -1: none. */
-    findAccused() {
-        const {verdict} = this.run.header;
-        const {attempt, line} = this.run.tables;
-        let longest = -1;
-        if (verdict.line === NONE || this.run.header.history)
-            return -1;
-        // A machine's step broke off: what it applied last.
-        const broke = this.run.detail(verdict.line);
-        const {client} = this.run.tables.operation;
-        for (let row = broke.startsWith('apply ') ? client.length : 0; row-- > 0;) {
-            if (client[row] === numberOf(broke, 'client'))
-                return row;
-        }
-        for (let at = attempt.line.length; at-- > 0;) {
-            if (line.event[attempt.line[at]] === verdict.event)
-                return attempt.operation[at];
-        }
-        // Nobody was served: then it is the one that waited longest.
-        for (const row of /^(availability|liveness)$/.test(verdict.property) ? this.waiting.keys() : []) {
-            if (longest < 0 || this.wait(row) >= this.wait(longest))
-                longest = row;
-        }
-        return longest;
-    }
-
-    /** @param {number} row of an operation without an answer */
-    wait(row) {
-        return (this.waiting.get(row) ?? 0) - this.run.tables.operation.asked[row];
     }
 
     /** @param {number} at an answer */

@@ -3,7 +3,7 @@
 
 const EFFECTS_SHOWN = 40;
 const CAUSES_SHOWN = 6;
-const STORY_SHOWN = 400;
+const MOMENTS_SHOWN = 400;
 
 /**
  * An element with text in it.
@@ -95,7 +95,7 @@ function showDetail(view) {
  * @param {View} view
  * @returns {Moment[]}
  */
-function storyOf({run}) {
+function momentsOf({run}) {
     const {mark, band} = run.tables;
     const usual = run.header.words.mark.map((kind) => USUAL.test(kind));
     const story = [];
@@ -140,26 +140,62 @@ function electedText(model, row) {
 }
 
 /**
- * The story is the text alternative of the picture.
- * @param {View} view
+ * An item of a list that leads to a line of the trace.
+ * @param {Run} run
+ * @param {number} line
+ * @param {number} time
+ * @param {string} text
+ * @param {boolean} bad
  */
-function showStory(view) {
-    const all = storyOf(view);
-    const first = Math.max(0, all.length - STORY_SHOWN);
-    const list = element('story');
+function storyItem(run, line, time, text, bad) {
+    const item = document.createElement('li');
+    const link = made('a', '', {href: `#line=${line}`});
+    if (!run.header.untimed)
+        link.append(made('time', timeText(time, 1000)));
+    link.append(made('span', text, bad ? {class: 'bad'} : {}));
+    item.append(link);
+    return item;
+}
+
+/**
+ * @param {View} view
+ * @param {HTMLElement} list
+ */
+function listMoments(view, list) {
+    const all = momentsOf(view);
+    const first = Math.max(0, all.length - MOMENTS_SHOWN);
     if (first > 0)
         list.append(made('li', `${first} earlier events are left out`, {class: 'soft'}));
     for (const moment of all.slice(first)) {
-        const {time, line} = moment;
         const text = momentText(view, moment);
-        if (text === '')
-            continue;
-        const item = document.createElement('li');
-        const link = made('a', '', {href: `#line=${line}`});
-        if (!view.run.header.untimed)
-            link.append(made('time', timeText(time, 1000)));
-        link.append(made('span', text, line === view.run.header.verdict.line ? {class: 'bad'} : {}));
-        item.append(link);
+        if (text !== '')
+            list.append(storyItem(view.run, moment.line, moment.time, text, moment.line === view.run.header.verdict.line));
+    }
+}
+
+/**
+ * The story is the text alternative of the picture. For a failed run it is the chain of causes that octo-min prints,
+ * numbered as in the picture. For other runs it lists the elections and faults.
+ * @param {View} view
+ */
+function showStory(view) {
+    const {run} = view;
+    const {story, verdict} = run.header;
+    const list = element('story');
+    element('all').hidden = story.steps.length === 0;
+    listMoments(view, story.steps.length === 0 ? list : element('moments'));
+    if (story.steps.length === 0)
+        return;
+    if (story.incomplete)
+        list.append(made('li', 'More distant causes are left out.', {class: 'soft'}));
+    for (const [at, {line, text}] of story.steps.entries()) {
+        const item = storyItem(run, line, run.line.time[line], text, false);
+        item.firstElementChild?.prepend(made('b', String(at + 1)));
         list.append(item);
     }
+    const last = storyItem(run, verdict.line === NONE ? run.line.time.length - 1 : verdict.line, run.end,
+        `${verdict.property} broke: ${verdict.why}`, true);
+    last.firstElementChild?.prepend(made('b', '✕'));
+    list.append(last);
+    list.classList.add('chain');
 }

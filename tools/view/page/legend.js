@@ -54,6 +54,10 @@ function showShapes(colors) {
         pen.rect(x + 22, y - 8, 18, 16, blue);
         pen.fade(1);
     }]);
+    shapes.push(['steps of the story, by their numbers', (x, y) => {
+        pen.rect(x + 10, y - 7, 26, 14, colors.ink);
+        pen.text(x + 13, y, '3,4', colors.card, 10, 'left', true);
+    }]);
     shapes.forEach(([text, draw], row) => {
         draw(4, 12 + 20 * row);
         pen.text(72, 12 + 20 * row, text, colors.ink, 12);

@@ -1,6 +1,8 @@
 'use strict';
 // The whole picture, from back to front.
 
+const CHAIN_APART = 44; // pixels between the labels of the story's steps on one lane
+
 /**
  * Text in lines of so many letters; what does not fit into the last one is cut off.
  * @param {string} text
@@ -66,6 +68,44 @@ function drawVerdict({frame, pen, colors}) {
     if (frame.model.order === null)
         drawBurst({frame, pen, colors}, x, y);
     drawWhy({frame, pen, colors}, x, `${verdict.property}: ${verdict.why}`);
+}
+
+/**
+ * The steps of the story: their numbers stand above the lane of their node. Steps that are too close for a label each
+ * share one.
+ * @param {Sheet} sheet
+ */
+function drawChain({frame, pen, colors, slots}) {
+    const {line, header} = frame.model.run;
+    /** @type {{node: number, x: number, line: number, numbers: number[]}[]} */
+    const labels = [];
+    for (const [at, step] of header.story.steps.entries()) {
+        const node = line.node[step.line];
+        const x = frame.x(line.time[step.line]);
+        if (x < frame.left || x > frame.right || node === 0)
+            continue;
+        const near = labels.find((label) => label.node === node && x - label.x < CHAIN_APART);
+        if (near === undefined)
+            labels.push({node, x, line: step.line, numbers: [at + 1]});
+        else
+            near.numbers.push(at + 1);
+    }
+    // No label lies under the line of the violation.
+    const end = frame.breaks ? Math.min(frame.x(header.verdict.time) - 2, frame.right) : frame.right;
+    for (const {node, x, line: at, numbers} of labels) {
+        const text = numbers.length > 2 ? `${numbers[0]}–${numbers.at(-1)}` : numbers.join(',');
+        const width = textWidth(text, 11) + 8;
+        const from = Math.max(frame.left, Math.min(x - width / 2, end - width));
+        const y = frame.lane(node) - BAR / 2 - 24;
+        pen.start();
+        pen.move(x, y);
+        pen.to(x, frame.lane(node));
+        pen.stroke(colors.ink, 1);
+        pen.rect(from, y - 7, width, 14, colors.ink);
+        pen.text(from + 3, y, text, colors.card, 10, 'left', true);
+        slots.take(y, from, from + width);
+        frame.shapes.add(THING.line, at, from, y - 7, from + width, y + 7);
+    }
 }
 
 /**
@@ -201,6 +241,7 @@ function drawPicture(sheet, cursor) {
     for (let node = 1; node <= frame.model.nodes; node++)
         drawLane(sheet, node);
     drawNamed(sheet);
+    drawChain(sheet);
     const marks = frame.model.marks.map((_, node) => node === 0 ? [] : marksInSight(frame, node));
     // What went wrong takes its room first, votes what all others leave.
     marks.forEach((list, node) => {

@@ -1,0 +1,159 @@
+#!/usr/bin/env python3
+"""Tests the story of a failed run: its text, and the same chain in the data of the page.
+
+usage: test_stories.py OCTO_VIEW [unittest's arguments]
+
+The traces in tests/view/stories/ are those of minimized plans, each with one bug in the kernel:
+
+    joint-election   a candidate ignores the old voters of a joint membership
+    stale-read       tests/bugs/read-without-quorum.bug
+    stuck-snapshot   tests/bugs/rotten-snapshot-resent.bug
+
+test_plans.py checks stories on traces of the current simulator.
+"""
+import base64
+import json
+import lzma
+import pathlib
+import re
+import struct
+import subprocess
+import sys
+import unittest
+
+HERE = pathlib.Path(__file__).resolve().parent
+VIEW = ""
+NONE = 0xffffffff
+
+
+def view(trace, *flags):
+    return subprocess.run([VIEW, "-", *flags], input=trace, capture_output=True, text=True, check=True, timeout=60).stdout
+
+
+def saved(name):
+    return lzma.decompress((HERE / "stories" / f"{name}.trace.xz").read_bytes()).decode()
+
+
+def written(*rows):
+    """A trace from rows of (event, node, role and term, rest). Event N happens at N ms."""
+    return "".join(f"{event:8} {1000 * event:13}.000 {node} {role[0]}{role[1:]:>5} {rest}\n" for event, node, role, rest in rows)
+
+
+def verdict(event, name, why):
+    return event, "--", "--", f"verdict  broken {name} event={event}: {why}"
+
+
+class Stories(unittest.TestCase):
+    def tell(self, trace, *wanted, at_fault):
+        """The story has these patterns in this order. The page has the same steps, and marks the operation whose first
+        request matches `at_fault`, or none."""
+        story = view(trace, "--story", "-")
+        self.assertLessEqual(len(story.splitlines()), 40)
+        self.assertRegex(story, "(?s)" + ".*".join(wanted))
+        data = base64.b64decode(re.search(r'<script id="run" type="text/plain">(.*?)<', view(trace, "-o", "-"))[1])
+        size, = struct.unpack_from("<I", data)
+        head = json.loads(data[4:4 + size])
+        self.assertEqual([re.sub("[\x00-\x1f]", " ", step["text"]) for step in head["story"]["steps"]],
+                         re.findall(r"(?m)^ +\d+\.\d{3} ms  (.*)$", story))
+        operation = head["story"]["operation"]
+        if at_fault is None:
+            self.assertEqual(operation, NONE)
+        else:
+            self.assertNotEqual(operation, NONE)
+            line, = struct.unpack_from("<I", data, 4 + size + head["arrays"]["operation.asked_line"]["at"] + 4 * operation)
+            self.assertRegex(trace.splitlines()[line], at_fault)
+        return story
+
+    def test_a_wrong_vote_count_shows_the_membership_change(self):
+        self.tell(saved("joint-election"),
+                  "n1 is asked to change the membership to voters n2; learners n1",
+                  "n2 switches to the membership of entry 3: voters n2, jointly with the old voters n1 and n2",
+                  "n2 becomes leader of term 2 with only its own vote[^\n]*membership of entry 3",
+                  "and then: election-safety: n2 leads term 2 with 1 of 2 votes", at_fault=None)
+
+    def test_a_stale_read_shows_the_read_and_what_it_missed(self):
+        story = self.tell(saved("stale-read"),
+                          "n1 is paused", "n3 becomes leader of term 2", "n3 moves its commit index from 0 to 2",
+                          "n1 receives a read from client 18",
+                          "n1 answers the read of client 18 from its state at entry 1 as leader in term 1; no node has confirmed",
+                          at_fault="read +client=18 ")
+        self.assertEqual(set(re.findall(r"client (\d+)", story)), {"18"}, "seven other clients wait, and do not matter")
+
+    def test_a_stall_shows_the_stuck_snapshot(self):
+        self.tell(saved("stuck-snapshot"),
+                  "n1 has saved its snapshot at entry 243 as snapshot.1", "n1 has sector 3 of snapshot.1 corrupted",
+                  r"n2 discards the snapshot at entry 243: its checksum does not match \[163 times",
+                  "n1 sends n2 the snapshot at entry 243[^\n]*the transfer is stuck",
+                  "and then: liveness: n2 is behind[^\n]*\n {12}n1 leads", at_fault=None)
+
+    def test_a_write_is_followed_to_its_sync(self):
+        start = [(1, "n1", "L1", "request  client=7 sequence=1 size=9"),
+                 (1, "n1", "L1", "  trace  append first=2 last=2 term=1 sequence=0"),
+                 (1, "n1", "L1", "  disk   #1     write   main.1 offset=512 length=512")]
+        written_ok = (2, "n1", "L1", "disk     #1     ok length=512")
+        sync, other = ((2, "n1", "L1", f"  disk   #2     sync    {file}") for file in ("main.1", "main.2"))
+        synced, failed = ((3, "n1", "L1", f"disk     #2     {result}") for result in ("ok", "input/output error"))
+        end = [(4, "n1", "L1", "timer    clock=4"), (4, "n1", "L1", "  trace  durable index=2 sequence=2"),
+               verdict(4, "durable-ack", "n1 takes for durable index 2 (term 1), but it is not")]
+        for middle, outcome in (([], "this is still in flight"),
+                                ([written_ok], "no sync follows"),
+                                ([written_ok, other, synced], "no sync follows"),
+                                ([written_ok, sync], "the sync is still in flight"),
+                                ([written_ok, sync, failed], "the sync fails"),
+                                ([written_ok, sync, synced], "the sync succeeds")):
+            with self.subTest(outcome):
+                self.tell(written(*start, *middle, *end), r"n1 appends entry 2 \(term 1\) for client 7",
+                          f"n1 writes 512 bytes to main.1 at offset 512; {outcome}", at_fault=None)
+
+    def test_many_commands_leave_room_for_the_restore(self):
+        rows = [(1, "n1", "L1", "  trace  snapshot-saved index=1 term=1 number=1 bytes=9")]
+        for boot in (2, 3):  # each boot renames the snapshot
+            rows += [(boot, "n1", "L1", "fault    kill detail=1"), (boot, "n1", "S0", f"boot     incarnation={boot} format=0"),
+                     (boot, "n1", "S0", f"  disk   #1     read    snapshot.{boot - 1} offset=0 length=9"),
+                     (boot, "n1", "S0", f"  disk   #2     rename  snapshot.{boot - 1} to snapshot.{boot}"),
+                     (boot, "n1", "F1", "  trace  ready term=1 vote=1 last=1 sequence=1")]
+        for index in range(4, 200):
+            rows += [(index, "n1", "L2", f"request  client=3 sequence={index} size=1 | add {index}"),
+                     (index, "n1", "L2",
+                      f"  trace  apply index={index} term=2 client=3 sequence={index} state=0 | add {index}: ok")]
+        story = self.tell(written(*rows, verdict(199, "machine", "the sum is wrong; entry 199 on n1")),
+                          "causes are left out", "3.000 ms  n1 has restarted[^\n]*restores from the snapshot at entry 1",
+                          "applies entry 198: add 198: ok", "applies entry 199: add 199: ok", at_fault="sequence=199 ")
+        self.assertEqual(len(story.splitlines()), 40)
+
+    def test_the_command_that_crashes_is_told_in_the_words_of_its_request(self):
+        self.tell(written((1, "n1", "L1", "request  client=3 sequence=1 size=1 | share by 0 \x1b[2J%s{Cut} entry 9"),
+                          (2, "n1", "L1", "request  client=4 sequence=1 size=1 | add 1"),
+                          (3, "n1", "L1", "  trace  apply index=2 term=1 client=3 sequence=1"),
+                          verdict(3, "machine", "the machine crashes (abort) in apply; on n1")),
+                  re.escape("n1 applies entry 2: share by 0  [2J%s{Cut} entry 9\n"), at_fault="client=3 ")
+
+    def test_a_wrong_answer_to_a_read_marks_that_read(self):
+        rows = [(1, "n1", "L1", "request  client=2 sequence=1 size=1 | put 5"),
+                (1, "n1", "L1", "  trace  apply index=2 term=1 client=2 sequence=1 state=0 | put 5: ok"),
+                *[(2, "n1", "L1", f"read     client={client} read=1 | get") for client in (3, 4, 5)],
+                (3, "n1", "L1", "timer    clock=3"),
+                *[(3, "n1", "L1", f"  read   client={client} read=1 ok index=2") for client in (3, 4, 5)],
+                (3, "n1", "L1", "  answer client=3 read=1 | get: 5"), (3, "n1", "L1", "  answer client=4 read=1 | get: 6")]
+        self.tell(written(*rows, verdict(3, "machine", "the model differs; a read on n1, of entries up to 2")),
+                  "put 5: ok", "n1 answers a read of client 4: get: 6", at_fault="client=4 ")
+        self.tell(written(*rows, verdict(3, "machine", "the machine crashes (abort) in query; on n1")),
+                  "n1 receives a read from client 5: get", at_fault="client=5 ")
+
+    def test_an_opened_session_is_not_the_client_with_its_number(self):
+        rows = []
+        for index, client in ((2, 6), (3, 2**63 + 6), (4, 6)):
+            rows += [(index, "n1", "L1", f"request  client={client} sequence=1 size=1"),
+                     (index, "n1", "L1", f"  trace  apply index={index} term=1 client={client} sequence=1")]
+        story = self.tell(written(*rows, (5, "n1", "L1", "timer    clock=5"), verdict(5, "convergence", "n1's state is wrong")),
+                          "applies entry 4: command 1 of client 6; this is a retry of the command in entry 2", at_fault=None)
+        self.assertEqual(story.count("retry"), 1)
+
+    def test_a_run_without_a_violation_has_no_story(self):
+        story = self.tell(written((1, "n1", "L1", "fault    kill detail=1"), (1, "--", "--", "verdict  ok")), at_fault=None)
+        self.assertEqual(story, "  The trace does not end with a violation.\n")
+
+
+if __name__ == "__main__":
+    VIEW = sys.argv.pop(1)
+    unittest.main()

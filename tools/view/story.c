@@ -1,0 +1,117 @@
+/* The story as a whole: which steps are told, in which order, and its text form. */
+#include "tools/view/story.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static int by_number(const void *a, const void *b)
+{
+    const uint32_t one = *(const uint32_t *)a, other = *(const uint32_t *)b;
+    return one < other ? -1 : one > other;
+}
+
+/* Writes one sentence for lines[0] and for the steps after it that say the same at the same time,
+ * such as a message to several nodes. Returns the number of steps that the sentence covers. */
+static uint32_t sentence_write(struct story *story, const uint32_t *lines, uint32_t count)
+{
+    struct sentence *const sentence = &story->sentences[story->count++];
+    uint32_t peers = 1u << story->steps[lines[0]].peer, covered = 1;
+    char next[SENTENCE_BYTES];
+
+    sentence->line = lines[0];
+    story_sentence(story, lines[0], 0, sentence->text);
+    while (covered < count && story_time(story, lines[covered]) == story_time(story, lines[0])) {
+        story_sentence(story, lines[covered], 0, next);
+        if (strcmp(sentence->text, next) != 0)
+            break;
+        peers |= 1u << story->steps[lines[covered++]].peer;
+    }
+    story_sentence(story, lines[0], peers, sentence->text);
+    const size_t size = strlen(sentence->text);
+    if (covered > 1 && (peers & (peers - 1)) == 0)
+        (void)snprintf(sentence->text + size, SENTENCE_BYTES - size, " [%u times]", covered);
+    return covered;
+}
+
+static void sentences_write(struct story *story)
+{
+    /* The text form also has the verdict, for a stall a line for each node, and a note. */
+    const uint32_t others = 2 + (story_about(story, TOPIC_STALL) ? story->view->node_count : 0);
+    uint32_t lines[VIEW_STORY_LINES];
+    const uint32_t count = story_follow(story, lines, VIEW_STORY_LINES - others);
+
+    qsort(lines, count, sizeof lines[0], by_number);
+    for (uint32_t at = 0; at < count;)
+        at += sentence_write(story, lines + at, count - at);
+}
+
+struct story *story_create(struct view *view)
+{
+    struct story *const story = calloc(1, sizeof *story);
+
+    if (story == NULL)
+        return NULL;
+    story->view = view;
+    story->operation = VIEW_NONE;
+    if (!story_verdict_read(story))
+        return story;
+    if (!story_index(story) || !story_roots(story)) {
+        story_destroy(story);
+        return NULL;
+    }
+    sentences_write(story);
+    return story;
+}
+
+void story_destroy(struct story *story)
+{
+    if (story == NULL)
+        return;
+    free(story->steps);
+    free(story->order);
+    free(story->block);
+    free(story);
+}
+
+/* A user's text may hold control characters, which must not reach a terminal or start a line. */
+static void line_print(const char *text, size_t size, FILE *out)
+{
+    for (size_t i = 0; i < size; i++)
+        fputc((unsigned char)text[i] < ' ' || text[i] == 0x7f ? ' ' : text[i], out);
+    fputc('\n', out);
+}
+
+static void verdict_print(const struct story *story, const char *why, FILE *out)
+{
+    uint32_t nodes = story_about(story, TOPIC_STALL) ? story->view->node_count : 0;
+
+    fprintf(out, "  and then: %.*s: ", (int)story->subject.property.size,
+            story->subject.property.at);
+    for (const char *end; nodes > 0 && (end = story_verdict_summary(why)) != NULL; nodes--) {
+        line_print(why, (size_t)(end - why), out);
+        fputs("            ", out);
+        why = end + 2;
+    }
+    line_print(why, strlen(why), out);
+}
+
+bool view_story(struct view *view, const char *why, FILE *out)
+{
+    struct story *const story = view_end(view) ? story_create(view) : NULL;
+
+    if (story == NULL)
+        return false;
+    if (story->incomplete)
+        fputs("  (More distant causes are left out. The trace has every event.)\n", out);
+    for (uint32_t i = 0; i < story->count; i++) {
+        const struct sentence *const sentence = &story->sentences[i];
+        fprintf(out, "  %10.3f ms  ", story_time(story, sentence->line) / 1000);
+        line_print(sentence->text, strlen(sentence->text), out);
+    }
+    if (story->subject.why == NULL)
+        fputs("  The trace does not end with a violation.\n", out);
+    else
+        verdict_print(story, why != NULL ? why : story->subject.why, out);
+    story_destroy(story);
+    return fflush(out) == 0 && ferror(out) == 0;
+}
