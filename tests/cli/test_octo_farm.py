@@ -3,8 +3,10 @@
 
 usage: test_octo_farm.py PATH-TO-octo-farm PATH-TO-octo-farm-trapped [unittest arguments]
 """
+import contextlib
 import os
 import pathlib
+import shutil
 import signal
 import sqlite3
 import subprocess
@@ -45,6 +47,7 @@ BAD_USAGE = [
     (["merge", "out.db"], "those to join"),
 ]
 FEW = ["--scenario", "basic-3", "--scenario", "partition-leader"]  # quick ones
+TINY = "name: {}\nsummary: A test\nnodes: 1\noperations: {}\nmix: none\n"  # a few milliseconds a run
 SAME = "scenario, seed, verdict, property, signature, why, hash, events, faults, marks, excuses"
 
 
@@ -53,9 +56,28 @@ def run(*words, program=None, **environment):
                           stdin=subprocess.DEVNULL, env={**os.environ, **environment})
 
 
+def rows(path, query):
+    with contextlib.closing(sqlite3.connect(path, timeout=60)) as db:
+        return db.execute(query).fetchall()
+
+
 def table(path):
-    with sqlite3.connect(path) as db:
-        return db.execute(f"SELECT {SAME} FROM run ORDER BY scenario, seed").fetchall()
+    return rows(path, f"SELECT {SAME} FROM run ORDER BY scenario, seed")
+
+
+def committed(path):
+    """The number of runs that a farm has stored so far."""
+    if not path.exists() or not rows(path, "SELECT 1 FROM sqlite_master WHERE name='run'"):
+        return 0
+    return rows(path, "SELECT count(*) FROM run")[0][0]
+
+
+def wait_for(condition):
+    until = time.monotonic() + 120
+    while not condition():
+        if time.monotonic() > until:
+            raise AssertionError("the condition did not become true")
+        time.sleep(0.01)
 
 
 class Usage(unittest.TestCase):
@@ -85,6 +107,18 @@ class Farm(unittest.TestCase):
     def tearDown(self):
         self.folder.cleanup()
 
+    def tiny(self, name="tiny", operations=20):
+        """The flags of a scenario whose runs are very short."""
+        file = self.path / f"{name}.yaml"
+        file.write_text(TINY.format(name, operations))
+        return ["--scenario", file]
+
+    def start(self, *words, program=None, **options):
+        farm = subprocess.Popen([program or PROGRAM, *map(str, words)], stdout=subprocess.DEVNULL, **options)
+        self.addCleanup(farm.wait)
+        self.addCleanup(farm.kill)
+        return farm
+
     def whole(self, seeds):
         done = run(*FEW, "--seeds", seeds, "--jobs", 2, "--db", self.path / "whole.db")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
@@ -106,20 +140,84 @@ class Farm(unittest.TestCase):
         whole = self.whole("1..40")
         path = self.path / "killed.db"
         words = [*FEW, "--seeds", "1..40", "--jobs", "2", "--db", str(path)]
-        farm = subprocess.Popen([PROGRAM, *words], stdout=subprocess.DEVNULL)
-        until = time.monotonic() + 60
-        while time.monotonic() < until and farm.poll() is None:
-            if path.exists():
-                try:
-                    if table(path):
-                        break
-                except sqlite3.Error:  # not made yet
-                    pass
-            time.sleep(0.02)
+        farm = self.start(*words)
+        wait_for(lambda: committed(path))
         farm.send_signal(signal.SIGKILL)
         farm.wait()
         self.assertEqual(run(*words).returncode, 0)
         self.assertEqual(table(path), whole)
+
+    def test_the_file_of_a_killed_shard_is_enough(self):
+        live, copy = self.path / "live.db", self.path / "copy.db"
+        farm = self.start(*self.tiny(), "--seeds", "1..10000000", "--shard", "1/2", "--jobs", 1, "--db", live)
+        wait_for(lambda: committed(live))
+        self.assertEqual(rows(live, "PRAGMA journal_mode"), [("delete",)])
+        self.assertEqual(run("merge", self.path / "early.db", live).returncode, 0)  # while it runs
+        with contextlib.closing(sqlite3.connect(live, timeout=60)) as db:
+            db.execute("BEGIN")  # this read lock keeps the kill out of a commit
+            (count,), = db.execute("SELECT count(*) FROM run")
+            farm.kill()
+            farm.wait()
+        shutil.copy(live, copy)
+        done = run("merge", self.path / "merged.db", copy)
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        self.assertIn(f"{count} of 10000000 runs", done.stdout)
+        self.assertIn("present: 1; stopped: 1; missing: 2\n", done.stdout)
+
+    def test_a_reader_delays_commits_and_loses_nothing(self):
+        path = self.path / "read.db"
+        farm = self.start(*self.tiny(), "--for", "1h", "--jobs", 1, "--db", path)
+        wait_for(lambda: committed(path))
+
+        def commit_is_pending():
+            probe = "import sqlite3, sys; sqlite3.connect(sys.argv[1], timeout=0.3).execute('SELECT 1 FROM run')"
+            return "locked" in run("-c", probe, path, program=sys.executable).stderr
+
+        with contextlib.closing(sqlite3.connect(path, timeout=60)) as db:
+            db.execute("BEGIN")
+            (count,), = db.execute("SELECT count(*) FROM run")
+            wait_for(commit_is_pending)
+        wait_for(lambda: committed(path) > count)
+        self.assertIsNone(farm.poll())
+        (count, last), = rows(path, "SELECT count(*), max(seed) FROM run")
+        self.assertEqual(count, last)
+
+    def test_merge_skips_what_it_cannot_use_and_names_the_shards(self):
+        shards = [self.path / f"{i}.db" for i in range(1, 8)]
+        for i, path in enumerate(shards, 1):
+            run(*self.tiny(), "--seeds", "1..7", "--shard", f"{i}/7", "--db", path)
+        shards[2].write_bytes(b"")
+        shards[3].write_bytes(shards[3].read_bytes()[:-4096])
+        shards[6].write_text("not a database\n" * 100)
+        done = run("merge", self.path / "a.db", *shards)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual([line.split(": ")[1] for line in done.stderr.splitlines()],
+                         [f"skipping {shards[i]}" for i in (2, 3, 6)])
+        progress = "4 of 7 runs: shards are missing, or were stopped; present: 1-2,5-6; missing: 3-4,7\n"
+        self.assertEqual(done.stdout, f"merged 4 of 7 databases into {self.path}/a.db: {progress}")
+        done = run("merge", self.path / "b.db", self.path / "a.db", self.path / "absent.db")
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("absent.db: No such file", done.stderr)
+        self.assertIn(progress, run("report", self.path / "b.db").stdout)
+        self.assertEqual(run("merge", self.path / "c.db", shards[2]).returncode, 2)
+        self.assertFalse((self.path / "c.db").exists())
+
+    def test_a_merged_farm_for_a_time_needs_all_its_shards(self):
+        shards = [self.path / f"{i}.db" for i in (1, 2)]
+        words = [*self.tiny(), "--for", "1s", "--jobs", 1]
+        farms = [self.start(*words, "--shard", f"{i}/2", "--db", path) for i, path in enumerate(shards, 1)]
+        self.assertEqual([farm.wait() for farm in farms], [0, 0])
+        self.assertRegex(run("merge", self.path / "a.db", shards[1]).stdout, r"present: 2; missing: 1\n")
+        self.assertRegex(run("merge", self.path / "b.db", self.path / "a.db", shards[0]).stdout, r": \d+ runs\n")
+
+    def test_a_database_with_a_write_ahead_log_is_read_and_converted(self):
+        path, words = self.path / "wal.db", [*self.tiny(), "--seeds", "1..4"]
+        report = run(*words, "--db", path).stdout
+        self.assertEqual(rows(path, "PRAGMA journal_mode=WAL"), [("wal",)])  # as release 0.1.0 left it after a kill
+        self.assertEqual(run("report", path).stdout, report)
+        self.assertEqual(run("merge", self.path / "merged.db", path).returncode, 0)
+        self.assertEqual(run(*words, "--db", path).stdout, report)
+        self.assertEqual(rows(path, "PRAGMA journal_mode"), [("delete",)])
 
     def test_a_database_of_other_flags_is_refused_and_unchanged(self):
         whole = self.whole("1..2")
@@ -207,10 +305,7 @@ class Farm(unittest.TestCase):
         path = self.path / "gone.db"
         farm = subprocess.Popen([PROGRAM, *FEW, "--for", "30s", "--db", str(path)],
                                 stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
-        until = time.monotonic() + 60
-        while time.monotonic() < until and not path.exists():
-            time.sleep(0.02)
-        time.sleep(0.5)
+        wait_for(lambda: committed(path))
         for file in self.path.glob("gone.db*"):
             file.unlink()
         self.assertIn("was removed or replaced", farm.communicate(timeout=20)[1])
@@ -238,13 +333,13 @@ class Farm(unittest.TestCase):
                 done = run("--scenario", "swarm", "--seeds", "1..12", "--jobs", 2, "--budget", 10,
                            "--memory", 256, "--db", path, program=TRAPPED, FARM_TRAP=trap)
                 self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
-                rows = table(path)
-                fell = [row for row in rows if row[2] == verdict]
-                self.assertEqual(len(rows), 12)
-                self.assertTrue(0 < len(fell) < 12, rows)
+                found = table(path)
+                fell = [row for row in found if row[2] == verdict]
+                self.assertEqual(len(found), 12)
+                self.assertTrue(0 < len(fell) < 12, found)
                 self.assertTrue(all(mention in row[4] for row in fell))
                 self.assertIn(f"--seed {fell[0][1]} ", done.stdout)
-                kept = [row[:4] for row in rows if row[2] == "ok"]
+                kept = [row[:4] for row in found if row[2] == "ok"]
                 calm = calm or kept
                 self.assertEqual(kept, calm)
 

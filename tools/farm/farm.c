@@ -3,6 +3,7 @@
 
 #include "tools/farm/forms.h"
 #include "tools/farm/mended.h"
+#include "tools/farm/merge.h"
 #include "tools/farm/report.h"
 
 #include "sim/main/scenarios.h"
@@ -109,8 +110,8 @@ static enum farm_wish wish(void *context)
 {
     struct farm *farm = context;
     progress(farm);
-    if (sim_clock_ns() - farm->committed_ns > COMMIT_NS) {
-        farm_store_commit(&farm->store);
+    if (farm->store.open && sim_clock_ns() - farm->committed_ns > COMMIT_NS) {
+        farm_store_try_commit(&farm->store);
         farm->committed_ns = sim_clock_ns();
     }
     return interrupted || farm->store.failed ? FARM_STOP : FARM_GO_ON;
@@ -187,10 +188,7 @@ static enum sim_exit dispatch(const struct farm_arguments *arguments,
     case FARM_REPORT:
         return report(arguments);
     case FARM_MERGE:
-        return farm_store_merge(arguments->files[0], arguments->files + 1,
-                                arguments->file_count - 1)
-                   ? SIM_EXIT_OK
-                   : SIM_EXIT_USAGE;
+        return farm_merge(arguments);
     }
     octo_assert(false);
 }

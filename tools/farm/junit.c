@@ -147,7 +147,7 @@ static void put_sums(struct suite *suite)
 static void put_whole(struct suite *suite, const struct farm_summary *summary)
 {
     const struct farm_scenario *scenario = suite->scenario;
-    char message[256];
+    char message[sizeof summary->progress + 128];
     begin_test(suite, "all runs were made", 0);
     if (summary->complete) {
         fputs("/>\n", suite->out);

@@ -13,8 +13,16 @@
 
 #define FORMAT "2"
 
+#define LOCK_WAIT_MS   10000  /* for another process to finish its commit */
+#define READER_WAIT_MS 100    /* for readers, in a commit that can be repeated later */
+#define LAST_WAIT_MS   600000 /* for readers, in a commit that cannot */
+
+/* The database uses a rollback journal, not a write-ahead log. A write-ahead log needs memory that
+ * is shared between all users of the file, so it does not work on network file systems, and it
+ * holds committed rows outside of the database file. With cache_spill off, only a commit writes to
+ * the file. Between commits, the file alone is therefore a complete database. */
 static const char schema[] =
-    "PRAGMA journal_mode=WAL; PRAGMA synchronous=NORMAL;"
+    "PRAGMA journal_mode=DELETE; PRAGMA synchronous=FULL; PRAGMA cache_spill=OFF;"
     "BEGIN IMMEDIATE;"
     "CREATE TABLE IF NOT EXISTS meta(key TEXT PRIMARY KEY, value TEXT NOT NULL) STRICT;"
     "CREATE TABLE IF NOT EXISTS scenario(name TEXT PRIMARY KEY, options TEXT NOT NULL,"
@@ -29,8 +37,7 @@ static const char schema[] =
     " impaired INTEGER, used_bytes INTEGER, lies_told INTEGER, lies_ended INTEGER,"
     " faults TEXT, marks TEXT, excuses TEXT,"
     " virtual_ns INTEGER, wall_ns INTEGER NOT NULL, ended_ms INTEGER NOT NULL,"
-    " PRIMARY KEY(build, scenario, seed)) STRICT, WITHOUT ROWID;"
-    "COMMIT;";
+    " PRIMARY KEY(build, scenario, seed)) STRICT, WITHOUT ROWID;";
 
 static uint64_t digest_of(FILE *file)
 {
@@ -55,9 +62,23 @@ const char *farm_build_text(void)
     return text;
 }
 
+/* Whether the file is still where the farm opened it. */
+static bool is_there(struct farm_store *store)
+{
+    struct stat status;
+    if (store->inode == 0)
+        return true;
+    if (stat(store->path, &status) == 0 && status.st_ino == store->inode)
+        return true;
+    if (!store->failed)
+        farm_complain("%s was removed or replaced meanwhile: its results are lost", store->path);
+    store->failed = true;
+    return false;
+}
+
 static bool complain(struct farm_store *store)
 {
-    if (!store->failed)
+    if (is_there(store) && !store->failed)
         farm_complain("%s: %s", store->path, sqlite3_errmsg(store->db));
     store->failed = true;
     return false;
@@ -91,21 +112,37 @@ void farm_store_damaged(struct farm_store *store, const char *what)
     store->failed = true;
 }
 
-/* A path is a file's, whatever SQLite would read in it (":memory:", "file:..."); NULL: no file. */
+/* Keeps SQLite from giving the path a special meaning (":memory:", "file:..."). sqlite3_free it. */
+static char *file_name(const char *path)
+{
+    return sqlite3_mprintf("%s%s", path[0] == '/' ? "" : "./", path);
+}
+
+bool farm_store_attach(struct farm_store *store, const char *path)
+{
+    sqlite3_stmt *attach = farm_store_prepare(store, "ATTACH ?1 AS other");
+    if (attach == NULL)
+        return false;
+    (void)sqlite3_bind_text(attach, 1, file_name(path), -1, sqlite3_free);
+    (void)farm_store_step(store, attach);
+    (void)sqlite3_finalize(attach);
+    return !store->failed;
+}
+
+/* A NULL path opens a database in memory. */
 static bool open_file(struct farm_store *store, const char *path, int flags)
 {
     *store = (struct farm_store){.path = path == NULL ? "the database" : path};
-    char *file = path == NULL        ? sqlite3_mprintf(":memory:")
-                 : strchr(path, ':') ? sqlite3_mprintf("%s%s", path[0] == '/' ? "" : "./", path)
-                                     : sqlite3_mprintf("%s", path);
+    char *file = path == NULL ? sqlite3_mprintf(":memory:") : file_name(path);
     const int code = sqlite3_open_v2(file, &store->db, flags, NULL);
     sqlite3_free(file);
     if (code == SQLITE_OK) {
-        (void)sqlite3_busy_timeout(store->db, 10000);
+        (void)sqlite3_busy_timeout(store->db, LOCK_WAIT_MS);
         return true;
     }
     (void)complain(store);
     (void)sqlite3_close(store->db);
+    store->db = NULL;
     return false;
 }
 
@@ -147,28 +184,6 @@ bool farm_store_agree(struct farm_store *store, const char *key, const char *val
     (void)sqlite3_finalize(put);
     (void)sqlite3_finalize(get);
     return good && !store->failed;
-}
-
-/* A farm writes a log beside its database (WAL). Without it, who has but the right to read, or a
- * folder that he cannot write to, can read what came out. */
-static void leave_wal(struct farm_store *store)
-{
-    (void)sqlite3_busy_timeout(store->db, 0); /* in vain while another reads */
-    (void)sqlite3_exec(store->db, "PRAGMA journal_mode=DELETE", NULL, NULL, NULL);
-}
-
-/* Whether the file is still where the farm opened it. */
-static bool is_there(struct farm_store *store)
-{
-    struct stat status;
-    if (store->inode == 0)
-        return true;
-    if (stat(store->path, &status) == 0 && status.st_ino == store->inode)
-        return true;
-    if (!store->failed)
-        farm_complain("%s was removed or replaced meanwhile: its results are lost", store->path);
-    store->failed = true;
-    return false;
 }
 
 static void scenario_text(const struct octo_scenario *scenario, const struct octo_machine *machine,
@@ -269,7 +284,7 @@ static bool is_readable(struct farm_store *store)
     return good;
 }
 
-static uint64_t count_of(struct farm_store *store, const char *text)
+uint64_t farm_store_count(struct farm_store *store, const char *text)
 {
     sqlite3_stmt *statement = farm_store_prepare(store, text);
     const uint64_t count =
@@ -280,8 +295,8 @@ static uint64_t count_of(struct farm_store *store, const char *text)
 
 static bool is_new(struct farm_store *store)
 {
-    return count_of(store, "SELECT count(*) FROM sqlite_master WHERE name='meta'") == 0 ||
-           count_of(store, "SELECT count(*) FROM meta") == 0;
+    return farm_store_count(store, "SELECT count(*) FROM sqlite_master WHERE name='meta'") == 0 ||
+           farm_store_count(store, "SELECT count(*) FROM meta") == 0;
 }
 
 bool farm_store_create(struct farm_store *store, const struct farm_arguments *arguments,
@@ -291,7 +306,6 @@ bool farm_store_create(struct farm_store *store, const struct farm_arguments *ar
     if (!open_file(store, arguments->db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE))
         return false;
     if ((is_new(store) || is_readable(store)) && farm_store_execute(store, schema) &&
-        farm_store_execute(store, "BEGIN IMMEDIATE") &&
         (!arguments->mended || farm_mended_begin(store, arguments, machine)) &&
         agree_all(store, arguments, machine) &&
         farm_store_execute(store, "INSERT OR REPLACE INTO meta VALUES('ended', 'no')") &&
@@ -310,11 +324,24 @@ bool farm_store_create(struct farm_store *store, const struct farm_arguments *ar
     return false;
 }
 
+bool farm_store_create_empty(struct farm_store *store, const char *path)
+{
+    return open_file(store, path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE) &&
+           farm_store_execute(store, schema) && farm_store_execute(store, "COMMIT");
+}
+
+static void begin_writing(struct farm_store *store)
+{
+    if (!store->open)
+        store->open = farm_store_execute(store, "BEGIN IMMEDIATE");
+}
+
 void farm_store_end(struct farm_store *store)
 {
-    farm_store_commit(store);
-    if (!store->failed)
-        (void)farm_store_execute(store, "UPDATE meta SET value='yes' WHERE key='ended'");
+    if (store->failed)
+        return;
+    begin_writing(store);
+    (void)farm_store_execute(store, "UPDATE meta SET value='yes' WHERE key='ended'");
 }
 
 bool farm_store_read(struct farm_store *store, const char *path)
@@ -325,6 +352,28 @@ bool farm_store_read(struct farm_store *store, const char *path)
         return true;
     (void)farm_store_close(store);
     return false;
+}
+
+const char *farm_store_defect(const char *path)
+{
+    struct farm_store store;
+    sqlite3_stmt *check = NULL;
+    const char *defect = NULL;
+
+    if (!open_file(&store, path, SQLITE_OPEN_READWRITE))
+        return "it cannot be opened";
+    int code = sqlite3_prepare_v2(store.db, "PRAGMA integrity_check(1)", -1, &check, NULL);
+    if (code == SQLITE_OK)
+        code = sqlite3_step(check);
+    if (code != SQLITE_ROW)
+        defect = sqlite3_errstr(code);
+    else if (strcmp((const char *)sqlite3_column_text(check, 0), "ok") != 0)
+        defect = sqlite3_errstr(SQLITE_CORRUPT);
+    else if (is_new(&store))
+        defect = "it contains no results";
+    (void)sqlite3_finalize(check);
+    (void)farm_store_close(&store);
+    return defect;
 }
 
 bool farm_store_has(struct farm_store *store, const char *scenario, uint64_t seed)
@@ -421,8 +470,7 @@ void farm_store_put(struct farm_store *store, const struct farm_arguments *argum
     sqlite3_stmt *put = store->put;
     if (store->failed)
         return;
-    if (!store->open)
-        store->open = farm_store_execute(store, "BEGIN IMMEDIATE");
+    begin_writing(store);
     (void)clock_gettime(CLOCK_REALTIME, &now);
     (void)sqlite3_clear_bindings(put);
     bind_text(put, 1, farm_build_text());
@@ -445,11 +493,34 @@ void farm_store_put(struct farm_store *store, const struct farm_arguments *argum
     (void)sqlite3_reset(put);
 }
 
+/* Readers hold a commit up. False: they did for wait_ms, and the transaction is still open. */
+static bool commit_within(struct farm_store *store, int wait_ms)
+{
+    if (store->open && !store->failed && is_there(store)) {
+        (void)sqlite3_busy_timeout(store->db, wait_ms);
+        const int code = sqlite3_exec(store->db, "COMMIT", NULL, NULL, NULL);
+        if (code == SQLITE_BUSY)
+            return false;
+        if (code != SQLITE_OK)
+            (void)complain(store);
+        (void)sqlite3_busy_timeout(store->db, LOCK_WAIT_MS);
+    }
+    store->open = false;
+    return true;
+}
+
+void farm_store_try_commit(struct farm_store *store)
+{
+    (void)commit_within(store, READER_WAIT_MS);
+}
+
 void farm_store_commit(struct farm_store *store)
 {
-    if (store->open && !store->failed && is_there(store))
-        (void)farm_store_execute(store, "COMMIT");
-    store->open = false;
+    if (commit_within(store, LOCK_WAIT_MS))
+        return;
+    farm_complain("waiting for another process to stop reading %s", store->path);
+    if (!commit_within(store, LAST_WAIT_MS))
+        (void)complain(store);
 }
 
 bool farm_store_close(struct farm_store *store)
@@ -457,93 +528,7 @@ bool farm_store_close(struct farm_store *store)
     farm_store_commit(store);
     (void)sqlite3_finalize(store->has);
     (void)sqlite3_finalize(store->put);
-    if (store->inode != 0)
-        leave_wal(store);
     (void)sqlite3_close(store->db);
     store->db = NULL;
     return !store->failed;
-}
-
-/* ---- Merge ----------------------------------------------------------------------------------- */
-
-/* `other` is attached: everything but its shard agrees with what is there, or nothing is yet. */
-static bool join(struct farm_store *store, const char *from)
-{
-    if (count_of(store, "SELECT count(*) FROM main.meta") == 0 &&
-        !farm_store_execute(store,
-                            "INSERT INTO main.meta SELECT key, CASE key WHEN 'shard' THEN 'merged' "
-                            "ELSE value END FROM other.meta;"
-                            "INSERT INTO main.scenario SELECT * FROM other.scenario"))
-        return false;
-    if (count_of(store,
-                 "SELECT count(*) FROM (SELECT key, value FROM other.meta "
-                 "WHERE key NOT IN ('shard', 'ended') EXCEPT SELECT key, value FROM main.meta)") !=
-        0) {
-        farm_complain("%s is of another build or of other flags than those before it", from);
-        return false;
-    }
-    if (count_of(store, "SELECT count(*) FROM other.run o JOIN main.run m USING(build, scenario, "
-                        "seed) WHERE o.hash IS NOT NULL AND m.hash IS NOT NULL AND "
-                        "(o.hash<>m.hash OR o.verdict<>m.verdict)") != 0) {
-        farm_complain("%s has another result of the same run: the build is not deterministic",
-                      from);
-        return false;
-    }
-    /* Of two rows of a run, one that came to its end counts, wherever it is; of two that did not
-     * (a crash, a hang, too much memory), the first by name. */
-    return farm_store_execute(
-        store, "DELETE FROM main.run AS m WHERE m.hash IS NULL AND EXISTS (SELECT 1"
-               " FROM other.run o WHERE o.build=m.build AND o.scenario=m.scenario AND"
-               " o.seed=m.seed AND (o.hash IS NOT NULL OR o.verdict<m.verdict OR"
-               " (o.verdict=m.verdict AND o.signature<m.signature)));"
-               "INSERT OR IGNORE INTO main.run SELECT * FROM other.run;"
-               "UPDATE main.meta SET value='no' WHERE key='ended' AND EXISTS"
-               " (SELECT 1 FROM other.meta WHERE key='ended' AND value='no')");
-}
-
-static bool join_file(struct farm_store *store, const char *from)
-{
-    struct farm_store other;
-    if (!farm_store_read(&other, from) || !farm_store_close(&other))
-        return false;
-    sqlite3_stmt *attach = farm_store_prepare(store, "ATTACH ?1 AS other");
-    if (attach == NULL)
-        return false;
-    bind_text(attach, 1, from);
-    (void)farm_store_step(store, attach);
-    (void)sqlite3_finalize(attach);
-    bool good = !store->failed && farm_store_execute(store, "BEGIN IMMEDIATE") && join(store, from);
-    good = farm_store_execute(store, good ? "COMMIT" : "ROLLBACK") && good;
-    return farm_store_execute(store, "DETACH other") && good;
-}
-
-/* A database, and what SQLite may leave beside it when it fails. */
-static void remove_all(const char *path)
-{
-    static const char *const ends[] = {"", "-wal", "-shm", "-journal"};
-    for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++) {
-        char *file = sqlite3_mprintf("%s%s", path, ends[i]);
-        if (file != NULL)
-            (void)remove(file);
-        sqlite3_free(file);
-    }
-}
-
-bool farm_store_merge(const char *path, char **from, int count)
-{
-    struct farm_store store;
-    if (access(path, F_OK) == 0) {
-        farm_complain("%s exists: merge makes a new database", path);
-        return false;
-    }
-    if (!open_file(&store, path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE))
-        return false;
-    bool good = farm_store_execute(&store, schema);
-    for (int i = 0; i < count && good; i++)
-        good = join_file(&store, from[i]);
-    leave_wal(&store);
-    good = farm_store_close(&store) && good;
-    if (!good)
-        remove_all(path);
-    return good;
 }

@@ -26,17 +26,26 @@ bool farm_store_create(struct farm_store *store, const struct farm_arguments *ar
                        const struct octo_machine *machine) OCTO_MUST_USE;
 bool farm_store_read(struct farm_store *store, const char *path) OCTO_MUST_USE;
 
-/* farm_store_merge makes a new database of those that exist, all of one build and with equal flags
- * and scenarios but for the shard; their order is of no account. False: it has complained. */
-bool farm_store_merge(const char *path, char **from, int count) OCTO_MUST_USE;
+/* farm_store_create_empty creates a database that has only the tables. It returns false after
+ * printing an error. Close the store in either case. */
+bool farm_store_create_empty(struct farm_store *store, const char *path) OCTO_MUST_USE;
+
+/* farm_store_defect checks a whole file. It returns NULL if the file is an intact database that a
+ * farm has written to, and otherwise a constant text that says what is wrong. */
+const char *farm_store_defect(const char *path);
+
+/* farm_store_attach attaches another database under the name `other`; detach it with SQL. */
+bool farm_store_attach(struct farm_store *store, const char *path) OCTO_MUST_USE;
 
 bool farm_store_has(struct farm_store *store, const char *scenario, uint64_t seed);
 
-/* farm_store_put adds a row; farm_store_commit makes all rows so far durable against a kill of the
- * process. Errors stick in store->failed. */
+/* farm_store_put adds a row. farm_store_commit makes all rows so far durable, and waits for other
+ * processes that are reading the database. farm_store_try_commit does not wait, and leaves the rows
+ * to the next commit instead. Errors stick in store->failed. */
 void farm_store_put(struct farm_store *store, const struct farm_arguments *arguments,
                     const struct octo_machine *machine, const struct farm_result *result);
 void farm_store_commit(struct farm_store *store);
+void farm_store_try_commit(struct farm_store *store);
 
 /* farm_store_end notes that the farm came to its end, and was not stopped. */
 void farm_store_end(struct farm_store *store);
@@ -49,6 +58,9 @@ bool farm_store_close(struct farm_store *store);
 bool farm_store_execute(struct farm_store *store, const char *text);
 sqlite3_stmt *farm_store_prepare(struct farm_store *store, const char *text) OCTO_MUST_USE;
 bool farm_store_step(struct farm_store *store, sqlite3_stmt *statement);
+
+/* farm_store_count returns the number that a query selects, or 0 after an error. */
+uint64_t farm_store_count(struct farm_store *store, const char *text);
 
 /* farm_store_says copies what the database says of itself under the key; "": nothing.
  * farm_store_agree writes it, if nothing is there yet. False: it says something else. */

@@ -1,6 +1,5 @@
 #include "tools/farm/summary.h"
 
-#include <inttypes.h>
 #include <math.h>
 #include <stdlib.h>
 #include <xxhash.h>
@@ -123,63 +122,6 @@ static void check_runs(const struct farm_summary *summary, struct farm_store *st
     (void)sqlite3_finalize(row);
 }
 
-/* ---- How much of the farm it is ---------------------------------------------------------------
- */
-
-/* The seeds of a farm for a time are not known before: whether it ended counts. */
-static void judge_time(struct farm_summary *summary, bool ended, bool sharded)
-{
-    const char *why = ended ? "complete" : "stopped before its time was over, or still running";
-    const uint64_t runs = summary->total.runs;
-    summary->lacking = !ended;
-    summary->complete = ended && !sharded;
-    if (summary->complete)
-        (void)snprintf(summary->progress, sizeof summary->progress, "%" PRIu64 " runs", runs);
-    else if (sharded)
-        (void)snprintf(summary->progress, sizeof summary->progress,
-                       "%" PRIu64 " runs: shard %s, %s", runs, summary->shard, why);
-    else
-        (void)snprintf(summary->progress, sizeof summary->progress, "%" PRIu64 " runs: %s", runs,
-                       why);
-}
-
-static void judge_seeds(struct farm_summary *summary, uint32_t shard, uint32_t shards)
-{
-    const uint64_t runs = summary->total.runs;
-    uint64_t share = 0;
-    char why[96] = "shards are missing, or were stopped";
-    for (uint32_t i = 0; i < summary->scenario_count && shards != 0; i++)
-        share += farm_seeds_share(summary->scenarios[i].planned, shard, shards);
-    summary->complete = runs >= summary->planned;
-    summary->lacking = runs < (shards == 0 ? summary->planned : share);
-    if (summary->complete) {
-        (void)snprintf(summary->progress, sizeof summary->progress, "%" PRIu64 " runs", runs);
-        return;
-    }
-    if (shards == 1)
-        (void)snprintf(why, sizeof why, "stopped, or still running");
-    else if (shards != 0 && !summary->lacking)
-        (void)snprintf(why, sizeof why, "shard %s, complete", summary->shard);
-    else if (shards != 0)
-        (void)snprintf(why, sizeof why, "shard %s, of whose %" PRIu64 " runs some are missing",
-                       summary->shard, share);
-    (void)snprintf(summary->progress, sizeof summary->progress,
-                   "%" PRIu64 " of %" PRIu64 " runs: %s", runs, summary->planned, why);
-}
-
-static void read_progress(struct farm_summary *summary, struct farm_store *store)
-{
-    unsigned shard = 0, shards = 0; /* of a merged database */
-    char ended[8];
-    if (sscanf(summary->shard, "%u/%u", &shard, &shards) != 2)
-        shards = 0;
-    farm_store_says(store, "ended", ended, sizeof ended);
-    if (summary->planned == 0)
-        judge_time(summary, strcmp(ended, "yes") == 0, shards > 1);
-    else
-        judge_seeds(summary, shard, shards);
-}
-
 /* ---- Names, times, digest ---------------------------------------------------------------------
  */
 
@@ -236,7 +178,7 @@ void farm_summary_read(struct farm_summary *summary, struct farm_store *store)
         read_names(&summary->names[kind], store, farm_kind_text(kind));
     read_scenarios(summary, store);
     check_runs(summary, store);
-    read_progress(summary, store);
+    farm_progress_judge(summary, store);
     read_times(summary, store);
     read_digest(summary, store);
 }

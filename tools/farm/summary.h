@@ -45,7 +45,7 @@ struct farm_summary {
     uint64_t planned; /* runs of all shards; 0: only time will tell */
     bool complete;    /* all of them are there */
     bool lacking;     /* not even this shard's own are there: the farm was stopped, or still runs */
-    char progress[160];       /* "80 runs"; or "20 of 80 runs: " and why */
+    char progress[384];       /* "80 runs"; or "20 of 80 runs: " and why */
     int64_t begin_ms, end_ms; /* from the first run's beginning to the last one's end */
     uint64_t digest;          /* of the table, times left out: equal for equal results */
     struct farm_names names[FARM_KIND_COUNT];
@@ -74,6 +74,9 @@ struct farm_coverage {
 /* farm_coverage_read makes the coverage; free() it. NULL: no memory, store->failed is set. */
 struct farm_coverage *farm_coverage_read(const struct farm_summary *summary,
                                          struct farm_store *store);
+
+/* progress.c. farm_progress_judge sets `complete`, `lacking` and `progress` from the scenarios. */
+void farm_progress_judge(struct farm_summary *summary, struct farm_store *store);
 
 /* sums.c. farm_sums_keep writes what scenarios require of all runs together to the database; false:
  * it says otherwise. farm_sums_judge judges it: `unmet` of each scenario, and the status. */
