@@ -1,9 +1,14 @@
-/* A farm for the key-value machine that, at commands that some seeds issue and others do not, does
- * what the environment's FARM_TRAP says: "crash" (SIGABRT), "hang", "memory" or "exit". */
+/* A farm for the key-value state machine with a trap at commands that only some seeds issue. The
+ * environment variable FARM_TRAP selects it: "crash" (SIGABRT), "kill" (SIGKILL), "exit", "hang"
+ * (sleeps), "spin" or "memory".
+ *
+ * `octo-farm-trapped quota GROUPS ROOT` prints the CPU quota of a mock cgroup hierarchy. */
 #include "sim/sim.h"
 #include "tools/farm/farm.h"
+#include "tools/farm/host.h"
 
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -31,6 +36,12 @@ static void fill_memory(void)
     }
 }
 
+static void spin(void)
+{
+    for (volatile bool on = true; on;) {
+    }
+}
+
 static void trapped_apply(struct octo_machine_context *context, const uint8_t *command,
                           uint32_t size, struct octo_buffer *result)
 {
@@ -38,6 +49,10 @@ static void trapped_apply(struct octo_machine_context *context, const uint8_t *c
     if (trap != NULL && springs(command, size)) {
         if (strcmp(trap, "crash") == 0)
             (void)raise(SIGABRT);
+        else if (strcmp(trap, "kill") == 0)
+            (void)raise(SIGKILL);
+        else if (strcmp(trap, "spin") == 0)
+            spin();
         else if (strcmp(trap, "exit") == 0)
             _exit(0);
         else if (strcmp(trap, "memory") == 0)
@@ -51,6 +66,8 @@ static void trapped_apply(struct octo_machine_context *context, const uint8_t *c
 int main(int argc, char **argv)
 {
     struct octo_machine machine = octo_machine_kv;
+    if (argc == 4 && strcmp(argv[1], "quota") == 0)
+        return printf("%u\n", farm_cpu_quota(argv[2], argv[3])) < 0;
     machine.apply = trapped_apply;
     return octo_farm_main(argc, argv, &machine);
 }

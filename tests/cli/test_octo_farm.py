@@ -80,6 +80,16 @@ def wait_for(condition):
         time.sleep(0.01)
 
 
+def workers(farm):
+    """The process ids of a farm's children."""
+    found = []
+    for file in pathlib.Path("/proc").glob("[0-9]*/stat"):
+        with contextlib.suppress(OSError):  # the process has ended
+            if int(file.read_bytes().rpartition(b")")[2].split()[1]) == farm.pid:
+                found.append(int(file.parent.name))
+    return found
+
+
 class Usage(unittest.TestCase):
     def test_bad_usage_says_what_was_expected(self):
         for words, mention in BAD_USAGE:
@@ -323,6 +333,57 @@ class Farm(unittest.TestCase):
         os.killpg(farm.pid, signal.SIGCONT)
         self.assertEqual(farm.wait(), 0)
         self.assertEqual({row[2] for row in table(path)}, {"ok"})
+
+    def test_a_worker_that_gets_no_cpu_or_is_killed_fails_no_run(self):
+        path = self.path / "starved.db"
+        farm = self.start(*self.tiny(), "--for", "1h", "--jobs", 1, "--budget", 1, "--db", path)
+        wait_for(lambda: committed(path))
+        worker, = workers(farm)
+        os.kill(worker, signal.SIGSTOP)
+        time.sleep(2)  # twice the budget
+        self.assertEqual(workers(farm), [worker])
+        before = committed(path)
+        os.kill(worker, signal.SIGKILL)
+        wait_for(lambda: committed(path) > before + 4)
+        farm.terminate()
+        self.assertEqual(farm.wait(), 3)
+        self.assertEqual(rows(path, "SELECT verdict, count(*)=max(seed) FROM run GROUP BY 1"), [("ok", 1)])
+
+    def test_a_run_that_spins_or_kills_itself_fails(self):
+        path, words = self.path / "kill.db", [*self.tiny(operations=400), "--budget", 1]
+        run(*words, "--seeds", "1..30", "--db", path, program=TRAPPED, FARM_TRAP="kill")
+        seed, signature = rows(path, "SELECT seed, signature FROM run WHERE verdict='crash'")[0]
+        self.assertEqual(signature, "crash: SIGKILL")
+        done = run(*words, "--seeds", f"{seed}..{seed}", program=TRAPPED, FARM_TRAP="spin")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("1 x hang: ", done.stdout)
+
+    def test_workers_follow_the_affinity(self):
+        path, one = self.path / "one.db", {min(os.sched_getaffinity(0))}
+        farm = self.start(*self.tiny(), "--for", "1h", "--db", path, preexec_fn=lambda: os.sched_setaffinity(0, one))
+        wait_for(lambda: committed(path))
+        self.assertEqual(len(workers(farm)), 1)
+
+    def test_the_cgroup_quota_is_found(self):
+        none, version_1 = 2**32 - 1, "3:cpuset:/b\n2:cpuacct,cpu:/a\n0::/\n"
+        period = {"cpu/a/cpu.cfs_period_us": "100000\n", "cpu/cpu.cfs_period_us": "100000\n"}
+        cases = [
+            ("0::/a/b\n", {"a/b/cpu.max": "250000 100000\n"}, 3),
+            ("0::/a/b\n", {"a/b/cpu.max": "max 100000\n", "a/cpu.max": "200000 100000\n", "cpu.max": "9 1"}, 2),
+            ("0::/not/mounted\n", {"cpu.max": "1000 100000\n"}, 1),
+            ("0::/a\n", {"a/cpu.max": "max 100000\n", "b/cpu.max": "1 1\n"}, none),
+            (version_1, {**period, "cpu/a/cpu.cfs_quota_us": "400000\n", "cpu/cpu.cfs_quota_us": "-1\n"}, 4),
+            (version_1, {**period, "cpu/a/cpu.cfs_quota_us": "-1\n", "cpu/b/cpu.max": "1 1\n"}, none),
+            ("\n:\nx\n0::/" + "a" * 9000 + "\n::", {"cpu.max": "5 0"}, none),
+            ("0::/\n", {"cpu.max": "9" * 400 + " 1"}, none),
+        ]
+        for number, (groups, files, expected) in enumerate(cases):
+            with self.subTest(number):
+                root = self.path / str(number)
+                for name, text in {**files, "groups": groups}.items():
+                    (root / name).parent.mkdir(parents=True, exist_ok=True)
+                    (root / name).write_text(text)
+                self.assertEqual(run("quota", root / "groups", root, program=TRAPPED).stdout, f"{expected}\n")
 
     def test_what_kills_a_run_is_its_result(self):
         calm = None

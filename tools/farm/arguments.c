@@ -1,6 +1,7 @@
 #include "tools/farm/arguments.h"
 
 #include "tools/command/command.h"
+#include "tools/farm/host.h"
 
 #include <limits.h>
 #include <stdarg.h>
@@ -391,17 +392,15 @@ static bool take_all(struct farm_arguments *arguments, struct line *line)
 
 bool farm_arguments_parse(struct farm_arguments *arguments, int argc, char **argv)
 {
-    const long cores = sysconf(_SC_NPROCESSORS_ONLN);
     struct line line = {.argc = argc, .argv = argv, .options = options, .letters = "+:qh"};
 
-    *arguments = (struct farm_arguments){.first = 1,
-                                         .shard = 1,
-                                         .shards = 1,
-                                         .budget_ns = 60 * OCTO_SECOND,
-                                         .memory_bytes = (uint64_t)1 << 30,
-                                         .jobs = 1};
-    if (cores > 1)
-        arguments->jobs = cores > (long)FARM_JOBS_MAX ? FARM_JOBS_MAX : (uint32_t)cores;
+    *arguments =
+        (struct farm_arguments){.first = 1,
+                                .shard = 1,
+                                .shards = 1,
+                                .budget_ns = 60 * OCTO_SECOND,
+                                .memory_bytes = (uint64_t)1 << 30,
+                                .jobs = (uint32_t)octo_min_u64(farm_cpu_count(), FARM_JOBS_MAX)};
     if (argc > 1 && strcmp(argv[1], "report") == 0)
         arguments->command = FARM_REPORT;
     else if (argc > 1 && strcmp(argv[1], "merge") == 0)

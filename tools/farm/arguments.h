@@ -17,9 +17,10 @@
       "of each scenario the seeds A to B (default: 1 to its own count)")                           \
     F(FOR, "for", "TIME", 0, "take seeds from 1 on for so long: 90s, 10m, 2h")                     \
     F(SHARD, "shard", "I/N", 0, "only every Nth seed, from the Ith on: one of N farms")            \
-    F(JOBS, "jobs", "N", 0, "worker processes: 1 to 1024 (default: one a core)")                   \
+    F(JOBS, "jobs", "N", 0,                                                                        \
+      "worker processes: 1 to 1024 (default: the CPUs that affinity and cgroup quota allow)")      \
     F(BUDGET, "budget", "SECONDS", 0,                                                              \
-      "a run that takes longer is a hang: 1 to 86400 (default 60)")                                \
+      "a run that uses more CPU time, or sleeps that long, is a hang: 1 to 86400 (default 60)")    \
     F(MEMORY, "memory", "MIB", 0,                                                                  \
       "a run that needs more is a failure: 64 to 65536 (default 1024)")                            \
     F(DB, "db", "FILE", 0, "keep the results there, and go on where a farm of before was stopped") \

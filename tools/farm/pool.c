@@ -1,5 +1,7 @@
 #include "tools/farm/pool.h"
 
+#include "tools/farm/host.h"
+
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -12,14 +14,13 @@
 #include <unistd.h>
 
 #define QUEUE_LENGTH 4u /* tasks a worker holds, so that it never waits for the next one */
-#define LOOK_MS      100
-#define STOPPED_MS   2000u /* a farm that did not look for so long was stopped itself: by ^Z, say */
-#define PROCESS_MIB  64u   /* of a worker, besides the world */
 
 struct worker {
     pid_t process;
     int socket;
-    uint64_t begin_ns; /* when the first task of the queue began, at the latest */
+    uint64_t begin_ns;       /* when the first task of the queue began, at the latest */
+    struct farm_meter meter; /* of that task */
+    bool retried;            /* that task has already been killed once from outside */
     uint32_t length;
     struct farm_task queue[QUEUE_LENGTH];
     enum farm_fate killed_for; /* 0: not by us */
@@ -91,6 +92,7 @@ static void work(const struct pool *pool, int socket)
         result.fate = fate_of(&result.outcome);
         if (result.outcome.result.used_bytes > pool->arguments->memory_bytes)
             too_large(&result, &block);
+        result.worker_cpu_ns = farm_cpu_ns(0);
         if (send(socket, &result, sizeof result, MSG_NOSIGNAL) != (ssize_t)sizeof result)
             break;
     }
@@ -98,6 +100,13 @@ static void work(const struct pool *pool, int socket)
 }
 
 /* ---- In the farm ----------------------------------------------------------------------------- */
+
+/* The first task of the queue begins when the worker has used cpu_ns. */
+static void begin_task(struct worker *worker, uint64_t cpu_ns)
+{
+    worker->begin_ns = sim_clock_ns();
+    worker->meter = farm_meter_start(worker->process, cpu_ns);
+}
 
 static bool start(struct pool *pool, struct worker *worker)
 {
@@ -125,6 +134,7 @@ static bool start(struct pool *pool, struct worker *worker)
     }
     (void)close(ends[1]);
     worker->socket = ends[0];
+    begin_task(worker, 0);
     if (worker->process > 0)
         return true;
     farm_complain("cannot start a worker: %s", strerror(errno));
@@ -147,7 +157,7 @@ static void feed(struct pool *pool, struct worker *worker)
             return;
         }
         if (worker->length == 0)
-            worker->begin_ns = sim_clock_ns();
+            begin_task(worker, worker->meter.begin_cpu_ns);
         worker->queue[worker->length++] = task;
         (void)send_task(worker, worker->length - 1);
     }
@@ -158,7 +168,7 @@ static void shift(struct worker *worker)
     worker->late = worker->killed_for != 0;
     worker->length--;
     memmove(worker->queue, worker->queue + 1, worker->length * sizeof worker->queue[0]);
-    worker->begin_ns = sim_clock_ns();
+    worker->retried = false;
 }
 
 /* What becomes of the run in which a worker ended. */
@@ -176,6 +186,15 @@ static void blame(struct pool *pool, const struct worker *worker, int status)
     pool->owner->result(pool->owner->context, result);
 }
 
+/* A scheduler that cancels a job signals its processes one by one, and may reach a worker first.
+ * That says nothing about the run, unless it happens again. */
+static bool deserves_retry(const struct worker *worker, int status)
+{
+    const int number = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+    return !worker->retried && worker->killed_for == 0 &&
+           (number == SIGKILL || number == SIGTERM || number == SIGHUP);
+}
+
 /* The worker is gone: its run, if it was in one, has a result, and the rest of its queue a new
  * worker. */
 static bool replace(struct pool *pool, struct worker *worker)
@@ -190,10 +209,12 @@ static bool replace(struct pool *pool, struct worker *worker)
         return false;
     }
     if (worker->length != 0 && !worker->late) {
-        blame(pool, worker, status);
-        shift(worker);
+        worker->retried = deserves_retry(worker, status);
+        if (!worker->retried) {
+            blame(pool, worker, status);
+            shift(worker);
+        }
     }
-    worker->begin_ns = sim_clock_ns();
     if (!start(pool, worker))
         return false;
     for (uint32_t i = 0; i < worker->length; i++)
@@ -208,6 +229,7 @@ static bool hear(struct pool *pool, struct worker *worker)
         if (size == (ssize_t)sizeof pool->result) {
             pool->owner->result(pool->owner->context, &pool->result);
             shift(worker);
+            begin_task(worker, pool->result.worker_cpu_ns);
         } else if (size < 0 && errno == ECONNRESET) {
             continue; /* it died with tasks unread; the results that it sent come after this */
         } else if (size < 0 && (errno == EAGAIN || errno == EINTR)) {
@@ -218,29 +240,14 @@ static bool hear(struct pool *pool, struct worker *worker)
     }
 }
 
-static uint64_t resident_bytes(pid_t process)
-{
-    char path[64];
-    unsigned long long all = 0, resident = 0;
-    (void)snprintf(path, sizeof path, "/proc/%ld/statm", (long)process);
-    FILE *file = fopen(path, "r");
-    if (file == NULL)
-        return 0;
-    if (fscanf(file, "%llu %llu", &all, &resident) != 2)
-        resident = 0;
-    (void)fclose(file);
-    return resident * (uint64_t)sysconf(_SC_PAGESIZE);
-}
-
 /* Ends what takes too long or too much; hear() then finds the worker gone. */
 static void watch(struct pool *pool, struct worker *worker)
 {
     if (worker->length == 0 || worker->killed_for != 0)
         return;
-    if (sim_clock_ns() > worker->begin_ns + pool->arguments->budget_ns)
+    if (farm_meter_read(&worker->meter) > pool->arguments->budget_ns)
         worker->killed_for = FARM_HANG;
-    else if (resident_bytes(worker->process) >
-             pool->arguments->memory_bytes + ((uint64_t)PROCESS_MIB << 20))
+    else if (farm_is_too_large(worker->process, pool->arguments->memory_bytes))
         worker->killed_for = FARM_MEMORY;
     if (worker->killed_for != 0)
         (void)kill(worker->process, SIGKILL);
@@ -259,22 +266,17 @@ static bool serve(struct pool *pool)
         }
         if (busy == 0 || pool->owner->wish(pool->owner->context) == FARM_STOP)
             return true;
-        if (poll(pool->polled, jobs, LOOK_MS) < 0 && errno != EINTR)
+        if (poll(pool->polled, jobs, FARM_LOOK_MS) < 0 && errno != EINTR)
             return false;
         for (uint32_t i = 0; i < jobs; i++) {
             if (!hear(pool, &pool->workers[i]))
                 return false;
         }
-        const uint64_t passed_ns = sim_clock_ns() - looked_ns;
-        if (passed_ns < LOOK_MS * OCTO_MS)
+        if (sim_clock_ns() - looked_ns < FARM_LOOK_MS * OCTO_MS)
             continue;
-        looked_ns += passed_ns;
-        for (uint32_t i = 0; i < jobs; i++) {
-            struct worker *worker = &pool->workers[i];
-            if (passed_ns > STOPPED_MS * OCTO_MS) /* so was the worker */
-                worker->begin_ns = octo_min_u64(worker->begin_ns + passed_ns, looked_ns);
-            watch(pool, worker);
-        }
+        looked_ns = sim_clock_ns();
+        for (uint32_t i = 0; i < jobs; i++)
+            watch(pool, &pool->workers[i]);
     }
 }
 

@@ -11,7 +11,7 @@ enum farm_fate {
     FARM_BROKEN,
     FARM_UNDECIDED,
     FARM_CRASH,  /* the worker died of a signal, or left */
-    FARM_HANG,   /* longer than --budget */
+    FARM_HANG,   /* more than --budget (see struct farm_meter) */
     FARM_MEMORY, /* more than --memory */
     FARM_FATE_COUNT,
 };
@@ -28,6 +28,7 @@ struct farm_result {
     enum farm_fate fate;
     int signal; /* FARM_CRASH: what it died of; 0: it left by itself */
     struct sim_outcome outcome;
+    uint64_t worker_cpu_ns; /* the CPU time of the worker process when the run ended */
 };
 
 /* Who gives the tasks and takes the results. */
