@@ -17,6 +17,7 @@ _octo_farm()
         ;;
     esac
     mapfile -t COMPREPLY < <(compgen -W 'report merge --scenario --seeds --for --shard --jobs
-        --budget --memory --db --mended --ndjson --junit --html --pictures --list-scenarios -q --quiet -h --help --version' -- "$word")
+        --budget --memory --db --mended --ndjson --junit --html --pictures --require-complete
+        --list-scenarios -q --quiet -h --help --version' -- "$word")
 }
 complete -F _octo_farm octo-farm

@@ -84,6 +84,10 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	diagram (see *octo-view*(1)) next to the report, which links to it. At most 20 groups
 	get a diagram. Runs that crash or hang get none.
 
+*--require-complete*
+	Exit with status 3 instead of 0 if planned runs or shards are missing, or if a
+	scenario had no run.
+
 *--list-scenarios*
 	List the built-in scenarios, one per line.
 

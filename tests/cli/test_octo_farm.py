@@ -18,7 +18,7 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 PROGRAM = TRAPPED = ""
 FLAGS = ["scenario", "seeds", "for", "shard", "jobs", "budget", "memory", "db", "mended", "ndjson", "junit",
-         "html", "list-scenarios", "quiet", "help", "version"]
+         "html", "pictures", "require-complete", "list-scenarios", "quiet", "help", "version"]
 BAD_USAGE = [
     (["--frobnicate"], "--frobnicate"),
     (["x"], "unexpected argument 'x'"),
@@ -384,6 +384,39 @@ class Farm(unittest.TestCase):
                     (root / name).parent.mkdir(parents=True, exist_ok=True)
                     (root / name).write_text(text)
                 self.assertEqual(run("quota", root / "groups", root, program=TRAPPED).stdout, f"{expected}\n")
+
+    def shares(self, path):
+        """The share of the time that each scenario had, and the share of the longest run."""
+        spent = dict(rows(path, "SELECT scenario, sum(wall_ns) FROM run GROUP BY 1"))
+        (longest,), = rows(path, "SELECT max(wall_ns) FROM run")
+        return {name: ns / sum(spent.values()) for name, ns in spent.items()}, longest / sum(spent.values())
+
+    def test_scenarios_share_the_time_and_not_the_number_of_runs(self):
+        path = self.path / "fair.db"
+        farm = self.start(*self.tiny("long", 2000), *self.tiny("short", 5), "--for", "1h", "--jobs", 1, "--db", path)
+        wait_for(lambda: committed(path) and rows(path, "SELECT sum(scenario='long') >= 15 FROM run")[0][0])
+        farm.kill()
+        shares, longest = self.shares(path)
+        self.assertLess(abs(shares["long"] - shares["short"]), 2 * longest)
+
+    def test_the_swarm_gets_most_of_the_time_of_a_users_machine(self):
+        path = self.path / "swarm.db"
+        farm = self.start("--for", "1h", "--jobs", 1, "--db", path, program=TRAPPED)
+        wait_for(lambda: committed(path) and rows(path, "SELECT count(DISTINCT scenario) > 3 FROM run")[0][0])
+        farm.kill()
+        shares, longest = self.shares(path)
+        self.assertGreater(shares["swarm"] + 2 * longest, 0.75)
+        self.assertEqual(max(shares, key=shares.get), "swarm")
+
+    def test_shards_start_at_different_scenarios(self):
+        words = [word for name in "abcdef" for word in self.tiny(name, 1000)]
+        for shard, first in enumerate("ace", 1):
+            path = self.path / f"{shard}.db"
+            farm = self.start(*words, "--for", "1h", "--shard", f"{shard}/3", "--jobs", 1, "--db", path)
+            wait_for(lambda: committed(path))
+            farm.kill()
+            self.assertIn((first, shard), rows(path, "SELECT scenario, seed FROM run"
+                                                     " WHERE ended_ms=(SELECT min(ended_ms) FROM run)"))
 
     def test_what_kills_a_run_is_its_result(self):
         calm = None

@@ -285,6 +285,22 @@ class Reports(unittest.TestCase):
         for words in (text, lines[-1]["progress"], root.find(".//error").get("message"), page.text):
             self.assertIn("runs: stopped before its time was over", words)
 
+    def test_a_scenario_that_had_no_time_is_skipped(self):
+        self.change("UPDATE scenario SET planned=0")  # as with --for
+        self.change("INSERT INTO meta VALUES('sums partition-leader', 'election-won 1 0 7 ')")
+        self.assertEqual(run("report", "--require-complete", self.db).returncode, 0)
+        self.change("DELETE FROM run WHERE scenario='basic-3'")
+        text, lines, root, page = self.report()
+        self.assertIn("\n6 runs; 1 of 2 scenarios had no run\n  skipped: basic-3\n", text)
+        self.assertEqual((lines[-1]["complete"], lines[-1]["skipped"], lines[-1]["scenario_runs"]),
+                         (False, 1, {"basic-3": 0, "partition-leader": 6}))
+        empty, other = root.findall("testsuite")
+        self.assertEqual((empty.get("tests"), empty.get("skipped")), ("3", "3"))
+        self.assertEqual([case.get("name") for case in other.findall("testcase[skipped]")],
+                         ["all runs together show what is required"])  # it takes seven runs
+        self.assertIn("1 of 2 scenarios had no run", page.text)
+        self.assertEqual(run("report", "--require-complete", self.db).returncode, 3)
+
     def test_an_interrupted_farm_ends_with_3_and_writes_its_outputs(self):
         files = [self.path / name for name in ("i.ndjson", "i.xml", "i.html")]
         farm = subprocess.Popen([PROGRAM, *FEW, "--seeds", "1..100000", "--db", self.path / "i.db",

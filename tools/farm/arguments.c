@@ -237,6 +237,8 @@ static bool flag_take(struct farm_arguments *arguments, const struct line *line)
         return output(line, &arguments->outputs[FARM_HTML]);
     case FLAG_PICTURES:
         return arguments->pictures = true;
+    case FLAG_REQUIRE_COMPLETE:
+        return arguments->require_complete = true;
     case FLAG_LIST_SCENARIOS:
         return arguments->list_scenarios = true;
     case FLAG_QUIET:
@@ -330,6 +332,10 @@ static bool finish(struct farm_arguments *arguments)
     }
     if (arguments->command == FARM_MERGE && has_outputs(arguments)) {
         farm_complain("merge writes a database only: make the outputs from it with report");
+        return false;
+    }
+    if (arguments->command == FARM_MERGE && arguments->require_complete) {
+        farm_complain("merge does not judge results: use --require-complete with report");
         return false;
     }
     if (arguments->command == FARM_REPORT && files > 1 && arguments->files[1][0] == '-') {

@@ -15,7 +15,8 @@
     F(SCENARIO, "scenario", "NAME", 0, "run this scenario, or all; may be repeated (default all)") \
     F(SEEDS, "seeds", "A..B", 0,                                                                   \
       "of each scenario the seeds A to B (default: 1 to its own count)")                           \
-    F(FOR, "for", "TIME", 0, "take seeds from 1 on for so long: 90s, 10m, 2h")                     \
+    F(FOR, "for", "TIME", 0,                                                                       \
+      "run for so long (90s, 10m, 2h), sharing the time between the scenarios")                    \
     F(SHARD, "shard", "I/N", 0, "only every Nth seed, from the Ith on: one of N farms")            \
     F(JOBS, "jobs", "N", 0,                                                                        \
       "worker processes: 1 to 1024 (default: the CPUs that affinity and cgroup quota allow)")      \
@@ -32,6 +33,8 @@
     F(HTML, "html", "FILE", 0, "write a page with plots that needs nothing else")                  \
     F(PICTURES, "pictures", "", 0,                                                                 \
       "with --html: beside the page a picture of each way to fail; it links them")                 \
+    F(REQUIRE_COMPLETE, "require-complete", "", 0,                                                 \
+      "exit with 3 if runs or shards are missing, or a scenario had no run")                       \
     F(LIST_SCENARIOS, "list-scenarios", "", 0, "name the built-in scenarios, a line each")         \
     F(QUIET, "quiet", "", 'q', "no progress, no summary unless something failed")                  \
     F(HELP, "help", "", 'h', "show this text")                                                     \
@@ -70,7 +73,7 @@ struct farm_arguments {
     bool pictures;                        /* beside the page */
     const struct octo_machine *machine;   /* for them */
     const char *simulator;                /* repeats a run, from any folder */
-    bool list_scenarios, quiet, help, version;
+    bool require_complete, list_scenarios, quiet, help, version;
     char **files; /* of report and merge */
     int file_count;
 };

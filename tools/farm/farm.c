@@ -2,9 +2,9 @@
 #include "tools/farm/farm.h"
 
 #include "tools/farm/forms.h"
-#include "tools/farm/mended.h"
 #include "tools/farm/merge.h"
 #include "tools/farm/report.h"
+#include "tools/farm/schedule.h"
 
 #include "sim/main/scenarios.h"
 
@@ -20,9 +20,8 @@ struct farm {
     const struct farm_arguments *arguments;
     const struct octo_machine *machine;
     struct farm_store store;
-    uint64_t step;     /* of the plan: a number of a seed, each with every scenario */
-    uint32_t scenario; /* next of the step */
-    uint64_t done, failed, kept, total; /* runs; kept: of a farm before; total 0: not known */
+    struct farm_schedule schedule;
+    uint64_t done, failed; /* runs of this invocation */
     uint64_t begin_ns, committed_ns, shown_ns;
     bool shows_progress;
 };
@@ -35,48 +34,13 @@ static void interrupt(int number)
     interrupted = 1;
 }
 
-/* ---- The plan: seeds in turn, each with every scenario -----------------------------------------
- */
-
-/* How many seeds scenario has in this shard. */
-static uint64_t seeds_of(const struct farm_arguments *arguments, uint32_t scenario)
-{
-    const uint64_t whole =
-        arguments->for_ns != 0 ? FARM_SEED_MAX : farm_seeds_whole(arguments, scenario);
-    return farm_seeds_share(whole, arguments->shard, arguments->shards);
-}
-
-static bool out_of_time(const struct farm *farm)
-{
-    return farm->arguments->for_ns != 0 &&
-           sim_clock_ns() - farm->begin_ns >= farm->arguments->for_ns;
-}
-
 static bool next(void *context, struct farm_task *task)
 {
     struct farm *farm = context;
-    const struct farm_arguments *arguments = farm->arguments;
-    if (!interrupted && farm_mended_next(task))
-        return !out_of_time(farm);
-    for (uint32_t idle = 0; idle <= arguments->scenario_count && !interrupted;) {
-        if (farm->scenario == arguments->scenario_count) {
-            farm->scenario = 0;
-            farm->step++;
-        }
-        task->scenario = farm->scenario++;
-        task->seed = arguments->first + farm->step * arguments->shards + arguments->shard - 1;
-        if (farm->step >= seeds_of(arguments, task->scenario)) {
-            idle++;
-            continue;
-        }
-        idle = 0;
-        if (farm_mended_is(task)) /* it was among the first */
-            continue;
-        if (!farm_store_has(&farm->store, arguments->scenarios[task->scenario].name, task->seed))
-            return !out_of_time(farm);
-        farm->kept++;
-    }
-    return false;
+    const uint64_t for_ns = farm->arguments->for_ns;
+    if (interrupted || (for_ns != 0 && sim_clock_ns() - farm->begin_ns >= for_ns))
+        return false;
+    return farm_schedule_next(&farm->schedule, task);
 }
 
 /* ---- Progress ---------------------------------------------------------------------------------
@@ -84,9 +48,9 @@ static bool next(void *context, struct farm_task *task)
 
 static void show_bar(const struct farm *farm, double rate)
 {
-    const uint64_t done = farm->done + farm->kept;
-    const uint32_t full = (uint32_t)(done * BAR_WIDTH / farm->total);
-    const double left = rate > 0 ? (double)(farm->total - done) / rate : 0;
+    const uint64_t done = farm->done + farm->schedule.kept;
+    const uint32_t full = (uint32_t)(done * BAR_WIDTH / farm->schedule.total);
+    const double left = rate > 0 ? (double)(farm->schedule.total - done) / rate : 0;
     fputs(" [", stderr);
     for (uint32_t i = 0; i < BAR_WIDTH; i++)
         fputc(i < full ? '#' : '.', stderr);
@@ -99,10 +63,10 @@ static void progress(struct farm *farm)
     if (!farm->shows_progress || now - farm->shown_ns < SHOW_NS)
         return;
     const double rate = (double)farm->done * 1e9 / (double)(now - farm->begin_ns + 1);
-    const unsigned long long done = farm->done + farm->kept, failed = farm->failed;
+    const unsigned long long done = farm->done + farm->schedule.kept, failed = farm->failed;
     farm->shown_ns = now;
     fprintf(stderr, "\r\033[K%llu runs, %.0f/s, %llu failed", done, rate, failed);
-    if (farm->total != 0)
+    if (farm->schedule.total != 0)
         show_bar(farm, rate);
 }
 
@@ -120,6 +84,7 @@ static enum farm_wish wish(void *context)
 static void take(void *context, const struct farm_result *result)
 {
     struct farm *farm = context;
+    farm_schedule_done(&farm->schedule, result);
     farm->done++;
     farm->failed += result->fate != FARM_OK && result->fate != FARM_UNDECIDED;
     farm_store_put(&farm->store, farm->arguments, farm->machine, result);
@@ -135,10 +100,9 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
     const struct farm_owner owner = {&farm, next, take, wish};
     farm = (struct farm){.arguments = arguments, .machine = machine, .begin_ns = sim_clock_ns()};
     farm.shows_progress = !arguments->quiet && isatty(STDERR_FILENO) == 1;
-    for (uint32_t i = 0; i < arguments->scenario_count && arguments->for_ns == 0; i++)
-        farm.total += seeds_of(arguments, i);
     if (!farm_forms_check(arguments) || !farm_store_create(&farm.store, arguments, machine))
         return SIM_EXIT_USAGE;
+    farm_schedule_init(&farm.schedule, arguments, &farm.store);
     (void)sigaction(SIGINT, &action, NULL);
     (void)sigaction(SIGTERM, &action, NULL);
     const bool good = farm_pool_run(arguments, machine, &owner);

@@ -71,7 +71,7 @@ static void put_verdict_text(const struct farm_page *page)
     const uint64_t failed = farm_tally_failed(&summary->total);
     if (summary->total.runs == 0)
         fputs("No run was made", page->out);
-    else if (summary->status == SIM_EXIT_OK)
+    else if (summary->status == SIM_EXIT_OK || summary->status == SIM_EXIT_HARNESS)
         fputs(summary->complete ? "All properties held" : "All properties held in these runs",
               page->out);
     else if (failed != 0)
@@ -97,10 +97,9 @@ static void put_head(const struct farm_page *page)
 static void put_verdict(const struct farm_page *page)
 {
     const struct farm_summary *summary = page->summary;
-    const char *sort = summary->total.runs == 0                ? "fair"
-                       : summary->status == SIM_EXIT_OK        ? "good"
-                       : summary->status == SIM_EXIT_UNDECIDED ? "fair"
-                                                               : "bad";
+    const char *sort = summary->status == SIM_EXIT_BROKEN                    ? "bad"
+                       : summary->status == SIM_EXIT_OK && summary->complete ? "good"
+                                                                             : "fair";
     fprintf(page->out, "<p class=\"verdict %s\">", sort);
     put_verdict_text(page);
     fputs("</p>\n", page->out);

@@ -109,12 +109,26 @@ static void put_run(struct suite *suite, const struct farm_run *run)
 /* ---- Tests of the scenario as a whole ---------------------------------------------------------
  */
 
+/* Ends a test that had too few runs to check anything. */
+static void put_skipped(struct suite *suite)
+{
+    const char *const message = suite->scenario->tally.runs == 0
+                                    ? "the scenario had no run"
+                                    : "the scenario had too few runs for this check";
+    suite->skipped++;
+    put_trouble(suite, "skipped", NULL, message, message);
+}
+
 static void put_ceiling(struct suite *suite, const char *what, uint64_t runs, uint64_t ppm,
                         bool above)
 {
     char name[64], message[160];
     (void)snprintf(name, sizeof name, "ceiling: %s", what);
     begin_test(suite, name, 0);
+    if (suite->scenario->tally.runs == 0) {
+        put_skipped(suite);
+        return;
+    }
     if (!above) {
         fputs("/>\n", suite->out);
         return;
@@ -135,6 +149,10 @@ static void put_sums(struct suite *suite)
     if (!suite->scenario->sums)
         return;
     begin_test(suite, "all runs together show what is required", 0);
+    if (unmet[0] == '\0' && suite->scenario->sums_unjudged) {
+        put_skipped(suite);
+        return;
+    }
     if (unmet[0] == '\0') {
         fputs("/>\n", suite->out);
         return;
@@ -149,7 +167,11 @@ static void put_whole(struct suite *suite, const struct farm_summary *summary)
     const struct farm_scenario *scenario = suite->scenario;
     char message[sizeof summary->progress + 128];
     begin_test(suite, "all runs were made", 0);
-    if (summary->complete) {
+    if (summary->finished && scenario->tally.runs == 0) {
+        put_skipped(suite);
+        return;
+    }
+    if (summary->finished) {
         fputs("/>\n", suite->out);
         return;
     }

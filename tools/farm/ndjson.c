@@ -68,6 +68,7 @@ static void put_summary(FILE *out, const struct farm_summary *summary)
     sim_object_text(&object, "shard", summary->shard);
     sim_object_text(&object, "limits", summary->limits);
     sim_object_number(&object, "scenarios", summary->scenario_count);
+    sim_object_number(&object, "skipped", summary->skipped);
     sim_object_number(&object, "runs", total->runs);
     put_number(&object, "planned", summary->planned != 0, summary->planned);
     sim_object_bool(&object, "complete", summary->complete);
@@ -83,6 +84,10 @@ static void put_summary(FILE *out, const struct farm_summary *summary)
     sim_object_number(&object, "wall_ns", total->wall_ns);
     sim_object_number(&object, "exit_status", (uint64_t)summary->status);
     sim_object_text(&object, "digest", digest);
+    struct sim_object runs = sim_object_open(&object, "scenario_runs");
+    for (uint32_t i = 0; i < summary->scenario_count; i++)
+        sim_object_number(&runs, summary->scenarios[i].name, summary->scenarios[i].tally.runs);
+    sim_object_close(&runs);
     sim_object_line(&object);
 }
 

@@ -84,7 +84,10 @@ static void put_scenario(FILE *out, const struct farm_scenario *scenario)
     fputc('>', out);
     farm_markup(out, scenario->name);
     fputs("</th>", out);
-    put_tally(out, tally, scenario->planned);
+    if (tally->runs == 0)
+        fputs("<td>0</td><td class=\"left fair\" colspan=\"10\">skipped</td>", out);
+    else
+        put_tally(out, tally, scenario->planned);
     fputs("</tr>\n", out);
     if (scenario->too_excused)
         put_over(out, "excused", tally->excused, tally->runs, scenario->excused_max_ppm);

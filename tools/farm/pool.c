@@ -150,7 +150,9 @@ static bool send_task(const struct worker *worker, uint32_t number)
 /* Fills the worker's queue. What cannot be sent is sent to its successor. */
 static void feed(struct pool *pool, struct worker *worker)
 {
-    while (!pool->drained && worker->length < QUEUE_LENGTH) {
+    /* Queued runs are still made when the time of --for is over, so the queue is short then. */
+    const uint32_t length = pool->arguments->for_ns != 0 ? 2 : QUEUE_LENGTH;
+    while (!pool->drained && worker->length < length) {
         struct farm_task task;
         if (!pool->owner->next(pool->owner->context, &task)) {
             pool->drained = true;

@@ -81,7 +81,7 @@ static void judge_time(struct farm_summary *summary, struct farm_store *store, u
 {
     static const char stopped[] = "stopped before its time was over, or still running";
     summary->lacking = !has_ended(store);
-    summary->complete = !summary->lacking && shards <= 1;
+    summary->finished = !summary->lacking && shards <= 1;
     add(summary, "%" PRIu64 " runs", summary->total.runs);
     if (shards > 1)
         add(summary, ": shard %s, %s", summary->shard, summary->lacking ? stopped : "complete");
@@ -98,9 +98,9 @@ static void judge_seeds(struct farm_summary *summary, struct farm_store *store, 
     uint64_t share = 0;
     for (uint32_t i = 0; i < summary->scenario_count && shards != 0; i++)
         share += farm_seeds_share(summary->scenarios[i].planned, shard, shards);
-    summary->complete = runs >= summary->planned;
+    summary->finished = runs >= summary->planned;
     summary->lacking = runs < (shards == 0 ? summary->planned : share);
-    if (summary->complete) {
+    if (summary->finished) {
         add(summary, "%" PRIu64 " runs", runs);
         return;
     }
@@ -125,4 +125,9 @@ void farm_progress_judge(struct farm_summary *summary, struct farm_store *store)
         judge_time(summary, store, shards);
     else
         judge_seeds(summary, store, shard, shards);
+    for (uint32_t i = 0; i < summary->scenario_count; i++)
+        summary->skipped += summary->scenarios[i].tally.runs == 0;
+    summary->complete = summary->finished && summary->skipped == 0;
+    if (summary->skipped != 0)
+        add(summary, "; %u of %u scenarios had no run", summary->skipped, summary->scenario_count);
 }

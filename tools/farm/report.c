@@ -31,6 +31,18 @@ static void print_scenarios(FILE *out, const struct farm_summary *summary)
     }
 }
 
+static void print_skipped(FILE *out, const struct farm_summary *summary)
+{
+    if (summary->skipped == 0)
+        return;
+    fputs("  skipped:", out);
+    for (uint32_t i = 0; i < summary->scenario_count; i++) {
+        if (summary->scenarios[i].tally.runs == 0)
+            fprintf(out, " %s", summary->scenarios[i].name);
+    }
+    fputc('\n', out);
+}
+
 /* "name count" of what happened, then the names of what never did. */
 static void print_counts(FILE *out, const struct farm_summary *summary, enum farm_kind kind,
                          const struct farm_counts *counts)
@@ -84,6 +96,7 @@ static void print_text(FILE *out, const struct farm_summary *summary,
     print_scenarios(out, summary);
     if (!summary->complete)
         fprintf(out, "\n%s\n", summary->progress);
+    print_skipped(out, summary);
     print_coverage(out, summary, coverage);
     print_failures(out, store);
     fprintf(out, "\ndigest of the table, times left out: %016" PRIx64 "\n", summary->digest);
@@ -113,6 +126,8 @@ enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments 
         coverage = farm_coverage_read(&summary, store);
     if (coverage != NULL)
         farm_sums_judge(&summary, coverage, store);
+    if (arguments->require_complete && !summary.complete && summary.status == SIM_EXIT_OK)
+        summary.status = SIM_EXIT_HARNESS;
     const enum sim_exit status = summary.status;
     if (!store->failed) {
         if (!arguments->quiet || status != SIM_EXIT_OK)

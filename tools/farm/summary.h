@@ -34,7 +34,8 @@ struct farm_scenario {
     struct farm_tally tally;
     bool too_excused, too_undecided;       /* above the ceiling */
     bool sums;                             /* all runs together have to show something */
-    char unmet[OCTO_SCENARIO_ERROR_BYTES]; /* and did not; "": they did */
+    bool sums_unjudged;                    /* there are too few runs to judge some of that */
+    char unmet[OCTO_SCENARIO_ERROR_BYTES]; /* what they did not show; "": nothing */
 };
 
 struct farm_summary {
@@ -43,13 +44,15 @@ struct farm_summary {
     struct farm_scenario scenarios[FARM_SCENARIOS_MAX]; /* in the order of their names */
     struct farm_tally total;
     uint64_t planned; /* runs of all shards; 0: only time will tell */
-    bool complete;    /* all of them are there */
+    bool finished;    /* all of them are there, or all shards have used their time */
+    uint32_t skipped; /* scenarios without a run */
+    bool complete;    /* finished, and no scenario was skipped */
     bool lacking;     /* not even this shard's own are there: the farm was stopped, or still runs */
     char progress[384];       /* "80 runs"; or "20 of 80 runs: " and why */
     int64_t begin_ms, end_ms; /* from the first run's beginning to the last one's end */
     uint64_t digest;          /* of the table, times left out: equal for equal results */
     struct farm_names names[FARM_KIND_COUNT];
-    enum sim_exit status; /* what broke, or is above a ceiling */
+    enum sim_exit status; /* of the results; SIM_EXIT_HARNESS: --require-complete is not met */
 };
 
 /* farm_summary_read fills summary; farm_summary_free releases it. Errors stick in store->failed. */
@@ -75,7 +78,7 @@ struct farm_coverage {
 struct farm_coverage *farm_coverage_read(const struct farm_summary *summary,
                                          struct farm_store *store);
 
-/* progress.c. farm_progress_judge sets `complete`, `lacking` and `progress` from the scenarios. */
+/* progress.c. farm_progress_judge sets the members from `finished` to `progress`. */
 void farm_progress_judge(struct farm_summary *summary, struct farm_store *store);
 
 /* sums.c. farm_sums_keep writes what scenarios require of all runs together to the database; false:

@@ -57,6 +57,7 @@ static void judge(struct farm_summary *summary, struct farm_scenario *scenario,
          text += size) {
         uint64_t count = 0;
         scenario->sums = true;
+        scenario->sums_unjudged = scenario->sums_unjudged || runs < sum.seeds;
         if (!count_of(summary, counts, name, &count)) {
             farm_store_damaged(store, "a scenario requires what is not counted");
             return;

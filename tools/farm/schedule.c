@@ -1,0 +1,132 @@
+#include "tools/farm/schedule.h"
+
+#include "tools/farm/mended.h"
+
+#define NONE UINT32_MAX
+
+/* The favoured scenario gets this many times the time of all the others together. */
+#define FAVOUR 3u
+
+static uint32_t scenario_named(const struct farm_arguments *arguments, const char *name)
+{
+    for (uint32_t i = 0; i < arguments->scenario_count; i++) {
+        if (strcmp(arguments->scenarios[i].name, name) == 0)
+            return i;
+    }
+    return NONE;
+}
+
+/* Most built-in scenarios aim at one mechanism of the kernel. A user's state machine is better
+ * tested by the swarm, which draws from all faults. Scenarios that the user named are equals. */
+static uint32_t favoured_of(const struct farm_arguments *arguments)
+{
+    const uint32_t swarm = scenario_named(arguments, "swarm");
+    if (arguments->for_ns == 0 || arguments->machine == &octo_machine_kv)
+        return NONE;
+    for (uint32_t i = 0; i < arguments->scenario_count; i++) {
+        if (arguments->given[i] != NULL)
+            return NONE;
+    }
+    return swarm;
+}
+
+static void read_spent(struct farm_schedule *schedule)
+{
+    sqlite3_stmt *rows = farm_store_prepare(
+        schedule->store, "SELECT scenario, count(*), sum(wall_ns) FROM run GROUP BY scenario");
+    while (farm_store_step(schedule->store, rows)) {
+        const uint32_t scenario =
+            scenario_named(schedule->arguments, (const char *)sqlite3_column_text(rows, 0));
+        if (scenario == NONE)
+            continue;
+        schedule->lanes[scenario].done = (uint64_t)sqlite3_column_int64(rows, 1);
+        schedule->lanes[scenario].spent_ns = (uint64_t)sqlite3_column_int64(rows, 2);
+    }
+    (void)sqlite3_finalize(rows);
+}
+
+void farm_schedule_init(struct farm_schedule *schedule, const struct farm_arguments *arguments,
+                        struct farm_store *store)
+{
+    const bool timed = arguments->for_ns != 0;
+    *schedule = (struct farm_schedule){
+        .arguments = arguments, .store = store, .favoured = favoured_of(arguments)};
+    for (uint32_t i = 0; i < arguments->scenario_count; i++) {
+        const uint64_t whole = timed ? FARM_SEED_MAX : farm_seeds_whole(arguments, i);
+        schedule->lanes[i].seeds = farm_seeds_share(whole, arguments->shard, arguments->shards);
+        schedule->total += timed ? 0 : schedule->lanes[i].seeds;
+    }
+    if (timed)
+        read_spent(schedule);
+}
+
+/* What a scenario has had so far. A run in flight counts as an average one, or as a whole budget
+ * until the first result arrives, so that a slow scenario cannot occupy all workers. */
+static uint64_t usage_of(const struct farm_schedule *schedule, uint32_t scenario)
+{
+    const struct farm_lane *lane = &schedule->lanes[scenario];
+    if (schedule->arguments->for_ns == 0)
+        return lane->taken;
+    const uint64_t each_ns =
+        lane->done == 0 ? schedule->arguments->budget_ns : lane->spent_ns / lane->done;
+    return lane->spent_ns + lane->in_flight * each_ns;
+}
+
+static uint32_t choose(const struct farm_schedule *schedule)
+{
+    const struct farm_arguments *arguments = schedule->arguments;
+    const uint32_t count = arguments->scenario_count;
+    const uint32_t start = (arguments->shard - 1) * count / arguments->shards;
+    uint32_t best = NONE;
+    uint64_t others = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        const uint32_t scenario = (start + i) % count;
+        const struct farm_lane *lane = &schedule->lanes[scenario];
+        if (scenario == schedule->favoured || lane->taken == lane->seeds)
+            continue;
+        others += usage_of(schedule, scenario);
+        if (best == NONE || usage_of(schedule, scenario) < usage_of(schedule, best))
+            best = scenario;
+    }
+    if (schedule->favoured != NONE && usage_of(schedule, schedule->favoured) / FAVOUR <= others)
+        return schedule->favoured;
+    return best;
+}
+
+static bool propose(struct farm_schedule *schedule, struct farm_task *task)
+{
+    const struct farm_arguments *arguments = schedule->arguments;
+    if (farm_mended_next(task))
+        return true;
+    do {
+        task->scenario = choose(schedule);
+        if (task->scenario == NONE)
+            return false;
+        const uint64_t step = schedule->lanes[task->scenario].taken++;
+        task->seed = arguments->first + step * arguments->shards + arguments->shard - 1;
+    } while (farm_mended_is(task));
+    return true;
+}
+
+bool farm_schedule_next(struct farm_schedule *schedule, struct farm_task *task)
+{
+    while (propose(schedule, task)) {
+        const char *const name = schedule->arguments->scenarios[task->scenario].name;
+        if (!farm_store_has(schedule->store, name, task->seed)) {
+            schedule->lanes[task->scenario].in_flight++;
+            return true;
+        }
+        schedule->kept++;
+    }
+    return false;
+}
+
+void farm_schedule_done(struct farm_schedule *schedule, const struct farm_result *result)
+{
+    struct farm_lane *lane = &schedule->lanes[result->task.scenario];
+    octo_assert(lane->in_flight > 0);
+    lane->in_flight--;
+    lane->done++;
+    lane->spent_ns += result->outcome.wall_ns;
+}

@@ -1,0 +1,38 @@
+/* Decides which run comes next. Private to tools/farm/.
+ *
+ * With a fixed set of seeds, the scenarios take turns. With --for, they share the time: the next
+ * run goes to the scenario that has used the least so far, counting earlier invocations on the same
+ * database. Ties are broken from a starting scenario that differs between shards.
+ */
+#ifndef OCTO_FARM_SCHEDULE_H
+#define OCTO_FARM_SCHEDULE_H
+
+#include "tools/farm/store.h"
+
+/* The progress of one scenario. */
+struct farm_lane {
+    uint64_t seeds; /* in this shard */
+    uint64_t taken; /* of those */
+    uint64_t in_flight, done;
+    uint64_t spent_ns; /* by the runs that are done */
+};
+
+struct farm_schedule {
+    const struct farm_arguments *arguments;
+    struct farm_store *store;
+    uint32_t favoured; /* the scenario that gets most of the time; UINT32_MAX: none */
+    uint64_t total;    /* runs of this shard; 0 with --for */
+    uint64_t kept;     /* runs that were passed over because the database has them */
+    struct farm_lane lanes[FARM_SCENARIOS_MAX];
+};
+
+/* Errors stick in store->failed. Both pointers must outlive the schedule. */
+void farm_schedule_init(struct farm_schedule *schedule, const struct farm_arguments *arguments,
+                        struct farm_store *store);
+
+/* farm_schedule_next hands out a run that is not in the database, or returns false if there is
+ * none. Report its result with farm_schedule_done. */
+bool farm_schedule_next(struct farm_schedule *schedule, struct farm_task *task);
+void farm_schedule_done(struct farm_schedule *schedule, const struct farm_result *result);
+
+#endif
