@@ -4,7 +4,7 @@ _octo_farm()
     local word=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]}
     COMPREPLY=()
     case $previous in
-    --db | --ndjson | --junit | --html | report | merge)
+    --db | --baseline | --ndjson | --junit | --html | report | merge)
         mapfile -t COMPREPLY < <(compgen -f -- "$word")
         return
         ;;
@@ -17,7 +17,7 @@ _octo_farm()
         ;;
     esac
     mapfile -t COMPREPLY < <(compgen -W 'report merge --scenario --seeds --for --shard --jobs
-        --budget --memory --db --mended --ndjson --junit --html --pictures --require-complete
+        --budget --memory --db --mended --ndjson --junit --html --pictures --baseline --require-complete
         --list-scenarios -q --quiet -h --help --version' -- "$word")
 }
 complete -F _octo_farm octo-farm

@@ -74,6 +74,14 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	Accept a database that an earlier build of the program wrote. The farm discards its
 	results, runs the seeds that failed before, and then runs all the others.
 
+*--baseline* _DB_
+	Compare the failure groups with those of this earlier database, which may be of any
+	build of the same state machine. A group is _new_ or _known_. A group that occurs only
+	in the baseline is _fixed_ if at least one of its runs was repeated and passed, and
+	_unconfirmed_ otherwise. A farm starts with the runs that failed in the baseline. The
+	exit status is not affected. With *--mended*, the default baseline is the discarded
+	results.
+
 *--ndjson* _FILE_, *--junit* _FILE_, *--html* _FILE_
 	Also write the report in this format. Each format needs its own file. The name -
 	means standard output; the summary then goes to standard error. A file that cannot

@@ -18,7 +18,7 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 PROGRAM = TRAPPED = ""
 FLAGS = ["scenario", "seeds", "for", "shard", "jobs", "budget", "memory", "db", "mended", "ndjson", "junit",
-         "html", "pictures", "require-complete", "list-scenarios", "quiet", "help", "version"]
+         "html", "pictures", "baseline", "require-complete", "list-scenarios", "quiet", "help", "version"]
 BAD_USAGE = [
     (["--frobnicate"], "--frobnicate"),
     (["x"], "unexpected argument 'x'"),
@@ -42,6 +42,10 @@ BAD_USAGE = [
     (["--html", "/nonexistent/x.html"], "cannot write /nonexistent/x.html"),
     (["merge", "--html", "x", "out.db", "in.db"], "with report"),
     (["report", "x.db", "--html", "x"], "flags stand before"),
+    (["--baseline", "/nonexistent/x.db"], "/nonexistent/x.db"),
+    (["--baseline", "x", "--db", "x"], "another database"),
+    (["--baseline", "x", "--junit", "x"], "is the database"),
+    (["merge", "--baseline", "x", "out.db", "in.db"], "with report"),
     (["report"], "one database"),
     (["report", "/nonexistent/x.db"], "/nonexistent/x.db"),
     (["merge", "out.db"], "those to join"),
@@ -249,7 +253,9 @@ class Farm(unittest.TestCase):
         self.assertIn("is of another build of this program", done.stderr)
         self.assertIn("--mended goes on with it", done.stderr)
         self.assertEqual(table(database), before)
-        self.assertEqual(run(*words, "--mended").returncode, 0)
+        done = run(*words, "--mended")
+        self.assertEqual(done.returncode, 0)
+        self.assertIn(f" [fixed]\n    {len(failed)} of its {len(failed)} runs", done.stdout)
         with sqlite3.connect(database) as db:
             order = [seed for seed, in db.execute("SELECT seed FROM run ORDER BY ended_ms, seed")]
         self.assertEqual(sorted(order), list(range(1, 25)))

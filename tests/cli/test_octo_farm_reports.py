@@ -9,6 +9,7 @@ import json
 import os
 import pathlib
 import shlex
+import shutil
 import signal
 import sqlite3
 import subprocess
@@ -108,10 +109,10 @@ class Reports(unittest.TestCase):
             db.execute(statement, values)
         db.close()
 
-    def report(self, status=0):
+    def report(self, status=0, *flags):
         """All four forms of the database, parsed."""
         files = [self.path / name for name in ("o.ndjson", "o.xml", "o.html")]
-        done = run("report", "--ndjson", files[0], "--junit", files[1], "--html", files[2], self.db)
+        done = run("report", "--ndjson", files[0], "--junit", files[1], "--html", files[2], *flags, self.db)
         self.assertEqual(done.returncode, status, done.stderr)
         return done.stdout, *self.parse(*files)
 
@@ -334,6 +335,41 @@ class Reports(unittest.TestCase):
         self.assertIn("crash: SIGABRT", page.text)
         self.assertIn(fell[0]["replay"], page.text)
         self.assertTrue({"failures", "causes-plot-t", "firsts-plot-t"} <= page.ids)
+
+    def fail_seed(self, seed, signature, name="durable-ack"):
+        self.change("UPDATE run SET verdict='broken', property=?, signature=?, why='w' WHERE seed=?",
+                    name, signature, seed)
+
+    def test_groups_are_marked_against_a_baseline(self):
+        for seed, signature in enumerate(["stays", "<goes>", "not repeated", "masked"], 1):
+            self.fail_seed(seed, signature)
+        earlier = self.db.rename(self.path / "earlier.db")
+        before = earlier.read_bytes()
+        shutil.copy(self.made / "a.db", self.db)
+        self.change("DELETE FROM run WHERE seed=3")
+        for seed, signature in [(4, "comes"), (5, "stays"), (6, "stays")]:
+            self.fail_seed(seed, signature)
+        text, lines, root, page = self.report(1, "--baseline", earlier)
+        marks = {"comes": "new", "stays": "known", "<goes>": "fixed", "masked": "unconfirmed",
+                 "not repeated": "unconfirmed"}
+        self.assertEqual([(name, group["status"]) for name, group in lines[-1]["groups"].items()], list(marks.items()))
+        for signature, status in marks.items():
+            self.assertIn(f" {signature} [{status}]\n", text)
+            self.assertIn(f"{signature} {status}", page.text)
+        self.assertIn("status: new\n", root.find(".//testcase[@name='seed 4']/failure").text)
+        self.assertEqual(earlier.read_bytes(), before)
+        self.assertNotIn("[", self.report(1)[0])
+        self.change("UPDATE meta SET value='other' WHERE key='machine'")
+        done = run("report", "--baseline", earlier, self.db)
+        self.assertEqual((done.returncode, done.stdout), (2, ""))
+        self.assertIn("of the state machine 'kv', not of 'other'", done.stderr)
+
+    def test_a_farm_repeats_the_failures_of_its_baseline(self):
+        self.change("UPDATE run SET seed=999999 WHERE seed=6")
+        self.fail_seed(999999, "far away")
+        done = run(*FEW, "--for", "1s", "--jobs", 1, "--baseline", self.db)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("far away [fixed]\n    2 of its 2 runs were repeated and passed\n", done.stdout)
 
     def test_a_vacuous_run_is_a_failure(self):
         self.change("UPDATE run SET verdict='broken', property='non-vacuous', why='wants 1, got 0',"

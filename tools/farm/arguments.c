@@ -193,7 +193,9 @@ static bool output(const struct line *line, const char **path)
     *path = line->value;
     if (line->value[0] == '\0')
         farm_complain("--%s wants the name of a file%s", command_flag_name(options, line->word),
-                      line->flag == FLAG_DB ? "" : ", or - for standard output");
+                      line->flag == FLAG_DB || line->flag == FLAG_BASELINE
+                          ? ""
+                          : ", or - for standard output");
     return line->value[0] != '\0';
 }
 
@@ -229,6 +231,8 @@ static bool flag_take(struct farm_arguments *arguments, const struct line *line)
         return arguments->mended = true;
     case FLAG_DB:
         return output(line, &arguments->db);
+    case FLAG_BASELINE:
+        return output(line, &arguments->baseline);
     case FLAG_NDJSON:
         return output(line, &arguments->outputs[FARM_NDJSON]);
     case FLAG_JUNIT:
@@ -295,9 +299,13 @@ static bool outputs_differ(const struct farm_arguments *arguments)
     const bool reports = arguments->command == FARM_REPORT && arguments->file_count > 0;
     const char *database = reports ? arguments->files[0] : arguments->db;
 
+    if (same_output(arguments->baseline, database)) {
+        farm_complain("--baseline must name another database than that of this farm");
+        return false;
+    }
     for (int i = 0; i < FARM_FORM_COUNT; i++) {
         const char *output = arguments->outputs[i];
-        if (is_of_database(output, database)) {
+        if (is_of_database(output, database) || is_of_database(output, arguments->baseline)) {
             farm_complain("%s is the database or of it: an output wants a file of its own", output);
             return false;
         }
@@ -334,8 +342,10 @@ static bool finish(struct farm_arguments *arguments)
         farm_complain("merge writes a database only: make the outputs from it with report");
         return false;
     }
-    if (arguments->command == FARM_MERGE && arguments->require_complete) {
-        farm_complain("merge does not judge results: use --require-complete with report");
+    if (arguments->command == FARM_MERGE &&
+        (arguments->require_complete || arguments->baseline != NULL)) {
+        farm_complain(
+            "merge does not judge results: use --baseline and --require-complete with report");
         return false;
     }
     if (arguments->command == FARM_REPORT && files > 1 && arguments->files[1][0] == '-') {

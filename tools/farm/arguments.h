@@ -27,6 +27,8 @@
     F(DB, "db", "FILE", 0, "keep the results there, and go on where a farm of before was stopped") \
     F(MENDED, "mended", "", 0,                                                                     \
       "with --db of the program as it was: run first what failed then, and the rest anew")         \
+    F(BASELINE, "baseline", "DB", 0,                                                               \
+      "mark failure groups as new, known or fixed against this earlier database")                  \
     F(NDJSON, "ndjson", "FILE", 0,                                                                 \
       "write one JSON object a line, one for each run; - is standard output")                      \
     F(JUNIT, "junit", "FILE", 0, "write the runs as tests, in the XML that CI systems read")       \
@@ -69,6 +71,7 @@ struct farm_arguments {
     uint64_t budget_ns;
     uint64_t memory_bytes;
     const char *db;                       /* NULL: results are forgotten */
+    const char *baseline;                 /* NULL: none */
     const char *outputs[FARM_FORM_COUNT]; /* NULL: none; "-": standard output */
     bool pictures;                        /* beside the page */
     const struct octo_machine *machine;   /* for them */

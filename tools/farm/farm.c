@@ -1,6 +1,7 @@
 /* octo_farm_main: the whole program octo-farm, for any machine. */
 #include "tools/farm/farm.h"
 
+#include "tools/farm/baseline.h"
 #include "tools/farm/forms.h"
 #include "tools/farm/merge.h"
 #include "tools/farm/report.h"
@@ -100,8 +101,13 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
     const struct farm_owner owner = {&farm, next, take, wish};
     farm = (struct farm){.arguments = arguments, .machine = machine, .begin_ns = sim_clock_ns()};
     farm.shows_progress = !arguments->quiet && isatty(STDERR_FILENO) == 1;
-    if (!farm_forms_check(arguments) || !farm_store_create(&farm.store, arguments, machine))
+    if (!farm_baseline_check(arguments->baseline, machine->name) || !farm_forms_check(arguments) ||
+        !farm_store_create(&farm.store, arguments, machine))
         return SIM_EXIT_USAGE;
+    if (!farm_baseline_load(&farm.store, arguments->baseline)) {
+        (void)farm_store_close(&farm.store);
+        return SIM_EXIT_USAGE;
+    }
     farm_schedule_init(&farm.schedule, arguments, &farm.store);
     (void)sigaction(SIGINT, &action, NULL);
     (void)sigaction(SIGTERM, &action, NULL);
@@ -123,10 +129,16 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
 static enum sim_exit report(const struct farm_arguments *arguments)
 {
     struct farm_store store;
+    char machine[64];
     if (!farm_store_read(&store, arguments->files[0]))
         return SIM_EXIT_USAGE;
-    const enum sim_exit status =
-        farm_forms_check(arguments) ? farm_report(&store, arguments) : SIM_EXIT_USAGE;
+    farm_store_says(&store, "machine", machine, sizeof machine);
+    if (!farm_baseline_check(arguments->baseline, machine) ||
+        !farm_baseline_load(&store, arguments->baseline) || !farm_forms_check(arguments)) {
+        (void)farm_store_close(&store);
+        return SIM_EXIT_USAGE;
+    }
+    const enum sim_exit status = farm_report(&store, arguments);
     return farm_store_close(&store) ? status : SIM_EXIT_HARNESS;
 }
 

@@ -202,6 +202,8 @@ void farm_html_write(FILE *out, const struct farm_arguments *arguments,
         fputs("<a href=\"#failures\">failures</a> <a href=\"#causes\">properties</a> "
               "<a href=\"#firsts\">first failures</a> ",
               out);
+    if (store->has_baseline)
+        fputs("<a href=\"#baseline\">baseline</a> ", out);
     fputs("<a href=\"#scenarios\">scenarios</a> <a href=\"#rate\">speed</a> "
           "<a href=\"#faults\">faults</a> <a href=\"#marks\">marks</a> ",
           out);
@@ -215,6 +217,8 @@ void farm_html_write(FILE *out, const struct farm_arguments *arguments,
         farm_page_causes(&page);
         farm_page_firsts(&page);
     }
+    if (store->has_baseline)
+        farm_page_former_groups(&page);
     farm_page_scenarios(&page);
     farm_page_rate(&page);
     farm_page_coverage(&page);

@@ -80,17 +80,27 @@ static void put_good_run(struct suite *suite, const struct farm_run *run)
     fputs("/>\n", suite->out);
 }
 
+/* The text of a test that did not pass. Free it with sqlite3_free; NULL: no memory. */
+static char *describe(const struct farm_run *run, const char *why)
+{
+    sqlite3_str *text = sqlite3_str_new(NULL);
+    sqlite3_str_appendf(text, "%s\n\nsignature: %s\n", why,
+                        run->signature == NULL ? "none" : run->signature);
+    if (run->notes.status != NULL)
+        sqlite3_str_appendf(text, "status: %s\n", run->notes.status);
+    sqlite3_str_appendf(text, "repeat it:\n%s\n", run->replay);
+    return sqlite3_str_finish(text);
+}
+
 static void put_run(struct suite *suite, const struct farm_run *run)
 {
-    char name[32], *body = NULL;
+    char name[32];
     const char *why = run->why == NULL ? "" : run->why;
     if (strcmp(run->verdict, "ok") == 0) {
         put_good_run(suite, run);
         return;
     }
-    if (asprintf(&body, "%s\n\nsignature: %s\nrepeat it:\n%s\n", why,
-                 run->signature == NULL ? "none" : run->signature, run->replay) < 0)
-        body = NULL;
+    char *const body = describe(run, why);
     (void)snprintf(name, sizeof name, "seed %" PRIu64, run->seed);
     begin_test(suite, name, run->wall_ns);
     if (strcmp(run->verdict, "broken") == 0) {
@@ -103,7 +113,7 @@ static void put_run(struct suite *suite, const struct farm_run *run)
         suite->errors++;
         put_trouble(suite, "error", run->verdict, why, body == NULL ? run->replay : body);
     }
-    free(body);
+    sqlite3_free(body);
 }
 
 /* ---- Tests of the scenario as a whole ---------------------------------------------------------

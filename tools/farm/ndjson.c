@@ -55,7 +55,32 @@ static void put_run(FILE *out, const struct farm_summary *summary, const struct 
     sim_object_line(&object);
 }
 
-static void put_summary(FILE *out, const struct farm_summary *summary)
+/* One member for each signature. A group that only the baseline has counts 0 runs. */
+static void put_groups(struct sim_object *object, struct farm_store *store)
+{
+    struct sim_object groups = sim_object_open(object, "groups");
+    struct farm_rows rows;
+    struct farm_group group;
+    struct farm_former_group former;
+
+    for (farm_groups_open(&rows, store); farm_groups_next(&rows, &group);) {
+        struct sim_object member = sim_object_open(&groups, group.signature);
+        sim_object_number(&member, "runs", group.runs);
+        sim_object_text(&member, "status", group.notes.status);
+        sim_object_text(&member, "replay", group.replay);
+        sim_object_close(&member);
+    }
+    for (farm_former_groups_open(&rows, store); farm_former_groups_next(&rows, &former);) {
+        struct sim_object member = sim_object_open(&groups, former.signature);
+        sim_object_number(&member, "runs", 0);
+        sim_object_text(&member, "status", former.status);
+        sim_object_text(&member, "replay", former.replay);
+        sim_object_close(&member);
+    }
+    sim_object_close(&groups);
+}
+
+static void put_summary(FILE *out, const struct farm_summary *summary, struct farm_store *store)
 {
     const struct farm_tally *total = &summary->total;
     struct sim_object object = {.out = out};
@@ -88,6 +113,7 @@ static void put_summary(FILE *out, const struct farm_summary *summary)
     for (uint32_t i = 0; i < summary->scenario_count; i++)
         sim_object_number(&runs, summary->scenarios[i].name, summary->scenarios[i].tally.runs);
     sim_object_close(&runs);
+    put_groups(&object, store);
     sim_object_line(&object);
 }
 
@@ -98,5 +124,5 @@ void farm_ndjson_write(FILE *out, const struct farm_summary *summary, struct far
     farm_rows_open(&rows, store, FARM_IN_ORDER);
     while (farm_rows_next(&rows, &run))
         put_run(out, summary, &run);
-    put_summary(out, summary);
+    put_summary(out, summary, store);
 }

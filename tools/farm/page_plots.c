@@ -220,7 +220,7 @@ void farm_page_firsts(const struct farm_page *page)
         count += count < FIRSTS_MAX;
     farm_page_section(page, "firsts", "Time to the first failure",
                       "When each group of failures showed itself, from the beginning of the farm; "
-                      "the largest groups.");
+                      "the groups that are listed first.");
     const uint32_t bottom = count * FIRST_HEIGHT + 6;
     fputs("<div class=\"plot\">\n", page->out);
     farm_page_svg(page, "firsts-plot", WIDTH, bottom + 24, "Time to the first failure",

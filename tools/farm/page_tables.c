@@ -134,6 +134,13 @@ static void put_picture_line(FILE *out, const struct farm_group *group)
     farm_page_replay(out, line);
 }
 
+/* The status is one of the program's own words, and needs no escaping. */
+static void put_status(FILE *out, const char *status)
+{
+    if (status != NULL)
+        fprintf(out, " <span class=\"status %s\">%s</span>", status, status);
+}
+
 static void put_group(const struct farm_page *page, const struct farm_group *group, uint64_t number)
 {
     FILE *const out = page->out;
@@ -141,6 +148,7 @@ static void put_group(const struct farm_page *page, const struct farm_group *gro
     farm_page_count(out, group->runs);
     fputs("&nbsp;&times;</b> ", out);
     farm_markup(out, group->signature);
+    put_status(out, group->notes.status);
     fputs("</summary>\n<dl class=\"facts\">\n<dt>first</dt><dd>", out);
     farm_markup(out, group->scenario);
     fprintf(out, ", seed %" PRIu64, group->seed);
@@ -176,6 +184,29 @@ void farm_page_groups(const struct farm_page *page)
         fputs(" report names them.</p>\n", page->out);
     }
     fputs("</section>\n", page->out);
+}
+
+void farm_page_former_groups(const struct farm_page *page)
+{
+    FILE *const out = page->out;
+    struct farm_rows rows;
+    struct farm_former_group group;
+    uint64_t count = 0;
+    farm_page_section(page, "baseline", "Failures of the baseline that did not recur",
+                      "A group is fixed if one of its runs was repeated and passed.");
+    for (farm_former_groups_open(&rows, page->store); farm_former_groups_next(&rows, &group);
+         count++) {
+        fputs("<details><summary>", out);
+        farm_markup(out, group.signature);
+        put_status(out, group.status);
+        fprintf(out,
+                "</summary>\n<p>%" PRIu64 " of its %" PRIu64
+                " runs were repeated and passed.</p>\n",
+                group.passed, group.runs);
+        farm_page_replay(out, group.replay);
+        fputs("</details>\n", out);
+    }
+    fputs(count == 0 ? "<p>There are none.</p>\n</section>\n" : "</section>\n", out);
 }
 
 /* ---- Slowest runs -----------------------------------------------------------------------------

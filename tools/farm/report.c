@@ -85,8 +85,26 @@ static void print_failures(FILE *out, struct farm_store *store)
     for (bool first = true; farm_groups_next(&rows, &group); first = false) {
         if (first)
             fprintf(out, "\nfailures\n");
-        fprintf(out, "  %" PRIu64 " x %s\n    first: %s seed %" PRIu64 ": %s\n    %s\n", group.runs,
-                group.signature, group.scenario, group.seed, group.why, group.replay);
+        fprintf(out, "  %" PRIu64 " x %s", group.runs, group.signature);
+        if (group.notes.status != NULL)
+            fprintf(out, " [%s]", group.notes.status);
+        fprintf(out, "\n    first: %s seed %" PRIu64 ": %s\n    %s\n", group.scenario, group.seed,
+                group.why, group.replay);
+    }
+}
+
+static void print_former_failures(FILE *out, struct farm_store *store)
+{
+    struct farm_rows rows;
+    struct farm_former_group group;
+    farm_former_groups_open(&rows, store);
+    for (bool first = true; farm_former_groups_next(&rows, &group); first = false) {
+        if (first)
+            fprintf(out, "\nfailures of the baseline that did not recur\n");
+        fprintf(out,
+                "  %s [%s]\n    %" PRIu64 " of its %" PRIu64
+                " runs were repeated and passed\n    %s\n",
+                group.signature, group.status, group.passed, group.runs, group.replay);
     }
 }
 
@@ -99,6 +117,7 @@ static void print_text(FILE *out, const struct farm_summary *summary,
     print_skipped(out, summary);
     print_coverage(out, summary, coverage);
     print_failures(out, store);
+    print_former_failures(out, store);
     fprintf(out, "\ndigest of the table, times left out: %016" PRIx64 "\n", summary->digest);
 }
 

@@ -33,6 +33,17 @@ void farm_rows_close(struct farm_rows *rows)
     rows->statement = NULL;
 }
 
+/* The columns of struct farm_notes, for a row `r` of the table run. */
+#define NOTES_COLUMNS ", r.signature IN (SELECT signature FROM temp.baseline) AS known"
+
+static struct farm_notes notes_at(const struct farm_rows *rows, int column)
+{
+    struct farm_notes notes = {0};
+    if (rows->store->has_baseline)
+        notes.status = number(rows->statement, column) != 0 ? "known" : "new";
+    return notes;
+}
+
 /* ---- Runs ------------------------------------------------------------------------------------
  */
 
@@ -40,7 +51,8 @@ void farm_rows_close(struct farm_rows *rows)
 #define RUN_COLUMNS                                                                              \
     "SELECT r.build, r.scenario, s.fault_mix, r.verdict, r.replay, r.property, r.signature,"     \
     " r.why, r.seed, s.nodes, s.ops, r.wall_ns, r.ended_ms, r.event, r.hash, r.faults, r.marks," \
-    " r.excuses" FARM_NUMBERS(NUMBER_COLUMN) " FROM run r JOIN scenario s ON s.name=r.scenario "
+    " r.excuses" FARM_NUMBERS(NUMBER_COLUMN) NOTES_COLUMNS                                       \
+        " FROM run r JOIN scenario s ON s.name=r.scenario "
 
 void farm_rows_open(struct farm_rows *rows, struct farm_store *store, enum farm_order order)
 {
@@ -88,6 +100,8 @@ bool farm_rows_next(struct farm_rows *rows, struct farm_run *run)
 #define NUMBER_TAKE(name) run->name = number(row, column++);
     FARM_NUMBERS(NUMBER_TAKE)
 #undef NUMBER_TAKE
+    if (run->signature != NULL)
+        run->notes = notes_at(rows, column);
     return true;
 }
 
@@ -116,9 +130,9 @@ void farm_groups_open(struct farm_rows *rows, struct farm_store *store)
         " first AS (SELECT signature, min(place) AS place, ended_ms FROM placed"
         " WHERE signature IS NOT NULL GROUP BY signature)"
         "SELECT count(*), count(DISTINCT scenario), signature, property, verdict, scenario, why,"
-        " replay, min(seed), first.place, first.ended_ms"
-        " FROM run JOIN first USING(signature) GROUP BY signature"
-        " ORDER BY count(*) DESC, signature";
+        " replay, min(seed), first.place, first.ended_ms" NOTES_COLUMNS
+        " FROM run r JOIN first USING(signature) GROUP BY signature"
+        " ORDER BY known, count(*) DESC, signature";
     *rows = (struct farm_rows){store, farm_store_prepare(store, query)};
 }
 
@@ -139,6 +153,32 @@ bool farm_groups_next(struct farm_rows *rows, struct farm_group *group)
         .seed = number(row, 8),
         .place = number(row, 9),
         .first_ms = sqlite3_column_int64(row, 10),
+        .notes = notes_at(rows, 11),
+    };
+    return true;
+}
+
+void farm_former_groups_open(struct farm_rows *rows, struct farm_store *store)
+{
+    static const char query[] =
+        "SELECT signature, replay, count(*), sum((scenario, seed) IN"
+        " (SELECT scenario, seed FROM run WHERE verdict='ok')), min(seed) FROM temp.baseline"
+        " WHERE signature NOT IN (SELECT signature FROM run WHERE signature IS NOT NULL)"
+        " GROUP BY signature ORDER BY count(*) DESC, signature";
+    *rows = (struct farm_rows){store, farm_store_prepare(store, query)};
+}
+
+bool farm_former_groups_next(struct farm_rows *rows, struct farm_former_group *group)
+{
+    sqlite3_stmt *row = rows->statement;
+    if (!next(rows))
+        return false;
+    *group = (struct farm_former_group){
+        .signature = some_text(row, 0),
+        .replay = some_text(row, 1),
+        .runs = number(row, 2),
+        .passed = number(row, 3),
+        .status = number(row, 3) != 0 ? "fixed" : "unconfirmed",
     };
     return true;
 }

@@ -20,10 +20,16 @@
     N(lies_told)        \
     N(lies_ended)
 
+/* What this invocation adds to a failure group. Each string may be NULL. */
+struct farm_notes {
+    const char *status; /* "new" or "known", if there is a baseline */
+};
+
 /* One run. Strings live until the next row is asked for; those that may be NULL say so. */
 struct farm_run {
     const char *build, *scenario, *fault_mix, *verdict, *replay;
     const char *property, *signature, *why; /* NULL: did not fail so */
+    struct farm_notes notes;                /* of its group */
     uint64_t seed, nodes, ops, wall_ns;
     int64_t ended_ms;
     bool broke; /* event is that of the failure */
@@ -63,11 +69,22 @@ struct farm_group {
     uint64_t seed;
     uint64_t place;   /* in the order of time the first of them was this run: 1, 2, ... */
     int64_t first_ms; /* and ended at */
+    struct farm_notes notes;
 };
 
-/* The groups, the largest first. As with runs. */
+/* Reads the groups, like runs. New ones come before known ones, then the larger ones first. */
 void farm_groups_open(struct farm_rows *rows, struct farm_store *store);
 bool farm_groups_next(struct farm_rows *rows, struct farm_group *group);
+
+/* A group of the baseline that no run of this farm belongs to. */
+struct farm_former_group {
+    const char *signature, *replay; /* of its smallest seed */
+    const char *status;             /* "fixed" if any of its runs passed, else "unconfirmed" */
+    uint64_t runs;                  /* in the baseline */
+    uint64_t passed;                /* of those, in this farm */
+};
+void farm_former_groups_open(struct farm_rows *rows, struct farm_store *store);
+bool farm_former_groups_next(struct farm_rows *rows, struct farm_former_group *group);
 
 /* How many runs broke a property, or failed otherwise, the most first. */
 struct farm_cause {

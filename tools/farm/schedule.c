@@ -1,7 +1,5 @@
 #include "tools/farm/schedule.h"
 
-#include "tools/farm/mended.h"
-
 #define NONE UINT32_MAX
 
 /* The favoured scenario gets this many times the time of all the others together. */
@@ -45,6 +43,41 @@ static void read_spent(struct farm_schedule *schedule)
     (void)sqlite3_finalize(rows);
 }
 
+static bool is_retest(const struct farm_schedule *schedule, const struct farm_task *task)
+{
+    for (uint32_t i = 0; i < schedule->retest_count; i++) {
+        const struct farm_task *retest = &schedule->retests[i];
+        if (retest->seed == task->seed && retest->scenario == task->scenario)
+            return true;
+    }
+    return false;
+}
+
+static bool is_planned(const struct farm_schedule *schedule, const struct farm_task *task)
+{
+    const struct farm_arguments *arguments = schedule->arguments;
+    const uint64_t offset = task->seed - arguments->first;
+    return task->scenario != NONE && task->seed >= arguments->first &&
+           offset % arguments->shards == arguments->shard - 1 &&
+           offset / arguments->shards < schedule->lanes[task->scenario].seeds;
+}
+
+/* The groups take turns, so that a large one does not delay the others. */
+static void read_retests(struct farm_schedule *schedule)
+{
+    sqlite3_stmt *rows = farm_store_prepare(
+        schedule->store, "SELECT scenario, seed FROM temp.baseline ORDER BY row_number() OVER"
+                         " (PARTITION BY signature ORDER BY seed, scenario), seed, scenario");
+    while (schedule->retest_count < FARM_RETESTS_MAX && farm_store_step(schedule->store, rows)) {
+        const struct farm_task task = {
+            scenario_named(schedule->arguments, (const char *)sqlite3_column_text(rows, 0)),
+            (uint64_t)sqlite3_column_int64(rows, 1)};
+        if (is_planned(schedule, &task) && !is_retest(schedule, &task))
+            schedule->retests[schedule->retest_count++] = task;
+    }
+    (void)sqlite3_finalize(rows);
+}
+
 void farm_schedule_init(struct farm_schedule *schedule, const struct farm_arguments *arguments,
                         struct farm_store *store)
 {
@@ -58,6 +91,7 @@ void farm_schedule_init(struct farm_schedule *schedule, const struct farm_argume
     }
     if (timed)
         read_spent(schedule);
+    read_retests(schedule);
 }
 
 /* What a scenario has had so far. A run in flight counts as an average one, or as a whole budget
@@ -97,15 +131,17 @@ static uint32_t choose(const struct farm_schedule *schedule)
 static bool propose(struct farm_schedule *schedule, struct farm_task *task)
 {
     const struct farm_arguments *arguments = schedule->arguments;
-    if (farm_mended_next(task))
+    if (schedule->retests_taken < schedule->retest_count) {
+        *task = schedule->retests[schedule->retests_taken++];
         return true;
+    }
     do {
         task->scenario = choose(schedule);
         if (task->scenario == NONE)
             return false;
         const uint64_t step = schedule->lanes[task->scenario].taken++;
         task->seed = arguments->first + step * arguments->shards + arguments->shard - 1;
-    } while (farm_mended_is(task));
+    } while (is_retest(schedule, task));
     return true;
 }
 

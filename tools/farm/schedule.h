@@ -1,5 +1,6 @@
 /* Decides which run comes next. Private to tools/farm/.
  *
+ * The runs that failed in the baseline come first, so that a fix is confirmed or refuted early.
  * With a fixed set of seeds, the scenarios take turns. With --for, they share the time: the next
  * run goes to the scenario that has used the least so far, counting earlier invocations on the same
  * database. Ties are broken from a starting scenario that differs between shards.
@@ -8,6 +9,8 @@
 #define OCTO_FARM_SCHEDULE_H
 
 #include "tools/farm/store.h"
+
+#define FARM_RETESTS_MAX 4096u /* further failures of the baseline wait for their turn */
 
 /* The progress of one scenario. */
 struct farm_lane {
@@ -24,6 +27,8 @@ struct farm_schedule {
     uint64_t total;    /* runs of this shard; 0 with --for */
     uint64_t kept;     /* runs that were passed over because the database has them */
     struct farm_lane lanes[FARM_SCENARIOS_MAX];
+    uint32_t retest_count, retests_taken;
+    struct farm_task retests[FARM_RETESTS_MAX];
 };
 
 /* Errors stick in store->failed. Both pointers must outlive the schedule. */

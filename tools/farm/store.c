@@ -1,7 +1,7 @@
 #include "tools/farm/store.h"
 
+#include "tools/farm/baseline.h"
 #include "tools/farm/counts.h"
-#include "tools/farm/mended.h"
 #include "tools/farm/summary.h"
 
 #include <signal.h>
@@ -38,6 +38,11 @@ static const char schema[] =
     " faults TEXT, marks TEXT, excuses TEXT,"
     " virtual_ns INTEGER, wall_ns INTEGER NOT NULL, ended_ms INTEGER NOT NULL,"
     " PRIMARY KEY(build, scenario, seed)) STRICT, WITHOUT ROWID;";
+
+/* Tables that last for one invocation and are not part of the file. */
+static const char temporary_schema[] =
+    "CREATE TEMP TABLE baseline(signature TEXT, scenario TEXT, seed INTEGER, replay TEXT,"
+    " PRIMARY KEY(signature, scenario, seed) ON CONFLICT IGNORE) WITHOUT ROWID;";
 
 static uint64_t digest_of(FILE *file)
 {
@@ -306,7 +311,8 @@ bool farm_store_create(struct farm_store *store, const struct farm_arguments *ar
     if (!open_file(store, arguments->db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE))
         return false;
     if ((is_new(store) || is_readable(store)) && farm_store_execute(store, schema) &&
-        (!arguments->mended || farm_mended_begin(store, arguments, machine)) &&
+        farm_store_execute(store, temporary_schema) &&
+        (!arguments->mended || farm_baseline_retire(store, machine->name)) &&
         agree_all(store, arguments, machine) &&
         farm_store_execute(store, "INSERT OR REPLACE INTO meta VALUES('ended', 'no')") &&
         farm_store_execute(store, "COMMIT")) {
@@ -348,7 +354,7 @@ bool farm_store_read(struct farm_store *store, const char *path)
 {
     if (!open_file(store, path, SQLITE_OPEN_READWRITE))
         return false;
-    if (is_readable(store))
+    if (is_readable(store) && farm_store_execute(store, temporary_schema))
         return true;
     (void)farm_store_close(store);
     return false;

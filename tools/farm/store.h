@@ -14,6 +14,7 @@ struct farm_store {
     ino_t inode; /* of the file that a farm writes; 0: none */
     bool open;   /* a transaction is under way */
     bool failed;
+    bool has_baseline; /* see baseline.h */
 };
 
 /* farm_build_text names what made the results: version, compiler and a digest of the program. */
