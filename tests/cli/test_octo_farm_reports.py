@@ -364,6 +364,18 @@ class Reports(unittest.TestCase):
         self.assertEqual((done.returncode, done.stdout), (2, ""))
         self.assertIn("of the state machine 'kv', not of 'other'", done.stderr)
 
+    def test_what_concerns_a_users_machine_comes_first(self):
+        self.change("UPDATE meta SET value='bank' WHERE key='machine'")
+        self.change("INSERT INTO meta VALUES('own_marks', 'overdrawn')")
+        self.change("UPDATE run SET marks=marks || ' | 3'")
+        self.fail_seed(1, "of the kernel")
+        self.fail_seed(2, "of the kernel")
+        self.fail_seed(3, "of the user", "machine")
+        text, _, _, page = self.report(1)
+        for report, words in [(text, ["of the user", "of the kernel", "overdrawn", "\nfaults\n", "election-won"]),
+                              (page.text, ["of the user", "of the kernel", "overdrawn", "Faults", "election-won"])]:
+            self.assertEqual(sorted(words, key=report.index), words)
+
     def test_a_farm_repeats_the_failures_of_its_baseline(self):
         self.change("UPDATE run SET seed=999999 WHERE seed=6")
         self.fail_seed(999999, "far away")

@@ -204,11 +204,10 @@ void farm_html_write(FILE *out, const struct farm_arguments *arguments,
               out);
     if (store->has_baseline)
         fputs("<a href=\"#baseline\">baseline</a> ", out);
-    fputs("<a href=\"#scenarios\">scenarios</a> <a href=\"#rate\">speed</a> "
-          "<a href=\"#faults\">faults</a> <a href=\"#marks\">marks</a> ",
-          out);
+    fputs("<a href=\"#scenarios\">scenarios</a> <a href=\"#rate\">speed</a> ", out);
     if (summary->names[FARM_OWN_MARKS].count > 0)
         fputs("<a href=\"#own_marks\">marks of the machine</a> ", out);
+    fputs("<a href=\"#faults\">faults</a> <a href=\"#marks\">marks</a> ", out);
     fputs("<a href=\"#slowest\">slowest</a> <a href=\"#farm\">this farm</a></nav>\n"
           "</header>\n<main>\n",
           out);

@@ -145,9 +145,10 @@ static void put_map(const struct map *map)
 void farm_page_coverage(const struct farm_page *page)
 {
     struct farm_coverage *coverage = farm_coverage_read(page->summary, page->store);
-    for (enum farm_kind kind = FARM_FAULTS; kind <= FARM_OWN_MARKS && coverage != NULL; kind++) {
+    for (size_t i = 0; i < FARM_KIND_COUNT && coverage != NULL; i++) {
+        const enum farm_kind kind = farm_kind_order[i];
         const struct map map = {page, kind, &page->summary->names[kind], coverage};
-        if (map.names->count > 0)
+        if (kind != FARM_EXCUSES && map.names->count > 0)
             put_map(&map);
     }
     free(coverage);

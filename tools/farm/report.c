@@ -70,13 +70,6 @@ static void print_counts(FILE *out, const struct farm_summary *summary, enum far
         fputc('\n', out);
 }
 
-static void print_coverage(FILE *out, const struct farm_summary *summary,
-                           const struct farm_coverage *coverage)
-{
-    for (enum farm_kind kind = 0; kind < FARM_KIND_COUNT; kind++)
-        print_counts(out, summary, kind, &coverage->of[summary->scenario_count][kind]);
-}
-
 static void print_failures(FILE *out, struct farm_store *store)
 {
     struct farm_rows rows;
@@ -108,16 +101,29 @@ static void print_former_failures(FILE *out, struct farm_store *store)
     }
 }
 
+static void print_all_failures(FILE *out, struct farm_store *store)
+{
+    print_failures(out, store);
+    print_former_failures(out, store);
+}
+
 static void print_text(FILE *out, const struct farm_summary *summary,
                        const struct farm_coverage *coverage, struct farm_store *store)
 {
+    const struct farm_counts *counts = coverage->of[summary->scenario_count];
+    const bool is_own = strcmp(summary->machine, octo_machine_kv.name) != 0;
+
     print_scenarios(out, summary);
     if (!summary->complete)
         fprintf(out, "\n%s\n", summary->progress);
     print_skipped(out, summary);
-    print_coverage(out, summary, coverage);
-    print_failures(out, store);
-    print_former_failures(out, store);
+    /* What concerns a user's own state machine comes before the kernel's counters. */
+    if (is_own)
+        print_all_failures(out, store);
+    for (size_t i = 0; i < FARM_KIND_COUNT; i++)
+        print_counts(out, summary, farm_kind_order[i], &counts[farm_kind_order[i]]);
+    if (!is_own)
+        print_all_failures(out, store);
     fprintf(out, "\ndigest of the table, times left out: %016" PRIx64 "\n", summary->digest);
 }
 

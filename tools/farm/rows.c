@@ -132,7 +132,7 @@ void farm_groups_open(struct farm_rows *rows, struct farm_store *store)
         "SELECT count(*), count(DISTINCT scenario), signature, property, verdict, scenario, why,"
         " replay, min(seed), first.place, first.ended_ms" NOTES_COLUMNS
         " FROM run r JOIN first USING(signature) GROUP BY signature"
-        " ORDER BY known, count(*) DESC, signature";
+        " ORDER BY property IS NOT 'machine', known, count(*) DESC, signature";
     *rows = (struct farm_rows){store, farm_store_prepare(store, query)};
 }
 
@@ -185,8 +185,9 @@ bool farm_former_groups_next(struct farm_rows *rows, struct farm_former_group *g
 
 void farm_causes_open(struct farm_rows *rows, struct farm_store *store)
 {
-    static const char query[] = "SELECT ifnull(property, verdict), count(*) FROM run"
-                                " WHERE signature IS NOT NULL GROUP BY 1 ORDER BY 2 DESC, 1";
+    static const char query[] =
+        "SELECT ifnull(property, verdict), count(*) FROM run"
+        " WHERE signature IS NOT NULL GROUP BY 1 ORDER BY property IS NOT 'machine', 2 DESC, 1";
     *rows = (struct farm_rows){store, farm_store_prepare(store, query)};
 }
 

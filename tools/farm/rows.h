@@ -72,7 +72,8 @@ struct farm_group {
     struct farm_notes notes;
 };
 
-/* Reads the groups, like runs. New ones come before known ones, then the larger ones first. */
+/* Reads the groups, like runs. They are sorted by three keys: the state machine's own properties
+ * first, then new groups before known ones, then by size. */
 void farm_groups_open(struct farm_rows *rows, struct farm_store *store);
 bool farm_groups_next(struct farm_rows *rows, struct farm_group *group);
 
@@ -86,7 +87,8 @@ struct farm_former_group {
 void farm_former_groups_open(struct farm_rows *rows, struct farm_store *store);
 bool farm_former_groups_next(struct farm_rows *rows, struct farm_former_group *group);
 
-/* How many runs broke a property, or failed otherwise, the most first. */
+/* How many runs broke a property, or failed otherwise. The property `machine` comes first, then the
+ * most frequent. */
 struct farm_cause {
     const char *cause; /* property, or "crash" ... */
     uint64_t runs;

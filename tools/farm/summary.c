@@ -6,6 +6,9 @@
 
 #include "tools/farm/rows.h"
 
+const enum farm_kind farm_kind_order[FARM_KIND_COUNT] = {FARM_OWN_MARKS, FARM_FAULTS, FARM_MARKS,
+                                                         FARM_EXCUSES};
+
 const char *farm_kind_text(enum farm_kind kind)
 {
     static const char *const texts[FARM_KIND_COUNT] = {"faults", "marks", "own_marks", "excuses"};

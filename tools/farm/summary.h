@@ -15,6 +15,9 @@ enum farm_kind {
     FARM_KIND_COUNT,
 };
 
+/* The order in which reports show them: the user's own coverage probes first. */
+extern const enum farm_kind farm_kind_order[FARM_KIND_COUNT];
+
 struct farm_names {
     uint32_t count;
     const char *name[FARM_NAMES_MAX];
