@@ -14,7 +14,7 @@ complete -c octo-farm -l baseline -r -d 'mark failures as new, known or fixed ag
 complete -c octo-farm -l ndjson -r -d 'write one JSON object a line'
 complete -c octo-farm -l junit -r -d 'write the runs as tests'
 complete -c octo-farm -l html -r -d 'write a page with plots'
-complete -c octo-farm -l pictures -d 'with --html: a picture of each way to fail'
+complete -c octo-farm -l pictures -d 'with --html: a minimized plan and a diagram of each failure group'
 complete -c octo-farm -l require-complete -d 'fail if runs, shards or scenarios are missing'
 complete -c octo-farm -l list-scenarios -d 'name the built-in scenarios'
 complete -c octo-farm -s q -l quiet -d 'say only what failed'

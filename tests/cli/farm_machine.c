@@ -1,8 +1,9 @@
 /* A farm for the key-value state machine with a trap at commands that only some seeds issue. The
  * environment variable FARM_TRAP selects it: "crash" (SIGABRT), "kill" (SIGKILL), "exit", "hang"
- * (sleeps), "spin" or "memory".
+ * (sleeps), "spin", "memory" or "assert".
  *
- * `octo-farm-trapped quota GROUPS ROOT` prints the CPU quota of a mock cgroup hierarchy. */
+ * `octo-farm-trapped quota GROUPS ROOT` prints the CPU quota of a mock cgroup hierarchy, and
+ * `octo-farm-trapped --replay PLAN` replays a plan. */
 #include "sim/sim.h"
 #include "tools/farm/farm.h"
 #include "tools/farm/host.h"
@@ -47,6 +48,7 @@ static void trapped_apply(struct octo_machine_context *context, const uint8_t *c
 {
     const char *trap = getenv("FARM_TRAP");
     if (trap != NULL && springs(command, size)) {
+        octo_assert(strcmp(trap, "assert") != 0);
         if (strcmp(trap, "crash") == 0)
             (void)raise(SIGABRT);
         else if (strcmp(trap, "kill") == 0)
@@ -69,5 +71,7 @@ int main(int argc, char **argv)
     if (argc == 4 && strcmp(argv[1], "quota") == 0)
         return printf("%u\n", farm_cpu_quota(argv[2], argv[3])) < 0;
     machine.apply = trapped_apply;
+    if (argc > 1 && strcmp(argv[1], "--replay") == 0)
+        return octo_sim_main(argc, argv, &machine);
     return octo_farm_main(argc, argv, &machine);
 }

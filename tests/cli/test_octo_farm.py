@@ -4,6 +4,7 @@
 usage: test_octo_farm.py PATH-TO-octo-farm PATH-TO-octo-farm-trapped [unittest arguments]
 """
 import contextlib
+import json
 import os
 import pathlib
 import shutil
@@ -363,6 +364,30 @@ class Farm(unittest.TestCase):
         done = run(*words, "--seeds", f"{seed}..{seed}", program=TRAPPED, FARM_TRAP="spin")
         self.assertEqual(done.returncode, 1)
         self.assertIn("1 x hang: ", done.stdout)
+
+    def test_a_failure_group_gets_a_minimized_plan_and_a_picture(self):
+        page, junit = self.path / "a b.html", self.path / "junit.xml"
+        words = [*self.tiny(operations=400), "--jobs", 1, "--html", page, "--pictures", "--ndjson", "-"]
+        done = run(*words, "--seeds", "1..30", "--budget", 2, "--junit", junit, program=TRAPPED, FARM_TRAP="assert")
+        self.assertEqual(done.returncode, 1, done.stderr)
+        *runs, summary = map(json.loads, done.stdout.splitlines())
+        first = next(line for line in runs if line["signature"])
+        group, stem = summary["groups"][first["signature"]], f"b-tiny-{first['seed']}"
+        self.assertEqual(group["plan"], f"{self.path}/a {stem}.plan")
+        self.assertEqual(group["picture"], f"{self.path}/a {stem}.html")
+        for name in ("plan", "picture"):
+            self.assertIn(group[name], done.stderr)
+            self.assertIn(group[name], junit.read_text())
+            self.assertIn(f'href="a%20{stem}{pathlib.Path(group[name]).suffix}"', page.read_text())
+        self.assertIn("</html>", pathlib.Path(group["picture"]).read_text())
+        again = json.loads(run("--replay", group["plan"], "--json", program=TRAPPED, FARM_TRAP="assert").stdout)
+        self.assertEqual(again["property"], first["property"])
+        self.assertLess(again["events"], first["events"])
+        # A failure that cannot be minimized does not hold the report up.
+        seeds = f"{first['seed']}..{first['seed']}"
+        done = run(*words, "--seeds", seeds, "--memory", 64, program=TRAPPED, FARM_TRAP="memory")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("not minimized: the run exceeds the memory limit\n", done.stderr)
 
     def test_workers_follow_the_affinity(self):
         path, one = self.path / "one.db", {min(os.sched_getaffinity(0))}

@@ -34,7 +34,7 @@
     F(JUNIT, "junit", "FILE", 0, "write the runs as tests, in the XML that CI systems read")       \
     F(HTML, "html", "FILE", 0, "write a page with plots that needs nothing else")                  \
     F(PICTURES, "pictures", "", 0,                                                                 \
-      "with --html: beside the page a picture of each way to fail; it links them")                 \
+      "with --html: write a minimized plan and a diagram of each failure group next to the page")  \
     F(REQUIRE_COMPLETE, "require-complete", "", 0,                                                 \
       "exit with 3 if runs or shards are missing, or a scenario had no run")                       \
     F(LIST_SCENARIOS, "list-scenarios", "", 0, "name the built-in scenarios, a line each")         \

@@ -4,6 +4,7 @@
 #include "tools/farm/baseline.h"
 #include "tools/farm/forms.h"
 #include "tools/farm/merge.h"
+#include "tools/farm/pictures.h"
 #include "tools/farm/report.h"
 #include "tools/farm/schedule.h"
 
@@ -117,6 +118,7 @@ static enum sim_exit run(const struct farm_arguments *arguments, const struct oc
     farm_store_commit(&farm.store);
     if (farm.shows_progress)
         fputs("\r\033[K", stderr);
+    farm_pictures_make(&farm.store, arguments, &interrupted);
     enum sim_exit status = farm_report(&farm.store, arguments);
     if (interrupted)
         farm_complain("interrupted: %llu runs are done%s", (unsigned long long)farm.done,
@@ -138,6 +140,7 @@ static enum sim_exit report(const struct farm_arguments *arguments)
         (void)farm_store_close(&store);
         return SIM_EXIT_USAGE;
     }
+    farm_pictures_make(&store, arguments, &interrupted);
     const enum sim_exit status = farm_report(&store, arguments);
     return farm_store_close(&store) ? status : SIM_EXIT_HARNESS;
 }

@@ -19,8 +19,8 @@ bool farm_forms_check(const struct farm_arguments *arguments)
     return true;
 }
 
-static void write_form(FILE *out, enum farm_form form, const struct farm_arguments *arguments,
-                       const struct farm_summary *summary, struct farm_store *store)
+static void write_form(FILE *out, enum farm_form form, const struct farm_summary *summary,
+                       struct farm_store *store)
 {
     switch (form) {
     case FARM_NDJSON:
@@ -30,7 +30,7 @@ static void write_form(FILE *out, enum farm_form form, const struct farm_argumen
         farm_junit_write(out, summary, store);
         return;
     case FARM_HTML:
-        farm_html_write(out, arguments, summary, store);
+        farm_html_write(out, summary, store);
         return;
     case FARM_FORM_COUNT:
         break;
@@ -47,12 +47,12 @@ bool farm_forms_write(const struct farm_arguments *arguments, const struct farm_
         if (path == NULL)
             continue;
         if (strcmp(path, "-") == 0) { /* its errors show when the program ends */
-            write_form(stdout, form, arguments, summary, store);
+            write_form(stdout, form, summary, store);
             continue;
         }
         FILE *file = fopen(path, "we");
         if (file != NULL)
-            write_form(file, form, arguments, summary, store);
+            write_form(file, form, summary, store);
         bool written = file != NULL && ferror(file) == 0;
         if (file != NULL && fclose(file) != 0)
             written = false;

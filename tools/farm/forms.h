@@ -15,7 +15,6 @@ bool farm_forms_write(const struct farm_arguments *arguments, const struct farm_
 /* Each writes one form to out; errors of the database stick in store->failed. */
 void farm_ndjson_write(FILE *out, const struct farm_summary *summary, struct farm_store *store);
 void farm_junit_write(FILE *out, const struct farm_summary *summary, struct farm_store *store);
-void farm_html_write(FILE *out, const struct farm_arguments *arguments,
-                     const struct farm_summary *summary, struct farm_store *store);
+void farm_html_write(FILE *out, const struct farm_summary *summary, struct farm_store *store);
 
 #endif

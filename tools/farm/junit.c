@@ -88,6 +88,10 @@ static char *describe(const struct farm_run *run, const char *why)
                         run->signature == NULL ? "none" : run->signature);
     if (run->notes.status != NULL)
         sqlite3_str_appendf(text, "status: %s\n", run->notes.status);
+    if (run->notes.plan != NULL)
+        sqlite3_str_appendf(text, "minimized plan of its group: %s\n", run->notes.plan);
+    if (run->notes.picture != NULL)
+        sqlite3_str_appendf(text, "picture of its group: %s\n", run->notes.picture);
     sqlite3_str_appendf(text, "repeat it:\n%s\n", run->replay);
     return sqlite3_str_finish(text);
 }

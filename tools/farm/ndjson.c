@@ -68,6 +68,8 @@ static void put_groups(struct sim_object *object, struct farm_store *store)
         sim_object_number(&member, "runs", group.runs);
         sim_object_text(&member, "status", group.notes.status);
         sim_object_text(&member, "replay", group.replay);
+        sim_object_text(&member, "plan", group.notes.plan);
+        sim_object_text(&member, "picture", group.notes.picture);
         sim_object_close(&member);
     }
     for (farm_former_groups_open(&rows, store); farm_former_groups_next(&rows, &former);) {

@@ -10,7 +10,6 @@
 
 struct farm_page {
     FILE *out;
-    const struct farm_arguments *arguments;
     const struct farm_summary *summary;
     struct farm_store *store;
 };

@@ -6,11 +6,9 @@
 #include "tools/farm/markup.h"
 #include "tools/farm/pictures.h"
 
-#define BAR_WIDTH       120u
-#define GROUPS_OPEN     5u
-#define GROUPS_SHOWN    200u
-#define GROUPS_PICTURED 20u /* a picture has some megabytes */
-#define SLOWEST         15u
+#define BAR_WIDTH   120u
+#define GROUPS_OPEN 5u
+#define SLOWEST     15u
 
 /* ---- Scenarios --------------------------------------------------------------------------------
  */
@@ -134,6 +132,22 @@ static void put_picture_line(FILE *out, const struct farm_group *group)
     farm_page_replay(out, line);
 }
 
+/* Links to a file in the directory of the page. */
+static void put_link(FILE *out, const char *path)
+{
+    const char *const slash = strrchr(path, '/');
+    const char *const name = slash == NULL ? path : slash + 1;
+    fputs("<a href=\"", out);
+    for (const char *at = name; *at != '\0'; at++) {
+        const bool plain = (*at >= 'a' && *at <= 'z') || (*at >= 'A' && *at <= 'Z') ||
+                           (*at >= '0' && *at <= '9') || *at == '-' || *at == '.' || *at == '_';
+        fprintf(out, plain ? "%c" : "%%%02X", (unsigned char)*at);
+    }
+    fputs("\">", out);
+    farm_markup(out, name);
+    fputs("</a>", out);
+}
+
 /* The status is one of the program's own words, and needs no escaping. */
 static void put_status(FILE *out, const char *status)
 {
@@ -158,8 +172,17 @@ static void put_group(const struct farm_page *page, const struct farm_group *gro
     farm_markup(out, group->why);
     fputs("</dd>\n<dt>repeat it</dt><dd>", out);
     farm_page_replay(out, group->replay);
+    if (group->notes.plan != NULL) {
+        fputs("</dd>\n<dt>minimized plan</dt><dd>", out);
+        put_link(out, group->notes.plan);
+    } else if (group->notes.no_plan != NULL) {
+        fputs("</dd>\n<dt>not minimized</dt><dd>", out);
+        farm_markup(out, group->notes.no_plan);
+    }
     fputs("</dd>\n<dt>look at it</dt><dd>", out);
-    if (number >= GROUPS_PICTURED || !farm_picture(out, page->arguments, group))
+    if (group->notes.picture != NULL)
+        put_link(out, group->notes.picture);
+    else
         put_picture_line(out, group);
     fputs("</dd>\n</dl></details>\n", out);
 }
@@ -174,12 +197,12 @@ void farm_page_groups(const struct farm_page *page)
                       "each, with its smallest seed. A click on a line selects it.");
     farm_groups_open(&rows, page->store);
     for (; farm_groups_next(&rows, &group); count++) {
-        if (count < GROUPS_SHOWN)
+        if (count < FARM_GROUPS_SHOWN)
             put_group(page, &group, count);
     }
-    if (count > GROUPS_SHOWN) {
-        fprintf(page->out, "<p class=\"soft\">%" PRIu64 " smaller groups are not shown; ",
-                count - GROUPS_SHOWN);
+    if (count > FARM_GROUPS_SHOWN) {
+        fprintf(page->out, "<p class=\"soft\">%" PRIu64 " more groups are not shown; ",
+                count - FARM_GROUPS_SHOWN);
         farm_markup(page->out, farm_called());
         fputs(" report names them.</p>\n", page->out);
     }

@@ -1,14 +1,41 @@
 #include "tools/farm/pictures.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <poll.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "sim/main/outcome.h"
+#include "tools/farm/host.h"
+#include "tools/farm/rows.h"
 
-#define WORDS_MAX 32
+#define WORDS_MAX          32
+#define EXTRA_WORDS        12  /* that are added to a replay command */
+#define SECONDS_EACH       20u /* of minimizing, at most */
+#define SECONDS_IN_ALL     400u
+#define MINIMIZER_JOBS_MAX 64u
+#define POLL_MS            10
+#define KILLED             (-1)
+
+/* The work for one group. The strings are the job's own, because the query has ended by then. */
+struct job {
+    char *signature, *replay;
+    char *plan, *picture; /* paths */
+    bool too_large;
+};
+
+struct maker {
+    const struct farm_arguments *arguments;
+    const volatile sig_atomic_t *stop;
+    uint64_t seconds; /* of minimizing, for each group */
+    char reason[256]; /* why the last child process did not succeed */
+};
+
+/* ---- Replay commands ------------------------------------------------------------------------- */
 
 /* Words as sim_replay_text writes them: plain, or in single quotes. The line is changed. */
 static int words_split(char *line, char *words[WORDS_MAX])
@@ -32,87 +59,207 @@ static int words_split(char *line, char *words[WORDS_MAX])
     return count;
 }
 
-/* A database may come from anywhere: its lines say which run it is, and write no files. */
+/* A database may come from anywhere. Its commands may select a run, and do nothing else. */
 static bool is_harmless(char *const *words, int count)
 {
-    static const char *const flags[] = {"--scenario",     "--seed",     "--nodes",
-                                        "--ops",          "--faults",   "--io-errors",
-                                        "--crash-cycles", "--unbounded"};
+    static const char *const flags[] = {"--scenario", "--seed",      "--nodes",       "--ops",
+                                        "--faults",   "--io-errors", "--crash-cycles"};
     for (int i = 1; i < count; i++) {
-        bool known = words[i][0] != '-';
+        if (strcmp(words[i], "--unbounded") == 0)
+            continue;
+        bool known = false;
         for (size_t j = 0; j < sizeof flags / sizeof flags[0]; j++)
             known = known || strcmp(words[i], flags[j]) == 0;
-        if (!known)
+        if (!known || ++i == count)
             return false;
     }
     return count > 1;
 }
 
-/* In a process of its own: the run may crash, or never end. */
-static _Noreturn void draw(const struct farm_arguments *arguments, const char *replay, char *path)
-{
-    char line[SIM_REPLAY_BYTES];
-    char html[] = "--html", quiet[] = "--quiet";
-    char *words[WORDS_MAX + 4];
+/* ---- Child processes: a run may crash, or never end ------------------------------------------ */
 
-    (void)snprintf(line, sizeof line, "%s", replay);
-    int count = words_split(line, words);
-    if (!is_harmless(words, count) || freopen("/dev/null", "w", stdout) == NULL ||
-        freopen("/dev/null", "w", stderr) == NULL)
+typedef int (*program_main)(int argc, char **argv, const struct octo_machine *machine);
+
+/* Runs the program with the flags of the replay command and the extra ones, which end with NULL. */
+static _Noreturn void child_main(const struct maker *maker, program_main program,
+                                 const struct job *job, const char *const *extra)
+{
+    const struct rlimit no_core = {0, 0};
+    char *words[WORDS_MAX + EXTRA_WORDS];
+
+    (void)setrlimit(RLIMIT_CORE, &no_core);
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+    int count = words_split(job->replay, words);
+    if (!is_harmless(words, count) || freopen("/dev/null", "w", stdout) == NULL) {
+        fputs("the replay command has unexpected arguments\n", stderr);
         _exit(SIM_EXIT_HARNESS);
-    words[count++] = html;
-    words[count++] = path;
-    words[count++] = quiet;
+    }
+    words[0] = sqlite3_mprintf("%s", maker->arguments->simulator);
+    for (; *extra != NULL; extra++)
+        words[count++] = sqlite3_mprintf("%s", *extra);
     words[count] = NULL;
-    (void)alarm((unsigned)(arguments->budget_ns / OCTO_SECOND) + 1);
-    _exit(octo_sim_main(count, words, arguments->machine));
+    _exit(program(count, words, maker->arguments->machine));
 }
 
-/* farm.html: farm-SCENARIO-SEED.html. */
-static void name_make(const struct farm_arguments *arguments, const struct farm_group *group,
-                      char *out, size_t bytes)
+/* Waits for the child to end, without reaping it. Returns why it has to be killed, or NULL. The
+ * minimizer makes a few whole runs besides its search, and holds more than one in memory. */
+static const char *watch(const struct maker *maker, pid_t child)
 {
-    const char *const page = arguments->outputs[FARM_HTML];
+    const uint64_t limit_ns = maker->seconds * OCTO_SECOND + 3 * maker->arguments->budget_ns;
+    struct farm_meter meter = farm_meter_start(child, 0);
+    for (;;) {
+        siginfo_t ended = {0};
+        if (waitid(P_PID, (id_t)child, &ended, WEXITED | WNOHANG | WNOWAIT) != 0 ||
+            ended.si_pid != 0)
+            return NULL;
+        if (*maker->stop)
+            return "the farm was interrupted";
+        if (farm_meter_read(&meter) > limit_ns)
+            return "it took too long";
+        if (farm_is_too_large(child, 2 * maker->arguments->memory_bytes))
+            return "it needed too much memory";
+        (void)poll(NULL, 0, POLL_MS);
+    }
+}
+
+/* Returns the exit status of the program, or KILLED. Sets maker->reason. */
+static int run_child(struct maker *maker, program_main program, const struct job *job,
+                     const char *const *extra)
+{
+    int status = 0;
+    FILE *errors = tmpfile();
+    (void)fflush(NULL);
+    const pid_t child = errors == NULL ? -1 : fork();
+    if (child == 0) {
+        (void)setpgid(0, 0);
+        (void)dup2(fileno(errors), STDERR_FILENO);
+        child_main(maker, program, job, extra);
+    }
+    const char *reason = child < 0 ? strerror(errno) : watch(maker, child);
+    if (child > 0) {
+        (void)kill(child, SIGKILL);
+        (void)kill(-child, SIGKILL); /* the minimizer's own workers */
+        while (waitpid(child, &status, 0) < 0 && errno == EINTR)
+            continue;
+    }
+    if (reason == NULL && WIFSIGNALED(status))
+        reason = strsignal(WTERMSIG(status));
+    (void)snprintf(maker->reason, sizeof maker->reason, "%s", reason == NULL ? "" : reason);
+    if (reason == NULL && fseek(errors, 0, SEEK_SET) == 0 &&
+        fgets(maker->reason, sizeof maker->reason, errors) != NULL)
+        maker->reason[strcspn(maker->reason, "\n")] = '\0';
+    if (errors != NULL)
+        (void)fclose(errors);
+    return reason == NULL ? WEXITSTATUS(status) : KILLED;
+}
+
+/* ---- Groups ---------------------------------------------------------------------------------- */
+
+static void record(struct farm_store *store, const struct job *job, bool has_plan, bool has_picture,
+                   const char *reason)
+{
+    const char *const texts[] = {job->signature, has_plan ? job->plan : NULL,
+                                 has_picture ? job->picture : NULL, reason};
+    sqlite3_stmt *put = farm_store_prepare(store, "INSERT INTO temp.picture VALUES(?, ?, ?, ?)");
+    for (int i = 0; i < 4 && put != NULL; i++)
+        (void)sqlite3_bind_text(put, i + 1, texts[i], -1, SQLITE_TRANSIENT);
+    (void)farm_store_step(store, put);
+    (void)sqlite3_finalize(put);
+}
+
+/* A failure that the minimizer refuses, such as a vacuous run, gets a diagram of the whole run. */
+static void make(struct maker *maker, struct farm_store *store, const struct job *job)
+{
+    char seconds[24], jobs[24], reason[sizeof maker->reason];
+    const char *const minimize[] = {"--output", job->plan, "--html", job->picture, "--for",
+                                    seconds,    "--jobs",  jobs,     "--quiet",    NULL};
+    const char *const draw[] = {"--html", job->picture, "--quiet", NULL};
+
+    (void)snprintf(seconds, sizeof seconds, "%" PRIu64, maker->seconds);
+    (void)snprintf(jobs, sizeof jobs, "%" PRIu64,
+                   octo_min_u64(maker->arguments->jobs, MINIMIZER_JOBS_MAX));
+    const int status = run_child(maker, octo_min_main, job, minimize);
+    if (status == SIM_EXIT_OK) {
+        record(store, job, true, true, NULL);
+        return;
+    }
+    memcpy(reason, maker->reason, sizeof reason);
+    const bool drawn =
+        status != KILLED && run_child(maker, octo_sim_main, job, draw) == SIM_EXIT_BROKEN;
+    if (!drawn)
+        (void)unlink(job->picture);
+    record(store, job, false, drawn, reason);
+}
+
+/* For the page farm.html, the files are farm-SCENARIO-SEED.plan and farm-SCENARIO-SEED.html. */
+static char *path_of(const char *page, const struct farm_group *group, const char *extension)
+{
     const size_t size = strlen(page);
     const bool ends = size > 5 && strcmp(page + size - 5, ".html") == 0;
     const int stem = (int)(ends ? size - 5 : size);
+    char *path = sqlite3_mprintf("%.*s-%.60s-%llu.%s", stem, page, group->scenario,
+                                 (unsigned long long)group->seed, extension);
 
-    (void)snprintf(out, bytes, "%.*s-%.60s-%" PRIu64 ".html", stem, page, group->scenario,
-                   group->seed);
-    for (char *at = out + stem; *at != '\0'; at++)
-        *at = *at == '/' ? '_' : *at;
+    for (int i = stem; path != NULL && path[i] != '\0'; i++)
+        path[i] = path[i] == '/' ? '_' : path[i];
+    return path;
 }
 
-static void link_write(FILE *out, const char *path)
+static uint32_t read_jobs(struct job *jobs, struct farm_store *store, const char *page)
 {
-    const char *const slash = strrchr(path, '/');
-    fputs("<a href=\"", out);
-    for (const char *at = slash == NULL ? path : slash + 1; *at != '\0'; at++) {
-        const bool plain = (*at >= 'a' && *at <= 'z') || (*at >= 'A' && *at <= 'Z') ||
-                           (*at >= '0' && *at <= '9') || *at == '-' || *at == '.' || *at == '_';
-        fprintf(out, plain ? "%c" : "%%%02X", (unsigned char)*at);
+    struct farm_rows rows;
+    struct farm_group group;
+    uint32_t count = 0;
+
+    farm_groups_open(&rows, store);
+    while (count < FARM_GROUPS_SHOWN && farm_groups_next(&rows, &group)) {
+        jobs[count++] = (struct job){.signature = sqlite3_mprintf("%s", group.signature),
+                                     .replay = sqlite3_mprintf("%s", group.replay),
+                                     .plan = path_of(page, &group, "plan"),
+                                     .picture = path_of(page, &group, "html"),
+                                     .too_large = strcmp(group.verdict, "memory") == 0};
     }
-    fputs("\">who led, who heard whom, where it broke</a>", out);
+    farm_rows_close(&rows);
+    return count;
 }
 
-bool farm_picture(FILE *out, const struct farm_arguments *arguments, const struct farm_group *group)
+/* Why the job is not even tried, or NULL. */
+static const char *obstacle(const struct maker *maker, const struct job *job, const char *machine)
 {
-    char path[PATH_MAX];
-    int status = 0;
+    if (job->signature == NULL || job->replay == NULL || job->plan == NULL || job->picture == NULL)
+        return "no memory left";
+    if (strcmp(machine, maker->arguments->machine->name) != 0)
+        return "this program has another state machine than the database";
+    if (job->too_large)
+        return "the run exceeds the memory limit";
+    return *maker->stop ? "the farm was interrupted" : NULL;
+}
 
-    if (!arguments->pictures)
-        return false;
-    name_make(arguments, group, path, sizeof path);
-    const pid_t child = fork();
-    if (child == 0)
-        draw(arguments, group->replay, path);
-    if (child < 0 || waitpid(child, &status, 0) != child)
-        return false;
-    if (!WIFEXITED(status) || WEXITSTATUS(status) == SIM_EXIT_USAGE ||
-        WEXITSTATUS(status) == SIM_EXIT_HARNESS) {
-        (void)unlink(path);
-        return false;
+void farm_pictures_make(struct farm_store *store, const struct farm_arguments *arguments,
+                        const volatile sig_atomic_t *stop)
+{
+    static struct job jobs[FARM_GROUPS_SHOWN];
+    struct maker maker = {.arguments = arguments, .stop = stop};
+    char machine[256];
+
+    if (!arguments->pictures || store->failed)
+        return;
+    farm_store_says(store, "machine", machine, sizeof machine);
+    const uint32_t count = read_jobs(jobs, store, arguments->outputs[FARM_HTML]);
+    for (uint32_t i = 0; i < count; i++) {
+        struct job *job = &jobs[i];
+        const char *const reason = obstacle(&maker, job, machine);
+        maker.seconds = octo_min_u64(octo_min_u64(SECONDS_EACH, SECONDS_IN_ALL / count),
+                                     arguments->budget_ns / OCTO_SECOND);
+        if (!arguments->quiet && isatty(STDERR_FILENO) == 1)
+            fprintf(stderr, "minimizing failure group %u of %u\n", i + 1, count);
+        if (reason == NULL)
+            make(&maker, store, job);
+        else
+            record(store, job, false, false, reason);
+        sqlite3_free(job->signature);
+        sqlite3_free(job->replay);
+        sqlite3_free(job->plan);
+        sqlite3_free(job->picture);
     }
-    link_write(out, path);
-    return true;
 }

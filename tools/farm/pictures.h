@@ -1,13 +1,19 @@
-/* Pictures of runs that failed, beside the farm's page: each run is made again. */
+/* --pictures: a minimized plan and a diagram for each failure group, next to the HTML report.
+ * Private to tools/farm/. */
 #ifndef OCTO_FARM_PICTURES_H
 #define OCTO_FARM_PICTURES_H
 
-#include "tools/farm/arguments.h"
-#include "tools/farm/rows.h"
+#include "tools/farm/store.h"
 
-/* farm_picture makes the picture of the group's smallest seed, and writes a link to it as HTML.
- * False, and nothing is written: none was asked for, or the run does not come to its end. */
-bool farm_picture(FILE *out, const struct farm_arguments *arguments,
-                  const struct farm_group *group);
+#include <signal.h>
+
+#define FARM_GROUPS_SHOWN 200u /* on the page; only these get files */
+
+/* farm_pictures_make writes the files, if the arguments ask for them, and lists them in the
+ * temporary table `picture`, where the reports find them. A group whose files cannot be made gets
+ * the reason instead. Once *stop is set, no more files are made. This may take minutes, so call it
+ * outside of a transaction. Database errors stick in store->failed. */
+void farm_pictures_make(struct farm_store *store, const struct farm_arguments *arguments,
+                        const volatile sig_atomic_t *stop);
 
 #endif

@@ -83,6 +83,12 @@ static void print_failures(FILE *out, struct farm_store *store)
             fprintf(out, " [%s]", group.notes.status);
         fprintf(out, "\n    first: %s seed %" PRIu64 ": %s\n    %s\n", group.scenario, group.seed,
                 group.why, group.replay);
+        if (group.notes.plan != NULL)
+            fprintf(out, "    minimized plan: %s\n", group.notes.plan);
+        if (group.notes.no_plan != NULL)
+            fprintf(out, "    not minimized: %s\n", group.notes.no_plan);
+        if (group.notes.picture != NULL)
+            fprintf(out, "    picture: %s\n", group.notes.picture);
     }
 }
 

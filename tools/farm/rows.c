@@ -34,11 +34,15 @@ void farm_rows_close(struct farm_rows *rows)
 }
 
 /* The columns of struct farm_notes, for a row `r` of the table run. */
-#define NOTES_COLUMNS ", r.signature IN (SELECT signature FROM temp.baseline) AS known"
+#define NOTES_COLUMNS \
+    ", r.signature IN (SELECT signature FROM temp.baseline) AS known, p.plan, p.page, p.reason"
+#define NOTES_JOIN " LEFT JOIN temp.picture p USING(signature) "
 
 static struct farm_notes notes_at(const struct farm_rows *rows, int column)
 {
-    struct farm_notes notes = {0};
+    struct farm_notes notes = {.plan = text(rows->statement, column + 1),
+                               .picture = text(rows->statement, column + 2),
+                               .no_plan = text(rows->statement, column + 3)};
     if (rows->store->has_baseline)
         notes.status = number(rows->statement, column) != 0 ? "known" : "new";
     return notes;
@@ -52,7 +56,7 @@ static struct farm_notes notes_at(const struct farm_rows *rows, int column)
     "SELECT r.build, r.scenario, s.fault_mix, r.verdict, r.replay, r.property, r.signature,"     \
     " r.why, r.seed, s.nodes, s.ops, r.wall_ns, r.ended_ms, r.event, r.hash, r.faults, r.marks," \
     " r.excuses" FARM_NUMBERS(NUMBER_COLUMN) NOTES_COLUMNS                                       \
-        " FROM run r JOIN scenario s ON s.name=r.scenario "
+        " FROM run r JOIN scenario s ON s.name=r.scenario" NOTES_JOIN
 
 void farm_rows_open(struct farm_rows *rows, struct farm_store *store, enum farm_order order)
 {
@@ -131,7 +135,7 @@ void farm_groups_open(struct farm_rows *rows, struct farm_store *store)
         " WHERE signature IS NOT NULL GROUP BY signature)"
         "SELECT count(*), count(DISTINCT scenario), signature, property, verdict, scenario, why,"
         " replay, min(seed), first.place, first.ended_ms" NOTES_COLUMNS
-        " FROM run r JOIN first USING(signature) GROUP BY signature"
+        " FROM run r JOIN first USING(signature)" NOTES_JOIN "GROUP BY signature"
         " ORDER BY property IS NOT 'machine', known, count(*) DESC, signature";
     *rows = (struct farm_rows){store, farm_store_prepare(store, query)};
 }

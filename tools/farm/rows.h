@@ -22,7 +22,9 @@
 
 /* What this invocation adds to a failure group. Each string may be NULL. */
 struct farm_notes {
-    const char *status; /* "new" or "known", if there is a baseline */
+    const char *status;         /* "new" or "known", if there is a baseline */
+    const char *plan, *picture; /* the paths of the files that --pictures made */
+    const char *no_plan;        /* why it made no plan */
 };
 
 /* One run. Strings live until the next row is asked for; those that may be NULL say so. */

@@ -42,7 +42,8 @@ static const char schema[] =
 /* Tables that last for one invocation and are not part of the file. */
 static const char temporary_schema[] =
     "CREATE TEMP TABLE baseline(signature TEXT, scenario TEXT, seed INTEGER, replay TEXT,"
-    " PRIMARY KEY(signature, scenario, seed) ON CONFLICT IGNORE) WITHOUT ROWID;";
+    " PRIMARY KEY(signature, scenario, seed) ON CONFLICT IGNORE) WITHOUT ROWID;"
+    "CREATE TEMP TABLE picture(signature TEXT PRIMARY KEY, plan TEXT, page TEXT, reason TEXT);";
 
 static uint64_t digest_of(FILE *file)
 {
