@@ -8,6 +8,8 @@
 
 #include "kernel/kernel.h"
 
+OCTO_C_BEGIN
+
 /* octo_farm_main runs the program octo-farm for your state machine. It parses argv, performs the
  * runs or writes a report, and returns the exit status:
  * - 0: all properties held.
@@ -21,5 +23,7 @@ int octo_farm_main(int argc, char **argv, const struct octo_machine *machine);
  * runs octo_farm_main, and the commands that it prints to reproduce a run name that program. Call
  * this function before octo_sim_main. */
 void octo_farm_use(void);
+
+OCTO_C_END
 
 #endif
