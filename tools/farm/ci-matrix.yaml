@@ -1,6 +1,6 @@
-# A farm as a matrix of GitHub Actions: copy it to .github/workflows/farm.yaml. Each job is one
-# shard; the last one merges the databases, prints the summary, and keeps it in all forms (farm.xml
-# is JUnit's). The program is built once, because databases of different builds are not joined.
+# Runs a farm as a GitHub Actions matrix. Copy it to .github/workflows/farm.yaml. Each job is one
+# shard. The last job merges the shards that arrived, fails if runs are missing, and keeps the report
+# in all formats. The program is built once, because merge refuses databases of different builds.
 name: farm
 on:
   schedule:
@@ -18,7 +18,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: tools/install
-      - run: meson setup build --buildtype=release && ninja -C build tools/octo-farm
+      - run: meson setup build --buildtype=release -Dtests=false && ninja -C build tools/octo-farm
       - uses: actions/upload-artifact@v4
         with:
           name: octo-farm
@@ -44,7 +44,7 @@ jobs:
         if: always()
         with:
           name: shard-${{ matrix.shard }}
-          path: shard-${{ matrix.shard }}.db
+          path: shard-${{ matrix.shard }}.db* # with the journal, if the shard was killed in a commit
 
   merge:
     needs: shard
@@ -59,7 +59,9 @@ jobs:
           merge-multiple: true
       - run: chmod +x octo-farm
       - run: ./octo-farm merge farm.db shard-*.db
-      - run: ./octo-farm report --junit farm.xml --ndjson farm.ndjson --html farm.html farm.db
+      - run: >
+          ./octo-farm report --require-complete --junit farm.xml --ndjson farm.ndjson
+          --html farm.html --pictures farm.db
       - uses: actions/upload-artifact@v4
         if: always()
         with:
@@ -68,4 +70,5 @@ jobs:
             farm.db
             farm.xml
             farm.ndjson
-            farm.html
+            farm*.html
+            farm*.plan

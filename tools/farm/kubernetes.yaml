@@ -1,10 +1,11 @@
-# A farm as an Indexed Job: each pod is one shard with a database of its own on a shared volume.
-# JOB_COMPLETION_INDEX starts at 0, shards start at 1. A pod that is lost is started anew and makes
-# the runs that are missing. Adapt: image, claim, the flags, and three times the number of shards.
+# Runs a farm as an Indexed Job. Each pod is one shard with its own database on a shared volume, which
+# must support file locks (see docs/farm.md). A pod that is lost is restarted and resumes its shard.
+# Adapt the image, the claim, the flags, and the number of shards in its three places.
 #
 #   kubectl apply -f tools/farm/kubernetes.yaml
 #   kubectl wait --for=condition=complete --timeout=2h job/octo-farm
-#   octo-farm merge farm.db shard-*.db        # in the folder of the volume
+#   octo-farm merge farm.db shard-*.db        # in the directory of the volume
+#   octo-farm report --require-complete farm.db
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -28,12 +29,13 @@ spec:
             - /bin/sh
             - -c
             - |
-              index=$((JOB_COMPLETION_INDEX + 1))
+              index=$((JOB_COMPLETION_INDEX + 1)) # shards start at 1
               status=0
-              octo-farm --scenario all --seeds 1..10000 --jobs 2 \
+              # The number of workers follows the CPU limit below.
+              octo-farm --scenario all --seeds 1..10000 \
                 --shard "$index/$SHARDS" --db "shard-$index.db" || status=$?
-              # Failures of the runs are results (1, 4): they are in the database, and another
-              # try finds the same. Only what kept the farm from its end is tried again.
+              # Failed runs (1, 4) are results: they are in the database, and a retry would find
+              # the same. Only a farm that did not finish is retried.
               case $status in 0 | 1 | 4) exit 0 ;; esac
               exit "$status"
           resources:

@@ -5,17 +5,19 @@
 #SBATCH --requeue
 #SBATCH --open-mode=append
 #SBATCH --output=shard-%a.log
-# A farm as a Slurm array: each task is one shard with a database of its own.
+# Runs a farm as a Slurm array. Each task is one shard with its own database.
 #
 #   sbatch --array=1-16 tools/farm/slurm-array.sh --scenario all --seeds 1..10000
 #   octo-farm merge farm.db shard-*.db
+#   octo-farm report --require-complete farm.db
 #
-# The words after the script go to octo-farm. Databases and logs come to be in the folder of the
-# sbatch command. A task that is requeued, or an array that is submitted again there, makes the
-# runs that are missing. To repeat tasks of an array: OCTO_SHARDS=16 sbatch --array=3,7 ...
+# The arguments after the script are passed to octo-farm. The databases and logs are written to the
+# directory in which sbatch was run. It may be on a network file system that supports file locks
+# (see docs/farm.md). A task that is requeued or submitted again resumes its shard. To repeat only
+# some tasks: OCTO_SHARDS=16 sbatch --array=3,7 ...
 #
-# OCTO_FARM    the program, on every node (default: octo-farm in the PATH)
-# OCTO_SHARDS  how many shards there are (default: the number of tasks in the array)
+# OCTO_FARM    the path of the program on every node (default: octo-farm in the PATH)
+# OCTO_SHARDS  the number of shards (default: the number of tasks in the array)
 set -eu
 index=${SLURM_ARRAY_TASK_ID:?not a task of an array: sbatch --array=1-N}
 shards=${OCTO_SHARDS:-}
