@@ -8,7 +8,7 @@ octo-farm - run many seeds of many scenarios in parallel
 
 *octo-farm* [*--scenario* _NAME_]... [*--seeds* _A..B_ | *--for* _TIME_] [*--db* _FILE_] [_FLAG_]...
 
-*octo-farm* *report* [*--ndjson* _FILE_] [*--junit* _FILE_] [*--html* _FILE_ [*--pictures*]] [*--quiet*] _DB_
+*octo-farm* *report* [*--ndjson* _FILE_] [*--junit* _FILE_] [*--html* _FILE_ [*--pictures*]] [*--baseline* _DB_] [*--require-complete*] [*--quiet*] _DB_
 
 *octo-farm* *merge* _OUT_ _IN_...
 
@@ -32,7 +32,16 @@ database. The summary contains:
 - the failures, grouped by signature, each with its smallest seed and replay command;
 - a digest that is equal for equal results.
 
-*merge* combines the databases of shards into the new database _OUT_.
+For a user's own state machine, its failures and coverage probes precede the kernel's
+counters.
+
+*merge* combines the databases of shards into the new database _OUT_, even if some shards
+were killed or are still running. It prints how many runs it has, and which shards are
+present, stopped and missing. It skips an input that is empty or damaged with a warning.
+It also skips an input that does not exist, but then exits with status 2.
+
+A database uses a rollback journal. It may be on a network file system that supports file
+locks, but only one farm may write to it at a time.
 
 Both a farm and *report* can write three more formats; see *OUTPUTS*. Every format states
 when the results are incomplete, for example "13 of 40 runs: stopped, or still running" or
@@ -51,17 +60,22 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	scenario's own seed count, or to *OCTO_SCENARIO_SEEDS*.
 
 *--for* _TIME_
-	Run seeds from 1 upwards for this long, for example 90s, 10m or 2h.
+	Run seeds from 1 upwards for this long, for example 90s, 10m or 2h. The scenarios get
+	equal shares of the time, and each shard starts at a different one. For a user's own
+	state machine, _swarm_ gets three quarters of the time unless scenarios other than
+	_all_ are named. A scenario without a run is reported as skipped.
 
 *--shard* _I/N_
 	Run only every Nth seed, starting with the Ith. N farms with different values of I
 	share the work without communicating.
 
 *--jobs* _N_
-	The number of worker processes, 1 to 1024. Default: one per core.
+	The number of worker processes, 1 to 1024. Default: the number of CPUs that the affinity
+	mask and the cgroup CPU quota allow.
 
 *--budget* _SECONDS_
-	A run that takes longer than this is a _hang_. 1 to 86400. Default: 60.
+	A run is a _hang_ if its CPU time and the time that it spends asleep add up to more
+	than this. Waiting for a CPU does not count. 1 to 86400. Default: 60.
 
 *--memory* _MIB_
 	A run that needs more memory than this has the verdict _memory_, whatever its other
@@ -88,9 +102,11 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	be opened is refused before the first run.
 
 *--pictures*
-	With *--html* _FILE_: rerun the smallest seed of each failure group, and write its
-	diagram (see *octo-view*(1)) next to the report, which links to it. At most 20 groups
-	get a diagram. Runs that crash or hang get none.
+	With *--html* _FILE_: minimize the smallest seed of each failure group with
+	*octo-min*(1), and write the plan and its diagram (see *octo-view*(1)) next to the
+	report. All formats name the files, or say why a group could not be minimized. Each
+	search lasts at most 20 seconds, and no longer than *--budget*. At most 200 groups get
+	files.
 
 *--require-complete*
 	Exit with status 3 instead of 0 if planned runs or shards are missing, or if a
@@ -119,7 +135,10 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	is null.
 
 	The last line has _summary_: true, the totals, _planned_ (null with *--for*),
-	_complete_, _progress_ (a sentence) and _digest_.
+	_complete_, _progress_ (a sentence) and _digest_. Its field _skipped_ counts the
+	scenarios without a run, and _scenario_runs_ maps each scenario to its number of runs.
+	Its field _groups_ maps each signature to _runs_, _replay_, _status_ (with a baseline),
+	and _plan_ and _picture_ (with *--pictures*).
 
 *--junit*
 	JUnit XML, with one suite per scenario and one test per run. A violated property is a
@@ -129,8 +148,9 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 
 	Each suite ends with tests of the whole scenario: that all runs were made (an error if
 	the farm was stopped, skipped in a shard), that each of its two ceilings held, and
-	that its runs together met its requirements, if it has any. In a scenario with more
-	than 1000 runs, the passing runs are combined into one test per 1000 seeds.
+	that its runs together met its requirements, if it has any. A test that had too few
+	runs to check anything is skipped. In a scenario with more than
+	1000 runs, the passing runs are combined into one test per 1000 seeds.
 
 *--html*
 	A self-contained page without scripts. It shows the failure groups with their replay
@@ -146,7 +166,7 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 # EXIT STATUS
 
 *0*
-	All properties held.
+	All properties held in the runs that were made.
 
 *1*
 	A property was violated, a run crashed, hung or exceeded the memory limit, more runs
@@ -157,7 +177,7 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 
 *3*
 	The farm itself failed, an output could not be written, or the farm was interrupted
-	before any run had failed.
+	before any run had failed. With *--require-complete*, runs are missing.
 
 *4*
 	More checks were undecided than the scenario allows.
@@ -173,6 +193,10 @@ Run the first of four shards, and merge all four:
 	octo-farm --seeds 1..1000 --shard 1/4 --db 1.db
 
 	octo-farm merge farm.db 1.db 2.db 3.db 4.db
+
+Compare with an earlier farm, and minimize each failure group:
+
+	octo-farm report --baseline yesterday.db --html farm.html --pictures farm.db
 
 Write the report in all formats:
 

@@ -59,10 +59,12 @@ void farm_help_print(FILE *out)
         "usage: %s [--scenario NAME]... [--seeds A..B | --for TIME] [--db FILE] "
         "[FLAG]...\n"
         "       %s report [--ndjson FILE] [--junit FILE] [--html FILE [--pictures]] "
-        "[--quiet] DB\n"
+        "[FLAG]... DB\n"
         "       %s merge OUT IN...\n\n"
-        "Runs many seeds of many scenarios on every core. A run that crashes, hangs or needs too\n"
-        "much memory is a result as any other.\n\n"
+        "Runs many seeds of many scenarios in parallel. A run that crashes, hangs or needs too "
+        "much\n"
+        "memory is recorded as a failure. report prints the results of a database. merge combines\n"
+        "the databases of shards, and says which shards are stopped or missing.\n\n"
         "Flags (never abbreviated; --flag VALUE or --flag=VALUE):\n",
         called, called, called);
     FARM_FLAGS(LINE_HELP)
@@ -72,8 +74,9 @@ void farm_help_print(FILE *out)
         "neither\n--seeds nor --for is given.\n\n"
         "Exit status: 0 all properties held; 1 one broke, or a run crashed, hung or grew too "
         "large, or\nmore runs were excused than the scenario allows; 2 bad usage or bad input; 3 "
-        "the farm itself\nfailed, or was interrupted; 4 more checks were undecided than the "
-        "scenario allows.\n");
+        "the farm itself\nfailed, or was interrupted, or --require-complete found runs missing; 4 "
+        "more checks were\n"
+        "undecided than the scenario allows.\n");
 }
 
 uint64_t farm_seeds_whole(const struct farm_arguments *arguments, uint32_t scenario)
