@@ -388,6 +388,9 @@ class Farm(unittest.TestCase):
         done = run(*words, "--seeds", seeds, "--memory", 64, program=TRAPPED, FARM_TRAP="memory")
         self.assertEqual(done.returncode, 1)
         self.assertIn("not minimized: the run exceeds the memory limit\n", done.stderr)
+        done = run(*words, "--seeds", seeds, "--budget", 1, program=TRAPPED, FARM_TRAP="hang")
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stderr, r"1 x hang: .*\n.*\n.*\n    (not minimized|minimized plan): ")
 
     def test_workers_follow_the_affinity(self):
         path, one = self.path / "one.db", {min(os.sched_getaffinity(0))}
