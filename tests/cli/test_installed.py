@@ -145,6 +145,8 @@ class Installed(unittest.TestCase):
         sanitizers = [word for word in COMPILER if word.startswith("-fsanitize")]
         program = self.build(FROM_CPP, "octo-sim", compiler=("c++", *sanitizers), suffix=".cc")
         self.assertEqual(run(program, "--seed", "1", "--ops", "50", "-q").returncode, 0)
+        program = self.build(FARM, "octo-farm", compiler=("c++", *sanitizers), suffix=".cc")
+        self.assertEqual(run(program, "--scenario", "basic-3", "--seeds", "1..1", "-q").returncode, 0)
 
 
 if __name__ == "__main__":
