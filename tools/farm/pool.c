@@ -52,17 +52,10 @@ static bool map_largest(const struct farm_arguments *arguments, struct sim_block
 
 static enum farm_fate fate_of(const struct sim_outcome *outcome)
 {
-    switch (sim_outcome_exit(outcome)) {
-    case SIM_EXIT_OK:
+    const enum sim_exit status = sim_outcome_exit(outcome);
+    if (status == SIM_EXIT_OK)
         return FARM_OK;
-    case SIM_EXIT_UNDECIDED:
-        return FARM_UNDECIDED;
-    case SIM_EXIT_BROKEN:
-    case SIM_EXIT_USAGE:
-    case SIM_EXIT_HARNESS:
-        break;
-    }
-    return FARM_BROKEN;
+    return status == SIM_EXIT_UNDECIDED ? FARM_UNDECIDED : FARM_BROKEN;
 }
 
 /* What a run is that used more than it may: the same whether it got to its end or was killed
