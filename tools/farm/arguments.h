@@ -14,30 +14,29 @@
 #define FARM_FLAGS(F)                                                                              \
     F(SCENARIO, "scenario", "NAME", 0, "run this scenario, or all; may be repeated (default all)") \
     F(SEEDS, "seeds", "A..B", 0,                                                                   \
-      "of each scenario the seeds A to B (default: 1 to its own count)")                           \
+      "run the seeds A to B of each scenario (default: 1 to its own count)")                       \
     F(FOR, "for", "TIME", 0,                                                                       \
       "run for so long (90s, 10m, 2h), sharing the time between the scenarios")                    \
-    F(SHARD, "shard", "I/N", 0, "only every Nth seed, from the Ith on: one of N farms")            \
+    F(SHARD, "shard", "I/N", 0, "run only every Nth seed, starting with the Ith")                  \
     F(JOBS, "jobs", "N", 0,                                                                        \
       "worker processes: 1 to 1024 (default: the CPUs that affinity and cgroup quota allow)")      \
     F(BUDGET, "budget", "SECONDS", 0,                                                              \
       "a run that uses more CPU time, or sleeps that long, is a hang: 1 to 86400 (default 60)")    \
     F(MEMORY, "memory", "MIB", 0,                                                                  \
       "a run that needs more is a failure: 64 to 65536 (default 1024)")                            \
-    F(DB, "db", "FILE", 0, "keep the results there, and go on where a farm of before was stopped") \
+    F(DB, "db", "FILE", 0, "store the results in this database, and resume it if it exists")       \
     F(MENDED, "mended", "", 0,                                                                     \
-      "with --db of the program as it was: run first what failed then, and the rest anew")         \
+      "reuse the --db of an earlier build: discard its results, and run its failures first")       \
     F(BASELINE, "baseline", "DB", 0,                                                               \
       "mark failure groups as new, known or fixed against this earlier database")                  \
-    F(NDJSON, "ndjson", "FILE", 0,                                                                 \
-      "write one JSON object a line, one for each run; - is standard output")                      \
-    F(JUNIT, "junit", "FILE", 0, "write the runs as tests, in the XML that CI systems read")       \
-    F(HTML, "html", "FILE", 0, "write a page with plots that needs nothing else")                  \
+    F(NDJSON, "ndjson", "FILE", 0, "write one line of JSON per run; - is standard output")         \
+    F(JUNIT, "junit", "FILE", 0, "write the runs as tests in JUnit XML")                           \
+    F(HTML, "html", "FILE", 0, "write a self-contained page with plots")                           \
     F(PICTURES, "pictures", "", 0,                                                                 \
       "with --html: write a minimized plan and a diagram of each failure group next to the page")  \
     F(REQUIRE_COMPLETE, "require-complete", "", 0,                                                 \
       "exit with 3 if runs or shards are missing, or a scenario had no run")                       \
-    F(LIST_SCENARIOS, "list-scenarios", "", 0, "name the built-in scenarios, a line each")         \
+    F(LIST_SCENARIOS, "list-scenarios", "", 0, "list the built-in scenarios")                      \
     F(QUIET, "quiet", "", 'q', "no progress, no summary unless something failed")                  \
     F(HELP, "help", "", 'h', "show this text")                                                     \
     F(VERSION, "version", "", 0, "show the version")
