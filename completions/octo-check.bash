@@ -16,6 +16,10 @@ _octo_check()
         mapfile -t COMPREPLY < <(compgen -W 'different nothing' -- "$word")
         return
         ;;
+    --nil-read)
+        mapfile -t COMPREPLY < <(compgen -W 'absent unwritten nothing' -- "$word")
+        return
+        ;;
     --html)
         mapfile -t COMPREPLY < <(compgen -f -- "$word")
         return
@@ -25,8 +29,8 @@ _octo_check()
         ;;
     esac
     if [[ $word == -* ]]; then
-        mapfile -t COMPREPLY < <(compgen -W '-f --format -m --model --initial --failed-cas --steps
-            --memory --html --json -q --quiet -h --help --version' -- "$word")
+        mapfile -t COMPREPLY < <(compgen -W '-f --format -m --model --initial --failed-cas --nil-read
+            --steps --memory --html --json -q --quiet -h --help --version' -- "$word")
     else
         compopt -o filenames
         mapfile -t COMPREPLY < <(compgen -f -- "$word")

@@ -36,13 +36,22 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	_kv_ (get, put, append, delete, cas; keys are initially empty).
 
 *--initial* _VALUE_
-	Set the initial value of every key, in the syntax of the file.
+	Set the initial value of every key, in the syntax of the file. By default a key
+	is initially absent (nil), or empty in the _kv_ model of Jepsen and Porcupine.
+	The initial value is never inferred from the history.
 
 *--failed-cas* _MEANING_
 	Set the meaning of a failed compare-and-set. With _different_, the key held a
 	different value. With _nothing_, the operation may have failed for any reason.
 	The default is _different_ for a line of a Jepsen log that has no error after
 	the value, and _nothing_ for EDN. The Octo format records the meaning itself.
+
+*--nil-read* _MEANING_
+	Set the meaning of a successful read of nil. With _absent_, the default for a
+	log, the key held nil. With _unwritten_, the default for EDN, the key held nil
+	or had not been written yet; this differs from _absent_ only with *--initial*.
+	With _nothing_, the read is ignored, as in Knossos, so a lost write can go
+	unnoticed.
 
 *--steps* _N_
 	Stop a search after _N_ steps and report the history as undecided. The default

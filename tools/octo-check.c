@@ -17,43 +17,46 @@ enum {
 
 struct options {
     struct history_options history;
-    const char *format, *model, *refusal, *html;
+    const char *format, *model, *refusal, *nil_read, *html;
     uint64_t steps, memory_bytes;
     bool json, quiet;
 };
 
 static const struct command_flag flags[] = {
-    {"format", 'f', "FORMAT", "octo, edn or log; seen from the content if not given", COMMAND_TEXT,
-     offsetof(struct options, format), 0, 0},
-    {"model", 'm', "MODEL", "register, cas-register or kv; seen from the operations if not given",
+    {"format", 'f', "FORMAT", "octo, edn or log; by default detected from the content",
+     COMMAND_TEXT, offsetof(struct options, format), 0, 0},
+    {"model", 'm', "MODEL", "register, cas-register or kv; by default detected from the operations",
      COMMAND_TEXT, offsetof(struct options, model), 0, 0},
-    {"initial", 0, "VALUE", "what every key holds at the beginning, as the file would write it",
+    {"initial", 0, "VALUE", "initial value of every key, in the file's syntax; by default none",
      COMMAND_TEXT, offsetof(struct options, history.initial), 0, 0},
     {"failed-cas", 0, "MEANING",
-     "different: the key held something else; nothing: it may have failed for any reason; usual is "
-     "what the format says",
+     "different: the key held a different value; nothing: it may have failed for any reason; the "
+     "default depends on the format",
      COMMAND_TEXT, offsetof(struct options, refusal), 0, 0},
-    {"steps", 0, "N", "give up a search after so many steps", COMMAND_NUMBER,
+    {"nil-read", 0, "MEANING",
+     "absent: the key held nil (default for logs); unwritten: it held nil or had not been written "
+     "(default for EDN); nothing: the value is unknown, as in Knossos",
+     COMMAND_TEXT, offsetof(struct options, nil_read), 0, 0},
+    {"steps", 0, "N", "stop a search after N steps", COMMAND_NUMBER,
      offsetof(struct options, steps), 1, UINT64_MAX},
-    {"memory", 0, "SIZE", "for the search, beside the history itself", COMMAND_SIZE,
+    {"memory", 0, "SIZE", "memory limit of the search, not counting the history", COMMAND_SIZE,
      offsetof(struct options, memory_bytes), 1u << 20, 1ull << 44},
-    {"html", 0, "FILE", "write a page to look at: operations as bars, and where they have no order",
+    {"html", 0, "FILE", "write an HTML page that shows the operations and the violation",
      COMMAND_TEXT, offsetof(struct options, html), 0, 0},
-    {"json", 0, "", "print JSON, one object a file", COMMAND_SWITCH, offsetof(struct options, json),
-     0, 0},
-    {"quiet", 'q', "", "say nothing of what is linearizable", COMMAND_SWITCH,
+    {"json", 0, "", "print one JSON object per file", COMMAND_SWITCH,
+     offsetof(struct options, json), 0, 0},
+    {"quiet", 'q', "", "print nothing for linearizable histories", COMMAND_SWITCH,
      offsetof(struct options, quiet), 0, 0},
 };
 
 static const struct command command = {
     .name = "octo-check",
     .usage = "octo-check [FLAG]... FILE...",
-    .about =
-        "Judges recorded histories of clients: is there one order of all operations that\n"
-        "respects real time and explains every answer? Reads what octo-load records, Jepsen's\n"
-        "EDN and log, and Porcupine's key-value histories. '-' is standard input.\n",
+    .about = "Checks recorded client histories for linearizability: some order of all operations\n"
+             "must respect real time and explain every response. Reads histories from octo-load,\n"
+             "Jepsen (EDN and logs) and Porcupine. '-' is standard input.\n",
     .notes = "Exit status: 0 all are linearizable; 1 one is not; 2 bad usage or bad input; 3 the\n"
-             "program failed; 4 undecided. octo-check(1) tells more.\n",
+             "program failed; 4 undecided (out of steps or memory). See octo-check(1).\n",
     .flags = flags,
     .flag_count = sizeof flags / sizeof flags[0],
     .words_max = 1u << 20,
@@ -64,6 +67,7 @@ static const struct command command = {
 static const char *const formats[] = {"", "octo", "edn", "log", NULL};
 static const char *const models[] = {"", "register", "cas-register", "kv", NULL};
 static const char *const refusals[] = {"", "nothing", "different", NULL};
+static const char *const nil_reads[] = {"", "absent", "unwritten", "nothing", NULL};
 
 /* The number of a word in a list that begins at 1; 0 if it is not given. False: it is none. */
 static bool choose(const char *flag, const char *word, const char *const *names, uint32_t *number)
@@ -86,15 +90,17 @@ static bool choose(const char *flag, const char *word, const char *const *names,
 
 static bool options_settle(struct options *options)
 {
-    uint32_t format, model, refusal;
+    uint32_t format, model, refusal, nil_read;
 
     if (!choose("format", options->format, formats, &format) ||
         !choose("model", options->model, models, &model) ||
-        !choose("failed-cas", options->refusal, refusals, &refusal))
+        !choose("failed-cas", options->refusal, refusals, &refusal) ||
+        !choose("nil-read", options->nil_read, nil_reads, &nil_read))
         return false;
     options->history.format = (enum history_format)format;
     options->history.model = (enum history_model)model;
     options->history.refusal = (enum history_refusal)refusal;
+    options->history.nil_read = (enum history_nil_read)nil_read;
     return true;
 }
 

@@ -23,6 +23,7 @@ BAD_USAGE = [
     (["--format", "csv", "x"], "csv"),
     (["--model", "queue", "x"], "queue"),
     (["--failed-cas", "maybe", "x"], "maybe"),
+    (["--nil-read", "maybe", "x"], "maybe"),
     (["--steps", "0", "x"], "--steps"),
     (["--memory", "1", "x"], "--memory"),
 ]
@@ -50,6 +51,17 @@ REGISTER = """{:process 0, :type :invoke, :f :write, :value 1}
 {:process 1, :type :ok, :f :read, :value %s}
 """
 
+
+def edn(*operations):
+    """A sequential history of (function, value) or (function, invoked value, completed value)."""
+    lines = []
+    for function, *values in operations:
+        invoked = "nil" if function in ("read", "get") and len(values) == 1 else values[0]
+        lines.append(f"{{:process 0, :type :invoke, :f :{function}, :value {invoked}}}\n")
+        lines.append(f"{{:process 0, :type :ok, :f :{function}, :value {values[-1]}}}\n")
+    return "".join(lines)
+
+
 # What it is, the text, the exit status, what the output mentions.
 HISTORIES = [
     ("an append to the empty string", "octo-history 1\n1 1 2 set k % = ok\n1 3 4 append k a = 1\n1 5 6 get k = a\n", 0,
@@ -68,7 +80,13 @@ HISTORIES = [
     ("answers of the same nanosecond", "octo-history 1\n1 1 5 set k a = ok\n2 5 6 get k = -\n", 0, ""),
     ("a register", REGISTER % "1", 0, "register, 2 operations"),
     ("a wrong read", REGISTER % "2", 1, "needs 2; the register holds 1"),
-    ("a read of nil says nothing", REGISTER % "nil", 0, "1 operation"),
+    ("a read of nil after a write", REGISTER % "nil", 1, "--nil-read nothing"),
+    ("a read of nil before a write", edn(("read", "nil"), ("write", "1")), 0, "2 operations"),
+    ("a read of a nil that was written", edn(("write", "1"), ("write", "nil"), ("read", "nil")), 0, "3 operations"),
+    ("a read of 0 that nobody wrote", edn(("read", "0"), ("write", "3")), 1, "--initial"),
+    ("a cas from 0 that nobody wrote", edn(("cas", "[0 1]")), 1, "needs 0; the register holds nothing"),
+    ("a read of 0 that was written to another key",
+     edn(("write", "[1 0]"), ("read", "[2 nil]", "[2 0]")), 1, "Key 2"),
     ("a string is no number", REGISTER % '"1"', 1, 'needs "1"; the register holds 1'),
     ("members in another order, and more of them",
      '{:f :write, :value 1, :time 5, :type :invoke, :index 0, :process 0, :node "n1"}\n'
@@ -295,12 +313,31 @@ class OctoCheck(unittest.TestCase):
         failed = b"{:process 0, :type :invoke, :f :cas, :value [0 1]}{:process 0, :type :fail, :f :cas}"
         self.assertEqual(run("--failed-cas=different", "--initial=0", "-", data=failed).returncode, 1)
         first = b"{:process 0, :type :invoke, :f :read}{:process 0, :type :ok, :f :read, :value %s}"
-        for value, initial, status in [(b"0", None, 0), (b"5", None, 1), (b"5", "5", 0), (b"0", "5", 1), (b"0", "nil", 1)]:
+        for value, initial, status in [(b"0", None, 1), (b"0", "0", 0), (b"5", None, 1), (b"5", "5", 0), (b"0", "5", 1),
+                                       (b"0", "nil", 1)]:
             flags = [] if initial is None else ["--initial", initial]
             self.assertEqual(run(*flags, "-", data=first % value).returncode, status, (value, initial))
         self.assertEqual(run("--model", "kv", "-", data=first % b'""').returncode, 0)
         self.assertEqual(run("--model", "register", "-", data=failed).returncode, 2)
         self.assertEqual(run("--format", "log", "-", data=failed).returncode, 2)
+
+    def test_what_a_read_of_nil_means(self):
+        pending = "{:process 1, :type :invoke, :f :write, :value 1}\n{:process 2, :type :invoke, :f :write, :value 0}\n"
+        for text, absent, unwritten in [
+            (edn(("read", "nil"), ("read", "0"), ("read", "nil"), ("cas", "[0 1]")), 1, 0),
+            (edn(("write", "1"), ("read", "nil")), 1, 1),
+            (edn(("write", "0"), ("read", "nil")), 1, 1),
+            (edn(("write", "nil"), ("read", "nil")), 0, 0),
+            (edn(("write", "[1 1]"), ("read", "[2 nil]", "[2 nil]")), 1, 0),
+            (pending + edn(("read", "nil"), ("read", "1")), 1, 0),
+            (pending + edn(("read", "1"), ("read", "nil")), 1, 1),
+        ]:
+            for flags, status in [([], unwritten), (["--nil-read=unwritten"], unwritten), (["--nil-read=absent"], absent),
+                                  (["--nil-read=nothing"], 0)]:
+                with self.subTest(text=text, flags=flags):
+                    self.assertEqual(run("--initial=0", *flags, "-", data=text.encode()).returncode, status)
+        self.assertIn(b"1 operation", run("--nil-read=nothing", "-", data=(REGISTER % "nil").encode()).stdout)
+        self.assertEqual(run("--initial=0", "-", data=b"0 :invoke :read nil\n0 :ok :read nil\n").returncode, 1)
 
     def test_without_steps_it_is_undecided(self):
         text = "octo-history 1\n" + "".join(f"{i} {i} {1000 + i} set k {i} = ok\n" for i in range(1, 300))
@@ -329,7 +366,8 @@ class OctoCheck(unittest.TestCase):
                     with self.subTest(line=line, seed=seed, status=status):
                         after = [(999, kind, function, None if (kind, function) == ("invoke", read) else value)
                                  for function, value in end for kind in ("invoke", "ok")]
-                        done = run("-", data=(whole % jepsen_text(events + after, line)).encode())
+                        flags = ["--initial=0"] if initial == 0 else []
+                        done = run(*flags, "-", data=(whole % jepsen_text(events + after, line)).encode())
                         self.assertEqual(done.returncode, status, done.stdout.decode() + done.stderr.decode())
 
     def test_values_that_come_again_among_many_clients_are_decided(self):

@@ -92,7 +92,7 @@ static bool tokens_make(struct placing *placing)
     const struct history *history = placing->history;
 
     placing->token_count = 0;
-    placing->may_be_empty = history->initials[0].value.size == 0;
+    placing->may_be_empty = history->initial.value.size == 0;
     placing->may_be_absent = !placing->may_be_empty;
     for (uint32_t i = 0; i < placing->count; i++) {
         const uint32_t number = placing->operations[i];
@@ -369,7 +369,7 @@ bool appends_place(struct history *history)
 
     for (uint32_t i = 0; i < history->count && !any; i++)
         any = history->operations[i].kind == OCTO_HISTORY_APPEND;
-    if (!any || history->initial_count != 1 || has_bytes(history->initials[0].value))
+    if (!any || has_bytes(history->initial.value))
         return true;
     struct place *places = malloc(history->count * sizeof *places);
     uint32_t *operations = malloc(history->count * sizeof *operations);

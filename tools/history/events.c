@@ -2,6 +2,7 @@
 #include "tools/history/events.h"
 #include "tools/history/edn.h"
 #include "tools/history/order.h"
+#include "tools/history/table.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -102,16 +103,10 @@ struct pairing {
     const struct events *events;
     bool independent; /* values are [KEY VALUE] */
     bool versioned;   /* or [KEY [VERSION VALUE]] */
-    bool drops_nil;   /* a read of nil says nothing */
     bool refuses;     /* a CAS that failed saw something else */
-
-    /* The operation that each process waits for, or had last: open addressing. */
-    struct waiting {
-        uint64_t process;
-        uint32_t operation; /* + 1; 0: free */
-    } * table;
-    uint32_t capacity;
-    uint32_t count;
+    enum history_nil_read nil_read;
+    struct table last;    /* by process: the number of its latest operation, plus 1 */
+    struct table written; /* by key: the first moment at which it is known to have been written */
 };
 
 static bool is_nil(const struct history *history, struct history_slice form)
@@ -199,44 +194,18 @@ static void shape_see(struct pairing *pairing)
 
 /* ---- Processes ------------------------------------------------------------------------------- */
 
-static struct waiting *waiting_slot(const struct pairing *pairing, uint64_t process)
+static uint64_t process_of(const struct history *history, const struct event *event)
 {
-    uint64_t at = octo_mix(process) & (pairing->capacity - 1);
-
-    while (pairing->table[at].operation != 0 && pairing->table[at].process != process)
-        at = (at + 1) & (pairing->capacity - 1);
-    return &pairing->table[at];
+    return octo_hash(history->text + event->process.at, event->process.size, 0);
 }
 
-static bool waiting_grow(struct pairing *pairing)
+/* The operation that a process has in flight, or NULL. */
+static struct octo_history_operation *pending_of(const struct pairing *pairing, uint64_t process)
 {
-    struct waiting *before = pairing->table;
-    const uint32_t count = pairing->capacity;
+    const uint32_t last = table_get(&pairing->last, process);
+    struct octo_history_operation *operations = pairing->history->operations;
 
-    pairing->capacity = count == 0 ? 64 : 2 * count;
-    pairing->table = calloc(pairing->capacity, sizeof *pairing->table);
-    if (pairing->table == NULL) {
-        pairing->table = before;
-        return false;
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        if (before[i].operation != 0)
-            *waiting_slot(pairing, before[i].process) = before[i];
-    }
-    free(before);
-    return true;
-}
-
-static struct waiting *waiting_of(struct pairing *pairing, const struct event *event)
-{
-    const char *name = pairing->history->text + event->process.at;
-    const uint64_t process = octo_hash(name, event->process.size, 0);
-
-    if (2 * pairing->count >= pairing->capacity && !waiting_grow(pairing))
-        return NULL;
-    struct waiting *waiting = waiting_slot(pairing, process);
-    waiting->process = process;
-    return waiting;
+    return last != 0 && operations[last - 1].returned == 0 ? &operations[last - 1] : NULL;
 }
 
 /* ---- Calls ----------------------------------------------------------------------------------- */
@@ -271,26 +240,24 @@ static bool wanted_set(struct pairing *pairing, const struct event *event,
 static bool call(struct pairing *pairing, const struct event *event, uint64_t moment)
 {
     struct history *history = pairing->history;
-    struct waiting *waiting = waiting_of(pairing, event);
+    const uint64_t process = process_of(history, event);
+    const struct octo_history_operation *pending = pending_of(pairing, process);
     struct history_slice key;
     const struct history_slice value = value_split(pairing, event, &key);
     struct history_source *source = NULL;
 
-    if (waiting != NULL && waiting->operation != 0 &&
-        history->operations[waiting->operation - 1].returned == 0) {
+    if (pending != NULL) {
         char shown[HISTORY_SHOWN_BYTES];
         return history_refuse(
             history, event->at,
             "process %s calls again, and has no answer yet to its call in line "
             "%u: an :info must stand between them",
             history_shown(history, event->process, shown),
-            history_line(history, history->sources[waiting->operation - 1].called));
+            history_line(history, history->sources[pending - history->operations].called));
     }
     struct octo_history_operation *operation = history_add(history, &source);
-    if (waiting == NULL || operation == NULL)
+    if (operation == NULL || !table_put(&pairing->last, process, history->count))
         return history_refuse(history, event->at, "no memory for more operations");
-    pairing->count += waiting->operation == 0;
-    waiting->operation = history->count;
     *source = (struct history_source){
         .client = event->process, .key = key, .called = event->at, .answered = event->at};
     *operation = (struct octo_history_operation){
@@ -304,14 +271,45 @@ static bool call(struct pairing *pairing, const struct event *event, uint64_t mo
 
 /* ---- Answers --------------------------------------------------------------------------------- */
 
+static bool is_initial(const struct history *history, struct octo_history_value value)
+{
+    return value.hash == history->initial.value.hash && value.size == history->initial.value.size;
+}
+
+/* Notes the first completion that proves that a key has been written. A read of nil that is invoked
+ * before that moment can be ordered before all writes, because everything that precedes it in real
+ * time agrees with the initial value. A later one cannot. */
+static bool written_note(struct pairing *pairing, const struct octo_history_operation *operation)
+{
+    bool proves = operation->outcomes == OCTO_OUTCOME_OK;
+
+    if (pairing->nil_read != HISTORY_NIL_READ_UNWRITTEN || operation->outcomes == 0)
+        return true;
+    if (operation->kind == OCTO_HISTORY_READ)
+        proves = !is_initial(pairing->history, operation->value);
+    else if (operation->kind == OCTO_HISTORY_CAS && !proves)
+        proves = is_initial(pairing->history, operation->expected);
+    if (!proves || table_get(&pairing->written, operation->key) != 0)
+        return true;
+    return table_put(&pairing->written, operation->key, (uint32_t)operation->returned) ||
+           history_refuse(pairing->history, 0, "no memory for more keys");
+}
+
 static bool seen_set(struct pairing *pairing, const struct event *event, struct history_slice value,
                      struct octo_history_operation *operation)
 {
     const struct history *history = pairing->history;
 
-    if (is_nil(history, value) && pairing->drops_nil) {
+    if (is_nil(history, value) && pairing->nil_read == HISTORY_NIL_READ_NOTHING) {
         operation->outcomes = 0;
         return true;
+    }
+    if (is_nil(history, value) && pairing->nil_read == HISTORY_NIL_READ_UNWRITTEN) {
+        const uint32_t written = table_get(&pairing->written, operation->key);
+        if (written == 0 || written > operation->invoked) {
+            operation->value = history->initial.value;
+            return true;
+        }
     }
     if (pairing->events->has_append && value.size > 0 && strchr("[({#", history->text[value.at]))
         return history_refuse(pairing->history, event->at,
@@ -342,19 +340,16 @@ static bool succeed(struct pairing *pairing, const struct event *event,
 static bool answer(struct pairing *pairing, const struct event *event, uint64_t moment)
 {
     struct history *history = pairing->history;
-    const struct waiting *waiting = waiting_of(pairing, event);
+    struct octo_history_operation *operation = pending_of(pairing, process_of(history, event));
     char shown[HISTORY_SHOWN_BYTES];
 
-    if (waiting == NULL)
-        return history_refuse(history, event->at, "no memory for more processes");
-    if (waiting->operation == 0 || history->operations[waiting->operation - 1].returned != 0)
+    if (operation == NULL)
         return history_refuse(
             history, event->at,
             "process %s has an answer here, but no call that waits for one: is the "
             "beginning missing?",
             history_shown(history, event->process, shown));
-    struct octo_history_operation *operation = &history->operations[waiting->operation - 1];
-    struct history_source *source = &history->sources[waiting->operation - 1];
+    struct history_source *source = &history->sources[operation - history->operations];
     if (event->kind != operation->kind)
         return history_refuse(
             history, event->at,
@@ -364,14 +359,14 @@ static bool answer(struct pairing *pairing, const struct event *event, uint64_t 
     operation->returned = event->type == EVENT_INFO ? OCTO_NEVER : moment;
     source->answered = event->at;
     if (event->type == EVENT_OK)
-        return succeed(pairing, event, operation, source);
+        return succeed(pairing, event, operation, source) && written_note(pairing, operation);
     if (event->type == EVENT_INFO)
         return true;
     if (operation->kind == OCTO_HISTORY_CAS && pairing->refuses && !event->has_reason)
         operation->outcomes = OCTO_OUTCOME_MISSING | OCTO_OUTCOME_DIFFERENT;
     else
         operation->outcomes = 0;
-    return true;
+    return written_note(pairing, operation);
 }
 
 /* ---- All of them ----------------------------------------------------------------------------- */
@@ -415,20 +410,29 @@ static void finish(struct history *history)
     }
 }
 
-/* Registers of EDN histories begin as nil, as Jepsen's do, or as 0, as those of Knossos' tests do;
- * nothing in a file says which. */
-static void initials_set(const struct pairing *pairing, const char *given)
+/* The initial value is never inferred: a guess that explains a read could hide a violation. */
+static void initial_set(const struct pairing *pairing, const char *given)
 {
     struct history *history = pairing->history;
     const char *text = given == NULL ? "" : given;
     const bool joined = pairing->events->has_append;
     const struct octo_history_value value = value_of(history, text, (uint32_t)strlen(text), joined);
 
-    history->initials[0] = (struct history_initial){
+    history->initial = (struct history_initial){
         .value = value, .text = value.size == OCTO_HISTORY_ABSENT ? NULL : text};
-    history->initials[1] =
-        (struct history_initial){.value = value_of(history, "0", 1, joined), .text = "0"};
-    history->initial_count = given == NULL && pairing->drops_nil ? 2 : 1;
+}
+
+/* UNWRITTEN differs from ABSENT only for a register with an initial value. */
+static enum history_nil_read nil_read_of(const struct history *history, enum history_nil_read given)
+{
+    if (given == HISTORY_NIL_READ_NOTHING)
+        return given;
+    const bool unwritten =
+        given == HISTORY_NIL_READ_UNWRITTEN ||
+        (given == HISTORY_NIL_READ_SEEN && history->format == HISTORY_FORMAT_EDN);
+    return unwritten && history->model != HISTORY_MODEL_KV && history->initial.text != NULL
+               ? HISTORY_NIL_READ_UNWRITTEN
+               : HISTORY_NIL_READ_ABSENT;
 }
 
 bool events_settle(struct history *history, struct events *events,
@@ -440,7 +444,8 @@ bool events_settle(struct history *history, struct events *events,
     bool good = model_check(history, events) && events_order(history, events);
     if (good)
         shape_see(&pairing);
-    pairing.drops_nil = history->format == HISTORY_FORMAT_EDN && history->model != HISTORY_MODEL_KV;
+    initial_set(&pairing, options->initial);
+    pairing.nil_read = nil_read_of(history, options->nil_read);
     pairing.refuses =
         options->refusal == HISTORY_REFUSAL_DIFFERENT ||
         (options->refusal == HISTORY_REFUSAL_SEEN && history->format == HISTORY_FORMAT_LOG);
@@ -450,8 +455,8 @@ bool events_settle(struct history *history, struct events *events,
                                            : answer(&pairing, event, i + 1);
     }
     finish(history);
-    initials_set(&pairing, options->initial);
-    free(pairing.table);
+    table_free(&pairing.last);
+    table_free(&pairing.written);
     events_drop(events);
     return good;
 }

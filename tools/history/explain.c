@@ -74,7 +74,7 @@ static void held_take(struct held *held, const struct history *history, uint32_t
 static struct held held_make(const struct history *history,
                              const struct history_judgement *judgement)
 {
-    const char *initial = judgement->initial.text;
+    const char *initial = history->initial.text;
     struct held held = {.bytes = NULL};
 
     held_join(&held, word_make(history, initial == NULL ? "" : initial,
@@ -293,12 +293,15 @@ static void print_writers(FILE *out, const struct history *history,
                   found == 0            ? "  Nobody ever writes that"
                   : found > WRITERS_MAX ? " and others"
                                         : "");
+    if (found == 0 && judgement->explained == 0 && history->initial.text == NULL)
+        (void)fputs("  If every key starts with that value, set it with --initial.\n", out);
 }
 
 void explain_text(FILE *out, const struct history *history,
                   const struct history_judgement *judgement)
 {
     const struct history_source *source = &history->sources[judgement->blocked];
+    const struct octo_history_operation *blocked = &history->operations[judgement->blocked];
     const uint32_t explained = judgement->explained;
     const uint32_t hidden = explained > SHOWN_LAST ? explained - SHOWN_LAST : 0;
     const bool keyed = source->key.size > 0;
@@ -324,6 +327,9 @@ void explain_text(FILE *out, const struct history *history,
                       line_of(&lines, source->answered));
     (void)fputc('\n', out);
     print_writers(out, history, judgement, &lines);
+    if (history->format == HISTORY_FORMAT_EDN && blocked->kind == OCTO_HISTORY_READ &&
+        blocked->outcomes == OCTO_OUTCOME_MISSING)
+        (void)fputs("  If nil stands for an unknown value, use --nil-read nothing.\n", out);
     free(lines.ends);
 }
 

@@ -29,10 +29,19 @@ enum history_refusal {
     HISTORY_REFUSAL_DIFFERENT = 2, /* the register held something else */
 };
 
+/* What a successful read of nil says, in EDN and in a log. */
+enum history_nil_read {
+    HISTORY_NIL_READ_SEEN = 0,      /* UNWRITTEN in EDN, ABSENT in a log */
+    HISTORY_NIL_READ_ABSENT = 1,    /* the key held nil */
+    HISTORY_NIL_READ_UNWRITTEN = 2, /* it held nil, or it had not been written yet */
+    HISTORY_NIL_READ_NOTHING = 3,   /* the value is unknown, as in Knossos */
+};
+
 struct history_options {
     enum history_format format;
     enum history_model model;
     enum history_refusal refusal;
+    enum history_nil_read nil_read;
     const char *initial; /* what keys hold at the beginning, as the format writes it; NULL: usual */
 };
 
@@ -81,8 +90,7 @@ struct history {
     uint32_t count;
     struct history_failure *failures; /* nothing depends on them; they may explain a violation */
     uint32_t failure_count;
-    struct history_initial initials[2]; /* what keys hold at the beginning: one of these */
-    uint32_t initial_count;
+    struct history_initial initial; /* what every key holds at the beginning */
 
     uint32_t error_line; /* from 1; 0: of the whole file */
     char error[HISTORY_ERROR_BYTES];

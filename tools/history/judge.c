@@ -34,7 +34,7 @@ static bool explain(const struct history *history, struct octo_arena scratch, ui
     if (operations == NULL)
         return false;
     const enum octo_linearizability found =
-        octo_linearizable_order(operations, judgement->count, judgement->initial.value, scratch,
+        octo_linearizable_order(operations, judgement->count, history->initial.value, scratch,
                                 steps_max, &report, judgement->order);
     free(operations);
     if (found ==
@@ -54,28 +54,13 @@ static bool explain(const struct history *history, struct octo_arena scratch, ui
 bool history_judge(const struct history *history, struct octo_arena scratch, uint64_t steps_max,
                    struct history_judgement *judgement)
 {
-    struct octo_linearizable_report worst = {.key = 0};
+    struct octo_linearizable_report report;
+    const enum octo_linearizability verdict = octo_linearizable(
+        history->operations, history->count, history->initial.value, scratch, steps_max, &report);
 
-    *judgement = (struct history_judgement){.verdict = 0};
-    for (uint32_t i = 0; i < history->initial_count; i++) {
-        struct octo_linearizable_report report;
-        const enum octo_linearizability verdict =
-            octo_linearizable(history->operations, history->count, history->initials[i].value,
-                              scratch, steps_max, &report);
-        judgement->steps += report.steps;
-        /* The best will do: an order, or else that there may be one. */
-        if (i > 0 && verdict != OCTO_LINEARIZABLE &&
-            (judgement->verdict == OCTO_LINEARIZABLE_UNDECIDED ||
-             (verdict == OCTO_NOT_LINEARIZABLE && report.explained <= worst.explained)))
-            continue;
-        judgement->verdict = verdict;
-        judgement->initial = history->initials[i];
-        worst = report;
-        if (verdict == OCTO_LINEARIZABLE)
-            break;
-    }
-    return judgement->verdict == OCTO_LINEARIZABLE ||
-           explain(history, scratch, steps_max, worst.key, judgement);
+    *judgement = (struct history_judgement){.verdict = verdict, .steps = report.steps};
+    return verdict == OCTO_LINEARIZABLE ||
+           explain(history, scratch, steps_max, report.key, judgement);
 }
 
 void history_judgement_free(struct history_judgement *judgement)

@@ -8,7 +8,6 @@
 struct history_judgement {
     enum octo_linearizability verdict;
     uint64_t steps;
-    struct history_initial initial; /* with which it came to this */
 
     /* If it is not linearizable, or undecided: the key. */
     uint32_t *operations; /* its operations, count of them */

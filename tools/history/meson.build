@@ -9,6 +9,7 @@ history_sources = files(
   'octo.c',
   'judge.c',
   'order.c',
+  'table.c',
   'text.c',
   'write.c',
 )

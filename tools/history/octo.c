@@ -307,11 +307,10 @@ bool history_parse_octo(struct history *history, const struct history_options *o
 {
     struct reading reading = {.history = history};
 
-    struct history_initial *initial = &history->initials[0];
+    struct history_initial *initial = &history->initial;
     bool good = true;
 
     history->model = HISTORY_MODEL_KV;
-    history->initial_count = 1;
     *initial = (struct history_initial){.value = octo_history_absent()};
     if (options->initial != NULL) {
         good = value_read(&reading, options->initial, (uint32_t)strlen(options->initial),
