@@ -87,6 +87,14 @@ HISTORIES = [
     ("a cas from 0 that nobody wrote", edn(("cas", "[0 1]")), 1, "needs 0; the register holds nothing"),
     ("a read of 0 that was written to another key",
      edn(("write", "[1 0]"), ("read", "[2 nil]", "[2 0]")), 1, "Key 2"),
+    ("a cas that expects a map in another order",
+     edn(("write", "{:a 1 :b 2}"), ("cas", "[{:b 2, :a 1} #{1 2}]"), ("read", "#{2 1}")), 0, "3 operations"),
+    ("appends with escapes",
+     edn(("append", r'"\u0061"'), ("append", r'"\n"'), ("append", '"b"'), ("get", r'"a\12\u0062"')), 0, "4 operations"),
+    ("appends that only spell an escape", edn(("append", r'"\\"'), ("append", '"n"'), ("get", r'"\n"')), 1, ""),
+    ("numbers that are appended", edn(("append", "1"), ("append", "2"), ("get", '"12"')), 0, ""),
+    ("a string is no number on a key without appends",
+     edn(("append", '[1 "x"]'), ("put", "[2 3]"), ("get", "[2 nil]", '[2 "3"]')), 1, "Key 2"),
     ("a string is no number", REGISTER % '"1"', 1, 'needs "1"; the register holds 1'),
     ("members in another order, and more of them",
      '{:f :write, :value 1, :time 5, :type :invoke, :index 0, :process 0, :node "n1"}\n'
@@ -145,6 +153,29 @@ HISTORIES = [
      "0 :invoke :write 3\n0 :ok :write 3\n0 :invoke :cas [3 4]\n0 :fail :cas [3 4] :connection-refused\n", 0, ""),
 ]
 
+# The spellings in one row are equal in Clojure, and differ from those in all other rows.
+VALUES = [
+    ["8", "+8", "8N", "0x8", "0X08N", "010", "2r1000", "36R8", "16/2", "^:meta 8", "#_7 8"],
+    ["-8", "-0x8", "-24/3"], ["0", "-0", "00", "0/5"], ["10", "0xA", "0xa"], ["23", "36rN"], ["08"],
+    ["18446744073709551624", "0x10000000000000008N"], ["9" * 50, "+" + "9" * 50 + "N"], ["9" * 49 + "8"],
+    ["8.0", "8.", "0.8e1", "80E-1", "8.0000000000000000001"], ["-8.0"], ["0.0", "-0.0", "0e9"], ["8.000000000000002"],
+    ["8M", "8.00M", "0.08e+2M", "80e-1M"], ["80M"], ["0.8M"], ["-8M"], ["0M", "-0.00M"], ["8.0000000000000000001M"],
+    ["1/2", "2/4"], ["-1/2"], ["0.5"], ["##NaN"], ["##Inf"], ["##-Inf"], ["true"], ["false"], ["nil"],
+    ['"8"', r'"\u0038"', r'"\70"'], ['"nil"'], ['""'], ['"a"'], ['#"a"'], ['"a b"'], ['"a  b"'], ['"a,b"'],
+    [r'"\t\"\\"', r'"\u0009\u0022\u005C"'], [r'"\n"'], [r'"\\n"'], ['"é😀"', r'"\u00e9\uD83D\ude00"'],
+    [r"\a", r"\u0061", r"\o141"], [r"\newline", r"\u000a"], [r"\n"], [r"\)"], [":a"], ["a"], [":x/a"], [":xa"], ["#'a"],
+    ["[1 2]", "(1 2)", "[ 1, 2N ]", "[1 #_[3] 2]"], ["[2 1]"], ["[12]"], ["[[1] 2]"], ["[1 [2]]"], ["[]", "()"], ["[nil]"],
+    ["#{1 2}", "#{2, 1}"], ["{1 2}"], ["{2 1}"], ["{}"], ["#{}"], ["[#{}]"], ['["a"]', r'("\u0061")'], ["[a]"],
+    ["{:a 1, :b 2}", "{:b 2 :a 1}"], ["{:a 2, :b 1}"], ["{:a 1}"], ["{:a 1, :b nil}"],
+    ["{:k #{[1 {:x 1 :y 2}] 3}, {1 2 3 4} ()}", "{{3 4, 1 2} [] :k #{3 (1 {:y 2 :x 0x1})}}"],
+    ["#:x{:a 1, :_/b 2, :y/c :d, nil 3}", "{:x/a 1, :b 2, :y/c :d, nil 3}"],
+    ["#x 8", "#x 8N"], ["#y 8"], ["#x #y 8"], ["#x nil"], ["#x{:a 1, :b 2}", "#x {:b 2, :a 1}"], ["[#x 8]"],
+    ['#inst "2024-03-01T00:30:00.50Z"', '#inst"2024-02-29T23:00:00.5-01:30"'], ['#inst "2024-03-01T00:30:00.05Z"'],
+    ['#inst "2024"', '#inst "2024-01-01T00:00:00.000-00:00"', '#inst "2023-12-31T23:00-01:00"'], ['"2024"'],
+    ['#uuid "f81d4fae-7dec-11d0-a765-00a0c91e6bf6"', '#uuid "F81D4FAE-7DEC-11D0-A765-00A0C91E6BF6"'],
+    ["[" * 60 + "]" * 60, "(" * 60 + ")" * 60],
+]
+
 # What it is, the text, the line, what the message mentions.
 REFUSED = [
     ("nothing", "", 1, "empty"),
@@ -170,6 +201,11 @@ REFUSED = [
      "line 1"),
     ("a vector that is not closed", "[{:process 0, :type :invoke, :f :read}\n", 2, "too early"),
     ("a wrong bracket", "[{:process 0,\n :type :invoke, :f :read])", 2, "bracket"),
+    ("a duplicate key", edn(("write", "1"), ("write", "{:a 1, :a 2}")), 3, "duplicate"),
+    ("a duplicate element", edn(("read", "#{[1] (1N)}")), 2, "duplicate"),
+    ("half a map", edn(("write", "[{:a}]")), 1, "without a value"),
+    ("a tag without a value", edn(("write", "[#x]")), 1, "incomplete"),
+    ("deep nesting", edn(("write", "[" * 100000 + "]" * 100000)), 1, "64 deep"),
     ("an append of a list", '{:process 0, :type :invoke, :f :append, :value "1"}\n'
      '{:process 1, :type :invoke, :f :read}\n{:process 1, :type :ok, :f :read, :value [1]}', 3, "list"),
 ]
@@ -320,6 +356,41 @@ class OctoCheck(unittest.TestCase):
         self.assertEqual(run("--model", "kv", "-", data=first % b'""').returncode, 0)
         self.assertEqual(run("--model", "register", "-", data=failed).returncode, 2)
         self.assertEqual(run("--format", "log", "-", data=failed).returncode, 2)
+
+    def verdicts(self, texts):
+        with tempfile.TemporaryDirectory() as folder:
+            paths = [pathlib.Path(folder) / str(number) for number in range(len(texts))]
+            for path, text in zip(paths, texts):
+                path.write_bytes(text.encode())
+            verdicts = [json.loads(line)["verdict"] for line in run("--json", *paths).stdout.splitlines()]
+        self.assertEqual(len(verdicts), len(texts))
+        return verdicts
+
+    def test_equal_values_and_keys_may_be_spelled_differently(self):
+        cases = []
+        for first, other in ((row[0], other) for row in VALUES for other in row):
+            cases += [(edn(("write", first), ("read", other)), "ok"),
+                      (f"0 :invoke :write {other}\n0 :ok :write {other}\n0 :invoke :read nil\n0 :ok :read {first}\n", "ok"),
+                      (edn(("write", f"[{first} 1]"), ("read", f"[{other} nil]", f"[{other} nil]")), "broken")]
+        for (text, expected), verdict in zip(cases, self.verdicts([text for text, _ in cases])):
+            self.assertEqual(verdict, expected, text)
+
+    def test_different_values_are_told_apart(self):
+        firsts = [row[0] for row in VALUES]
+        writes = [[("write", other) for other in firsts if other != first] for first in firsts]
+        # The writes are concurrent with the read, so it could return any of them.
+        texts = [edn(("write", ":start")) + "{:process 1, :type :invoke, :f :read}\n" + edn(*others) +
+                 f"{{:process 1, :type :ok, :f :read, :value {first}}}\n" for first, others in zip(firsts, writes)]
+        for first, verdict in zip(firsts, self.verdicts(texts)):
+            self.assertEqual(verdict, "broken", first)
+
+    def test_the_initial_value_is_a_value(self):
+        for initial, text, status in [
+            (" {:b 2 :a 1} ", edn(("read", "{:a 1, :b 2}")), 0),
+            ("0", edn(("append", "[1 1]"), ("get", "[1 nil]", '[1 "01"]'), ("get", "[2 nil]", "[2 0]")), 0),
+            *((bad, REGISTER % "1", 2) for bad in ("[1", "1 2", '"a', "]", "#{1 1}", "[" * 1000)),
+        ]:
+            self.assertEqual(run("--initial", initial, "-", data=text.encode()).returncode, status, initial)
 
     def test_what_a_read_of_nil_means(self):
         pending = "{:process 1, :type :invoke, :f :write, :value 1}\n{:process 2, :type :invoke, :f :write, :value 0}\n"

@@ -4,6 +4,7 @@
  * only to take a value apart.
  */
 #include "tools/history/appends.h"
+#include "tools/history/edn_value.h"
 #include "tools/history/reader.h"
 
 #include <stdlib.h>
@@ -82,6 +83,10 @@ static struct token token_make(const struct placing *placing, struct history_sli
     } else if (word.size >= 2 && token.at[0] == '"') {
         token.at++;
         token.size -= 2;
+        if (memchr(token.at, '\\', token.size) != NULL) {
+            token.size = edn_unescape(token.at, token.size, placing->unescaped + word.at);
+            token.at = placing->unescaped + word.at;
+        }
     }
     return token;
 }

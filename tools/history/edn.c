@@ -1,19 +1,22 @@
 /* EDN, form by form. */
 #include "tools/history/edn.h"
 
-#include <string.h>
+enum { BLANK = 1, DELIMITER = 2 };
 
-#define DEPTH_MAX 64u
+static const uint8_t classes[256] = {
+    [' '] = BLANK,     [','] = BLANK,     ['\n'] = BLANK,    ['\t'] = BLANK,    ['\r'] = BLANK,
+    ['\f'] = BLANK,    ['\v'] = BLANK,    ['('] = DELIMITER, [')'] = DELIMITER, ['['] = DELIMITER,
+    [']'] = DELIMITER, ['{'] = DELIMITER, ['}'] = DELIMITER, ['"'] = DELIMITER, [';'] = DELIMITER,
+};
 
 static bool is_blank(char byte)
 {
-    return byte == ' ' || byte == ',' || byte == '\n' || byte == '\t' || byte == '\r' ||
-           byte == '\f' || byte == '\v';
+    return classes[(uint8_t)byte] == BLANK;
 }
 
 static bool ends_atom(char byte)
 {
-    return is_blank(byte) || (byte != '\0' && strchr("()[]{}\";", byte) != NULL);
+    return classes[(uint8_t)byte] != 0;
 }
 
 static void skip_blanks(struct edn *edn)
@@ -58,28 +61,6 @@ static bool skip_string(struct edn *edn)
     return false;
 }
 
-/* Passes over what stands before a form and is no part of it; says how many forms to discard. */
-static bool skip_prefix(struct edn *edn, uint32_t *discarded)
-{
-    const char first = edn->text[edn->at];
-    const char second = byte_after(edn);
-
-    if (first == '^') { /* metadata: a form */
-        edn->at++;
-        (*discarded)++;
-        return true;
-    }
-    if (first != '#' || second == '{' || second == '"' || second == '#')
-        return false;
-    if (second == '_') {
-        edn->at += 2;
-        (*discarded)++;
-        return true;
-    }
-    skip_atom(edn); /* a tag */
-    return true;
-}
-
 static enum edn_form form_here(const struct edn *edn)
 {
     if (edn->at >= edn->end)
@@ -97,7 +78,11 @@ static enum edn_form form_here(const struct edn *edn)
     case '"':
         return EDN_STRING;
     case '#':
-        return byte_after(edn) == '{' ? EDN_SET : byte_after(edn) == '"' ? EDN_STRING : EDN_ATOM;
+        if (byte_after(edn) == '{')
+            return EDN_SET;
+        if (byte_after(edn) == '"')
+            return EDN_STRING;
+        return byte_after(edn) == '#' || byte_after(edn) == '\'' ? EDN_ATOM : EDN_TAG;
     default:
         return EDN_ATOM;
     }
@@ -109,12 +94,13 @@ static char closing_of(char bracket)
 }
 
 /* Reads one form that begins here and has no prefix. Brackets are matched, not by recursion. */
-static bool skip_form(struct edn *edn)
+static bool skip_form(struct edn *edn, enum edn_form form)
 {
     const uint32_t begin = edn->at;
-    char closing[DEPTH_MAX];
+    char closing[EDN_DEPTH_MAX];
     uint32_t depth = 0;
 
+    edn->at += form != EDN_ATOM && edn->text[edn->at] == '#'; /* a set or a pattern */
     do {
         skip_blanks(edn);
         if (edn->at >= edn->end) {
@@ -126,7 +112,8 @@ static bool skip_form(struct edn *edn)
             if (!skip_string(edn))
                 return false;
         } else if (byte == '(' || byte == '[' || byte == '{') {
-            if (depth == DEPTH_MAX)
+            edn->too_deep = depth == EDN_DEPTH_MAX;
+            if (edn->too_deep)
                 return false;
             closing[depth++] = closing_of(byte);
             edn->at++;
@@ -142,39 +129,60 @@ static bool skip_form(struct edn *edn)
     return true;
 }
 
-enum edn_form edn_peek(struct edn *edn)
+struct history_slice edn_take_tag(struct edn *edn)
 {
-    uint32_t discarded = 0;
+    const uint32_t begin = edn->at;
+
+    skip_atom(edn);
+    return (struct history_slice){begin, edn->at - begin};
+}
+
+enum edn_form edn_peek_tag(struct edn *edn)
+{
+    uint32_t discarded = 0; /* forms that are still to be skipped */
 
     for (;;) {
         skip_blanks(edn);
         const enum edn_form form = form_here(edn);
         if (form == EDN_END)
             return discarded == 0 ? EDN_END : EDN_BROKEN;
-        if (skip_prefix(edn, &discarded))
-            continue;
-        if (discarded == 0)
+        const bool metadata = edn->text[edn->at] == '^';
+        if (metadata || (form == EDN_TAG && byte_after(edn) == '_')) {
+            edn->at += metadata ? 1 : 2;
+            discarded++;
+        } else if (discarded == 0) {
             return form;
-        if (form == EDN_SET || (form == EDN_STRING && edn->text[edn->at] == '#'))
-            edn->at++;
-        if (!skip_form(edn))
+        } else if (form == EDN_TAG) {
+            skip_atom(edn);
+        } else if (skip_form(edn, form)) {
+            discarded--;
+        } else {
             return EDN_BROKEN;
-        discarded--;
+        }
     }
+}
+
+enum edn_form edn_peek(struct edn *edn)
+{
+    enum edn_form form;
+
+    while ((form = edn_peek_tag(edn)) == EDN_TAG)
+        skip_atom(edn);
+    return form;
 }
 
 enum edn_form edn_next(struct edn *edn, struct history_slice *form)
 {
-    const enum edn_form found = edn_peek(edn);
+    enum edn_form found = edn_peek_tag(edn);
+    const uint32_t begin = edn->at;
 
+    if (found == EDN_TAG && (found = edn_peek(edn)) == EDN_END)
+        return EDN_BROKEN;
     if (found == EDN_END || found == EDN_BROKEN)
         return found;
-    if (edn->text[edn->at] == '#' && found != EDN_ATOM)
-        edn->at++;
-    form->at = edn->at;
-    if (!skip_form(edn))
+    if (!skip_form(edn, found))
         return EDN_BROKEN;
-    form->size = edn->at - form->at;
+    *form = (struct history_slice){begin, edn->at - begin};
     return found;
 }
 

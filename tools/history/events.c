@@ -1,6 +1,6 @@
 /* Calls and answers become operations. */
 #include "tools/history/events.h"
-#include "tools/history/edn.h"
+#include "tools/history/edn_value.h"
 #include "tools/history/order.h"
 #include "tools/history/table.h"
 
@@ -58,7 +58,6 @@ uint8_t events_kind(struct events *events, const struct history *history, struct
             continue;
         events->has_kv |= rows[i].is_kv;
         events->has_cas |= rows[i].kind == OCTO_HISTORY_CAS;
-        events->has_append |= rows[i].kind == OCTO_HISTORY_APPEND;
         return rows[i].kind;
     }
     return 0;
@@ -105,6 +104,9 @@ struct pairing {
     bool versioned;   /* or [KEY [VERSION VALUE]] */
     bool refuses;     /* a CAS that failed saw something else */
     enum history_nil_read nil_read;
+    struct edn_values values;
+    bool all_textual;     /* every key is treated as one with appends */
+    struct table textual; /* by key: 1 if it has appends, so that all its values are strings */
     struct table last;    /* by process: the number of its latest operation, plus 1 */
     struct table written; /* by key: the first moment at which it is known to have been written */
 };
@@ -114,25 +116,48 @@ static bool is_nil(const struct history *history, struct history_slice form)
     return form.size == 0 || history_is(history, form, "nil");
 }
 
-/* What a form stands for. 12 and "12" differ, unless values are joined. */
-static struct octo_history_value value_of(const struct history *history, const char *at,
-                                          uint32_t size, bool joined)
+/* The value of a form. A string is its bytes, so that appends can be computed. If `textual`, any
+ * other form is its text, so 12 equals "12". Otherwise it gets a hash that no string has. */
+static struct octo_history_value value_of(struct pairing *pairing, const char *at, uint32_t size,
+                                          bool textual)
 {
     if (size == 0 || (size == 3 && memcmp(at, "nil", 3) == 0))
-        return history->model == HISTORY_MODEL_KV ? octo_history_value("", 0)
-                                                  : octo_history_absent();
-    if (size >= 2 && at[0] == '"')
-        return octo_history_value(at + 1, size - 2);
-    struct octo_history_value value = octo_history_value(at, size);
-    if (!joined)
-        value.hash = octo_mix(value.hash);
-    return value;
+        return pairing->history->model == HISTORY_MODEL_KV ? octo_history_value("", 0)
+                                                           : octo_history_absent();
+    if (at[0] == '"') {
+        const char *bytes = edn_string(&pairing->values, at, size, &size);
+        return octo_history_value(bytes, size);
+    }
+    if (textual)
+        return octo_history_value(at, size);
+    const uint64_t hash = edn_hash(&pairing->values, at, size);
+    return (struct octo_history_value){.hash = hash >> 2 | 1ull << 62, .size = 1};
 }
 
-static struct octo_history_value value_at(const struct pairing *pairing, struct history_slice form)
+static bool is_textual(const struct pairing *pairing, uint64_t key)
 {
-    return value_of(pairing->history, pairing->history->text + form.at, form.size,
-                    pairing->events->has_append);
+    return pairing->all_textual || table_get(&pairing->textual, key) != 0;
+}
+
+static struct octo_history_value value_at(struct pairing *pairing, uint64_t key,
+                                          struct history_slice form)
+{
+    return value_of(pairing, pairing->history->text + form.at, form.size, is_textual(pairing, key));
+}
+
+static uint64_t key_of(struct pairing *pairing, struct history_slice form)
+{
+    return form.size == 0 ? 0
+                          : edn_hash(&pairing->values, pairing->history->text + form.at, form.size);
+}
+
+/* Refuses the history if one of the forms that were read so far is not a value. */
+static bool values_check(const struct pairing *pairing, uint32_t at)
+{
+    if (pairing->values.out_of_memory)
+        return history_refuse(pairing->history, at, "no memory for a value");
+    return pairing->values.error == NULL ||
+           history_refuse(pairing->history, at, "invalid EDN: %s", pairing->values.error);
 }
 
 /* Takes an event's value apart into key and value, where it is [KEY VALUE]. */
@@ -192,6 +217,23 @@ static void shape_see(struct pairing *pairing)
     pairing->versioned = told > 0 && with_versions == told;
 }
 
+/* Finds the keys that have appends. */
+static bool textual_see(struct pairing *pairing)
+{
+    for (uint32_t i = 0; i < pairing->events->count; i++) {
+        const struct event *event = &pairing->events->items[i];
+        struct history_slice key;
+        if (event->type != EVENT_INVOKE || event->kind != OCTO_HISTORY_APPEND)
+            continue;
+        (void)value_split(pairing, event, &key);
+        if (!table_put(&pairing->textual, key_of(pairing, key), 1))
+            return history_refuse(pairing->history, event->at, "no memory for more keys");
+        if (!values_check(pairing, event->at))
+            return false;
+    }
+    return true;
+}
+
 /* ---- Processes ------------------------------------------------------------------------------- */
 
 static uint64_t process_of(const struct history *history, const struct event *event)
@@ -220,8 +262,8 @@ static bool cas_split(struct pairing *pairing, const struct event *event,
         return history_refuse(pairing->history, event->at, "a cas has [EXPECTED NEW] as its value");
     source->expected = pair[0];
     source->value = pair[1];
-    operation->expected = value_at(pairing, pair[0]);
-    operation->value = value_at(pairing, pair[1]);
+    operation->expected = value_at(pairing, operation->key, pair[0]);
+    operation->value = value_at(pairing, operation->key, pair[1]);
     return true;
 }
 
@@ -233,7 +275,7 @@ static bool wanted_set(struct pairing *pairing, const struct event *event,
     if (operation->kind == OCTO_HISTORY_CAS)
         return cas_split(pairing, event, value, operation, source);
     source->value = value;
-    operation->value = value_at(pairing, value);
+    operation->value = value_at(pairing, operation->key, value);
     return true;
 }
 
@@ -262,7 +304,7 @@ static bool call(struct pairing *pairing, const struct event *event, uint64_t mo
         .client = event->process, .key = key, .called = event->at, .answered = event->at};
     *operation = (struct octo_history_operation){
         .invoked = moment,
-        .key = octo_hash(history->text + key.at, key.size, 0),
+        .key = key_of(pairing, key),
         .kind = event->kind,
         .outcomes = OCTO_OUTCOME_ANY,
     };
@@ -311,10 +353,11 @@ static bool seen_set(struct pairing *pairing, const struct event *event, struct 
             return true;
         }
     }
-    if (pairing->events->has_append && value.size > 0 && strchr("[({#", history->text[value.at]))
+    if (is_textual(pairing, operation->key) && value.size > 0 &&
+        strchr("[({#", history->text[value.at]))
         return history_refuse(pairing->history, event->at,
                               "appends are judged on strings only, and this is a list");
-    operation->value = value_at(pairing, value);
+    operation->value = value_at(pairing, operation->key, value);
     if (operation->value.size == OCTO_HISTORY_ABSENT)
         operation->outcomes = OCTO_OUTCOME_MISSING;
     return true;
@@ -397,8 +440,10 @@ static bool model_check(struct history *history, const struct events *events)
 
 /* A key-value store has no difference between an empty key and none: deletes write "". What was
  * called and never answered is unknown. */
-static void finish(struct history *history)
+static void finish(struct pairing *pairing)
 {
+    struct history *history = pairing->history;
+
     for (uint32_t i = 0; i < history->count; i++) {
         struct octo_history_operation *operation = &history->operations[i];
         if (operation->returned == 0)
@@ -406,20 +451,29 @@ static void finish(struct history *history)
         if (operation->kind != OCTO_HISTORY_DELETE)
             continue;
         operation->kind = OCTO_HISTORY_WRITE;
-        operation->value = value_of(history, "", 0, true);
+        operation->value = value_of(pairing, "", 0, true);
     }
 }
 
 /* The initial value is never inferred: a guess that explains a read could hide a violation. */
-static void initial_set(const struct pairing *pairing, const char *given)
+static bool initial_set(struct pairing *pairing, const char *given)
 {
     struct history *history = pairing->history;
     const char *text = given == NULL ? "" : given;
-    const bool joined = pairing->events->has_append;
-    const struct octo_history_value value = value_of(history, text, (uint32_t)strlen(text), joined);
+    struct edn edn = {.text = text, .end = (uint32_t)strlen(text)};
+    struct history_slice form = {0, 0};
+    const enum edn_form found = edn_next(&edn, &form);
 
+    if (found == EDN_BROKEN || edn_peek_tag(&edn) != EDN_END || edn.at != edn.end)
+        return history_refuse(history, 0,
+                              "--initial must be one EDN value, such as 0 or '\"a b\"'");
+    const struct octo_history_value value =
+        value_of(pairing, text + form.at, form.size, pairing->textual.count > 0);
     history->initial = (struct history_initial){
         .value = value, .text = value.size == OCTO_HISTORY_ABSENT ? NULL : text};
+    /* All keys share this value, so they must agree on whether it is its text. */
+    pairing->all_textual = pairing->textual.count > 0 && value.size > 0 && text[form.at] != '"';
+    return values_check(pairing, 0);
 }
 
 /* UNWRITTEN differs from ABSENT only for a register with an initial value. */
@@ -444,7 +498,7 @@ bool events_settle(struct history *history, struct events *events,
     bool good = model_check(history, events) && events_order(history, events);
     if (good)
         shape_see(&pairing);
-    initial_set(&pairing, options->initial);
+    good = good && textual_see(&pairing) && initial_set(&pairing, options->initial);
     pairing.nil_read = nil_read_of(history, options->nil_read);
     pairing.refuses =
         options->refusal == HISTORY_REFUSAL_DIFFERENT ||
@@ -453,8 +507,11 @@ bool events_settle(struct history *history, struct events *events,
         const struct event *event = &events->items[i];
         good = event->type == EVENT_INVOKE ? call(&pairing, event, i + 1)
                                            : answer(&pairing, event, i + 1);
+        good = good && values_check(&pairing, event->at);
     }
-    finish(history);
+    finish(&pairing);
+    edn_values_free(&pairing.values);
+    table_free(&pairing.textual);
     table_free(&pairing.last);
     table_free(&pairing.written);
     events_drop(events);

@@ -32,7 +32,6 @@ struct events {
     uint32_t capacity;
     bool has_kv; /* a word of key-value stores was used: get, put, append, delete */
     bool has_cas;
-    bool has_append;
 };
 
 /* events_type is what a word like ":ok" says, 0 if it is none. events_kind likewise for ":read",

@@ -11,6 +11,8 @@ struct reading {
 
 static bool refuse_form(struct reading *reading)
 {
+    if (reading->edn.too_deep)
+        return history_refuse(reading->history, reading->edn.at, EDN_TOO_DEEP);
     if (reading->edn.at >= reading->edn.end)
         return history_refuse(reading->history, reading->history->size,
                               "the file ends too early: something is not closed");
@@ -138,6 +140,7 @@ static bool events_read(struct reading *reading)
         case EDN_ATOM:
         case EDN_STRING:
         case EDN_SET:
+        case EDN_TAG:
             return history_refuse(reading->history, reading->edn.at,
                                   "an event is a map: {:process 0, :type :invoke, :f :read, ...}");
         case EDN_BROKEN:

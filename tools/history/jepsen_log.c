@@ -79,6 +79,7 @@ static bool value_read(struct history *history, struct history_slice line, struc
     case EDN_LIST:
     case EDN_MAP:
     case EDN_SET:
+    case EDN_TAG:
         break;
     }
     event->has_reason = edn_peek(&edn) != EDN_END || history->text[event->value.at] == ':';

@@ -2,6 +2,8 @@
 history_sources = files(
   'appends.c',
   'edn.c',
+  'edn_number.c',
+  'edn_value.c',
   'events.c',
   'history.c',
   'jepsen_edn.c',
