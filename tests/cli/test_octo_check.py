@@ -50,6 +50,36 @@ REGISTER = """{:process 0, :type :invoke, :f :write, :value 1}
 {:process 1, :type :invoke, :f :read, :value nil}
 {:process 1, :type :ok, :f :read, :value %s}
 """
+# The start of a jepsen.log, and what Jepsen appends to one. LOGGED is the layout of an event.
+LOGGED = "2025-03-04 08:00:01,250{GMT}\tINFO\t[jepsen worker 0] jepsen.util: %s\n"
+LOG_START = """2025-03-04 08:00:00,000{GMT}\tINFO\t[jepsen test runner] jepsen.core: Running test:
+{:concurrency 10
+ :partitions
+ {1 ["n1" "n2"]
+  2 ["n3"]}}
+2025-03-04 08:00:00,500{GMT}\tINFO\t[jepsen node n1.example.org] jepsen.store: 3 nodes set up
+2025-03-04 08:00:01,000{GMT}\tINFO\t[jepsen test runner] jepsen.core: Relative time begins now
+""" + LOGGED % ":nemesis\t:info\t:set\t[:isolated {\"n1\" #{\"n2\"}}]" + "".join(LOGGED % event for event in (
+    "0\t:invoke\t:write\t[0 3]", "0\t:ok\t:write\t[0 3]", "1\t:invoke\t:write\t[0 4]",
+    "1\t:fail\t:write\t[0 4]\tunavailable (the server said:\n503 Service Unavailable\n\tat jepsen.util$retry.invoke(util.clj:1)"))
+LOG_RESULTS = """2025-03-04 08:00:02,000{GMT}\tINFO\t[jepsen test runner] jepsen.core: {:stats {:by-f {:read {:ok-count 1}}},
+ :results
+ {0 {:valid? true},
+  1 {:valid? true,
+     :op {:process 1, :type :ok, :f :read, :value 9}},
+  2
+  {:previous-ok {:process 1 :type :ok :f :read :value 9}},
+  3 :ok,
+  4 :unknown},
+ :failures [5
+            6 7
+            8]}
+
+Everything looks good! ヽ(‘ー`)ノ
+1 successes
+0 failures, 0 errors.
+"""
+STALE = ("2\t:invoke\t:read\t[0 nil]", "2\t:ok\t:read\t[0 nil]")
 
 
 def edn(*operations):
@@ -73,6 +103,9 @@ HISTORIES = [
     ("an append that was lost", "octo-history 1\n1 1 2 append k ab = 2\n1 3 4 append k cd = 2\n", 1,
      "needs a value of 0 bytes; the key holds ab"),
     ("an append whose answer is too short", "octo-history 1\n1 1 2 append k abc = 2\n", 1, "less than its own"),
+    ("an append that is answered with 0", "octo-history 1\n1 1 2 append k a = 0\n", 1, "less than its own"),
+    ("an empty append that finds nothing", "octo-history 1\n1 1 2 append k % = 0\n1 3 4 append k % = 0\n", 0, ""),
+    ("an empty append that misses a write", "octo-history 1\n1 1 2 set k a = ok\n1 3 4 append k % = 0\n", 1, "holds a"),
     ("a cas that was refused wrongly", "octo-history 1\n1 1 2 set k a = ok\n1 3 4 cas k a b = no\n", 1,
      "anything but a"),
     ("a key that was deleted", "octo-history 1\n1 1 2 set k a = ok\n1 3 4 del k = 1\n1 5 6 get k = a\n", 1,
@@ -147,6 +180,27 @@ HISTORIES = [
      "2021-02-26 23:39:01,303{GMT}\tINFO\t[jepsen worker 1] jepsen.util: 1\t:ok\t:write\t[0 2]\n"
      "2021-02-26 23:39:01,526{GMT}\tINFO\t[jepsen worker 0] jepsen.util: 0\t:invoke\t:read\t[0 nil]\n"
      "2021-02-26 23:39:01,527{GMT}\tINFO\t[jepsen worker 0] jepsen.util: 0\t:ok\t:read\t[0 3]\n", 1, "Key 0"),
+    ("a log with results", LOG_START + LOG_RESULTS, 0, "1 operation"),
+    *((f"a stale read as {layout!r}, {where} the results",
+       LOG_START + LOG_RESULTS * (where == "after") + "".join(layout % event for event in STALE) + LOG_RESULTS, 1, "Key 0")
+      for where in ("before", "after")
+      for layout in (LOGGED, "%s\n", "control | INFO [2025-03-04 08:00:01,250] jepsen worker 2 - jepsen.print %s\n",
+                     "08:00:01.250 [n1.example.org] INFO  my.test - %s\n", "%s\tsee jepsen.util\n", "%s\r")),
+    ("a log with the report of an old Jepsen",
+     LOG_START + "Not linearizable. Linearizable prefix was:\n" + "\n".join(STALE) + "\n1\t:ok\t:read\t[0 3]\n", 0, "1 operation"),
+    ("events that are commented out", LOG_START + "".join(f"# {event}\n" for event in STALE), 0, "1 operation"),
+    ("a value that quotes an event", '0 :invoke :write "a 1 :ok :read 2"\n0 :info :write "a 1 :ok :read 2" :timeout\n', 0, ""),
+    *((f"a log with the process {name}", f"0 :invoke :write 1\n0 :ok :write 1\n{name} :invoke :read nil\n{name} :ok :read 2\n",
+       1, "needs 2") for name in (":reader", "c1", '"a"', "-1")),
+    ("a keyword process that is no client", REGISTER % "1" + "{:process :clock, :type :ok, :f :bump}", 0, "2 operations"),
+    ("a :client beside the :process",
+     '{:process 0, :client "a", :type :invoke, :f :read}{:process 1, :client "a", :type :invoke, :f :read}', 0, ""),
+    ("times since 1970, one process after the other",
+     "".join(f"{{:process {process}, :type :{kind}, :f :{function}, :value 1, :time {17 * 10**17 + time}}}\n" for
+             process, kind, function, time in [(0, "invoke", "write", 30), (0, "ok", "write", 40),
+                                               (1, "invoke", "read", 10), (1, "ok", "read", 20)]), 1, "needs 1"),
+    ("a comment that ends in CR among lines that end in LF",
+     "octo-history 1\n1 1 2 set k a = ok\n# note\r1 3 4 get k = b\n", 1, "needs b"),
     ("a cas that a log has as refused", "0 :invoke :write 3\n0 :ok :write 3\n0 :invoke :cas [3 4]\n0 :fail :cas [3 4]\n",
      1, "anything but 3"),
     ("a cas that a log has as failed for a reason",
@@ -201,6 +255,22 @@ REFUSED = [
      "line 1"),
     ("a vector that is not closed", "[{:process 0, :type :invoke, :f :read}\n", 2, "too early"),
     ("a wrong bracket", "[{:process 0,\n :type :invoke, :f :read])", 2, "bracket"),
+    ("two events in one line", "0 :invoke :read nil\n0 :ok :read 1 1 :invoke :write 2\n", 2, "1 :invoke :write"),
+    ("two logged events in one line", (LOGGED % "0 :invoke :cas [1 2]").strip() + LOGGED % "0 :ok :cas [1 2]", 1, "0 :ok :cas"),
+    ("an event after the nemesis", "0 :invoke :read nil\n:nemesis :info :stop nil0 :ok :read 1\n", 2, "0 :ok :read"),
+    ("an event inside a message", "0 :invoke :read nil\ndownloading 50% 0\t:ok\t:read\t1\n", 2, "looks like an event"),
+    ("a damaged event among messages", "starting\n0 :invoke :read nil\n0 :okay :read 1\n", 3, ":okay"),
+    ("a logged event that was cut off", LOGGED % "0 :invoke :read nil" + LOGGED % "0 :o", 2, ":o"),
+    ("an event that was cut off", "0 :invoke :read nil\n0\n", 2, "nothing"),
+    ("an unknown function among messages", "starting\n0 :invoke :read nil\n1 :invoke :add 1\n", 3, ":add"),
+    ("a bracket in place of a value", "0 :invoke :read nil\n0 :ok :read ]\n", 2, "not closed"),
+    ("deep nesting in a log", "0 :invoke :write " + "[" * 65 + "]" * 65, 1, "64 deep"),
+    ("two test runs", LOG_START + LOG_START, LOG_START.count("\n") + 7, "second test run"),
+    ("a client with an unknown function",
+     "{:process :a, :type :invoke, :f :read}\n{:process :a, :type :ok, :f :read}\n{:process :a, :type :invoke, :f :add}", 3,
+     "is a client"),
+    ("an answer for another key", edn(("write", "[1 5]"), ("read", "[1 nil]", "[2 5]")), 4, "different key"),
+    ("a member twice", "{:process 0, :type :invoke, :f :write, :value 1, :value 2}", 1, ":value twice"),
     ("a duplicate key", edn(("write", "1"), ("write", "{:a 1, :a 2}")), 3, "duplicate"),
     ("a duplicate element", edn(("read", "#{[1] (1N)}")), 2, "duplicate"),
     ("half a map", edn(("write", "[{:a}]")), 1, "without a value"),
@@ -348,6 +418,7 @@ class OctoCheck(unittest.TestCase):
         self.assertEqual(run("--failed-cas", "nothing", "-", data=failed).returncode, 0)
         failed = b"{:process 0, :type :invoke, :f :cas, :value [0 1]}{:process 0, :type :fail, :f :cas}"
         self.assertEqual(run("--failed-cas=different", "--initial=0", "-", data=failed).returncode, 1)
+        self.assertEqual(run("--failed-cas=different", "--initial=0", "-", data=failed[:-1] + b" :error nil}").returncode, 1)
         first = b"{:process 0, :type :invoke, :f :read}{:process 0, :type :ok, :f :read, :value %s}"
         for value, initial, status in [(b"0", None, 1), (b"0", "0", 0), (b"5", None, 1), (b"5", "5", 0), (b"0", "5", 1),
                                        (b"0", "nil", 1)]:

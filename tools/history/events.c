@@ -2,7 +2,6 @@
 #include "tools/history/events.h"
 #include "tools/history/edn_value.h"
 #include "tools/history/order.h"
-#include "tools/history/table.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -35,32 +34,35 @@ uint8_t events_type(const struct history *history, struct history_slice word)
     return 0;
 }
 
-uint8_t events_kind(struct events *events, const struct history *history, struct history_slice word)
-{
-    static const struct {
-        const char *name;
-        uint8_t kind;
-        bool is_kv;
-    } rows[] = {
-        {"read", OCTO_HISTORY_READ, false},
-        {"write", OCTO_HISTORY_WRITE, false},
-        {"cas", OCTO_HISTORY_CAS, false},
-        {"get", OCTO_HISTORY_READ, true},
-        {"put", OCTO_HISTORY_WRITE, true},
-        {"append", OCTO_HISTORY_APPEND, true},
-        {"delete", OCTO_HISTORY_DELETE, true},
-        {"set", OCTO_HISTORY_WRITE, false},
-        {"compare-and-set", OCTO_HISTORY_CAS, false},
-    };
+static const struct function {
+    const char *name;
+    uint8_t kind;
+    bool is_kv;
+} functions[] = {
+    {"read", OCTO_HISTORY_READ, false},
+    {"write", OCTO_HISTORY_WRITE, false},
+    {"cas", OCTO_HISTORY_CAS, false},
+    {"get", OCTO_HISTORY_READ, true},
+    {"put", OCTO_HISTORY_WRITE, true},
+    {"append", OCTO_HISTORY_APPEND, true},
+    {"delete", OCTO_HISTORY_DELETE, true},
+    {"set", OCTO_HISTORY_WRITE, false},
+    {"compare-and-set", OCTO_HISTORY_CAS, false},
+    {NULL, 0, false},
+};
 
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        if (!word_is(history, word, rows[i].name))
-            continue;
-        events->has_kv |= rows[i].is_kv;
-        events->has_cas |= rows[i].kind == OCTO_HISTORY_CAS;
-        return rows[i].kind;
-    }
-    return 0;
+static const struct function *function_of(const struct history *history, struct history_slice word)
+{
+    const struct function *function = functions;
+
+    while (function->name != NULL && !word_is(history, word, function->name))
+        function++;
+    return function;
+}
+
+uint8_t events_kind(const struct history *history, struct history_slice word)
+{
+    return function_of(history, word)->kind;
 }
 
 bool events_refuse_kind(struct history *history, uint32_t at, struct history_slice word)
@@ -74,8 +76,19 @@ bool events_refuse_kind(struct history *history, uint32_t at, struct history_sli
                                          : history_shown(history, word, shown));
 }
 
-bool events_add(struct history *history, struct events *events, const struct event *event)
+static uint64_t process_of(const struct history *history, const struct event *event)
 {
+    return octo_hash(history->text + event->process.at, event->process.size, 0);
+}
+
+bool events_add(struct history *history, struct events *events, const struct event *event,
+                struct history_slice function)
+{
+    if (event->kind == 0)
+        return table_put(&events->others, process_of(history, event), event->at + 1) ||
+               history_refuse(history, event->at, "no memory for more processes");
+    events->has_kv |= function_of(history, function)->is_kv;
+    events->has_cas |= event->kind == OCTO_HISTORY_CAS;
     if (events->count == events->capacity) {
         const uint32_t capacity = events->capacity == 0 ? 256 : 2 * events->capacity;
         struct event *items = realloc(events->items, capacity * sizeof *items);
@@ -92,6 +105,7 @@ bool events_add(struct history *history, struct events *events, const struct eve
 void events_drop(struct events *events)
 {
     free(events->items);
+    table_free(&events->others);
     *events = (struct events){.items = NULL};
 }
 
@@ -147,8 +161,9 @@ static struct octo_history_value value_at(struct pairing *pairing, uint64_t key,
 
 static uint64_t key_of(struct pairing *pairing, struct history_slice form)
 {
-    return form.size == 0 ? 0
-                          : edn_hash(&pairing->values, pairing->history->text + form.at, form.size);
+    return is_nil(pairing->history, form)
+               ? 0
+               : edn_hash(&pairing->values, pairing->history->text + form.at, form.size);
 }
 
 /* Refuses the history if one of the forms that were read so far is not a value. */
@@ -204,7 +219,7 @@ static void shape_see(struct pairing *pairing)
         bool versioned = false;
         if (event->type != EVENT_INVOKE)
             continue;
-        if (event->key.size > 0 || !edn_pair(history->text, event->value, pair))
+        if (!is_nil(history, event->key) || !edn_pair(history->text, event->value, pair))
             return;
         if (event->kind != OCTO_HISTORY_READ && event->kind != OCTO_HISTORY_CAS)
             continue;
@@ -235,11 +250,6 @@ static bool textual_see(struct pairing *pairing)
 }
 
 /* ---- Processes ------------------------------------------------------------------------------- */
-
-static uint64_t process_of(const struct history *history, const struct event *event)
-{
-    return octo_hash(history->text + event->process.at, event->process.size, 0);
-}
 
 /* The operation that a process has in flight, or NULL. */
 static struct octo_history_operation *pending_of(const struct pairing *pairing, uint64_t process)
@@ -287,9 +297,14 @@ static bool call(struct pairing *pairing, const struct event *event, uint64_t mo
     struct history_slice key;
     const struct history_slice value = value_split(pairing, event, &key);
     struct history_source *source = NULL;
+    const uint32_t other = table_get(&pairing->events->others, process);
+    char shown[HISTORY_SHOWN_BYTES];
 
+    if (other != 0)
+        return history_refuse(history, other - 1,
+                              "process %s is a client, but this function of it cannot be checked",
+                              history_shown(history, event->process, shown));
     if (pending != NULL) {
-        char shown[HISTORY_SHOWN_BYTES];
         return history_refuse(
             history, event->at,
             "process %s calls again, and has no answer yet to its call in line "
@@ -369,6 +384,11 @@ static bool succeed(struct pairing *pairing, const struct event *event,
     struct history_slice key;
     const struct history_slice value = value_split(pairing, event, &key);
 
+    if (operation->kind == OCTO_HISTORY_READ && !is_nil(pairing->history, key) &&
+        key_of(pairing, key) != operation->key)
+        return history_refuse(pairing->history, event->at,
+                              "this completion has a different key than its invocation in line %u",
+                              history_line(pairing->history, source->called));
     operation->outcomes = OCTO_OUTCOME_OK;
     if (operation->kind == OCTO_HISTORY_READ) {
         source->value = value;

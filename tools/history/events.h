@@ -4,6 +4,7 @@
 #define OCTO_TOOLS_HISTORY_EVENTS_H
 
 #include "tools/history/reader.h"
+#include "tools/history/table.h"
 
 enum event_type {
     EVENT_INVOKE = 1,
@@ -32,17 +33,19 @@ struct events {
     uint32_t capacity;
     bool has_kv; /* a word of key-value stores was used: get, put, append, delete */
     bool has_cas;
+    struct table others; /* by process: 1 + the offset of an event with an unknown function */
 };
 
-/* events_type is what a word like ":ok" says, 0 if it is none. events_kind likewise for ":read",
- * ":cas", ..., and notes what the history has. */
+/* events_type returns the type that a word like ":ok" names, and events_kind the operation that a
+ * word like ":read" names. Both return 0 for any other word. */
 uint8_t events_type(const struct history *history, struct history_slice word);
-uint8_t events_kind(struct events *events, const struct history *history,
-                    struct history_slice word);
+uint8_t events_kind(const struct history *history, struct history_slice word);
 
-/* events_add takes one more event, in the order of the text. events_settle makes operations of all
- * of them. Both it and events_drop free them. False: the history's error says why. */
-bool events_add(struct history *history, struct events *events, const struct event *event);
+/* events_add takes the next event of the text, and the word for its function. An event of kind 0 is
+ * skipped, provided that its process turns out not to be a client. events_settle pairs the events
+ * into operations. Both it and events_drop free them. False: the history's error says why. */
+bool events_add(struct history *history, struct events *events, const struct event *event,
+                struct history_slice function);
 bool events_settle(struct history *history, struct events *events,
                    const struct history_options *options);
 void events_drop(struct events *events);

@@ -183,7 +183,8 @@ static void need_make(const struct history *history, const struct history_judgem
 
     (void)snprintf(need->holds, TEXT_BYTES, "%.200s",
                    held.absent ? "nothing" : shown(word, same, text));
-    if (operation->kind == OCTO_HISTORY_APPEND && operation->length < operation->value.size)
+    if (operation->kind == OCTO_HISTORY_APPEND && (operation->length < operation->value.size ||
+                                                   operation->length == HISTORY_LENGTH_IMPOSSIBLE))
         (void)snprintf(need->needs, TEXT_BYTES, "an answer that is not less than its own length");
     else if (operation->kind == OCTO_HISTORY_APPEND)
         (void)snprintf(need->needs, TEXT_BYTES, "a value of %" PRIu64 " bytes",

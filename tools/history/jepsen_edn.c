@@ -24,7 +24,7 @@ static uint64_t number_of(const struct history *history, struct history_slice fo
 {
     uint64_t number = 0;
 
-    if (form.size == 0 || form.size > 18)
+    if (form.size == 0 || form.size > 19)
         return EVENT_UNNUMBERED;
     for (uint32_t i = 0; i < form.size; i++) {
         const char digit = history->text[form.at + i];
@@ -37,7 +37,7 @@ static uint64_t number_of(const struct history *history, struct history_slice fo
 
 /* The members of a map that say something here. */
 struct members {
-    struct history_slice type, function, process, key, value, index, time, error;
+    struct history_slice type, function, process, client, client_id, key, value, index, time, error;
 };
 
 static bool members_read(struct reading *reading, struct members *members)
@@ -54,8 +54,8 @@ static bool members_read(struct reading *reading, struct members *members)
         {":index", offsetof(struct members, index)},
         {":time", offsetof(struct members, time)},
         {":error", offsetof(struct members, error)},
-        {":clientid", offsetof(struct members, process)},
-        {":client", offsetof(struct members, process)},
+        {":clientid", offsetof(struct members, client_id)},
+        {":client", offsetof(struct members, client)},
     };
 
     const char closing = edn_enter(&reading->edn);
@@ -72,7 +72,11 @@ static bool members_read(struct reading *reading, struct members *members)
         for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
             if (!history_is(reading->history, name, rows[i].name))
                 continue;
-            *(struct history_slice *)(void *)((char *)members + rows[i].member) = form;
+            struct history_slice *member = (void *)((char *)members + rows[i].member);
+            if (member->size > 0)
+                return history_refuse(reading->history, name.at, "an event has %s twice",
+                                      rows[i].name);
+            *member = form;
             break;
         }
     }
@@ -87,6 +91,8 @@ static bool event_read(struct reading *reading)
 
     if (!members_read(reading, &members))
         return false;
+    if (members.process.size == 0)
+        members.process = members.client_id.size > 0 ? members.client_id : members.client;
     struct event event = {
         .process = members.process,
         .key = members.key,
@@ -95,22 +101,20 @@ static bool event_read(struct reading *reading)
         .time = number_of(history, members.time),
         .at = at,
         .type = events_type(history, members.type),
-        .has_reason = members.error.size > 0,
+        .has_reason = members.error.size > 0 && !history_is(history, members.error, "nil"),
     };
     if (event.process.size == 0)
         return history_refuse(history, at, "an event without :process");
     if (history_is(history, event.process, ":nemesis"))
         return true;
-    event.kind = events_kind(&reading->events, history, members.function);
-    if (event.kind == 0 && history->text[event.process.at] == ':')
-        return true; /* one more that is no client */
-    if (event.kind == 0)
+    event.kind = events_kind(history, members.function);
+    if (event.kind == 0 && history->text[event.process.at] != ':')
         return events_refuse_kind(history, at, members.function);
-    if (event.type == 0)
+    if (event.kind != 0 && event.type == 0)
         return history_refuse(history, at, "%s is no :type: :invoke, :ok, :fail and :info are",
                               members.type.size == 0 ? "nothing"
                                                      : history_shown(history, members.type, shown));
-    return events_add(history, &reading->events, &event);
+    return events_add(history, &reading->events, &event, members.function);
 }
 
 /* Maps, within at most one list. */

@@ -1,13 +1,45 @@
-/* Jepsen's log, and the history.txt beside it: process, type, function and value, blanks between.
+/* Jepsen's log, and the history.txt beside it. An event is a process, a type, a function, a value
+ * and an optional error. It starts a line, or follows the name of a logger:
  *
- *     INFO  jepsen.util - 3	:invoke	:write	4
- *     2021-02-26 23:39:01,300{GMT}	INFO	[jepsen worker 1] jepsen.util: 1	:ok
- * :read [0 2] 1	:fail	:cas	[0 [2 3]]	:connection-refused
+ *     3 :invoke :write 4
+ *     INFO  jepsen.util - 3 :ok :write 4
+ *     2021-02-26 23:39:01,300{GMT} INFO [jepsen worker 1] jepsen.print: 1 :info :cas [2 3] :timeout
+ *
+ * All other text is skipped: messages, stack traces, and the results. A skipped operation could
+ * hide a violation, so a file is refused if the skipped text contains something like an event.
  */
 #include "tools/history/edn.h"
 #include "tools/history/events.h"
 
 #include <string.h>
+
+struct reading {
+    struct history *history;
+    struct events events;
+    bool has_messages;  /* there is other text than events, so a number may start any line */
+    bool has_logged;    /* an event has followed the name of a logger */
+    bool in_report;     /* events without a logger repeat earlier ones */
+    uint32_t restarted; /* 0, or the offset of a line that starts a second test run */
+};
+
+/* Where in a line a word stands. */
+enum place {
+    PLACE_INSIDE = 1, /* inside a message */
+    PLACE_START = 2,  /* at the start of a line or a message */
+    PLACE_EVENT = 3,  /* at a start where Jepsen writes events */
+};
+
+/* ---- Words ----------------------------------------------------------------------------------- */
+
+static bool is_digit(char byte)
+{
+    return byte >= '0' && byte <= '9';
+}
+
+static bool is_letter(char byte)
+{
+    return (byte | 0x20) >= 'a' && (byte | 0x20) <= 'z';
+}
 
 static bool is_blank(char byte)
 {
@@ -39,98 +71,219 @@ static struct history_slice word_cut(const struct history *history, struct histo
     return word;
 }
 
-/* What the logger wrote before the event is cut off; whether there was anything. */
-static bool prefix_cut(const struct history *history, struct history_slice *line)
-{
-    static const char name[] = "jepsen.util";
-    const char *found = memmem(history->text + line->at, line->size, name, sizeof name - 1);
-
-    if (found == NULL)
-        return false;
-    const uint32_t end = line->at + line->size;
-    uint32_t at = (uint32_t)(found - history->text) + (uint32_t)sizeof name - 1;
-    while (at < end && (is_blank(history->text[at]) || strchr(":-", history->text[at]) != NULL))
-        at++;
-    *line = (struct history_slice){at, end - at};
-    return true;
-}
-
 static bool is_number(const struct history *history, struct history_slice word)
 {
     for (uint32_t i = 0; i < word.size; i++) {
-        if (history->text[word.at + i] < '0' || history->text[word.at + i] > '9')
+        if (!is_digit(history->text[word.at + i]))
             return false;
     }
     return word.size > 0;
 }
 
-/* The value, and whether anything stands behind it. */
+static bool is_keyword(const struct history *history, struct history_slice word)
+{
+    return word.size > 0 && history->text[word.at] == ':';
+}
+
+static bool contains(const struct history *history, struct history_slice slice, const char *text)
+{
+    return memmem(history->text + slice.at, slice.size, text, strlen(text)) != NULL;
+}
+
+/* The place of the word that follows `word`, which stands at `place`. The name of a logger has a
+ * dot before a letter, and a colon or a dash may follow it. */
+static enum place place_after(const struct history *history, struct history_slice word,
+                              enum place place)
+{
+    const char *text = history->text + word.at;
+
+    while (word.size > 0 && (text[word.size - 1] == ':' || text[word.size - 1] == '-'))
+        word.size--;
+    if (word.size == 0)
+        return place;
+    const char *dot = memrchr(text, '.', word.size - 1);
+    if (dot == NULL || !is_letter(dot[1]))
+        return PLACE_INSIDE;
+    return history_is(history, word, "jepsen.util") || history_is(history, word, "jepsen.print")
+               ? PLACE_EVENT
+               : PLACE_START;
+}
+
+/* ---- Events ---------------------------------------------------------------------------------- */
+
+/* Three words that may be the start of an event, and the rest of the line. */
+struct head {
+    struct history_slice process, type, function, rest;
+};
+
+static struct head head_cut(const struct history *history, struct history_slice line)
+{
+    struct head head = {.rest = line};
+
+    head.process = word_cut(history, &head.rest);
+    head.type = word_cut(history, &head.rest);
+    head.function = word_cut(history, &head.rest);
+    return head;
+}
+
+static void head_advance(const struct history *history, struct head *head)
+{
+    head->process = head->type;
+    head->type = head->function;
+    head->function = word_cut(history, &head->rest);
+}
+
+/* Whether the words are those of a client's event, wherever they stand. */
+static bool is_stray(const struct history *history, const struct head *head)
+{
+    return is_keyword(history, head->type) && is_keyword(history, head->function) &&
+           is_digit(history->text[head->process.at + head->process.size - 1]) &&
+           events_type(history, head->type) != 0 && events_kind(history, head->function) != 0;
+}
+
+static bool refuse_stray(struct history *history, const struct head *head)
+{
+    const struct history_slice words = {head->process.at,
+                                        head->function.at + head->function.size - head->process.at};
+    char shown[HISTORY_SHOWN_BYTES];
+
+    return history_refuse(history, words.at,
+                          "\"%s\" looks like an event, but other text precedes it: give it a line "
+                          "of its own, or remove it",
+                          history_shown(history, words, shown));
+}
+
+/* Whether the words at the start of a line or message are meant as an event, even a damaged one. */
+static bool is_event(const struct reading *reading, const struct head *head, enum place place)
+{
+    const struct history *history = reading->history;
+    const bool numbered = is_number(history, head->process);
+
+    if (numbered && place == PLACE_EVENT &&
+        (is_keyword(history, head->type) || !reading->has_messages))
+        return true;
+    if (!numbered && (!is_keyword(history, head->type) ||
+                      strchr("([{", history->text[head->process.at]) != NULL))
+        return false;
+    const bool typed = events_type(history, head->type) != 0;
+    if (events_kind(history, head->function) != 0)
+        return typed || (numbered && is_keyword(history, head->function));
+    return typed && is_keyword(history, head->type) && is_keyword(history, head->function) &&
+           (numbered || place == PLACE_EVENT);
+}
+
+/* Reads the value, and checks that what follows it is an error and not another event. */
 static bool value_read(struct history *history, struct history_slice line, struct event *event)
 {
     struct edn edn = {.text = history->text, .at = line.at, .end = line.at + line.size};
+    const enum edn_form form = edn_next(&edn, &event->value);
+    char shown[HISTORY_SHOWN_BYTES];
 
-    switch (edn_next(&edn, &event->value)) {
-    case EDN_END:
-        return true;
-    case EDN_BROKEN:
-        return event->type != EVENT_INVOKE && event->type != EVENT_OK; /* an error's words */
-    case EDN_ATOM:
-    case EDN_STRING:
-    case EDN_LIST:
-    case EDN_MAP:
-    case EDN_SET:
-    case EDN_TAG:
-        break;
+    if (form == EDN_BROKEN || (form == EDN_END && edn.at < edn.end)) {
+        if (event->kind != 0 && (event->type == EVENT_INVOKE || event->type == EVENT_OK))
+            return edn.too_deep ? history_refuse(history, event->at, EDN_TOO_DEEP)
+                                : history_refuse(history, event->at, "the value is not closed: %s",
+                                                 history_shown(history, line, shown));
+        event->has_reason = true; /* an error message in place of the value */
+    } else {
+        event->has_reason = edn_peek_tag(&edn) != EDN_END || is_keyword(history, event->value);
     }
-    event->has_reason = edn_peek(&edn) != EDN_END || history->text[event->value.at] == ':';
+    if (!event->has_reason)
+        return true;
+    if (form == EDN_STRING || form == EDN_LIST || form == EDN_MAP || form == EDN_SET) {
+        const uint32_t last = event->value.at + event->value.size - 1;
+        line = (struct history_slice){last, edn.end - last};
+    }
+    for (struct head head = head_cut(history, line); head.function.size > 0;
+         head_advance(history, &head)) {
+        if (is_stray(history, &head))
+            return refuse_stray(history, &head);
+    }
     return true;
 }
 
-static bool line_read(struct history *history, struct events *events, struct history_slice line)
+static bool event_read(struct reading *reading, const struct head *head)
 {
+    struct history *history = reading->history;
     char shown[HISTORY_SHOWN_BYTES];
-    struct event event = {.index = EVENT_UNNUMBERED, .time = EVENT_UNNUMBERED};
+    struct event event = {
+        .process = head->process,
+        .index = EVENT_UNNUMBERED,
+        .time = EVENT_UNNUMBERED,
+        .at = head->process.at,
+        .type = events_type(history, head->type),
+        .kind = events_kind(history, head->function),
+    };
 
-    line = trim(history, line);
-    const bool logged = prefix_cut(history, &line);
-    event.at = line.at;
-    event.process = word_cut(history, &line);
-    if (!is_number(history, event.process))
-        return true; /* the nemesis, or something else that was logged */
-    const struct history_slice type = word_cut(history, &line);
-    event.type = events_type(history, type);
-    if (event.type == 0 && logged && (type.size == 0 || history->text[type.at] != ':'))
-        return true;
+    if (history_is(history, event.process, ":nemesis") ||
+        history_is(history, event.process, "nemesis"))
+        event.kind = 0;
     if (event.type == 0)
-        return history_refuse(history, event.at,
-                              "after the process stands %s: :invoke, :ok, :fail or :info should",
-                              type.size == 0 ? "nothing" : history_shown(history, type, shown));
-    const struct history_slice function = word_cut(history, &line);
-    event.kind = events_kind(events, history, function);
-    if (event.kind == 0)
-        return events_refuse_kind(history, event.at, function);
-    if (!value_read(history, line, &event))
-        return history_refuse(history, event.at, "the value is not closed: %s",
-                              history_shown(history, line, shown));
-    return events_add(history, events, &event);
+        return history_refuse(
+            history, event.at, "after the process stands %s: :invoke, :ok, :fail or :info should",
+            head->type.size == 0 ? "nothing" : history_shown(history, head->type, shown));
+    if (event.kind == 0 && is_number(history, event.process))
+        return events_refuse_kind(history, event.at, head->function);
+    if (event.kind != 0 && reading->restarted != 0)
+        return history_refuse(history, reading->restarted,
+                              "a second test run starts here: put each run in a file of its own");
+    return value_read(history, head->rest, &event) &&
+           events_add(history, &reading->events, &event, head->function);
+}
+
+/* ---- Lines ----------------------------------------------------------------------------------- */
+
+/* Notes the two messages that change the meaning of the events after them. */
+static void message_note(struct reading *reading, struct history_slice line)
+{
+    const struct history *history = reading->history;
+
+    reading->has_messages = true;
+    if (reading->has_logged && contains(history, line, "Linearizable prefix was:"))
+        reading->in_report = true;
+    if (reading->events.count > 0 && reading->restarted == 0 &&
+        contains(history, line, "Relative time begins now"))
+        reading->restarted = line.at;
+}
+
+static bool line_read(struct reading *reading, struct history_slice line)
+{
+    struct history *history = reading->history;
+    const bool comment = history->text[line.at] == '#' || history->text[line.at] == ';';
+    enum place place = comment ? PLACE_INSIDE : reading->has_messages ? PLACE_START : PLACE_EVENT;
+
+    for (struct head head = head_cut(history, line); head.process.size > 0;
+         head_advance(history, &head)) {
+        const bool logged = head.process.at != line.at;
+        reading->has_messages |= logged;
+        if (place != PLACE_INSIDE && is_event(reading, &head, place)) {
+            reading->has_logged |= logged;
+            return (reading->in_report && !logged) || event_read(reading, &head);
+        }
+        if (!comment && is_stray(history, &head))
+            return refuse_stray(history, &head);
+        place = place_after(history, head.process, place);
+    }
+    message_note(reading, line);
+    return true;
 }
 
 bool history_parse_log(struct history *history, const struct history_options *options)
 {
-    struct events events = {.items = NULL};
+    struct reading reading = {.history = history};
+    bool good = true;
 
-    for (uint32_t at = 0; at < history->size;) {
+    for (uint32_t at = 0; at < history->size && good;) {
         const char *end = memchr(history->text + at, '\n', history->size - at);
         const uint32_t next = end == NULL ? history->size : (uint32_t)(end - history->text);
-        if (!line_read(history, &events, (struct history_slice){at, next - at})) {
-            events_drop(&events);
-            return false;
-        }
+        const struct history_slice line = trim(history, (struct history_slice){at, next - at});
+        good = line.size == 0 || line_read(&reading, line);
         at = next + 1;
     }
-    if (events.count > 0)
-        return events_settle(history, &events, options);
-    return history_refuse(history, 0,
-                          "is no history: neither octo-load's, nor EDN, nor lines like "
-                          "\"3 :invoke :write 4\"");
+    if (good && reading.events.count > 0)
+        return events_settle(history, &reading.events, options);
+    events_drop(&reading.events);
+    return good && history_refuse(history, 0,
+                                  "is no history: neither octo-load's, nor EDN, nor lines like "
+                                  "\"3 :invoke :write 4\"");
 }

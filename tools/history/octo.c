@@ -193,7 +193,8 @@ static bool answer_read(struct reading *reading, struct history_slice word,
     case OCTO_HISTORY_APPEND:
         if (!number_read(history, word, &number) || number > UINT32_MAX)
             return false;
-        operation->length = (uint32_t)number;
+        operation->length =
+            number == 0 && operation->value.size > 0 ? HISTORY_LENGTH_IMPOSSIBLE : (uint32_t)number;
         return true;
     case OCTO_HISTORY_CAS:
         if (history_is(history, word, "no"))
@@ -223,6 +224,21 @@ static bool times_read(const struct line *line, bool unknown,
     return returned >= invoked ||
            history_refuse(history, line->at,
                           "is answered before it is called: INVOKED, then RETURNED");
+}
+
+/* The last operation appended nothing and was answered with 0, which the search takes as unknown.
+ * A read of the empty string in the same interval says the same. */
+static bool empty_read_add(struct history *history)
+{
+    struct history_source *source = NULL;
+    struct octo_history_operation *read = history_add(history, &source);
+
+    if (read == NULL)
+        return history_refuse(history, 0, "no memory for more operations");
+    *read = read[-1];
+    *source = source[-1];
+    read->kind = OCTO_HISTORY_READ;
+    return true;
 }
 
 static bool operation_read(struct reading *reading, const struct line *line)
@@ -262,8 +278,11 @@ static bool operation_read(struct reading *reading, const struct line *line)
         if (!word_value(reading, source->expected, &operation->expected))
             return false;
     }
-    if (unknown || failed || answer_read(reading, answer, operation, source))
+    if (unknown || failed)
         return true;
+    if (answer_read(reading, answer, operation, source))
+        return verb->kind != OCTO_HISTORY_APPEND || operation->length != 0 ||
+               empty_read_add(history);
     char shown[HISTORY_SHOWN_BYTES];
     return history->error[0] == '\0'
                ? history_refuse(history, answer.at, "%s is no answer to %s",

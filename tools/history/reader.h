@@ -20,6 +20,10 @@ bool history_is(const struct history *history, struct history_slice slice, const
  * memory, and history->error says so. */
 struct octo_history_operation *history_add(struct history *history, struct history_source **source);
 
+/* The length of an append that was answered with 0, although it appends something. The search takes
+ * 0 as unknown, and no value can grow to this length. */
+#define HISTORY_LENGTH_IMPOSSIBLE UINT32_MAX
+
 /* history_unescape writes the bytes that a word of Octo's own format stands for, *count of them and
  * no more than size. False: a % without two hexadecimal digits. */
 bool history_unescape(const char *word, uint32_t size, char *bytes, uint32_t *count);

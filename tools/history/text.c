@@ -150,14 +150,18 @@ static void drop_mark(struct history *history)
     memmove(history->text, history->text + 3, history->size);
 }
 
-/* Lines may end in \r alone, as on old Macs. \r\n needs nothing: \r is blank. */
-static void mend_lines(struct history *history)
+/* A \r that is not part of \r\n ends a line, even if other lines end in \n. Otherwise a comment or
+ * an error message would swallow the operations after it. */
+static void line_ends_convert(struct history *history)
 {
-    if (memchr(history->text, '\n', history->size) != NULL)
-        return;
-    for (char *at = history->text; at < history->text + history->size; at++) {
-        if (*at == '\r')
-            *at = '\n';
+    char *const end = history->text + history->size;
+
+    for (char *at = history->text; (at = memchr(at, '\r', (size_t)(end - at))) != NULL;) {
+        char *const first = at;
+        while (at < end && *at == '\r')
+            at++;
+        if (at == end || *at != '\n')
+            memset(first, '\n', (size_t)(at - first));
     }
 }
 
@@ -174,7 +178,7 @@ bool history_take(struct history *history, char *bytes, size_t size)
     if (encoding != NULL && !narrow(history, encoding))
         return false;
     drop_mark(history);
-    mend_lines(history);
+    line_ends_convert(history);
     history->text[history->size] = '\0';
     return true;
 }
