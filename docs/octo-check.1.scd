@@ -60,7 +60,8 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 *--memory* _SIZE_
 	Stop a search that needs more than _SIZE_ of memory, not counting the history
 	itself, and report the history as undecided. The default is 2GiB. Only the
-	pages that the search uses become resident.
+	pages that the search uses become resident. Under a lower limit, such as
+	*ulimit -v*, the search uses what is left.
 
 *--html* _FILE_
 	Write an HTML page that shows operations as bars, with one lane per client. If
@@ -88,7 +89,7 @@ _file_, _verdict_
 
 _format_, _model_, _operations_, _steps_
 	How the file was read, the number of operations, and the number of search
-	steps. These fields are absent if the file was refused.
+	steps. These fields are absent if the file was refused or does not fit in memory.
 
 _key_, _key\_operations_
 	The key that has no valid order, and the number of operations on it.
@@ -101,7 +102,8 @@ _operation_, _client_, _called\_line_, _answered\_line_, _needs_
 	and response, and the value that it requires.
 
 _line_, _error_
-	The location and the reason, if the file was refused.
+	The location and the reason, if the file was refused or does not fit in
+	memory.
 
 # EXIT STATUS
 
@@ -119,10 +121,11 @@ to any of them.
 	line.
 
 *3*
-	*octo-check* itself failed: it ran out of memory or could not write its output.
+	*octo-check* itself failed: it could not write its output.
 
 *4*
-	A history is undecided, because a search reached its step or memory limit.
+	A history is undecided, because a search reached its step or memory limit, or
+	because the history does not fit in memory.
 
 # EXAMPLES
 

@@ -41,7 +41,7 @@ static void judge(const struct history *history)
     struct octo_arena scratch;
 
     octo_arena_init(&scratch, bytes, sizeof bytes);
-    octo_assert(history_judge(history, scratch, STEPS_MAX, &judgement));
+    history_judge(history, scratch, STEPS_MAX, &judgement);
     octo_assert(judgement.verdict != 0);
     octo_assert(judgement.explained <= judgement.count);
     history_judgement_free(&judgement);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 enum {
     EXIT_LINEARIZABLE = 0,
@@ -14,6 +15,10 @@ enum {
     EXIT_HARNESS = 3,
     EXIT_UNDECIDED = 4
 };
+
+/* Address space that the search leaves for the stack and for small allocations. */
+#define SPARE_BYTES       (1u << 20)
+#define SCRATCH_BYTES_MIN (16u << 10)
 
 struct options {
     struct history_options history;
@@ -106,21 +111,24 @@ static bool options_settle(struct options *options)
 
 /* ---- What is printed ------------------------------------------------------------------------- */
 
+/* Reports a file that could not be read. */
 static int refuse(const struct options *options, const char *path, const struct history *history)
 {
     if (options->json) {
         struct sim_object object = {.out = stdout};
         sim_object_text(&object, "file", path);
-        sim_object_text(&object, "verdict", "refused");
+        sim_object_text(&object, "verdict", history->out_of_memory ? "undecided" : "refused");
         sim_object_number(&object, "line", history->error_line);
         sim_object_text(&object, "error", history->error);
         sim_object_line(&object);
+    } else if (history->out_of_memory) {
+        (void)printf("%s: undecided (%s)\n", path, history->error);
     } else if (history->error_line == 0) {
         (void)fprintf(stderr, "octo-check: %s: %s\n", path, history->error);
     } else {
         (void)fprintf(stderr, "octo-check: %s:%u: %s\n", path, history->error_line, history->error);
     }
-    return EXIT_INPUT;
+    return history->out_of_memory ? EXIT_UNDECIDED : EXIT_INPUT;
 }
 
 static void print_json(const char *path, const struct history *history,
@@ -140,15 +148,17 @@ static void print_json(const char *path, const struct history *history,
     sim_object_line(&object);
 }
 
+/* limited: the system gave the search less memory than --memory allows. */
 static void print_text(const char *path, const struct history *history,
-                       const struct history_judgement *judgement)
+                       const struct history_judgement *judgement, bool limited)
 {
     static const char *const verdicts[] = {"", "linearizable", "not linearizable", "undecided"};
 
     (void)printf("%s: %s (%s, %u operations)\n", path, verdicts[judgement->verdict],
                  models[history->model], history->count);
     if (judgement->verdict == OCTO_LINEARIZABLE_UNDECIDED)
-        (void)printf("  The search took all its steps or memory: more --steps or --memory.\n");
+        (void)printf("  The search ran out of steps or memory: raise --steps or %s.\n",
+                     limited ? "the memory limit of the process" : "--memory");
     if (judgement->count > 0)
         explain_text(stdout, history, judgement);
 }
@@ -174,7 +184,33 @@ static bool write_page(const char *path, const struct options *options,
 
 /* ---- All of them ----------------------------------------------------------------------------- */
 
-static int check(const char *path, const struct options *options, struct octo_arena scratch)
+/* Judges a history with up to --memory bytes, or with what the system has left beside the history.
+ * The mapping is only address space: a page becomes resident when the search first uses it. Returns
+ * the size of the scratch memory. */
+static size_t judge(const struct history *history, const struct options *options,
+                    struct history_judgement *judgement)
+{
+    const size_t spare = history_judge_heap_bytes(history) + SPARE_BYTES;
+    const size_t page = (size_t)sysconf(_SC_PAGESIZE);
+    struct octo_arena scratch;
+
+    for (size_t size = options->memory_bytes; size >= SCRATCH_BYTES_MIN; size -= size / 32) {
+        const size_t kept = octo_align_up(size, page);
+        uint8_t *memory = mmap(NULL, kept + spare, PROT_READ | PROT_WRITE,
+                               MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+        if (memory == MAP_FAILED)
+            continue;
+        (void)munmap(memory + kept, spare);
+        octo_arena_init(&scratch, memory, size);
+        history_judge(history, scratch, options->steps, judgement);
+        (void)munmap(memory, kept);
+        return size;
+    }
+    *judgement = (struct history_judgement){.verdict = OCTO_LINEARIZABLE_UNDECIDED};
+    return 0;
+}
+
+static int check(const char *path, const struct options *options)
 {
     static const int exits[] = {EXIT_HARNESS, EXIT_LINEARIZABLE, EXIT_BROKEN, EXIT_UNDECIDED};
     struct history history = {.text = NULL};
@@ -185,17 +221,13 @@ static int check(const char *path, const struct options *options, struct octo_ar
         history_free(&history);
         return status;
     }
-    if (!history_judge(&history, scratch, options->steps, &judgement)) {
-        command_complain(&command, "%s: no memory for so many operations", path);
-        judgement.verdict = 0;
-    } else if (options->json) {
+    const bool limited = judge(&history, options, &judgement) < options->memory_bytes;
+    if (options->json)
         print_json(path, &history, &judgement);
-    } else if (!options->quiet || judgement.verdict != OCTO_LINEARIZABLE) {
-        print_text(path, &history, &judgement);
-    }
+    else if (!options->quiet || judgement.verdict != OCTO_LINEARIZABLE)
+        print_text(path, &history, &judgement, limited);
     int status = exits[judgement.verdict];
-    if (options->html != NULL && judgement.verdict != 0 &&
-        !write_page(path, options, &history, &judgement))
+    if (options->html != NULL && !write_page(path, options, &history, &judgement))
         status = EXIT_HARNESS;
     history_judgement_free(&judgement);
     history_free(&history);
@@ -212,20 +244,10 @@ static int worse(int a, int b)
 
 static int check_all(const struct options *options, const struct command_given *given)
 {
-    struct octo_arena scratch;
-    /* Taken from the system page by page, as it is used. */
-    void *memory = mmap(NULL, options->memory_bytes, PROT_READ | PROT_WRITE,
-                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     int status = EXIT_LINEARIZABLE;
 
-    if (memory == MAP_FAILED) {
-        command_complain(&command, "--memory: the system does not give that much");
-        return EXIT_HARNESS;
-    }
-    octo_arena_init(&scratch, memory, options->memory_bytes);
     for (uint32_t i = 0; i < given->word_count; i++)
-        status = worse(status, check(given->words[i], options, scratch));
-    (void)munmap(memory, options->memory_bytes);
+        status = worse(status, check(given->words[i], options));
     if (fflush(stdout) == 0)
         return status;
     command_complain(&command, "the verdict could not be written");

@@ -10,6 +10,7 @@ import json
 import pathlib
 import random
 import re
+import resource
 import subprocess
 import sys
 import tempfile
@@ -285,6 +286,12 @@ def run(*words, data=None):
     return subprocess.run([PROGRAM, *map(str, words)], input=data, capture_output=True, check=False)
 
 
+def run_limited(mebibytes, *words, data=None):
+    """Runs the program as `ulimit -v` would."""
+    return subprocess.run([PROGRAM, *map(str, words)], input=data, capture_output=True, check=False,
+                          preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (mebibytes << 20,) * 2))
+
+
 def crowded(rng, clients=64, count=2000, unknown=0.02):
     """What so many clients do to one key, each in turn; some are never answered, and may be done late."""
     kinds = rng.choices(("get", "set", "cas", "append", "del"), (50, 35, 8, 4, 3), k=count)
@@ -488,6 +495,24 @@ class OctoCheck(unittest.TestCase):
         self.assertEqual(done.returncode, 4)
         self.assertIn("--steps", done.stdout.decode())
         self.assertEqual(json.loads(run("--steps=9", "--json", "-", data=text.encode()).stdout)["verdict"], "undecided")
+
+    def test_limited_memory_never_gives_a_wrong_verdict(self):
+        if b"__asan_init" in (program := pathlib.Path(PROGRAM).read_bytes()) or b"__tsan_init" in program:
+            self.skipTest("sanitizers reserve terabytes of address space")
+        self.assertEqual(run_limited(32, "--memory=16384GiB", "-", data=OCTO.encode()).returncode, 0)
+        self.assertIn(b"Written in line 1.", run_limited(32, "-", data=edn(("write", 1), ("write", 2), ("read", 1)).encode()).stdout)
+        octo = "octo-history 1\n" + "".join(f"1 {2 * i} {2 * i + 1} set k {i} = ok\n" for i in range(60000))
+        writes = edn(*(("write", i) for i in range(60000)))
+        for text, status in [(octo, 0), (writes + edn(("read", 0)), 1)]:
+            outputs = [run_limited(limit, "-", data=text.encode()) for limit in (12, 16, 24, 32, 48, 128)]
+            statuses = [done.returncode for done in outputs]
+            self.assertEqual((statuses[0], statuses[-1], set(statuses)), (4, status, {4, status}), outputs)
+            self.assertIn(b"not enough memory", outputs[0].stdout)
+            self.assertTrue(any(b"limit of the process" in done.stdout for done in outputs), outputs)
+        self.assertEqual(json.loads(run_limited(12, "--json", "-", data=writes.encode()).stdout)["verdict"], "undecided")
+        done = run("--memory=1MiB", "-", data=octo.encode())
+        self.assertEqual((done.returncode, done.stdout.count(b"\n")), (4, 2))
+        self.assertIn(b"--memory", done.stdout)
 
     def test_unknown_outcomes_among_many_clients_are_decided(self):
         for seed in (8, 20, 21):

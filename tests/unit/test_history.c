@@ -212,13 +212,13 @@ Test(history, places_of_appends_change_no_verdict)
         cr_assert(history_parse(&history, &options), "%s: %s", history.text, history.error);
         for (uint32_t i = 0; round >= 40000 && i < history.count; i++)
             history.operations[i].length = 0; /* as other formats have it */
-        cr_assert(history_judge(&history, scratch, 100000, &with));
+        history_judge(&history, scratch, 100000, &with);
         for (uint32_t i = 0; i < history.count; i++) {
             placed += history.operations[i].before == OCTO_APPEND_BEHIND;
             among += history.operations[i].before == OCTO_APPEND_AMONG;
             history.operations[i].before = OCTO_APPEND_ANYWHERE;
         }
-        cr_assert(history_judge(&history, scratch, 100000, &without));
+        history_judge(&history, scratch, 100000, &without);
         cr_assert_eq(with.verdict, without.verdict, "round %llu:\n%s", (unsigned long long)round,
                      history.text);
         counts[with.verdict - 1]++;
@@ -266,7 +266,7 @@ static void recorded_check(const char *name, const char *initial, bool ok)
     cr_assert(history_parse(&history, &options), "%s:%u: %s", name, history.error_line,
               history.error);
     cr_assert_gt(history.count, 0, "%s is empty", name);
-    cr_assert(history_judge(&history, scratch, STEPS_MAX, &judgement));
+    history_judge(&history, scratch, STEPS_MAX, &judgement);
     cr_assert_eq(judgement.verdict, ok ? OCTO_LINEARIZABLE : OCTO_NOT_LINEARIZABLE,
                  "%s: verdict %d after %llu steps", name, judgement.verdict,
                  (unsigned long long)judgement.steps);

@@ -86,14 +86,14 @@ bool events_add(struct history *history, struct events *events, const struct eve
 {
     if (event->kind == 0)
         return table_put(&events->others, process_of(history, event), event->at + 1) ||
-               history_refuse(history, event->at, "no memory for more processes");
+               history_exhausted(history);
     events->has_kv |= function_of(history, function)->is_kv;
     events->has_cas |= event->kind == OCTO_HISTORY_CAS;
     if (events->count == events->capacity) {
-        const uint32_t capacity = events->capacity == 0 ? 256 : 2 * events->capacity;
+        const uint32_t capacity = events->capacity + events->capacity / 4 + 1024;
         struct event *items = realloc(events->items, capacity * sizeof *items);
         if (items == NULL)
-            return history_refuse(history, event->at, "no memory for more events");
+            return history_exhausted(history);
         events->items = items;
         events->capacity = capacity;
     }
@@ -170,7 +170,7 @@ static uint64_t key_of(struct pairing *pairing, struct history_slice form)
 static bool values_check(const struct pairing *pairing, uint32_t at)
 {
     if (pairing->values.out_of_memory)
-        return history_refuse(pairing->history, at, "no memory for a value");
+        return history_exhausted(pairing->history);
     return pairing->values.error == NULL ||
            history_refuse(pairing->history, at, "invalid EDN: %s", pairing->values.error);
 }
@@ -242,7 +242,7 @@ static bool textual_see(struct pairing *pairing)
             continue;
         (void)value_split(pairing, event, &key);
         if (!table_put(&pairing->textual, key_of(pairing, key), 1))
-            return history_refuse(pairing->history, event->at, "no memory for more keys");
+            return history_exhausted(pairing->history);
         if (!values_check(pairing, event->at))
             return false;
     }
@@ -314,7 +314,7 @@ static bool call(struct pairing *pairing, const struct event *event, uint64_t mo
     }
     struct octo_history_operation *operation = history_add(history, &source);
     if (operation == NULL || !table_put(&pairing->last, process, history->count))
-        return history_refuse(history, event->at, "no memory for more operations");
+        return history_exhausted(history);
     *source = (struct history_source){
         .client = event->process, .key = key, .called = event->at, .answered = event->at};
     *operation = (struct octo_history_operation){
@@ -349,7 +349,7 @@ static bool written_note(struct pairing *pairing, const struct octo_history_oper
     if (!proves || table_get(&pairing->written, operation->key) != 0)
         return true;
     return table_put(&pairing->written, operation->key, (uint32_t)operation->returned) ||
-           history_refuse(pairing->history, 0, "no memory for more keys");
+           history_exhausted(pairing->history);
 }
 
 static bool seen_set(struct pairing *pairing, const struct event *event, struct history_slice value,

@@ -202,13 +202,14 @@ static void need_make(const struct history *history, const struct history_judgem
 
 /* Offsets of the ends of lines, for as many look-ups as there are operations. */
 struct lines {
-    uint32_t *ends;
+    const struct history *history;
+    uint32_t *ends; /* NULL: there was no memory for them */
     uint32_t count;
 };
 
 static struct lines lines_make(const struct history *history)
 {
-    struct lines lines = {.ends = NULL};
+    struct lines lines = {.history = history};
     const char *const end = history->text + history->size;
 
     for (const char *at = history->text; (at = memchr(at, '\n', (size_t)(end - at))) != NULL; at++)
@@ -227,6 +228,8 @@ static uint32_t line_of(const struct lines *lines, uint32_t offset)
     uint32_t low = 0;
     uint32_t high = lines->count;
 
+    if (lines->ends == NULL)
+        return history_line(lines->history, offset);
     while (low < high) {
         const uint32_t middle = low + (high - low) / 2;
         if (lines->ends[middle] < offset)

@@ -9,7 +9,7 @@
 struct octo_history_operation *history_add(struct history *history, struct history_source **source)
 {
     if (history->count == history->capacity) {
-        const size_t capacity = history->capacity == 0 ? 1024 : 2 * (size_t)history->capacity;
+        const size_t capacity = (size_t)history->capacity + history->capacity / 4 + 1024;
         struct octo_history_operation *operations =
             realloc(history->operations, capacity * sizeof *operations);
         if (operations == NULL)
@@ -115,7 +115,7 @@ static bool failures_keep(struct history *history)
         return true;
     history->failures = malloc(count * sizeof *history->failures);
     if (history->failures == NULL)
-        return history_refuse(history, 0, "no memory for so many failures");
+        return history_exhausted(history);
     for (uint32_t i = 0; i < history->count; i++) {
         const struct octo_history_operation *operation = &history->operations[i];
         if (!is_left_out(operation) || operation->kind == OCTO_HISTORY_READ)
@@ -187,7 +187,7 @@ static bool sort(struct history *history)
     struct place *places = malloc(history->count * sizeof *places);
 
     if (places == NULL)
-        return history_refuse(history, 0, "no memory to sort so many operations");
+        return history_exhausted(history);
     for (uint32_t i = 0; i < history->count; i++)
         places[i] = (struct place){.invoked = history->operations[i].invoked, .from = i};
     qsort(places, history->count, sizeof *places, by_call);
@@ -230,5 +230,5 @@ bool history_parse(struct history *history, const struct history_options *option
         return history_refuse(history, line.at, "has no operation: nothing to judge");
     if (!compact(history) && !sort(history))
         return false;
-    return appends_place(history) || history_refuse(history, 0, "no memory to place the appends");
+    return appends_place(history) || history_exhausted(history);
 }

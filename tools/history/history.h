@@ -94,6 +94,7 @@ struct history {
 
     uint32_t error_line; /* from 1; 0: of the whole file */
     char error[HISTORY_ERROR_BYTES];
+    bool out_of_memory; /* the error is not the file's fault */
 
     uint32_t capacity; /* of the arrays */
     struct history_places *places;
@@ -103,7 +104,7 @@ struct history {
 
 /* history_load reads the file at path ("-": standard input) into history->text; history_take takes
  * over size bytes that malloc gave, with room for one more. history_parse makes operations of the
- * text. False: error says what is wrong and what mends it. history_free frees what there is, after
+ * text. False: error says what is wrong and how to fix it. history_free frees what there is, after
  * an error too; a zeroed history is an empty one. */
 bool history_load(struct history *history, const char *path) OCTO_MUST_USE;
 bool history_take(struct history *history, char *bytes, size_t size) OCTO_MUST_USE;

@@ -6,10 +6,15 @@
 static struct octo_history_operation *key_collect(const struct history *history, uint64_t key,
                                                   struct history_judgement *judgement)
 {
-    struct octo_history_operation *operations = malloc(history->count * sizeof *operations);
+    size_t count = 0;
 
-    judgement->operations = malloc(history->count * sizeof *judgement->operations);
-    judgement->order = malloc(history->count * sizeof *judgement->order);
+    for (uint32_t i = 0; i < history->count; i++)
+        count += history->operations[i].key == key;
+    if (count == 0)
+        return NULL; /* the search ran out of memory before it came to any key */
+    struct octo_history_operation *operations = malloc(count * sizeof *operations);
+    judgement->operations = malloc(count * sizeof *judgement->operations);
+    judgement->order = malloc(count * sizeof *judgement->order);
     if (operations == NULL || judgement->operations == NULL || judgement->order == NULL) {
         free(operations);
         return NULL;
@@ -25,33 +30,33 @@ static struct octo_history_operation *key_collect(const struct history *history,
 }
 
 /* Searches that key once more, and keeps how far it comes. */
-static bool explain(const struct history *history, struct octo_arena scratch, uint64_t steps_max,
+static void explain(const struct history *history, struct octo_arena scratch, uint64_t steps_max,
                     uint64_t key, struct history_judgement *judgement)
 {
     struct octo_linearizable_report report;
     struct octo_history_operation *operations = key_collect(history, key, judgement);
 
     if (operations == NULL)
-        return false;
+        return;
     const enum octo_linearizability found =
         octo_linearizable_order(operations, judgement->count, history->initial.value, scratch,
                                 steps_max, &report, judgement->order);
     free(operations);
-    if (found ==
-        OCTO_LINEARIZABLE) { /* undecided for want of memory, which one key has enough of */
+    if (found == OCTO_LINEARIZABLE) /* memory was too small for all keys, but not for this one */
         octo_assert(judgement->verdict == OCTO_LINEARIZABLE_UNDECIDED);
+    if (found == OCTO_LINEARIZABLE || (found == OCTO_LINEARIZABLE_UNDECIDED && report.steps == 0)) {
         judgement->count = 0;
-        return true;
+        return;
     }
-    judgement->verdict = found;
+    if (found == OCTO_NOT_LINEARIZABLE)
+        judgement->verdict = found;
     judgement->explained = report.explained;
     judgement->blocked = judgement->operations[report.operation];
     for (uint32_t i = 0; i < report.explained; i++)
         judgement->order[i] = judgement->operations[judgement->order[i]];
-    return true;
 }
 
-bool history_judge(const struct history *history, struct octo_arena scratch, uint64_t steps_max,
+void history_judge(const struct history *history, struct octo_arena scratch, uint64_t steps_max,
                    struct history_judgement *judgement)
 {
     struct octo_linearizable_report report;
@@ -59,8 +64,13 @@ bool history_judge(const struct history *history, struct octo_arena scratch, uin
         history->operations, history->count, history->initial.value, scratch, steps_max, &report);
 
     *judgement = (struct history_judgement){.verdict = verdict, .steps = report.steps};
-    return verdict == OCTO_LINEARIZABLE ||
-           explain(history, scratch, steps_max, report.key, judgement);
+    if (verdict != OCTO_LINEARIZABLE)
+        explain(history, scratch, steps_max, report.key, judgement);
+}
+
+size_t history_judge_heap_bytes(const struct history *history)
+{
+    return history->count * (sizeof *history->operations + 2 * sizeof(uint32_t));
 }
 
 void history_judgement_free(struct history_judgement *judgement)

@@ -17,10 +17,13 @@ struct history_judgement {
     uint32_t blocked;     /* the operation that cannot be placed behind them */
 };
 
-/* history_judge searches with scratch, which it gives back, and at most steps_max steps. False: no
- * memory. history_judgement_free frees the arrays. */
-bool history_judge(const struct history *history, struct octo_arena scratch, uint64_t steps_max,
-                   struct history_judgement *judgement) OCTO_MUST_USE;
+/* history_judge searches with scratch, which it gives back, and at most steps_max steps. If either
+ * runs out, the verdict is undecided. To explain a verdict, it also takes up to
+ * history_judge_heap_bytes from the heap; if it cannot, the judgement has nothing to show.
+ * history_judgement_free frees the arrays. */
+void history_judge(const struct history *history, struct octo_arena scratch, uint64_t steps_max,
+                   struct history_judgement *judgement);
+size_t history_judge_heap_bytes(const struct history *history);
 void history_judgement_free(struct history_judgement *judgement);
 
 #endif

@@ -100,7 +100,7 @@ static bool bytes_read(struct reading *reading, const char *word, uint32_t size,
     if (size > reading->capacity) {
         char *larger = realloc(reading->bytes, 2 * (size_t)size);
         if (larger == NULL)
-            return false;
+            return history_exhausted(reading->history);
         reading->bytes = larger;
         reading->capacity = 2 * (size_t)size;
     }
@@ -234,7 +234,7 @@ static bool empty_read_add(struct history *history)
     struct octo_history_operation *read = history_add(history, &source);
 
     if (read == NULL)
-        return history_refuse(history, 0, "no memory for more operations");
+        return history_exhausted(history);
     *read = read[-1];
     *source = source[-1];
     read->kind = OCTO_HISTORY_READ;
@@ -254,7 +254,7 @@ static bool operation_read(struct reading *reading, const struct line *line)
         return refuse_line(line);
     struct octo_history_operation *operation = history_add(history, &source);
     if (operation == NULL)
-        return history_refuse(history, line->at, "no memory for more operations");
+        return history_exhausted(history);
     const bool failed = history_is(history, answer, "failed");
     const bool unknown = history_is(history, answer, "?");
     *source = (struct history_source){

@@ -8,6 +8,9 @@
 bool history_refuse(struct history *history, uint32_t offset, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* history_exhausted records that memory ran out, and returns false. */
+bool history_exhausted(struct history *history);
+
 /* history_shown copies a part of the text for a message: short, without control characters. */
 #define HISTORY_SHOWN_BYTES 64u
 const char *history_shown(const struct history *history, struct history_slice slice,
@@ -17,7 +20,7 @@ const char *history_shown(const struct history *history, struct history_slice sl
 bool history_is(const struct history *history, struct history_slice slice, const char *word);
 
 /* history_add makes room for one more operation, and returns it, zeroed, with its source; NULL: no
- * memory, and history->error says so. */
+ * memory. */
 struct octo_history_operation *history_add(struct history *history, struct history_source **source);
 
 /* The length of an append that was answered with 0, although it appends something. The search takes

@@ -32,6 +32,8 @@ bool history_refuse(struct history *history, uint32_t offset, const char *format
 {
     va_list list;
 
+    if (history->out_of_memory)
+        return false; /* that is the cause of whatever the caller found */
     history->error_line = history_line(history, offset);
     va_start(list, format);
     (void)vsnprintf(history->error, sizeof history->error, format, list);
@@ -45,6 +47,12 @@ static bool refuse_file(struct history *history, const char *why)
     history->error_line = 0;
     (void)snprintf(history->error, sizeof history->error, "%s", why);
     return false;
+}
+
+bool history_exhausted(struct history *history)
+{
+    history->out_of_memory = true;
+    return refuse_file(history, "there is not enough memory to read the history");
 }
 
 const char *history_shown(const struct history *history, struct history_slice slice,
@@ -121,14 +129,16 @@ static const char *wide_encoding(const char *text, uint32_t size)
 
 static bool narrow(struct history *history, const char *encoding)
 {
-    const iconv_t converter = iconv_open("UTF-8", encoding);
     size_t left = history->size;
     size_t room = left / 2 * 3 + 4; /* two bytes become three at most */
     char *from = history->text;
     char *text = malloc(room + 1);
     char *to = text;
 
-    if (converter == (iconv_t)-1 || text == NULL) {
+    if (text == NULL)
+        return history_exhausted(history);
+    const iconv_t converter = iconv_open("UTF-8", encoding);
+    if (converter == (iconv_t)-1) {
         free(text);
         return refuse_file(history, "is UTF-16, which could not be converted: save it as UTF-8");
     }
@@ -209,8 +219,8 @@ static char *read_all(int file, size_t *size)
                 *size += (size_t)got;
         }
         if (room > HISTORY_BYTES_MAX)
-            return bytes; /* too large; that is said elsewhere */
-        room *= 2;
+            return bytes;              /* too large; that is said elsewhere */
+        room += room / 4 + READ_BYTES; /* little more than is needed: memory may be limited */
     }
 failed:
     free(bytes);
@@ -230,6 +240,6 @@ bool history_load(struct history *history, const char *path)
     if (!standard)
         (void)close(file);
     if (bytes == NULL)
-        return refuse_file(history, strerror(error));
+        return error == ENOMEM ? history_exhausted(history) : refuse_file(history, strerror(error));
     return history_take(history, bytes, size);
 }
