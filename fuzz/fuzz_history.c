@@ -49,7 +49,7 @@ static void judge(const struct history *history)
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
-    const struct history_options options = {.format = HISTORY_FORMAT_SEEN};
+    const struct history_options options = {.initial = size % 4 == 0 ? "0" : NULL};
     struct history history = {.text = NULL};
     char *text = malloc(size + 1);
 
@@ -88,6 +88,22 @@ void fuzz_seeds(const char *directory)
               "INFO  jepsen.util - 0\t:invoke\t:write\t3\nINFO  jepsen.util - :nemesis\t:info\n"
               "INFO  jepsen.util - 0\t:info\t:write\t:timed-out\n1 :invoke :cas [1 2]\n"
               "1 :fail :cas [1 2] :refused\n");
+    SEED_TEXT(directory, "values",
+              "0 :invoke :write {:a #{1N -0x2f 017 2r10 3/6}, \"\\u00e9\\ud83d\\ude00\\7\" (1.5e3 "
+              "0.10M)}\n"
+              "1 :invoke :cas [#:x{:a \\newline, :_/b \\u0041} ^:m [#_1 ##NaN #\"a\" #'b \\o101]]\n"
+              "2 :invoke :read nil\n"
+              "2 :ok :read [#inst \"2024-02-29T23:00:00.50-01:30\" #uuid \"F81D\" #x #y nil]\n");
+    SEED_TEXT(directory, "escapes",
+              "0 :invoke :append [1 \"\\u0061\\n\"]\n0 :ok :append [1 \"a\\n\"]\n"
+              "0 :invoke :get [1N nil]\n0 :ok :get [1 \"a\\12\"]\n");
+    SEED_TEXT(
+        directory, "results",
+        "INFO [x] - jepsen.print 0\t:invoke\t:read\tnil\r:clock :info :bump {\n"
+        "INFO [x] jepsen.util: 0\t:ok\t:read\tnil\n[x] jepsen.core: {:results\n {0 :ok,\n  1\n  "
+        "{}}}\n"
+        "Linearizable prefix was:\n0 :ok :read 1\n# 1 :ok :read 1\nRelative time begins now\n");
+    SEED_TEXT(directory, "zero", "octo-history 1\n1 1 2 append k % = 0\n1 3 4 append k a = 0\n");
     SEED_TEXT(directory, "wide",
               "\xff\xfe"
               "0\0 \0:\0i\0n\0v\0o\0k\0e\0 \0:\0r\0e\0a\0d\0\n\0");
