@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <unistd.h>
 
 enum {
     EXIT_LINEARIZABLE = 0,
@@ -17,8 +16,10 @@ enum {
 };
 
 /* Address space that the search leaves for the stack and for small allocations. */
-#define SPARE_BYTES       (1u << 20)
-#define SCRATCH_BYTES_MIN (16u << 10)
+#define SPARE_BYTES (1u << 20)
+
+/* Scratch memory that stays mapped between files, so that small histories reuse its pages. */
+#define KEPT_BYTES (256u << 10)
 
 struct options {
     struct history_options history;
@@ -184,33 +185,31 @@ static bool write_page(const char *path, const struct options *options,
 
 /* ---- All of them ----------------------------------------------------------------------------- */
 
-/* Judges a history with up to --memory bytes, or with what the system has left beside the history.
- * The mapping is only address space: a page becomes resident when the search first uses it. Returns
- * the size of the scratch memory. */
-static size_t judge(const struct history *history, const struct options *options,
+/* Judges a history with up to --memory bytes, or with what the system has left beside the history,
+ * and returns that size. *memory is a mapping of KEPT_BYTES, which grows for the search and may
+ * move. It is only address space: a page becomes resident when the search first uses it. */
+static size_t judge(const struct history *history, const struct options *options, void **memory,
                     struct history_judgement *judgement)
 {
     const size_t spare = history_judge_heap_bytes(history) + SPARE_BYTES;
-    const size_t page = (size_t)sysconf(_SC_PAGESIZE);
+    size_t size = options->memory_bytes;
     struct octo_arena scratch;
 
-    for (size_t size = options->memory_bytes; size >= SCRATCH_BYTES_MIN; size -= size / 32) {
-        const size_t kept = octo_align_up(size, page);
-        uint8_t *memory = mmap(NULL, kept + spare, PROT_READ | PROT_WRITE,
-                               MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-        if (memory == MAP_FAILED)
+    for (; size > KEPT_BYTES; size = octo_max_u64(size - size / 32, KEPT_BYTES)) {
+        void *larger = mremap(*memory, KEPT_BYTES, size + spare, MREMAP_MAYMOVE);
+        if (larger == MAP_FAILED)
             continue;
-        (void)munmap(memory + kept, spare);
-        octo_arena_init(&scratch, memory, size);
-        history_judge(history, scratch, options->steps, judgement);
-        (void)munmap(memory, kept);
-        return size;
+        *memory = larger;
+        (void)mremap(*memory, size + spare, size, 0);
+        break;
     }
-    *judgement = (struct history_judgement){.verdict = OCTO_LINEARIZABLE_UNDECIDED};
-    return 0;
+    octo_arena_init(&scratch, *memory, size);
+    history_judge(history, scratch, options->steps, judgement);
+    (void)mremap(*memory, size, KEPT_BYTES, 0);
+    return size;
 }
 
-static int check(const char *path, const struct options *options)
+static int check(const char *path, const struct options *options, void **memory)
 {
     static const int exits[] = {EXIT_HARNESS, EXIT_LINEARIZABLE, EXIT_BROKEN, EXIT_UNDECIDED};
     struct history history = {.text = NULL};
@@ -221,7 +220,7 @@ static int check(const char *path, const struct options *options)
         history_free(&history);
         return status;
     }
-    const bool limited = judge(&history, options, &judgement) < options->memory_bytes;
+    const bool limited = judge(&history, options, memory, &judgement) < options->memory_bytes;
     if (options->json)
         print_json(path, &history, &judgement);
     else if (!options->quiet || judgement.verdict != OCTO_LINEARIZABLE)
@@ -244,10 +243,17 @@ static int worse(int a, int b)
 
 static int check_all(const struct options *options, const struct command_given *given)
 {
+    void *memory = mmap(NULL, KEPT_BYTES, PROT_READ | PROT_WRITE,
+                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     int status = EXIT_LINEARIZABLE;
 
+    if (memory == MAP_FAILED) {
+        command_complain(&command, "there is not enough memory to start");
+        return EXIT_UNDECIDED;
+    }
     for (uint32_t i = 0; i < given->word_count; i++)
-        status = worse(status, check(given->words[i], options));
+        status = worse(status, check(given->words[i], options, &memory));
+    (void)munmap(memory, KEPT_BYTES);
     if (fflush(stdout) == 0)
         return status;
     command_complain(&command, "the verdict could not be written");

@@ -9,17 +9,17 @@ static const uint8_t classes[256] = {
     [']'] = DELIMITER, ['{'] = DELIMITER, ['}'] = DELIMITER, ['"'] = DELIMITER, [';'] = DELIMITER,
 };
 
-static bool is_blank(char byte)
+static inline bool is_blank(char byte)
 {
     return classes[(uint8_t)byte] == BLANK;
 }
 
-static bool ends_atom(char byte)
+static inline bool ends_atom(char byte)
 {
     return classes[(uint8_t)byte] != 0;
 }
 
-static void skip_blanks(struct edn *edn)
+static inline void skip_blanks(struct edn *edn)
 {
     while (edn->at < edn->end) {
         if (edn->text[edn->at] == ';') {
@@ -38,7 +38,7 @@ static char byte_after(const struct edn *edn)
     return (char)(edn->at + 1 < edn->end ? edn->text[edn->at + 1] : ' ');
 }
 
-static void skip_atom(struct edn *edn)
+static inline void skip_atom(struct edn *edn)
 {
     do {
         edn->at += edn->text[edn->at] == '\\' && edn->at + 1 < edn->end ? 2 : 1; /* \( is a char */
@@ -61,7 +61,7 @@ static bool skip_string(struct edn *edn)
     return false;
 }
 
-static enum edn_form form_here(const struct edn *edn)
+static inline enum edn_form form_here(const struct edn *edn)
 {
     if (edn->at >= edn->end)
         return EDN_END;

@@ -347,8 +347,13 @@ static uint64_t form_hash(struct reading *reading, struct word space)
 uint64_t edn_hash(struct edn_values *values, const char *text, uint32_t size)
 {
     struct reading reading = {.values = values, .edn = {.text = text, .end = size}};
-    const uint64_t hash = form_hash(&reading, NO_WORD);
+    uint32_t digits = 0;
 
+    while (digits < size && text[digits] >= '0' && text[digits] <= '9')
+        digits++;
+    if (digits == size && size > 0) /* most values and keys */
+        return atom_hash(values, (struct word){text, size}, NO_WORD);
+    const uint64_t hash = form_hash(&reading, NO_WORD);
     if (edn_peek_tag(&reading.edn) != EDN_END || reading.edn.at != size)
         return fail(values, "more text follows the form");
     return hash;

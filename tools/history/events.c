@@ -8,14 +8,14 @@
 
 /* ---- Words ----------------------------------------------------------------------------------- */
 
-/* A keyword, a symbol or a string. */
-static bool word_is(const struct history *history, struct history_slice word, const char *name)
+/* The name in a keyword, a symbol or a string. */
+static struct history_slice name_of(const struct history *history, struct history_slice word)
 {
     if (word.size > 0 && history->text[word.at] == ':')
-        word = (struct history_slice){word.at + 1, word.size - 1};
-    else if (word.size > 1 && history->text[word.at] == '"')
-        word = (struct history_slice){word.at + 1, word.size - 2};
-    return history_is(history, word, name);
+        return (struct history_slice){word.at + 1, word.size - 1};
+    if (word.size > 1 && history->text[word.at] == '"')
+        return (struct history_slice){word.at + 1, word.size - 2};
+    return word;
 }
 
 uint8_t events_type(const struct history *history, struct history_slice word)
@@ -27,8 +27,9 @@ uint8_t events_type(const struct history *history, struct history_slice word)
         [EVENT_INFO] = "info",
     };
 
+    word = name_of(history, word);
     for (int type = EVENT_INVOKE; type <= EVENT_INFO; type++) {
-        if (word_is(history, word, names[type]))
+        if (history_is(history, word, names[type]))
             return (uint8_t)type;
     }
     return 0;
@@ -55,7 +56,8 @@ static const struct function *function_of(const struct history *history, struct 
 {
     const struct function *function = functions;
 
-    while (function->name != NULL && !word_is(history, word, function->name))
+    word = name_of(history, word);
+    while (function->name != NULL && !history_is(history, word, function->name))
         function++;
     return function;
 }

@@ -41,7 +41,7 @@ static bool is_letter(char byte)
     return (byte | 0x20) >= 'a' && (byte | 0x20) <= 'z';
 }
 
-static bool is_blank(char byte)
+static inline bool is_blank(char byte)
 {
     return byte == ' ' || byte == '\t' || byte == '\r';
 }
@@ -60,14 +60,17 @@ static struct history_slice trim(const struct history *history, struct history_s
 /* Cuts the first word off a trimmed line. */
 static struct history_slice word_cut(const struct history *history, struct history_slice *line)
 {
-    struct history_slice word = *line;
+    const char *const text = history->text;
+    const uint32_t begin = line->at;
+    const uint32_t end = begin + line->size;
+    uint32_t at = begin;
 
-    word.size = 0;
-    while (word.size < line->size && !is_blank(history->text[word.at + word.size]))
-        word.size++;
-    line->at += word.size;
-    line->size -= word.size;
-    *line = trim(history, *line);
+    while (at < end && (text[at] > ' ' || !is_blank(text[at])))
+        at++;
+    const struct history_slice word = {begin, at - begin};
+    while (at < end && is_blank(text[at]))
+        at++;
+    *line = (struct history_slice){at, end - at};
     return word;
 }
 
@@ -186,7 +189,8 @@ static bool value_read(struct history *history, struct history_slice line, struc
                                                  history_shown(history, line, shown));
         event->has_reason = true; /* an error message in place of the value */
     } else {
-        event->has_reason = edn_peek_tag(&edn) != EDN_END || is_keyword(history, event->value);
+        event->has_reason = is_keyword(history, event->value) ||
+                            (edn.at < edn.end && edn_peek_tag(&edn) != EDN_END);
     }
     if (!event->has_reason)
         return true;

@@ -4,6 +4,8 @@
 
 #include "tools/history/history.h"
 
+#include <string.h>
+
 /* history_refuse says what is wrong with the text at offset, and returns false. printf-like. */
 bool history_refuse(struct history *history, uint32_t offset, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
@@ -17,7 +19,14 @@ const char *history_shown(const struct history *history, struct history_slice sl
                           char out[HISTORY_SHOWN_BYTES]);
 
 /* history_is: whether a part of the text is this word. */
-bool history_is(const struct history *history, struct history_slice slice, const char *word);
+static inline bool history_is(const struct history *history, struct history_slice slice,
+                              const char *word)
+{
+    const char *text = history->text + slice.at;
+
+    return (slice.size == 0 || text[0] == word[0]) && slice.size == strlen(word) &&
+           memcmp(text, word, slice.size) == 0;
+}
 
 /* history_add makes room for one more operation, and returns it, zeroed, with its source; NULL: no
  * memory. */

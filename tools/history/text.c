@@ -75,13 +75,6 @@ const char *history_shown(const struct history *history, struct history_slice sl
     return out;
 }
 
-bool history_is(const struct history *history, struct history_slice slice, const char *word)
-{
-    const size_t size = strlen(word);
-
-    return slice.size == size && memcmp(history->text + slice.at, word, size) == 0;
-}
-
 /* ---- What it is not -------------------------------------------------------------------------- */
 
 static bool is_foreign(struct history *history)
