@@ -297,7 +297,20 @@ static void print_writers(FILE *out, const struct history *history,
                   found == 0            ? "  Nobody ever writes that"
                   : found > WRITERS_MAX ? " and others"
                                         : "");
-    if (found == 0 && judgement->explained == 0 && history->initial.text == NULL)
+}
+
+/* Names the flag for a convention of Jepsen tests that would explain the violation. */
+static void print_hint(FILE *out, const struct history *history,
+                       const struct history_judgement *judgement)
+{
+    const struct octo_history_operation *blocked = &history->operations[judgement->blocked];
+
+    if (history->format == HISTORY_FORMAT_OCTO || judgement->verdict != OCTO_NOT_LINEARIZABLE)
+        return;
+    if (blocked->outcomes == OCTO_OUTCOME_MISSING && history->format == HISTORY_FORMAT_EDN)
+        (void)fputs("  If nil stands for an unknown value, use --nil-read nothing.\n", out);
+    if (blocked->outcomes == OCTO_OUTCOME_OK && judgement->explained == 0 &&
+        history->initial.text == NULL)
         (void)fputs("  If every key starts with that value, set it with --initial.\n", out);
 }
 
@@ -305,7 +318,6 @@ void explain_text(FILE *out, const struct history *history,
                   const struct history_judgement *judgement)
 {
     const struct history_source *source = &history->sources[judgement->blocked];
-    const struct octo_history_operation *blocked = &history->operations[judgement->blocked];
     const uint32_t explained = judgement->explained;
     const uint32_t hidden = explained > SHOWN_LAST ? explained - SHOWN_LAST : 0;
     const bool keyed = source->key.size > 0;
@@ -331,9 +343,7 @@ void explain_text(FILE *out, const struct history *history,
                       line_of(&lines, source->answered));
     (void)fputc('\n', out);
     print_writers(out, history, judgement, &lines);
-    if (history->format == HISTORY_FORMAT_EDN && blocked->kind == OCTO_HISTORY_READ &&
-        blocked->outcomes == OCTO_OUTCOME_MISSING)
-        (void)fputs("  If nil stands for an unknown value, use --nil-read nothing.\n", out);
+    print_hint(out, history, judgement);
     free(lines.ends);
 }
 
