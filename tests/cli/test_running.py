@@ -162,7 +162,7 @@ class Running(unittest.TestCase):
             machine.run(block(manual, "Restore", "sh"))
         self.wait(lambda: self.redis(3, "GET greeting") == "hello", "the restored cluster")
 
-        upgrade = block(manual, "Upgrade", "sh").replace("meson install -C build\n", "")
+        upgrade = block(manual, "Upgrade", "sh").replace("meson install -C build-install\n", "")
         for machine in self.machines:
             machine.run(upgrade)
             self.wait(lambda: self.redis(2, "SET greeting again") == "OK", "all goes on")
@@ -174,6 +174,7 @@ class Running(unittest.TestCase):
 if __name__ == "__main__":
     if os.geteuid() != 0 or not all(map(shutil.which, NEEDED)) or subprocess.run(
             ["unshare", "-n", "-m", "true"], capture_output=True).returncode != 0:
+        print(f"this needs root, namespaces and the programs {', '.join(NEEDED)}")
         sys.exit(77)
     PROGRAMS = [os.path.abspath(sys.argv.pop(1)) for _ in range(3)]
     UNIT, CONF = sys.argv.pop(1), sys.argv.pop(1)
