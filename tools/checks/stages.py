@@ -214,8 +214,21 @@ def cluster(scope: Scope) -> None:
             sys.executable, "tests/run.py", f"tests/cluster/{script}", build.folder, *flags.split()]))
 
 
+def recipes(scope: Scope) -> None:
+    """the farm's recipes for GNU parallel and Slurm, each with a killed shard"""
+    RELEASE.make(scope.report, "tools/octo-farm")
+    scope.report.check(Check("farm recipes", ["tests/farm-recipes.sh", RELEASE.folder], show=True, may_skip=True))
+
+
+def aarch64(scope: Scope) -> None:
+    """an aarch64 build under qemu-user has the same trace hashes"""
+    scope.sim()
+    scope.report.check(Check("trace hashes on aarch64", ["tests/aarch64-hashes.sh", RELEASE.folder], show=True,
+                             may_skip=True))
+
+
 Stage = Callable[[Scope], None]
 # What fails fastest comes first.
 FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, docs, example,
                      bench]
-LONG: list[Stage] = [cluster]
+LONG: list[Stage] = [recipes, aarch64, cluster]
