@@ -498,7 +498,7 @@ class OctoCheck(unittest.TestCase):
 
     def test_limited_memory_never_gives_a_wrong_verdict(self):
         if b"__asan_init" in (program := pathlib.Path(PROGRAM).read_bytes()) or b"__tsan_init" in program:
-            self.skipTest("sanitizers reserve terabytes of address space")
+            self.skipTest("a sanitizer reserves terabytes of address space")
         self.assertEqual(run_limited(32, "--memory=16384GiB", "-", data=OCTO.encode()).returncode, 0)
         self.assertIn(b"Written in line 1.", run_limited(32, "-", data=edn(("write", 1), ("write", 2), ("read", 1)).encode()).stdout)
         octo = "octo-history 1\n" + "".join(f"1 {2 * i} {2 * i + 1} set k {i} = ok\n" for i in range(60000))

@@ -302,7 +302,8 @@ class FatalBugs(unittest.TestCase):
                 signatures.add(self.verdict(fault, why, status, **(SHORT if fault == "hang" else {})))
         self.assertEqual(len(signatures), len(ways))
 
-    @unittest.skipIf(SANITIZED or os.uname().machine != "x86_64", "depends on the code that the compiler generates")
+    @unittest.skipIf(SANITIZED, "a sanitizer changes the code that the compiler generates")
+    @unittest.skipIf(os.uname().machine != "x86_64", "depends on the code that the compiler generates")
     def test_callers_of_one_helper_differ(self):
         self.assertNotEqual(*(self.verdict(fault, r"at <fatal\S+ from ", -signal.SIGABRT) for fault in ("helper", "helper-too")))
 
@@ -319,7 +320,8 @@ class FatalBugs(unittest.TestCase):
         self.assertEqual(run("exit", *SMALL, OWN_IN="'text'").returncode, 0)
         self.verdict("exit", r"crashes \(exit\) in 'text' at <", 1, (*SMALL, "--trace", self.trace), OWN_IN="'text'")
 
-    @unittest.skipIf(SANITIZED or not library("libstdc++.so.6"), "needs to preload the C++ library")
+    @unittest.skipIf(SANITIZED, "a sanitizer must be the first library, so nothing can be preloaded")
+    @unittest.skipIf(not library("libstdc++.so.6"), "needs to preload the C++ library")
     def test_exception(self):
         self.verdict("throw", r"crashes \(uncaught exception: std::out_of_range\) in apply at <", -signal.SIGABRT,
                      LD_PRELOAD=library("libstdc++.so.6"))
@@ -409,7 +411,8 @@ class FatalBugs(unittest.TestCase):
         self.assertEqual((done.returncode != 0, done.stdout), (True, ""))
         self.assertIn("the machine crashes (abort) in apply", done.stderr)
 
-    @unittest.skipIf(SANITIZED or not shutil.which("gdb"), "needs gdb")
+    @unittest.skipIf(SANITIZED, "a sanitizer does not work under a debugger")
+    @unittest.skipIf(not shutil.which("gdb"), "needs gdb")
     def test_debugger_stops_at_the_fault(self):
         for fault, stop in ("segfault", "SIGSEGV"), ("hang", "SIGTRAP"):
             done = run(fault, "-nx", "-batch", "-ex", "run", "-ex", "backtrace", "--args", OWN, *SMALL, program="gdb", **SHORT)
