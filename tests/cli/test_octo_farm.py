@@ -333,10 +333,10 @@ class Farm(unittest.TestCase):
         farm = subprocess.Popen([PROGRAM, "--scenario", "partition-leader", "--for", "8s", "--budget", "3",
                                  "--jobs", "2", "--db", str(path)], stdout=subprocess.DEVNULL,
                                 start_new_session=True)
-        time.sleep(0.3)
+        wait_for(lambda: committed(path))
         self.assertIsNone(farm.poll())
         os.killpg(farm.pid, signal.SIGSTOP)
-        time.sleep(5)
+        time.sleep(5)  # longer than the budget
         os.killpg(farm.pid, signal.SIGCONT)
         self.assertEqual(farm.wait(), 0)
         self.assertEqual({row[2] for row in table(path)}, {"ok"})

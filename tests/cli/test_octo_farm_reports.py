@@ -307,7 +307,10 @@ class Reports(unittest.TestCase):
         farm = subprocess.Popen([PROGRAM, *FEW, "--seeds", "1..100000", "--db", self.path / "i.db",
                                  "--ndjson", files[0], "--junit", files[1], "--html", files[2]],
                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        time.sleep(1.5)
+        until = time.monotonic() + 120
+        while '"seed"' not in run("report", "-q", "--ndjson", "-", self.path / "i.db").stdout:
+            self.assertLess(time.monotonic(), until, "no run is stored")
+            time.sleep(0.05)
         farm.send_signal(signal.SIGINT)
         out, errors = farm.communicate()
         self.assertEqual(farm.returncode, 3, errors)
