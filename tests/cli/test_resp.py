@@ -312,7 +312,11 @@ class SameAsRedis(unittest.TestCase):
              self.temporary.name], stdout=subprocess.DEVNULL)
         self.path = path
         until = time.monotonic() + 10
-        while not os.path.exists(path) and time.monotonic() < until:
+        while True:  # the socket file appears before the server listens on it
+            with socket.socket(socket.AF_UNIX) as probe:
+                if probe.connect_ex(path) == 0:
+                    break
+            self.assertLess(time.monotonic(), until, "redis-server does not listen")
             time.sleep(0.01)
 
     def tearDown(self):
