@@ -1,16 +1,21 @@
 criterion = [dependency('criterion'), cc.find_library('m', required: false)]
 # -Wconversion is not for tests: Criterion's macros do not survive it. Criterion tests are processes,
 # and a leak or a sanitizer's report must fail them (see HACKING.md).
-test_env = environment({
+test_variables = {
   'ASAN_OPTIONS': 'abort_on_error=1:detect_leaks=1',
   'UBSAN_OPTIONS': 'abort_on_error=1:halt_on_error=1:print_stacktrace=1',
   'CRITERION_JOBS': '1',
   'CRITERION_NO_EARLY_EXIT': '1',
-})
+}
+test_env = environment(test_variables)
+# Unit tests allocate and free large blocks again and again. Page faults take most of their time if malloc returns
+# those to the system.
+unit_env = environment(test_variables + {'GLIBC_TUNABLES': 'glibc.malloc.mmap_max=0:glibc.malloc.trim_threshold=4000000000'})
 
 # Besides its kind (unit, cli ...), a test may be in these suites:
 #   short   tools/check runs it by default
-#   timed   it starts real processes or threads and has time bounds; tools/check runs nothing else beside such tests
+#   timed   it starts real processes or threads and has time bounds; tools/check runs such tests last
+#   sources it reads only the sources, so tools/check runs it in one build
 # A test that runs a compiler has is_parallel: false, so that it never runs beside a timed one.
 
 runner = [files('run.py')]
@@ -130,7 +135,7 @@ foreach name, needs : unit_tests
     executable('test_' + name, 'unit/test_@0@.c'.format(name), dependencies: [needs, criterion],
       c_args: ['-D_GNU_SOURCE'], link_args: plain['link_args'],
       override_options: plain['override_options'] + ['optimization=' + (name in optimized_units ? '1' : '0')]),
-    suite: ['unit', 'short'] + (name in timed_units ? ['timed'] : []), env: test_env, timeout: 900,
+    suite: ['unit', 'short'] + (name in timed_units ? ['timed'] : []), env: unit_env, timeout: 900,
     priority: name in optimized_units ? 1 : 0)
 endforeach
 
@@ -215,7 +220,7 @@ test('view-stories', python, args: [runner, files('view/test_stories.py'), octo_
 test('view-plans', python, args: [runner, files('view/test_plans.py'), meson.project_build_root()], suite: 'view', timeout: 1800,
   depends: octo_sim,  env: test_env, is_parallel: false)
 test('page-types', sh, args: [if_installed, 'tsc', '--noEmit', '--allowJs', '--checkJs', '--strict', '--target',
-  'es2022', '--lib', 'es2022,dom,dom.iterable', view_scripts], suite: ['lint', 'short'], timeout: 300)
+  'es2022', '--lib', 'es2022,dom,dom.iterable', view_scripts], suite: ['lint', 'short', 'sources'], timeout: 300)
 test('octo-check', python, args: [runner, files('cli/test_octo_check.py'), octo_check], suite: 'cli',
   env: test_env)
 test('octo-view', python, args: [runner, files('cli/test_octo_view.py'), octo_view, octo_sim, octo_check, octo_farm],
@@ -310,9 +315,9 @@ endif
 
 test('kernel-purity', python, args: [files('../tools/lint/kernel_purity.py'), kernel_lib],
   suite: 'lint', depends: kernel_lib)
-test('lints', python, args: [runner, files('cli/test_lint.py')], suite: 'lint', is_parallel: false)
+test('lints', python, args: [runner, files('cli/test_lint.py')], suite: ['lint', 'sources'], is_parallel: false)
 test('headers', python, args: [files('../tools/lint/headers.py'), meson.project_source_root(),
-  cc.cmd_array()], suite: 'lint', timeout: 120, is_parallel: false)
+  cc.cmd_array()], suite: ['lint', 'sources'], timeout: 120, is_parallel: false)
 
 if posixdisk_sources.length() > 0
   test('octo-bench-wal', octo_bench_wal, args: ['--quick', '--rounds', '1', '--json'], suite: 'bench', timeout: 120)

@@ -7,8 +7,6 @@ from collections.abc import Sequence
 
 from report import CORES, ROOT, Check, Report, run
 
-# Tests of real processes mostly wait, so more of them than cores run at a time.
-TIMED_JOBS = 3
 # tests/run.py prints this line for each test case that is skipped.
 SKIPPED_CASE = re.compile(r"^skipped case (\S+): (.*)$", re.M)
 # The only skip that --fail-on-skip accepts starts with these words, and only in the build with sanitizers.
@@ -28,6 +26,7 @@ class Build:
     compiler: str
     options: list[str]
     suites: set[str]  # the tests that the full suite runs in this build
+    target: str = "all"  # what the full suite builds besides those tests
     made: set[str] = dataclasses.field(default_factory=set)  # targets that this process brought up to date
 
     @property
@@ -69,17 +68,15 @@ class Build:
                      tuple(files[name] for name in test["depends"]))
                 for test in json.loads((info / "intro-tests.json").read_text())]
 
-    def run_tests(self, report: Report, tests: Sequence[Test]) -> None:
-        """Runs tests that are built. Those with time bounds run after all others, so never beside a compiler."""
-        for timed in (False, True):
-            names = [test.name for test in tests if ("timed" in test.suites) == timed]
-            if names:
-                self.meson_test(report, names, TIMED_JOBS if timed else CORES)
-
-    def meson_test(self, report: Report, names: list[str], jobs: int) -> None:
-        log = self.folder / "meson-logs" / "testlog.json"
+    def run_tests(self, report: Report, tests: Sequence[Test], group: str, jobs: int) -> None:
+        """Runs tests that are built. Their log is meson-logs/GROUP.txt."""
+        names = [test.name for test in tests]
+        if not names:
+            return
+        log = self.folder / "meson-logs" / f"{group}.json"
         log.unlink(missing_ok=True)
-        done = run(["meson", "test", "-C", self.folder, "--no-rebuild", "--num-processes", str(jobs), *names])
+        done = run(["meson", "test", "-C", self.folder, "--no-rebuild", "--logbase", group, "--num-processes",
+                    str(jobs), *names])
         results = [json.loads(line) for line in log.read_text().splitlines()] if log.exists() else []
         if len(results) != len(names):
             report.result(f"{self.name}: {len(results)} of {len(names)} tests ran", False, done.stdout)
@@ -104,8 +101,9 @@ RELEASE = Build("release", "gcc",
                 ["--buildtype=release", "-Db_lto=true", "-Db_lto_threads=2", "-Dc_args=-march=native"],
                 {"unit", "golden", "cli", "view", "lint", "fuzz", "bench", "cluster"})
 SANITIZE = Build("sanitize", "gcc",
-                 ["--buildtype=debug", "-Doptimization=1", "-Db_sanitize=address,undefined", "-Db_lundef=false"],
+                 ["--buildtype=plain", "-Doptimization=1", "-Dc_args=-g1", "-Db_sanitize=address,undefined",
+                  "-Db_lundef=false"],
                  {"unit", "golden", "cli", "lint", "fuzz"})
-PLAIN = Build("plain", "gcc", ["--buildtype=plain", "-Doptimization=0"], {"golden"})
+PLAIN = Build("plain", "gcc", ["--buildtype=plain", "-Doptimization=0"], {"golden"}, "programs")
 CLANG = Build("clang", "clang-14", ["--buildtype=plain", "-Doptimization=2"], {"unit", "golden", "tidy"})
 BUILDS = (RELEASE, SANITIZE, PLAIN, CLANG)

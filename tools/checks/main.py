@@ -62,11 +62,12 @@ def main() -> int:
     if subprocess.run([ROOT / "tools/install", packages]).returncode != 0:
         return 1
     try:
-        for stage in chosen:
+        for stage in [*(stage for stage in chosen if stage in stages.FULL), stages.run_postponed,
+                      *(stage for stage in chosen if stage in stages.LONG)]:
             stage_began, before = clocks(), scope.report.count()
             stage(scope)
             if scope.report.count() > before:
-                print(f"== {stage.__name__} took {duration(stage_began)}", flush=True)
+                print(f"== {stage.__name__.replace('run_postponed', 'timed tests and simulations')} took {duration(stage_began)}", flush=True)
     except BuildFailed as failure:
         print(f"stopped, because the build '{failure}' failed")
     print(f"== all stages took {duration(began)}")

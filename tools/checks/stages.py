@@ -2,20 +2,26 @@
 
 A stage has a short part, which tools/check runs by default with the release build alone, and a remaining part, which
 --full adds. The two parts never repeat each other's work.
+
+Stages do not run tests with time bounds, or plain simulations, themselves. They leave both to `run_postponed`.
 """
+import collections
+import concurrent.futures
 import dataclasses
 import os
 import pathlib
 import sys
+import threading
 from collections.abc import Callable, Iterator
 
-from builds import BUILDS, RELEASE, SANITIZE, Build
-from report import ROOT, Check, Report, run
+from builds import BUILDS, RELEASE, SANITIZE, Build, Test
+from report import CORES, ROOT, Check, Report, run
 
 # Python that is older than the type check.
 UNTYPED = {"sim/scenario/embed.py", "tools/lint/headers.py", "tools/lint/kernel_purity.py", "tools/octo-bugs",
            "tools/octo-min-table"}
 SHORT_SEEDS = 100  # for each cluster size
+TIMED_JOBS = CORES + 1  # tests of real processes mostly wait
 
 
 @dataclasses.dataclass
@@ -24,6 +30,8 @@ class Scope:
     short: bool  # run the short part of each stage
     remaining: bool  # run the remaining part
     quick: bool  # with fewer seeds
+    timed: list[tuple[Build, list[Test]]] = dataclasses.field(default_factory=list)
+    simulations: list[Check] = dataclasses.field(default_factory=list)  # each uses one core, and has no time bound
 
     def sim(self, build: Build = RELEASE) -> pathlib.Path:
         return build.program(self.report, "tools/octo-sim")
@@ -83,11 +91,14 @@ def python(scope: Scope) -> None:
 def builds(scope: Scope) -> None:
     """each build without warnings, then its tests"""
     for build in BUILDS if scope.remaining else [RELEASE]:
-        tests = [test for test in build.tests(scope.report) if test.suites & build.suites and
+        tests = [test for test in build.tests(scope.report)
+                 if test.suites & build.suites and (build is RELEASE or "sources" not in test.suites) and
                  (scope.short if build is RELEASE and "short" in test.suites else scope.remaining)]
-        targets = ["all"] if scope.remaining else [target for test in tests for target in test.targets]
-        build.make(scope.report, *targets)
-        build.run_tests(scope.report, tests)
+        if scope.remaining:
+            build.make(scope.report, build.target)
+        build.make(scope.report, *(target for test in tests for target in test.targets))
+        build.run_tests(scope.report, [test for test in tests if "timed" not in test.suites], "untimed", CORES)
+        scope.timed.append((build, [test for test in tests if "timed" in test.suites]))
 
 
 def hashes(scope: Scope) -> None:
@@ -101,10 +112,10 @@ def determinism(scope: Scope) -> None:
     """runs repeat and replay exactly"""
     if scope.remaining:
         seeds = 5 if scope.quick else 25
-        scope.report.in_parallel([
+        scope.simulations += [
             Check(f"determinism of {seeds} seeds, {nodes} nodes",
                   [scope.sim(), "--seeds", f"1..{seeds}", "--nodes", nodes, "--ops", "300", "-q",
-                   "--check-determinism"]) for nodes in "753"])
+                   "--check-determinism"]) for nodes in "753"]
 
 
 def seeds(scope: Scope) -> None:
@@ -131,7 +142,7 @@ def seeds(scope: Scope) -> None:
                          [sim, "--seed", seed, "--nodes", nodes, "--ops", ops,
                           *([] if flags == "-" else flags.split(","))])
                    for _, seed, nodes, ops, flags, cause in seed_list("corpus.txt", 6)]
-    scope.report.in_parallel(checks)
+    scope.simulations += checks
 
 
 def scenarios(scope: Scope) -> None:
@@ -150,13 +161,13 @@ def scenarios(scope: Scope) -> None:
         count = 3 if scope.quick else 5
         checks += [Check(f"scenario {name}, {count} seeds", [sim, "--scenario", name, "--seeds", f"1..{count}", "-q"])
                    for name in names]
-    scope.report.in_parallel(checks)
+    scope.simulations += checks
 
 
 def sweep(scope: Scope) -> None:
     """every point at which a disk can fail"""
     if scope.remaining:
-        scope.report.check(Check("every point at which a disk can fail", show=True, command=[
+        scope.simulations.insert(0, Check("every point at which a disk can fail", show=True, command=[
             RELEASE.program(scope.report, "tools/octo-sweep"), *["--quick"] * scope.quick]))
 
 
@@ -227,8 +238,31 @@ def aarch64(scope: Scope) -> None:
                              may_skip=True))
 
 
+def run_postponed(scope: Scope) -> None:
+    """Runs the tests that have time bounds, now that no compiler is running, and the simulations.
+
+    Those tests wait for much of their time. Meanwhile one simulation at a time runs at idle priority.
+    """
+    waiting = collections.deque(scope.simulations)
+    timed_over = threading.Event()
+
+    def simulate() -> None:
+        os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))  # for this thread and its children
+        while waiting and not timed_over.is_set():
+            scope.report.check(waiting.popleft())
+
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        background = pool.submit(simulate)
+        try:
+            for build, tests in scope.timed:
+                build.run_tests(scope.report, tests, "timed", TIMED_JOBS)
+        finally:
+            timed_over.set()
+        background.result()
+    scope.report.in_parallel(waiting)
+
+
 Stage = Callable[[Scope], None]
-# What fails fastest comes first.
 FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, docs, example,
                      bench]
 LONG: list[Stage] = [recipes, aarch64, cluster]
