@@ -26,6 +26,6 @@ _octo_sim()
         ;;
     esac
     mapfile -t COMPREPLY < <(compgen -W '--seed --seeds --keep-going --scenario --list-scenarios --nodes --ops --faults --io-errors
-        --crash-cycles --machine-memory --unbounded --trace --html --record --replay --until --dump --check-determinism --json -q --quiet -h --help --version' -- "$word")
+        --crash-cycles --machine-memory --unbounded --trace --html --record --replay --strict --until --dump --check-determinism --json -q --quiet -h --help --version' -- "$word")
 }
 complete -F _octo_sim octo-sim

@@ -3,9 +3,10 @@
 #include "sim/asking.h"
 
 #include "sim/guard.h"
+#include "sim/plan_table.h"
 
 struct kept {
-    uint8_t *bytes;
+    uint8_t *bytes; /* NULL: the command is generated from its random words */
     uint32_t size;
 };
 
@@ -19,7 +20,7 @@ struct asker {
 };
 
 struct asking {
-    struct asker *askers;
+    struct asker *askers; /* NULL: the tests have no `ask` */
     struct kept *operations;
 };
 
@@ -44,18 +45,20 @@ bool asking_create(struct octo_world *world)
     const struct octo_machine_tests *tests = guard_tests(world);
     const size_t bytes = world->options.operations * sizeof(struct kept);
 
-    if (tests == NULL || tests->ask == NULL)
+    const bool asks = tests != NULL && tests->ask != NULL;
+    if (!asks && (world->plan == NULL || !world->plan->has_commands))
         return true;
     struct asking *asking = octo_arena_alloc(&world->arena, sizeof *asking);
     if (asking == NULL)
         return false;
-    asking->askers =
-        octo_arena_alloc(&world->arena, world->clients->count * sizeof *asking->askers);
-    asking->operations = octo_arena_alloc(&world->arena, bytes);
-    if (asking->askers == NULL || asking->operations == NULL)
+    *asking = (struct asking){.operations = octo_arena_alloc(&world->arena, bytes)};
+    if (asks)
+        asking->askers =
+            octo_arena_alloc(&world->arena, world->clients->count * sizeof *asking->askers);
+    if ((asks && asking->askers == NULL) || asking->operations == NULL)
         return false;
     memset(asking->operations, 0, bytes);
-    for (uint32_t number = 0; number < world->clients->count; number++) {
+    for (uint32_t number = 0; asks && number < world->clients->count; number++) {
         if (!asker_create(world, &asking->askers[number], number))
             return false;
     }
@@ -70,6 +73,16 @@ void asking_begins(struct octo_world *world, uint32_t number)
     const struct client *client = &clients->clients[number];
 
     if (asking == NULL)
+        return;
+    /* `ask` has not chosen a given command, so it continues afterwards as a new client. */
+    if (client->given != NULL && client->given->command.bytes != NULL) {
+        const struct plan_bytes given = client->given->command;
+        asking->operations[client->operation] =
+            (struct kept){(uint8_t *)(uintptr_t)given.bytes, given.size};
+        asking_forgets(world, number);
+        return;
+    }
+    if (asking->askers == NULL)
         return;
     struct asker *asker = &asking->askers[number];
     const struct kept *last = &asking->operations[asker->operation];
@@ -104,7 +117,7 @@ bool asking_kept(const struct octo_world *world, uint32_t operation, struct octo
 {
     const struct asking *asking = world->clients->asking;
 
-    if (asking == NULL)
+    if (asking == NULL || asking->operations[operation].bytes == NULL)
         return false;
     const struct kept *kept = &asking->operations[operation];
     *command =
@@ -117,7 +130,8 @@ void asking_ended(struct octo_world *world, uint32_t number, enum octo_asked end
 {
     const struct asking *asking = world->clients->asking;
 
-    if (asking == NULL)
+    if (asking == NULL || asking->askers == NULL ||
+        asking->askers[number].ended == OCTO_ASKED_NOTHING)
         return;
     struct asker *asker = &asking->askers[number];
     asker->ended = ended;
@@ -130,7 +144,7 @@ void asking_forgets(struct octo_world *world, uint32_t number)
 {
     const struct asking *asking = world->clients->asking;
 
-    if (asking == NULL)
+    if (asking == NULL || asking->askers == NULL)
         return;
     memset(asking->askers[number].state, 0, octo_machine_tests()->client_bytes);
     asking->askers[number].ended = OCTO_ASKED_NOTHING;

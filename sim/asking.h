@@ -5,7 +5,8 @@
 
 #include "sim/clients.h"
 
-/* asking_create takes memory for every client and its commands, if the tests ask. False: none. */
+/* asking_create takes memory for every client and its commands, if the tests ask or the plan
+ * gives commands. False: none. */
 bool asking_create(struct octo_world *world) OCTO_MUST_USE;
 
 /* asking_begins makes and keeps the command of the operation that client `number` begins.

@@ -58,7 +58,8 @@ static void ids_draw(struct octo_world *world, uint32_t ppm)
         uint64_t bits;
         if (node > churn_voters(world) && ppm != 0 &&
             world_chance(world, &key, ppm, false, &bits)) {
-            slot = octo_slot(drawing->ids[1 + octo_range(octo_mix(bits), node - 1)]);
+            const int64_t drawn = 1 + (int64_t)octo_range(octo_mix(bits), node - 1);
+            slot = octo_slot(drawing->ids[world_value_in(world, VALUE_NODE, drawn, 1, node - 1)]);
             drawing->successors = true;
         }
         drawing->ids[node] = drawing->successors ? OCTO_NODES_MAX * node + slot : node;
@@ -76,8 +77,10 @@ void churn_draw(struct octo_world *world)
         world->drawing.voters =
             (uint32_t)octo_min_u64(options->tuning.values[OCTO_TUNE_VOTERS], options->node_count);
     else if (usual(options) && world_chance(world, &key, CHURN_PPM, false, &bits))
-        world->drawing.voters =
-            options->node_count - 1 - (uint32_t)octo_range(octo_mix(bits), JOINING_MOST);
+        world->drawing.voters = (uint32_t)world_value_in(
+            world, VALUE_VOTERS,
+            options->node_count - 1 - (uint32_t)octo_range(octo_mix(bits), JOINING_MOST), 1,
+            options->node_count);
     /* The transport's keys are those of the slots. */
     ids_draw(world, options->transport ? 0
                     : usual(options)   ? SUCCESSOR_PPM

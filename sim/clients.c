@@ -2,61 +2,14 @@
  * oracles. */
 #include "sim/asking.h"
 #include "sim/clients.h"
-#include "sim/guard.h"
 
-#define REDIRECTS_MAX   3u              /* hints in a row before a pause */
-#define PAUSE_NS        (20 * OCTO_MS)  /* before another try, and as much again by chance */
-#define READ_ASIDE_PPM  500000u         /* reads that also go to who led before */
-#define BEGIN_NS        (200 * OCTO_MS) /* the first election takes about this long */
+#define REDIRECTS_MAX   3u             /* hints in a row before a pause */
+#define PAUSE_NS        (20 * OCTO_MS) /* before another try, and as much again by chance */
+#define READ_ASIDE_PPM  500000u        /* reads that also go to who led before */
 #define BURST_SPREAD_NS (OCTO_MS / 2)
 #define QUIET_THINK_NS  (OCTO_MS / 2)
 #define SESSIONS_SPARE  8u /* for crashes: give-ups leave them alone */
 #define CLOSES_PPM      400000u
-
-static struct octo_key client_key(const struct octo_world *world, uint32_t number,
-                                  enum octo_decision purpose)
-{
-    const struct client *client = &world->clients->clients[number];
-    return (struct octo_key){
-        .purpose = (uint8_t)purpose,
-        .actor = (uint8_t)(OCTO_ACTOR_CLIENT + number),
-        .identity = {client->session, client->sequence},
-    };
-}
-
-/* The second word of a command; of one of Redis's it is the complement, so that two words say all.
- */
-static uint64_t usual_choice(uint64_t random)
-{
-    return octo_mix(random ^ 0x5851f42d4c957f2dull);
-}
-
-struct octo_buffer clients_command(const struct octo_world *world, uint32_t operation,
-                                   uint64_t random, uint64_t choice)
-{
-    struct octo_buffer command = world->clients->command;
-    if (asking_kept(world, operation, &command))
-        return command;
-    struct client_command *const kept = &world->clients->commands[operation % CLIENT_COMMANDS];
-    if (kept->size != 0 && kept->random == random && kept->choice == choice) {
-        command.size = kept->size;
-        memmove(command.bytes, kept->bytes, kept->size); /* gcc 12: memcpy would be `rep movs` */
-        return command;
-    }
-    struct octo_workload workload = world->drawing.workload;
-    workload.calls = choice != usual_choice(random);
-    command.size = 0;
-    guard_machine(world)->sample(&workload, random, choice, &command);
-    octo_assert(command.size <= command.capacity);
-    /* A user's machine is asked every time: it may not say the same, and that is to show. */
-    if (world->guard == NULL && command.size <= sizeof kept->bytes) {
-        kept->random = random;
-        kept->choice = choice;
-        kept->size = command.size;
-        memmove(kept->bytes, command.bytes, command.size);
-    }
-    return command;
-}
 
 /* Sets the client's timer, instead of the one before. A crash comes first. */
 static void client_timer(struct octo_world *world, uint32_t number, octo_time_ns time)
@@ -78,26 +31,49 @@ static void client_timer(struct octo_world *world, uint32_t number, octo_time_ns
 /* ---- Between operations ------------------------------------------------------------------------
  */
 
+/* Draws a delay below `bound`. */
+static octo_time_ns delay_decide(struct octo_world *world, const struct octo_key *key,
+                                 octo_time_ns bound)
+{
+    return world_value(world, VALUE_DELAY, octo_range(world_decide(world, key), bound));
+}
+
+/* Sets the timer of an idle client for its next `op` line, or cancels it. */
+static void script_wait(struct octo_world *world, uint32_t number)
+{
+    struct client *client = &world->clients->clients[number];
+    const octo_time_ns start = script_start(world, number);
+
+    if (start != OCTO_NEVER) {
+        client_timer(world, number, start);
+        return;
+    }
+    client->generation++;
+    client->timer = 0;
+}
+
 static void client_rest(struct octo_world *world, uint32_t number)
 {
     const struct octo_drawing *drawing = &world->drawing;
     struct client *client = &world->clients->clients[number];
     const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_THINK);
-    const uint64_t bits = world_decide(world, &key);
     octo_time_ns wake = world->now + 1;
+    octo_time_ns bound = 2 * drawing->think_ns;
 
     client->state = CLIENT_IDLE;
+    if (world->clients->script != NULL) {
+        script_wait(world, number);
+        return;
+    }
     client->in_burst++;
     if (world->quiet || client->in_burst < drawing->burst_operations) {
-        wake += octo_range(bits, QUIET_THINK_NS);
+        bound = QUIET_THINK_NS;
     } else if (drawing->burst_ns != 0) {
         client->in_burst = 0;
-        wake = (world->now / drawing->burst_ns + 1) * drawing->burst_ns +
-               octo_range(bits, BURST_SPREAD_NS);
-    } else {
-        wake += octo_range(bits, 2 * drawing->think_ns);
+        wake = (world->now / drawing->burst_ns + 1) * drawing->burst_ns;
+        bound = BURST_SPREAD_NS;
     }
-    client_timer(world, number, wake);
+    client_timer(world, number, wake + delay_decide(world, &key, bound));
 }
 
 /* Leaves the session, if it has one, for another. */
@@ -127,6 +103,9 @@ static void operation_end(struct octo_world *world, uint32_t number, uint32_t *c
     (*count)++;
     client->crash_at = OCTO_NEVER;
     clients_progressed(world, client);
+    const uint32_t waiting = world->clients->script != NULL ? script_ended(world, number) : number;
+    if (waiting != number)
+        script_wait(world, waiting);
     client_rest(world, number);
 }
 
@@ -165,9 +144,10 @@ static octo_node_id target_choose(struct octo_world *world, uint32_t number)
     struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_TARGET);
     key.attempt = client->attempt;
     const uint64_t bits = world_decide(world, &key);
-    if (client->target == 0 || nodes == 1)
-        return 1 + (octo_node_id)octo_range(bits, nodes);
-    return 1 + (client->target + (octo_node_id)octo_range(bits, nodes - 1)) % nodes;
+    const uint64_t drawn = client->target == 0 || nodes == 1
+                               ? octo_range(bits, nodes)
+                               : (client->target + octo_range(bits, nodes - 1)) % nodes;
+    return (octo_node_id)world_value_in(world, VALUE_NODE, 1 + (int64_t)drawn, 1, nodes);
 }
 
 uint32_t clients_force_from(const struct octo_world *world)
@@ -218,7 +198,8 @@ static void attempt_send(struct octo_world *world, uint32_t number)
     uint64_t bits;
     if (client_strikes(world, number, OCTO_FAULT_CLIENT_DUPLICATE, &key,
                        world->drawing.client_duplicate_ppm, &bits)) {
-        const octo_time_ns late = octo_range(octo_mix(bits), 2 * world->drawing.timeout_ns);
+        const octo_time_ns late = world_value(
+            world, VALUE_DELAY, octo_range(octo_mix(bits), 2 * world->drawing.timeout_ns));
         record_fault(world, OCTO_FAULT_CLIENT_DUPLICATE, 0, client->target, client->operation);
         packets_request(world, number, true, late);
     }
@@ -239,37 +220,11 @@ static void crash_decide(struct octo_world *world, uint32_t number)
                         world->drawing.client_crash_ppm, &bits))
         return;
     const uint64_t delay = octo_mix(bits);
-    client->crash_at = world->now;
+    octo_time_ns after = 0;
     /* At once, in half of the cases; the forced one too. */
     if (octo_strikes(delay, 500000) && octo_strikes(bits, world->drawing.client_crash_ppm))
-        client->crash_at += octo_range(octo_mix(delay), 4 * world->drawing.latency_base_ns);
-}
-
-/* Whether a command is asked as a read, without a log entry. */
-static bool read_decide(struct octo_world *world, uint32_t number,
-                        const struct octo_buffer *command)
-{
-    const struct octo_machine *machine = guard_machine(world);
-    uint64_t bits;
-
-    if (machine->query == NULL || machine->reads == NULL || world->outdated != 0 ||
-        !machine->reads(command->bytes, command->size))
-        return false;
-    world->clients->reads_possible++;
-    const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_READ);
-    return world_chance(world, &key, world->drawing.read_ppm, false, &bits);
-}
-
-/* Whether the client asks as Redis's clients do. On a calm base none does. */
-static bool calls_decide(struct octo_world *world, uint32_t number)
-{
-    struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_COMMAND);
-
-    if (world->drawing.calls_ppm == 0)
-        return false;
-    key.detail = OCTO_COMMAND_REDIS;
-    const uint64_t bits = world_decide(world, &key);
-    return bits != 0 && octo_strikes(bits, world->drawing.calls_ppm);
+        after = octo_range(octo_mix(delay), 4 * world->drawing.latency_base_ns);
+    client->crash_at = world->now + world_value(world, VALUE_AFTER, after);
 }
 
 /* Asks for a session: like an operation, but that nothing is lost with it. */
@@ -302,15 +257,7 @@ static void operation_begin(struct octo_world *world, uint32_t number)
     client->attempt = 0;
     client->redirects = 0;
     client->give_up_at = world->now + world->drawing.give_up_ns;
-    const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_COMMAND);
-    client->random = world_decide(world, &key);
-    client->choice = usual_choice(client->random);
-    if (calls_decide(world, number))
-        client->choice = ~client->choice;
-    asking_begins(world, number);
-    const struct octo_buffer command =
-        clients_command(world, client->operation, client->random, client->choice);
-    client->reads = read_decide(world, number, &command);
+    const struct octo_buffer command = workload_begin(world, number);
     if (!(client->reads ? octo_oracles_asked : octo_oracles_invoke)(
             world->oracles, client->operation, world->events,
             client->opened != 0 ? client->opened : client->session, client->sequence, command.bytes,
@@ -367,8 +314,7 @@ static void client_pause(struct octo_world *world, uint32_t number)
     key.attempt = client->attempt;
     client->state = CLIENT_PAUSING;
     client->redirects = 0;
-    client_timer(world, number,
-                 world->now + PAUSE_NS + octo_range(world_decide(world, &key), PAUSE_NS));
+    client_timer(world, number, world->now + PAUSE_NS + delay_decide(world, &key, PAUSE_NS));
 }
 
 static void hears_not_leader(struct octo_world *world, uint32_t number, octo_node_id leader)
@@ -420,6 +366,8 @@ static void hears_result(struct octo_world *world, uint32_t number,
         world->over = true;
     clients->reads_answered += packet->read;
     asking_ended(world, number, OCTO_ASKED_ANSWERED, packet->result, packet->size);
+    if (!world->seeded)
+        workload_answered(world, number, packet->result, packet->size);
     const struct octo_buffer command =
         clients_command(world, client->operation, client->random, client->choice);
     locks_told(world, &command, client->give_up_at - world->drawing.give_up_ns, packet->result,
@@ -534,7 +482,8 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
 
 bool clients_create(struct octo_world *world)
 {
-    const uint32_t count = world->drawing.client_count;
+    const uint32_t count =
+        (uint32_t)octo_max_u64(world->drawing.client_count, script_clients(world));
     const uint32_t command_bytes = world->config.command_bytes_max;
     struct octo_clients *clients = octo_arena_alloc(&world->arena, sizeof *clients);
     if (clients == NULL)
@@ -551,7 +500,7 @@ bool clients_create(struct octo_world *world)
     clients->answer.capacity = world->config.result_bytes_max;
     packets_init(&clients->packets);
     world->clients = clients;
-    return asking_create(world);
+    return script_create(world) && asking_create(world);
 }
 
 void clients_begin(struct octo_world *world)
@@ -565,8 +514,10 @@ void clients_begin(struct octo_world *world)
         client->state = CLIENT_IDLE;
         client->crash_at = OCTO_NEVER;
         const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_THINK);
-        client_timer(world, number,
-                     world->now + BEGIN_NS + octo_range(world_decide(world, &key), most));
+        if (world->clients->script != NULL)
+            script_wait(world, number);
+        else
+            client_timer(world, number, CLIENT_BEGIN_NS + delay_decide(world, &key, most));
     }
 }
 
@@ -590,6 +541,7 @@ void clients_item(struct octo_world *world, uint32_t number, uint64_t generation
     client->crash_at = OCTO_NEVER;
     switch (client->state) {
     case CLIENT_IDLE:
+        client->woke = world->now;
         operation_begin(world, number);
         break;
     case CLIENT_WAITING:
@@ -660,7 +612,7 @@ bool clients_done(const struct octo_world *world)
 
 octo_time_ns clients_progress(const struct octo_world *world)
 {
-    return world->clients->progress;
+    return octo_max_u64(world->clients->progress, script_last_ns(world));
 }
 
 void clients_count(const struct octo_world *world, uint32_t *acked, uint32_t *failed,

@@ -10,6 +10,8 @@
 
 #include "sim/world.h"
 
+#define CLIENT_BEGIN_NS (200 * OCTO_MS) /* the first election takes about this long */
+
 enum client_state {
     CLIENT_IDLE = 1,    /* thinks; its timer begins the next operation */
     CLIENT_WAITING = 2, /* for an answer; its timer is the timeout */
@@ -30,16 +32,21 @@ struct client {
     octo_time_ns give_up_at;
     octo_time_ns crash_at; /* OCTO_NEVER: it does not crash in this operation */
     enum client_state state;
-    uint32_t operation;  /* number in the whole world */
-    uint32_t attempt;    /* how often this one was sent */
-    uint32_t redirects;  /* hints followed without a pause */
-    uint32_t in_burst;   /* operations since it last slept */
-    uint32_t sessions;   /* how many it has had */
-    octo_node_id hint;   /* believed leader, 0 if unknown */
-    octo_node_id target; /* of the last attempt */
-    octo_node_id served; /* who gave the last result, 0 if nobody */
-    octo_node_id before; /* who did before that one, 0 if nobody */
-    bool reads;          /* the present operation is a read without a log entry */
+    uint32_t operation;             /* number in the whole world */
+    uint32_t attempt;               /* how often this one was sent */
+    uint32_t redirects;             /* hints followed without a pause */
+    uint32_t in_burst;              /* operations since it last slept */
+    uint32_t sessions;              /* how many it has had */
+    octo_node_id hint;              /* believed leader, 0 if unknown */
+    octo_node_id target;            /* of the last attempt */
+    octo_node_id served;            /* who gave the last result, 0 if nobody */
+    octo_node_id before;            /* who did before that one, 0 if nobody */
+    bool reads;                     /* the present operation is a read without a log entry */
+    octo_time_ns woke;              /* when it last stopped thinking */
+    const struct plan_entry *given; /* the plan's line for the present operation, or NULL */
+    uint32_t recorded;              /* the index of its line in the recording, or UINT32_MAX */
+    uint64_t command_hash;          /* of the present operation, in a replay */
+    uint32_t step, next_step;       /* its present and its next `op` line */
     /* What each node has taken of it and not answered. */
     struct client_taken {
         octo_client_id session; /* 0: nothing */
@@ -115,7 +122,20 @@ struct octo_clients {
     struct octo_buffer answer;  /* scratch: what a node answers to a read */
     struct client_command commands[CLIENT_COMMANDS]; /* by operation */
     struct asking *asking; /* asking.c; NULL: the machine's sample makes commands */
+    bool generating;       /* the workload is making a command for a recording */
+    struct script *script; /* workload.c; NULL: the plan has no `op` lines */
 };
+
+static inline struct octo_key client_key(const struct octo_world *world, uint32_t number,
+                                         enum octo_decision purpose)
+{
+    const struct client *client = &world->clients->clients[number];
+    return (struct octo_key){
+        .purpose = (uint8_t)purpose,
+        .actor = (uint8_t)(OCTO_ACTOR_CLIENT + number),
+        .identity = {client->session, client->sequence},
+    };
+}
 
 /* The client's operation ends now. */
 static inline void clients_progressed(struct octo_world *world, const struct client *client)
@@ -135,6 +155,23 @@ void locks_told(struct octo_world *world, const struct octo_buffer *command, oct
  * the next call. */
 struct octo_buffer clients_command(const struct octo_world *world, uint32_t operation,
                                    uint64_t random, uint64_t choice);
+
+/* workload.c. workload_begin chooses the command of the operation that a client begins, and whether
+ * it is a read. workload_answered compares the result with the plan, and records it. */
+struct octo_buffer workload_begin(struct octo_world *world, uint32_t number);
+void workload_answered(struct octo_world *world, uint32_t number, const uint8_t *result,
+                       uint32_t size);
+
+/* The `op` lines of a plan. script_clients returns how many clients they need. script_create
+ * returns false if memory is exhausted. script_start returns when an idle client begins its next
+ * operation; OCTO_NEVER means that it has none, or waits for the previous line. script_ended ends
+ * the operation of a client, and returns the idle client that waited for it, or else `number`.
+ * script_last_ns returns the latest start time that a line gives. */
+uint32_t script_clients(const struct octo_world *world);
+bool script_create(struct octo_world *world) OCTO_MUST_USE;
+octo_time_ns script_start(const struct octo_world *world, uint32_t number);
+uint32_t script_ended(struct octo_world *world, uint32_t number);
+octo_time_ns script_last_ns(const struct octo_world *world);
 
 /* client_hears takes the answer that reached client number `number`. */
 void client_hears(struct octo_world *world, uint32_t number, const struct client_packet *packet);

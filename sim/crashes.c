@@ -22,19 +22,47 @@ static bool may_crash(const struct octo_world *world, octo_node_id id)
     return host->up && (host->ready_seen || world->drawing.on[OCTO_FAULT_CRASH_IN_RECOVERY]);
 }
 
-/* Crashes a node and says when it starts again; bits decide how long it is down. */
-static octo_time_ns crash(struct octo_world *world, octo_node_id id, bool power_loss, uint64_t bits)
+octo_time_ns crash_down(const struct octo_world *world, uint64_t bits)
 {
-    const octo_time_ns start = world->now + 1 + octo_range(bits, world->drawing.down_ns);
-
-    host_stop(world, id, power_loss);
-    world_at(world, start, OCTO_ITEM_START, id, world->hosts[id].incarnation);
-    return start;
+    return 1 + octo_range(bits, world->drawing.down_ns);
 }
 
-void schedule_crash(struct octo_world *world, octo_node_id id, bool power_loss, uint64_t bits)
+void schedule_crash(struct octo_world *world, octo_node_id id, bool power_loss, octo_time_ns down)
 {
-    (void)crash(world, id, power_loss, bits);
+    host_stop(world, id, power_loss);
+    world_at(world, world->now + down, OCTO_ITEM_START, id, world->hosts[id].incarnation);
+}
+
+static struct octo_plan_line crash_line(const struct octo_world *world, octo_node_id id,
+                                        bool power_loss, uint64_t bits)
+{
+    struct octo_plan_line line = plan_timed_line(
+        OCTO_DECIDE_CRASH, power_loss ? OCTO_FAULT_POWER_LOSS : OCTO_FAULT_KILL, id);
+
+    plan_line_set(&line, VALUE_DOWN, crash_down(world, bits));
+    return line;
+}
+
+/* Crashes a node that is up. A second crash may be scheduled for a moment after its restart. */
+static void crash(struct octo_world *world, const struct octo_plan_line *line)
+{
+    const octo_node_id id = line->key.actor;
+    const octo_time_ns down = plan_line_value(line, VALUE_DOWN);
+
+    plan_injected(world, line);
+    schedule_crash(world, id, line->fault == OCTO_FAULT_POWER_LOSS, down);
+    if (plan_line_has(line, VALUE_AGAIN))
+        world_at(world, world->now + down + plan_line_value(line, VALUE_AGAIN), OCTO_ITEM_SCHEDULE,
+                 world->schedule.window,
+                 WHAT_AGAIN | (uint64_t)id << 8 |
+                     ((uint64_t)world->hosts[id].incarnation + 1) << 16);
+}
+
+void crash_drawn(struct octo_world *world, octo_node_id id, bool power_loss, uint64_t bits)
+{
+    const struct octo_plan_line line = crash_line(world, id, power_loss, bits);
+
+    crash(world, &line);
 }
 
 /* Of the nodes that may crash, the one that has done so least; 0 if all have often enough. */
@@ -115,6 +143,23 @@ static uint32_t nodes_away(const struct octo_world *world)
     return away;
 }
 
+void crash_majority_count(struct octo_world *world)
+{
+    const uint32_t away = nodes_away(world);
+
+    if (away > world->options.node_count / 2)
+        record_fault(world, OCTO_FAULT_MAJORITY_CRASH, 0, 0, away);
+}
+
+static void crash_member(struct octo_world *world, octo_node_id id, bool power_loss, uint64_t bits)
+{
+    struct octo_plan_line line =
+        crash_line(world, id, power_loss, schedule_part(bits, PART_MEMBER_DOWN + id));
+
+    plan_line_set(&line, VALUE_MAJORITY, 1);
+    crash(world, &line);
+}
+
 static void crash_majority(struct octo_world *world, uint64_t bits)
 {
     const uint32_t nodes = world->options.node_count;
@@ -129,30 +174,26 @@ static void crash_majority(struct octo_world *world, uint64_t bits)
             continue;
         wanted--;
         if (may_crash(world, id))
-            crash(world, id, power_loss, schedule_part(bits, PART_MEMBER_DOWN + id));
+            crash_member(world, id, power_loss, bits);
     }
     /* Some of them could not crash: they were starting. Others stand in. */
     for (octo_node_id id = 1; id <= nodes && nodes_away(world) < majority; id++) {
         if (may_crash(world, id))
-            crash(world, id, power_loss, schedule_part(bits, PART_MEMBER_DOWN + id));
+            crash_member(world, id, power_loss, bits);
     }
-    const uint32_t away = nodes_away(world);
-    if (world->crashes > before && away >= majority)
-        record_fault(world, OCTO_FAULT_MAJORITY_CRASH, 0, 0, away);
+    if (world->crashes > before)
+        crash_majority_count(world);
 }
 
 /* The second crash comes a moment after the boot: in half of the cases before any disk operation
  * can have come back, so that it surely finds the node recovering. */
-static void crash_again_later(struct octo_world *world, octo_node_id id, octo_time_ns start,
-                              uint64_t bits)
+static octo_time_ns again_delay(const struct octo_world *world, uint64_t bits)
 {
     const uint64_t again = schedule_part(bits, PART_AGAIN);
     const octo_time_ns latency = world->drawing.disk_latency_ns;
     const octo_time_ns most = octo_strikes(again, 500000) ? latency / 2 : 30 * latency;
-    const octo_time_ns delay = 1 + octo_range(octo_mix(again), most);
 
-    world_at(world, start + delay, OCTO_ITEM_SCHEDULE, world->schedule.window,
-             WHAT_AGAIN | (uint64_t)id << 8 | ((uint64_t)world->hosts[id].incarnation + 1) << 16);
+    return 1 + octo_range(octo_mix(again), most);
 }
 
 /* Some stay down until the next term has begun without them. Not where somebody has said how long
@@ -191,21 +232,32 @@ bool crash_outlasts(struct octo_world *world, const struct octo_item *item)
     return true;
 }
 
+void crash_inject(struct octo_world *world, const struct octo_plan_line *line)
+{
+    const octo_node_id id = line->key.actor;
+    struct octo_node_view view;
+
+    if (!world->hosts[id].up)
+        return;
+    world->hosts[id].release->look(world->hosts[id].node, &view);
+    crash(world, line);
+    if (!plan_line_has(line, VALUE_AGAIN) && !plan_line_has(line, VALUE_MAJORITY))
+        crash_outlast(world, id, view.term);
+}
+
 static void crash_one(struct octo_world *world, enum octo_fault kind, uint64_t bits)
 {
-    struct octo_node_view view;
     const octo_node_id id = crash_target(world, bits);
     if (id == 0)
         return;
     bool power_loss = kind == OCTO_FAULT_POWER_LOSS;
     if (kind == OCTO_FAULT_CRASH_IN_RECOVERY)
         power_loss = power_chosen(world, schedule_part(bits, PART_POWER));
-    world->hosts[id].release->look(world->hosts[id].node, &view);
-    const octo_time_ns start = crash(world, id, power_loss, schedule_part(bits, PART_LENGTH));
+    struct octo_plan_line line =
+        crash_line(world, id, power_loss, schedule_part(bits, PART_LENGTH));
     if (kind == OCTO_FAULT_CRASH_IN_RECOVERY)
-        crash_again_later(world, id, start, bits);
-    else
-        crash_outlast(world, id, view.term);
+        plan_line_set(&line, VALUE_AGAIN, again_delay(world, bits));
+    crash_inject(world, &line);
 }
 
 void crash_strike(struct octo_world *world)
@@ -238,8 +290,12 @@ void crash_again(struct octo_world *world, uint32_t window, uint64_t token)
     uint64_t bits;
     if (!world_chance(world, &key, 0, true, &bits))
         return;
-    crash(world, id, power_chosen(world, schedule_part(bits, PART_AGAIN_POWER)),
-          schedule_part(bits, PART_AGAIN_DOWN));
+    const bool power_loss =
+        world_value(world, VALUE_HOW, power_chosen(world, schedule_part(bits, PART_AGAIN_POWER))) !=
+        0;
+    schedule_crash(
+        world, id, power_loss,
+        world_value(world, VALUE_DOWN, crash_down(world, schedule_part(bits, PART_AGAIN_DOWN))));
 }
 
 /* Directory entries are made once, and so are lost early or never: the power fails while some of
@@ -255,9 +311,11 @@ void crash_format_begin(struct octo_world *world)
         if (!world_chance(world, &key, FORMAT_CRASH_PPM, false, &bits))
             continue;
         const octo_time_ns most = FORMAT_OPERATIONS * world->drawing.disk_latency_ns;
-        world->schedule.format[id] = bits;
-        world_at(world, world->now + 1 + octo_range(schedule_part(bits, PART_OFFSET), most),
-                 OCTO_ITEM_SCHEDULE, 0, WHAT_FORMAT | (uint64_t)id << 8);
+        const octo_time_ns after =
+            world_value(world, VALUE_AFTER, 1 + octo_range(schedule_part(bits, PART_OFFSET), most));
+        world->schedule.format[id] = world_value(
+            world, VALUE_DOWN, crash_down(world, schedule_part(bits, PART_FORMAT_DOWN)));
+        world_at(world, world->now + after, OCTO_ITEM_SCHEDULE, 0, WHAT_FORMAT | (uint64_t)id << 8);
     }
 }
 
@@ -265,5 +323,5 @@ void crash_format_strike(struct octo_world *world, uint64_t token)
 {
     const octo_node_id id = (octo_node_id)(token >> 8 & 0xff);
     if (world->hosts[id].up && !world->hosts[id].formatted)
-        crash(world, id, true, schedule_part(world->schedule.format[id], PART_FORMAT_DOWN));
+        schedule_crash(world, id, true, world->schedule.format[id]);
 }

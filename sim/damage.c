@@ -110,21 +110,47 @@ static bool record_find(const struct octo_world *world, octo_node_id id, struct 
 
 /* ---- Rot ------------------------------------------------------------------------------------- */
 
-static bool rot_at(struct octo_world *world, octo_node_id id, struct octo_file file,
-                   uint64_t sector, uint64_t bits, enum octo_fault kind)
+static struct octo_file file_of(const struct octo_plan_line *line)
 {
+    return (struct octo_file){.kind = (uint8_t)(line->key.identity[0] >> 32),
+                              .number = (uint32_t)line->key.identity[0]};
+}
+
+static bool rot_line(struct octo_world *world, const struct octo_plan_line *line)
+{
+    const octo_node_id id = line->key.actor;
+    const enum octo_fault kind = (enum octo_fault)line->fault;
+    const struct octo_file file = file_of(line);
+    const uint64_t sector = line->key.identity[1];
     const enum octo_disk_damage damage =
         kind == OCTO_FAULT_DISK_UNREADABLE
             ? OCTO_DAMAGE_UNREADABLE
-            : (enum octo_disk_damage)(OCTO_DAMAGE_FLIP + octo_range(part(bits, PART_DAMAGE), 4));
+            : (enum octo_disk_damage)(OCTO_DAMAGE_FLIP + plan_line_value(line, VALUE_HOW));
 
     if (octo_simdisk_damage(world->hosts[id].disk, file, sector * SECTOR, SECTOR, damage,
-                            part(bits, PART_BITS)) == 0)
+                            plan_line_value(line, VALUE_SEED)) == 0)
         return false;
+    plan_injected(world, line);
     octo_oracles_damaged(world->oracles, id);
     record_fault(world, kind, id, 0,
                  (uint64_t)file.kind << 56 | (uint64_t)file.number << 32 | sector);
     return true;
+}
+
+static bool rot_at(struct octo_world *world, octo_node_id id, struct octo_file file,
+                   uint64_t sector, uint64_t bits, enum octo_fault kind)
+{
+    struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_DAMAGE, kind, id);
+    const uint64_t how = octo_range(part(bits, PART_DAMAGE), 4);
+
+    line.key.identity[0] = (uint64_t)file.kind << 32 | file.number;
+    line.key.identity[1] = sector;
+    if (kind != OCTO_FAULT_DISK_UNREADABLE) {
+        plan_line_set(&line, VALUE_HOW, how);
+        if (OCTO_DAMAGE_FLIP + how <= OCTO_DAMAGE_GARBAGE) /* the others use no random bits */
+            plan_line_set(&line, VALUE_SEED, part(bits, PART_BITS));
+    }
+    return rot_line(world, &line);
 }
 
 /* The same segment in the other log copy. */
@@ -238,8 +264,8 @@ static void rot_strike(struct octo_world *world, uint64_t bits, enum octo_fault 
     if (id == 0 || !rot(world, id, bits, fault, both))
         return;
     if (world->hosts[id].up && octo_strikes(part(bits, PART_CRASH), CRASH_PPM))
-        schedule_crash(world, id, octo_strikes(part(bits, PART_POWER), POWER_PPM),
-                       part(bits, PART_DOWN));
+        crash_drawn(world, id, octo_strikes(part(bits, PART_POWER), POWER_PPM),
+                    part(bits, PART_DOWN));
 }
 
 /* ---- Rot under a read ------------------------------------------------------------------------ */
@@ -334,13 +360,40 @@ void damage_read_back(struct octo_world *world, octo_node_id id, const struct oc
 
 /* Its process ends as by a power loss; what it promised is void from here on. */
 static void disk_lost(struct octo_world *world, octo_node_id id, enum octo_fault kind,
-                      uint64_t bits)
+                      octo_time_ns down)
 {
     if (world->hosts[id].up)
-        schedule_crash(world, id, true, part(bits, PART_DOWN));
+        schedule_crash(world, id, true, down);
     record_fault(world, kind, id, 0, world->hosts[id].incarnation);
     world->ledger.out |= 1u << id;
     octo_oracles_wiped(world->oracles, id);
+}
+
+static bool may_lose_disk(const struct octo_world *world, octo_node_id id)
+{
+    return id >= 1 && id <= world->options.node_count && ledger_impaired(world, id) &&
+           (world->ledger.out & 1u << id) == 0 && world->hosts[id].formatted;
+}
+
+/* A wipe, or a swap with the line's target. */
+static void loss_inject(struct octo_world *world, const struct octo_plan_line *line)
+{
+    const octo_node_id a = line->key.actor;
+    const octo_node_id b = line->key.target;
+    const bool swap = line->fault == OCTO_FAULT_DISK_SWAP;
+
+    if (!may_lose_disk(world, a) || (swap && (a == b || !may_lose_disk(world, b))))
+        return;
+    plan_injected(world, line);
+    disk_lost(world, a, (enum octo_fault)line->fault, plan_line_value(line, VALUE_DOWN));
+    if (!swap) {
+        octo_simdisk_wipe(world->hosts[a].disk, &world->hosts[a].disk_host);
+        return;
+    }
+    disk_lost(world, b, OCTO_FAULT_DISK_SWAP, plan_line_value(line, VALUE_OTHER_DOWN));
+    struct octo_simdisk *const disk = world->hosts[a].disk;
+    world->hosts[a].disk = world->hosts[b].disk;
+    world->hosts[b].disk = disk;
 }
 
 /* Impaired nodes that are not out yet. */
@@ -375,8 +428,9 @@ static void wipe_strike(struct octo_world *world, uint64_t bits)
     if (id == 0 || too_early(world) || still_to_come(world, OCTO_FAULT_DISK_ROT_DOUBLE) ||
         (still_to_come(world, OCTO_FAULT_DISK_SWAP) && impaired_left(world) < 3))
         return;
-    disk_lost(world, id, OCTO_FAULT_DISK_WIPE, bits);
-    octo_simdisk_wipe(world->hosts[id].disk, &world->hosts[id].disk_host);
+    struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_DAMAGE, OCTO_FAULT_DISK_WIPE, id);
+    plan_line_set(&line, VALUE_DOWN, crash_down(world, part(bits, PART_DOWN)));
+    loss_inject(world, &line);
 }
 
 static void swap_strike(struct octo_world *world, uint64_t bits)
@@ -386,31 +440,68 @@ static void swap_strike(struct octo_world *world, uint64_t bits)
     if (too_early(world) || still_to_come(world, OCTO_FAULT_DISK_ROT_DOUBLE))
         return;
     for (octo_node_id b = 1; a != 0 && b <= world->options.node_count; b++) {
-        if (b == a || !ledger_impaired(world, b) || (world->ledger.out & 1u << b) != 0 ||
-            !world->hosts[b].formatted)
+        if (b == a || !may_lose_disk(world, b))
             continue;
-        disk_lost(world, a, OCTO_FAULT_DISK_SWAP, bits);
-        disk_lost(world, b, OCTO_FAULT_DISK_SWAP, octo_mix(bits));
-        struct octo_simdisk *const disk = world->hosts[a].disk;
-        world->hosts[a].disk = world->hosts[b].disk;
-        world->hosts[b].disk = disk;
+        struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_DAMAGE, OCTO_FAULT_DISK_SWAP, a);
+        line.key.target = (uint8_t)b;
+        plan_line_set(&line, VALUE_DOWN, crash_down(world, part(bits, PART_DOWN)));
+        plan_line_set(&line, VALUE_OTHER_DOWN, crash_down(world, part(octo_mix(bits), PART_DOWN)));
+        loss_inject(world, &line);
         return;
     }
 }
 
 /* A window in which the disk is full, or slow. */
-static void window_strike(struct octo_world *world, enum octo_fault kind, uint64_t bits)
+static void window_inject(struct octo_world *world, const struct octo_plan_line *line)
 {
-    const octo_node_id id = wanted(world, bits);
-    const octo_time_ns length = 1 + octo_range(part(bits, PART_LENGTH), world->drawing.damage_ns);
+    const octo_node_id id = line->key.actor;
+    const octo_time_ns length = plan_line_value(line, VALUE_FOR);
 
-    if (id == 0)
-        return;
-    record_fault(world, kind, id, 0, length);
-    if (kind == OCTO_FAULT_DISK_FULL)
+    plan_injected(world, line);
+    record_fault(world, (enum octo_fault)line->fault, id, 0, length);
+    if (line->fault == OCTO_FAULT_DISK_FULL)
         world->ledger.full_until[id] = world->now + length;
     else
         world->ledger.slow_until[id] = world->now + length;
+}
+
+static void window_strike(struct octo_world *world, enum octo_fault kind, uint64_t bits)
+{
+    struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_DAMAGE, kind, wanted(world, bits));
+
+    plan_line_set(&line, VALUE_FOR,
+                  1 + octo_range(part(bits, PART_LENGTH), world->drawing.damage_ns));
+    if (line.key.actor != 0)
+        window_inject(world, &line);
+}
+
+/* Only a double rot or an unreadable sector may damage both log copies. It has a line for each, and
+ * the fault budget is consulted for the first. */
+static bool rot_allowed(struct octo_world *world, const struct octo_plan_line *line)
+{
+    const octo_node_id id = line->key.actor;
+    const struct octo_file file = file_of(line);
+    const bool log = file.kind == OCTO_FILE_MAIN || file.kind == OCTO_FILE_RECOVERY;
+    const uint64_t place[] = {world->now, id, file.number, line->key.identity[1]};
+
+    if ((world->ledger.out & 1u << id) != 0 || !world->hosts[id].formatted)
+        return false;
+    if (!log || line->fault == OCTO_FAULT_DISK_ROT)
+        return ledger_allows(world, id, file);
+    if (ledger_allows_double(world, id))
+        memcpy(world->schedule.double_rot, place, sizeof place);
+    return memcmp(world->schedule.double_rot, place, sizeof place) == 0 ||
+           ledger_allows(world, id, file);
+}
+
+void damage_inject(struct octo_world *world, const struct octo_plan_line *line)
+{
+    if (line->fault == OCTO_FAULT_DISK_FULL || line->fault == OCTO_FAULT_DISK_SLOW)
+        window_inject(world, line);
+    else if (line->fault == OCTO_FAULT_DISK_WIPE || line->fault == OCTO_FAULT_DISK_SWAP)
+        loss_inject(world, line);
+    else if (rot_allowed(world, line))
+        (void)rot_line(world, line);
 }
 
 bool damage_possible(const struct octo_world *world, enum octo_fault kind)

@@ -350,7 +350,8 @@ static void draw_storage(struct octo_world *world)
         world->drawing.sector_bytes = 4096;
     const struct octo_key chunk = {.purpose = OCTO_DECIDE_CHUNK};
     if (world_chance(world, &chunk, 250000, false, &bits))
-        config->snapshot_chunk_bytes = 512u << octo_range(bits, 4);
+        config->snapshot_chunk_bytes =
+            (uint32_t)world_value_in(world, VALUE_SIZE, 512 << octo_range(bits, 4), 512, 8192);
 }
 
 #define SMALL_LOG_PPM     125000u
@@ -363,10 +364,11 @@ static void draw_small_log(struct octo_world *world)
     const struct octo_key key = {.purpose = OCTO_DECIDE_SMALL_LOG};
     uint64_t bits;
 
-    if (world_chance(world, &key, SMALL_LOG_PPM, false, &bits))
-        world->config.segment_bytes =
-            (4 + (uint32_t)octo_range(octo_mix(bits), SMALL_LOG_SECTORS)) *
-            world->config.sector_bytes;
+    if (!world_chance(world, &key, SMALL_LOG_PPM, false, &bits))
+        return;
+    const int64_t drawn = 4 + (int64_t)octo_range(octo_mix(bits), SMALL_LOG_SECTORS);
+    const int64_t sectors = world_value_in(world, VALUE_SECTORS, drawn, 4, 3 + SMALL_LOG_SECTORS);
+    world->config.segment_bytes = (uint32_t)sectors * world->config.sector_bytes;
 }
 
 #define SNAPSHOT_WRITE_BYTES 32768u
@@ -383,7 +385,9 @@ static void draw_turn(struct octo_world *world)
         return;
     world->config.snapshot_write_bytes = SNAPSHOT_WRITE_BYTES;
     world->config.batches_overlap = true;
-    world->drawing.turn_ns = 1 + octo_range(octo_mix(bits), TURN_MAX_NS);
+    const int64_t drawn = 1 + (int64_t)octo_range(octo_mix(bits), TURN_MAX_NS);
+    world->drawing.turn_ns =
+        (octo_time_ns)world_value_in(world, VALUE_DELAY, drawn, 1, TURN_MAX_NS);
 }
 
 /* Some hosts run without what spares a cluster its needless elections. Nothing may be lost by that;

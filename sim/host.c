@@ -116,6 +116,8 @@ __attribute__((noinline)) static void wall_step(struct octo_world *world, octo_n
         step = -(int64_t)((half - drawn) * unit);
     else if (drawn >= PPM - half)
         step = (int64_t)((drawn - (PPM - half) + 1) * unit);
+    const int64_t most = (int64_t)(half * unit);
+    step = world_value_in(world, VALUE_STEP, step, -most, most);
     if (step == 0)
         return;
     host->clock_steps_ns += step;
@@ -178,14 +180,17 @@ static void clock_draw(struct octo_world *world, octo_node_id id)
         return;
     if (drawing->on[OCTO_FAULT_CLOCK_OFFSET]) {
         key.detail = CLOCK_OFFSET;
-        host->clock_offset_ns = octo_range(world_decide(world, &key), drawing->clock_offset_ns + 1);
+        const uint64_t drawn = octo_range(world_decide(world, &key), drawing->clock_offset_ns + 1);
+        host->clock_offset_ns = (octo_time_ns)world_value_in(world, VALUE_OFFSET, (int64_t)drawn, 0,
+                                                             (int64_t)drawing->clock_offset_ns);
         record_fault(world, OCTO_FAULT_CLOCK_OFFSET, id, 0, host->clock_offset_ns);
     }
     if (drawing->on[OCTO_FAULT_CLOCK_DRIFT]) {
         key.detail = CLOCK_DRIFT;
         const uint64_t width = 2ull * drawing->clock_drift_ppm + 1;
-        host->clock_drift_ppm = (int32_t)octo_range(world_decide(world, &key), width) -
-                                (int32_t)drawing->clock_drift_ppm;
+        const int64_t most = drawing->clock_drift_ppm;
+        const int64_t drawn = (int64_t)octo_range(world_decide(world, &key), width) - most;
+        host->clock_drift_ppm = (int32_t)world_value_in(world, VALUE_DRIFT, drawn, -most, most);
         octo_assert(host->clock_drift_ppm > -PPM);
         record_fault(world, OCTO_FAULT_CLOCK_DRIFT, id, 0, (uint64_t)host->clock_drift_ppm);
     }

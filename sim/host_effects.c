@@ -24,29 +24,37 @@ static inline bool stalls(const struct octo_world *world, octo_node_id id, uint6
            !schedule_disk_spared(world, id);
 }
 
-static inline uint64_t latency_of(const struct octo_world *world, octo_node_id id, uint64_t bits,
-                                  octo_time_ns stall_ns)
+static inline octo_time_ns takes_of(const struct octo_world *world, uint64_t bits)
 {
-    const struct octo_drawing *const drawing = &world->drawing;
-    uint64_t latency =
-        drawing->disk_latency_ns + octo_range(bits, drawing->disk_jitter_ns + 1) + stall_ns;
+    return world->drawing.disk_latency_ns + octo_range(bits, world->drawing.disk_jitter_ns + 1);
+}
 
+/* The latency of an operation that would take `latency` on a disk that is not slow. */
+static inline uint64_t latency_of(const struct octo_world *world, octo_node_id id, uint64_t bits,
+                                  octo_time_ns latency)
+{
     if ((world->now < world->ledger.slow_until[id] && !world_healed(world)) ||
         steps_ail(world, id, OCTO_SIM_SLOW))
         latency *= SLOW_TIMES;
-    return octo_max_u64(latency + stage_crawl(world, id, bits), 1);
+    if (stage_strikes(world, id, OCTO_FAULT_DISK_CRAWLS))
+        latency += world_value(world, VALUE_DELAY, stage_crawl(world, id, bits));
+    return octo_max_u64(latency, 1);
 }
 
 static uint64_t answer_latency(struct octo_world *world, octo_node_id id, uint64_t bits,
                                const struct octo_disk_question *question)
 {
-    octo_time_ns stall_ns = 0;
+    octo_time_ns latency = world_value(world, VALUE_TAKES, takes_of(world, bits));
+    octo_time_ns stall_ns = VALUE_ABSENT;
 
-    if (stalls(world, id, bits)) {
+    if (stalls(world, id, bits))
         stall_ns = octo_range(octo_mix(octo_mix(bits)), world->drawing.disk_stall_ns + 1);
+    stall_ns = world_value(world, VALUE_STALL, stall_ns);
+    if (stall_ns != VALUE_ABSENT) {
+        latency += stall_ns;
         record_fault(world, OCTO_FAULT_DISK_STALL, id, 0, file_word(question->file));
     }
-    return latency_of(world, id, bits, stall_ns);
+    return latency_of(world, id, bits, latency);
 }
 
 /* One of `answers` errors. */
@@ -55,30 +63,50 @@ static uint64_t answer_error(struct octo_world *world, octo_node_id id, uint64_t
                              const struct octo_disk_question *question)
 {
     record_fault(world, fault, id, 0, file_word(question->file));
-    return 1 + octo_range(octo_mix(bits), answers);
+    return answers == 1 ? 1
+                        : 1 + world_value(world, VALUE_HOW, octo_range(octo_mix(bits), answers));
 }
+
+/* In the order of the words of `how=` in a plan. */
+enum sector_outcome { SECTOR_LOST, SECTOR_KEPT, SECTOR_TORN, SECTOR_GARBAGE };
 
 /* An unsynced sector at a power loss: half are lost, a quarter torn, an eighth garbage, the rest
  * kept. */
-static uint64_t answer_sector(struct octo_world *world, octo_node_id id, uint64_t bits,
-                              const struct octo_disk_question *question)
+static enum sector_outcome sector_draw(const struct octo_world *world, uint64_t bits)
 {
     const bool *const on = world->drawing.on;
     const uint64_t share = octo_range(bits, 8);
-    if (share < 4 && on[OCTO_FAULT_DISK_SECTOR_LOST]) {
+
+    if (share < 4 && on[OCTO_FAULT_DISK_SECTOR_LOST])
+        return SECTOR_LOST;
+    if ((share == 4 || share == 5) && on[OCTO_FAULT_DISK_SECTOR_TORN])
+        return SECTOR_TORN;
+    return share == 6 && on[OCTO_FAULT_DISK_SECTOR_GARBAGE] ? SECTOR_GARBAGE : SECTOR_KEPT;
+}
+
+static uint64_t answer_sector(struct octo_world *world, octo_node_id id, uint64_t bits,
+                              const struct octo_disk_question *question)
+{
+    const uint64_t outcome = world_value(world, VALUE_HOW, sector_draw(world, bits));
+
+    if (outcome == SECTOR_LOST) {
         record_fault(world, OCTO_FAULT_DISK_SECTOR_LOST, id, 0, question->occurrence);
         return 0;
     }
-    if ((share == 4 || share == 5) && on[OCTO_FAULT_DISK_SECTOR_TORN]) {
+    if (outcome == SECTOR_TORN) {
         record_fault(world, OCTO_FAULT_DISK_SECTOR_TORN, id, 0, question->occurrence);
         /* Of a vote's sector only the first bytes say something: a tear behind them is none. */
         const bool vote = question->file.kind == OCTO_FILE_VOTE;
-        return 2 + octo_range(octo_mix(bits),
-                              (vote ? OCTO_VOTE_BYTES : OCTO_SIMDISK_SECTOR_BYTES) / 8 - 1);
+        const uint64_t words =
+            1 + octo_range(octo_mix(bits),
+                           (vote ? OCTO_VOTE_BYTES : OCTO_SIMDISK_SECTOR_BYTES) / 8 - 1);
+        return 1 + (uint64_t)world_value_in(world, VALUE_SIZE, 8 * (int64_t)words, 8,
+                                            OCTO_SIMDISK_SECTOR_BYTES - 1) /
+                       8;
     }
-    if (share == 6 && on[OCTO_FAULT_DISK_SECTOR_GARBAGE]) {
+    if (outcome == SECTOR_GARBAGE) {
         record_fault(world, OCTO_FAULT_DISK_SECTOR_GARBAGE, id, 0, question->occurrence);
-        return octo_max_u64(octo_mix(bits), 65);
+        return octo_max_u64(world_value(world, VALUE_SEED, octo_mix(bits)), 65);
     }
     return 1;
 }
@@ -86,8 +114,9 @@ static uint64_t answer_sector(struct octo_world *world, octo_node_id id, uint64_
 static uint64_t answer_size(struct octo_world *world, octo_node_id id, uint64_t bits,
                             const struct octo_disk_question *question)
 {
-    const uint64_t answer = octo_range(bits, 3);
-    if (answer == 0 || !world->drawing.on[OCTO_FAULT_DISK_SIZE_WRONG])
+    const bool on = world->drawing.on[OCTO_FAULT_DISK_SIZE_WRONG];
+    const uint64_t answer = world_value(world, VALUE_HOW, on ? octo_range(bits, 3) : 0);
+    if (answer == 0)
         return 0;
     record_fault(world, OCTO_FAULT_DISK_SIZE_WRONG, id, 0, file_word(question->file));
     return answer;
@@ -107,7 +136,9 @@ static uint64_t answer_lie(struct octo_world *world, octo_node_id id, uint64_t b
         return 0;
     record_fault(world, fault, id, 0, file_word(question->file));
     octo_oracles_damaged(world->oracles, id);
-    return lost ? 1 : 1 + octo_range(octo_mix(bits), ASTRAY_SECTORS_MAX);
+    return lost ? 1
+                : world_value(world, VALUE_SECTORS,
+                              1 + octo_range(octo_mix(bits), ASTRAY_SECTORS_MAX));
 }
 
 static uint64_t answer_space(struct octo_world *world, octo_node_id id,
@@ -124,7 +155,8 @@ static uint64_t answer_space(struct octo_world *world, octo_node_id id,
 static uint64_t answer_entry(struct octo_world *world, octo_node_id id, uint64_t bits,
                              const struct octo_disk_question *question)
 {
-    if (octo_range(bits, 2) != 0 || !world->drawing.on[OCTO_FAULT_DISK_ENTRY_LOST])
+    const bool kept = octo_range(bits, 2) != 0 || !world->drawing.on[OCTO_FAULT_DISK_ENTRY_LOST];
+    if (world_value(world, VALUE_HOW, kept) != 0)
         return 1;
     record_fault(world, OCTO_FAULT_DISK_ENTRY_LOST, id, 0, file_word(question->file));
     return 0;
@@ -241,7 +273,8 @@ __attribute__((always_inline)) static inline uint64_t disk_usual(
     if (!world_calm(world) && any_strikes(&world->drawing, &stem, kinds))
         return 0;
     const uint64_t bits = octo_stem_seeded(&stem, OCTO_DECIDE_DISK, OCTO_CHANCE_LATENCY);
-    return stalls(world, host->id, bits) ? 0 : latency_of(world, host->id, bits, 0);
+    return stalls(world, host->id, bits) ? 0
+                                         : latency_of(world, host->id, bits, takes_of(world, bits));
 }
 
 OCTO_FLAT static void disk_durable(void *context, struct octo_file file, uint64_t offset,
@@ -287,13 +320,15 @@ __attribute__((noinline)) static void crash_at_io_strike(struct octo_host_node *
                                                          uint64_t bits)
 {
     struct octo_world *const world = host->world;
+    const bool after = world_value(world, VALUE_HOW, bits & 1) != 0;
+    const octo_time_ns down =
+        world_value(world, VALUE_DOWN, 1 + octo_range(octo_mix(bits), world->drawing.down_ns + 1));
 
-    if ((bits & 1) != 0)
+    if (after)
         disk_submit(host, op);
     if (world->over)
         return;
     host_crash(world, host->id, true, OCTO_FAULT_CRASH_AT_IO);
-    const octo_time_ns down = 1 + octo_range(octo_mix(bits), world->drawing.down_ns + 1);
     world_at(world, world->now + down, OCTO_ITEM_START, host->id, host->incarnation);
 }
 
@@ -331,8 +366,11 @@ static void crash_soon(struct octo_world *world, const struct octo_key *key, uin
     if (!world_chance(world, key, ppm, false, &bits))
         return;
     const uint64_t when = octo_mix(bits);
-    const octo_time_ns at = world->now + 1 + octo_range(when, within);
-    const octo_time_ns back = at + 1 + octo_range(octo_mix(when), world->drawing.down_ns + 1);
+    const octo_time_ns at =
+        world->now + world_value(world, VALUE_AFTER, 1 + octo_range(when, within));
+    const octo_time_ns back =
+        at +
+        world_value(world, VALUE_DOWN, 1 + octo_range(octo_mix(when), world->drawing.down_ns + 1));
     world_at(world, at, OCTO_ITEM_CRASH, key->actor, key->incarnation);
     world_at(world, back, OCTO_ITEM_START, key->actor, key->incarnation);
 }

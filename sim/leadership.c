@@ -39,7 +39,8 @@ void leadership_draw(struct octo_world *world)
         for (uint32_t what = TRANSFERS; what <= CAMPAIGNS; what++) {
             bits = octo_mix(bits);
             drawing->lead_asked_ns[what] =
-                EACH_LEAST_NS + octo_range(bits, EACH_MOST_NS - EACH_LEAST_NS);
+                world_value(world, what == TRANSFERS ? VALUE_EVERY : VALUE_CAMPAIGN,
+                            EACH_LEAST_NS + octo_range(bits, EACH_MOST_NS - EACH_LEAST_NS));
         }
     }
     if (strikes(world, OCTO_DECIDE_LEASES, OCTO_TUNE_LEASE_DRIFT, &bits))

@@ -37,7 +37,9 @@ void lull_draw(struct octo_world *world)
     const uint64_t part =
         wanted ? tuning->values[OCTO_TUNE_LULL] : 250000 + octo_range(octo_mix(bits), 500001);
     world->lull.drawn = true;
-    world->lull.operations = (uint32_t)octo_max_u64(before * part / 1000000, 1);
+    const int64_t drawn = (int64_t)octo_max_u64(before * part / 1000000, 1);
+    world->lull.operations =
+        (uint32_t)world_value_in(world, VALUE_OPERATIONS, drawn, 1, (int64_t)before - 1);
 }
 
 bool lull_due(const struct octo_world *world)

@@ -125,6 +125,12 @@ struct octo_machine_tests {
      * changing the state or moving `due` past log time. Eight times as many calls are allowed if
      * they change the state, as when apply works through a backlog. 0 selects 1000. */
     uint32_t overdue_calls_max;
+
+    /* parse is the inverse of `text` for a command without a result. It writes the command and
+     * returns true, or returns false if the '\0'-terminated text is not a command. With it, plans
+     * store commands as text alone, so they survive a change of the encoding. Without it, plans
+     * store the bytes as well (docs/plans.md). */
+    bool (*parse)(const char *text, struct octo_buffer *command);
 };
 
 /* octo_machine_tests_use registers the tests for all worlds that are created afterwards. NULL

@@ -23,6 +23,7 @@ sim_sources = files(
   'main/many.c',
   'main/object.c',
   'main/outcome.c',
+  'main/replay.c',
   'main/report.c',
   'main/scenarios.c',
   'main/single.c',
@@ -39,8 +40,13 @@ sim_sources = files(
   'packets.c',
   'panic.c',
   'plan.c',
+  'plan_command.c',
   'plan_line.c',
+  'plan_table.c',
   'plan_text.c',
+  'plan_value_text.c',
+  'plan_values.c',
+  'plan_write.c',
   'queue.c',
   'record.c',
   'result.c',
@@ -59,16 +65,19 @@ sim_sources = files(
   'steps.c',
   'streams.c',
   'sum.c',
+  'symptom.c',
   'text.c',
   'trap.c',
   'tuning.c',
   'upgrade.c',
   'vacuous.c',
+  'workload.c',
   'world.c',
 )
 # The minimizer: a machine's own program has it, too.
-min_sources = files('../tools/min/commands.c', '../tools/min/main.c', '../tools/min/output.c',
-  '../tools/min/picture.c', '../tools/min/pool.c', '../tools/min/shrink.c', '../tools/min/story.c')
+min_sources = files('../tools/min/commands.c', '../tools/min/fewer.c', '../tools/min/main.c',
+  '../tools/min/operations.c', '../tools/min/output.c', '../tools/min/picture.c', '../tools/min/pool.c',
+  '../tools/min/readable.c', '../tools/min/search.c', '../tools/min/shrink.c', '../tools/min/story.c')
 scenario_files = files(run_command('sh', '-c', 'ls "$1"/*.yaml', 'sh',
   meson.project_source_root() / 'scenarios', check: true).stdout().strip().split('\n'))
 scenario_builtin = custom_target('scenario-builtin', input: scenario_files, output: 'scenario_builtin.c',

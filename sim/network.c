@@ -190,7 +190,8 @@ octo_time_ns network_latency_of(const struct octo_world *world, const struct oct
 
 octo_time_ns network_latency(struct octo_world *world, const struct octo_key *key)
 {
-    return network_latency_of(world, key, world_decide(world, key));
+    return world_value(world, VALUE_TAKES,
+                       network_latency_of(world, key, world_decide(world, key)));
 }
 
 bool network_strikes(struct octo_world *world, struct octo_key *key, enum octo_decision purpose,
@@ -259,7 +260,8 @@ octo_time_ns network_late(struct octo_world *world, struct octo_key *key, uint32
     const octo_time_ns wait = bandwidth_wait(world, key, size) + stage_late(world, key->actor);
     if (!network_strikes(world, key, OCTO_DECIDE_MESSAGE_DELAYED, drawing->delay_ppm, &bits))
         return wait;
-    const octo_time_ns delay = 1 + octo_range(octo_mix(bits), drawing->delay_ns + 1);
+    const octo_time_ns delay =
+        world_value(world, VALUE_DELAY, 1 + octo_range(octo_mix(bits), drawing->delay_ns + 1));
     record_fault(world, OCTO_FAULT_MESSAGE_DELAYED, key->actor, key->target, delay);
     return wait + delay;
 }

@@ -144,14 +144,16 @@ __attribute__((always_inline)) static inline octo_time_ns packet_travel(struct o
     if (drawing->delay_ppm != 0 && !world_calm(world)) {
         key->purpose = OCTO_DECIDE_MESSAGE_DELAYED;
         if (world_chance_stem(world, key, &way->stem, drawing->delay_ppm, &bits)) {
-            const octo_time_ns delay = 1 + octo_range(octo_mix(bits), drawing->delay_ns);
+            const octo_time_ns delay =
+                world_value(world, VALUE_DELAY, 1 + octo_range(octo_mix(bits), drawing->delay_ns));
             record_fault(world, OCTO_FAULT_MESSAGE_DELAYED, way->from, way->to, delay);
             late += delay;
         }
     }
     key->purpose = OCTO_DECIDE_MESSAGE_LATENCY;
-    bits = world->seeded ? octo_stem_seeded(&way->stem, key->purpose, key->detail)
-                         : world_decide(world, key);
+    if (!world->seeded)
+        return late + network_latency(world, key);
+    bits = octo_stem_seeded(&way->stem, key->purpose, key->detail);
     return late + network_latency_of(world, key, bits);
 }
 

@@ -1,186 +1,31 @@
-/* Plans: the table that a world asks, and the recorder. */
-#include "sim/plan.h"
-
+/* Decisions under a plan, and the recorder. */
 #include "sim/guard.h"
-
-#include <stdlib.h>
-
-/* An open-addressing table of the lines, by the hash of their keys, in the world's arena. */
-struct plan_slot {
-    uint64_t name; /* 0: free */
-    uint64_t bits;
-    uint32_t number; /* of the line */
-    uint8_t fault;
-    bool none;
-    bool matched;
-};
-
-struct octo_world_plan {
-    enum octo_plan_base base;
-    uint64_t luck;
-    octo_time_ns quiet_ns, stage_ns;
-    uint32_t mask;
-    bool marks[OCTO_MARK_COUNT]; /* that must be hit */
-    struct plan_slot *slots;
-};
+#include "sim/plan_table.h"
 
 /* A run that broke before its quiet tail: a replay that does not break goes on for so long. */
 #define AFTER_BREAK_NS (2 * OCTO_SECOND)
 
 static _Thread_local struct octo_plan *recorder;
 
-/* ---- Plans as data --------------------------------------------------------------------------- */
+/* The latest decision, whose values world_value is asked for. */
+static _Thread_local struct {
+    const struct plan_entry *entry; /* NULL: the plan gives no values */
+    uint32_t recorded;              /* index in the recording, or PLAN_NO_LINE */
+} current;
 
-void octo_plan_free(struct octo_plan *plan)
-{
-    free(plan->lines);
-    plan->lines = NULL;
-    plan->count = 0;
-    plan->capacity = 0;
-}
-
-bool octo_plan_named(struct octo_plan *plan, const char *scenario)
-{
-    const size_t length = strlen(scenario);
-
-    if (length >= sizeof plan->scenario || strpbrk(scenario, "#\r\n") != NULL ||
-        (length > 0 && strchr(" \t", scenario[length - 1]) != NULL))
-        return false;
-    memcpy(plan->scenario, scenario, length + 1);
-    return true;
-}
-
-bool octo_plan_add(struct octo_plan *plan, const struct octo_plan_line *line)
-{
-    if (plan->count == plan->capacity) {
-        const uint32_t capacity = plan->capacity == 0 ? 64 : 2 * plan->capacity;
-        struct octo_plan_line *lines = realloc(plan->lines, capacity * sizeof *lines);
-        if (lines == NULL)
-            return false;
-        plan->lines = lines;
-        plan->capacity = capacity;
-    }
-    plan->lines[plan->count++] = *line;
-    return true;
-}
-
-bool octo_plan_fits(const struct octo_plan *plan, const struct octo_machine *machine,
-                    char error[OCTO_PLAN_ERROR_BYTES])
-{
-    if (plan->machine[0] == '\0' || strcmp(plan->machine, machine->name) == 0)
-        return true;
-    (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
-                   "the plan is of the machine '%.47s', and this program has '%.47s': the program "
-                   "that made it replays it",
-                   plan->machine, machine->name);
-    return false;
-}
-
-/* ---- The table ------------------------------------------------------------------------------- */
-
-static uint64_t key_name(const struct octo_key *key)
-{
-    return octo_key_hash(0, key) | 1;
-}
-
-static struct plan_slot *slot_find(const struct octo_world_plan *plan, uint64_t name)
-{
-    uint32_t at = (uint32_t)(name >> 32) & plan->mask;
-    while (plan->slots[at].name != 0 && plan->slots[at].name != name)
-        at = (at + 1) & plan->mask;
-    return &plan->slots[at];
-}
-
-static uint32_t slots_for(uint32_t lines)
-{
-    uint32_t slots = 16;
-    while (slots / 2 < lines)
-        slots *= 2;
-    return slots;
-}
-
-size_t octo_plan_room(uint32_t lines)
-{
-    return octo_align_up(sizeof(struct octo_world_plan) + 64 +
-                             (size_t)slots_for(lines) * sizeof(struct plan_slot),
-                         4096);
-}
-
-bool plan_install(struct octo_world *world, const struct octo_plan *plan)
-{
-    const uint32_t slots = slots_for(plan->count);
-    struct octo_world_plan *table = octo_arena_alloc(&world->arena, sizeof *table);
-    if (table == NULL)
-        return false;
-    *table = (struct octo_world_plan){.base = plan->base,
-                                      .luck = plan->luck,
-                                      .quiet_ns = plan->quiet_ns,
-                                      .stage_ns = plan->stage_ns,
-                                      .mask = slots - 1};
-    table->slots = octo_arena_alloc(&world->arena, slots * sizeof *table->slots);
-    if (table->slots == NULL)
-        return false;
-    memset(table->slots, 0, slots * sizeof *table->slots);
-    for (uint32_t i = 0; i < plan->count; i++) {
-        const struct octo_plan_line *line = &plan->lines[i];
-        struct plan_slot *slot = slot_find(table, key_name(&line->key));
-        *slot = (struct plan_slot){.name = key_name(&line->key),
-                                   .bits = line->bits,
-                                   .number = i,
-                                   .fault = line->fault,
-                                   .none = line->none};
-    }
-    memcpy(table->marks, plan->marks, sizeof table->marks);
-    world->plan = table;
-    return true;
-}
-
-/* The plan's line for a key; NULL if it has none. */
+/* Begins a decision. Returns the plan's line for the key, or NULL if it has none. */
 static const struct plan_slot *plan_asked(struct octo_world *world, const struct octo_key *key)
 {
+    current.entry = NULL;
+    current.recorded = PLAN_NO_LINE;
     if (world->plan == NULL)
         return NULL;
-    struct plan_slot *slot = slot_find(world->plan, key_name(key));
+    struct plan_slot *slot = plan_slot_of(world->plan, key);
     if (slot->name == 0)
         return NULL;
     slot->matched = true;
+    current.entry = slot->entry;
     return slot;
-}
-
-bool plan_calm(const struct octo_world *world)
-{
-    return world->plan != NULL && world->plan->base == OCTO_BASE_CALM;
-}
-
-bool plan_wants(const struct octo_world *world, enum octo_mark mark)
-{
-    return world->plan != NULL && world->plan->marks[mark];
-}
-
-octo_time_ns plan_quiet_ns(const struct octo_world *world)
-{
-    return world->plan->quiet_ns;
-}
-
-octo_time_ns plan_stage_ns(const struct octo_world *world)
-{
-    return world->plan->stage_ns;
-}
-
-uint32_t octo_world_unmatched(const struct octo_world *world, uint32_t *first)
-{
-    const struct octo_world_plan *plan = world->plan;
-    uint32_t unmatched = 0;
-
-    *first = UINT32_MAX;
-    for (uint32_t i = 0; plan != NULL && i <= plan->mask; i++) {
-        const struct plan_slot *slot = &plan->slots[i];
-        if (slot->name == 0 || slot->matched)
-            continue;
-        unmatched++;
-        *first = (uint32_t)octo_min_u64(*first, slot->number);
-    }
-    return unmatched;
 }
 
 /* ---- The calm base --------------------------------------------------------------------------- */
@@ -280,15 +125,41 @@ static uint64_t seeded_bits(const struct octo_world *world, const struct octo_ke
     return octo_base_seeded(world->options.seed ^ (other ? world->plan->luck : 0), key);
 }
 
+/* Whether other lines of the recording describe this decision. workload.c records commands. */
+static bool recorded_elsewhere(const struct octo_key *key, uint8_t fault)
+{
+    const enum octo_plan_form form = recorder->form;
+
+    switch (key->purpose) {
+    case OCTO_DECIDE_CLIENT_COMMAND:
+        return key->detail == 0 || form != OCTO_PLAN_BITS;
+    case OCTO_DECIDE_CLIENT_THINK:
+        return form == OCTO_PLAN_OPERATIONS && key->detail == 0;
+    case OCTO_DECIDE_CLIENT_READ:
+        return form == OCTO_PLAN_OPERATIONS && key->target == 0;
+    case OCTO_DECIDE_STAGE:
+        return false;
+    default: /* The fault of a window becomes timed lines: plan_injected. */
+        return form == OCTO_PLAN_READABLE && fault != 0;
+    }
+}
+
 static void record(const struct octo_world *world, const struct octo_key *key, uint64_t bits,
                    uint8_t fault)
 {
     struct octo_plan_line line = {.key = *key, .bits = bits, .fault = fault};
 
+    if (recorded_elsewhere(key, fault))
+        return;
+    if (recorder->form == OCTO_PLAN_READABLE) {
+        line.readable = true;
+        line.bits = plan_form_of(&line).random ? bits : 0;
+    } else if (current.entry != NULL) {
+        line = current.entry->line;
+    }
     if (fault == 0)
         line.at_ns = world->now; /* what a window has in store comes later: plan_struck */
-    if (!octo_plan_add(recorder, &line))
-        octo_assert(false); /* out of memory: a recording with holes would lie */
+    current.recorded = plan_record_line(&line);
 }
 
 void plan_enter(struct octo_world *world)
@@ -310,7 +181,8 @@ __attribute__((noinline)) static uint64_t decide_planned(struct octo_world *worl
     else
         bits = seeded_bits(world, key);
     /* A drawing is the seed's, but for the lines about it. */
-    if (recorder != NULL && (drawing ? line != NULL : bits != calm_bits(key)))
+    if (recorder != NULL &&
+        (drawing ? line != NULL : current.entry != NULL || bits != calm_bits(key)))
         record(world, key, bits, 0);
     return bits;
 }
@@ -371,11 +243,12 @@ void plan_struck(const struct octo_world *world, octo_node_id id)
 {
     const uint8_t striking = world->schedule.striking;
 
-    if (recorder == NULL || striking == OCTO_DECIDE_NONE)
+    if (recorder == NULL || recorder->form == OCTO_PLAN_READABLE || striking == OCTO_DECIDE_NONE ||
+        world->schedule.timed)
         return;
     for (uint32_t i = recorder->count; i-- > 0;) {
         struct octo_plan_line *line = &recorder->lines[i];
-        if (line->fault == 0 || line->key.purpose != striking)
+        if (line->fault == 0 || line->timed || line->key.purpose != striking)
             continue;
         line->at_ns = world->now;
         line->struck |= (uint16_t)(1u << id);
@@ -383,7 +256,80 @@ void plan_struck(const struct octo_world *world, octo_node_id id)
     }
 }
 
+/* ---- Named values ---------------------------------------------------------------------------- */
+
+const struct plan_entry *plan_current(void)
+{
+    return current.entry;
+}
+
+void plan_resume(struct octo_world *world, const struct octo_key *key)
+{
+    if (world->seeded)
+        return;
+    (void)plan_asked(world, key);
+    for (uint32_t i = 0; recorder != NULL && i < recorder->count; i++) {
+        if (recorder->lines[i].key.purpose == key->purpose) {
+            current.recorded = i;
+            return;
+        }
+    }
+}
+
+uint64_t plan_value(enum plan_value name, uint64_t drawn)
+{
+    const struct octo_plan_line *line = current.entry != NULL ? &current.entry->line : NULL;
+    uint64_t value = drawn;
+
+    /* A line with named values has a stall only if it says so. */
+    if (line != NULL &&
+        (plan_line_has(line, name) || (name == VALUE_STALL && line->names[0] != VALUE_UNUSED)))
+        value = plan_line_value(line, name);
+    if (current.recorded != PLAN_NO_LINE && recorder->form == OCTO_PLAN_READABLE &&
+        (name != VALUE_STALL || value != VALUE_ABSENT))
+        plan_line_set(&recorder->lines[current.recorded], name, value);
+    return value;
+}
+
+uint64_t plan_value_refused(struct octo_world *world, enum plan_value name, uint64_t drawn)
+{
+    octo_assert(current.entry != NULL);
+    plan_stale(world, current.entry, "%s= is outside the limits of this run",
+               plan_value_info(name)->name);
+    if (current.recorded != PLAN_NO_LINE && recorder->form == OCTO_PLAN_READABLE)
+        plan_line_set(&recorder->lines[current.recorded], name, drawn);
+    return drawn;
+}
+
+void plan_injected(struct octo_world *world, const struct octo_plan_line *line)
+{
+    if (world->schedule.striking == OCTO_DECIDE_NONE)
+        return; /* The fault belongs to a decision that has a line of its own. */
+    world->schedule.injected = true;
+    if (recorder == NULL || (recorder->form != OCTO_PLAN_READABLE && !world->schedule.timed))
+        return;
+    const octo_node_id leader = host_leader(world);
+    struct octo_plan_line timed = *line;
+    timed.at_ns = world->now;
+    plan_line_unset(&timed, VALUE_LEADER);
+    if (leader != 0 && !line->none)
+        plan_line_set(&timed, VALUE_LEADER, leader);
+    (void)plan_record_line(&timed);
+}
+
 /* ---- Recording ------------------------------------------------------------------------------- */
+
+struct octo_plan *plan_recorder(void)
+{
+    return recorder;
+}
+
+uint32_t plan_record_line(const struct octo_plan_line *line)
+{
+    if (!octo_plan_add(recorder, line))
+        octo_assert(false); /* out of memory: an incomplete recording would mislead */
+    return recorder->count - 1;
+}
 
 void octo_plan_record(struct octo_plan *plan)
 {
@@ -406,4 +352,5 @@ void octo_plan_record_end(struct octo_plan *plan, const struct octo_world *world
         plan->expect[0] = '\0'; /* that a run shows too little is no failure of a plan */
     else
         octo_sim_signature(&verdict, plan->expect);
+    workload_record_end(plan, world, verdict.property);
 }

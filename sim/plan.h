@@ -9,8 +9,9 @@
  * - steady: faults follow from the seed, and all other decisions are calm.
  *
  * The swarm configuration (limits, rates and durations) follows from the seed under every base. On
- * the calm base, a fault is injected if and only if the plan has a line for it. The field `bits=`
- * gives the parameters of the fault, and `none` suppresses a fault.
+ * the calm base, a fault is injected if and only if the plan has a line for it. Named values such
+ * as `down=250ms` give the parameters of the fault, and `none` suppresses a fault. Format 1 has no
+ * named values: its parameters are derived from the field `bits=`. Both formats can be read.
  */
 #ifndef OCTO_SIM_PLAN_H
 #define OCTO_SIM_PLAN_H
@@ -22,7 +23,7 @@
 
 OCTO_C_BEGIN
 
-#define OCTO_PLAN_VERSION     1u
+#define OCTO_PLAN_VERSION     2u
 #define OCTO_PLAN_ERROR_BYTES 256u
 
 enum octo_plan_base {
@@ -30,6 +31,21 @@ enum octo_plan_base {
     OCTO_BASE_CALM = 1,
     OCTO_BASE_STEADY = 2, /* Only the faults follow from the seed. */
 };
+
+/* The form selects what a recording contains. */
+enum octo_plan_form {
+    OCTO_PLAN_READABLE = 0, /* Lines have named values, and every command is listed. */
+    OCTO_PLAN_BITS = 1,     /* Lines have bits, unless the replayed plan gave their values. */
+    /* This is like OCTO_PLAN_BITS, but the clients' commands and delays become `op` lines. The
+     * identity of their keys holds the client id and the sequence number that the nodes saw. */
+    OCTO_PLAN_OPERATIONS = 2,
+};
+
+/* This is the key.purpose of an `op` line. If a plan has such lines, the clients perform exactly
+ * those operations, and options.operations must be their number. */
+#define OCTO_PLAN_OP          255u
+#define OCTO_PLAN_LINE_VALUES 5u
+#define OCTO_PLAN_DATA_MAX    (1u << 30)
 
 struct octo_plan_line {
     struct octo_key key;
@@ -43,6 +59,11 @@ struct octo_plan_line {
      * had no effect or the time was not recorded. */
     uint16_t struck;
     octo_time_ns at_ns;
+    bool timed;    /* The line has `time=`: at_ns is not informational, but schedules the line. */
+    bool readable; /* The line is written without `bits=`. */
+    /* These hold the named values. Their encoding is private: set them by parsing a line. */
+    uint8_t names[OCTO_PLAN_LINE_VALUES];
+    uint64_t values[OCTO_PLAN_LINE_VALUES];
 };
 
 #define OCTO_PLAN_SCENARIO_BYTES 128u /* The buffer holds a name or a path. */
@@ -73,6 +94,11 @@ struct octo_plan {
     octo_time_ns stage_ns;
     /* This names the state machine whose commands the clients send. It may be empty. */
     char machine[OCTO_PLAN_MACHINE_BYTES];
+    enum octo_plan_form form; /* Set this before the plan is passed to octo_plan_record. */
+    /* The plan owns this malloc'ed array, which holds the commands and results of its lines. A line
+     * that has any is valid only in this plan and in copies made by octo_plan_copy. */
+    uint8_t *data;
+    uint32_t data_size, data_capacity;
 };
 
 /* octo_key_strikes returns true if the decision injects a fault or another deviation. It returns
@@ -81,6 +107,10 @@ bool octo_key_strikes(const struct octo_key *key);
 
 /* octo_plan_free frees the lines of the plan and keeps its header. The plan can be reused. */
 void octo_plan_free(struct octo_plan *plan);
+
+/* octo_plan_copy overwrites *plan with an independent copy of `from`. It returns false, and leaves
+ * *plan without lines, if memory is exhausted. */
+bool octo_plan_copy(struct octo_plan *plan, const struct octo_plan *from) OCTO_MUST_USE;
 
 /* octo_plan_named copies `scenario` (a name, a path or an empty string) to plan->scenario. It
  * returns false and changes nothing if the text format cannot represent the string: it is 128 bytes
@@ -107,17 +137,19 @@ bool octo_plan_read(struct octo_plan *plan, FILE *file,
 bool octo_plan_load(struct octo_plan *plan, const char *path,
                     char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
 
-/* octo_plan_fits returns true if the plan was made for this state machine or names none. Otherwise
- * it returns false, and `error` names the state machine of the plan. */
+/* octo_plan_fits returns true if the plan was made for this state machine or names none, and if
+ * every command that it gives only as text is a command of this state machine. Otherwise it returns
+ * false, and `error` says why. */
 bool octo_plan_fits(const struct octo_plan *plan, const struct octo_machine *machine,
                     char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
 
-/* octo_plan_line_text formats one line as it appears in a plan, without a newline. */
+/* octo_plan_line_text formats one line as it appears in a plan, without a newline. Commands and
+ * results are omitted, and a line that does not fit is cut off. */
 #define OCTO_PLAN_LINE_BYTES 192u
 void octo_plan_line_text(const struct octo_plan_line *line, char text[OCTO_PLAN_LINE_BYTES]);
 
 /* octo_plan_line_parse parses one line. On failure it returns false, and `error` says what was
- * expected. */
+ * expected. It refuses a line with a command or a result, which only octo_plan_read can store. */
 bool octo_plan_line_parse(const char *text, struct octo_plan_line *line,
                           char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
 
@@ -127,13 +159,20 @@ size_t octo_plan_room(uint32_t lines);
 
 /* octo_world_create_planned works like octo_world_create, but the world follows the plan and uses
  * its options. The world keeps a copy, so the caller may free the plan. The function returns NULL
- * if the block is too small or the options are out of range. */
+ * if the block is too small, the options are out of range, or a command cannot be parsed. */
 struct octo_world *octo_world_create_planned(void *block, size_t size, const struct octo_plan *plan,
                                              const struct octo_machine *machine) OCTO_MUST_USE;
 
 /* octo_world_unmatched returns the number of plan lines that no decision has matched so far. It
  * sets *first to the zero-based index of the first such line, or to UINT32_MAX if there is none. */
 uint32_t octo_world_unmatched(const struct octo_world *world, uint32_t *first);
+
+/* octo_world_stale returns true if the run has not done what its plan says: a fault had no effect,
+ * a command has changed its meaning, a result or a leader differs from the recorded one, or the run
+ * is over and a line never matched. It then sets *line to the zero-based index of the first such
+ * line, and `why` to the reason. */
+bool octo_world_stale(const struct octo_world *world, uint32_t *line,
+                      char why[OCTO_PLAN_ERROR_BYTES]);
 
 /* octo_plan_record starts recording: worlds that this thread creates afterwards append to `plan`
  * every decision that differs from the calm base. The plan must stay valid until a call with NULL

@@ -1,9 +1,11 @@
-/* Plans as text: docs/plans.md. */
+/* Reads plans from text: docs/plans.md. */
 #include "sim/plan_parse.h"
 
 #include <unistd.h>
 
-#define TEXT_BYTES 2048u /* of a line, comment included: one with every mark fits */
+#define TEXT_BYTES PLAN_TEXT_LINE_BYTES
+
+#define SETTLE_NS OCTO_SECOND /* from the last timed line to the default healing phase */
 
 #define MACHINE_LEAST 65536u /* bytes: as --machine-memory */
 #define MACHINE_MOST  268435456u
@@ -17,96 +19,9 @@ static const char *const bases[] = {
 };
 #define BASES (sizeof bases / sizeof bases[0])
 
-static void marks_write(const struct octo_plan *plan, FILE *file)
+const char *plan_base_text(enum octo_plan_base base)
 {
-    const char *before = "marks ";
-
-    for (uint32_t mark = 0; mark < OCTO_MARK_COUNT; mark++) {
-        if (!plan->marks[mark])
-            continue;
-        fprintf(file, "%s%s", before, octo_mark_text((enum octo_mark)mark));
-        before = " ";
-    }
-    if (before[1] == '\0')
-        fputc('\n', file);
-}
-
-/* When it took effect, and on whom, stands behind it as a comment. */
-static void line_write(const struct octo_plan_line *line, FILE *file)
-{
-    char text[OCTO_PLAN_LINE_BYTES];
-
-    octo_plan_line_text(line, text);
-    fputs(text, file);
-    if (line->at_ns != 0)
-        fprintf(file, "  # at %llu.%03llu ms", (unsigned long long)(line->at_ns / OCTO_MS),
-                (unsigned long long)(line->at_ns % OCTO_MS / 1000));
-    for (octo_node_id id = 1; id <= OCTO_SIM_NODES_MAX; id++) {
-        if ((line->struck & 1u << id) != 0)
-            fprintf(file, ", n%u", id);
-    }
-    fputc('\n', file);
-}
-
-static bool stage_there(const struct octo_plan *plan)
-{
-    for (uint32_t i = 0; i < plan->count; i++) {
-        if (plan->lines[i].key.purpose == OCTO_DECIDE_STAGE)
-            return true;
-    }
-    return false;
-}
-
-/* What a file of the user's says goes along: the plan replays wherever it is. */
-static void scenario_write(const char *name, FILE *file)
-{
-    char *text = octo_scenario_source(name);
-
-    fprintf(file, "scenario %s\n", name);
-    for (const char *line = text; line != NULL && *line != '\0';) {
-        const size_t length = strcspn(line, "\n") + 1;
-        fprintf(file, "| %.*s", (int)length, line);
-        line += length;
-    }
-    free(text);
-}
-
-bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build)
-{
-    const struct octo_sim_options *options = &plan->options;
-
-    fprintf(file, "octo-plan %u\n# made by %s\n", OCTO_PLAN_VERSION, build);
-    if (plan->machine[0] != '\0')
-        fprintf(file, "machine %s\n", plan->machine);
-    if (plan->scenario[0] != '\0')
-        scenario_write(plan->scenario, file);
-    fprintf(file, "seed %" PRIu64 "\nnodes %u\nops %u\nfaults %s\n", options->seed,
-            options->node_count, options->operations, octo_sim_faults_text(options->faults));
-    if (options->io_error_ppm != 0)
-        fprintf(file, "io-errors-ppm %u\n", options->io_error_ppm);
-    if (options->crash_cycles != 0)
-        fprintf(file, "crash-cycles %u\n", options->crash_cycles);
-    if (options->unbounded)
-        fprintf(file, "unbounded 1\n");
-    if (options->tuning.values[OCTO_TUNE_MACHINE_MEMORY] != 0)
-        fprintf(file, "machine-memory %" PRIu64 "\n",
-                options->tuning.values[OCTO_TUNE_MACHINE_MEMORY]);
-    fprintf(file, "base %s\n", bases[plan->base]);
-    if (plan->luck != 0)
-        fprintf(file, "luck %" PRIu64 "\n", plan->luck);
-    if (plan->base == OCTO_BASE_CALM)
-        fprintf(file, "quiet-ns %" PRIu64 "\n", plan->quiet_ns);
-    if (plan->base == OCTO_BASE_CALM && stage_there(plan))
-        fprintf(file, "stage-ns %" PRIu64 "\n", plan->stage_ns);
-    if (plan->bug[0] != '\0')
-        fprintf(file, "bug %s\n", plan->bug);
-    if (plan->expect[0] != '\0')
-        fprintf(file, "expect %s\n", plan->expect);
-    marks_write(plan, file);
-    fputc('\n', file);
-    for (uint32_t i = 0; i < plan->count; i++)
-        line_write(&plan->lines[i], file);
-    return fflush(file) == 0 && ferror(file) == 0;
+    return bases[base];
 }
 
 static bool base_parse(const char *value, struct octo_plan *plan)
@@ -311,6 +226,8 @@ static bool is_late_header(const char *text)
 static void line_trim(char *text)
 {
     char *comment = text[0] == '|' || is_header(text, "expect") ? NULL : strchr(text, '#');
+    if (is_header(text, "op") || is_header(text, "client-command"))
+        comment = text + plan_span(text, "#"); /* a command may contain '#' */
     if (comment != NULL)
         *comment = '\0';
     size_t length = strlen(text);
@@ -395,17 +312,79 @@ static bool line_read(struct source *source, char text[TEXT_BYTES], char *why, s
     return byte != EOF || size > 0;
 }
 
-/* As editors save it: a byte-order mark may come first. */
-static bool first_line(const char *text, char *why, size_t why_bytes)
+/* A byte-order mark may come first. Format 2 has other defaults, which suit a handwritten plan. */
+static bool first_line(const char *text, struct octo_plan *plan, char *why, size_t why_bytes)
 {
-    if (why[0] == '\0' &&
-        strcmp(text + (strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0), "octo-plan 1") != 0)
-        (void)snprintf(why, why_bytes, "expected 'octo-plan 1', not '%.40s'", text);
+    const char *version = text + (strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0);
+
+    if (strcmp(version, "octo-plan 2") == 0) {
+        plan->base = OCTO_BASE_CALM;
+        plan->quiet_ns = OCTO_NEVER; /* see plan_complete */
+    } else if (why[0] == '\0' && strcmp(version, "octo-plan 1") != 0) {
+        (void)snprintf(why, why_bytes, "expected 'octo-plan 1' or 'octo-plan 2', not '%.40s'",
+                       text);
+    }
     return why[0] == '\0';
 }
 
+/* Whether a timed fault names only nodes of the cluster. */
+static bool nodes_exist(const struct octo_plan_line *line, uint32_t nodes)
+{
+    uint16_t links[OCTO_SIM_NODES_MAX + 1] = {0};
+
+    if (plan_line_has(line, VALUE_CUT))
+        plan_line_links(line, links);
+    for (uint32_t id = 0; id <= OCTO_SIM_NODES_MAX; id++) {
+        if (links[id] >= (id <= nodes ? 2u << nodes : 1))
+            return false;
+    }
+    return line->key.actor <= nodes && line->key.target <= nodes;
+}
+
+/* Derives the headers that follow from the lines. Returns what is wrong, or NULL. */
+static const char *plan_complete(struct octo_plan *plan)
+{
+    const uint32_t operations = plan_operations(plan);
+    octo_time_ns end = 0, last_operation = 0;
+
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct octo_plan_line *line = &plan->lines[i];
+        const enum plan_value length = plan_line_has(line, VALUE_FOR) ? VALUE_FOR : VALUE_DOWN;
+        if (line->timed)
+            end = octo_max_u64(
+                end,
+                line->at_ns + (plan_line_has(line, length) ? plan_line_value(line, length) : 0));
+        if (line->timed && line->key.purpose == OCTO_PLAN_OP)
+            last_operation = octo_max_u64(last_operation, line->at_ns);
+    }
+    if (plan->quiet_ns == OCTO_NEVER)
+        plan->quiet_ns = end + SETTLE_NS;
+    if (operations > 0)
+        plan->options.operations = operations;
+    if (last_operation > PLAN_IDLE_NS && last_operation - PLAN_IDLE_NS > plan->quiet_ns)
+        return "has an operation more than 600 s after quiet-ns";
+    return NULL;
+}
+
+/* Adds a line as often as it says. *operations counts the `op` lines. */
+static bool line_add(struct octo_plan *plan, struct octo_plan_line *line, uint32_t *operations,
+                     char reason[OCTO_PLAN_ERROR_BYTES])
+{
+    uint64_t repeat = plan_line_has(line, VALUE_REPEAT) ? plan_line_value(line, VALUE_REPEAT) : 1;
+
+    plan_line_unset(line, VALUE_REPEAT);
+    *operations += line->key.purpose == OCTO_PLAN_OP ? (uint32_t)repeat : 0;
+    while (repeat > 0 && *operations <= PLAN_OPERATIONS_MAX && octo_plan_add(plan, line))
+        repeat--;
+    if (repeat > 0)
+        (void)snprintf(reason, OCTO_PLAN_ERROR_BYTES, "%s",
+                       *operations > PLAN_OPERATIONS_MAX ? "a plan has at most 100000 operations"
+                                                         : "out of memory");
+    return repeat == 0;
+}
+
 /* Line number `*number`, trimmed and not empty. False: that is the line that is wrong. */
-static bool line_take(const char *text, uint32_t *number, struct named *named,
+static bool line_take(char *text, uint32_t *number, uint32_t *operations, struct named *named,
                       struct octo_plan *plan, char reason[OCTO_PLAN_ERROR_BYTES])
 {
     struct octo_plan_line line;
@@ -422,16 +401,18 @@ static bool line_take(const char *text, uint32_t *number, struct named *named,
         named->line = *number;
     if (header != 0)
         return header == 1;
-    if (!octo_plan_line_parse(text, &line, reason)) {
-        if (plan->count > 0 && is_late_header(text))
+    char start[64];
+    (void)snprintf(start, sizeof start, "%.63s", text);
+    if (!plan_line_read(text, plan, &line, reason)) {
+        if (plan->count > 0 && is_late_header(start))
             (void)snprintf(reason, OCTO_PLAN_ERROR_BYTES,
-                           "'%.40s' is a header: headers stand before the lines", text);
+                           "'%.40s' is a header: headers stand before the lines", start);
         return false;
     }
-    if (octo_plan_add(plan, &line))
-        return true;
-    (void)snprintf(reason, OCTO_PLAN_ERROR_BYTES, "out of memory");
-    return false;
+    if (line.timed && line.key.purpose != OCTO_PLAN_OP &&
+        !nodes_exist(&line, plan->options.node_count))
+        return plan_refuse(reason, start, "expected only nodes of the cluster");
+    return line_add(plan, &line, operations, reason);
 }
 
 static bool plan_read(struct octo_plan *plan, FILE *file, const char *folder,
@@ -442,15 +423,16 @@ static bool plan_read(struct octo_plan *plan, FILE *file, const char *folder,
     char reason[OCTO_PLAN_ERROR_BYTES] = "";
     struct source source = {.file = file};
     struct named named = {.folder = folder};
-    uint32_t number = 0;
+    uint32_t number = 0, operations = 0;
 
     *plan = (struct octo_plan){.options = octo_sim_options_default()};
     while (line_read(&source, text, why, sizeof why)) {
         number++;
         line_trim(text);
-        if ((number == 1 && !first_line(text, why, sizeof why)) || why[0] != '\0')
+        if ((number == 1 && !first_line(text, plan, why, sizeof why)) || why[0] != '\0')
             break;
-        if (number > 1 && text[0] != '\0' && !line_take(text, &number, &named, plan, reason))
+        if (number > 1 && text[0] != '\0' &&
+            !line_take(text, &number, &operations, &named, plan, reason))
             break;
     }
     if (why[0] == '\0' && reason[0] == '\0' && !named_take(&named, plan, reason))
@@ -461,7 +443,10 @@ static bool plan_read(struct octo_plan *plan, FILE *file, const char *folder,
     if (why[0] == '\0' && ferror(file))
         (void)snprintf(why, sizeof why, "cannot be read");
     if (why[0] == '\0' && number == 0)
-        (void)snprintf(why, sizeof why, "is empty: expected 'octo-plan 1'");
+        (void)snprintf(why, sizeof why, "is empty: expected 'octo-plan 1' or 'octo-plan 2'");
+    const char *wrong = why[0] == '\0' ? plan_complete(plan) : NULL;
+    if (wrong != NULL)
+        (void)snprintf(why, sizeof why, "%s", wrong);
     if (why[0] == '\0')
         return true;
     (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "%u: %s", number == 0 ? 1 : number, why);

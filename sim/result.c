@@ -26,6 +26,8 @@ void octo_world_result(const struct octo_world *world, struct octo_sim_result *r
         .crashes = world->crashes,
         .restarts = world->restarts,
         .used_bytes = octo_world_used(world),
+        .symptom = world_symptom(world),
+        .culprit = world_culprit(world),
     };
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const struct octo_simdisk_stats *stats = octo_simdisk_stats(world->hosts[id].disk);

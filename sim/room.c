@@ -57,10 +57,16 @@ void room_draw(struct octo_world *world)
         return; /* the first release decides by the room that it has: all must have the same */
     if (!world_chance(world, &key, ROOM_PPM, false, &bits))
         return;
-    drawing->limits.sessions_max = 4 + (uint32_t)octo_range(bits, drawing->client_count + 12);
-    drawing->limits.result_bytes_max -= (uint32_t)octo_range(octo_mix(bits), 2048);
+    const int64_t sessions = 4 + (int64_t)octo_range(bits, drawing->client_count + 12);
+    const int64_t full = drawing->limits.result_bytes_max;
+    const int64_t result = full - (int64_t)octo_range(octo_mix(bits), 2048);
+    drawing->limits.sessions_max =
+        (uint32_t)world_value_in(world, VALUE_SESSIONS, sessions, 4, world->config.sessions_max);
+    drawing->limits.result_bytes_max =
+        (uint32_t)world_value_in(world, VALUE_SIZE, result, full - 2047, full);
     drawing->limits.machine_memory_bytes /= 2;
-    drawing->room_from_ns = OCTO_SECOND / 2 + octo_range(octo_mix(~bits), OCTO_SECOND);
+    drawing->room_from_ns =
+        world_value(world, VALUE_FOR, OCTO_SECOND / 2 + octo_range(octo_mix(~bits), OCTO_SECOND));
 }
 
 void room_begin(struct octo_world *world)

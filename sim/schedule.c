@@ -5,8 +5,12 @@
  * crash and its restart, a cut and its heal are one decision. A kind that is on and has not struck
  * yet is forced, in every second window or in each, so that no run ends before each has struck
  * (finish.c waits for it).
+ *
+ * A drawn fault is first described as a timed line of a plan, and then injected from that line. The
+ * timed lines of a plan are injected by the same functions, so a recording replays exactly.
  */
 #include "sim/network.h"
+#include "sim/plan_table.h"
 #include "sim/schedule.h"
 
 #define FLAPS 6u /* of a flapping partition, about */
@@ -240,10 +244,36 @@ static void partition_end(struct octo_world *world)
     world->schedule.partition_active = false;
 }
 
+static void flap_later(struct octo_world *world, uint32_t window)
+{
+    world->schedule.flap_at = world->now + world->schedule.flap_ns;
+    world_at(world, world->schedule.flap_at, OCTO_ITEM_SCHEDULE, window, WHAT_FLAP);
+}
+
 /* One partition at a time: a new one ends the one before. */
-static void strike_partition(struct octo_world *world)
+static void partition_inject(struct octo_world *world, const struct octo_plan_line *line)
 {
     struct octo_schedule *schedule = &world->schedule;
+    const octo_time_ns length = plan_line_value(line, VALUE_FOR);
+
+    plan_injected(world, line);
+    partition_end(world);
+    plan_line_links(line, schedule->links);
+    links_apply(world, true);
+    schedule->partition_active = true;
+    schedule->partition_window = schedule->window;
+    schedule->partition_until = world->now + length;
+    schedule->flap_ns = length / FLAPS + 1;
+    schedule->flap_at = OCTO_NEVER;
+    record_fault(world, (enum octo_fault)line->fault, line->key.actor, 0, length);
+    world_at(world, schedule->partition_until, OCTO_ITEM_SCHEDULE, schedule->window, WHAT_HEAL);
+    if (line->fault == OCTO_FAULT_PARTITION_FLAPPING)
+        flap_later(world, schedule->window);
+}
+
+static void strike_partition(struct octo_world *world)
+{
+    const struct octo_schedule *schedule = &world->schedule;
     const uint64_t bits = schedule->partition;
     const enum octo_fault shape = (enum octo_fault)schedule->partition_kind;
     const octo_time_ns most = world->drawing.cut_ns;
@@ -257,29 +287,36 @@ static void strike_partition(struct octo_world *world)
         if (alone == 0)
             return;
     }
-    partition_end(world);
-    shape_links(world, shape, schedule_part(bits, PART_TARGET), leader, alone, schedule->links);
-    links_apply(world, true);
-    schedule->partition_active = true;
-    schedule->partition_window = schedule->window;
-    schedule->partition_until = world->now + length;
-    schedule->flap_ns = length / FLAPS + 1;
-    record_fault(world, shape, shape == OCTO_FAULT_PARTITION_LEADER ? leader : 0, 0, length);
-    world_at(world, schedule->partition_until, OCTO_ITEM_SCHEDULE, schedule->window, WHAT_HEAL);
-    if (shape == OCTO_FAULT_PARTITION_FLAPPING)
-        world_at(world, world->now + schedule->flap_ns, OCTO_ITEM_SCHEDULE, schedule->window,
-                 WHAT_FLAP);
+    struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_PARTITION, shape,
+                                                 shape == OCTO_FAULT_PARTITION_LEADER ? leader : 0);
+    uint16_t links[OCTO_SIM_NODES_MAX + 1];
+    shape_links(world, shape, schedule_part(bits, PART_TARGET), leader, alone, links);
+    plan_line_set_links(&line, links);
+    plan_line_set(&line, VALUE_FOR, length);
+    partition_inject(world, &line);
 }
 
+/* A plan may start several partitions in one window, so the time identifies the active one, too. */
 static void partition_flap(struct octo_world *world, uint32_t window)
 {
     struct octo_schedule *schedule = &world->schedule;
 
-    if (!schedule->partition_active || schedule->partition_window != window)
+    if (!schedule->partition_active || schedule->partition_window != window ||
+        schedule->flap_at != world->now)
         return;
     links_apply(world, !schedule->partition_cut);
     if (world->now + schedule->flap_ns < schedule->partition_until)
-        world_at(world, world->now + schedule->flap_ns, OCTO_ITEM_SCHEDULE, window, WHAT_FLAP);
+        flap_later(world, window);
+}
+
+static void pause_inject(struct octo_world *world, const struct octo_plan_line *line)
+{
+    const octo_node_id id = line->key.actor;
+
+    if (!world->hosts[id].up || host_is_paused(world, id))
+        return;
+    plan_injected(world, line);
+    host_pause(world, id, world->now + plan_line_value(line, VALUE_FOR));
 }
 
 static void strike_pause(struct octo_world *world)
@@ -296,15 +333,16 @@ static void strike_pause(struct octo_world *world)
         id = leader;
     for (uint32_t i = 0; i < nodes; i++) {
         if (world->hosts[id].up && !host_is_paused(world, id)) {
-            host_pause(world, id, world->now + length);
+            struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_PAUSE, OCTO_FAULT_PAUSE, id);
+            plan_line_set(&line, VALUE_FOR, length);
+            pause_inject(world, &line);
             return;
         }
         id = id % nodes + 1;
     }
 }
 
-/* ---- The way in --------------------------------------------------------------------------------
- */
+/* ---- The timed lines of a plan --------------------------------------------------------------- */
 
 /* Windows begin half a window from the start; but one has to begin between `from` and `to`. */
 static octo_time_ns first_window(const struct octo_world *world)
@@ -318,11 +356,94 @@ static octo_time_ns first_window(const struct octo_world *world)
     return first < drawing->faults_to_ns ? drawing->window_ns / 2 : drawing->faults_from_ns;
 }
 
+/* Queues the next timed line. Its item equals that of a drawn fault, because the order of items at
+ * one instant depends on their contents. */
+static void timed_queue(struct octo_world *world)
+{
+    const struct octo_world_plan *plan = world->plan;
+
+    if (plan == NULL || plan->faults_done == plan->fault_count)
+        return;
+    const struct octo_plan_line *line = &plan->faults[plan->faults_done].line;
+    const octo_time_ns first = first_window(world);
+    const uint64_t window =
+        line->at_ns < first ? 0 : 1 + (line->at_ns - first) / world->drawing.window_ns;
+    for (uint32_t i = 0; i < FAMILIES; i++) {
+        if (families[i].purpose == line->key.purpose)
+            world_at(world, line->at_ns, OCTO_ITEM_SCHEDULE, (uint32_t)window, families[i].what);
+    }
+}
+
+static const struct plan_entry *timed_due(const struct octo_world *world)
+{
+    const struct octo_world_plan *plan = world->plan;
+
+    if (plan == NULL || plan->faults_done == plan->fault_count ||
+        plan->faults[plan->faults_done].line.at_ns != world->now)
+        return NULL;
+    return &plan->faults[plan->faults_done];
+}
+
+/* Returns whether the line had an effect. */
+static bool timed_inject(struct octo_world *world, const struct plan_entry *entry)
+{
+    const struct octo_plan_line *line = &entry->line;
+    const octo_node_id leader = host_leader(world);
+
+    if (line->none) {
+        plan_injected(world, line);
+        return false;
+    }
+    if (world_calm(world)) {
+        plan_stale(world, entry, "no faults are injected at that time");
+        return false;
+    }
+    if (plan_line_has(line, VALUE_LEADER) && plan_line_value(line, VALUE_LEADER) != leader)
+        plan_stale(world, entry, leader == 0 ? "there is no leader" : "the leader is n%u", leader);
+    world->schedule.injected = false;
+    if (line->key.actor > world->options.node_count)
+        plan_stale(world, entry, "the cluster has no such node");
+    else if (line->key.purpose == OCTO_DECIDE_CRASH)
+        crash_inject(world, line);
+    else if (line->key.purpose == OCTO_DECIDE_PARTITION)
+        partition_inject(world, line);
+    else if (line->key.purpose == OCTO_DECIDE_PAUSE)
+        pause_inject(world, line);
+    else
+        damage_inject(world, line);
+    if (!world->schedule.injected)
+        plan_stale(world, entry, "the fault had no effect: %s",
+                   line->key.purpose == OCTO_DECIDE_DAMAGE
+                       ? "the fault budget forbids it, or the sector holds no data"
+                       : "the node was already down or paused");
+    return world->schedule.injected;
+}
+
+/* Injects all lines of this instant, in their order. */
+static void timed_strike(struct octo_world *world)
+{
+    bool majority = false;
+
+    world->schedule.timed = true;
+    for (const struct plan_entry *entry; (entry = timed_due(world)) != NULL;) {
+        world->plan->faults_done++;
+        if (timed_inject(world, entry) && plan_line_has(&entry->line, VALUE_MAJORITY))
+            majority = true;
+    }
+    if (majority)
+        crash_majority_count(world);
+    world->schedule.timed = false;
+    timed_queue(world);
+}
+
+/* ---- Items ----------------------------------------------------------------------------------- */
+
 void schedule_begin(struct octo_world *world)
 {
     world->schedule = (struct octo_schedule){0};
     world_at(world, 0, OCTO_ITEM_FINISH, 0, 0);
     crash_format_begin(world);
+    timed_queue(world);
     for (uint32_t i = 0; i < FAMILIES; i++) {
         if (kind_pick(world, &families[i], false, 0) == OCTO_FAULT_COUNT)
             continue;
@@ -341,14 +462,13 @@ static enum octo_decision strike_family(enum schedule_what what)
     return OCTO_DECIDE_NONE;
 }
 
-void schedule_item(struct octo_world *world, uint32_t window, uint64_t token)
+static void drawn_item(struct octo_world *world, uint32_t window, uint64_t token)
 {
     const enum schedule_what what = (enum schedule_what)(token & 0xff);
     const bool strikes = what != WHAT_WINDOW && what != WHAT_FLAP && what != WHAT_HEAL;
 
     if (world->quiet || (strikes && world_calm(world)))
         return;
-    world->schedule.striking = (uint8_t)strike_family(what);
     switch (what) {
     case WHAT_WINDOW:
         window_begin(world);
@@ -366,7 +486,8 @@ void schedule_item(struct octo_world *world, uint32_t window, uint64_t token)
         partition_flap(world, window);
         break;
     case WHAT_HEAL:
-        if (world->schedule.partition_window == window)
+        if (world->schedule.partition_window == window &&
+            world->schedule.partition_until == world->now)
             partition_end(world);
         break;
     case WHAT_PAUSE:
@@ -378,6 +499,25 @@ void schedule_item(struct octo_world *world, uint32_t window, uint64_t token)
     case WHAT_DAMAGE:
         damage_strike(world, (enum octo_fault)world->schedule.damage_kind, world->schedule.damage);
         break;
+    }
+}
+
+void schedule_item(struct octo_world *world, uint32_t window, uint64_t token)
+{
+    const enum octo_decision family = strike_family((enum schedule_what)(token & 0xff));
+
+    world->schedule.striking = (uint8_t)family;
+    world->schedule.injected = false;
+    if (family != OCTO_DECIDE_NONE && timed_due(world) != NULL) {
+        timed_strike(world);
+    } else {
+        drawn_item(world, window, token);
+        /* A fault without an effect is recorded too: the length of a run is limited in items. */
+        if (family != OCTO_DECIDE_NONE && !world->schedule.injected)
+            plan_injected(world, &(struct octo_plan_line){.key.purpose = (uint8_t)family,
+                                                          .none = true,
+                                                          .timed = true,
+                                                          .readable = true});
     }
     world->schedule.striking = OCTO_DECIDE_NONE;
 }

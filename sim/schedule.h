@@ -48,4 +48,9 @@ void crash_again(struct octo_world *world, uint32_t window, uint64_t token);
 void crash_format_begin(struct octo_world *world);
 void crash_format_strike(struct octo_world *world, uint64_t token);
 
+/* crash_inject injects the crash of a timed line, if its node is up. crash_majority_count follows
+ * the crashes of a majority, and counts the fault if a majority is down or recovering. */
+void crash_inject(struct octo_world *world, const struct octo_plan_line *line);
+void crash_majority_count(struct octo_world *world);
+
 #endif

@@ -396,6 +396,13 @@ struct octo_sim_result {
     size_t used_bytes;
     /* These count the coverage probes of octo_machine_tests. */
     uint64_t own_marks[OCTO_OWN_MARKS_MAX];
+    /* If the state machine failed at a command, this is a hash of the kind of that command and of
+     * the way in which its result was wrong. Otherwise it is 0. Failures with equal signatures but
+     * different symptoms are probably different bugs. */
+    uint64_t symptom;
+    /* In a replay with a symptom, this identifies the failing operation: by the random bits of its
+     * command or, if the plan gives the command, by its bytes. Otherwise it is 0. */
+    uint64_t culprit;
 };
 
 /* octo_world_result fills *result with the verdict and the statistics so far. */

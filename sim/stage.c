@@ -120,7 +120,8 @@ void stage_draw(struct octo_world *world)
         kept = operations * tuning->values[OCTO_TUNE_STAGE_OPERATIONS] / 1000000;
     stage->drawn = true;
     stage->fault = (enum octo_fault)fault;
-    stage->kept = (uint32_t)octo_max_u64(kept, 1);
+    stage->kept = (uint32_t)world_value_in(world, VALUE_OPERATIONS, (int64_t)octo_max_u64(kept, 1),
+                                           1, operations);
 }
 
 /* ---- It begins ---------------------------------------------------------------------------------
@@ -146,6 +147,33 @@ static uint32_t outside_draw(const struct octo_world *world, octo_node_id leader
         outside |= 1u << id;
     }
     return outside;
+}
+
+/* The plan may name the nodes outside the core: a minority that includes all impaired nodes. */
+static uint32_t outside_decide(struct octo_world *world, octo_node_id leader)
+{
+    const uint32_t nodes = world->options.node_count;
+    const uint32_t drawn = outside_draw(world, leader);
+    const uint32_t outside = (uint32_t)world_value(world, VALUE_OUTSIDE, drawn);
+
+    if (outside < 2u << nodes && octo_members_count(outside) <= (nodes - 1) / 2 &&
+        (world->ledger.impaired & ~outside) == 0)
+        return outside;
+    return (uint32_t)plan_value_refused(world, VALUE_OUTSIDE, drawn);
+}
+
+/* The nodes that break: all outside the core, or the first of them from the leader on. */
+static uint32_t broken_decide(struct octo_world *world, octo_node_id leader, uint32_t outside)
+{
+    octo_node_id first = leader;
+
+    while (first == 0 || (outside & 1u << first) == 0)
+        first = first % world->options.node_count + 1;
+    const bool all = octo_strikes(part(world->stage.bits, PART_ALL), ALL_PPM);
+    const uint32_t drawn = all ? outside : 1u << first;
+    const uint32_t broken = (uint32_t)world_value(world, VALUE_NODES, drawn);
+    return (broken & ~outside) == 0 ? broken
+                                    : (uint32_t)plan_value_refused(world, VALUE_NODES, drawn);
 }
 
 static void cut(struct octo_world *world, octo_node_id id, bool hears, bool heard, bool clients)
@@ -241,9 +269,11 @@ void stage_begin(struct octo_world *world)
 {
     struct octo_stage *stage = &world->stage;
     const octo_node_id leader = host_leader(world);
-    const uint32_t outside = outside_draw(world, leader);
-    const bool all = octo_strikes(part(stage->bits, PART_ALL), ALL_PPM);
-    const struct octo_service service = service_of(world, all ? octo_members_count(outside) : 1);
+
+    plan_resume(world, &(struct octo_key){.purpose = OCTO_DECIDE_STAGE});
+    const uint32_t outside = outside_decide(world, leader);
+    const uint32_t broken = broken_decide(world, leader, outside);
+    const struct octo_service service = service_of(world, octo_members_count(broken));
 
     octo_assert(stage->drawn);
     octo_assert(!stage->begun);
@@ -258,11 +288,8 @@ void stage_begin(struct octo_world *world)
     octo_oracles_sound(world->oracles, &service, stage->sound_since);
 
     stage->ragged = octo_strikes(part(stage->bits, PART_RAGGED), RAGGED_PPM);
-    octo_node_id first = leader;
-    while (first == 0 || (outside & 1u << first) == 0)
-        first = first % world->options.node_count + 1;
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if ((outside & 1u << id) != 0 && (all || id == first))
+        if ((broken & 1u << id) != 0)
             strike(world, id);
     }
     clients_go_on(world);

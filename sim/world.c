@@ -370,6 +370,7 @@ static void world_guarded(struct octo_world *world, uint64_t until, uint64_t ite
         char why[OCTO_WHY_BYTES];
         const bool machine = guard_blames(panic_text(), why);
         world->over = true;
+        world->culprit = (struct plan_bytes){guard_place()->command, guard_place()->size};
         octo_oracles_break(world->oracles, machine ? OCTO_PROPERTY_MACHINE : OCTO_PROPERTY_ASSERT,
                            world->events, "%s", machine ? why : panic_text());
         text_broken(world, guard_place()->node);

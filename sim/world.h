@@ -23,6 +23,7 @@
 #include <setjmp.h>
 
 #include "sim/decision.h"
+#include "sim/plan_values.h"
 #include "sim/queue.h"
 #include "sim/sim.h"
 
@@ -135,14 +136,17 @@ struct octo_schedule {
     struct octo_chances chances;
     uint32_t window;                                 /* number of the present one, from 1 */
     uint64_t crash, partition, pause, damage;        /* its decisions' bits */
-    uint64_t format[OCTO_SIM_NODES_MAX + 1];         /* of crashes while formatting, by node */
+    uint64_t format[OCTO_SIM_NODES_MAX + 1];         /* downtime after a crash in formatting */
     uint8_t crash_kind, partition_kind, damage_kind; /* enum octo_fault: what the bits chose */
     uint8_t striking; /* enum octo_decision: the family whose strike is under way; NONE: none is */
+    bool timed;       /* that strike is given by timed lines of the plan */
+    bool injected;    /* it has had an effect */
+    uint64_t double_rot[4]; /* time, node, segment and sector of the latest one (damage.c) */
     uint32_t lived[OCTO_SIM_NODES_MAX + 1]; /* windows that began with the node ready, with a log */
     bool partition_active, partition_cut;   /* cut is false while a flapping one is healed */
     uint32_t partition_window;              /* the window that began the active one */
     octo_time_ns partition_until;
-    octo_time_ns flap_ns;
+    octo_time_ns flap_ns, flap_at;
     uint16_t links[OCTO_SIM_NODES_MAX + 1]; /* bit b of links[a]: the active one cuts a -> b */
     uint32_t turn;                          /* crashes under OCTO_SIM_TARGET_TURN so far */
     octo_node_id leader;                    /* the last one seen; stands in while there is none */
@@ -272,7 +276,8 @@ struct octo_world {
     uint64_t share_ns[OCTO_SHARE_COUNT];
     uint64_t share_since_ns; /* wall clock: when share_current began; only with options.timing */
     enum octo_sim_share share_current;
-    struct guard *guard; /* NULL: the built-in machine, which goes without */
+    struct guard *guard;       /* NULL: the built-in machine, which goes without */
+    struct plan_bytes culprit; /* the command at which the state machine failed, if any */
 };
 
 /* Nothing ails anybody, and the cluster has to come to rest: in a lull, and in the end. */
@@ -347,6 +352,32 @@ enum plan_answer world_planned(struct octo_world *world, const struct octo_key *
 void world_planned_record(const struct octo_world *world, const struct octo_key *key, uint64_t bits,
                           uint8_t fault);
 void plan_struck(const struct octo_world *world, octo_node_id id);
+
+/* world_value returns a parameter of the latest decision: the value that the plan's line gives for
+ * it, or else `drawn`, which the caller derived from the decision's bits. A recording notes the
+ * value. world_value_in also refuses a given value outside least .. most, as plan_value_refused
+ * does: it marks the plan as stale and returns `drawn`. plan_resume makes an earlier decision the
+ * latest again; its purpose must occur only once in a run. */
+uint64_t plan_value(enum plan_value name, uint64_t drawn);
+uint64_t plan_value_refused(struct octo_world *world, enum plan_value name, uint64_t drawn);
+void plan_resume(struct octo_world *world, const struct octo_key *key);
+static inline uint64_t world_value(const struct octo_world *world, enum plan_value name,
+                                   uint64_t drawn)
+{
+    return world->seeded ? drawn : plan_value(name, drawn);
+}
+static inline int64_t world_value_in(struct octo_world *world, enum plan_value name, int64_t drawn,
+                                     int64_t least, int64_t most)
+{
+    const int64_t value = (int64_t)world_value(world, name, (uint64_t)drawn);
+
+    if (value == drawn || (value >= least && value <= most))
+        return value;
+    return (int64_t)plan_value_refused(world, name, (uint64_t)drawn);
+}
+
+/* plan_injected is called just before the schedule injects a fault, with its timed line. */
+void plan_injected(struct octo_world *world, const struct octo_plan_line *line);
 
 /* plan_calm: nothing happens but what the plan says, and nothing is forced or missed.
  * plan_quiet_ns, plan_stage_ns: when its quiet tail and its stage begin. plan_wants: it is stale if
@@ -438,10 +469,13 @@ void schedule_heal(struct octo_world *world, uint32_t nodes);
 enum octo_fault schedule_missing(const struct octo_world *world);
 
 /* crashes.c. schedule_cycles_over: every node has crashed as often as the options ask.
- * schedule_crash: a crash that another fault brings along; the node starts again within the
- * drawing's down_ns. crash_outlasts: START, `item`, comes too early, and is put off. */
+ * schedule_crash: the node crashes, and starts again after `down`. crash_drawn does so as a fault
+ * of the schedule, with a downtime that crash_down derives from the bits. crash_outlasts: START,
+ * `item`, comes too early, and is put off. */
 bool schedule_cycles_over(const struct octo_world *world);
-void schedule_crash(struct octo_world *world, octo_node_id id, bool power_loss, uint64_t bits);
+void schedule_crash(struct octo_world *world, octo_node_id id, bool power_loss, octo_time_ns down);
+void crash_drawn(struct octo_world *world, octo_node_id id, bool power_loss, uint64_t bits);
+octo_time_ns crash_down(const struct octo_world *world, uint64_t bits);
 bool crash_outlasts(struct octo_world *world, const struct octo_item *item);
 
 /* ledger.c */
@@ -457,6 +491,8 @@ bool ledger_allows_read(struct octo_world *world, octo_node_id id, struct octo_f
 
 /* damage.c: a disk fills, slows down, rots, is wiped or swapped: what and whom, the bits say. */
 void damage_strike(struct octo_world *world, enum octo_fault kind, uint64_t bits);
+/* damage_inject injects the fault of a timed line, if the fault budget allows it. */
+void damage_inject(struct octo_world *world, const struct octo_plan_line *line);
 
 /* damage_read_back may rot a sector in the range of a READ that a ready node is about to submit. */
 void damage_read_back(struct octo_world *world, octo_node_id id, const struct octo_disk_op *op);
@@ -552,6 +588,10 @@ uint32_t clients_force_from(const struct octo_world *world);
 uint64_t clients_packets(const struct octo_world *world); /* requests and replies sent so far */
 void clients_count(const struct octo_world *world, uint32_t *acked, uint32_t *failed,
                    uint32_t *unknown);
+
+/* symptom.c: the members of octo_sim_result with these names. */
+uint64_t world_culprit(const struct octo_world *world);
+uint64_t world_symptom(const struct octo_world *world);
 
 /* result.c: the marks of every incarnation so far. */
 void world_marks(const struct octo_world *world, uint64_t marks[OCTO_MARK_COUNT]);

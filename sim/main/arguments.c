@@ -154,6 +154,8 @@ static bool flag_take(struct sim_program *program, const struct line *line, uint
         return file_name(program, line, &arguments->record);
     case FLAG_REPLAY:
         return file_name(program, line, &arguments->replay);
+    case FLAG_STRICT:
+        return arguments->strict = true;
     case FLAG_UNTIL:
         return number(program, line, 1, UINT64_MAX, &arguments->until);
     case FLAG_DUMP:
@@ -222,6 +224,8 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
              (arguments->many || given != 0 || arguments->scenario_name != NULL))
         text = "--replay takes the run from the plan: it goes without --seed, --seeds, --scenario, "
                "--nodes, --ops, --faults and the like";
+    else if (arguments->strict && arguments->replay == NULL)
+        text = "--strict is for a replay: give --replay PLAN";
     else if (arguments->many && arguments->record != NULL)
         text = "--record is for one run: give --seed, not --seeds";
     else if (arguments->check_determinism &&

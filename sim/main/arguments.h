@@ -38,6 +38,7 @@
       "write everything that was done to the cluster as a plan, a text to read, change and "       \
       "replay; - is standard output (the report then goes to standard error)")                     \
     F(REPLAY, "replay", "PLAN", 0, "run what a plan says, instead of a seed; - is standard input") \
+    F(STRICT, "strict", "", 0, "with --replay: exit with status 5 if the plan is stale")           \
     F(UNTIL, "until", "EVENT", 0, "stop after this event: 1 to 18446744073709551615")              \
     F(DUMP, "dump", "NODE", 0, "show this node's view at --until, or at the end of the run")       \
     F(CHECK_DETERMINISM, "check-determinism", "", 0,                                               \
@@ -60,7 +61,7 @@ struct sim_arguments {
     const char *record, *replay; /* NULL: none */
     uint64_t until;              /* UINT64_MAX: to the end */
     octo_node_id dump;           /* 0: none */
-    bool check_determinism, json, quiet, help, version;
+    bool strict, check_determinism, json, quiet, help, version;
 };
 
 /* What every part of the program needs to know. */

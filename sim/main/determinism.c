@@ -3,6 +3,7 @@
 #include "sim/guard.h"
 #include "sim/main/crash.h"
 #include "sim/plan.h"
+#include "sim/trap.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -488,10 +489,13 @@ bool sim_determinism_check(const struct sim_program *program,
                            struct sim_outcome *outcome, struct sim_difference *difference)
 {
     struct history history = {.moments = NULL};
-    struct octo_plan recording = {0};
+    struct octo_plan recording = {.form = OCTO_PLAN_READABLE};
     *difference = (struct sim_difference){.found = false};
     *outcome = (struct sim_outcome){.options = *options};
     sim_crash_probe(program, options);
+    /* A trap counts calls, and the replay of a readable plan does not call the workload. */
+    if (trap_get()->call.number != 0 || trap_get()->text.number != 0)
+        recording.form = OCTO_PLAN_BITS;
     bool good =
         first_and_second(program, options, block, &history, &recording, outcome, difference);
     if (good && !difference->found)

@@ -11,7 +11,7 @@ static const char ending[] =
     "Exit status: 0 all properties held (or --until stopped the run before one broke);\n"
     "1 a property broke; 2 bad usage, a bad plan or scenario, or a file that cannot be written;\n"
     "3 the simulator itself failed, or two runs of one seed differed; 4 a check ran out of\n"
-    "budget: undecided.\n"
+    "budget: undecided; 5 with --strict, the plan is stale: the replay did not do what it says.\n"
     "\n"
     "A run that breaks a property prints the property, the event, why, and the line that\n"
     "repeats it. Colour and progress appear only on a terminal; NO_COLOR turns colour off.\n";

@@ -77,6 +77,8 @@ static void put_verdict(struct sim_object *object, const struct sim_program *pro
     sim_object_text(object, "why", why);
     sim_object_text(object, "replay", replay);
     sim_object_bool(object, "complete", !outcome->stopped);
+    if (program->arguments.replay != NULL)
+        sim_object_text(object, "stale", outcome->stale[0] != '\0' ? outcome->stale : NULL);
 }
 
 static void put_difference(struct sim_object *object, const struct sim_difference *difference)

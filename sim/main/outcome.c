@@ -29,6 +29,8 @@ bool sim_outcome_make(struct sim_outcome *outcome, const struct sim_block *block
 
 enum sim_exit sim_outcome_exit(const struct sim_outcome *outcome)
 {
+    if (outcome->only_stale)
+        return SIM_EXIT_STALE;
     if (outcome->result.verdict.property != OCTO_PROPERTY_NONE)
         return SIM_EXIT_BROKEN;
     return outcome->result.verdict.undecided ? SIM_EXIT_UNDECIDED : SIM_EXIT_OK;
@@ -36,6 +38,8 @@ enum sim_exit sim_outcome_exit(const struct sim_outcome *outcome)
 
 const char *sim_outcome_text(const struct sim_outcome *outcome)
 {
+    if (outcome->only_stale)
+        return "stale";
     if (outcome->result.verdict.property != OCTO_PROPERTY_NONE)
         return "broken";
     return outcome->result.verdict.undecided ? "undecided" : "ok";

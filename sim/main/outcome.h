@@ -11,6 +11,7 @@ enum sim_exit {
     SIM_EXIT_USAGE = 2,
     SIM_EXIT_HARNESS = 3,
     SIM_EXIT_UNDECIDED = 4,
+    SIM_EXIT_STALE = 5,
 };
 
 struct sim_outcome {
@@ -20,6 +21,9 @@ struct sim_outcome {
     uint64_t wall_ns;
     bool stopped;  /* by --until: the run would go on */
     bool compared; /* --check-determinism: all runs were equal */
+    /* Why a replay did not do what its plan says; empty: it did, or the run is no replay. */
+    char stale[OCTO_PLAN_LINE_BYTES + OCTO_PLAN_ERROR_BYTES + 2];
+    bool only_stale; /* --strict: the plan is stale, and nothing else is wrong */
 };
 
 /* sim_outcome_take asks world how it stands. */
@@ -35,7 +39,7 @@ bool sim_outcome_make(struct sim_outcome *outcome, const struct sim_block *block
 
 enum sim_exit sim_outcome_exit(const struct sim_outcome *outcome);
 
-/* "ok", "broken" or "undecided" */
+/* "ok", "broken", "undecided" or "stale" */
 const char *sim_outcome_text(const struct sim_outcome *outcome);
 
 uint64_t sim_outcome_faults(const struct sim_outcome *outcome); /* of all kinds */

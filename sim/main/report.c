@@ -70,6 +70,7 @@ static const char *tint(const struct sim_program *program, const struct sim_outc
     case SIM_EXIT_BROKEN:
         return "\033[1;31m";
     case SIM_EXIT_UNDECIDED:
+    case SIM_EXIT_STALE:
         return "\033[33m";
     case SIM_EXIT_USAGE:
     case SIM_EXIT_HARNESS:
@@ -123,6 +124,8 @@ void sim_report_run(const struct sim_program *program, const struct sim_outcome 
 {
     const struct octo_sim_result *result = &outcome->result;
     verdict_line(program, outcome);
+    if (outcome->stale[0] != '\0')
+        fprintf(program->out, "  stale     %s\n", outcome->stale);
     failure_lines(program, outcome);
     if (!statistics)
         return;

@@ -4,6 +4,7 @@
 #include "sim/main/crash.h"
 #include "sim/main/determinism.h"
 #include "sim/main/json.h"
+#include "sim/main/replay.h"
 #include "sim/main/report.h"
 #include "sim/main/watching.h"
 
@@ -26,7 +27,8 @@ static void report(const struct sim_program *program, const struct sim_outcome *
 {
     if (program->arguments.json)
         sim_json_run(program, outcome, NULL);
-    else if (!program->arguments.quiet || sim_outcome_exit(outcome) != SIM_EXIT_OK)
+    else if (!program->arguments.quiet || sim_outcome_exit(outcome) != SIM_EXIT_OK ||
+             outcome->stale[0] != '\0')
         sim_report_run(program, outcome, !program->arguments.quiet);
 }
 
@@ -129,6 +131,8 @@ static enum sim_exit run(const struct sim_program *program, const struct sim_blo
 
     sim_outcome_take(&outcome, world, &arguments->options, wall_ns);
     const int signal = sim_crash_settle(&outcome);
+    if (plan != NULL)
+        sim_replay_judge(program, world, plan, &outcome);
     if (!sim_watching_close(program, watching, &outcome))
         return SIM_EXIT_USAGE;
     if (recording != NULL) {

@@ -120,7 +120,7 @@ class Usage(unittest.TestCase):
             full = octo_min(plan, "--for", 2, "-q", "-o", "/dev/full")
             self.assertEqual(full.returncode, 2)
             self.assertIn("cannot write '/dev/full': No space left", full.stderr)
-            self.assertTrue(full.stdout.startswith("octo-plan 1\n"))
+            self.assertTrue(full.stdout.startswith("octo-plan 2\n"))
             long = pathlib.Path(folder) / ("x" * 120 + ".yaml")
             long.write_text(HOPELESS)
             done = octo_min("--scenario", long, "-o", plan)

@@ -79,6 +79,7 @@ BAD_USAGE = [
     (["--replay", "x", "--nodes", "3"], "--replay"),
     (["--replay", "x", "--seeds", "1..2"], "--replay"),
     (["--check-determinism", "--replay", "x"], "--replay"),
+    (["--strict"], "--replay"),
     (["--keep-going"], "--seeds"),
     (["--check-determinism", "--until", "5"], "--until"),
     (["--check-determinism", "--trace", "x"], "--trace"),
@@ -161,7 +162,7 @@ class Usage(unittest.TestCase):
             self.assertRegex(done.stdout, rf"(?s)Exit status.*\b{word} ")
         self.assertEqual(help_flags(), {
             "--seed", "--seeds", "--keep-going", "--scenario", "--list-scenarios", "--nodes", "--ops", "--faults",
-            "--io-errors", "--crash-cycles", "--machine-memory", "--unbounded", "--trace", "--html", "--record", "--replay",
+            "--io-errors", "--crash-cycles", "--machine-memory", "--unbounded", "--trace", "--html", "--record", "--replay", "--strict",
             "--until", "--dump", "--check-determinism", "--json", "--quiet", "--help", "--version"})
 
     def test_version(self):
@@ -341,7 +342,7 @@ class Plans(unittest.TestCase):
     def test_a_line_that_is_taken_out_changes_the_run(self):
         _, run = run_json("--seed", 11, *SMALL, "--faults", "all", "--record", self.plan)
         lines = self.plan.read_text().splitlines()
-        self.plan.write_text("\n".join(line for line in lines if not line.startswith("crash window=")))
+        self.plan.write_text("\n".join(line for line in lines if not re.match(r"crash by=n\d time=", line)))
         _, again = run_json("--replay", self.plan)
         self.assertNotEqual(again["hash"], run["hash"])
         self.assertLess(again["crashes"], run["crashes"])

@@ -214,7 +214,7 @@ Test(plan, bad_text_is_refused_with_its_line)
         const char *text, *wants;
     } bad[] = {
         {"", "1: is empty"},
-        {"octo-plan 2\n", "1: expected 'octo-plan 1'"},
+        {"octo-plan 3\n", "1: expected 'octo-plan 1' or 'octo-plan 2'"},
         {"octo-plan 1\nnodes 10\n", "2: nodes wants a whole number from 1 to 9"},
         {"octo-plan 1\nseed x\n", "2: seed wants"},
         {"octo-plan 1\nseed 18446744073709551616\n", "2: seed wants"},
@@ -256,6 +256,116 @@ Test(plan, bad_text_is_refused_with_its_line)
                   error);
         (void)fclose(file);
         octo_plan_free(&plan);
+    }
+}
+
+/* Reads a plan of format 2 for three nodes. */
+static bool lines_read(const char *lines, struct octo_plan *plan, char error[OCTO_PLAN_ERROR_BYTES])
+{
+    FILE *file = tmpfile();
+    cr_assert(file != NULL);
+    fprintf(file, "octo-plan 2\nnodes 3\nfaults all\n%s\n", lines);
+    rewind(file);
+    const bool read =
+        octo_plan_read(plan, file, error) && octo_plan_fits(plan, &octo_machine_kv, error);
+    (void)fclose(file);
+    return read;
+}
+
+Test(plan, bad_values_are_refused)
+{
+    static const struct {
+        const char *line, *wants;
+    } bad[] = {
+        {"crash by=n1 time=1s fault=kill", "4: this line wants down="},
+        {"crash time=1s fault=kill down=1s", "4: a timed line wants by="},
+        {"crash by=n1 time=1s down=1s", "4: a timed crash wants fault=kill"},
+        {"crash by=n1 time=1s fault=majority-crash down=1s", "4: a timed crash wants fault=kill"},
+        {"crash by=n4 time=1s fault=kill down=1s", "4: expected only nodes of the cluster"},
+        {"crash by=n1 time=1 fault=kill down=1s", "4: time= wants a virtual time"},
+        {"crash by=n1 time=1s fault=kill down=0ms", "4: down= wants a duration"},
+        {"crash by=n1 time=1s fault=kill down=1.5ns", "4: down= wants a duration"},
+        {"crash by=n1 time=1s fault=kill down=1..5ms", "4: down= wants a duration"},
+        {"crash by=n1 time=1s fault=kill down=-1ms", "4: down= wants a duration"},
+        {"crash by=n1 time=1s fault=kill down=18446744073709551617s", "4: down= wants a duration"},
+        {"crash by=n1 time=1s window=2 fault=kill down=1s", "4: a timed line goes without window="},
+        {"pause by=n1 time=1s for=1s down=1s", "4: this line does not accept down="},
+        {"partition time=1s cut=n1/n1+n2 for=1s", "4: cut= wants links"},
+        {"partition time=1s cut=n1 for=1s", "4: cut= wants links"},
+        {"partition time=1s cut=n1>n5 for=1s", "4: expected only nodes of the cluster"},
+        {"damage by=n1 time=1s fault=disk-rot how=flip", "4: this fault wants file="},
+        {"damage by=n1 time=1s fault=disk-swap down=1s other-down=1s", "4: a disk swap"},
+        {"disk by=n1 what=disk-crash-entry how=torn", "4: how= wants one of: lost kept"},
+        {"message-lost by=n1 time=1s", "4: time= goes only with"},
+        {"op by=c0", "4: op wants command= or bytes="},
+        {"op by=n1 bytes=00", "4: op wants by= with a client"},
+        {"op by=c200 bytes=00", "4: op wants by= with a client"},
+        {"op bytes=00 repeat=100000\nop bytes=01", "5: a plan has at most 100000 operations"},
+        {"op bytes=012", "4: bytes= wants pairs"},
+        {"op command=get", "4: command= wants a string in double quotes"},
+        {"op command=\"get k", "4: command= wants a string in double quotes"},
+        {"op command=\"get \\q\"", "4: command= wants a string in double quotes"},
+        {"op command=\"get\"", "\"get\" is not a command of 'kv'"},
+        {"op command=\"redis frobnicate\"", "\"redis frobnicate\" is not a command of 'kv'"},
+        {"quiet-ns 0\nop time=601s bytes=00", "5: has an operation more than 600 s after"},
+    };
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+        struct octo_plan plan;
+        char error[OCTO_PLAN_ERROR_BYTES] = "";
+        cr_assert(!lines_read(bad[i].line, &plan, error), "%s", bad[i].line);
+        cr_assert(strncmp(error, bad[i].wants, strlen(bad[i].wants)) == 0, "%s: %s", bad[i].line,
+                  error);
+        octo_plan_free(&plan);
+    }
+}
+
+/* Any set of links and any duration is written in a form that reads back to the same. */
+Test(plan, partitions_survive_text)
+{
+    for (uint64_t i = 0; i < 3000; i++) {
+        static const char *const ends[] = {"clients", "n1", "n2", "n3", "n4"};
+        char given[512], text[OCTO_PLAN_LINE_BYTES];
+        char error[OCTO_PLAN_ERROR_BYTES] = "";
+        struct octo_plan_line line, copy;
+        const uint64_t bits = octo_mix(i + 1);
+        int used = sprintf(given, "partition time=%lluns for=%lluns cut=n1>n2",
+                           (unsigned long long)(bits >> (10 + i % 54)),
+                           (unsigned long long)(1 + (octo_mix(bits) >> (23 + i % 41))));
+        for (uint32_t link = 0; link < 25; link++) {
+            if (link / 5 != link % 5 && (bits >> 2 * link & 3) == 0)
+                used += sprintf(given + used, ",%s%c%s", ends[link / 5], i % 2 ? '/' : '>',
+                                ends[link % 5]);
+        }
+        cr_assert(octo_plan_line_parse(given, &line, error), "%s: %s", given, error);
+        octo_plan_line_text(&line, text);
+        cr_assert(octo_plan_line_parse(text, &copy, error), "%s: %s", text, error);
+        cr_assert(copy.at_ns == line.at_ns, "%s", text);
+        cr_assert(memcmp(copy.values, line.values, sizeof line.values) == 0, "%s: %s", given, text);
+    }
+}
+
+/* With bits, and with named values, a recording repeats the run and is not stale. */
+Test(plan, every_form_repeats_the_run)
+{
+    for (uint64_t seed = 1; seed <= 40; seed++) {
+        struct octo_plan plan = {.options = octo_sim_options_default()};
+        struct octo_plan recorded = {.form = seed % 4 == 0 ? OCTO_PLAN_BITS : OCTO_PLAN_READABLE};
+        struct octo_plan reread;
+        char why[OCTO_PLAN_ERROR_BYTES];
+        uint32_t line;
+        plan.options.seed = seed;
+        plan.options.node_count = seed % 3 == 0 ? 5 : 3;
+        plan.options.operations = 30;
+        void *block = block_take(&plan.options);
+        const uint64_t hash = run_hash(&plan, &recorded, block);
+        plan_reread(&recorded, &reread);
+        for (uint32_t i = 0; i < recorded.count && recorded.form == OCTO_PLAN_READABLE; i++)
+            cr_assert(recorded.lines[i].readable, "seed %d, line %u", (int)seed, i);
+        cr_assert(run_hash(&reread, NULL, block) == hash, "seed %d", (int)seed);
+        cr_assert(!octo_world_stale(block, &line, why), "seed %d: %s", (int)seed, why);
+        free(block);
+        octo_plan_free(&recorded);
+        octo_plan_free(&reread);
     }
 }
 

@@ -88,9 +88,9 @@ static const struct option flags[] = {MIN_FLAGS(LINE_OPTION){NULL, 0, NULL, 0}};
 
 static const char intro[] =
     "\n"
-    "Takes a run that breaks a property, from its seed or its plan, and looks for the shortest\n"
-    "plan that breaks it in the same way: fewer nodes, fewer operations, fewer faults, sooner.\n"
-    "Prints the plan, and tells the story of what happens in it.\n"
+    "Takes a run that violates a property, from its seed or its plan, and looks for the shortest\n"
+    "plan with the same failure: fewer nodes, fewer faults, and only the client operations that\n"
+    "it needs. Prints the plan, with commands and faults that you can edit, and its story.\n"
     "\n"
     "Flags (never abbreviated; --flag VALUE or --flag=VALUE):\n";
 
@@ -283,7 +283,7 @@ static void progress(void *context, const struct min_search *search, const char 
     if (!program->terminal || program->arguments->quiet)
         return;
     fprintf(stderr, "\r\033[K%5.1f s  %-16s %u lines, %llu events, %llu messages, %llu replays",
-            (double)(clock_ms() - program->began_ms) / 1000.0, phase, search->best.count,
+            (double)(clock_ms() - program->began_ms) / 1000.0, phase, min_lines(&search->best),
             (unsigned long long)search->cost.events, (unsigned long long)search->cost.deliveries,
             (unsigned long long)min_pool_replays(search->pool));
     fflush(stderr);
@@ -303,23 +303,23 @@ static bool plan_load(const struct arguments *arguments, const struct octo_machi
 /* The run that was given, and how long the search took. */
 struct before {
     struct min_replay replay;
-    uint32_t lines;
+    uint32_t lines, operations;
     double seconds;
 };
 
 static void report(FILE *out, const struct arguments *arguments, const struct min_search *search,
                    const struct before *before)
 {
-    const double factor = search->best.count == 0
-                              ? (double)before->lines
-                              : (double)before->lines / (double)search->best.count;
+    const uint32_t lines = min_lines(&search->best);
+    const double factor = (double)before->lines / (lines == 0 ? 1.0 : (double)lines);
+
     if (arguments->json) {
         fprintf(out,
                 "{\"signature\":\"%s\",\"nodes\":%u,\"ops\":%u,\"lines_before\":%u,\"lines\":%u,"
                 "\"events_before\":%llu,\"events\":%llu,\"deliveries_before\":%llu,"
                 "\"deliveries\":%llu,\"replays\":%llu,\"cached\":%llu,\"seconds\":%.1f}\n",
                 search->signature, search->best.options.node_count, search->best.options.operations,
-                before->lines, search->best.count, (unsigned long long)before->replay.cost.events,
+                before->lines, lines, (unsigned long long)before->replay.cost.events,
                 (unsigned long long)search->cost.events,
                 (unsigned long long)before->replay.cost.deliveries,
                 (unsigned long long)search->cost.deliveries,
@@ -329,8 +329,9 @@ static void report(FILE *out, const struct arguments *arguments, const struct mi
     }
     fprintf(out, "%s\n", search->signature);
     fprintf(out, "                    before      after\n");
-    fprintf(out, "  lines         %10u %10u   (%.0f times fewer)\n", before->lines,
-            search->best.count, factor);
+    fprintf(out, "  lines         %10u %10u   (%.0f times fewer)\n", before->lines, lines, factor);
+    fprintf(out, "  operations    %10u %10u\n", before->operations,
+            search->best.options.operations);
     fprintf(out, "  events        %10llu %10llu\n", (unsigned long long)before->replay.cost.events,
             (unsigned long long)search->cost.events);
     fprintf(out, "  deliveries    %10llu %10llu\n",
@@ -393,6 +394,24 @@ static int result_write(const struct arguments *arguments, struct min_output *ou
 
 /* ---- The program ----------------------------------------------------------------------------- */
 
+/* An unchanged recording is minimized from its seed. The search then has more freedom: it can have
+ * commands generated again, and faults drawn again. */
+static void seed_prefer(struct octo_plan *given, const struct octo_machine *machine)
+{
+    const struct octo_plan seeded = {.options = given->options, .base = OCTO_BASE_SEEDED};
+    struct octo_sim_result recorded, fresh;
+
+    if (min_lines(given) == given->count || plan_operations(given) > 0 ||
+        !min_run(given, machine, UINT64_MAX, NULL, &recorded) ||
+        recorded.verdict.property == OCTO_PROPERTY_NONE ||
+        !min_run(&seeded, machine, recorded.events + 1, NULL, &fresh) ||
+        fresh.hash != recorded.hash || strcmp(fresh.verdict.why, recorded.verdict.why) != 0)
+        return;
+    octo_plan_free(given);
+    given->base = OCTO_BASE_SEEDED;
+    given->luck = 0;
+}
+
 /* The run that was given, as a plan on the calm base in search->best; EXIT_OK, or what is wrong
  * with it. */
 static int take_run(const struct arguments *arguments, struct min_search *search,
@@ -410,6 +429,8 @@ static int take_run(const struct arguments *arguments, struct min_search *search
         octo_plan_free(&given);
         return EXIT_USAGE;
     }
+    seed_prefer(&given, search->machine);
+    best->form = OCTO_PLAN_BITS;
     const bool ran = min_record(&given, search->machine, best, before);
     memcpy(best->scenario, given.scenario, sizeof given.scenario);
     memcpy(best->bug, given.bug, sizeof given.bug);
@@ -435,12 +456,19 @@ static int take_run(const struct arguments *arguments, struct min_search *search
                  best->count, MIN_LINES_MAX);
         return EXIT_USAGE;
     }
+    if (best->data_size > MIN_DATA_MAX / 2) {
+        complain("the commands of this plan have %u bytes, and octo-min takes %u at most",
+                 best->data_size, MIN_DATA_MAX / 2);
+        return EXIT_USAGE;
+    }
     if (!min_normalize(best, search->machine, UINT64_MAX, &again) ||
         strcmp(again.signature, before->signature) != 0) {
         complain("the recording of this run does not break as the run did (%s)", before->signature);
         return EXIT_HARNESS;
     }
     memcpy(search->signature, before->signature, sizeof search->signature);
+    search->symptom = before->symptom;
+    search->culprit = before->culprit;
     search->cost = before->cost;
     return EXIT_OK;
 }
@@ -460,10 +488,10 @@ static int search_run(struct program *program, struct min_search *search, uint64
     (void)signal(SIGINT, stop);
     (void)signal(SIGTERM, stop);
     (void)signal(SIGALRM, stop);
-    if (!arguments->same_seed && arguments->plan == NULL) {
-        stop_after(program, RESEED_PERCENT);
+    min_pool_require(search->pool, search->symptom, 0);
+    stop_after(program, RESEED_PERCENT);
+    if (!min_run_in_sequence(search) && !arguments->same_seed && arguments->plan == NULL)
         min_reseed(search);
-    }
     stop_after(program, 100);
     min_shrink(search);
     (void)alarm(0);
@@ -488,7 +516,8 @@ static int minimize(const struct arguments *arguments, const struct octo_machine
 
     const uint64_t core_ns = clock_ns(CLOCK_PROCESS_CPUTIME_ID);
     int status = take_run(arguments, &search, &before.replay);
-    before.lines = search.best.count;
+    before.lines = min_lines(&search.best);
+    before.operations = search.best.options.operations;
     /* Before the search, which must not be in vain. */
     if (status == EXIT_OK && !min_output_open(&output, arguments->output))
         status = cannot_write(&output);
@@ -498,6 +527,9 @@ static int minimize(const struct arguments *arguments, const struct octo_machine
         status = search_run(&program, &search, clock_ns(CLOCK_PROCESS_CPUTIME_ID) - core_ns);
     before.seconds = (double)(clock_ms() - program.began_ms) / 1000.0;
     if (status == EXIT_OK) {
+        if (!min_make_readable(&search))
+            complain(
+                "note: the failure depends on how commands are generated, so the plan has bits");
         status = result_write(arguments, &output, &search, &before);
         if (arguments->html != NULL &&
             !min_picture(&search.best, machine, arguments->output, &page))

@@ -1,6 +1,11 @@
-/* The minimizer from the inside: pool.c (replays on every core), shrink.c (what is tried, and in
- * which order), commands.c (what a machine is asked), story.c (the run in words), output.c
- * (where the plan goes), picture.c (the run to look at), ../octo-min.c (the program).
+/* The minimizer's private interface.
+ *
+ * - main.c is the program, and output.c writes its files.
+ * - pool.c replays candidates on every core, and search.c keeps the best one.
+ * - shrink.c deletes and simplifies the lines of a plan.
+ * - operations.c turns the workload into `op` lines, and fewer.c removes and simplifies those.
+ * - readable.c replaces bits by named values.
+ * - The other files describe the minimized run, in words or as a page.
  *
  *     seed or plan -> plan on the calm base -> shorter plans that break alike -> plan, story
  *
@@ -15,6 +20,7 @@
 #include <signal.h>
 #include <stdio.h>
 
+#include "sim/plan_values.h"
 #include "sim/sim.h"
 
 struct min_cost {
@@ -24,9 +30,11 @@ struct min_cost {
 struct min_replay {
     struct min_cost cost;
     char signature[OCTO_SIGNATURE_BYTES];
+    uint64_t symptom, culprit; /* see struct octo_sim_result */
 };
 
 #define MIN_LINES_MAX (1u << 22) /* of a plan */
+#define MIN_DATA_MAX  (1u << 26) /* bytes of its commands */
 
 /* ---- Pool ------------------------------------------------------------------------------------ */
 
@@ -51,6 +59,10 @@ typedef bool (*min_candidate)(void *context, uint32_t number, struct octo_plan *
 uint32_t min_pool_first(struct min_pool *pool, const char *signature, struct min_cost bound,
                         min_candidate candidate, void *context, struct octo_plan *plan,
                         struct min_replay *replay);
+
+/* min_pool_require sets the symptom that a candidate must have as well, and its culprit (0: any).
+ */
+void min_pool_require(struct min_pool *pool, uint64_t symptom, uint64_t culprit);
 
 uint64_t min_pool_replays(const struct min_pool *pool); /* so far, cached verdicts left out */
 uint64_t min_pool_cached(const struct min_pool *pool);
@@ -86,11 +98,50 @@ struct min_search {
     struct min_pool *pool;
     const struct octo_machine *machine;
     char signature[OCTO_SIGNATURE_BYTES];
-    struct octo_plan best;
-    struct min_cost cost; /* of best */
+    uint64_t symptom;
+    uint64_t culprit;      /* of best */
+    bool any_culprit;      /* another operation may fail instead */
+    struct octo_plan best; /* arranged: see min_plan_arrange */
+    struct min_cost cost;  /* of best */
     void (*progress)(void *context, const struct min_search *search, const char *phase);
     void *context;
 };
+
+/* min_plan_arrange moves the lines that give commands to the end, and counts the operations.
+ * min_lines returns the number of other lines. min_plan_header copies all but the lines. */
+void min_plan_arrange(struct octo_plan *plan);
+uint32_t min_lines(const struct octo_plan *plan);
+void min_plan_header(struct octo_plan *plan, const struct octo_plan *from);
+
+/* min_machine_fails: the failure is one of the state machine. min_alike: the replay has the same
+ * failure. min_bound returns the cost that a candidate may usually have. */
+bool min_machine_fails(const struct min_search *search);
+bool min_alike(const struct min_search *search, const struct min_replay *replay);
+struct min_cost min_bound(const struct min_search *search);
+
+/* min_adopt makes *plan the best one, and leaves it empty. min_take_first does so with the first
+ * candidate that has the same failure, and returns its number, or UINT32_MAX if there is none. */
+void min_adopt(struct min_search *search, struct octo_plan *plan, const struct min_replay *replay);
+uint32_t min_take_first(struct min_search *search, min_candidate candidate, void *context,
+                        struct min_cost bound);
+void min_progress(const struct min_search *search, const char *phase);
+
+/* These two turn the workload of best into `op` lines, and return false if the failure does not
+ * survive that. min_list_operations keeps the faults and the start times. min_run_in_sequence is
+ * for a failure of the state machine: it sends the commands one after another, without any fault.
+ */
+bool min_list_operations(struct min_search *search);
+bool min_run_in_sequence(struct min_search *search);
+
+/* min_fewer_operations removes `op` lines, which best must have, and returns whether it did. A
+ * thorough pass also replaces and simplifies commands. */
+bool min_fewer_operations(struct min_search *search, bool thorough);
+
+/* min_make_readable records best with named values, commands and results. It returns false, and
+ * changes nothing, if that recording does not have the same failure. min_round_times then rounds
+ * its times and durations. */
+bool min_make_readable(struct min_search *search);
+void min_round_times(struct min_search *search);
 
 /* min_shrink makes best as short as it can. */
 void min_shrink(struct min_search *search);

@@ -36,6 +36,7 @@ struct order {
     struct traps traps;
     struct sim_death death;
     struct octo_plan_line lines[MIN_LINES_MAX];
+    uint8_t data[MIN_DATA_MAX];
 };
 
 struct worker {
@@ -57,6 +58,7 @@ struct min_pool {
     size_t block_bytes;
     uint32_t trial_s; /* of a core: the most that a replay may take */
     bool failed;      /* no process can be started any more */
+    uint64_t symptom, culprit;
     struct cached *cache;
     uint64_t replays, hits;
 };
@@ -83,6 +85,8 @@ static void replay_take(const struct octo_sim_result *result, struct min_replay 
 {
     *replay = (struct min_replay){
         .cost = {result->events, result->deliveries},
+        .symptom = result->symptom,
+        .culprit = result->culprit,
     };
     octo_sim_signature(&result->verdict, replay->signature);
 }
@@ -108,6 +112,7 @@ struct probe {
     bool watched;
     void *block;
     size_t bytes;
+    struct octo_plan *recording; /* A recording makes calls of `text` of its own. */
 };
 
 static void line_ignore(void *context, uint64_t event, const char *text)
@@ -123,6 +128,8 @@ static void probe_run(void *context)
     const struct octo_watch watch = {.line = line_ignore};
     struct octo_sim_result result;
 
+    if (probe->recording != NULL)
+        octo_plan_record(probe->recording);
     (void)replay_in(probe->block, probe->bytes, probe->plan, probe->events, probe->machine,
                     probe->watched ? &watch : NULL, &result);
 }
@@ -161,7 +168,7 @@ bool min_run(const struct octo_plan *plan, const struct octo_machine *machine, u
     void *block = block_map(bytes);
     if (block == NULL)
         return false;
-    traps_find(&(struct probe){plan, machine, events, watch != NULL, block, bytes});
+    traps_find(&(struct probe){plan, machine, events, watch != NULL, block, bytes, NULL});
     const bool ran = replay_in(block, bytes, plan, events, machine, watch, result);
     (void)munmap(block, bytes);
     return ran;
@@ -174,7 +181,7 @@ bool min_record(const struct octo_plan *from, const struct octo_machine *machine
     void *block = block_map(bytes);
     if (block == NULL)
         return false;
-    traps_find(&(struct probe){from, machine, UINT64_MAX, false, block, bytes});
+    traps_find(&(struct probe){from, machine, UINT64_MAX, false, block, bytes, plan});
     octo_plan_record(plan);
     struct octo_world *world = octo_world_create_planned(block, bytes, from, machine);
     if (world != NULL) {
@@ -192,7 +199,7 @@ bool min_record(const struct octo_plan *from, const struct octo_machine *machine
 bool min_normalize(struct octo_plan *plan, const struct octo_machine *machine, uint64_t events,
                    struct min_replay *replay)
 {
-    struct octo_plan asked = {0};
+    struct octo_plan asked = {.form = OCTO_PLAN_BITS};
     struct octo_sim_result result;
 
     octo_plan_record(&asked);
@@ -204,10 +211,10 @@ bool min_normalize(struct octo_plan *plan, const struct octo_machine *machine, u
         octo_plan_free(&asked);
         return ran;
     }
-    free(plan->lines);
-    plan->lines = asked.lines;
-    plan->count = asked.count;
-    plan->capacity = asked.capacity;
+    min_plan_header(&asked, plan);
+    octo_plan_free(plan);
+    *plan = asked;
+    min_plan_arrange(plan);
     if (isolation.original == 0)
         isolation.original = plan_name(plan, 0);
     return true;
@@ -266,6 +273,7 @@ static void work_loop(void *context)
         struct octo_sim_result result;
         struct octo_plan plan = order->plan;
         plan.lines = work->order->lines;
+        plan.data = work->order->data;
         trap_set(&order->traps);
         trial_limit(pool->trial_s);
         if (replay_in(block, pool->block_bytes, &plan, order->events, pool->machine, NULL, &result))
@@ -372,6 +380,12 @@ void min_pool_destroy(struct min_pool *pool)
     free(pool);
 }
 
+void min_pool_require(struct min_pool *pool, uint64_t symptom, uint64_t culprit)
+{
+    pool->symptom = symptom;
+    pool->culprit = culprit;
+}
+
 uint64_t min_pool_replays(const struct min_pool *pool)
 {
     return pool->replays;
@@ -395,12 +409,7 @@ static uint64_t plan_name(const struct octo_plan *plan, uint64_t events)
 
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
         name = octo_mix(name ^ words[i]); /* each by itself: two words xored may equal two others */
-    for (uint32_t i = 0; i < plan->count; i++) {
-        const struct octo_plan_line *line = &plan->lines[i];
-        const uint64_t what = (uint64_t)line->none << 8 | line->fault;
-        name = octo_mix(name ^ octo_key_hash(what, &line->key) ^ octo_mix(line->bits));
-    }
-    return name | 1;
+    return octo_mix(name ^ plan_hash(plan)) | 1;
 }
 
 static struct cached *cache_slot(struct min_pool *pool, uint64_t name)
@@ -421,6 +430,9 @@ static void order_send(struct min_pool *pool, struct worker *worker, const struc
     order->traps = (struct traps){.call.number = 0};
     if (plan->count > 0)
         memcpy(order->lines, plan->lines, plan->count * sizeof *plan->lines);
+    octo_assert(plan->data_size <= MIN_DATA_MAX);
+    if (plan->data_size > 0)
+        memcpy(order->data, plan->data, plan->data_size);
     pool->replays++;
     (void)!write(worker->orders, "g", 1); /* that it is dead is found out when its answer is read */
 }
@@ -512,6 +524,8 @@ uint32_t min_pool_first(struct min_pool *pool, const char *signature, struct min
             break;
         trial_end(pool, trial, bound.events);
         if (strcmp(trial->replay.signature, signature) == 0 &&
+            trial->replay.symptom == pool->symptom &&
+            (pool->culprit == 0 || trial->replay.culprit == pool->culprit) &&
             trial->replay.cost.deliveries <= bound.deliveries) {
             found = number;
             *plan = trial->plan;

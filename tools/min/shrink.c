@@ -6,7 +6,6 @@
 #include <stdlib.h>
 
 #define ROUNDS_MAX       6u
-#define SLACK_EVENTS     2000u
 #define RESEED_EVENTS    200000u
 #define RESEED_SLACK     20000u
 #define REDRAW_TRIES     256u
@@ -15,28 +14,7 @@
 #define NUMBERS_SMALL    20u
 #define QUIET_STEPS      12u
 #define QUIET_FIRST_NS   (20 * OCTO_MS)
-
-/* ---- Plans ----------------------------------------------------------------------------------- */
-
-/* A copy of from's header, and room for its lines. */
-static bool plan_begin(struct octo_plan *plan, const struct octo_plan *from)
-{
-    *plan = *from;
-    plan->count = 0;
-    plan->capacity = from->count == 0 ? 1 : from->count;
-    plan->lines = malloc(plan->capacity * sizeof *plan->lines);
-    return plan->lines != NULL;
-}
-
-static bool plan_copy(struct octo_plan *plan, const struct octo_plan *from)
-{
-    if (!plan_begin(plan, from))
-        return false;
-    if (from->count > 0)
-        memcpy(plan->lines, from->lines, from->count * sizeof *from->lines);
-    plan->count = from->count;
-    return true;
-}
+#define SHIFT_LEAST_NS   (50 * OCTO_MS)
 
 /* ---- Trying ---------------------------------------------------------------------------------- */
 
@@ -49,74 +27,55 @@ struct list {
     uint32_t line;
 };
 
-static struct min_cost bound_usual(const struct min_search *search)
-{
-    return (struct min_cost){.events = 2 * search->cost.events + SLACK_EVENTS,
-                             .deliveries = UINT64_MAX};
-}
-
 /* The first candidate that breaks alike within `bound` becomes the best; its number, or
  * UINT32_MAX. */
 static uint32_t take_first(struct min_search *search, min_candidate candidate, struct list *list,
                            struct min_cost bound)
 {
-    struct octo_plan plan;
-    struct min_replay replay;
-
     list->search = search;
-    const uint32_t number =
-        min_pool_first(search->pool, search->signature, bound, candidate, list, &plan, &replay);
-    if (number == UINT32_MAX)
-        return number;
-    octo_plan_free(&search->best);
-    search->best = plan;
-    search->cost = replay.cost;
-    return number;
+    return min_take_first(search, candidate, list, bound);
 }
 
 static bool try_list(struct min_search *search, min_candidate candidate, struct list *list)
 {
-    return take_first(search, candidate, list, bound_usual(search)) != UINT32_MAX;
-}
-
-static void progress(const struct min_search *search, const char *phase)
-{
-    if (search->progress != NULL)
-        search->progress(search->context, search, phase);
+    return take_first(search, candidate, list, min_bound(search)) != UINT32_MAX;
 }
 
 /* ---- Deleting -------------------------------------------------------------------------------- */
+
+static void lines_remove(struct octo_plan *plan, uint32_t from, uint32_t to)
+{
+    memmove(plan->lines + from, plan->lines + to, (plan->count - to) * sizeof *plan->lines);
+    plan->count -= to - from;
+}
 
 /* Without the lines of one purpose; number 0: of all that are no strikes. */
 static bool without_purpose(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct octo_plan *best = &((struct list *)context)->search->best;
+    const uint32_t lines = min_lines(best);
+    uint32_t kept = 0;
 
-    if (number >= OCTO_DECISION_COUNT || best->count == 0 || !plan_begin(plan, best))
+    if (number >= OCTO_DECISION_COUNT || lines == 0 || !octo_plan_copy(plan, best))
         return false;
-    for (uint32_t i = 0; i < best->count; i++) {
+    for (uint32_t i = 0; i < lines; i++) {
         const struct octo_plan_line *line = &best->lines[i];
         if (number == 0 ? octo_key_strikes(&line->key) : line->key.purpose != number)
-            plan->lines[plan->count++] = *line;
+            plan->lines[kept++] = *line;
     }
-    if (plan->count == best->count) /* nothing of it is there: try without any line instead */
-        plan->count = 0;
+    lines_remove(plan, kept == lines ? 0 : kept, lines); /* if it has none, try without any line */
     return true;
 }
 
 static bool without_chunk(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct list *list = context;
-    const struct octo_plan *best = &list->search->best;
+    const uint32_t lines = min_lines(&list->search->best);
     const uint64_t from = list->from + (uint64_t)number * list->size;
-    const uint64_t to = from + list->size;
 
-    if (from >= best->count || !plan_begin(plan, best))
+    if (from >= lines || !octo_plan_copy(plan, &list->search->best))
         return false;
-    for (uint32_t i = 0; i < best->count; i++) {
-        if (i < from || i >= to)
-            plan->lines[plan->count++] = best->lines[i];
-    }
+    lines_remove(plan, (uint32_t)from, (uint32_t)octo_min_u64(from + list->size, lines));
     return true;
 }
 
@@ -126,13 +85,13 @@ static bool delete_chunks(struct min_search *search, uint32_t size)
     struct list list = {.size = size};
     bool any = false;
 
-    while (list.from < search->best.count && !min_stop) {
-        const uint32_t number = take_first(search, without_chunk, &list, bound_usual(search));
+    while (!min_stop) {
+        const uint32_t number = take_first(search, without_chunk, &list, min_bound(search));
         if (number == UINT32_MAX)
             return any;
         any = true;
         list.from += number * size; /* what stood behind the chunk stands here now */
-        progress(search, "deleting");
+        min_progress(search, "deleting");
     }
     return any;
 }
@@ -142,13 +101,13 @@ static void delete_lines(struct min_search *search)
     struct list list = {0};
 
     while (!min_stop && try_list(search, without_purpose, &list))
-        progress(search, "deleting kinds");
-    uint32_t size = search->best.count / 2;
+        min_progress(search, "deleting kinds");
+    uint32_t size = min_lines(&search->best) / 2;
     while (size > 0 && !min_stop) {
         const bool any = delete_chunks(search, size);
         if (size == 1 && !any)
             break;
-        size = (uint32_t)octo_min_u64(octo_max_u64(size / 2, 1), search->best.count);
+        size = (uint32_t)octo_min_u64(octo_max_u64(size / 2, 1), min_lines(&search->best));
     }
 }
 
@@ -164,6 +123,23 @@ static bool mentions(const struct octo_plan_line *line, uint32_t nodes)
            (target > nodes && target < OCTO_ACTOR_CLIENT);
 }
 
+/* Removes the links of nodes that do not exist from a timed partition. False: none is left. */
+static bool links_limit(struct octo_plan_line *line, uint32_t nodes)
+{
+    uint16_t links[OCTO_SIM_NODES_MAX + 1];
+    uint16_t any = 0;
+
+    if (!plan_line_has(line, VALUE_CUT))
+        return true;
+    plan_line_links(line, links);
+    for (uint32_t id = 0; id <= OCTO_SIM_NODES_MAX; id++) {
+        links[id] &= (uint16_t)(id <= nodes ? (2u << nodes) - 1 : 0);
+        any |= links[id];
+    }
+    plan_line_set_links(line, links);
+    return any != 0;
+}
+
 /* A smaller cluster; under its own drawing, then under others: whom bits mean depends on the number
  * of nodes. */
 static bool fewer_nodes(void *context, uint32_t number, struct octo_plan *plan)
@@ -172,14 +148,16 @@ static bool fewer_nodes(void *context, uint32_t number, struct octo_plan *plan)
     const uint32_t nodes = number / SMALLER_TRIES + 1;
     const uint32_t drawing = number % SMALLER_TRIES;
 
-    if (nodes >= best->options.node_count || !plan_begin(plan, best))
+    if (nodes >= best->options.node_count || !octo_plan_copy(plan, best))
         return false;
     plan->options.node_count = nodes;
     if (drawing > 0)
         plan->options.seed = drawing;
+    plan->count = 0;
     for (uint32_t i = 0; i < best->count; i++) {
-        if (!mentions(&best->lines[i], nodes))
-            plan->lines[plan->count++] = best->lines[i];
+        struct octo_plan_line line = best->lines[i];
+        if (!mentions(&line, nodes) && links_limit(&line, nodes))
+            plan->lines[plan->count++] = line;
     }
     return true;
 }
@@ -194,7 +172,8 @@ static bool fewer_operations(void *context, uint32_t number, struct octo_plan *p
     const struct octo_plan *best = &((struct list *)context)->search->best;
     const uint32_t operations = small_number(number);
 
-    if (operations >= best->options.operations || !plan_copy(plan, best))
+    if (operations >= best->options.operations || plan_operations(best) > 0 ||
+        !octo_plan_copy(plan, best))
         return false;
     plan->options.operations = operations;
     return true;
@@ -203,9 +182,13 @@ static bool fewer_operations(void *context, uint32_t number, struct octo_plan *p
 static bool sooner_quiet(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct octo_plan *best = &((struct list *)context)->search->best;
-    const octo_time_ns quiet = number == 0 ? 0 : QUIET_FIRST_NS << (number - 1);
+    octo_time_ns quiet = number == 0 ? 0 : QUIET_FIRST_NS << (number - 1);
 
-    if (number > QUIET_STEPS || quiet >= best->quiet_ns || !plan_copy(plan, best))
+    for (uint32_t i = min_lines(best); i < best->count; i++) {
+        if (best->lines[i].timed && best->lines[i].at_ns > quiet + PLAN_IDLE_NS / 2)
+            quiet = best->lines[i].at_ns - PLAN_IDLE_NS / 2;
+    }
+    if (number > QUIET_STEPS || quiet >= best->quiet_ns || !octo_plan_copy(plan, best))
         return false;
     plan->quiet_ns = quiet;
     return true;
@@ -215,7 +198,8 @@ static bool sooner_quiet(void *context, uint32_t number, struct octo_plan *plan)
 
 static bool is_window(const struct octo_plan_line *line)
 {
-    return line->fault != 0 && line->key.actor == 0 && line->key.purpose != OCTO_DECIDE_STAGE;
+    return line->fault != 0 && !line->timed && line->key.actor == 0 &&
+           line->key.purpose != OCTO_DECIDE_STAGE;
 }
 
 /* Every window's strike comes as much earlier as makes the first one come in window `number` + 1.
@@ -229,7 +213,7 @@ static bool sooner_windows(void *context, uint32_t number, struct octo_plan *pla
         if (is_window(&best->lines[i]))
             first = octo_min_u64(first, best->lines[i].key.identity[0]);
     }
-    if (first == UINT64_MAX || number + 1 >= first || !plan_copy(plan, best))
+    if (first == UINT64_MAX || number + 1 >= first || !octo_plan_copy(plan, best))
         return false;
     for (uint32_t i = 0; i < plan->count; i++) {
         if (is_window(&plan->lines[i]))
@@ -245,9 +229,29 @@ static bool sooner_window(void *context, uint32_t number, struct octo_plan *plan
     const struct octo_plan_line *line = &list->search->best.lines[list->line];
 
     if (!is_window(line) || number + 1 >= line->key.identity[0] || number >= NUMBERS_SMALL ||
-        !plan_copy(plan, &list->search->best))
+        !octo_plan_copy(plan, &list->search->best))
         return false;
     plan->lines[list->line].key.identity[0] = number + 1;
+    return true;
+}
+
+/* Every timed fault comes earlier by the time of the first one, then by half of it, and so on. */
+static bool sooner_faults(void *context, uint32_t number, struct octo_plan *plan)
+{
+    const struct octo_plan *best = &((struct list *)context)->search->best;
+    const uint32_t lines = min_lines(best);
+    octo_time_ns first = OCTO_NEVER;
+
+    for (uint32_t i = 0; i < lines; i++) {
+        if (best->lines[i].timed)
+            first = octo_min_u64(first, best->lines[i].at_ns);
+    }
+    if (first == OCTO_NEVER || first >> number < SHIFT_LEAST_NS || !octo_plan_copy(plan, best))
+        return false;
+    for (uint32_t i = 0; i < lines; i++) {
+        if (plan->lines[i].timed)
+            plan->lines[i].at_ns -= first >> number;
+    }
     return true;
 }
 
@@ -262,7 +266,8 @@ static bool simpler_bits(void *context, uint32_t number, struct octo_plan *plan)
     const struct list *list = context;
     const uint64_t bits = list->search->best.lines[list->line].bits;
 
-    if (number > 2 || bits == simple_bits(number) || !plan_copy(plan, &list->search->best))
+    if (number > 2 || list->search->best.lines[list->line].readable ||
+        bits == simple_bits(number) || !octo_plan_copy(plan, &list->search->best))
         return false;
     plan->lines[list->line].bits = simple_bits(number);
     return true;
@@ -273,7 +278,7 @@ static bool simplify_lines(struct min_search *search)
     bool any = false;
     struct list list = {0};
 
-    for (list.line = 0; list.line < search->best.count && !min_stop; list.line++) {
+    for (list.line = 0; list.line < min_lines(&search->best) && !min_stop; list.line++) {
         any = try_list(search, sooner_window, &list) || any;
         any = try_list(search, simpler_bits, &list) || any;
     }
@@ -286,7 +291,7 @@ static bool other_bits(void *context, uint32_t number, struct octo_plan *plan)
     const struct list *list = context;
 
     if (number >= OTHER_BITS_TRIES || !is_window(&list->search->best.lines[list->line]) ||
-        !plan_copy(plan, &list->search->best))
+        !octo_plan_copy(plan, &list->search->best))
         return false;
     plan->lines[list->line].bits = octo_mix(number) & ~(uint64_t)UINT32_MAX; /* short in hex */
     return true;
@@ -297,9 +302,9 @@ static bool sooner_strikes(struct min_search *search)
     bool any = false;
     struct list list = {0};
 
-    for (; list.line < search->best.count && search->cost.deliveries > 0 && !min_stop;
+    for (; list.line < min_lines(&search->best) && search->cost.deliveries > 0 && !min_stop;
          list.line++) {
-        const struct min_cost bound = {.events = bound_usual(search).events,
+        const struct min_cost bound = {.events = min_bound(search).events,
                                        .deliveries = search->cost.deliveries - 1};
         any = take_first(search, other_bits, &list, bound) != UINT32_MAX || any;
     }
@@ -311,7 +316,7 @@ static bool other_drawing(void *context, uint32_t number, struct octo_plan *plan
 {
     const struct list *list = context;
 
-    if (list->from + number >= REDRAW_TRIES || !plan_copy(plan, &list->search->best))
+    if (list->from + number >= REDRAW_TRIES || !octo_plan_copy(plan, &list->search->best))
         return false;
     plan->options.seed = list->from + number;
     return true;
@@ -323,19 +328,19 @@ static bool redraw(struct min_search *search)
     bool any = false;
 
     while (!min_stop && list.from < REDRAW_TRIES && search->cost.deliveries > 0) {
-        const struct min_cost bound = {.events = bound_usual(search).events,
+        const struct min_cost bound = {.events = min_bound(search).events,
                                        .deliveries = search->cost.deliveries - 1};
         const uint32_t number = take_first(search, other_drawing, &list, bound);
         if (number == UINT32_MAX)
             break;
         any = true;
         list.from += number + 1;
-        progress(search, "drawing anew");
+        min_progress(search, "drawing anew");
     }
     return any;
 }
 
-void min_shrink(struct min_search *search)
+static void rounds_run(struct min_search *search)
 {
     struct min_replay replay;
 
@@ -344,24 +349,46 @@ void min_shrink(struct min_search *search)
         const uint32_t lines = search->best.count;
         bool any = false;
 
-        progress(search, "deleting");
+        min_progress(search, "deleting");
         delete_lines(search);
         any = search->best.count < lines;
+        if (plan_operations(&search->best) > 0)
+            any = min_fewer_operations(search, false) || any;
         any = try_list(search, fewer_operations, &list) || any;
         any = try_list(search, fewer_nodes, &list) || any;
-        progress(search, "simplifying");
+        min_progress(search, "simplifying");
         any = try_list(search, sooner_windows, &list) || any;
+        any = try_list(search, sooner_faults, &list) || any;
         any = try_list(search, sooner_quiet, &list) || any;
         any = simplify_lines(search) || any;
         any = sooner_strikes(search) || any;
         any = redraw(search) || any;
-        progress(search, "round over");
+        min_progress(search, "round over");
         if (!any || min_stop)
             break;
         /* Without lines that nothing asks for any more. */
-        (void)min_normalize(&search->best, search->machine, bound_usual(search).events, &replay);
+        (void)min_normalize(&search->best, search->machine, min_bound(search).events, &replay);
     }
-    min_fewer_commands(search);
+}
+
+void min_shrink(struct min_search *search)
+{
+    /* A plan that gives its commands loses nothing by listing them at once. */
+    if (min_lines(&search->best) < search->best.count)
+        (void)min_list_operations(search);
+    rounds_run(search);
+    if (plan_operations(&search->best) == 0)
+        min_fewer_commands(search);
+    if (min_run_in_sequence(search) || min_list_operations(search)) {
+        rounds_run(search);
+        if (min_fewer_operations(search, true))
+            rounds_run(search);
+    }
+    if (min_stop || !min_make_readable(search))
+        return;
+    min_progress(search, "rounding");
+    delete_lines(search); /* a fault may have become several lines */
+    min_round_times(search);
 }
 
 /* ---- Another seed ---------------------------------------------------------------------------- */
@@ -446,7 +473,7 @@ static bool reseed_any(struct min_search *search, struct octo_plan *found)
                     (void)reseed_size(search, size, more, &bound, found);
                 return true;
             }
-            progress(search, "other seeds");
+            min_progress(search, "other seeds");
         }
     }
     return false;
@@ -458,17 +485,14 @@ void min_reseed(struct min_search *search)
 
     if (!reseed_any(search, &found))
         return;
-    struct octo_plan recorded = {0};
+    struct octo_plan recorded = {.form = OCTO_PLAN_BITS};
     struct min_replay replay;
     if (min_record(&found, search->machine, &recorded, &replay) &&
         min_normalize(&recorded, search->machine, UINT64_MAX, &replay) &&
-        strcmp(replay.signature, search->signature) == 0) {
+        min_alike(search, &replay)) {
         memcpy(recorded.scenario, search->best.scenario, sizeof recorded.scenario);
-        octo_plan_free(&search->best);
-        search->best = recorded;
-        search->cost = replay.cost;
-    } else {
-        octo_plan_free(&recorded);
+        min_adopt(search, &recorded, &replay);
     }
-    progress(search, "another seed");
+    octo_plan_free(&recorded);
+    min_progress(search, "another seed");
 }

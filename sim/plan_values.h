@@ -1,0 +1,172 @@
+/* The named values of plan lines, such as `down=250ms`, and the lines that accept them. Private to
+ * the simulator and the minimizer. docs/plans.md describes the syntax. */
+#ifndef OCTO_SIM_PLAN_VALUES_H
+#define OCTO_SIM_PLAN_VALUES_H
+
+#include "sim/plan.h"
+
+#define PLAN_DURATION_MAX   (3600 * OCTO_SECOND)
+#define PLAN_CLOCK_MAX      (2 * 86400 * OCTO_SECOND)
+#define PLAN_TIME_MAX       (365 * 86400 * OCTO_SECOND)
+#define PLAN_COMMAND_BYTES  4096u               /* command_bytes_max of a simulated node */
+#define PLAN_TEXT_BYTES     8192u               /* of the text of a command */
+#define PLAN_RESULT_BYTES   64u                 /* Longer results are not recorded. */
+#define PLAN_IDLE_NS        (600 * OCTO_SECOND) /* that the healing phase waits for a timed operation */
+#define PLAN_OPERATIONS_MAX 100000u
+#define PLAN_CLIENTS_MAX    200u
+
+enum plan_type {
+    PLAN_TYPE_DURATION, /* nanoseconds */
+    PLAN_TYPE_SHIFT,    /* nanoseconds, signed; `most` limits the magnitude */
+    PLAN_TYPE_NUMBER,
+    PLAN_TYPE_SIGNED,
+    PLAN_TYPE_HEX,
+    PLAN_TYPE_FLAG,
+    PLAN_TYPE_WORD, /* an index into the words of the line's form */
+    PLAN_TYPE_NODE,
+    PLAN_TYPE_NODES, /* bit n is node n */
+    PLAN_TYPE_LINKS, /* see plan_line_links */
+    PLAN_TYPE_BYTES, /* offset << 32 | size, in the data of the plan */
+    PLAN_TYPE_TEXT,  /* likewise */
+};
+
+/* Symbol, name in a plan, type, least, most. */
+#define PLAN_VALUES(V)                                                  \
+    V(HOW, "how", WORD, 0, 0)                                           \
+    V(CUT, "cut", LINKS, 0, 0)                                          \
+    V(CUT_MORE, "", LINKS, 0, 0)                                        \
+    V(NODE, "node", NODE, 0, 0)                                         \
+    V(NODES, "nodes", NODES, 0, 0)                                      \
+    V(OUTSIDE, "outside", NODES, 0, 0)                                  \
+    V(AFTER, "after", DURATION, 0, PLAN_DURATION_MAX)                   \
+    V(DOWN, "down", DURATION, 1, PLAN_DURATION_MAX)                     \
+    V(OTHER_DOWN, "other-down", DURATION, 1, PLAN_DURATION_MAX)         \
+    V(AGAIN, "again", DURATION, 1, PLAN_DURATION_MAX)                   \
+    V(FOR, "for", DURATION, 1, PLAN_DURATION_MAX)                       \
+    V(DELAY, "delay", DURATION, 0, PLAN_DURATION_MAX)                   \
+    V(TAKES, "takes", DURATION, 1, PLAN_DURATION_MAX)                   \
+    V(STALL, "stall", DURATION, 0, PLAN_DURATION_MAX)                   \
+    V(EVERY, "every", DURATION, OCTO_MS, PLAN_DURATION_MAX)             \
+    V(CAMPAIGN, "campaign-every", DURATION, OCTO_MS, PLAN_DURATION_MAX) \
+    V(OFFSET, "offset", DURATION, 0, PLAN_CLOCK_MAX)                    \
+    V(STEP, "step", SHIFT, 0, PLAN_CLOCK_MAX)                           \
+    V(DRIFT, "drift-ppm", SIGNED, 0, OCTO_SIM_DRIFT_MAX_PPM)            \
+    V(SIZE, "size", NUMBER, 1, 65536)                                   \
+    V(SECTORS, "sectors", NUMBER, 1, 1024)                              \
+    V(OPERATIONS, "operations", NUMBER, 1, PLAN_OPERATIONS_MAX)         \
+    V(SESSIONS, "sessions", NUMBER, 1, 1024)                            \
+    V(VOTERS, "voters", NUMBER, 1, OCTO_SIM_NODES_MAX)                  \
+    V(SEED, "seed", HEX, 0, UINT64_MAX)                                 \
+    V(MAJORITY, "majority", FLAG, 0, 1)                                 \
+    V(LEADER, "leader", NODE, 0, 0)                                     \
+    V(READ, "read", FLAG, 0, 1)                                         \
+    V(COMMAND, "command", TEXT, 0, PLAN_TEXT_BYTES - 1)                 \
+    V(BYTES, "bytes", BYTES, 0, PLAN_COMMAND_BYTES)                     \
+    V(RESULT, "result", BYTES, 0, PLAN_RESULT_BYTES)                    \
+    V(REPEAT, "repeat", NUMBER, 1,                                      \
+      PLAN_OPERATIONS_MAX) /* only in the text: the reader copies the line */
+
+enum plan_value {
+    VALUE_UNUSED = 0,
+#define PLAN_VALUE_ENUM(symbol, name, type, least, most) VALUE_##symbol,
+    PLAN_VALUES(PLAN_VALUE_ENUM)
+#undef PLAN_VALUE_ENUM
+        VALUE_COUNT,
+};
+
+#define VALUE_ABSENT UINT64_MAX /* what plan_line_value returns for a value that is not there */
+
+struct plan_value_info {
+    const char *name;
+    enum plan_type type;
+    uint64_t least, most;
+};
+const struct plan_value_info *plan_value_info(enum plan_value value);
+
+/* The values that a kind of line accepts, as bits by enum plan_value. */
+struct plan_form {
+    uint64_t accepted, required;
+    const char *words; /* of `how=`, separated by spaces; NULL if there are none */
+    /* The decision needs random bits that no value describes. The line keeps them as `seed=`. */
+    bool random;
+};
+struct plan_form plan_form_of(const struct octo_plan_line *line);
+
+/* plan_line_set adds or replaces a value; plan_line_unset removes it if it is there. */
+bool plan_line_has(const struct octo_plan_line *line, enum plan_value name);
+uint64_t plan_line_value(const struct octo_plan_line *line, enum plan_value name);
+void plan_line_set(struct octo_plan_line *line, enum plan_value name, uint64_t value);
+void plan_line_unset(struct octo_plan_line *line, enum plan_value name);
+
+/* The links that a partition cuts: bit b of links[a] is a -> b, and endpoint 0 is the clients. */
+void plan_line_links(const struct octo_plan_line *line, uint16_t links[OCTO_SIM_NODES_MAX + 1]);
+void plan_line_set_links(struct octo_plan_line *line, const uint16_t links[OCTO_SIM_NODES_MAX + 1]);
+
+/* plan_line_bytes returns a value of type BYTES or TEXT, which the line must have. The bytes stay
+ * in `data`, the data of the line's plan. plan_line_set_bytes appends the bytes to the data of the
+ * plan, and returns false if memory is exhausted. */
+struct plan_bytes {
+    const uint8_t *bytes;
+    uint32_t size;
+};
+struct plan_bytes plan_line_bytes(const uint8_t *data, const struct octo_plan_line *line,
+                                  enum plan_value name);
+bool plan_line_set_bytes(struct octo_plan *plan, struct octo_plan_line *line, enum plan_value name,
+                         const void *bytes, uint32_t size) OCTO_MUST_USE;
+
+static inline bool plan_line_has_command(const struct octo_plan_line *line)
+{
+    return plan_line_has(line, VALUE_COMMAND) || plan_line_has(line, VALUE_BYTES);
+}
+
+/* plan_timed_line begins the line of a fault that is injected at a given time. */
+static inline struct octo_plan_line plan_timed_line(enum octo_decision purpose,
+                                                    enum octo_fault fault, octo_node_id id)
+{
+    return (struct octo_plan_line){.key = {.purpose = (uint8_t)purpose, .actor = (uint8_t)id},
+                                   .fault = (uint8_t)fault,
+                                   .readable = true,
+                                   .timed = true};
+}
+
+/* plan_operations counts the `op` lines. plan_hash covers everything in the lines that can affect a
+ * run. */
+uint32_t plan_operations(const struct octo_plan *plan);
+uint64_t plan_hash(const struct octo_plan *plan);
+
+/* ---- Commands as text (plan_command.c) ------------------------------------------------------- */
+
+/* plan_command_text writes the text of a command, without a terminating '\0', and returns its size.
+ * The size is 0 if the state machine has no text for it. A running world passes itself as `world`,
+ * so that a crash in `text` gets a verdict; other callers pass NULL. */
+uint32_t plan_command_text(struct octo_world *world, const struct octo_machine *machine,
+                           struct plan_bytes command, char text[PLAN_TEXT_BYTES]);
+
+/* plan_command_parse converts text to a command with the parser of the state machine.
+ * plan_command_find does the same, but if there is no parser it searches the output of the workload
+ * for a command with that text. `command` needs a capacity of PLAN_COMMAND_BYTES. */
+bool plan_command_parse(const struct octo_machine *machine, struct plan_bytes text,
+                        struct octo_buffer *command) OCTO_MUST_USE;
+bool plan_command_find(const struct octo_machine *machine, struct plan_bytes text,
+                       struct octo_buffer *command) OCTO_MUST_USE;
+
+/* plan_line_set_command stores a command in a line: its text, if it has one, and its bytes, unless
+ * the text parses back to them. It returns false if memory is exhausted. */
+bool plan_line_set_command(struct octo_plan *plan, struct octo_plan_line *line,
+                           struct octo_world *world, struct plan_bytes command) OCTO_MUST_USE;
+
+/* plan_quote formats bytes for a message, as a plan does. Long values are cut off. */
+#define PLAN_QUOTE_BYTES 72u
+const char *plan_quote(struct plan_bytes bytes, char quoted[PLAN_QUOTE_BYTES]);
+
+/* plan_line_describe formats a line of the plan for a message. A long line is cut off. */
+void plan_line_describe(const struct octo_plan *plan, const struct octo_plan_line *line,
+                        char text[OCTO_PLAN_LINE_BYTES]);
+
+/* plan_usual_choice derives the second random word of octo_machine.sample from the first. */
+static inline uint64_t plan_usual_choice(uint64_t random)
+{
+    return octo_mix(random ^ 0x5851f42d4c957f2dull);
+}
+
+#endif
