@@ -33,7 +33,7 @@ PRIVATE = {"bench": {"shim/resp/resp.h"},
            "bench/wal": {"kernel/wal/wal.h", "kernel/wal/record.h"},
            "tools/farm": {"sim/main/outcome.h", "sim/main/object.h", "sim/main/scenarios.h"},
            "tools/history": {"oracle/linearizable.h", "sim/main/object.h"},
-           "tools/min": {"sim/main/isolate.h"},
+           "tools/min": {"sim/main/isolate.h", "sim/plan_values.h"},
            "tools/load": {"shim/address.h", "sim/main/object.h"}}
 # Command lines and files of settings, and pictures of traces: layers of their own below sim/, which
 # know nothing of Octo.
