@@ -227,6 +227,9 @@ test('octo-view', python, args: [runner, files('cli/test_octo_view.py'), octo_vi
   suite: 'cli', timeout: 300, env: test_env)
 test('octo-min', python, args: [runner, files('cli/test_octo_min.py'), octo_min], suite: 'cli', timeout: 300,
   env: test_env)
+min_machine = executable('octo-min-machine', 'cli/min_machine.c', dependencies: sim, kwargs: plain, c_args: strict)
+test('plans', python, args: [runner, files('cli/test_plans.py'), min_machine, octo_sim], suite: 'cli', timeout: 600,
+  env: test_env)
 test('octo-min-table', python, args: [runner, files('cli/test_octo_min_table.py'), octo_sim], suite: 'cli',
   env: test_env)
 test('scenarios', python, args: [runner, files('cli/test_scenarios.py'), octo_sim], suite: 'cli', timeout: 900,
