@@ -8,6 +8,7 @@ fuzzers = {
   'history': files('fuzz_history.c', 'replay.c'),
   'frames': files('fuzz_frames.c', 'replay.c'),
   'message': files('fuzz_message.c'),
+  'plan': files('fuzz_plan.c', 'replay.c'),
   'resp': files('fuzz_resp.c', 'replay.c'),
   'rpc': files('fuzz_rpc.c', 'replay.c'),
   'segment': files('fuzz_segment.c', 'replay.c') + wal_host,
@@ -17,7 +18,7 @@ fuzzers = {
   'transport': files('fuzz_transport.c', 'replay.c'),
   'vote': files('fuzz_vote.c', 'replay.c') + wal_host,
 }
-fuzz_needs = [kernel, resp, transport, history, view]
+fuzz_needs = [kernel, resp, transport, history, view, sim]
 if shim_sources.length() > 0
   fuzzers += {'settings': files('fuzz_settings.c', 'replay.c', '../tools/octod/settings.c'),
     'backup': files('fuzz_backup.c', 'replay.c')}

@@ -7,7 +7,9 @@
 
 const char *fuzz_directory;
 
-_Noreturn void octo_assert_failed(const char *expression, const char *file, int line)
+/* The simulator brings its own, which turns a failed assertion into a verdict. */
+__attribute__((weak)) _Noreturn void octo_assert_failed(const char *expression, const char *file,
+                                                        int line)
 {
     fprintf(stderr, "%s:%d: octo_assert(%s)\n", file, line, expression);
     abort();

@@ -1,0 +1,129 @@
+/* A plan: any bytes are refused with a reason, or give a plan that survives being written and read
+ * again, and whose run breaks no assertion of the simulator. */
+#define _POSIX_C_SOURCE 200809L /* fmemopen */
+
+#include "fuzz/replay.h"
+#include "sim/sim.h"
+
+#include <stdlib.h>
+
+#define RUN_EVENTS     3000u
+#define RUN_OPERATIONS 200u
+#define RUN_BYTES      (512u << 20) /* of address space */
+
+static bool plan_read(const void *bytes, size_t size, struct octo_plan *plan)
+{
+    char error[OCTO_PLAN_ERROR_BYTES] = "";
+    FILE *const in = fmemopen((void *)(uintptr_t)bytes, size, "r");
+
+    octo_assert(in != NULL);
+    const bool read = octo_plan_read(plan, in, error);
+    octo_assert(read == (error[0] == '\0'));
+    (void)fclose(in);
+    return read;
+}
+
+static char *plan_text(const struct octo_plan *plan)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *const out = open_memstream(&text, &size);
+
+    octo_assert(out != NULL);
+    const bool wrote = octo_plan_write(plan, out, "fuzz");
+    octo_assert(fclose(out) == 0 && wrote);
+    return text;
+}
+
+static uint64_t run_hash(const struct octo_plan *plan)
+{
+    static void *block;
+    struct octo_sim_result result;
+
+    if (block == NULL)
+        block = aligned_alloc(4096, RUN_BYTES);
+    octo_assert(block != NULL);
+    struct octo_world *const world =
+        octo_world_create_planned(block, RUN_BYTES, plan, &octo_machine_kv);
+    octo_assert(world != NULL);
+    octo_world_run(world, RUN_EVENTS);
+    octo_world_result(world, &result);
+    octo_assert(result.verdict.property != OCTO_PROPERTY_ASSERT);
+    return result.hash;
+}
+
+static void plan_check(const struct octo_plan *plan)
+{
+    char error[OCTO_PLAN_ERROR_BYTES];
+    struct octo_plan again;
+    char *const text = plan_text(plan);
+    const bool read = plan_read(text, strlen(text), &again);
+
+    octo_assert(read);
+    char *const second = plan_text(&again);
+    octo_assert(strcmp(text, second) == 0);
+    if (octo_plan_fits(plan, &octo_machine_kv, error) &&
+        plan->options.operations <= RUN_OPERATIONS && plan->options.tuning.set == 0)
+        octo_assert(run_hash(plan) == run_hash(&again));
+    octo_plan_free(&again);
+    free(second);
+    free(text);
+}
+
+static bool names_scenario(const uint8_t *bytes, size_t size)
+{
+    for (size_t i = 0; i + 8 <= size; i++) {
+        if (memcmp(bytes + i, "scenario", 8) == 0)
+            return true;
+    }
+    return false;
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
+{
+    struct octo_plan plan;
+
+    if (size == 0 || names_scenario(bytes, size)) /* that would open the file that it names */
+        return 0;
+    if (plan_read(bytes, size, &plan) && plan.scenario[0] == '\0')
+        plan_check(&plan);
+    octo_plan_free(&plan);
+    return 0;
+}
+
+void fuzz_seeds(const char *directory)
+{
+    SEED_TEXT(directory, "faults",
+              "octo-plan 2\nnodes 5\nfaults all\n"
+              "crash by=n1 time=250ms fault=kill down=20ms again=1ms leader=n1\n"
+              "crash by=n2 time=0.3s fault=power-loss down=1.5ms majority=yes\n"
+              "partition time=310ms fault=partition-flapping cut=n1+n2/n3,clients>n4 for=60ms\n"
+              "pause by=n3 time=320000us for=5ms\n"
+              "damage by=n4 time=330ms fault=disk-slow for=1s\n"
+              "damage by=n4 time=340ms fault=disk-rot file=main.1 sector=1 how=flip seed=7f\n"
+              "damage by=n5 time=340ms fault=disk-unreadable file=vote sector=0\n"
+              "damage by=n5 time=350ms fault=disk-wipe down=10ms\n"
+              "damage by=n1 to=n2 time=360ms fault=disk-swap down=1ms other-down=2ms\n"
+              "crash time=370ms none\nop time=240ms command=\"set a b\"\n");
+    SEED_TEXT(directory, "operations",
+              "octo-plan 2\nnodes 1\nop command=\"set k \\x01\\\"#\" result=01 # a comment\n"
+              "op by=c7 time=201ms read=yes command=\"get k\"\nop by=c1 bytes=\"\" repeat=3\n"
+              "op command=\"multi incr n ; redis ''\" bytes=00ff\nop what=redis bits=12\n"
+              "op command=\"redis mset a 1 b 2 ; dbsize\"\nop command=\"cas k '' x\"\n");
+    SEED_TEXT(directory, "values",
+              "octo-plan 2\nseed 5\nnodes 3\nops 4\nquiet-ns 900000000\nstage-ns 400000000\n"
+              "room sessions=5 size=4000 for=600ms\nchunk size=512\nsmall-log sectors=4\n"
+              "turn delay=10us\nlull operations=1\njitter by=n1 life=1 seed=9\n"
+              "stage fault=node-mute operations=2 outside=n1 nodes=n1 seed=3\n"
+              "clock by=n1 life=1 what=2 drift-ppm=-5\nclock by=n1 life=1 what=3 of=1 step=-1ms\n"
+              "crash by=n2 what=format after=1ms down=1ms\n"
+              "disk by=n1 op=sync life=1 what=disk-latency file=vote takes=1ms stall=3ms\n"
+              "disk by=n2 life=1 what=disk-crash-sector file=vote how=torn size=16\n"
+              "crash-at-io by=n3 life=1 what=write file=vote how=after down=2ms\n"
+              "client-target by=c0 session=1 sequence=1 try=1 node=n2\n"
+              "client-command by=c0 session=1 sequence=1 command=\"append a b\"\n");
+    SEED_TEXT(directory, "format-1",
+              "octo-plan 1\nnodes 3\nops 2\nbase calm\nquiet-ns 640000000\nexpect lock: # is\n"
+              "crash window=1 fault=kill bits=0\npause window=2 none\n"
+              "message-lost by=n1 to=n2 life=1 what=append-request+copy term=1 index=2\n");
+}
