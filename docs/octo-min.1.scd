@@ -15,25 +15,35 @@ octo-min - minimize a failing simulation run
 *octo-min* takes a run that violates a property and searches for the shortest
 plan with the same failure. The run is given as a seed, with the flags that
 *octo-sim*(1) had, or as a plan. Two failures are the same if they violate the
-same property for the same reason, apart from node ids, numbers and times.
+same property for the same reason, apart from node ids, numbers and times. If
+the state machine fails at a command, the kind of that command must be the same
+as well.
 
 *octo-min* prints the size of the run before and after, the plan, and the story:
 an account of the run that ends with the violation.
 
 The search has these steps:
 
+. If the state machine fails, it sends the commands of the run one after another
+  to a single node without faults. If the failure remains, it skips the next step.
 . For at most half of the time, it looks for another run with the same failure
   in a smaller cluster with fewer operations, preferably with default delays.
   It tries other random decisions under the same swarm configuration, and other
   seeds.
-. It deletes lines of the plan, first many at a time and then few.
-. It simplifies the rest: fewer operations, fewer nodes, earlier faults, and a
-  swarm configuration under which the failure needs fewer messages.
-. It repeats the last two steps until nothing improves.
+. It deletes lines of the plan, first many at a time and then few. It also tries
+  fewer operations, fewer nodes, earlier faults, and a swarm configuration under
+  which the failure needs fewer messages. It repeats this until nothing improves.
+. It lists the client operations as _op_ lines, removes single ones, and
+  simplifies the commands, clients and start times of the rest. If commands
+  depend on each other, it replaces some while it removes others.
+. It writes faults with their nodes, times and durations, and rounds these.
 
-If a user's state machine fails on a single node without faults, the search also
-removes commands that the failure does not need. Each candidate is replayed
-within the fault budget, like any run. Verdicts are cached.
+Each candidate is replayed within the fault budget, like any run. Verdicts are
+cached. The report counts operations separately from the other lines.
+
+The result lists its commands, so it remains a regression test when the workload
+changes. Replay it with *octo-sim*(1) and its strict flag to detect when it no
+longer does what was recorded. _docs/plans.md_ describes the format.
 
 # FLAGS
 

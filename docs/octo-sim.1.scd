@@ -124,8 +124,8 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	error.
 
 *--record* _PLAN_
-	Record the run as a _plan_: a text file with one line for each fault, delay and
-	random choice. You can read, edit, replay and minimize a plan (see
+	Record the run as a _plan_: a text file with one line for each command, fault,
+	delay and random choice. You can read, edit, replay and minimize a plan (see
 	*octo-min*(1)). If _PLAN_ is _-_, the plan goes to standard output and the report
 	to standard error.
 
@@ -137,6 +137,15 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	never fails the property _non-vacuous_. *octo-sim* reports plan lines that
 	matched no decision of the run, and a result that differs from the failure
 	that the plan expects.
+
+	A plan is _stale_ if the replay does not do what the plan says: a line never
+	matches, a fault has no effect, or a leader, a result or the meaning of a
+	command differs from the recorded one. The report then has a line that starts
+	with _stale_.
+
+*--strict*
+	With *--replay*: if the plan is stale and no property was violated, give the
+	verdict *stale* and exit with status 5. Use this in regression tests.
 
 *--until* _EVENT_
 	Stop after this event: 1 to 18446744073709551615. If no property has been
@@ -180,7 +189,7 @@ _seed_, _nodes_, _scenario_, _ops_, _fault_mix_, _machine_, _build_
 	program. Without *--scenario*, _scenario_ is "default".
 
 _verdict_
-	"ok", "broken" or "undecided".
+	"ok", "broken", "undecided" or, with *--strict*, "stale".
 
 _property_, _event_, _why_
 	Details of the verdict. They are null where they do not apply.
@@ -190,6 +199,9 @@ _complete_
 
 _replay_
 	The command that reproduces the run.
+
+_stale_
+	Only in a replay: why the plan is stale, or null.
 
 _hash_
 	The trace hash, as 16 hexadecimal digits.
@@ -242,6 +254,9 @@ _differs_at_, _differs_first_ and _differs_second_ describe the first difference
 
 *4*
 	The verdict is undecided, because a check exhausted its budget.
+
+*5*
+	With *--strict*: the plan is stale.
 
 # ENVIRONMENT
 
