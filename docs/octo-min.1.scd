@@ -20,7 +20,8 @@ the state machine fails at a command, the kind of that command must be the same
 as well.
 
 *octo-min* prints the size of the run before and after, the plan, and the story:
-an account of the run that ends with the violation.
+the events that caused the violation, in at most 40 lines
+(@manual@/docs/stories.md).
 
 The search has these steps:
 

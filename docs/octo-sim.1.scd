@@ -258,11 +258,23 @@ _differs_at_, _differs_first_ and _differs_second_ describe the first difference
 *5*
 	With *--strict*: the plan is stale.
 
+If a user's state machine gets a fatal signal, the program writes its report and
+its files, and then ends with that signal. @manual@/docs/crashes.md lists the
+exceptions.
+
 # ENVIRONMENT
 
 *NO_COLOR*
 	If this is set to any value, the output is not colored. Color and progress
 	output are used only on a terminal.
+
+*OCTO_CALLBACK_LIMIT*
+	The CPU time that one callback of a user's state machine may take: 20ms to 24h,
+	or *off*. The default is 3s, and more with a sanitizer or under Valgrind.
+
+*OCTO_ISOLATE*
+	If this is *off*, a user's callbacks run in the simulator's own process, and a
+	crash in them gets no verdict.
 
 *OCTO_SCENARIO_SEEDS*
 	The number of seeds to run for a scenario when neither *--seed* nor *--seeds* is
