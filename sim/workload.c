@@ -175,6 +175,7 @@ static void given_check(struct octo_world *world, const struct client *client)
         plan_stale(world, given, "the command cannot be sent as a read");
     if (!plan_line_has(&given->line, VALUE_COMMAND) || !plan_line_has(&given->line, VALUE_BYTES))
         return;
+    octo_assert(world->plan != NULL); /* only a plan gives commands */
     const struct plan_bytes said = plan_line_bytes(world->plan->data, &given->line, VALUE_COMMAND);
     const struct plan_bytes now = {(const uint8_t *)text,
                                    plan_command_text(world, world->machine, given->command, text)};

@@ -36,7 +36,7 @@ bool sim_crash_needs_trace(void);
 
 /* sim_crash_raise flushes all streams and ends the program with a signal that sim_crash_settle
  * returned. It does nothing for 0. */
-void sim_crash_raise(int signal);
+void sim_crash_raise(int number);
 
 /* sim_crash_alike compares two signatures without their crash sites, which differ between builds.
  */

@@ -117,7 +117,8 @@ static void frames_record(void *caller, uintptr_t exact)
 /* The first cause in a call counts: a failed assertion, say, and not the abort that follows. */
 static bool record(enum sim_cause cause, int signal, const char *detail)
 {
-    if (in_callback() && death->cause != 0 && death->serial == death->call.serial)
+    if (death == NULL ||
+        (in_callback() && death->cause != 0 && death->serial == death->call.serial))
         return false;
     memset(death->frames, 0, sizeof death->frames);
     memset(death->detail, 0, sizeof death->detail);

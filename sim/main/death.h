@@ -34,10 +34,10 @@ struct sim_death {
 /* A function that reports a death from a signal handler. */
 typedef void sim_death_report(const struct sim_death *death);
 
-/* sim_death_watch installs the signal handlers and has them write to *death, which must stay valid
- * until the next call. With `report`, a fatal signal is reported and then passed to the previous
+/* sim_death_watch installs the signal handlers and has them write to *into, which must stay valid
+ * until the next call. With `reporter`, a fatal signal is reported and then passed to the previous
  * handler, such as a sanitizer's. With NULL, the process exits as soon as the cause is recorded. */
-void sim_death_watch(struct sim_death *death, sim_death_report *report);
+void sim_death_watch(struct sim_death *into, sim_death_report *reporter);
 
 /* sim_death_limit limits each later callback to this much CPU time; 0 removes the limit. Beyond it
  * the process exits or, with `stop`, raises SIGTRAP for a debugger. It uses ITIMER_VIRTUAL. */

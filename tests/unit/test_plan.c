@@ -330,7 +330,7 @@ Test(plan, partitions_survive_text)
         const uint64_t bits = octo_mix(i + 1);
         int used = sprintf(given, "partition time=%lluns for=%lluns cut=n1>n2",
                            (unsigned long long)(bits >> (10 + i % 54)),
-                           (unsigned long long)(1 + (octo_mix(bits) >> (23 + i % 41))));
+                           1ull + (octo_mix(bits) >> (23 + i % 41)));
         for (uint32_t link = 0; link < 25; link++) {
             if (link / 5 != link % 5 && (bits >> 2 * link & 3) == 0)
                 used += sprintf(given + used, ",%s%c%s", ends[link / 5], i % 2 ? '/' : '>',
