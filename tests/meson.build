@@ -16,12 +16,10 @@ unit_env = environment(test_variables + {'GLIBC_TUNABLES': 'glibc.malloc.mmap_ma
 #   short   tools/check runs it by default
 #   timed   it starts real processes or threads and has time bounds; tools/check runs such tests last
 #   sources it reads only the sources, so tools/check runs it in one build
+# Long tests have a priority, so that they start first.
 # A test that runs a compiler has is_parallel: false, so that it never runs beside a timed one.
 
 runner = [files('run.py')]
-# Runs a program if it is installed, and skips the test visibly if not.
-sh = find_program('sh')
-if_installed = ['-c', 'command -v "$0" >/dev/null || { echo "$0 is not installed"; exit 77; }; exec "$0" "$@"']
 
 # Name: what it links. Where sim/ is not linked, the hook handles a failed assert.
 hook_source = files('unit/assert_hook.c')
@@ -180,7 +178,7 @@ test('log-time', lease, args: ['--seeds', '1..60', '--ops', '300', '-q'], suite:
 own_machine = executable('octo-own-machine', 'cli/own_machine.c', dependencies: farm, kwargs: plain,
   c_args: strict + ['-D_GNU_SOURCE'])
 test('own-machine', python, args: [runner, files('cli/test_own_machine.py'), own_machine,
-  shim_sources.length() > 0 ? lease_example : 'none', octo_sim], suite: 'cli', timeout: 300, env: test_env)
+  shim_sources.length() > 0 ? lease_example : 'none', octo_sim], suite: 'cli', timeout: 300, env: test_env, priority: 1)
 
 # Programs and files of earlier releases. The programs are frozen, so their warnings could not be fixed.
 if shim_sources.length() > 0
@@ -219,7 +217,9 @@ test('view-stories', python, args: [runner, files('view/test_stories.py'), octo_
   env: test_env)
 test('view-plans', python, args: [runner, files('view/test_plans.py'), meson.project_build_root()], suite: 'view', timeout: 1800,
   depends: octo_sim,  env: test_env, is_parallel: false)
-test('page-types', sh, args: [if_installed, 'tsc', '--noEmit', '--allowJs', '--checkJs', '--strict', '--target',
+if_installed = 'command -v "$0" >/dev/null || { echo "$0 is not installed"; exit 77; }; exec "$0" "$@"'
+test('page-types', find_program('sh'), args: ['-c', if_installed, 'tsc',
+  '--noEmit', '--allowJs', '--checkJs', '--strict', '--target',
   'es2022', '--lib', 'es2022,dom,dom.iterable', view_scripts], suite: ['lint', 'short', 'sources'], timeout: 300)
 test('octo-check', python, args: [runner, files('cli/test_octo_check.py'), octo_check], suite: 'cli',
   env: test_env)
@@ -229,11 +229,11 @@ test('octo-min', python, args: [runner, files('cli/test_octo_min.py'), octo_min]
   env: test_env)
 min_machine = executable('octo-min-machine', 'cli/min_machine.c', dependencies: sim, kwargs: plain, c_args: strict)
 test('plans', python, args: [runner, files('cli/test_plans.py'), min_machine, octo_sim], suite: 'cli', timeout: 600,
-  env: test_env)
+  env: test_env, priority: 1)
 test('octo-min-table', python, args: [runner, files('cli/test_octo_min_table.py'), octo_sim], suite: 'cli',
   env: test_env)
 test('scenarios', python, args: [runner, files('cli/test_scenarios.py'), octo_sim], suite: 'cli', timeout: 900,
-  env: test_env)
+  env: test_env, priority: 1)
 test('scenario-extremes', python, args: [runner, files('cli/test_scenario_extremes.py'), octo_sim], suite: 'cli',
   timeout: 900, env: test_env)
 test('octo-sweep', python, args: [runner, files('cli/test_octo_sweep.py'), octo_sweep], suite: 'cli',
@@ -241,7 +241,7 @@ test('octo-sweep', python, args: [runner, files('cli/test_octo_sweep.py'), octo_
 farm_trapped = executable('octo-farm-trapped', 'cli/farm_machine.c', dependencies: farm, kwargs: plain,
   c_args: ['-D_GNU_SOURCE'])
 test('octo-farm', python, args: [runner, files('cli/test_octo_farm.py'), octo_farm, farm_trapped],
-  suite: ['cli', 'timed'], timeout: 600, env: test_env)
+  suite: ['cli', 'timed'], timeout: 600, env: test_env, priority: 1)
 test('octo-farm-reports', python, args: [runner, files('cli/test_octo_farm_reports.py'), octo_farm, farm_trapped,
   octo_sim], suite: ['cli', 'timed'], timeout: 600, env: test_env)
 kv_machine = executable('octo-kv-machine', 'cli/kv_machine.c', dependencies: kernel, kwargs: plain,
@@ -252,7 +252,7 @@ if shim_sources.length() > 0
   test('octod-usage', python, args: [runner, files('cli/test_octod_usage.py'), octod, octoctl], suite: 'cli',
     env: test_env)
   test('octod', python, args: [runner, files('cli/test_octod.py'), octod, octoctl], suite: ['cli', 'short', 'timed'],
-    timeout: 300, env: test_env)
+    timeout: 300, env: test_env, priority: 1)
   test('octo-load', python, args: [runner, files('cli/test_octo_load.py'), octo_load, octo_check, octod, octoctl],
     suite: ['cli', 'timed'], timeout: 300, env: test_env)
   # It goes before the C library of a process, so no sanitizer goes into it.
@@ -260,9 +260,9 @@ if shim_sources.length() > 0
     dependencies: cc.find_library('dl', required: false), name_prefix: '',
     override_options: ['b_sanitize=none', 'b_lto=false'])
   test('octod-disk', python, args: [runner, files('cli/test_octod_disk.py'), octod, octoctl, bad_disk],
-    suite: ['cli', 'timed'], timeout: 300, env: test_env)
+    suite: ['cli', 'timed'], timeout: 300, env: test_env, priority: 1)
   test('backup', python, args: [runner, files('cli/test_backup.py'), octod, octoctl, octo_wal], suite: ['cli', 'timed'],
-    timeout: 900, env: test_env)
+    timeout: 900, env: test_env, priority: 1)
   test('metrics', python, args: [runner, files('cli/test_metrics.py'), octod, octoctl], suite: ['cli', 'timed'],
     timeout: 300, env: test_env)
   test('octod-unit', python, args: [runner, files('cli/test_unit.py'), octod_unit, octod, octoctl], suite: ['cli', 'timed'],
@@ -308,12 +308,10 @@ foreach name, replay : fuzz_replays
   test(name + '-corpus', replay, args: corpus, suite: ['fuzz', 'short'], env: test_env)
 endforeach
 
-# What is built from these folders, as many at a time as there are cores.
-tidy = find_program('run-clang-tidy-14', 'run-clang-tidy', required: get_option('clang_tidy'))
+tidy = find_program('clang-tidy-14', 'clang-tidy', required: get_option('clang_tidy'))
 if get_option('clang_tidy').allowed() and cc.get_id() == 'clang'
-  test('clang-tidy', sh, args: [if_installed, tidy.found() ? tidy.full_path() : 'run-clang-tidy-14', '-quiet', '-p',
-    meson.project_build_root(), '/(kernel|vfs|oracle|sim|shim|tests/unit|tools/(command|history|view|load|octod|octoctl))/'],
-    suite: 'tidy', timeout: 1800, is_parallel: false)
+  test('clang-tidy', python, args: [files('../tools/lint/tidy.py'), tidy.found() ? tidy.full_path() : 'clang-tidy-14',
+    meson.project_build_root()], suite: 'tidy', timeout: 3600, is_parallel: false)
 endif
 
 test('kernel-purity', python, args: [files('../tools/lint/kernel_purity.py'), kernel_lib],

@@ -101,8 +101,8 @@ RELEASE = Build("release", "gcc",
                 ["--buildtype=release", "-Db_lto=true", "-Db_lto_threads=2", "-Dc_args=-march=native"],
                 {"unit", "golden", "cli", "view", "lint", "fuzz", "bench", "cluster"})
 SANITIZE = Build("sanitize", "gcc",
-                 ["--buildtype=plain", "-Doptimization=1", "-Dc_args=-g1", "-Db_sanitize=address,undefined",
-                  "-Db_lundef=false"],
+                 ["--buildtype=plain", "-Doptimization=1", "-Dc_args=-g1 -finline-small-functions",
+                  "-Db_sanitize=address,undefined", "-Db_lundef=false"],
                  {"unit", "golden", "cli", "lint", "fuzz"})
 PLAIN = Build("plain", "gcc", ["--buildtype=plain", "-Doptimization=0"], {"golden"}, "programs")
 CLANG = Build("clang", "clang-14", ["--buildtype=plain", "-Doptimization=2"], {"unit", "golden", "tidy"})

@@ -1,0 +1,56 @@
+#!/usr/bin/env python3
+"""Runs clang-tidy over the sources of a clang build, each file once, on all cores.
+
+usage: tidy.py CLANG-TIDY BUILD
+
+Exit status 0 if it finds nothing, 1 if it does, and 77 if clang-tidy is not installed.
+"""
+import concurrent.futures
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+# The other files of tools/farm/ and tools/min/, and the other folders, are older than this check.
+CHECKED = re.compile(r"(kernel|vfs|oracle|sim|shim|tests/unit|tools/(command|history|view|load|octod|octoctl))/|"
+                     r"tools/farm/(baseline|host|merge|progress|schedule)\.c|"
+                     r"tools/min/(fewer|operations|readable|search|story)\.c|"
+                     r"fuzz/fuzz_plan\.c|tests/cli/min_machine\.c")
+# The static analyzer chases pointers through a large heap, and is a fifth faster with huge pages.
+ENVIRONMENT = {**os.environ, "GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}
+
+
+def main() -> int:
+    if len(sys.argv) != 3:
+        print(__doc__)
+        return 2
+    program, build = sys.argv[1], pathlib.Path(sys.argv[2])
+    if shutil.which(program) is None:
+        print(f"{program} is not installed")
+        return 77
+    # A file that is compiled for several programs has several commands, and clang-tidy would analyze it for each.
+    commands: dict[pathlib.Path, dict[str, str]] = {}
+    for command in json.loads((build / "compile_commands.json").read_text()):
+        source = pathlib.Path(command["directory"], command["file"]).resolve()
+        if CHECKED.match(os.path.relpath(source, ROOT)):
+            commands.setdefault(source, command)
+    with tempfile.TemporaryDirectory() as folder, \
+            concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        pathlib.Path(folder, "compile_commands.json").write_text(json.dumps(list(commands.values())))
+
+        def findings(source: pathlib.Path) -> str:
+            done = subprocess.run([program, "-quiet", "-p", folder, source], text=True, capture_output=True,
+                                  env=ENVIRONMENT)
+            return "" if done.returncode == 0 else f"{source}:\n{done.stdout}{done.stderr}"
+        found = [text for text in pool.map(findings, commands) if text]
+    print("\n".join([*found, f"{len(commands)} files, {len(found)} with findings"]))
+    return 1 if found or not commands else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
