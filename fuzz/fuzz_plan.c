@@ -79,13 +79,13 @@ static bool names_scenario(const uint8_t *bytes, size_t size)
     return false;
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct octo_plan plan;
 
-    if (size == 0 || names_scenario(bytes, size)) /* that would open the file that it names */
+    if (size == 0 || names_scenario(data, size)) /* that would open the file that it names */
         return 0;
-    if (plan_read(bytes, size, &plan) && plan.scenario[0] == '\0')
+    if (plan_read(data, size, &plan) && plan.scenario[0] == '\0')
         plan_check(&plan);
     octo_plan_free(&plan);
     return 0;
