@@ -145,11 +145,11 @@ static bool rot_at(struct octo_world *world, octo_node_id id, struct octo_file f
 
     line.key.identity[0] = (uint64_t)file.kind << 32 | file.number;
     line.key.identity[1] = sector;
-    if (kind != OCTO_FAULT_DISK_UNREADABLE) {
+    if (kind != OCTO_FAULT_DISK_UNREADABLE)
         plan_line_set(&line, VALUE_HOW, how);
-        if (OCTO_DAMAGE_FLIP + how <= OCTO_DAMAGE_GARBAGE) /* the others use no random bits */
-            plan_line_set(&line, VALUE_SEED, part(bits, PART_BITS));
-    }
+    /* An unreadable sector holds garbage too, which a misdirected read can return. */
+    if (kind == OCTO_FAULT_DISK_UNREADABLE || OCTO_DAMAGE_FLIP + how <= OCTO_DAMAGE_GARBAGE)
+        plan_line_set(&line, VALUE_SEED, part(bits, PART_BITS));
     return rot_line(world, &line);
 }
 

@@ -220,7 +220,9 @@ static struct plan_form timed_form(const struct octo_plan_line *line)
         timed.required = V(DOWN) | V(OTHER_DOWN);
     else if (line->fault == OCTO_FAULT_DISK_ROT || line->fault == OCTO_FAULT_DISK_ROT_DOUBLE)
         timed = (struct plan_form){V(SEED), V(HOW), "flip garbage zero old", false};
-    else if (line->fault != OCTO_FAULT_DISK_UNREADABLE)
+    else if (line->fault == OCTO_FAULT_DISK_UNREADABLE)
+        timed.accepted |= V(SEED);
+    else
         timed.required = V(FOR);
     timed.accepted |= timed.required | V(LEADER);
     return timed;
