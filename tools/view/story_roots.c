@@ -421,10 +421,13 @@ static void context_add(struct story *story, uint8_t node)
     }
     unfinished_add(story, last_of(story, STEP_BOOT, node), last_of(story, STEP_READY, node),
                    base + 2);
-    unfinished_add(story, last_of(story, STEP_SNAPSHOT_BEGUN, node),
-                   story_later(last_of(story, STEP_SNAPSHOT_SAVED, node),
-                               last_of(story, STEP_SNAPSHOT_INSTALLED, node)),
-                   base + 3);
+    const uint32_t begun = last_of(story, STEP_SNAPSHOT_BEGUN, node);
+    const uint32_t saved = story_later(last_of(story, STEP_SNAPSHOT_SAVED, node),
+                                       last_of(story, STEP_SNAPSHOT_INSTALLED, node));
+    unfinished_add(story, begun, saved, base + 3);
+    /* A compaction during a snapshot may rely on one that is not durable yet. */
+    if (begun != VIEW_NONE && story_later(begun, saved) == begun)
+        unfinished_add(story, last_of(story, STEP_COMPACT, node), begun, base + 2);
 }
 
 /* Tells the last messages that were lost or damaged. Delays and duplicates are told where the
