@@ -261,6 +261,7 @@ static void partition_inject(struct octo_world *world, const struct octo_plan_li
     plan_line_links(line, schedule->links);
     links_apply(world, true);
     schedule->partition_active = true;
+    schedule->partition_shape = line->fault;
     schedule->partition_window = schedule->window;
     schedule->partition_until = world->now + length;
     schedule->flap_ns = length / FLAPS + 1;

@@ -398,7 +398,7 @@ void text_fault(struct octo_world *world, enum octo_fault fault, octo_node_id a,
     if (b != 0)
         add(&line, " n%u", b);
     add(&line, " detail=%" PRIx64, detail);
-    if (world->schedule.partition_active && fault == world->schedule.partition_kind)
+    if (world->schedule.partition_active && fault == world->schedule.partition_shape)
         add_cut(&line, world->schedule.links);
     if (a != 0 && b != 0 && fault <= OCTO_FAULT_MESSAGE_CORRUPTED)
         add_name(&line, network_name(world, false));

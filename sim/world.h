@@ -143,8 +143,9 @@ struct octo_schedule {
     bool injected;    /* it has had an effect */
     uint64_t double_rot[4]; /* time, node, segment and sector of the latest one (damage.c) */
     uint32_t lived[OCTO_SIM_NODES_MAX + 1]; /* windows that began with the node ready, with a log */
-    bool partition_active, partition_cut;   /* cut is false while a flapping one is healed */
-    uint32_t partition_window;              /* the window that began the active one */
+    uint8_t partition_shape; /* enum octo_fault of the active one, which a plan may have chosen */
+    bool partition_active, partition_cut; /* cut is false while a flapping one is healed */
+    uint32_t partition_window;            /* the window that began the active one */
     octo_time_ns partition_until;
     octo_time_ns flap_ns, flap_at;
     uint16_t links[OCTO_SIM_NODES_MAX + 1]; /* bit b of links[a]: the active one cuts a -> b */
