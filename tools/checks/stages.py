@@ -175,12 +175,8 @@ def bugs(scope: Scope) -> None:
     """every planted bug is caught"""
     if scope.remaining:
         scope.sim()
-        command = ["tools/octo-bugs", "--build", str(RELEASE.folder)]
-        if scope.report.check(Check("every planted bug applies and compiles", [*command, "--check"])):
-            # With its programs built, this is a simulation like the others.
-            jobs = ["--jobs", "1"] if scope.timed else []
-            scope.simulations.insert(0, Check("every planted bug is caught", [*command, "--starts", "1", *jobs],
-                                              show=True))
+        scope.report.check(Check("every planted bug is caught", show=True, command=[
+            "tools/octo-bugs", "--build", RELEASE.folder, "--starts", "1"]))
 
 
 def plans(scope: Scope) -> None:
