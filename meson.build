@@ -27,6 +27,7 @@ manual = get_option('prefix') / get_option('datadir') / 'doc/octo' # messages na
 
 # The layers, in order: each may use only those above it.
 subdir('kernel')
+subdir('server')
 subdir('vfs')
 subdir('oracle')
 subdir('tools/command')

@@ -1,7 +1,7 @@
 octo_bench = executable('octo-bench', 'bench_reference.c', 'append.c', 'proposals.c', dependencies: sim, c_args: strict + ['-D_GNU_SOURCE'])
-octo_bench_resp = executable('octo-bench-resp', 'resp.c', dependencies: resp,
+octo_bench_resp = executable('octo-bench-resp', 'resp.c', dependencies: server,
   c_args: strict + ['-D_GNU_SOURCE'])
-octo_bench_transport = executable('octo-bench-transport', 'transport.c', dependencies: transport,
+octo_bench_transport = executable('octo-bench-transport', 'transport.c', dependencies: server,
   c_args: strict + ['-D_GNU_SOURCE'])
 if posixdisk_sources.length() > 0
   octo_bench_wal = executable('octo-bench-wal', 'wal/append.c', 'wal/floor.c', 'wal/host.c', 'wal/main.c',

@@ -3,7 +3,7 @@
  *
  * usage: octo-bench-resp
  */
-#include "shim/resp/resp.h"
+#include "server/resp/resp.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
  *
  * usage: octo-bench-transport
  */
-#include "shim/transport/transport.h"
+#include "server/transport/transport.h"
 
 #include <stdio.h>
 #include <stdlib.h>

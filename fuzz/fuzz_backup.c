@@ -6,7 +6,7 @@
  */
 #define _GNU_SOURCE /* memfd_create */
 #include "fuzz/replay.h"
-#include "shim/backup.h"
+#include "shim/backup/backup.h"
 
 #include <stdio.h>
 #include <stdlib.h>

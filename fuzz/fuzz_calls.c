@@ -9,7 +9,7 @@
  * only reads changes nothing and is answered alike by query; and a snapshot gives the state back.
  */
 #include "fuzz/replay.h"
-#include "kernel/kv_store.h"
+#include "kernel/kv/store.h"
 
 #include <stdlib.h>
 

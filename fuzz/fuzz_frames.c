@@ -6,8 +6,8 @@
  * request ends twice, and each has a fate in time.
  */
 #include "fuzz/replay.h"
-#include "shim/gateway/frames.h"
-#include "shim/gateway/gateway.h"
+#include "server/gateway/frames.h"
+#include "server/gateway/gateway.h"
 
 #include <stdlib.h>
 

@@ -9,7 +9,7 @@
  * same bytes give the same output.
  */
 #include "fuzz/replay.h"
-#include "shim/resp/resp.h"
+#include "server/resp/resp.h"
 
 #include <stdio.h>
 #include <stdlib.h>

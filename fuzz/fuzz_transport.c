@@ -12,7 +12,7 @@
  * order.
  */
 #include "fuzz/replay.h"
-#include "shim/transport/endpoint.h"
+#include "server/transport/endpoint.h"
 
 #include <stdlib.h>
 

@@ -7,7 +7,7 @@
 #ifndef OCTO_FUZZ_WAL_HOST_H
 #define OCTO_FUZZ_WAL_HOST_H
 
-#include "kernel/step.h"
+#include "kernel/base/step.h"
 #include "kernel/wal/wal.h"
 
 #define HOST_FILES   64u

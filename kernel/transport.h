@@ -5,8 +5,8 @@
  * connect to, how many connections to use and when to reconnect. It also authenticates peers, and
  * queues, fragments and encrypts messages. It uses no socket, clock or heap. Its host, which is the
  * simulator or a real node, moves the bytes of numbered streams (one TCP connection each) and
- * supplies the time. A struct octo_transport is one implementation; shim/transport/ provides Noise
- * over TCP.
+ * supplies the time. A struct octo_transport is one implementation; server/transport/ provides
+ * Noise over TCP.
  *
  * The host runs this loop after every call that is marked with (*):
  *

@@ -29,8 +29,8 @@
 #ifndef OCTO_ORACLE_ORACLE_STATE_H
 #define OCTO_ORACLE_ORACLE_STATE_H
 
-#include "oracle/image.h"
-#include "oracle/linearizable.h"
+#include "oracle/image/image.h"
+#include "oracle/history/linearizable.h"
 #include "oracle/sessions.h"
 
 #include <inttypes.h>

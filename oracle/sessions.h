@@ -1,6 +1,6 @@
-/* The session rule of kernel/sessions.h, followed from its text: which commands of the committed
- * sequence take effect, and which results are still kept. Private to oracle/: sessions.c, for
- * replay.c and replies.c.
+/* The session rule of kernel/node/sessions.h, followed from its text: which commands of the
+ * committed sequence take effect, and which results are still kept. Private to oracle/: sessions.c,
+ * for replay.c and replies.c.
  */
 #ifndef OCTO_ORACLE_SESSIONS_H
 #define OCTO_ORACLE_SESSIONS_H

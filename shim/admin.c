@@ -1,5 +1,5 @@
 #include "shim/admin.h"
-#include "shim/log.h"
+#include "shim/system/log.h"
 #include "shim/transport/transport.h"
 
 #include <errno.h>

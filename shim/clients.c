@@ -1,8 +1,8 @@
-#include "shim/clock.h"
+#include "shim/system/clock.h"
 #include "shim/clients.h"
-#include "shim/core.h"
-#include "shim/listen.h"
-#include "shim/log.h"
+#include "shim/backup/core.h"
+#include "shim/system/listen.h"
+#include "shim/system/log.h"
 #include "shim/transport/transport.h"
 
 #include <stdio.h>

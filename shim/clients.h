@@ -1,11 +1,11 @@
-/* Redis clients: their sockets, between the protocol (shim/resp/) and the gateway. Private to
+/* Redis clients: their sockets, between the protocol (server/resp/) and the gateway. Private to
  * shim/.
  */
 #ifndef OCTO_SHIM_CLIENTS_H
 #define OCTO_SHIM_CLIENTS_H
 
-#include "shim/gateway/gateway.h"
-#include "shim/resp/resp.h"
+#include "server/gateway/gateway.h"
+#include "server/resp/resp.h"
 #include "shim/shim.h"
 
 #include <uv.h>

@@ -1,7 +1,7 @@
 #include "shim/contacts.h"
-#include "shim/clock.h"
-#include "shim/host.h"
-#include "shim/log.h"
+#include "shim/system/clock.h"
+#include "shim/host/host.h"
+#include "shim/system/log.h"
 #include "shim/transport/transport.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #ifndef OCTO_SHIM_CONTACTS_H
 #define OCTO_SHIM_CONTACTS_H
 
-#include "shim/roster.h"
+#include "server/peers/table.h"
 
 struct octo_host;
 

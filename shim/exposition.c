@@ -1,7 +1,7 @@
 /* What Prometheus is told: docs/running.md explains each, and which are worth an alert. */
-#include "shim/clock.h"
-#include "shim/host.h"
-#include "shim/put.h"
+#include "shim/system/clock.h"
+#include "shim/host/host.h"
+#include "server/base/text.h"
 
 #include <dirent.h>
 #include <inttypes.h>

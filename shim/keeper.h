@@ -7,7 +7,7 @@
 #ifndef OCTO_SHIM_KEEPER_H
 #define OCTO_SHIM_KEEPER_H
 
-#include "shim/gateway/gateway.h"
+#include "server/gateway/gateway.h"
 
 #define OCTO_KEEPER_REQUESTS 8u /* at a time */
 

@@ -1,5 +1,5 @@
 #include "shim/leader.h"
-#include "shim/host.h"
+#include "shim/host/host.h"
 
 bool octo_host_lead(struct octo_host *host, void *asker, enum octo_event_kind kind, octo_node_id to)
 {

@@ -1,7 +1,7 @@
 /* A node's incarnations: start, halt and restart, stop. */
-#include "shim/clock.h"
-#include "shim/host.h"
-#include "shim/log.h"
+#include "shim/system/clock.h"
+#include "shim/host/host.h"
+#include "shim/system/log.h"
 
 #include <stdlib.h>
 

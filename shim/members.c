@@ -1,5 +1,5 @@
 #include "shim/members.h"
-#include "shim/host.h"
+#include "shim/host/host.h"
 
 #include <stdio.h>
 

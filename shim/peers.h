@@ -3,7 +3,7 @@
 #define OCTO_SHIM_PEERS_H
 
 #include "kernel/kernel.h"
-#include "shim/roster.h"
+#include "server/peers/table.h"
 #include "shim/shim.h"
 
 #include <uv.h>

@@ -1,9 +1,9 @@
 /* How a node is: for clients (INFO), for the program that it is a part of, and as JSON for octoctl.
  */
-#include "shim/clock.h"
-#include "shim/address.h"
-#include "shim/host.h"
-#include "shim/put.h"
+#include "shim/system/clock.h"
+#include "server/base/address.h"
+#include "shim/host/host.h"
+#include "server/base/text.h"
 
 #include <stdio.h>
 #include <time.h>

@@ -1,5 +1,5 @@
 #include "shim/trace_log.h"
-#include "shim/log.h"
+#include "shim/system/log.h"
 #include "vfs/vfs.h"
 
 #include <stdio.h>

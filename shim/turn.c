@@ -1,7 +1,7 @@
 /* A turn of the loop: events to the node, its effects to everybody else. */
-#include "shim/clock.h"
-#include "shim/host.h"
-#include "shim/log.h"
+#include "shim/system/clock.h"
+#include "shim/host/host.h"
+#include "shim/system/log.h"
 #include "shim/trace_log.h"
 
 #define ROUNDS_MOST 16u /* of a turn, before sockets and disk are looked at again */

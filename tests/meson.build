@@ -33,12 +33,12 @@ unit_tests = {
   'decision': sim,
   'drawing': sim,
   'lull': sim,
-  'gateway': [hook, gateway],
+  'gateway': [hook, server],
   'history': [hook, history],
   'identity': [hook, vfs],
   'image': [hook, oracle],
   'image_segments': [hook, oracle],
-  'key': [hook, transport],
+  'key': [hook, shim],
   'kv': [hook, kernel],
   'kv_calls': [hook, kernel],
   'kv_model': [hook, kernel],
@@ -54,7 +54,7 @@ unit_tests = {
   'members': [hook, kernel],
   'membership': [hook, vfs],
   'memory': [hook, kernel],
-  'noise': [hook, transport],
+  'noise': [hook, server],
   'oracles': [hook, oracle],
   'oracles_end': [hook, oracle],
   'oracles_lead': [hook, oracle],
@@ -69,7 +69,7 @@ unit_tests = {
   'raft_leader': [hook, vfs],
   'reads': [hook, vfs],
   'record': [hook, kernel],
-  'resp': [hook, resp],
+  'resp': [hook, server],
   'room': [hook, vfs],
   'rpc': [hook, kernel],
   'scenario': sim,
@@ -86,8 +86,8 @@ unit_tests = {
   'step': [hook, kernel],
   'sum': sim,
   'transfer': [hook, vfs],
-  'transport': [hook, transport],
-  'transport_refusals': [hook, transport],
+  'transport': [hook, server],
+  'transport_refusals': [hook, server],
   'view': view,
   'wal': [hook, vfs],
   'wal_boots': [hook, vfs],
@@ -158,7 +158,7 @@ if posixdisk_sources.length() > 0 and get_option('b_sanitize') == 'none'
   test('posixdisk-threads', posixdisk_threads, suite: ['unit', 'short', 'timed'], timeout: 120,
     args: meson.current_build_dir() / 'posixdisk_threads.directory')
   service_threads = executable('service_threads', 'threads/service_threads.c', shim_sources, posixdisk_sources,
-    include_directories: root, dependencies: [gateway, resp, transport, vfs, libuv, threads],
+    include_directories: root, dependencies: [server, vfs, libuv, threads],
     c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="0"', '-fsanitize=thread'], link_args: '-fsanitize=thread',
     override_options: ['b_lto=false'])
   test('service-threads', python, args: [files('cli/on_free_ports.py'), service_threads],
@@ -290,14 +290,14 @@ wal_directory = executable('octo-wal-directory', 'cli/wal_directory.c', wal_host
 test('octo-wal', python, args: [runner, files('cli/test_octo_wal.py'), octo_wal, wal_directory,
   fuzz_replays['segment']], suite: ['cli', 'short'],
   timeout: 300, env: test_env)
-transport_peer = executable('transport-peer', 'cli/transport_peer.c', dependencies: transport, kwargs: plain,
+transport_peer = executable('transport-peer', 'cli/transport_peer.c', dependencies: shim, kwargs: plain,
   c_args: ['-D_GNU_SOURCE'])
 # Debian's own Python is the one that has Debian's packages.
 debian_python = find_program('/usr/bin/python3', 'python3')
 test('transport-interop', debian_python, args: [runner, files('cli/test_transport.py'), transport_peer],
   suite: ['cli', 'timed'], timeout: 300, env: test_env)
 if host_machine.system() == 'linux'
-  resp_server = executable('octo-resp-server', 'cli/resp_server.c', dependencies: [resp, kernel], kwargs: plain,
+  resp_server = executable('octo-resp-server', 'cli/resp_server.c', dependencies: server, kwargs: plain,
     c_args: strict + ['-D_GNU_SOURCE'])
   test('resp-clients', debian_python, args: [runner, files('cli/test_resp.py'), resp_server], suite: ['cli', 'timed'],
     timeout: 300, env: test_env)

@@ -7,10 +7,10 @@ if get_option('b_lto') and not get_option('b_pie') and get_option('b_sanitize') 
   fixed = cc.get_supported_link_arguments('-fno-pie', '-no-pie', '-fno-plt')
 endif
 
-octo_sim = executable('octo-sim', 'octo-sim.c', dependencies: [sim, transport], c_args: strict, link_args: fixed,
+octo_sim = executable('octo-sim', 'octo-sim.c', dependencies: sim, c_args: strict, link_args: fixed,
   install: true)
 
-octo_min = executable('octo-min', 'octo-min.c', dependencies: [sim, transport], c_args: strict, link_args: fixed,
+octo_min = executable('octo-min', 'octo-min.c', dependencies: sim, c_args: strict, link_args: fixed,
   install: true)
 
 octo_view = executable('octo-view', 'octo-view.c', dependencies: [view, command],
@@ -91,16 +91,16 @@ farm_lib = static_library('octo-farm',
   dependencies: [sim, sqlite, xxhash], c_args: strict + ['-D_GNU_SOURCE'])
 farm = declare_dependency(link_with: farm_lib, dependencies: [sim, sqlite, xxhash,
   cc.find_library('m', required: false)])
-octo_farm = executable('octo-farm', 'octo-farm.c', dependencies: [farm, transport], c_args: strict, link_args: fixed,
+octo_farm = executable('octo-farm', 'octo-farm.c', dependencies: farm, c_args: strict, link_args: fixed,
   install: true)
 
 # A node of a real cluster, and what people do to it.
 if shim_sources.length() > 0
-  octod = executable('octod', 'octod.c', 'octod/settings.c', dependencies: [shim, transport, command],
+  octod = executable('octod', 'octod.c', 'octod/settings.c', dependencies: [shim, command],
     c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
     install: true)
   octoctl = executable('octoctl', 'octoctl.c', 'octoctl/backup.c', 'octoctl/members.c', 'octoctl/transfer.c', 'octod/settings.c',
-    'octod/status.c', dependencies: [shim, transport, command, wal_tool, dependency('jansson')],
+    'octod/status.c', dependencies: [shim, command, wal_tool, dependency('jansson')],
     c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
     install: true)
 

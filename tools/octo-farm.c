@@ -1,7 +1,7 @@
 /* octo-farm: the farm with the built-in key-value machine. */
 #include "tools/farm/farm.h"
 
-#include "shim/transport/transport.h"
+#include "server/transport/transport.h"
 #include "sim/sim.h"
 
 int main(int argc, char **argv)

@@ -1,5 +1,5 @@
 /* octo-min: the minimizer with the built-in key-value machine. */
-#include "shim/transport/transport.h"
+#include "server/transport/transport.h"
 #include "sim/sim.h"
 
 int main(int argc, char **argv)

@@ -1,7 +1,7 @@
 /* octo-sim: the simulator with the built-in key-value machine. */
 #include "sim/sim.h"
 
-#include "shim/transport/transport.h"
+#include "server/transport/transport.h"
 
 int main(int argc, char **argv)
 {

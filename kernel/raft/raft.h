@@ -10,7 +10,7 @@
 #define OCTO_KERNEL_RAFT_RAFT_H
 
 #include "kernel/snapshot/snapshot.h"
-#include "kernel/step.h"
+#include "kernel/base/step.h"
 #include "kernel/wal/wal.h"
 #include "kernel/wire/wire.h"
 

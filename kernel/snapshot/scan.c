@@ -1,6 +1,6 @@
 /* Reading a snapshot file from its beginning: every block is verified, and restored if that is what
  * it is read for. */
-#include "kernel/probe.h"
+#include "kernel/base/disk_probe.h"
 #include "kernel/snapshot/state.h"
 
 enum octo_err octo_snapshot_scan_begin(struct octo_snapshots *snapshots, struct octo_step *step,

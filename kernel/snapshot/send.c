@@ -1,6 +1,6 @@
 /* Chunks of a snapshot, read for peers: of the newest, or of the one before, if somebody was being
  * sent that. */
-#include "kernel/probe.h"
+#include "kernel/base/disk_probe.h"
 #include "kernel/snapshot/state.h"
 
 octo_index octo_snapshots_kept(const struct octo_snapshots *snapshots)

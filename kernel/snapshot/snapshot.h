@@ -17,8 +17,8 @@
 #ifndef OCTO_KERNEL_SNAPSHOT_SNAPSHOT_H
 #define OCTO_KERNEL_SNAPSHOT_SNAPSHOT_H
 
-#include "kernel/sessions.h"
-#include "kernel/step.h"
+#include "kernel/node/sessions.h"
+#include "kernel/base/step.h"
 #include "kernel/wal/log.h"
 
 struct octo_snapshots; /* complete in kernel/snapshot/state.h */

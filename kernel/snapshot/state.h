@@ -2,7 +2,7 @@
 #ifndef OCTO_KERNEL_SNAPSHOT_STATE_H
 #define OCTO_KERNEL_SNAPSHOT_STATE_H
 
-#include "kernel/hash.h"
+#include "kernel/base/hash.h"
 #include "kernel/snapshot/codec.h"
 #include "kernel/snapshot/snapshot.h"
 

@@ -14,7 +14,7 @@
 #define OCTO_KERNEL_WAL_LOG_H
 
 #include "kernel/config.h"
-#include "kernel/entry.h"
+#include "kernel/base/entry.h"
 #include "kernel/memory.h"
 
 /* A place in a log: its last index, the term there, and the chain, which stands for all before it.

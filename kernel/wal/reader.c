@@ -8,7 +8,7 @@
  * elsewhere: as zeros, which its owner takes for damage. */
 #include "kernel/wal/wal_state.h"
 
-#include "kernel/probe.h"
+#include "kernel/base/disk_probe.h"
 
 #define INTO_BYTES_MIN 4096u /* less is not worth sparing its copy */
 

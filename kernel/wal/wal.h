@@ -18,7 +18,7 @@
 #define OCTO_KERNEL_WAL_WAL_H
 
 #include "kernel/limits.h"
-#include "kernel/step.h"
+#include "kernel/base/step.h"
 #include "kernel/wal/log.h"
 #include "kernel/wire/messages.h"
 

@@ -2,7 +2,7 @@
  * but for rules between fields (fields_ok). */
 #include "kernel/wire/wire.h"
 
-#include "kernel/entry.h"
+#include "kernel/base/entry.h"
 
 #define WIRE_MAGIC 0x4d54434fu /* "OCTM" */
 

@@ -1,6 +1,6 @@
 /* The journal's calls, and the log's host: its disk operations are done on a real directory. */
-#include "shim/claim.h"
-#include "shim/clock.h"
+#include "shim/system/machine_file.h"
+#include "shim/system/clock.h"
 #include "shim/journal/state.h"
 
 #include <stdio.h>

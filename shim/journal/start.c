@@ -12,7 +12,7 @@
 #define FILES_MAX  64u  /* failures leave some behind, until one succeeds */
 #define FILE_BYTES 512u /* one sector; a snapshot of nothing takes half of it */
 
-#define SIZE_BYTES     8u /* kernel/adopt.c has the same content */
+#define SIZE_BYTES     8u /* kernel/snapshot/adopt.c has the same content */
 #define SESSIONS_BYTES 32u
 #define CONTENT_BYTES  (SIZE_BYTES + OCTO_LIMITS_BYTES + SESSIONS_BYTES)
 

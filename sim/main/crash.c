@@ -6,7 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "sim/guard.h"
+#include "sim/machine/guard.h"
 #include "sim/main/isolate.h"
 
 #define LOOK_SECONDS  2u

@@ -3,7 +3,7 @@
 #ifndef OCTO_SIM_MAIN_DEATH_H
 #define OCTO_SIM_MAIN_DEATH_H
 
-#include "sim/trap.h"
+#include "sim/world/trap.h"
 
 #define SIM_DEATH_FRAMES       24u
 #define SIM_DEATH_DETAIL_BYTES 64u

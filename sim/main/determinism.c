@@ -1,9 +1,9 @@
 #include "sim/main/determinism.h"
 
-#include "sim/guard.h"
+#include "sim/machine/guard.h"
 #include "sim/main/crash.h"
 #include "sim/plan.h"
-#include "sim/trap.h"
+#include "sim/world/trap.h"
 
 #include <errno.h>
 #include <inttypes.h>

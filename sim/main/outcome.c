@@ -3,7 +3,7 @@
 #include <stdarg.h>
 
 #include "sim/main/crash.h"
-#include "sim/world.h"
+#include "sim/world/world.h"
 #include "tools/command/command.h"
 
 void sim_outcome_take(struct sim_outcome *outcome, const struct octo_world *world,

@@ -1,6 +1,6 @@
 #include "sim/main/replay.h"
 
-#include "sim/plan_values.h"
+#include "sim/plan/values.h"
 
 /* A plan that only seeds its commands cannot tell a fixed bug from a changed workload. The plans of
  * planted bugs are exempt: they are also replayed with their bug. */

@@ -166,7 +166,7 @@ static void location_add(const struct location *location, char site[SIM_SITE_BYT
 }
 
 /* A function that ends with a call that does not return may be a helper for many different errors,
- * so its caller is named too, unless that is the guard (sim/guard.c). */
+ * so its caller is named too, unless that is the guard (sim/machine/guard.c). */
 bool sim_site(void *const *frames, size_t count, char site[SIM_SITE_BYTES])
 {
     site[0] = '\0';

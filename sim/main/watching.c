@@ -1,7 +1,7 @@
 #include "sim/main/watching.h"
 
 #include "sim/main/crash.h"
-#include "sim/trap.h"
+#include "sim/world/trap.h"
 #include "tools/view/view.h"
 
 #include <errno.h>

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "sim/world.h" /* drawing_has_rate, tuning_has */
+#include "sim/world/world.h" /* drawing_has_rate, tuning_has */
 
 #define NAME_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789-"
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "sim/scenario/apply.h"
-#include "sim/world.h"
+#include "sim/world/world.h"
 
 #define WORDS_MAX  64u
 #define CLOCK_MOST (24 * 3600 * OCTO_SECOND)

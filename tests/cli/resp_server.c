@@ -1,11 +1,11 @@
-/* A Redis server in one thread and one process: connections of shim/resp over the machine `kv`, no
- * cluster between them. For tests with real clients.
+/* A Redis server in one thread and one process: connections of server/resp over the machine `kv`,
+ * no cluster between them. For tests with real clients.
  *
  * usage: octo-resp-server [--password TEXT] [--command-bytes N] [--result-bytes N]
  *
  * It listens on a free loopback port, prints it, and ends when its standard input does.
  */
-#include "shim/resp/resp.h"
+#include "server/resp/resp.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests connections of shim/resp with the clients that people have: redis-cli, redis-benchmark and
+"""Tests connections of server/resp with the clients that people have: redis-cli, redis-benchmark and
 redis-py; and compares replies, byte for byte, with those of a real redis-server where there is one.
 
 usage: test_resp.py octo-resp-server [unittest arguments]

@@ -10,7 +10,7 @@
  * writes the messages that both sides of Noise make with these keys, the initiator's first, and
  * after each of the handshake's its hash.
  */
-#include "shim/transport/noise.h"
+#include "server/transport/noise.h"
 #include "shim/transport/transport.h"
 
 #include <poll.h>

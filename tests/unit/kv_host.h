@@ -3,7 +3,7 @@
 #define OCTO_TESTS_UNIT_KV_HOST_H
 
 #include "draw.h"
-#include "kernel/kv_store.h"
+#include "kernel/kv/store.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
-/* A connection of shim/resp with a stand-in for the cluster, which answers each call with what it
+/* A connection of server/resp with a stand-in for the cluster, which answers each call with what it
  * was: "get a". Memory is counted. */
 #ifndef OCTO_TESTS_UNIT_RESP_RIG_H
 #define OCTO_TESTS_UNIT_RESP_RIG_H
 
 #include "kernel/kv_calls.h"
-#include "shim/resp/resp.h"
+#include "server/resp/resp.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

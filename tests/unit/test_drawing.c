@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <criterion/new/assert.h>
 
-#include "sim/world.h"
+#include "sim/world/world.h"
 
 #define SEEDS 2000u
 

@@ -1,6 +1,6 @@
 /* The gateways of three nodes over a mock of their cluster: frames are lost, late and doubled,
  * leaders change and forget, and every request's fate has to be true. */
-#include "shim/gateway/gateway.h"
+#include "server/gateway/gateway.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* SCAN while keys come and go, and across a restore; patterns. */
-#include "kernel/kv_glob.h"
+#include "kernel/kv/glob.h"
 #include "kv_redis.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* The linearizability checker: against brute force, and on long histories that are what they should
  * be. test_history.c has recorded ones. */
-#include "oracle/linearizable.h"
+#include "oracle/history/linearizable.h"
 
 #include "draw.h"
 

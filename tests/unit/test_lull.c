@@ -2,7 +2,7 @@
 #include <criterion/criterion.h>
 #include <sys/mman.h>
 
-#include "sim/clients.h"
+#include "sim/workload/clients.h"
 
 #define SEEDS 12u
 

@@ -3,7 +3,7 @@
 #include "noise_vectors.h"
 
 #include "draw.h"
-#include "shim/transport/noise.h"
+#include "server/transport/noise.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

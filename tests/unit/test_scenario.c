@@ -6,7 +6,7 @@
 #include <criterion/new/assert.h>
 
 #include "sim/scenario.h"
-#include "sim/world.h"
+#include "sim/world/world.h"
 
 static struct octo_world world;
 

@@ -1,5 +1,5 @@
 #include "draw.h"
-#include "kernel/sessions.h"
+#include "kernel/node/sessions.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>

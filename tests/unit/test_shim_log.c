@@ -1,6 +1,6 @@
 /* What a node tells the person who runs it. */
-#include "shim/halt.h"
-#include "shim/log.h"
+#include "server/process/halt.h"
+#include "shim/system/log.h"
 
 #include <criterion/criterion.h>
 

@@ -1,6 +1,6 @@
 /* What a node counts and times, and the log's two forms. */
-#include "shim/log.h"
-#include "shim/meter.h"
+#include "shim/system/log.h"
+#include "server/process/meter.h"
 
 #include <criterion/criterion.h>
 #include <unistd.h>

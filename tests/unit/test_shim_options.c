@@ -1,5 +1,5 @@
 /* What a node is told: defaults, complaints, the kernel's configuration. */
-#include "shim/address.h"
+#include "server/base/address.h"
 #include "shim/shim.h"
 
 #include <criterion/criterion.h>

@@ -1,6 +1,6 @@
 /* Whom a node talks to, by its settings, its log, and what others say. */
 #include "draw.h"
-#include "shim/roster.h"
+#include "server/peers/table.h"
 
 #include <criterion/criterion.h>
 

@@ -1,4 +1,4 @@
-#include "kernel/step.h"
+#include "kernel/base/step.h"
 
 #include <criterion/criterion.h>
 

@@ -1,4 +1,4 @@
-#include "sim/sum.h"
+#include "sim/world/checksum.h"
 
 #include <criterion/criterion.h>
 

@@ -3,7 +3,7 @@
 #define OCTO_TESTS_UNIT_TRANSPORT_RIG_H
 
 #include "draw.h"
-#include "shim/transport/transport.h"
+#include "server/transport/transport.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>

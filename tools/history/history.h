@@ -1,4 +1,4 @@
-/* Recorded histories of clients, read for the search of oracle/linearizable.h.
+/* Recorded histories of clients, read for the search of oracle/history/linearizable.h.
  *
  * Octo's own format (write.h), Jepsen's EDN and Jepsen's log; docs/histories.md says what each may
  * contain and how it is understood.
@@ -6,7 +6,7 @@
 #ifndef OCTO_TOOLS_HISTORY_HISTORY_H
 #define OCTO_TOOLS_HISTORY_HISTORY_H
 
-#include "oracle/linearizable.h"
+#include "oracle/history/linearizable.h"
 
 enum history_format {
     HISTORY_FORMAT_SEEN = 0, /* from the content */

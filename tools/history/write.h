@@ -16,7 +16,7 @@
 #ifndef OCTO_TOOLS_HISTORY_WRITE_H
 #define OCTO_TOOLS_HISTORY_WRITE_H
 
-#include "oracle/linearizable.h"
+#include "oracle/history/linearizable.h"
 
 #include <stdio.h>
 

@@ -16,29 +16,30 @@ import sys
 
 LAYERS = {
     "kernel": {"kernel"},
+    "server": {"server", "kernel"},
     "vfs": {"vfs", "kernel"},
     "oracle": {"oracle", "kernel"},
-    "sim": {"sim", "kernel", "vfs", "oracle"},
-    "shim": {"shim", "kernel", "vfs"},
-    "tools": {"tools", "sim", "shim", "kernel", "vfs", "oracle"},
+    "sim": {"sim", "server", "kernel", "vfs", "oracle"},
+    "shim": {"shim", "server", "kernel", "vfs"},
+    "tools": {"tools", "sim", "shim", "server", "kernel", "vfs", "oracle"},
     "examples": {"sim", "shim", "kernel"},
-    "bench": {"bench", "sim", "shim", "kernel", "vfs", "oracle"},
-    "fuzz": {"fuzz", "kernel", "vfs", "oracle", "sim", "shim", "tools"},
+    "bench": {"bench", "sim", "shim", "server", "kernel", "vfs", "oracle"},
+    "fuzz": {"fuzz", "kernel", "server", "vfs", "oracle", "sim", "shim", "tools"},
 }
 # The benchmark of the durable log drives it without a node around it. The farm makes the runs that
 # octo-sim makes, and names and reports them alike. Histories are judged with the simulator's search.
 # octo-load reads addresses as octod does. A journal is the durable log with another host around it.
-PRIVATE = {"bench": {"shim/resp/resp.h"},
+PRIVATE = {"bench": {"server/resp/resp.h"},
            "shim/journal": {"kernel/wal/wal.h", "kernel/snapshot/codec.h"},
            "bench/wal": {"kernel/wal/wal.h", "kernel/wal/record.h"},
            "tools/farm": {"sim/main/outcome.h", "sim/main/object.h", "sim/main/scenarios.h"},
-           "tools/history": {"oracle/linearizable.h", "sim/main/object.h"},
-           "tools/min": {"sim/main/isolate.h", "sim/plan_values.h"},
-           "tools/load": {"shim/address.h", "sim/main/object.h"}}
+           "tools/history": {"oracle/history/linearizable.h", "sim/main/object.h"},
+           "tools/min": {"sim/main/isolate.h", "sim/plan/values.h"},
+           "tools/load": {"server/base/address.h", "sim/main/object.h"}}
 # Command lines and files of settings, and pictures of traces: layers of their own below sim/, which
 # know nothing of Octo.
 BELOW = ("tools/command", "tools/view")
-PARTS = ("shim/", "kernel/ship/")
+PARTS = ("shim/", "server/", "kernel/ship/")
 SYSTEM_IN_KERNEL = {"stdalign.h", "stdbool.h", "stddef.h", "stdint.h", "string.h", "limits.h",
                     "stdatomic.h", "xxhash.h", "lz4.h", "sodium.h"}
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]', re.M)

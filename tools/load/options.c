@@ -1,6 +1,6 @@
 #include "tools/load/options.h"
 
-#include "shim/address.h"
+#include "server/base/address.h"
 
 #include <netdb.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define CLIENTS 1000u /* sessions of one client are so far apart: sim/clients.h */
+#define CLIENTS 1000u /* sessions of one client are so far apart: sim/workload/clients.h */
 
 struct command {
     struct octo_key key; /* of the decision */
@@ -40,7 +40,7 @@ static uint64_t bits_of(const struct octo_plan *plan, const struct octo_key *key
         if (octo_key_hash(0, &plan->lines[i].key) == octo_key_hash(0, key))
             return plan->lines[i].bits;
     }
-    return octo_base_seeded(0, key); /* of the calm base: sim/plan.c */
+    return octo_base_seeded(0, key); /* of the calm base: sim/plan/decide.c */
 }
 
 static void command_add(struct commands *commands, uint32_t client, uint64_t sequence, bool read)

@@ -20,7 +20,7 @@
 #include <signal.h>
 #include <stdio.h>
 
-#include "sim/plan_values.h"
+#include "sim/plan/values.h"
 #include "sim/sim.h"
 
 struct min_cost {

@@ -1,8 +1,8 @@
 /* Processes that replay plans. Each worker shares memory with the parent, which puts a candidate's
  * lines there, and has a pipe in each direction. A worker that dies in a user's callback is
- * replaced, and the candidate is replayed with a trap that gives it a verdict (sim/trap.h). Any
- * other death counts as a candidate that does not fail alike. So does a replay that takes far more
- * CPU time than the original run; the load on the host decides nothing. */
+ * replaced, and the candidate is replayed with a trap that gives it a verdict (sim/world/trap.h).
+ * Any other death counts as a candidate that does not fail alike. So does a replay that takes far
+ * more CPU time than the original run; the load on the host decides nothing. */
 #include "tools/min/min.h"
 
 #include "sim/main/isolate.h"

@@ -6,11 +6,12 @@ public_headers = [
   'kernel/adopt.h', 'kernel/base.h', 'kernel/config.h', 'kernel/event.h', 'kernel/format.h', 'kernel/kernel.h',
   'kernel/kv_calls.h', 'kernel/limits.h', 'kernel/machine.h', 'kernel/members.h', 'kernel/memory.h', 'kernel/node.h',
   'kernel/trace.h', 'kernel/rpc/rpc.h', 'kernel/ship/ship.h', 'kernel/transport.h', 'kernel/wire/messages.h', 'kernel/wire/wire.h',
+  'server/options.h', 'server/outcome.h', 'server/transport/transport.h',
   'oracle/oracle.h', 'sim/decision.h', 'sim/machine_tests.h', 'sim/plan.h', 'sim/rpc_tests.h', 'sim/scenario.h', 'sim/sim.h',
   'tools/farm/farm.h', 'vfs/vfs.h',
 ]
 sdk = {
-  'octo-kernel': [[kernel_lib, vfs_lib], ['liblz4', 'libsodium'],
+  'octo-kernel': [[kernel_lib, server_lib, vfs_lib], ['liblz4', 'libsodium'],
     'a replicated node as pure step functions, for a host of your own'],
   'octo-sim': [[sim_lib, oracle_lib], ['octo-kernel', 'yaml-0.1'],
     'a deterministic simulator of whole clusters, with a main for any machine'],
@@ -20,7 +21,7 @@ sdk = {
 if shim_sources.length() > 0
   public_headers += ['shim/fate.h', 'shim/journal/journal.h', 'shim/local.h', 'shim/node.h', 'shim/rpc.h',
     'shim/service.h', 'shim/ship.h', 'shim/shim.h', 'shim/transport/transport.h']
-  sdk += {'octo': [[shim_lib, gateway_lib, resp_lib, transport_lib, posixdisk_lib],
+  sdk += {'octo': [[shim_lib, posixdisk_lib],
     ['octo-kernel', 'libuv', 'libsodium'], 'a replicated node on real disks and sockets']}
 endif
 

@@ -109,7 +109,7 @@ const char *story_verdict_summary(const char *why)
     return at;
 }
 
-/* The phrases are those of sim/guard.c. */
+/* The phrases are those of sim/machine/guard.c. */
 static enum step_kind call_of(const char *why)
 {
     if (strstr(why, "; a read on n") != NULL)

@@ -1,0 +1,48 @@
+/* Whether a disk answers at all: what is asked of it when a sector has failed for long. Private to
+ * kernel/.
+ *
+ * A sector that fails for ever, on a disk that answers elsewhere, is damage: there may be a copy.
+ * Of a disk that answers nowhere nothing is known, and it is waited for. */
+#ifndef OCTO_KERNEL_BASE_DISK_PROBE_H
+#define OCTO_KERNEL_BASE_DISK_PROBE_H
+
+#include "kernel/config.h"
+#include "kernel/event.h"
+
+#define OCTO_READ_FAILURES_MAX  32u /* of one sector, in a row: then the disk is asked elsewhere */
+#define OCTO_READ_FAILURES_NEXT 8u  /* of one that follows such a sector, and without a pause */
+
+/* octo_probe_op is the read that asks: of another place for each number, since any one of them may
+ * fail for a reason of its own. `failed` is what was tried. */
+static inline struct octo_disk_op octo_probe_op(const struct octo_config *config,
+                                                const struct octo_disk_op *failed, uint32_t number)
+{
+    struct octo_disk_op op = {
+        .kind = OCTO_DISK_READ, .length = config->sector_bytes, .again = true};
+
+    switch (number % 4) {
+    case 0:
+        op.file.kind = OCTO_FILE_IDENTITY;
+        break;
+    case 1:
+        op.file.kind = OCTO_FILE_VOTE;
+        break;
+    case 2:
+        op.file.kind = OCTO_FILE_VOTE;
+        op.offset = config->sector_bytes;
+        break;
+    default:
+        op.file = failed->file;
+        op.offset = octo_align_up(failed->offset + 1, config->sector_bytes);
+        break;
+    }
+    return op;
+}
+
+/* octo_probe_answered: a read of nothing, or of a file that is not there, needs no disk. */
+static inline bool octo_probe_answered(const struct octo_event *event)
+{
+    return event->disk.result == OCTO_ERR_OK && event->disk.length > 0;
+}
+
+#endif

@@ -1,0 +1,103 @@
+/* Running Redis's commands. Private to kernel/kv*.c.
+ *
+ * A call is a function of a struct kv_run: it takes its arguments, of which there are as many as
+ * the table of calls asks for, and writes one reply.
+ */
+#ifndef OCTO_KERNEL_KV_RUN_H
+#define OCTO_KERNEL_KV_RUN_H
+
+#include "kernel/kv_calls.h"
+#include "kernel/kv/reply.h"
+#include "kernel/kv/state.h"
+
+struct kv_run {
+    struct octo_allocator *allocator;
+    struct kv_store *store;
+    octo_time_ns time; /* ns since 1970; 0: the host has no clock */
+    const struct octo_kv_call_info *info;
+    struct octo_kv_calls calls; /* the arguments that are left */
+    struct octo_buffer *out;
+    uint32_t reply_at; /* where the reply begins */
+};
+
+/* Errors of more than one call, as Redis words them. */
+#define KV_NOT_A_NUMBER   "ERR value is not an integer or out of range"
+#define KV_KEY_TOO_LONG   "ERR key is longer than 4096 bytes"
+#define KV_VALUE_TOO_LONG "ERR string exceeds maximum allowed size (proto-max-bulk-len)"
+
+/* How a call went. */
+enum kv_outcome {
+    KV_DONE = 0,      /* there is a reply */
+    KV_REFUSED = 1,   /* there is a reply, an error; nothing was changed */
+    KV_NO_ROOM = 2,   /* the reply does not fit; nothing was changed */
+    KV_NO_MEMORY = 3, /* what the call would store does not fit; nothing was changed */
+};
+
+/* octo_kv_run runs a command of calls, whose bytes begin with OCTO_KV_CALLS, and writes its result.
+ * time is the context's; writes: calls that change something are allowed. */
+void octo_kv_run(const struct octo_machine_context *context, const uint8_t *command, uint32_t size,
+                 bool writes, struct octo_buffer *result);
+
+/* ---- For calls ------------------------------------------------------------------------------- */
+
+/* octo_kv_refuse answers an error in place of whatever reply was begun; '%' in text stands for the
+ * call's name, or for detail. */
+enum kv_outcome octo_kv_refuse(struct kv_run *run, const char *text);
+enum kv_outcome octo_kv_refuse_name(struct kv_run *run, const char *text);
+enum kv_outcome octo_kv_refuse_with(struct kv_run *run, const char *text,
+                                    struct octo_kv_argument detail);
+
+/* octo_kv_run_key takes the next argument as a key, octo_kv_run_number as a number: false if it is
+ * none. octo_kv_word_is compares an argument with a word in lower case. */
+struct kv_key octo_kv_run_key(struct kv_run *run);
+bool octo_kv_run_number(struct kv_run *run, int64_t *value);
+bool octo_kv_word_is(struct octo_kv_argument argument, const char *word);
+
+/* octo_kv_run_find is octo_kv_store_find; octo_kv_run_write is octo_kv_store_write, but refuses
+ * keys and values that are too long: no reply if it returns KV_DONE. */
+kv_at octo_kv_run_find(const struct kv_run *run, const struct kv_key *key);
+enum kv_outcome octo_kv_run_write(struct kv_run *run, const struct kv_key *key, uint32_t keep,
+                                  struct octo_kv_argument value, uint64_t when);
+
+/* Replies. octo_kv_answer_value answers the value of an entry, null if at is 0. */
+enum kv_outcome octo_kv_answer_integer(struct kv_run *run, int64_t value);
+enum kv_outcome octo_kv_answer_ok(struct kv_run *run);
+enum kv_outcome octo_kv_answer_value(struct kv_run *run, kv_at at);
+
+/* A time to live as a client gives it: a number of seconds or milliseconds, from now or since
+ * 1970. */
+struct kv_lifetime {
+    int64_t number;
+    bool seconds;
+    bool absolute;
+};
+
+/* octo_kv_lifetime_end finds out when (ms since 1970) that ends; *when may be past, or 0 for any
+ * time before 1970. KV_REFUSED if there is no such time, or no clock; positive: also if the number
+ * is not. */
+enum kv_outcome octo_kv_lifetime_end(struct kv_run *run, const struct kv_lifetime *lifetime,
+                                     bool positive, uint64_t *when);
+
+/* ---- The calls ------------------------------------------------------------------------------- */
+
+enum kv_outcome octo_kv_get(struct kv_run *run);      /* GET */
+enum kv_outcome octo_kv_set(struct kv_run *run);      /* SET */
+enum kv_outcome octo_kv_setnx(struct kv_run *run);    /* SETNX */
+enum kv_outcome octo_kv_setex(struct kv_run *run);    /* SETEX, PSETEX */
+enum kv_outcome octo_kv_getset(struct kv_run *run);   /* GETSET */
+enum kv_outcome octo_kv_getdel(struct kv_run *run);   /* GETDEL */
+enum kv_outcome octo_kv_mget(struct kv_run *run);     /* MGET */
+enum kv_outcome octo_kv_mset(struct kv_run *run);     /* MSET */
+enum kv_outcome octo_kv_del(struct kv_run *run);      /* DEL */
+enum kv_outcome octo_kv_delifeq(struct kv_run *run);  /* DELIFEQ */
+enum kv_outcome octo_kv_exists(struct kv_run *run);   /* EXISTS */
+enum kv_outcome octo_kv_strlen(struct kv_run *run);   /* STRLEN */
+enum kv_outcome octo_kv_append(struct kv_run *run);   /* APPEND */
+enum kv_outcome octo_kv_increase(struct kv_run *run); /* INCR, DECR, INCRBY, DECRBY */
+enum kv_outcome octo_kv_dbsize(struct kv_run *run);   /* DBSIZE */
+enum kv_outcome octo_kv_scan(struct kv_run *run);     /* SCAN */
+enum kv_outcome octo_kv_expire(struct kv_run *run);   /* EXPIRE, PEXPIRE */
+enum kv_outcome octo_kv_ttl(struct kv_run *run);      /* TTL, PTTL */
+enum kv_outcome octo_kv_persist(struct kv_run *run);  /* PERSIST */
+
+#endif

@@ -1,0 +1,196 @@
+/* SCAN.
+ *
+ * The cursor is the hash of the next key (kernel/kv/key.h), so that it means the same after a
+ * failover or a restore, whatever came and went: a key that is there all the time is returned. Keys
+ * of equal hash are returned together. A call looks at COUNT keys, at most COUNT_MAX, or stops
+ * earlier when the matching took long or the reply is full.
+ */
+#include "kernel/kv/glob.h"
+#include "kernel/kv/run.h"
+
+#define COUNT_USUAL   10u
+#define COUNT_MAX     4096u
+#define STEPS_MAX     (1u << 20) /* of comparing keys with a pattern */
+#define PATTERN_MAX   1024u
+#define HEADERS_BYTES 64u /* what stands before the keys: at most 1 + 1 + 20 + 1 numbers */
+
+struct scan {
+    uint64_t cursor;
+    int64_t count;
+    struct octo_kv_argument pattern; /* no bytes at all: every key */
+    bool matches;
+    bool none; /* of the type that was asked for */
+};
+
+/* Where a walk in order stands. */
+struct walk {
+    const struct octo_allocator *allocator;
+    struct kv_path path;
+};
+
+/* Goes to the first entry with a hash at or above `hash`, expired or not. */
+static kv_at walk_begin(struct walk *walk, struct kv_store *store, uint64_t hash)
+{
+    uint32_t found = UINT32_MAX;
+
+    if (hash > INT64_MAX) /* no key has such a one */
+        return 0;
+    octo_kv_path_begin(&walk->path, &store->root);
+    for (kv_at at = octo_kv_path_at(&walk->path); at != 0; at = octo_kv_path_at(&walk->path)) {
+        uint8_t copy[OCTO_KV_CALL_KEY_MAX];
+        const uint32_t upper = octo_kv_entry_at(walk->allocator, at)->hash;
+        const bool before = upper != KV_HASH_UPPER(hash)
+                                ? upper < KV_HASH_UPPER(hash)
+                                : octo_kv_key_of(walk->allocator, at, copy).hash < hash;
+        if (!before)
+            found = walk->path.depth;
+        octo_kv_path_down(walk->allocator, &walk->path, before);
+    }
+    if (found == UINT32_MAX)
+        return 0;
+    walk->path.depth = found;
+    return octo_kv_path_at(&walk->path);
+}
+
+static kv_at walk_next(struct walk *walk)
+{
+    const struct kv_node *node = octo_kv_node_at(walk->allocator, octo_kv_path_at(&walk->path));
+    if (node->right != 0) {
+        octo_kv_path_down(walk->allocator, &walk->path, true);
+        while (octo_kv_node_at(walk->allocator, octo_kv_path_at(&walk->path))->left != 0)
+            octo_kv_path_down(walk->allocator, &walk->path, false);
+        return octo_kv_path_at(&walk->path);
+    }
+    while (walk->path.depth > 0) {
+        walk->path.depth--;
+        if (!walk->path.right[walk->path.depth])
+            return octo_kv_path_at(&walk->path);
+    }
+    return 0;
+}
+
+/* ---- Options --------------------------------------------------------------------------------- */
+
+static bool cursor_read(struct octo_kv_argument text, uint64_t *cursor)
+{
+    *cursor = 0;
+    for (uint32_t i = 0; i < text.size; i++) {
+        const uint8_t digit = (uint8_t)(text.bytes[i] - '0');
+        if (digit > 9 || *cursor > (UINT64_MAX - digit) / 10)
+            return false;
+        *cursor = *cursor * 10 + digit;
+    }
+    return true;
+}
+
+static enum kv_outcome options_take(struct kv_run *run, struct scan *scan)
+{
+    while (run->calls.arguments > 0) {
+        const struct octo_kv_argument option = octo_kv_argument_next(&run->calls);
+        if (run->calls.arguments == 0)
+            return octo_kv_refuse(run, "ERR syntax error");
+        const struct octo_kv_argument value = octo_kv_argument_next(&run->calls);
+        if (octo_kv_word_is(option, "count")) {
+            if (!octo_kv_number_read(value.bytes, value.size, &scan->count))
+                return octo_kv_refuse(run, KV_NOT_A_NUMBER);
+            if (scan->count < 1)
+                return octo_kv_refuse(run, "ERR syntax error");
+        } else if (octo_kv_word_is(option, "match")) {
+            scan->pattern = value;
+            scan->matches = true;
+        } else if (octo_kv_word_is(option, "type")) {
+            scan->none = !octo_kv_word_is(value, "string");
+        } else {
+            return octo_kv_refuse(run, "ERR syntax error");
+        }
+    }
+    if (scan->pattern.size > PATTERN_MAX)
+        return octo_kv_refuse(run, "ERR pattern is longer than 1024 bytes");
+    return KV_DONE;
+}
+
+/* ---- Keys ------------------------------------------------------------------------------------ */
+
+/* Adds an entry's key to the reply if it is asked for; false if there is no room. */
+static bool key_return(const struct kv_run *run, const struct scan *scan, kv_at at,
+                       struct kv_bytes key, uint32_t *returned)
+{
+    const uint64_t when = octo_kv_when(run->allocator, octo_kv_entry_at(run->allocator, at));
+    const struct kv_bytes pattern = {scan->pattern.bytes, scan->pattern.size};
+
+    if (scan->none || (when != 0 && when <= run->store->now))
+        return true;
+    if (scan->matches && !octo_kv_glob(pattern, key))
+        return true;
+    uint8_t *const bytes = octo_kv_reply_string(run->out, key.size);
+    if (bytes == NULL)
+        return false;
+    if (key.size > 0)
+        memcpy(bytes, key.at, key.size);
+    (*returned)++;
+    return true;
+}
+
+/* Returns keys from the cursor on, and moves it: to 0 after the last. False if not even the keys of
+ * the first hash fit. */
+static bool keys_return(const struct kv_run *run, struct scan *scan, uint32_t *returned)
+{
+    struct walk walk = {.allocator = run->allocator};
+    const uint64_t count = octo_min_u64((uint64_t)scan->count, COUNT_MAX);
+    uint32_t returned_before = 0; /* and out_before: without the keys of the present hash */
+    uint32_t out_before = 0;
+    uint64_t steps = 0;
+    uint64_t hashes = 0;
+
+    kv_at at = walk_begin(&walk, run->store, scan->cursor);
+    for (uint64_t seen = 0; at != 0; seen++, at = walk_next(&walk)) {
+        uint8_t copy[OCTO_KV_CALL_KEY_MAX];
+        const struct kv_key key = octo_kv_key_of(run->allocator, at, copy);
+        if (hashes == 0 || key.hash != scan->cursor) {
+            scan->cursor = key.hash;
+            if (seen >= count || steps >= STEPS_MAX)
+                return true;
+            returned_before = *returned;
+            out_before = run->out->size;
+            hashes++;
+        }
+        steps += (uint64_t)scan->pattern.size * (key.bytes.size + 1u);
+        if (!key_return(run, scan, at, key.bytes, returned)) {
+            *returned = returned_before;
+            run->out->size = out_before;
+            return hashes > 1;
+        }
+    }
+    scan->cursor = 0;
+    return true;
+}
+
+enum kv_outcome octo_kv_scan(struct kv_run *run)
+{
+    struct scan scan = {.count = COUNT_USUAL};
+    uint8_t head_bytes[2 * HEADERS_BYTES];
+    struct octo_buffer head = {.bytes = head_bytes, .capacity = sizeof head_bytes};
+    uint8_t digits[20];
+    uint32_t returned = 0;
+
+    if (!cursor_read(octo_kv_argument_next(&run->calls), &scan.cursor))
+        return octo_kv_refuse(run, "ERR invalid cursor");
+    const enum kv_outcome outcome = options_take(run, &scan);
+    if (outcome != KV_DONE)
+        return outcome;
+    uint8_t *const begin = run->out->bytes + run->out->size;
+    run->out->size += HEADERS_BYTES; /* until it is known what they say */
+    if (!keys_return(run, &scan, &returned))
+        return KV_NO_ROOM;
+    const uint32_t digits_count = octo_kv_number_write(digits, (int64_t)scan.cursor);
+    octo_kv_reply_array(&head, 2);
+    memcpy(octo_kv_reply_string(&head, digits_count), digits, digits_count);
+    octo_kv_reply_array(&head, returned);
+    octo_assert(head.size <= HEADERS_BYTES);
+    const uint8_t *const keys = begin + HEADERS_BYTES;
+    const uint32_t keys_bytes = (uint32_t)(run->out->bytes + run->out->size - keys);
+    memmove(begin + head.size, keys, keys_bytes);
+    memcpy(begin, head.bytes, head.size);
+    run->out->size -= HEADERS_BYTES - head.size;
+    return KV_DONE;
+}

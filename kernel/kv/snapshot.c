@@ -1,0 +1,262 @@
+/* Snapshots of the built-in key-value machine.
+ *
+ * 32 + n bytes, little-endian:
+ *
+ *    0  magic u32 "OCKV"     16  digest u64 of the state
+ *    4  version u32 (2)      24  time u64 of the state, ms since 1970, 0 if it has seen none
+ *    8  entries u32          32  the entries, ordered by their keys' hashes (kernel/kv/key.h): key
+ *   12  image size u32: n        size u16, value size u32; if the highest bit of that is set, when
+ *                                it expires u64, ms since 1970; key, value
+ *
+ * Version 1 is read as well: without the time and what expires, ordered by the keys' bytes (a
+ * prefix before what it begins).
+ */
+#include "kernel/kv_calls.h"
+#include "kernel/kv/state.h"
+
+#define MAGIC          0x564b434fu /* "OCKV" */
+#define VERSION        2u
+#define VERSION_1      1u
+#define HEADER_1_BYTES 24u
+
+enum kv_restore_stage {
+    RESTORE_HEADER = 0,
+    RESTORE_ENTRY = 1, /* an entry's sizes */
+    RESTORE_BYTES = 2, /* its key and value */
+    RESTORE_FAILED = 3,
+};
+
+uint64_t octo_kv_digest(const struct octo_machine_context *context)
+{
+    const struct kv *kv = context->state;
+    const uint64_t digest = octo_mix(octo_mix(kv->store.digest) ^ kv->store.count);
+    return kv->store.now == 0 ? digest : octo_mix(digest ^ kv->store.now);
+}
+
+void octo_kv_due(struct octo_machine_context *context)
+{
+    const struct kv *kv = context->state;
+    const uint64_t due = kv->store.due;
+    context->due = due <= UINT64_MAX / OCTO_MS ? due * OCTO_MS : 0; /* never, as good as */
+}
+
+static void header_write(const struct octo_machine_context *context, uint32_t version,
+                         uint8_t header[KV_SNAPSHOT_HEADER_BYTES])
+{
+    const struct kv *kv = context->state;
+    octo_put_u32(header, MAGIC);
+    octo_put_u32(header + 4, version);
+    octo_put_u32(header + 8, kv->store.count);
+    octo_put_u32(header + 12, octo_kv_image_bytes(context->allocator, &kv->store));
+    octo_put_u64(header + 16, octo_kv_digest(context));
+    octo_put_u64(header + 24, kv->store.now);
+}
+
+/* The cursor is the number of bytes written so far: any piece can be asked for again. */
+bool octo_kv_snapshot(const struct octo_machine_context *context, uint64_t *cursor,
+                      struct octo_buffer *out)
+{
+    const struct kv *kv = context->state;
+    const uint32_t image = octo_kv_image_bytes(context->allocator, &kv->store);
+    const uint64_t total = (uint64_t)KV_SNAPSHOT_HEADER_BYTES + image;
+
+    octo_assert(*cursor <= total);
+    out->size = 0;
+    if (*cursor < KV_SNAPSHOT_HEADER_BYTES) {
+        uint8_t header[KV_SNAPSHOT_HEADER_BYTES];
+        header_write(context, VERSION, header);
+        const uint32_t left = KV_SNAPSHOT_HEADER_BYTES - (uint32_t)*cursor;
+        out->size = (uint32_t)octo_min_u64(left, out->capacity);
+        if (out->size > 0)
+            memcpy(out->bytes, header + *cursor, out->size);
+        *cursor += out->size;
+    }
+    while (*cursor >= KV_SNAPSHOT_HEADER_BYTES && *cursor < total && out->size < out->capacity) {
+        const uint32_t offset = (uint32_t)(*cursor - KV_SNAPSHOT_HEADER_BYTES);
+        const uint32_t run = octo_kv_image_read(context->allocator, &kv->store, offset,
+                                                out->bytes + out->size, out->capacity - out->size);
+        octo_assert(run > 0);
+        out->size += run;
+        *cursor += run;
+    }
+    return *cursor == total;
+}
+
+/* ---- Restore --------------------------------------------------------------------------------- */
+
+/* What is left of a piece. */
+struct piece {
+    const uint8_t *at;
+    uint32_t left;
+};
+
+/* Copies from the piece until target holds size bytes; true when it does. */
+static bool piece_fill(struct piece *piece, uint8_t *target, uint32_t size, uint32_t *have)
+{
+    const uint32_t run = (uint32_t)octo_min_u64(size - *have, piece->left);
+    if (run > 0)
+        memcpy(target + *have, piece->at, run);
+    piece->at += run;
+    piece->left -= run;
+    *have += run;
+    return *have == size;
+}
+
+static void restore_stage(struct kv_restore *restore, enum kv_restore_stage stage)
+{
+    restore->stage = stage;
+    restore->have = 0;
+}
+
+static uint32_t restore_version(const struct kv_restore *restore)
+{
+    return octo_get_u32(restore->header + 4);
+}
+
+static enum octo_err restore_header(struct kv *kv, struct piece *piece)
+{
+    struct kv_restore *restore = &kv->restore;
+    if (restore->have < HEADER_1_BYTES) {
+        if (!piece_fill(piece, restore->header, HEADER_1_BYTES, &restore->have))
+            return OCTO_ERR_OK;
+        if (octo_get_u32(restore->header) != MAGIC)
+            return OCTO_ERR_MALFORMED;
+        if (restore_version(restore) != VERSION_1 && restore_version(restore) != VERSION)
+            return OCTO_ERR_MALFORMED;
+    }
+    if (restore_version(restore) == VERSION) {
+        if (!piece_fill(piece, restore->header, KV_SNAPSHOT_HEADER_BYTES, &restore->have))
+            return OCTO_ERR_OK;
+        kv->store.now = octo_get_u64(restore->header + 24);
+    }
+    restore_stage(restore, RESTORE_ENTRY);
+    return OCTO_ERR_OK;
+}
+
+static enum octo_err restore_sizes(struct octo_allocator *allocator, struct kv *kv,
+                                   struct piece *piece)
+{
+    struct kv_restore *restore = &kv->restore;
+    uint64_t when = 0;
+    if (restore->have < KV_ENTRY_HEADER_BYTES &&
+        !piece_fill(piece, restore->sizes, KV_ENTRY_HEADER_BYTES, &restore->have))
+        return OCTO_ERR_OK;
+    const bool expires = (octo_get_u32(restore->sizes + 2) & KV_ENTRY_EXPIRES) != 0;
+    if (expires) {
+        if (!piece_fill(piece, restore->sizes, sizeof restore->sizes, &restore->have))
+            return OCTO_ERR_OK;
+        when = octo_get_u64(restore->sizes + KV_ENTRY_HEADER_BYTES);
+    }
+    const uint32_t key_size = octo_get_u16(restore->sizes);
+    const uint32_t value_size = octo_get_u32(restore->sizes + 2) & ~KV_ENTRY_EXPIRES;
+    if (key_size > OCTO_KV_CALL_KEY_MAX || value_size > OCTO_KV_CALL_VALUE_MAX)
+        return OCTO_ERR_MALFORMED;
+    if (expires && (when == 0 || restore_version(restore) == VERSION_1))
+        return OCTO_ERR_MALFORMED;
+    restore->draft = octo_kv_draft_new(allocator, &kv->store, key_size, value_size, when);
+    if (restore->draft == 0)
+        return OCTO_ERR_FULL;
+    restore->string_bytes = key_size + value_size;
+    restore_stage(restore, RESTORE_BYTES);
+    return OCTO_ERR_OK;
+}
+
+/* Whether the draft comes after the entry before it, as its version orders them. */
+static bool restore_in_order(const struct octo_allocator *allocator,
+                             const struct kv_restore *restore)
+{
+    uint8_t copy[OCTO_KV_CALL_KEY_MAX];
+    if (restore->last == 0)
+        return true;
+    const struct kv_key key = octo_kv_key_of(allocator, restore->draft, copy);
+    if (restore_version(restore) == VERSION)
+        return octo_kv_key_order(allocator, restore->last, &key) < 0;
+    const uint32_t last_size = octo_kv_entry_at(allocator, restore->last)->key_size;
+    const struct kv_bytes common = {copy, (uint32_t)octo_min_u64(last_size, key.bytes.size)};
+    const int order = octo_kv_chain_compare(allocator, restore->last, 0, common);
+    return order < 0 || (order == 0 && last_size < key.bytes.size);
+}
+
+static enum octo_err restore_bytes(struct octo_allocator *allocator, struct kv *kv,
+                                   struct piece *piece)
+{
+    struct kv_restore *restore = &kv->restore;
+    const uint32_t missing = restore->string_bytes - restore->have;
+    const uint32_t run = (uint32_t)octo_min_u64(missing, piece->left);
+    octo_kv_draft_write(allocator, restore->draft, restore->have, piece->at, run);
+    restore->have += run;
+    piece->at += run;
+    piece->left -= run;
+    if (restore->have < restore->string_bytes)
+        return OCTO_ERR_OK;
+    if (!restore_in_order(allocator, restore) ||
+        !octo_kv_draft_enter(allocator, &kv->store, restore->draft))
+        return OCTO_ERR_MALFORMED;
+    restore->last = restore->draft;
+    restore->draft = 0;
+    restore_stage(restore, RESTORE_ENTRY);
+    return OCTO_ERR_OK;
+}
+
+/* Does what the present stage can do with the piece: moves on, or uses up the piece. */
+static enum octo_err restore_some(struct octo_machine_context *context, struct piece *piece)
+{
+    struct kv *kv = context->state;
+    switch ((enum kv_restore_stage)kv->restore.stage) {
+    case RESTORE_HEADER:
+        return restore_header(kv, piece);
+    case RESTORE_ENTRY:
+        return restore_sizes(context->allocator, kv, piece);
+    case RESTORE_BYTES:
+        return restore_bytes(context->allocator, kv, piece);
+    case RESTORE_FAILED:
+        break;
+    }
+    return OCTO_ERR_MALFORMED;
+}
+
+/* With the last piece in: whole, and what its header said it would be. */
+static bool restore_complete(const struct octo_machine_context *context)
+{
+    const struct kv *kv = context->state;
+    const uint32_t version = restore_version(&kv->restore);
+    uint8_t header[KV_SNAPSHOT_HEADER_BYTES];
+
+    if (kv->restore.stage != RESTORE_ENTRY || kv->restore.have != 0)
+        return false;
+    header_write(context, version, header);
+    return memcmp(header, kv->restore.header,
+                  version == VERSION ? KV_SNAPSHOT_HEADER_BYTES : HEADER_1_BYTES) == 0;
+}
+
+enum octo_err octo_kv_restore(struct octo_machine_context *context, const uint8_t *bytes,
+                              uint32_t size, bool last)
+{
+    struct kv *kv = context->state;
+    struct piece piece = {bytes, size};
+    enum octo_err err = OCTO_ERR_OK;
+
+    octo_kv_pool_follow(&kv->store.pool, context->allocator);
+    if (kv->restore.stage == RESTORE_FAILED)
+        return OCTO_ERR_MALFORMED;
+    /* An entry of no bytes at all is entered although nothing of the piece is left. */
+    while (err == OCTO_ERR_OK && (piece.left > 0 || (kv->restore.stage == RESTORE_BYTES &&
+                                                     kv->restore.string_bytes == 0)))
+        err = restore_some(context, &piece);
+    if (err == OCTO_ERR_OK && last && !restore_complete(context))
+        err = OCTO_ERR_MALFORMED;
+    if (err != OCTO_ERR_OK) {
+        kv->restore.stage = RESTORE_FAILED;
+    } else if (last) {
+        kv->restore = (struct kv_restore){.stage = RESTORE_HEADER};
+        octo_kv_due(context);
+    }
+    return err;
+}
+
+void octo_kv_check(const struct octo_machine_context *context)
+{
+    const struct kv *kv = context->state;
+    if (kv->restore.stage == RESTORE_HEADER && kv->restore.have == 0)
+        octo_kv_store_check(context->allocator, &kv->store);
+}

@@ -1,0 +1,39 @@
+/* The root object of the built-in key-value machine. Private to kernel/kv*.c. */
+#ifndef OCTO_KERNEL_KV_STATE_H
+#define OCTO_KERNEL_KV_STATE_H
+
+#include "kernel/kv/store.h"
+
+#define KV_SNAPSHOT_HEADER_BYTES 32u
+
+/* A snapshot that is being read: its pieces may end anywhere. */
+struct kv_restore {
+    uint32_t stage; /* enum kv_restore_stage */
+    uint32_t have;  /* bytes of header, sizes or string that are there */
+    uint8_t header[KV_SNAPSHOT_HEADER_BYTES];
+    uint8_t sizes[KV_ENTRY_HEADER_BYTES + KV_ENTRY_ALARM_BYTES];
+    kv_at draft;
+    kv_at last;            /* the entry before the draft */
+    uint32_t string_bytes; /* of the draft: key and value */
+};
+
+struct kv {
+    struct kv_store store;
+    struct kv_restore restore;
+};
+
+/* The root takes a block of 128 bytes, as it always has: what fitted into a machine's memory still
+ * does. */
+_Static_assert(sizeof(struct kv) <= 128, "the root takes 128 bytes");
+
+/* octo_kv_digest, octo_kv_snapshot and octo_kv_restore are the machine's. */
+uint64_t octo_kv_digest(const struct octo_machine_context *context);
+bool octo_kv_snapshot(const struct octo_machine_context *context, uint64_t *cursor,
+                      struct octo_buffer *out);
+enum octo_err octo_kv_restore(struct octo_machine_context *context, const uint8_t *bytes,
+                              uint32_t size, bool last);
+
+/* octo_kv_due tells the host when the next entry expires. */
+void octo_kv_due(struct octo_machine_context *context);
+
+#endif

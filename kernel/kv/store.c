@@ -1,0 +1,559 @@
+#include "kernel/kv/store.h"
+
+#include "kernel/kv_calls.h"
+
+/* What octo_kv_store_sweep frees at a time: entries, and about so many cells. */
+#define SWEEP_ENTRIES 32u
+#define SWEEP_CELLS   4096u
+
+_Static_assert(OCTO_KV_CALL_KEY_MAX <= UINT16_MAX, "a key's size has 16 bits");
+_Static_assert(OCTO_KV_CALL_VALUE_MAX < 1u << 24, "a value's size has 24 bits");
+
+/* What an entry takes in a snapshot. */
+static uint32_t image_of_one(const struct kv_entry *entry)
+{
+    return KV_ENTRY_HEADER_BYTES + (entry->node.expires ? KV_ENTRY_ALARM_BYTES : 0) +
+           entry->key_size + entry->node.value_size;
+}
+
+static uint32_t cells_of(const struct kv_entry *entry)
+{
+    return octo_kv_cells_for(entry->key_size + entry->node.value_size) + entry->node.expires;
+}
+
+static bool has_expired(const struct octo_allocator *allocator, const struct kv_store *store,
+                        kv_at at)
+{
+    const struct kv_entry *entry = octo_kv_entry_at(allocator, at);
+    return entry->node.expires && octo_kv_when(allocator, entry) <= store->now;
+}
+
+/* ---- Alarms ---------------------------------------------------------------------------------- */
+
+/* Goes to where the alarm of an entry with key stands, or would. They are in the order of time, and
+ * then of their keys. */
+static void alarm_path(const struct octo_allocator *allocator, struct kv_store *store,
+                       struct kv_path *path, const struct kv_key *key, uint64_t when)
+{
+    octo_kv_path_begin(path, &store->alarms);
+    for (kv_at at = octo_kv_path_at(path); at != 0; at = octo_kv_path_at(path)) {
+        const struct kv_alarm *alarm = octo_kv_alarm_at(allocator, at);
+        int order = alarm->when < when ? -1 : alarm->when > when;
+        if (order == 0)
+            order = octo_kv_key_order(allocator, alarm->entry, key);
+        if (order == 0)
+            return;
+        octo_kv_path_down(allocator, path, order < 0);
+    }
+}
+
+static void alarm_enter(const struct octo_allocator *allocator, struct kv_store *store, kv_at at,
+                        const struct kv_key *key)
+{
+    const struct kv_entry *entry = octo_kv_entry_at(allocator, at);
+    const uint64_t when = octo_kv_when(allocator, entry);
+    struct kv_path path;
+
+    alarm_path(allocator, store, &path, key, when);
+    octo_kv_tree_enter(allocator, &path, entry->next, 1);
+    if (store->due == 0 || when < store->due)
+        store->due = when;
+}
+
+static kv_at alarm_first(const struct octo_allocator *allocator, const struct kv_store *store)
+{
+    kv_at at = store->alarms;
+    while (at != 0 && octo_kv_node_at(allocator, at)->left != 0)
+        at = octo_kv_node_at(allocator, at)->left;
+    return at;
+}
+
+static void alarm_leave(const struct octo_allocator *allocator, struct kv_store *store, kv_at at,
+                        const struct kv_key *key)
+{
+    const uint64_t when = octo_kv_when(allocator, octo_kv_entry_at(allocator, at));
+    struct kv_path path;
+
+    alarm_path(allocator, store, &path, key, when);
+    octo_kv_tree_leave(allocator, &path);
+    if (when != store->due)
+        return;
+    const kv_at first = alarm_first(allocator, store);
+    store->due = first == 0 ? 0 : octo_kv_alarm_at(allocator, first)->when;
+}
+
+/* ---- Entries --------------------------------------------------------------------------------- */
+
+/* Goes to the entry with key, expired or not, or to where it would stand. */
+static kv_at entry_path(const struct octo_allocator *allocator, struct kv_store *store,
+                        struct kv_path *path, const struct kv_key *key)
+{
+    const uint32_t upper = KV_HASH_UPPER(key->hash);
+
+    octo_kv_path_begin(path, &store->root);
+    for (kv_at at = octo_kv_path_at(path); at != 0; at = octo_kv_path_at(path)) {
+        const uint32_t hash = octo_kv_entry_at(allocator, at)->hash;
+        const int order =
+            hash != upper ? (hash < upper ? -1 : 1) : octo_kv_key_order(allocator, at, key);
+        if (order == 0)
+            return at;
+        octo_kv_path_down(allocator, path, order < 0);
+    }
+    return 0;
+}
+
+/* The digest of the entry's string, as it was found out. */
+static uint64_t string_digest(const struct octo_allocator *allocator, const struct kv_entry *entry)
+{
+    return entry->node.expires ? octo_kv_alarm_at(allocator, entry->next)->string : entry->digest;
+}
+
+static void digest_set(const struct octo_allocator *allocator, struct kv_entry *entry,
+                       uint64_t string)
+{
+    entry->digest = octo_kv_digest_until(string, octo_kv_when(allocator, entry));
+    if (entry->node.expires)
+        octo_kv_alarm_at(allocator, entry->next)->string = string;
+}
+
+/* Enters a chain whose bytes are complete, where path ends. */
+static void entry_enter(const struct octo_allocator *allocator, struct kv_store *store, kv_at at,
+                        struct kv_path *path, const struct kv_key *key)
+{
+    struct kv_entry *entry = octo_kv_entry_at(allocator, at);
+
+    entry->hash = KV_HASH_UPPER(key->hash);
+    digest_set(allocator, entry, octo_kv_chain_digest(allocator, at));
+    octo_kv_tree_enter(allocator, path, at, image_of_one(entry));
+    if (entry->node.expires)
+        alarm_enter(allocator, store, at, key);
+    store->digest += entry->digest;
+    store->count++;
+}
+
+/* Takes out the entry where path ends, and frees it unless it may have to come back. */
+static void entry_leave(struct octo_allocator *allocator, struct kv_store *store,
+                        struct kv_path *path, const struct kv_key *key)
+{
+    const kv_at at = octo_kv_path_at(path);
+    struct kv_entry *entry = octo_kv_entry_at(allocator, at);
+    const bool keep = store->saving && !entry->node.fresh && !has_expired(allocator, store, at);
+
+    if (entry->node.expires)
+        alarm_leave(allocator, store, at, key);
+    octo_kv_tree_leave(allocator, path);
+    octo_assert(store->count > 0);
+    store->count--;
+    store->digest -= entry->digest;
+    if (!keep) {
+        octo_kv_chain_free(allocator, &store->pool, at);
+        return;
+    }
+    entry->node.left = store->kept;
+    store->kept = at;
+}
+
+/* Frees the entry that expired first; returns its number of cells. */
+__attribute__((noinline)) static uint32_t entry_expire(struct octo_allocator *allocator,
+                                                       struct kv_store *store)
+{
+    uint8_t copy[OCTO_KV_CALL_KEY_MAX];
+    const kv_at at = octo_kv_alarm_at(allocator, alarm_first(allocator, store))->entry;
+    const struct kv_key key = octo_kv_key_of(allocator, at, copy);
+    const uint32_t cells = cells_of(octo_kv_entry_at(allocator, at));
+    struct kv_path path;
+
+    entry_path(allocator, store, &path, &key);
+    octo_assert(octo_kv_path_at(&path) == at);
+    entry_leave(allocator, store, &path, &key);
+    return cells;
+}
+
+static bool any_expired(const struct kv_store *store)
+{
+    return store->due != 0 && store->due <= store->now;
+}
+
+void octo_kv_store_sweep(struct octo_allocator *allocator, struct kv_store *store)
+{
+    uint32_t cells = 0;
+    for (uint32_t i = 0; i < SWEEP_ENTRIES && cells < SWEEP_CELLS && any_expired(store); i++)
+        cells += entry_expire(allocator, store);
+}
+
+/* Changes the entry where path ends: see octo_kv_store_write. */
+static void entry_change(struct octo_allocator *allocator, struct kv_store *store,
+                         const struct kv_path *path, const struct kv_key *key, uint32_t keep,
+                         struct kv_bytes bytes, uint64_t when)
+{
+    const kv_at at = octo_kv_path_at(path);
+    struct kv_entry *entry = octo_kv_entry_at(allocator, at);
+    const uint64_t when_before = octo_kv_when(allocator, entry);
+    const uint32_t image = image_of_one(entry);
+    const uint32_t value_size = keep + bytes.size;
+    const bool same =
+        bytes.size == 0 && keep == entry->node.value_size; /* only the expiry is not */
+    const uint64_t string = string_digest(allocator, entry);
+
+    if (when_before != 0 && when != when_before)
+        alarm_leave(allocator, store, at, key);
+    if (when == 0) /* what frees a cell comes first */
+        octo_kv_chain_alarm(allocator, &store->pool, at, 0);
+    if (value_size != entry->node.value_size) {
+        octo_kv_chain_resize(allocator, &store->pool, at,
+                             octo_kv_cells_for(key->bytes.size + value_size));
+        entry->node.value_size = value_size & 0xffffffu;
+    }
+    if (when != 0)
+        octo_kv_chain_alarm(allocator, &store->pool, at, when);
+    octo_kv_chain_write(allocator, at, key->bytes.size + keep, bytes);
+    if (image_of_one(entry) != image)
+        octo_kv_tree_weigh(allocator, path, image_of_one(entry) - image);
+    store->digest -= entry->digest;
+    digest_set(allocator, entry, same ? string : octo_kv_chain_digest(allocator, at));
+    store->digest += entry->digest;
+    if (when != 0 && when != when_before)
+        alarm_enter(allocator, store, at, key);
+}
+
+/* A chain for a key and a value, in no tree yet. */
+static kv_at entry_new(struct octo_allocator *allocator, struct kv_store *store, uint32_t key_size,
+                       uint32_t value_size, uint64_t when)
+{
+    octo_assert(key_size <= OCTO_KV_CALL_KEY_MAX);
+    octo_assert(value_size <= OCTO_KV_CALL_VALUE_MAX);
+    const kv_at at = octo_kv_chain_new(allocator, &store->pool);
+    struct kv_entry *entry = octo_kv_entry_at(allocator, at);
+    entry->key_size = (uint16_t)key_size;
+    entry->node.value_size = value_size & 0xffffffu;
+    entry->node.fresh = store->saving;
+    octo_kv_chain_resize(allocator, &store->pool, at, octo_kv_cells_for(key_size + value_size));
+    octo_kv_chain_alarm(allocator, &store->pool, at, when);
+    return at;
+}
+
+/* ---- The store ------------------------------------------------------------------------------- */
+
+void octo_kv_store_init(struct kv_store *store, const struct octo_allocator *allocator)
+{
+    *store = (struct kv_store){.root = 0};
+    octo_kv_pool_init(&store->pool, allocator);
+}
+
+kv_at octo_kv_store_find(const struct octo_allocator *allocator, const struct kv_store *store,
+                         const struct kv_key *key)
+{
+    const uint32_t upper = KV_HASH_UPPER(key->hash);
+    kv_at at = store->root;
+
+    while (at != 0) {
+        const struct kv_entry *entry = octo_kv_entry_at(allocator, at);
+        const int order = entry->hash != upper ? (entry->hash < upper ? -1 : 1)
+                                               : octo_kv_key_order(allocator, at, key);
+        if (order == 0)
+            return has_expired(allocator, store, at) ? 0 : at;
+        at = order < 0 ? entry->node.right : entry->node.left;
+    }
+    return 0;
+}
+
+uint32_t octo_kv_store_count(const struct octo_allocator *allocator, const struct kv_store *store)
+{
+    uint32_t expired = 0;
+
+    for (kv_at at = any_expired(store) ? store->alarms : 0; at != 0;) {
+        const struct kv_alarm *alarm = octo_kv_alarm_at(allocator, at);
+        if (alarm->when > store->now) {
+            at = alarm->node.left;
+            continue;
+        }
+        expired += 1 + octo_kv_total(allocator, alarm->node.left);
+        at = alarm->node.right;
+    }
+    return store->count - expired;
+}
+
+/* Whether a chain of `now` cells can become one of `then`, once what has expired made room. */
+static bool room_make(struct octo_allocator *allocator, struct kv_store *store, uint32_t now,
+                      uint32_t then)
+{
+    while (!octo_kv_pool_has(&store->pool, now, then)) {
+        if (!any_expired(store))
+            return false;
+        entry_expire(allocator, store);
+    }
+    return true;
+}
+
+bool octo_kv_store_write(struct octo_allocator *allocator, struct kv_store *store,
+                         const struct kv_key *key, uint32_t keep, struct kv_bytes bytes,
+                         uint64_t when)
+{
+    const uint32_t value_size = keep + bytes.size;
+    const uint32_t then = octo_kv_cells_for(key->bytes.size + value_size) + (when != 0);
+    struct kv_path path;
+    kv_at at = entry_path(allocator, store, &path, key);
+
+    if (at != 0 && has_expired(allocator, store, at)) {
+        entry_leave(allocator, store, &path, key);
+        at = entry_path(allocator, store, &path, key);
+    }
+    const struct kv_entry *before = at == 0 ? NULL : octo_kv_entry_at(allocator, at);
+    octo_assert(keep <= (before == NULL ? 0 : before->node.value_size));
+    const bool in_place = before != NULL && (!store->saving || before->node.fresh);
+    const uint32_t now = in_place ? cells_of(before) : 0;
+    if (!octo_kv_pool_has(&store->pool, now, then)) {
+        if (!room_make(allocator, store, now, then))
+            return false;
+        entry_path(allocator, store, &path, key);
+    }
+    if (in_place) {
+        entry_change(allocator, store, &path, key, keep, bytes, when);
+        return true;
+    }
+    const kv_at fresh = entry_new(allocator, store, key->bytes.size, value_size, when);
+    octo_kv_chain_write(allocator, fresh, 0, key->bytes);
+    if (keep > 0)
+        octo_kv_chain_copy(allocator, fresh, at, key->bytes.size + keep);
+    octo_kv_chain_write(allocator, fresh, key->bytes.size + keep, bytes);
+    if (at != 0) {
+        entry_leave(allocator, store, &path, key);
+        entry_path(allocator, store, &path, key);
+    }
+    entry_enter(allocator, store, fresh, &path, key);
+    return true;
+}
+
+void octo_kv_store_remove(struct octo_allocator *allocator, struct kv_store *store,
+                          const struct kv_key *key)
+{
+    struct kv_path path;
+    const kv_at at = entry_path(allocator, store, &path, key);
+    octo_assert(at != 0);
+    entry_leave(allocator, store, &path, key);
+}
+
+/* ---- Undoing --------------------------------------------------------------------------------- */
+
+void octo_kv_store_save(struct kv_store *store)
+{
+    octo_assert(!store->saving);
+    octo_assert(store->kept == 0);
+    store->saving = true;
+}
+
+void octo_kv_store_settle(struct octo_allocator *allocator, struct kv_store *store,
+                          const struct kv_key *key, bool undo)
+{
+    struct kv_path path;
+    const kv_at at = entry_path(allocator, store, &path, key);
+
+    octo_assert(store->saving);
+    if (at == 0 || !octo_kv_entry_at(allocator, at)->node.fresh)
+        return;
+    if (undo)
+        entry_leave(allocator, store, &path, key);
+    else
+        octo_kv_entry_at(allocator, at)->node.fresh = 0;
+}
+
+void octo_kv_store_saved(struct octo_allocator *allocator, struct kv_store *store, bool undo)
+{
+    octo_assert(store->saving);
+    store->saving = false;
+    while (store->kept != 0) {
+        uint8_t copy[OCTO_KV_CALL_KEY_MAX];
+        const kv_at at = store->kept;
+        store->kept = octo_kv_entry_at(allocator, at)->node.left;
+        if (!undo) {
+            octo_kv_chain_free(allocator, &store->pool, at);
+            continue;
+        }
+        const struct kv_key key = octo_kv_key_of(allocator, at, copy);
+        struct kv_path path;
+        octo_assert(entry_path(allocator, store, &path, &key) == 0);
+        entry_enter(allocator, store, at, &path, &key);
+    }
+}
+
+/* ---- Values ---------------------------------------------------------------------------------- */
+
+uint32_t octo_kv_value_size(const struct octo_allocator *allocator, kv_at at)
+{
+    return octo_kv_entry_at(allocator, at)->node.value_size;
+}
+
+void octo_kv_value_read(const struct octo_allocator *allocator, kv_at at, uint32_t offset,
+                        uint8_t *out, uint32_t size)
+{
+    const struct kv_entry *entry = octo_kv_entry_at(allocator, at);
+    octo_assert(offset <= entry->node.value_size);
+    octo_assert(size <= entry->node.value_size - offset);
+    octo_kv_chain_read(allocator, at, entry->key_size + offset, out, size);
+}
+
+bool octo_kv_value_equals(const struct octo_allocator *allocator, kv_at at, struct kv_bytes value)
+{
+    const struct kv_entry *entry = octo_kv_entry_at(allocator, at);
+    return entry->node.value_size == value.size &&
+           octo_kv_chain_compare(allocator, at, entry->key_size, value) == 0;
+}
+
+/* ---- The image ------------------------------------------------------------------------------- */
+
+uint32_t octo_kv_image_bytes(const struct octo_allocator *allocator, const struct kv_store *store)
+{
+    return octo_kv_total(allocator, store->root);
+}
+
+/* The entry whose image holds the byte at *offset, which becomes relative to that entry. */
+static kv_at image_find(const struct octo_allocator *allocator, const struct kv_store *store,
+                        uint32_t *offset)
+{
+    kv_at at = store->root;
+    while (at != 0) {
+        const struct kv_entry *entry = octo_kv_entry_at(allocator, at);
+        const uint32_t before = octo_kv_total(allocator, entry->node.left);
+        if (*offset < before) {
+            at = entry->node.left;
+            continue;
+        }
+        *offset -= before;
+        if (*offset < image_of_one(entry))
+            return at;
+        *offset -= image_of_one(entry);
+        at = entry->node.right;
+    }
+    return 0;
+}
+
+/* Writes what stands before key and value, and returns its size. */
+static uint32_t image_header(const struct octo_allocator *allocator, const struct kv_entry *entry,
+                             uint8_t header[KV_ENTRY_HEADER_BYTES + KV_ENTRY_ALARM_BYTES])
+{
+    const bool expires = entry->node.expires;
+    octo_put_u16(header, entry->key_size);
+    octo_put_u32(header + 2, entry->node.value_size | (expires ? KV_ENTRY_EXPIRES : 0));
+    if (!expires)
+        return KV_ENTRY_HEADER_BYTES;
+    octo_put_u64(header + KV_ENTRY_HEADER_BYTES, octo_kv_when(allocator, entry));
+    return KV_ENTRY_HEADER_BYTES + KV_ENTRY_ALARM_BYTES;
+}
+
+uint32_t octo_kv_image_read(const struct octo_allocator *allocator, const struct kv_store *store,
+                            uint32_t offset, uint8_t *out, uint32_t size)
+{
+    const kv_at at = image_find(allocator, store, &offset);
+    if (at == 0 || size == 0)
+        return 0;
+    const struct kv_entry *entry = octo_kv_entry_at(allocator, at);
+    uint8_t header[KV_ENTRY_HEADER_BYTES + KV_ENTRY_ALARM_BYTES];
+    const uint32_t header_bytes = image_header(allocator, entry, header);
+    uint32_t done = 0;
+
+    if (offset < header_bytes) {
+        done = (uint32_t)octo_min_u64(size, header_bytes - offset);
+        memcpy(out, header + offset, done);
+        offset += done;
+        if (offset < header_bytes)
+            return done;
+    }
+    offset -= header_bytes;
+    const uint32_t left = entry->key_size + entry->node.value_size - offset;
+    const uint32_t run = (uint32_t)octo_min_u64(size - done, left);
+    octo_kv_chain_read(allocator, at, offset, out + done, run);
+    return done + run;
+}
+
+kv_at octo_kv_draft_new(struct octo_allocator *allocator, struct kv_store *store, uint32_t key_size,
+                        uint32_t value_size, uint64_t when)
+{
+    if (!octo_kv_pool_has(&store->pool, 0, octo_kv_cells_for(key_size + value_size) + (when != 0)))
+        return 0;
+    return entry_new(allocator, store, key_size, value_size, when);
+}
+
+void octo_kv_draft_write(struct octo_allocator *allocator, kv_at at, uint32_t offset,
+                         const uint8_t *bytes, uint32_t size)
+{
+    octo_kv_chain_write(allocator, at, offset, (struct kv_bytes){bytes, size});
+}
+
+bool octo_kv_draft_enter(struct octo_allocator *allocator, struct kv_store *store, kv_at at)
+{
+    uint8_t copy[OCTO_KV_CALL_KEY_MAX];
+    const struct kv_key key = octo_kv_key_of(allocator, at, copy);
+    struct kv_path path;
+
+    if (entry_path(allocator, store, &path, &key) != 0)
+        return false;
+    entry_enter(allocator, store, at, &path, &key);
+    return true;
+}
+
+/* ---- Check ----------------------------------------------------------------------------------- */
+
+/* Asserts what must hold of an entry by itself, and returns its number of cells. */
+static uint32_t entry_check(const struct octo_allocator *allocator, struct kv_store store, kv_at at,
+                            const struct kv_key *key)
+{
+    const struct kv_entry *entry = octo_kv_entry_at(allocator, at);
+    const uint32_t cells = octo_kv_chain_cells(allocator, at);
+    struct kv_path path;
+
+    octo_assert(entry_path(allocator, &store, &path, key) == at);
+    octo_assert(entry->hash == KV_HASH_UPPER(key->hash));
+    octo_assert(!entry->node.fresh);
+    octo_assert(entry->node.total == image_of_one(entry) +
+                                         octo_kv_total(allocator, entry->node.left) +
+                                         octo_kv_total(allocator, entry->node.right));
+    const uint64_t string = octo_kv_chain_digest(allocator, at);
+    octo_assert(string_digest(allocator, entry) == string);
+    octo_assert(entry->digest == octo_kv_digest_until(string, octo_kv_when(allocator, entry)));
+    octo_assert(cells == cells_of(entry));
+    if (entry->node.expires) {
+        alarm_path(allocator, &store, &path, key, octo_kv_when(allocator, entry));
+        octo_assert(octo_kv_path_at(&path) == entry->next);
+        octo_assert(octo_kv_alarm_at(allocator, entry->next)->entry == at);
+    }
+    return cells;
+}
+
+void octo_kv_store_check(const struct octo_allocator *allocator, const struct kv_store *store)
+{
+    uint8_t copy[OCTO_KV_CALL_KEY_MAX];
+    uint64_t digest = 0;
+    uint64_t due = 0;
+    uint64_t hash = 0;
+    uint32_t count = 0;
+    uint32_t alarms = 0;
+    uint32_t cells = 0;
+
+    octo_assert(!store->saving);
+    octo_assert(store->kept == 0);
+    octo_kv_tree_height(allocator, store->root);
+    octo_kv_tree_height(allocator, store->alarms);
+    for (uint32_t offset = 0; offset < octo_kv_image_bytes(allocator, store);) {
+        uint32_t within = offset;
+        const kv_at at = image_find(allocator, store, &within);
+        octo_assert(at != 0);
+        octo_assert(within == 0);
+        const struct kv_entry *entry = octo_kv_entry_at(allocator, at);
+        const struct kv_key key = octo_kv_key_of(allocator, at, copy);
+        const uint64_t when = octo_kv_when(allocator, entry);
+        octo_assert(key.hash >= hash);
+        hash = key.hash;
+        cells += entry_check(allocator, *store, at, &key);
+        digest += entry->digest;
+        count++;
+        alarms += when != 0;
+        if (when != 0 && (due == 0 || when < due))
+            due = when;
+        offset += image_of_one(entry);
+    }
+    octo_assert(count == store->count);
+    octo_assert(alarms == octo_kv_total(allocator, store->alarms));
+    octo_assert(due == store->due);
+    octo_assert(cells == store->pool.used);
+    octo_assert(digest == store->digest);
+}

@@ -1,0 +1,158 @@
+/* Redis's commands for strings, but SET's options (kernel/kv/set.c) and numbers. */
+#include "kernel/kv/run.h"
+
+enum kv_outcome octo_kv_get(struct kv_run *run)
+{
+    const struct kv_key key = octo_kv_run_key(run);
+    return octo_kv_answer_value(run, octo_kv_run_find(run, &key));
+}
+
+enum kv_outcome octo_kv_mget(struct kv_run *run)
+{
+    if (!octo_kv_reply_array(run->out, run->calls.arguments))
+        return KV_NO_ROOM;
+    while (run->calls.arguments > 0) {
+        if (octo_kv_get(run) == KV_NO_ROOM)
+            return KV_NO_ROOM;
+    }
+    return KV_DONE;
+}
+
+enum kv_outcome octo_kv_strlen(struct kv_run *run)
+{
+    const struct kv_key key = octo_kv_run_key(run);
+    const kv_at at = octo_kv_run_find(run, &key);
+    return octo_kv_answer_integer(run, at == 0 ? 0 : octo_kv_value_size(run->allocator, at));
+}
+
+/* A key that is named twice counts twice. */
+enum kv_outcome octo_kv_exists(struct kv_run *run)
+{
+    uint32_t count = 0;
+    while (run->calls.arguments > 0) {
+        const struct kv_key key = octo_kv_run_key(run);
+        count += octo_kv_run_find(run, &key) != 0;
+    }
+    return octo_kv_answer_integer(run, count);
+}
+
+enum kv_outcome octo_kv_dbsize(struct kv_run *run)
+{
+    return octo_kv_answer_integer(run, octo_kv_store_count(run->allocator, run->store));
+}
+
+enum kv_outcome octo_kv_setnx(struct kv_run *run)
+{
+    const struct kv_key key = octo_kv_run_key(run);
+    if (octo_kv_run_find(run, &key) != 0)
+        return octo_kv_answer_integer(run, 0);
+    const enum kv_outcome outcome =
+        octo_kv_run_write(run, &key, 0, octo_kv_argument_next(&run->calls), 0);
+    return outcome == KV_DONE ? octo_kv_answer_integer(run, 1) : outcome;
+}
+
+enum kv_outcome octo_kv_getset(struct kv_run *run)
+{
+    const struct kv_key key = octo_kv_run_key(run);
+    const enum kv_outcome outcome = octo_kv_answer_value(run, octo_kv_run_find(run, &key));
+    if (outcome != KV_DONE)
+        return outcome;
+    return octo_kv_run_write(run, &key, 0, octo_kv_argument_next(&run->calls), 0);
+}
+
+enum kv_outcome octo_kv_append(struct kv_run *run)
+{
+    const struct kv_key key = octo_kv_run_key(run);
+    const struct octo_kv_argument more = octo_kv_argument_next(&run->calls);
+    const kv_at at = octo_kv_run_find(run, &key);
+    const uint32_t size = at == 0 ? 0 : octo_kv_value_size(run->allocator, at);
+    const uint64_t when =
+        at == 0 ? 0 : octo_kv_when(run->allocator, octo_kv_entry_at(run->allocator, at));
+    const enum kv_outcome outcome = octo_kv_run_write(run, &key, size, more, when);
+    return outcome == KV_DONE ? octo_kv_answer_integer(run, (int64_t)size + more.size) : outcome;
+}
+
+/* ---- Several keys ---------------------------------------------------------------------------- */
+
+/* Whether all keys and values may be as long as they are. */
+static enum kv_outcome pairs_check(struct kv_run *run, struct octo_kv_calls calls)
+{
+    while (calls.arguments > 0) {
+        if (octo_kv_argument_next(&calls).size > OCTO_KV_CALL_KEY_MAX)
+            return octo_kv_refuse(run, KV_KEY_TOO_LONG);
+        if (octo_kv_argument_next(&calls).size > OCTO_KV_CALL_VALUE_MAX)
+            return octo_kv_refuse(run, KV_VALUE_TOO_LONG);
+    }
+    return KV_DONE;
+}
+
+static enum kv_outcome pairs_write(struct kv_run *run)
+{
+    enum kv_outcome outcome = KV_DONE;
+    while (run->calls.arguments > 0 && outcome == KV_DONE) {
+        const struct kv_key key = octo_kv_run_key(run);
+        outcome = octo_kv_run_write(run, &key, 0, octo_kv_argument_next(&run->calls), 0);
+    }
+    return outcome;
+}
+
+/* All pairs, or none if there is no room for all. */
+enum kv_outcome octo_kv_mset(struct kv_run *run)
+{
+    struct octo_kv_calls pairs = run->calls;
+    if (pairs.arguments % 2 != 0)
+        return octo_kv_refuse(run, "ERR wrong number of arguments for 'mset' command");
+    enum kv_outcome outcome = pairs_check(run, pairs);
+    if (outcome != KV_DONE)
+        return outcome;
+    const bool alone = !run->store->saving; /* else all calls are undone together */
+    if (alone)
+        octo_kv_store_save(run->store);
+    outcome = pairs_write(run);
+    while (alone && pairs.arguments > 0) {
+        const struct octo_kv_argument argument = octo_kv_argument_next(&pairs);
+        const struct kv_key key = octo_kv_key(argument.bytes, argument.size);
+        octo_kv_store_settle(run->allocator, run->store, &key, outcome != KV_DONE);
+        octo_kv_argument_next(&pairs);
+    }
+    if (alone)
+        octo_kv_store_saved(run->allocator, run->store, outcome != KV_DONE);
+    return outcome == KV_DONE ? octo_kv_answer_ok(run) : outcome;
+}
+
+/* ---- Deleting -------------------------------------------------------------------------------- */
+
+enum kv_outcome octo_kv_del(struct kv_run *run)
+{
+    uint32_t count = 0;
+    while (run->calls.arguments > 0) {
+        const struct kv_key key = octo_kv_run_key(run);
+        if (octo_kv_run_find(run, &key) == 0)
+            continue;
+        octo_kv_store_remove(run->allocator, run->store, &key);
+        count++;
+    }
+    return octo_kv_answer_integer(run, count);
+}
+
+enum kv_outcome octo_kv_getdel(struct kv_run *run)
+{
+    const struct kv_key key = octo_kv_run_key(run);
+    const kv_at at = octo_kv_run_find(run, &key);
+    const enum kv_outcome outcome = octo_kv_answer_value(run, at);
+    if (outcome == KV_DONE && at != 0)
+        octo_kv_store_remove(run->allocator, run->store, &key);
+    return outcome;
+}
+
+enum kv_outcome octo_kv_delifeq(struct kv_run *run)
+{
+    const struct kv_key key = octo_kv_run_key(run);
+    const struct octo_kv_argument expected = octo_kv_argument_next(&run->calls);
+    const kv_at at = octo_kv_run_find(run, &key);
+    if (at == 0 ||
+        !octo_kv_value_equals(run->allocator, at, (struct kv_bytes){expected.bytes, expected.size}))
+        return octo_kv_answer_integer(run, 0);
+    octo_kv_store_remove(run->allocator, run->store, &key);
+    return octo_kv_answer_integer(run, 1);
+}

@@ -1,0 +1,155 @@
+#include "kernel/kv/tree.h"
+
+static kv_at *child(struct kv_node *node, bool right)
+{
+    return right ? &node->right : &node->left;
+}
+
+static enum kv_tilt tilt_to(bool right)
+{
+    return right ? KV_RIGHT : KV_LEFT;
+}
+
+static uint32_t weight_of(const struct octo_allocator *allocator, const struct kv_node *node)
+{
+    return node->total - octo_kv_total(allocator, node->left) -
+           octo_kv_total(allocator, node->right);
+}
+
+/* Turns the subtree at link so that its child on the side `right` becomes its root. */
+static void rotate(const struct octo_allocator *allocator, kv_at *link, bool right)
+{
+    const kv_at at = *link;
+    struct kv_node *top = octo_kv_node_at(allocator, at);
+    const kv_at risen_at = *child(top, right);
+    struct kv_node *risen = octo_kv_node_at(allocator, risen_at);
+    const uint32_t weight = weight_of(allocator, top);
+
+    *child(top, right) = *child(risen, !right);
+    *child(risen, !right) = at;
+    risen->total = top->total;
+    top->total =
+        weight + octo_kv_total(allocator, top->left) + octo_kv_total(allocator, top->right);
+    *link = risen_at;
+}
+
+/* Mends the subtree at link, which is too high by one on the side `right`; true if it is lower
+ * than before. */
+static bool balance(const struct octo_allocator *allocator, kv_at *link, bool right)
+{
+    struct kv_node *top = octo_kv_node_at(allocator, *link);
+    struct kv_node *high = octo_kv_node_at(allocator, *child(top, right));
+
+    if (high->tilt != tilt_to(!right)) {
+        const bool lower = high->tilt != KV_EVEN; /* even: only after a node has left */
+        top->tilt = lower ? KV_EVEN : tilt_to(right) & 3u;
+        high->tilt = lower ? KV_EVEN : tilt_to(!right) & 3u;
+        rotate(allocator, link, right);
+        return lower;
+    }
+    const struct kv_node *middle = octo_kv_node_at(allocator, *child(high, !right));
+    const uint32_t tilt = middle->tilt;
+    top->tilt = tilt == tilt_to(right) ? tilt_to(!right) & 3u : KV_EVEN;
+    high->tilt = tilt == tilt_to(!right) ? tilt_to(right) & 3u : KV_EVEN;
+    rotate(allocator, child(top, right), !right);
+    rotate(allocator, link, right);
+    octo_kv_node_at(allocator, *link)->tilt = KV_EVEN;
+    return true;
+}
+
+void octo_kv_tree_weigh(const struct octo_allocator *allocator, const struct kv_path *path,
+                        uint32_t delta)
+{
+    for (uint32_t i = 0; i <= path->depth; i++)
+        octo_kv_node_at(allocator, *path->links[i])->total += delta;
+}
+
+void octo_kv_tree_enter(const struct octo_allocator *allocator, struct kv_path *path, kv_at at,
+                        uint32_t weight)
+{
+    struct kv_node *node = octo_kv_node_at(allocator, at);
+
+    octo_assert(octo_kv_path_at(path) == 0);
+    node->left = 0;
+    node->right = 0;
+    node->tilt = KV_EVEN;
+    node->total = 0;
+    *path->links[path->depth] = at;
+    octo_kv_tree_weigh(allocator, path, weight);
+    for (uint32_t i = path->depth; i-- > 0;) {
+        struct kv_node *above = octo_kv_node_at(allocator, *path->links[i]);
+        const enum kv_tilt grown = tilt_to(path->right[i]);
+        if (above->tilt == KV_EVEN) {
+            above->tilt = grown & 3u;
+            continue;
+        }
+        if (above->tilt == grown)
+            balance(allocator, path->links[i], path->right[i]);
+        else
+            above->tilt = KV_EVEN;
+        return;
+    }
+}
+
+/* Puts the node after the one where the path ends, the lowest of its right subtree, into its place,
+ * and leaves the path where that one was. */
+static void replace_by_next(const struct octo_allocator *allocator, struct kv_path *path)
+{
+    const uint32_t depth = path->depth;
+    struct kv_node *gone = octo_kv_node_at(allocator, octo_kv_path_at(path));
+    const uint32_t weight = weight_of(allocator, gone);
+
+    octo_kv_path_down(allocator, path, true);
+    while (octo_kv_node_at(allocator, octo_kv_path_at(path))->left != 0)
+        octo_kv_path_down(allocator, path, false);
+    const kv_at at = octo_kv_path_at(path);
+    struct kv_node *node = octo_kv_node_at(allocator, at);
+    const uint32_t own = weight_of(allocator, node);
+    for (uint32_t i = depth + 1; i < path->depth; i++)
+        octo_kv_node_at(allocator, *path->links[i])->total -= own;
+    *path->links[path->depth] = node->right;
+    node->left = gone->left;
+    node->right = gone->right;
+    node->total = gone->total - weight;
+    node->tilt = gone->tilt;
+    *path->links[depth] = at;
+    path->links[depth + 1] = &node->right;
+}
+
+void octo_kv_tree_leave(const struct octo_allocator *allocator, struct kv_path *path)
+{
+    const struct kv_node *gone = octo_kv_node_at(allocator, octo_kv_path_at(path));
+    const uint32_t weight = weight_of(allocator, gone);
+
+    for (uint32_t i = 0; i < path->depth; i++)
+        octo_kv_node_at(allocator, *path->links[i])->total -= weight;
+    if (gone->left != 0 && gone->right != 0)
+        replace_by_next(allocator, path);
+    else
+        *path->links[path->depth] = gone->left != 0 ? gone->left : gone->right;
+    for (uint32_t i = path->depth; i-- > 0;) {
+        struct kv_node *above = octo_kv_node_at(allocator, *path->links[i]);
+        const enum kv_tilt shrunk = tilt_to(path->right[i]);
+        if (above->tilt == KV_EVEN) {
+            above->tilt = tilt_to(!path->right[i]) & 3u;
+            return;
+        }
+        if (above->tilt == shrunk)
+            above->tilt = KV_EVEN;
+        else if (!balance(allocator, path->links[i], !path->right[i]))
+            return;
+    }
+}
+
+uint32_t octo_kv_tree_height(const struct octo_allocator *allocator, kv_at at)
+{
+    if (at == 0)
+        return 0;
+    const struct kv_node *node = octo_kv_node_at(allocator, at);
+    const uint32_t left = octo_kv_tree_height(allocator, node->left);
+    const uint32_t right = octo_kv_tree_height(allocator, node->right);
+    octo_assert(left <= right + 1);
+    octo_assert(right <= left + 1);
+    octo_assert(node->tilt == (left > right ? KV_LEFT : right > left ? KV_RIGHT : KV_EVEN));
+    return 1 + (left > right ? left : right);
+}

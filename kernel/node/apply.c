@@ -1,0 +1,188 @@
+/* What committed entries do, in log order and alike on every node. */
+#include "kernel/node/state.h"
+
+/* ---- Commands ------------------------------------------------------------------------------ */
+
+/* A kept result is copied: another command of the same session may be recorded over it before the
+ * host has read the reply. */
+static const uint8_t *result_copy(struct octo_step *step, const uint8_t *result, uint32_t size)
+{
+    uint8_t *copy = octo_step_bytes(step, size);
+
+    if (size > 0)
+        memcpy(copy, result, size);
+    return copy;
+}
+
+struct octo_outcome octo_node_kept(struct octo_step *step, enum octo_session_verdict verdict,
+                                   const uint8_t *result, uint32_t size)
+{
+    switch (verdict) {
+    case OCTO_SESSION_NEW:
+        break;
+    case OCTO_SESSION_DUPLICATE:
+        octo_step_mark(step, OCTO_MARK_DUPLICATE_COMMAND);
+        return (struct octo_outcome){.result = result_copy(step, result, size), .size = size};
+    case OCTO_SESSION_STALE:
+        octo_step_mark(step, OCTO_MARK_STALE_COMMAND);
+        return (struct octo_outcome){.status = OCTO_ERR_STALE};
+    case OCTO_SESSION_FULL:
+        octo_step_mark(step, OCTO_MARK_SESSIONS_FULL);
+        return (struct octo_outcome){.status = OCTO_ERR_SESSIONS_FULL};
+    case OCTO_SESSION_GONE:
+        octo_step_mark(step, OCTO_MARK_SESSION_GONE);
+        return (struct octo_outcome){.status = OCTO_ERR_SESSION_GONE};
+    }
+    octo_assert(false); /* it is to be applied */
+    return (struct octo_outcome){.status = OCTO_ERR_OK};
+}
+
+static struct octo_outcome command_execute(struct octo_node *node, struct octo_step *step,
+                                           const struct octo_entry *entry,
+                                           struct octo_session_found session)
+{
+    const uint32_t capacity = octo_sessions_limits(node->sessions)->result_bytes_max;
+    struct octo_buffer result = {.bytes = octo_step_bytes(step, capacity), .capacity = capacity};
+
+    step->effects->machine->apply(&node->machine, entry->command, entry->size, &result);
+    octo_assert(result.size <= capacity);
+    octo_sessions_record(node->sessions, session, entry->sequence, result.bytes, result.size);
+    return (struct octo_outcome){.result = result.bytes, .size = result.size};
+}
+
+/* Applies a command at most once, however often the log holds it (thesis 6.3); one of a session
+ * that is gone never. */
+static struct octo_outcome command_apply(struct octo_node *node, struct octo_step *step,
+                                         const struct octo_entry *entry)
+{
+    const bool opened = entry->kind == OCTO_ENTRY_CALL;
+    const struct octo_session_found session =
+        octo_sessions_find(node->sessions, entry->client, opened);
+    const uint8_t *result = NULL;
+    uint32_t size = 0;
+
+    if (opened && !octo_sessions_use(node->sessions, session))
+        return octo_node_kept(step, OCTO_SESSION_GONE, NULL, 0);
+    const enum octo_session_verdict verdict =
+        octo_sessions_look(node->sessions, session, entry->sequence, &result, &size);
+    if (verdict == OCTO_SESSION_NEW)
+        return command_execute(node, step, entry, session);
+    return octo_node_kept(step, verdict, result, size);
+}
+
+/* ---- Sessions and limits ------------------------------------------------------------------- */
+
+static void session_apply(struct octo_node *node, struct octo_step *step,
+                          const struct octo_entry *entry, bool awaited)
+{
+    const bool opens = entry->kind == OCTO_ENTRY_OPEN;
+    const octo_client_id client = opens ? OCTO_CLIENT_OPENED + entry->index : entry->client;
+    enum octo_err err = OCTO_ERR_OK;
+
+    if (opens && !octo_sessions_open(node->sessions, client))
+        err = OCTO_ERR_SESSIONS_FULL;
+    else if (!opens && !octo_sessions_close(node->sessions, client))
+        err = OCTO_ERR_SESSION_GONE;
+    if (opens)
+        octo_step_mark(step,
+                       err == OCTO_ERR_OK ? OCTO_MARK_SESSION_OPENED : OCTO_MARK_SESSIONS_FULL);
+    if (awaited)
+        octo_step_session(step, opens ? entry->client : 0, err, 0,
+                          err == OCTO_ERR_SESSIONS_FULL ? 0 : client);
+}
+
+/* Whether this node has room for the limits that an entry brings. */
+static enum octo_err limits_judge(struct octo_node *node, const struct octo_entry *entry)
+{
+    struct octo_limits limits;
+
+    if (octo_limits_decode(entry->command, &limits) != OCTO_ERR_OK)
+        return OCTO_ERR_OK; /* no leader writes it: without effect, everywhere alike */
+    const enum octo_err err = octo_limits_room(&limits, &node->config);
+    if (err != OCTO_ERR_OK)
+        node->wanted = limits;
+    return err;
+}
+
+static void limits_apply(struct octo_node *node, struct octo_step *step,
+                         const struct octo_entry *entry)
+{
+    struct octo_limits limits;
+
+    if (octo_limits_decode(entry->command, &limits) != OCTO_ERR_OK)
+        return;
+    const enum octo_err err = octo_sessions_raise(node->sessions, &limits);
+    octo_assert(err == OCTO_ERR_OK); /* limits_judge */
+    limits = *octo_sessions_limits(node->sessions);
+    octo_allocator_grow(node->machine.allocator, limits.machine_memory_bytes);
+    octo_step_mark(step, OCTO_MARK_LIMITS_RAISED);
+    octo_step_trace(step, OCTO_TRACE_LIMITS, limits.sessions_max, limits.result_bytes_max,
+                    limits.machine_memory_bytes, limits.session_idle_ns);
+}
+
+/* ---- The log ------------------------------------------------------------------------------- */
+
+static void entry_apply(struct octo_node *node, struct octo_step *step,
+                        const struct octo_entry *entry)
+{
+    /* Only who appended it in this term has a client waiting. */
+    const bool awaited =
+        node->raft.role == OCTO_ROLE_LEADER && entry->term == octo_wal_term(node->wal);
+
+    octo_step_trace(step, OCTO_TRACE_APPLY, entry->index, entry->term, entry->client,
+                    entry->sequence);
+    octo_node_time_apply(node, step, entry);
+    node->newer = node->newer || entry->kind > OCTO_ENTRY_COMMAND;
+    step->marks[OCTO_MARK_SESSION_EXPIRED] += octo_sessions_advance(node->sessions, entry->time);
+    switch (entry->kind) {
+    case OCTO_ENTRY_NOOP:
+    case OCTO_ENTRY_TICK:
+        break;
+    case OCTO_ENTRY_COMMAND:
+    case OCTO_ENTRY_TIMED:
+    case OCTO_ENTRY_CALL: {
+        const struct octo_outcome outcome = command_apply(node, step, entry);
+        if (awaited)
+            octo_step_reply(step, entry->client, entry->sequence, outcome.status, 0, outcome.result,
+                            outcome.size);
+        break;
+    }
+    case OCTO_ENTRY_OPEN:
+    case OCTO_ENTRY_CLOSE:
+        session_apply(node, step, entry, awaited);
+        break;
+    case OCTO_ENTRY_LIMITS:
+        limits_apply(node, step, entry);
+        break;
+    case OCTO_ENTRY_MEMBERS:
+        octo_node_members_apply(node, step, entry);
+        break;
+    }
+}
+
+enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step)
+{
+    const struct octo_log *log = octo_wal_log(node->wal);
+    uint32_t count = 0;
+
+    if (octo_snapshots_freezes(node->snapshots))
+        return OCTO_ERR_OK; /* until its bytes are out, or in */
+    const octo_index end = octo_min_u64(node->raft.commit, octo_node_snapshot_next(node));
+    while (node->applied < end && count < node->config.apply_max) {
+        struct octo_entry entry;
+        const bool found = octo_log_entry(log, node->applied + 1, &entry);
+        octo_assert(found);
+        const enum octo_err err =
+            entry.kind == OCTO_ENTRY_LIMITS ? limits_judge(node, &entry) : OCTO_ERR_OK;
+        if (err != OCTO_ERR_OK)
+            return err;
+        entry_apply(node, step, &entry);
+        node->applied++;
+        count++;
+    }
+    if (node->applied < node->raft.commit) {
+        octo_step_mark(step, OCTO_MARK_APPLY_PAGED);
+        octo_step_deadline(step, step->now);
+    }
+    return OCTO_ERR_OK;
+}

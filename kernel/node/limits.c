@@ -1,0 +1,108 @@
+/* How the limits rise: a leader that has more room than they take asks the others, and when every
+ * node has, appends what all have room for. Who has restarted with more room may have told of less
+ * before, and the other way round: only answers to a round that was begun for this count.
+ *
+ * The first limits of a log that has none yet are awaited by every client: who does not answer in
+ * time has no say. If it turns out to have less room it halts, and says of what it needs more. */
+#include "kernel/node/state.h"
+
+#define ASK_AGAIN 30u /* heartbeats */
+
+static struct octo_limits limits_least(struct octo_limits a, const struct octo_confirm_response *b)
+{
+    a.sessions_max = (uint32_t)octo_min_u64(a.sessions_max, b->sessions_max);
+    a.result_bytes_max = (uint32_t)octo_min_u64(a.result_bytes_max, b->result_bytes_max);
+    a.machine_memory_bytes =
+        (uint32_t)octo_min_u64(a.machine_memory_bytes, b->machine_memory_bytes);
+    a.session_idle_ns = octo_min_u64(a.session_idle_ns, b->session_idle_ms * OCTO_MS);
+    return a;
+}
+
+/* The limits that would follow from what nodes have room for. */
+static struct octo_limits limits_raised(const struct octo_limits *present,
+                                        const struct octo_limits *room)
+{
+    return (struct octo_limits){
+        .sessions_max = (uint32_t)octo_max_u64(present->sessions_max, room->sessions_max),
+        .result_bytes_max =
+            (uint32_t)octo_max_u64(present->result_bytes_max, room->result_bytes_max),
+        .machine_memory_bytes =
+            (uint32_t)octo_max_u64(present->machine_memory_bytes, room->machine_memory_bytes),
+        .session_idle_ns = room->session_idle_ns,
+    };
+}
+
+/* What all have room for that are waited for; false as long as one of these has not said. */
+static bool limits_told(const struct octo_node *node, bool all, struct octo_limits *room)
+{
+    const uint32_t members = octo_members_all(&node->raft.members);
+
+    for (uint32_t slot = 1; slot <= octo_config_slots(&node->config); slot++) {
+        const struct octo_confirm_response *told = &node->raft.peers[slot - 1].told;
+        if (slot == node->raft.slot || (members & octo_members_bit(slot)) == 0)
+            continue;
+        const bool said = told->formats != 0 && told->round >= node->limits_round;
+        if (!said && all)
+            return false;
+        if (said)
+            *room = limits_least(*room, told);
+    }
+    return true;
+}
+
+static void limits_append(struct octo_node *node, struct octo_step *step,
+                          const struct octo_limits *limits)
+{
+    uint8_t bytes[OCTO_LIMITS_BYTES];
+    const struct octo_entry entry = {
+        .kind = OCTO_ENTRY_LIMITS,
+        .command = bytes,
+        .size = sizeof bytes,
+    };
+
+    octo_limits_encode(bytes, limits);
+    if (octo_raft_propose(&node->raft, step, &entry, false) == OCTO_ERR_OK)
+        node->limits_index = octo_wal_last(node->wal);
+}
+
+void octo_node_limits_consider(struct octo_node *node, struct octo_step *step)
+{
+    const struct octo_limits *present = octo_sessions_limits(node->sessions);
+    struct octo_limits room = octo_limits_of(&node->config);
+
+    if (octo_limits_equal(&room, present)) /* nearly always */
+        return;
+    struct octo_limits raised = limits_raised(present, &room);
+    if (octo_limits_equal(&raised, present))
+        return;
+    /* What an earlier entry makes of the limits must be known first. */
+    if (node->raft.role != OCTO_ROLE_LEADER || node->raft.commit < node->raft.term_first ||
+        node->applied < octo_max_u64(node->raft.term_first, node->limits_index) ||
+        octo_snapshots_restoring(node->snapshots)) {
+        node->limits_round = 0;
+        if (node->raft.role != OCTO_ROLE_LEADER)
+            node->limits_index = 0;
+        return;
+    }
+    if (step->now < node->limits_after) {
+        octo_step_deadline(step, node->limits_after);
+        return;
+    }
+    if (node->limits_round == 0) {
+        node->limits_round = octo_raft_confirm(&node->raft);
+        node->limits_asked = step->now;
+    }
+    const octo_time_ns end = octo_limits_none(present, &node->config)
+                                 ? node->limits_asked + node->config.election_timeout_ns
+                                 : OCTO_NEVER;
+    if (!limits_told(node, step->now < end, &room)) {
+        octo_step_deadline(step, end);
+        return;
+    }
+    node->limits_round = 0;
+    node->limits_after =
+        step->now + (end == OCTO_NEVER ? ASK_AGAIN * node->config.heartbeat_ns : 0);
+    raised = limits_raised(present, &room);
+    if (!octo_limits_equal(&raised, present))
+        limits_append(node, step, &raised);
+}

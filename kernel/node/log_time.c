@@ -1,0 +1,72 @@
+/* Log time at the machine: what apply and query are told, and the entry that is committed when
+ * something falls due on an idle cluster. */
+#include "kernel/node/state.h"
+
+/* Whatever a machine wants to say then nobody reads: the room is given back. */
+static void machine_call(struct octo_node *node, struct octo_step *step)
+{
+    const uint32_t used = step->effects->bytes_used;
+    const uint32_t capacity = octo_sessions_limits(node->sessions)->result_bytes_max;
+    struct octo_buffer result = {.bytes = octo_step_bytes(step, capacity), .capacity = capacity};
+
+    octo_step_mark(step, OCTO_MARK_MACHINE_DUE);
+    step->effects->machine->apply(&node->machine, NULL, 0, &result);
+    octo_assert(result.size <= capacity);
+    step->effects->bytes_used = used;
+}
+
+void octo_node_time_apply(struct octo_node *node, struct octo_step *step,
+                          const struct octo_entry *entry)
+{
+    if (entry->time > node->machine.time) { /* a peer may be wrong: time never falls all the same */
+        node->machine.time = entry->time;
+        node->time_at = step->now;
+    }
+    if (octo_entry_dated(entry->kind) && node->machine.due != 0 &&
+        node->machine.due <= node->machine.time)
+        machine_call(node, step);
+}
+
+void octo_node_time_set(struct octo_node *node, const struct octo_step *step, octo_time_ns time)
+{
+    node->machine.time = time;
+    node->time_at = step->now;
+}
+
+void octo_node_time_tick(struct octo_node *node, struct octo_step *step)
+{
+    const struct octo_log *log = octo_wal_log(node->wal);
+    const octo_time_ns due = node->machine.due;
+    const octo_time_ns time = octo_raft_time(&node->raft, step->now);
+
+    if (due == 0 || time == 0 || octo_snapshots_restoring(node->snapshots))
+        return;
+    if (node->applied < log->last && octo_log_time(log, log->last) >= due)
+        return; /* an entry that brings it about is on its way */
+    if (time < due) {
+        octo_step_deadline(step, step->now + (due - time));
+        return;
+    }
+    const struct octo_entry tick = {.kind = OCTO_ENTRY_TICK};
+    if (octo_raft_propose(&node->raft, step, &tick, true) !=
+        OCTO_ERR_OK) /* no room: snapshots make some */
+        octo_step_deadline(step, step->now + node->config.disk_retry_ns);
+}
+
+/* What has not been applied has not happened: a query sees nothing fall due before the entry that
+ * says so is committed, or a later leader with a slower clock might deny it again. */
+struct octo_machine_context octo_node_time_ask(const struct octo_node *node)
+{
+    struct octo_machine_context context = node->machine;
+    const octo_time_ns applied = node->machine.time;
+
+    if (applied == 0)
+        return context;
+    context.time = octo_raft_time(&node->raft, node->now);
+    if (context.time == 0)
+        context.time = applied + (node->now - node->time_at);
+    if (context.due != 0)
+        context.time = octo_min_u64(context.time, context.due - 1);
+    context.time = octo_max_u64(context.time, applied);
+    return context;
+}

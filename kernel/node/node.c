@@ -1,0 +1,435 @@
+/* One node, composed: the durable log below, consensus beside it, sessions and the machine on top.
+ *
+ * Every step has the same shape:
+ *
+ *     one event ──> its handler ──> promises that became due ──> commit ──> apply ──> answer
+ *     reads ──> send ──> flush
+ *
+ * But three of a batch's four completions are news to nobody but the log: where the step before has
+ * left no work, and its deadline has not come, they go no further. What may wait for any next step
+ * (a snapshot to begin, a standing to tell) then waits for the batch's end. A node that gathers
+ * has no use for this: its turn's TIMER does all at once.
+ */
+#include "kernel/node/state.h"
+#include "kernel/wire/wire.h"
+
+/* What the log may emit in one step: its disk operations and their traces. */
+#define WAL_ITEMS 48u
+
+/* Of the node itself: REFUSE, READY, HALT, the HALT effect, one reply to a request, one to who
+ * asked for another leader before, and two about a change of members. */
+#define NODE_ITEMS 8u
+
+/* ---- Memory and limits --------------------------------------------------------------------- */
+
+static size_t node_struct_bytes(void)
+{
+    return octo_align_up(sizeof(struct octo_node), 64);
+}
+
+size_t octo_node_bytes(const struct octo_config *config)
+{
+    return node_struct_bytes() + octo_wal_bytes(config) + octo_raft_bytes(config) +
+           octo_snapshots_bytes(config) + octo_sessions_bytes(config) +
+           octo_node_reads_bytes(config) + octo_node_proposals_bytes(config) +
+           octo_align_up(config->machine_memory_bytes, 64);
+}
+
+static void limits(const struct octo_config *config, uint64_t *items, uint64_t *bytes)
+{
+    /* Each command that is applied is traced and answered; a retry is answered beside them. */
+    *items = WAL_ITEMS + NODE_ITEMS + 2 * (uint64_t)config->apply_max;
+    *bytes = ((uint64_t)config->apply_max + 1) * config->result_bytes_max;
+    octo_raft_limits(config, items, bytes);
+    octo_snapshots_limits(config, items);
+    octo_node_reads_limits(config, items);
+}
+
+void octo_effects_limits(const struct octo_config *config, uint32_t *items, uint32_t *bytes)
+{
+    uint64_t items_needed;
+    uint64_t bytes_needed;
+
+    limits(config, &items_needed, &bytes_needed);
+    octo_assert(items_needed <= UINT32_MAX); /* octo_node_init refuses such a configuration */
+    octo_assert(bytes_needed <= UINT32_MAX);
+    *items = (uint32_t)items_needed;
+    *bytes = (uint32_t)bytes_needed;
+}
+
+enum octo_err octo_node_init(void *block, size_t size, const struct octo_config *config,
+                             struct octo_node **node)
+{
+    struct octo_arena arena;
+    uint64_t items;
+    uint64_t bytes;
+
+    if (octo_config_check(config) != OCTO_ERR_OK)
+        return OCTO_ERR_RANGE;
+    limits(config, &items, &bytes);
+    if (items > UINT32_MAX || bytes > UINT32_MAX)
+        return OCTO_ERR_RANGE;
+    if (size < octo_node_bytes(config))
+        return OCTO_ERR_FULL;
+
+    octo_arena_init(&arena, block, size);
+    struct octo_node *made = octo_arena_alloc(&arena, node_struct_bytes());
+    octo_assert(made != NULL);
+    memset(made, 0, sizeof *made);
+    made->config = *config;
+    made->limits = octo_limits_of(config);
+    made->next_op = 1;
+    made->wal = octo_wal_init(&made->config, &arena);
+    made->sessions = octo_sessions_init(&made->config, &arena);
+    made->machine_memory = octo_arena_alloc(&arena, config->machine_memory_bytes);
+    octo_assert(made->machine_memory != NULL);
+    const struct octo_snapshot_content content = {
+        .machine = &made->machine,
+        .machine_memory = made->machine_memory,
+        .sessions = made->sessions,
+        .applied = &made->applied,
+        .limits = &made->limits,
+        .wanted = &made->wanted,
+        .members = &made->members,
+        .newer = &made->newer,
+    };
+    made->snapshots = octo_snapshots_init(&made->config, &content, &arena);
+    octo_raft_init(&made->raft, &made->config, made->wal, made->snapshots, &arena);
+    octo_node_reads_init(made, &arena);
+    octo_node_proposals_init(made, &arena);
+    octo_assert(arena.used == octo_node_bytes(config));
+    *node = made;
+    return OCTO_ERR_OK;
+}
+
+/* The step's last words: what is due on the disk, and when to come back. */
+static void node_disk(struct octo_node *node, struct octo_step *step)
+{
+    octo_wal_flush(node->wal, step);
+    octo_snapshots_drive(node->snapshots, step);
+    if (node->applied < node->raft.commit && !octo_snapshots_freezes(node->snapshots))
+        octo_step_deadline(step, step->now);
+}
+
+/* ---- Events -------------------------------------------------------------------------------- */
+
+static bool addressed(const struct octo_node *node, const struct octo_message *message)
+{
+    const uint32_t slot = octo_slot(message->from);
+
+    return message->to == node->config.node_id && slot != node->raft.slot &&
+           slot <= octo_config_slots(&node->config);
+}
+
+static void node_message(struct octo_node *node, struct octo_step *step,
+                         const struct octo_event *event)
+{
+    struct octo_message message;
+
+    if (node->raft.role == OCTO_ROLE_STARTING)
+        return; /* as if it had been lost */
+    enum octo_err err = octo_message_decode(event->message.bytes, event->message.size,
+                                            node->config.cluster_id, &message);
+    if (err == OCTO_ERR_OK && !addressed(node, &message))
+        err = OCTO_ERR_IDENTITY;
+    if (err == OCTO_ERR_OK)
+        err = octo_raft_message(&node->raft, step, &message);
+    if (err != OCTO_ERR_OK) { /* K5 */
+        octo_step_mark(step, OCTO_MARK_MESSAGE_REFUSED);
+        octo_node_refuse(step, err, OCTO_EVENT_MESSAGE);
+    }
+}
+
+static void node_event(struct octo_node *node, struct octo_step *step,
+                       const struct octo_event *event)
+{
+    switch (event->kind) {
+    case OCTO_EVENT_BOOT:
+        node->booted = true;
+        node->seed = event->boot.seed;
+        octo_wal_boot(node->wal, step, event->boot.format);
+        break;
+    case OCTO_EVENT_TIMER:
+        if (node->raft.role != OCTO_ROLE_STARTING)
+            octo_raft_timer(&node->raft, step);
+        break;
+    case OCTO_EVENT_MESSAGE:
+        node_message(node, step, event);
+        break;
+    case OCTO_EVENT_DISK:
+        if (!octo_wal_completion(node->wal, step, event))
+            (void)octo_snapshots_completion(node->snapshots, step, event);
+        break;
+    case OCTO_EVENT_REQUEST:
+        octo_node_request(node, step, event);
+        break;
+    case OCTO_EVENT_READ:
+        octo_node_read(node, step, event);
+        break;
+    case OCTO_EVENT_SESSION:
+        octo_node_session(node, step, event);
+        break;
+    case OCTO_EVENT_SNAPSHOT:
+        node->snapshot_asked = node->applied;
+        break;
+    case OCTO_EVENT_TRANSFER:
+        octo_node_transfer(node, step, event);
+        break;
+    case OCTO_EVENT_CAMPAIGN:
+        octo_node_campaign(node, step, event);
+        break;
+    case OCTO_EVENT_MEMBERS:
+        octo_node_change(node, step, event);
+        break;
+    }
+}
+
+/* ---- The step ------------------------------------------------------------------------------ */
+
+static void node_halt(struct octo_node *node, struct octo_step *step, enum octo_err reason)
+{
+    octo_raft_halt(&node->raft, step);
+    octo_node_reads_follow(node, step);
+    octo_node_lead_follow(node, step);
+    octo_step_trace(step, OCTO_TRACE_HALT, (uint64_t) - (int64_t)reason, 0, 0, 0);
+    node->unfit = reason == OCTO_ERR_ROOM_SESSIONS || reason == OCTO_ERR_ROOM_RESULTS ||
+                  reason == OCTO_ERR_ROOM_MEMORY;
+    octo_step_halt(step, reason);
+    step->effects->deadline = OCTO_NEVER;
+}
+
+/* The log is read and durable. The machine has the state of the snapshot, if there is one, and
+ * applies the log anew, as far as a leader says that it is committed. */
+static void node_start(struct octo_node *node, struct octo_step *step)
+{
+    const struct octo_log *log = octo_wal_log(node->wal);
+
+    node->applied = octo_snapshots_newest(node->snapshots)->position.index;
+    octo_node_time_set(node, step, octo_snapshots_newest(node->snapshots)->position.time);
+    octo_step_trace(step, OCTO_TRACE_READY, octo_wal_term(node->wal), octo_wal_vote(node->wal),
+                    log->last, octo_log_sequence(log, log->last));
+    octo_raft_start(&node->raft, step, node->seed, &node->members, &node->applied);
+    octo_assert(node->raft.commit >= node->applied);
+}
+
+/* Whether the log is usable, starting or halting the node when that has just changed. */
+static bool node_running(struct octo_node *node, struct octo_step *step)
+{
+    if (octo_snapshots_stage(node->snapshots) == OCTO_SNAPSHOTS_FAILED) {
+        node_halt(node, step, octo_snapshots_reason(node->snapshots));
+        return false;
+    }
+    switch (octo_wal_stage(node->wal)) {
+    case OCTO_WAL_READY:
+        break;
+    case OCTO_WAL_FAILED:
+        node->wanted = *octo_wal_limits(node->wal);
+        node_halt(node, step, octo_wal_reason(node->wal));
+        return false;
+    case OCTO_WAL_WAITING:
+        octo_node_snapshot_boot(node, step);
+        node_disk(node, step);
+        return false;
+    case OCTO_WAL_IDLE:
+    case OCTO_WAL_OPENING:
+    case OCTO_WAL_RECOVERING:
+        node_disk(node, step);
+        return false;
+    }
+    if (node->raft.role != OCTO_ROLE_STARTING)
+        return true;
+    node_start(node, step);
+    return true;
+}
+
+static struct octo_step step_begin(struct octo_node *node, const struct octo_event *event,
+                                   struct octo_effects *effects)
+{
+    effects->count = 0;
+    effects->bytes_used = 0;
+    effects->deadline = OCTO_NEVER;
+    octo_assert(event->now >= node->now);
+    node->now = event->now;
+    return (struct octo_step){
+        .config = &node->config,
+        .effects = effects,
+        .now = event->now,
+        .wall = octo_min_u64(event->wall, OCTO_FORMAT_NUMBER_MAX / 2),
+        .marks = node->marks,
+        .next_op = &node->next_op,
+        .directory = &node->directory,
+    };
+}
+
+void octo_node_step(struct octo_node *node, const struct octo_event *event,
+                    struct octo_effects *effects)
+{
+    struct octo_step step = step_begin(node, event, effects);
+    const octo_time_ns deadline = node->deadline;
+
+    node->deadline = 0;
+    if (node->raft.role == OCTO_ROLE_HALTED)
+        return;
+    octo_assert((event->kind == OCTO_EVENT_BOOT) != node->booted);
+    octo_assert(octo_snapshots_chunk(node->snapshots) == NULL); /* of an event that is over */
+    /* All that follows from a command can wait for the turn's TIMER, and is done once for many. */
+    if (event->kind == OCTO_EVENT_REQUEST && node->config.gathers &&
+        node->raft.role != OCTO_ROLE_STARTING) {
+        octo_node_request(node, &step, event);
+        octo_step_deadline(&step, step.now);
+        return;
+    }
+    node_event(node, &step, event);
+    if (step.now < deadline && octo_wal_flush_halfway(node->wal, &step)) {
+        octo_step_deadline(&step, deadline);
+        node->deadline = deadline;
+        return;
+    }
+    if (!node_running(node, &step))
+        return;
+    octo_node_snapshot_follow(node, &step);
+    octo_raft_advance(&node->raft, &step);
+    const enum octo_err err =
+        node->applied < node->raft.commit ? octo_node_apply(node, &step) : OCTO_ERR_OK;
+    if (err != OCTO_ERR_OK) {
+        node_halt(node, &step, err);
+        return;
+    }
+    octo_node_limits_consider(node, &step);
+    octo_node_members_consider(node, &step);
+    octo_node_time_tick(node, &step);
+    octo_node_snapshot_consider(node, &step);
+    octo_node_reads_follow(node, &step);
+    octo_node_lead_follow(node, &step);
+    /* The chunk of a snapshot is the event's own bytes: it leaves in this step or never. */
+    if (node->config.gathers && event->kind != OCTO_EVENT_TIMER &&
+        octo_snapshots_chunk(node->snapshots) == NULL) {
+        octo_step_deadline(&step, step.now);
+    } else {
+        octo_raft_send(&node->raft, &step);
+        node_disk(node, &step);
+        node->deadline = node->config.gathers || step.unfinished ? 0 : effects->deadline;
+    }
+    octo_raft_check(&node->raft);
+}
+
+/* ---- The declared view --------------------------------------------------------------------- */
+
+const char *octo_role_text(enum octo_role role)
+{
+    switch (role) {
+    case OCTO_ROLE_STARTING:
+        return "starting";
+    case OCTO_ROLE_FOLLOWER:
+        return "follower";
+    case OCTO_ROLE_PRE_CANDIDATE:
+        return "pre-candidate";
+    case OCTO_ROLE_CANDIDATE:
+        return "candidate";
+    case OCTO_ROLE_LEADER:
+        return "leader";
+    case OCTO_ROLE_HALTED:
+        return "halted";
+    }
+    return "unknown";
+}
+
+__attribute__((noinline)) static void floor_look(const struct octo_wal *wal,
+                                                 struct octo_node_view *view)
+{
+    struct octo_position floor;
+
+    if (octo_wal_floor(wal, &floor)) {
+        view->floor_term = floor.term;
+        view->floor_index = floor.index;
+    }
+}
+
+/* Field by field: the simulator looks after every step, and gcc 12 gathers all of a literal in
+ * registers first. */
+void octo_node_look(const struct octo_node *node, struct octo_node_view *view)
+{
+    const struct octo_wal *wal = node->wal;
+    const struct octo_log *log = octo_wal_log(wal);
+
+    if (node->raft.role == OCTO_ROLE_STARTING) { /* what is in memory so far is not believed yet */
+        *view = (struct octo_node_view){.role = OCTO_ROLE_STARTING};
+        return;
+    }
+    view->role = node->raft.role;
+    view->term = octo_wal_term(wal);
+    view->vote = octo_wal_vote(wal);
+    view->leader = node->raft.leader;
+    view->base = log->base.index;
+    view->base_term = log->base.term;
+    view->base_chain = log->base.chain;
+    view->last = octo_wal_last(wal);
+    view->durable = octo_wal_durable(wal);
+    view->commit = node->raft.commit;
+    view->applied = node->applied;
+    view->snapshot = octo_snapshots_newest(node->snapshots)->position.index;
+    view->floor_term = 0;
+    view->floor_index = 0;
+    view->time = node->machine.time;
+    view->due = node->machine.due;
+    view->clock = octo_raft_time(&node->raft, node->now);
+    if (octo_wal_has_lost(wal))
+        floor_look(wal, view);
+}
+
+bool octo_node_entry(const struct octo_node *node, octo_index index, struct octo_entry *entry)
+{
+    if (node->raft.role == OCTO_ROLE_STARTING || index > octo_wal_last(node->wal))
+        return false;
+    return octo_log_entry(octo_wal_log(node->wal), index, entry);
+}
+
+uint64_t octo_node_digest(const struct octo_node *node, const struct octo_machine *machine)
+{
+    if (!octo_node_readable(node))
+        return 0;
+    return machine->digest(&node->machine);
+}
+
+void octo_node_limits(const struct octo_node *node, struct octo_limits *limits)
+{
+    *limits = node->unfit ? node->wanted : *octo_sessions_limits(node->sessions);
+}
+
+void octo_node_members(const struct octo_node *node, struct octo_members *members)
+{
+    if (node->raft.role == OCTO_ROLE_STARTING)
+        octo_members_first(members, 0);
+    else
+        *members = node->raft.members;
+}
+
+const uint32_t *octo_node_marks(const struct octo_node *node)
+{
+    return node->marks;
+}
+
+void octo_node_check(const struct octo_node *node)
+{
+    octo_wal_check(node->wal);
+    if (node->raft.role == OCTO_ROLE_STARTING || node->raft.role == OCTO_ROLE_HALTED)
+        return;
+    octo_raft_check(&node->raft);
+    octo_snapshots_check(node->snapshots);
+    octo_sessions_check(node->sessions);
+    octo_assert(node->applied <= node->raft.commit);
+    octo_node_reads_check(node);
+
+    const struct octo_log *log = octo_wal_log(node->wal);
+    octo_term term = log->base.term;
+    uint64_t chain = log->base.chain;
+    for (octo_index index = log->base.index + 1; index <= log->last; index++) {
+        struct octo_entry entry;
+        const bool found = octo_log_entry(log, index, &entry);
+        octo_assert(found);
+        octo_assert(entry.term >= term);
+        octo_assert(entry.chain == octo_entry_chain(chain, &entry));
+        term = entry.term;
+        chain = entry.chain;
+    }
+}

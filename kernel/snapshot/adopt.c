@@ -1,0 +1,204 @@
+#include "kernel/adopt.h"
+#include "kernel/base/hash.h"
+#include "kernel/snapshot/codec.h"
+
+#define SIZE_BYTES     8u  /* the size of the kernel's part begins the content */
+#define SESSIONS_BYTES 32u /* the head of a session table; all zeros: an empty one */
+#define HEAD_BYTES     (SIZE_BYTES + OCTO_LIMITS_BYTES + SESSIONS_BYTES)
+
+struct adopt {
+    /* What is read. */
+    struct octo_hash_stream read;
+    uint64_t read_bytes;
+    uint8_t head[HEAD_BYTES]; /* as it was read */
+    uint64_t sessions;        /* bytes of the content in front of the machine's; 0: not known yet */
+    uint8_t raw[OCTO_BLOCK_RAW_MAX];
+
+    /* What is written. */
+    const struct octo_adoption *adoption; /* NULL: nothing */
+    struct octo_hash_stream written;
+    uint64_t written_bytes;
+    uint64_t seed;
+    uint32_t number;
+    uint32_t size; /* bytes in `next` */
+    uint8_t next[OCTO_BLOCK_RAW_MAX];
+    uint8_t block[OCTO_BLOCK_BYTES_MAX + 8];
+    alignas(64) uint8_t work[]; /* the compressor's */
+};
+
+size_t octo_adopt_bytes(void)
+{
+    return octo_align_up(sizeof(struct adopt), 64) + octo_block_work_bytes();
+}
+
+/* ---- Out ----------------------------------------------------------------------------------- */
+
+static bool give(struct adopt *adopt, const uint8_t *bytes, uint32_t size)
+{
+    return adopt->adoption->write(adopt->adoption->context, bytes, size);
+}
+
+static bool block_give(struct adopt *adopt)
+{
+    if (adopt->size == 0)
+        return true;
+    octo_hash_add(&adopt->written, adopt->next, adopt->size);
+    adopt->written_bytes += adopt->size;
+    const uint32_t bytes = octo_block_encode(adopt->block, adopt->number++, adopt->next,
+                                             adopt->size, adopt->seed, adopt->work);
+    adopt->size = 0;
+    return give(adopt, adopt->block, bytes);
+}
+
+static bool content_give(struct adopt *adopt, const uint8_t *bytes, uint32_t size)
+{
+    while (adopt->adoption != NULL && size > 0) {
+        const uint32_t part = (uint32_t)octo_min_u64(size, sizeof adopt->next - adopt->size);
+        memcpy(adopt->next + adopt->size, bytes, part);
+        adopt->size += part;
+        bytes += part;
+        size -= part;
+        if (adopt->size == sizeof adopt->next && !block_give(adopt))
+            return false;
+    }
+    return true;
+}
+
+static bool header_give(struct adopt *adopt, const struct octo_snapshot_header *old)
+{
+    struct octo_snapshot_header header = *old;
+    uint8_t bytes[OCTO_SNAPSHOT_HEADER_BYTES];
+
+    header.first = false;
+    header.members = false; /* the new cluster has those that it is formatted with */
+    header.position.chain = octo_mix(old->position.chain ^ octo_mix(adopt->adoption->cluster));
+    octo_snapshot_header_encode(bytes, adopt->adoption->cluster, &header);
+    adopt->seed = octo_snapshot_seed(bytes);
+    octo_hash_begin(&adopt->written);
+    return give(adopt, bytes, sizeof bytes);
+}
+
+static bool end_give(struct adopt *adopt)
+{
+    if (!block_give(adopt))
+        return false;
+    const uint32_t bytes = octo_block_encode_last(adopt->block, adopt->number, adopt->written_bytes,
+                                                  octo_hash_end(&adopt->written), adopt->seed);
+    return give(adopt, adopt->block, bytes);
+}
+
+/* ---- In ------------------------------------------------------------------------------------ */
+
+/* The kernel's part is there as far as it is of interest: its size, the limits, no sessions. */
+static enum octo_err head_take(struct adopt *adopt, struct octo_snapshot_facts *facts)
+{
+    const uint64_t kernel = octo_get_u64(adopt->head);
+    uint8_t head[HEAD_BYTES] = {0};
+
+    if (kernel < HEAD_BYTES - SIZE_BYTES || kernel > OCTO_FORMAT_NUMBER_MAX)
+        return OCTO_ERR_MALFORMED;
+    adopt->sessions = SIZE_BYTES + kernel;
+    octo_put_u64(head, HEAD_BYTES - SIZE_BYTES);
+    memcpy(head + SIZE_BYTES, adopt->head + SIZE_BYTES, OCTO_LIMITS_BYTES);
+    const enum octo_err err = octo_limits_decode(head + SIZE_BYTES, &facts->limits);
+    if (err != OCTO_ERR_OK)
+        return err;
+    return content_give(adopt, head, sizeof head) ? OCTO_ERR_OK : OCTO_ERR_IO;
+}
+
+static enum octo_err content_take(struct adopt *adopt, uint32_t size,
+                                  struct octo_snapshot_facts *facts)
+{
+    const uint64_t from = adopt->read_bytes;
+    const uint64_t to = from + size;
+
+    octo_hash_add(&adopt->read, adopt->raw, size);
+    adopt->read_bytes = to;
+    if (from < HEAD_BYTES)
+        memcpy(adopt->head + from, adopt->raw, octo_min_u64(size, HEAD_BYTES - from));
+    if (adopt->sessions == 0 && to >= HEAD_BYTES) {
+        const enum octo_err err = head_take(adopt, facts);
+        if (err != OCTO_ERR_OK)
+            return err;
+    }
+    if (adopt->sessions == 0 || to <= adopt->sessions)
+        return OCTO_ERR_OK;
+    const uint32_t skip = from < adopt->sessions ? (uint32_t)(adopt->sessions - from) : 0;
+    return content_give(adopt, adopt->raw + skip, size - skip) ? OCTO_ERR_OK : OCTO_ERR_IO;
+}
+
+static enum octo_err blocks_take(struct adopt *adopt, const uint8_t *file, uint64_t size,
+                                 struct octo_snapshot_facts *facts)
+{
+    const uint64_t seed = octo_snapshot_seed(file);
+    struct octo_block block;
+
+    for (uint32_t number = 0;; number++) {
+        const uint32_t there = (uint32_t)octo_min_u64(size - facts->bytes, OCTO_BLOCK_BYTES_MAX);
+        enum octo_err err =
+            octo_block_decode(file + facts->bytes, there, number, seed, adopt->raw, &block);
+        if (err != OCTO_ERR_OK)
+            return err;
+        facts->bytes += block.bytes;
+        if (block.raw == 0)
+            break;
+        err = content_take(adopt, block.raw, facts);
+        if (err != OCTO_ERR_OK)
+            return err;
+        /* Blocks end where they did: a machine gets back whole what it wrote at a time. */
+        if (adopt->adoption != NULL && !block_give(adopt))
+            return OCTO_ERR_IO;
+    }
+    if (adopt->sessions == 0 || adopt->read_bytes < adopt->sessions)
+        return OCTO_ERR_MALFORMED;
+    return block.raw_bytes == adopt->read_bytes && block.raw_hash == octo_hash_end(&adopt->read)
+               ? OCTO_ERR_OK
+               : OCTO_ERR_CHECKSUM;
+}
+
+static enum octo_err walk(const uint8_t *file, uint64_t size, void *room,
+                          const struct octo_adoption *adoption, struct octo_snapshot_facts *facts)
+{
+    struct adopt *adopt = room;
+    struct octo_snapshot_header header;
+
+    *facts = (struct octo_snapshot_facts){.bytes = OCTO_SNAPSHOT_HEADER_BYTES};
+    if (size < OCTO_SNAPSHOT_HEADER_BYTES)
+        return OCTO_ERR_TRUNCATED;
+    facts->cluster = octo_get_u64(file + 16); /* whoever's it is */
+    enum octo_err err = octo_snapshot_header_decode(file, facts->cluster, &header);
+    if (err != OCTO_ERR_OK)
+        return err;
+    if (header.version == 1)
+        return OCTO_ERR_VERSION;
+    facts->index = header.position.index;
+    facts->term = header.position.term;
+    facts->time = header.position.time;
+    memset(adopt, 0, offsetof(struct adopt, raw));
+    octo_hash_begin(&adopt->read);
+    adopt->adoption = adoption;
+    adopt->written_bytes = 0;
+    adopt->number = 0;
+    adopt->size = 0;
+    if (adoption != NULL && !header_give(adopt, &header))
+        return OCTO_ERR_IO;
+    err = blocks_take(adopt, file, size, facts);
+    if (err != OCTO_ERR_OK || adoption == NULL)
+        return err;
+    return end_give(adopt) ? OCTO_ERR_OK : OCTO_ERR_IO;
+}
+
+enum octo_err octo_snapshot_look(const uint8_t *file, uint64_t size, void *room,
+                                 struct octo_snapshot_facts *facts)
+{
+    return walk(file, size, room, NULL, facts);
+}
+
+enum octo_err octo_snapshot_adopt(const uint8_t *file, uint64_t size, void *room,
+                                  const struct octo_adoption *adoption)
+{
+    struct octo_snapshot_facts facts;
+
+    octo_assert(adoption->cluster != 0);
+    return walk(file, size, room, adoption, &facts);
+}

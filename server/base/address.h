@@ -1,0 +1,25 @@
+/* Addresses as people write them: HOST:PORT, an IPv6 address in brackets. Private to server/. */
+#ifndef OCTO_SERVER_BASE_ADDRESS_H
+#define OCTO_SERVER_BASE_ADDRESS_H
+
+#include "kernel/kernel.h"
+
+#define OCTO_HOST_BYTES 256u /* of a host's name, its end included */
+
+struct octo_address {
+    char host[OCTO_HOST_BYTES]; /* without brackets */
+    uint16_t port;              /* 0: any that is free, for listening */
+};
+
+/* octo_address_parse reads text; RANGE if it is no address. */
+enum octo_err octo_address_parse(const char *text, struct octo_address *address) OCTO_MUST_USE;
+
+/* octo_address_listen reads where to listen: as octo_address_parse, or a port by itself, which is
+ * on loopback. */
+enum octo_err octo_address_listen(const char *text, struct octo_address *address) OCTO_MUST_USE;
+
+/* octo_address_loopback: whether only this machine can reach it. False for names that would have to
+ * be looked up, but for "localhost". */
+bool octo_address_loopback(const struct octo_address *address);
+
+#endif

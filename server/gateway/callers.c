@@ -1,0 +1,384 @@
+/* The half that asks: one request of each connection on its way to whoever leads.
+ *
+ * Each attempt repeats session and sequence, so that the cluster executes a command once, however
+ * many attempts arrive. What an attempt without an answer leaves is *doubt*: a later refusal does
+ * not end it, only an answer does, which the session's record gives, too. */
+#include "server/gateway/state.h"
+
+#define PAUSE_MIN_NS (5 * OCTO_MS)
+#define PAUSE_MAX_NS (100 * OCTO_MS)
+#define HOPS_MAX     2u /* hints in a row that are followed at once: two nodes may name each other */
+
+static uint64_t id_of(const struct octo_gateway *gateway, const struct caller *caller)
+{
+    return (uint64_t)caller->generation << 32 | (uint64_t)(caller - gateway->callers);
+}
+
+static struct ask ask_of(const struct octo_gateway *gateway, const struct caller *caller,
+                         octo_time_ns now)
+{
+    const octo_time_ns left = caller->deadline > now ? caller->deadline - now : 0;
+    struct ask ask = {.attempt = caller->attempt,
+                      .id = id_of(gateway, caller),
+                      .patience_ms = (uint32_t)(left / OCTO_MS) + 1};
+
+    switch (caller->phase) {
+    case PHASE_NONE:
+        octo_assert(false);
+        break;
+    case PHASE_OPENING:
+        ask.kind = ASK_OPEN;
+        ask.session = caller->token;
+        break;
+    case PHASE_ASKING:
+        ask.kind = caller->request.reads ? ASK_READ : ASK_COMMAND;
+        ask.frees = caller->request.frees && !caller->request.reads;
+        ask.session = caller->request.reads ? 0 : caller->session;
+        ask.sequence = caller->request.reads ? 0 : caller->sequence;
+        ask.command = caller->request.command;
+        ask.size = caller->request.size;
+        break;
+    case PHASE_CLOSING:
+        ask.kind = ASK_CLOSE;
+        ask.session = caller->session;
+        break;
+    }
+    return ask;
+}
+
+/* ---- Attempts -------------------------------------------------------------------------------- */
+
+static void pause(struct caller *caller, octo_time_ns now)
+{
+    caller->asked = false;
+    caller->hops = 0;
+    caller->again = now + caller->pause;
+    caller->pause = octo_min_u64(2 * caller->pause, PAUSE_MAX_NS);
+}
+
+static bool ask_send(struct octo_gateway *gateway, octo_node_id to, const struct ask *ask)
+{
+    ask_encode(ask, gateway->frame);
+    if (ask->size > 0)
+        memcpy(gateway->frame + ASK_HEADER_BYTES, ask->command, ask->size);
+    return gateway->host.send(gateway->host.context, to, gateway->frame,
+                              ASK_HEADER_BYTES + ask->size);
+}
+
+static void attempt(struct octo_gateway *gateway, octo_time_ns now, struct caller *caller,
+                    octo_node_id to)
+{
+    caller->attempt++;
+    if (to == 0) {
+        pause(caller, now);
+        return;
+    }
+    const struct ask ask = ask_of(gateway, caller, now);
+
+    gateway->counts.attempts++;
+    caller->asked = true;
+    caller->node = to;
+    caller->again = now + gateway->options.attempt_ns;
+    if (to == gateway->options.node_id)
+        desk_ask(gateway, now, to, &ask); /* may refuse it at once */
+    else if (!ask_send(gateway, to, &ask))
+        pause(caller, now);
+}
+
+/* An attempt ends without an answer. */
+static void give_up(struct caller *caller)
+{
+    caller->doubt = caller->doubt || caller->asked;
+    caller->asked = false;
+}
+
+static void phase_begin(struct octo_gateway *gateway, octo_time_ns now, struct caller *caller,
+                        enum caller_phase phase)
+{
+    caller->phase = phase;
+    caller->generation++;
+    caller->attempt = 0;
+    caller->hops = 0;
+    caller->asked = false;
+    caller->doubt = false;
+    caller->pause = PAUSE_MIN_NS;
+    if (phase == PHASE_OPENING) /* never a session's id: those have the highest bit */
+        caller->token = octo_mix(gateway->options.seed + ++gateway->tokens) >> 1 | 1;
+    if (phase == PHASE_ASKING && !caller->request.reads)
+        caller->sequence++;
+    const bool here = phase == PHASE_ASKING && caller->request.reads && gateway->options.reads_here;
+    attempt(gateway, now, caller, here ? gateway->options.node_id : gateway->leader);
+}
+
+/* ---- Ends ------------------------------------------------------------------------------------ */
+
+/* Drops what the own desk may still have of the present phase: the command's bytes go. */
+static void desk_clear(struct octo_gateway *gateway, const struct caller *caller)
+{
+    const struct ask ask = ask_of(gateway, caller, 0);
+
+    desk_forget(gateway, &ask);
+}
+
+static void caller_free(struct octo_gateway *gateway, struct caller *caller)
+{
+    caller->phase = PHASE_NONE;
+    caller->session = 0;
+    lists_move(&gateway->callers_in, (uint32_t)(caller - gateway->callers), LIST_FREE);
+}
+
+static void finish(struct octo_gateway *gateway, struct caller *caller, enum octo_fate fate,
+                   const struct answer *answer)
+{
+    void *connection = caller->connection;
+
+    desk_clear(gateway, caller);
+    if (connection == NULL) { /* nobody waits: a session was to be closed */
+        caller_free(gateway, caller);
+        return;
+    }
+    caller->phase = PHASE_NONE;
+    caller->request.command = NULL;
+    lists_move(&gateway->callers_in, (uint32_t)(caller - gateway->callers), CALLERS_QUIET);
+    gateway->counts.busy--;
+    gateway->counts.fates_unknown += fate == OCTO_FATE_UNKNOWN;
+    const bool told = fate == OCTO_FATE_DONE && answer != NULL;
+    gateway->host.done(gateway->host.context, connection, fate, told ? answer->result : NULL,
+                       told ? answer->size : 0);
+}
+
+/* Time is up, or no attempt will help. */
+static void fail(struct octo_gateway *gateway, struct caller *caller, enum octo_fate fate)
+{
+    const bool writes = caller->phase == PHASE_ASKING && !caller->request.reads;
+
+    give_up(caller);
+    finish(gateway, caller, writes && caller->doubt ? OCTO_FATE_UNKNOWN : fate, NULL);
+}
+
+/* ---- Answers --------------------------------------------------------------------------------- */
+
+static void answered(struct octo_gateway *gateway, octo_time_ns now, struct caller *caller,
+                     const struct answer *answer)
+{
+    if (caller->phase != PHASE_OPENING) {
+        gateway->counts.sessions_closed += caller->phase == PHASE_CLOSING;
+        finish(gateway, caller, OCTO_FATE_DONE, answer);
+        return;
+    }
+    caller->session = answer->session;
+    caller->sequence = 0;
+    gateway->counts.sessions_opened++;
+    phase_begin(gateway, now, caller, caller->connection == NULL ? PHASE_CLOSING : PHASE_ASKING);
+}
+
+/* Gone: closed, or not used for long. Nothing of this attempt was applied, so that a new session
+ * may take the command, unless a former attempt may have been. */
+static void session_gone(struct octo_gateway *gateway, octo_time_ns now, struct caller *caller)
+{
+    if (caller->phase == PHASE_CLOSING) {
+        finish(gateway, caller, OCTO_FATE_DONE, NULL);
+        return;
+    }
+    desk_clear(gateway, caller);
+    caller->session = 0;
+    if (caller->doubt)
+        finish(gateway, caller, OCTO_FATE_UNKNOWN, NULL);
+    else
+        phase_begin(gateway, now, caller, PHASE_OPENING);
+}
+
+/* Asks again: where a hint points to at once, else after a pause. */
+static void again(struct octo_gateway *gateway, octo_time_ns now, struct caller *caller,
+                  octo_node_id hint)
+{
+    if (hint == 0 || hint == caller->node || caller->hops == HOPS_MAX) {
+        pause(caller, now);
+        return;
+    }
+    caller->hops++;
+    attempt(gateway, now, caller, hint);
+}
+
+static void refused(struct octo_gateway *gateway, octo_time_ns now, struct caller *caller,
+                    const struct answer *answer)
+{
+    caller->asked = false;
+    caller->doubt = caller->doubt || answer->doubt;
+    if (answer->status == OCTO_ERR_SESSION_GONE) {
+        session_gone(gateway, now, caller);
+    } else if (answer->status == OCTO_ERR_STALE) {
+        finish(gateway, caller, OCTO_FATE_FORGOTTEN, NULL);
+    } else if (answer->status == OCTO_ERR_SESSIONS_FULL) {
+        fail(gateway, caller, OCTO_FATE_SESSIONS_FULL);
+    } else if (answer->status == OCTO_ERR_RANGE) {
+        fail(gateway, caller, OCTO_FATE_TOO_LARGE);
+    } else if (answer->status == OCTO_ERR_NO_SPACE && !caller->doubt) {
+        fail(gateway, caller, OCTO_FATE_NO_SPACE);
+    } else { /* NOT_LEADER, NOT_READY, FULL: it will be another moment, or another node */
+        caller->refusal = answer->status == OCTO_ERR_FULL ? OCTO_FATE_BUSY : OCTO_FATE_NO_LEADER;
+        again(gateway, now, caller, answer->leader);
+    }
+}
+
+/* Opened by an attempt whose caller has got another session since, or has given up. It cannot be
+ * kept for the next connection: what was done with it is not known here. */
+static void unused_close(struct octo_gateway *gateway, octo_time_ns now, octo_client_id session)
+{
+    const uint32_t number = lists_take(&gateway->callers_in, CALLERS_BUSY);
+    struct caller *caller = &gateway->callers[number];
+
+    if (number == 0)
+        return; /* it will expire */
+    caller->connection = NULL;
+    caller->session = session;
+    caller->deadline = now + gateway->options.timeout_ns;
+    phase_begin(gateway, now, caller, PHASE_CLOSING);
+}
+
+void callers_answer(struct octo_gateway *gateway, octo_time_ns now, const struct answer *answer)
+{
+    const uint32_t number = (uint32_t)answer->id;
+    const uint32_t list = lists_in(&gateway->callers_in, number);
+    struct caller *caller = &gateway->callers[list == LIST_FREE ? 0 : number];
+
+    if (list != CALLERS_BUSY || caller->generation != answer->id >> 32) { /* late */
+        if (answer->session != 0 && answer->session != caller->session)
+            unused_close(gateway, now, answer->session);
+        return;
+    }
+    if (answer->status == OCTO_ERR_OK && caller->phase == PHASE_OPENING && answer->session == 0)
+        gateway->counts.frames_refused++; /* no desk says so */
+    else if (answer->status == OCTO_ERR_OK && !answer->doubt)
+        answered(gateway, now, caller, answer); /* to whichever attempt */
+    else if (caller->asked && caller->attempt == answer->attempt)
+        refused(gateway, now, caller, answer);
+}
+
+/* ---- What happens ---------------------------------------------------------------------------- */
+
+octo_caller octo_gateway_attach(struct octo_gateway *gateway, void *connection)
+{
+    uint32_t number = gateway->callers_in.heads[CALLERS_SPARE].last;
+
+    octo_assert(connection != NULL);
+    if (gateway->counts.callers == gateway->options.callers_max)
+        return 0;
+    if (number != 0) {
+        lists_move(&gateway->callers_in, number, CALLERS_QUIET);
+        gateway->counts.sessions_reused++;
+    } else {
+        number = lists_take(&gateway->callers_in, CALLERS_QUIET);
+    }
+    if (number == 0)
+        return 0; /* too many sessions wait to be closed */
+    gateway->callers[number].connection = connection;
+    gateway->counts.callers++;
+    return number;
+}
+
+void octo_gateway_detach(struct octo_gateway *gateway, octo_caller number, octo_time_ns now)
+{
+    struct caller *caller = &gateway->callers[number];
+    const uint32_t list = lists_in(&gateway->callers_in, number);
+
+    octo_assert(list == CALLERS_QUIET || list == CALLERS_BUSY);
+    octo_assert(caller->connection != NULL);
+    caller->connection = NULL;
+    gateway->counts.callers--;
+    gateway->counts.busy -= list == CALLERS_BUSY;
+    if (caller->phase == PHASE_OPENING)
+        return; /* closed as soon as it is open */
+    if (caller->phase == PHASE_ASKING)
+        desk_clear(gateway, caller);
+    caller->phase = PHASE_NONE;
+    caller->request.command = NULL;
+    if (caller->session == 0) {
+        caller_free(gateway, caller);
+        return;
+    }
+    caller->again = now + gateway->options.session_idle_ns;
+    lists_move(&gateway->callers_in, number, CALLERS_SPARE);
+}
+
+void octo_gateway_begin(struct octo_gateway *gateway, octo_caller number, octo_time_ns now,
+                        const struct octo_gateway_request *request)
+{
+    struct caller *caller = &gateway->callers[number];
+
+    octo_assert(lists_in(&gateway->callers_in, number) == CALLERS_QUIET);
+    lists_move(&gateway->callers_in, number, CALLERS_BUSY);
+    gateway->counts.busy++;
+    gateway->counts.requests++;
+    caller->request = *request;
+    caller->deadline = now + gateway->options.timeout_ns;
+    caller->refusal = OCTO_FATE_NO_LEADER;
+    if (request->size > gateway->options.command_bytes_max) {
+        caller->phase = PHASE_ASKING;
+        finish(gateway, caller, OCTO_FATE_TOO_LARGE, NULL);
+        return;
+    }
+    phase_begin(gateway, now, caller,
+                request->reads || caller->session != 0 ? PHASE_ASKING : PHASE_OPENING);
+}
+
+void callers_leader(struct octo_gateway *gateway, octo_time_ns now)
+{
+    uint32_t left = gateway->callers_in.heads[CALLERS_BUSY].count;
+
+    while (left-- > 0 && gateway->callers_in.heads[CALLERS_BUSY].first != 0) {
+        const uint32_t number = gateway->callers_in.heads[CALLERS_BUSY].first;
+        struct caller *caller = &gateway->callers[number];
+        lists_move(&gateway->callers_in, number, CALLERS_BUSY); /* to the end: seen */
+        if (caller->asked && caller->node == gateway->leader)
+            continue;
+        give_up(caller);
+        caller->hops = 0;
+        caller->pause = PAUSE_MIN_NS;
+        attempt(gateway, now, caller, gateway->leader);
+    }
+}
+
+void callers_lost(struct octo_gateway *gateway, octo_time_ns now, octo_node_id node)
+{
+    for (uint32_t at = gateway->callers_in.heads[CALLERS_BUSY].first; at != 0;
+         at = gateway->callers_in.links[at].next) {
+        struct caller *caller = &gateway->callers[at];
+        if (!caller->asked || caller->node != node)
+            continue;
+        give_up(caller);
+        caller->pause = PAUSE_MIN_NS;
+        pause(caller, now);
+    }
+}
+
+static void spares_close(struct octo_gateway *gateway, octo_time_ns now)
+{
+    for (;;) { /* in the order in which they are due */
+        const uint32_t number = gateway->callers_in.heads[CALLERS_SPARE].first;
+        struct caller *caller = &gateway->callers[number];
+        if (number == 0 || caller->again > now)
+            break;
+        lists_move(&gateway->callers_in, number, CALLERS_BUSY);
+        caller->deadline = now + gateway->options.timeout_ns;
+        phase_begin(gateway, now, caller, PHASE_CLOSING);
+    }
+}
+
+void callers_tick(struct octo_gateway *gateway, octo_time_ns now)
+{
+    uint32_t left = gateway->callers_in.heads[CALLERS_BUSY].count;
+
+    while (left-- > 0 && gateway->callers_in.heads[CALLERS_BUSY].first != 0) {
+        const uint32_t number = gateway->callers_in.heads[CALLERS_BUSY].first;
+        struct caller *caller = &gateway->callers[number];
+        lists_move(&gateway->callers_in, number, CALLERS_BUSY);
+        if (caller->deadline <= now) {
+            fail(gateway, caller, caller->refusal);
+        } else if (caller->again <= now) {
+            give_up(caller);
+            attempt(gateway, now, caller, gateway->leader);
+        }
+    }
+    spares_close(gateway, now);
+}

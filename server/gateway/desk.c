@@ -1,0 +1,353 @@
+/* The half that serves: asks of all nodes' callers on their way through this node's kernel.
+ *
+ * An ask has a key: session and sequence, or what stands for them. The same one again (its caller
+ * gave up waiting for an answer) takes the place of the former, and goes to the kernel again, which
+ * knows a command again. It does not know an OPEN or a CLOSE again, and each OPEN makes a session:
+ * what it has of those is waited for, and a session that nobody waits for any more is closed. */
+#include "server/gateway/state.h"
+
+#include <stdlib.h>
+
+#define SWEEP_NS          (100 * OCTO_MS)
+#define CLOSE_PATIENCE_MS 1000u
+
+struct key {
+    uint64_t first, second;
+};
+
+static struct key key_of(const struct ask *ask, octo_node_id from)
+{
+    if (ask->kind == ASK_READ) /* no session's sequence is as high */
+        return (struct key){ask->id, ~(uint64_t)from};
+    return (struct key){ask->session, ask->sequence};
+}
+
+static uint32_t *bucket_of(const struct octo_gateway *gateway, struct key key)
+{
+    const uint64_t hash = octo_mix(octo_mix(key.first) + key.second);
+
+    return &gateway->buckets[hash & gateway->buckets_mask];
+}
+
+static uint32_t find(const struct octo_gateway *gateway, struct key key)
+{
+    uint32_t at = *bucket_of(gateway, key);
+
+    while (at != 0) {
+        const struct key other = key_of(&gateway->asks[at].ask, gateway->asks[at].from);
+        if (other.first == key.first && other.second == key.second)
+            break;
+        at = gateway->asks[at].bucket;
+    }
+    return at;
+}
+
+static void command_free(struct octo_gateway *gateway, struct desk_ask *ask)
+{
+    if (ask->owned != NULL)
+        gateway->owned_bytes -= ask->ask.size;
+    free(ask->owned);
+    ask->owned = NULL;
+    ask->ask.command = NULL;
+}
+
+static void forget(struct octo_gateway *gateway, uint32_t number)
+{
+    struct desk_ask *ask = &gateway->asks[number];
+    uint32_t *link = bucket_of(gateway, key_of(&ask->ask, ask->from));
+
+    while (*link != number)
+        link = &gateway->asks[*link].bucket;
+    *link = ask->bucket;
+    command_free(gateway, ask);
+    lists_move(&gateway->asks_in, number, LIST_FREE);
+    gateway->counts.waiting--;
+}
+
+/* ---- Answers --------------------------------------------------------------------------------- */
+
+/* Tells a caller; result may already stand behind the header's place in gateway->frame. */
+static void tell(struct octo_gateway *gateway, octo_time_ns now, octo_node_id to,
+                 const struct answer *answer)
+{
+    uint8_t *body = gateway->frame + ANSWER_HEADER_BYTES;
+
+    if (to == gateway->options.node_id) {
+        callers_answer(gateway, now, answer);
+        return;
+    }
+    octo_assert(answer->size <= gateway->frame_bytes - ANSWER_HEADER_BYTES);
+    if (answer->size > 0 && answer->result != body)
+        memcpy(body, answer->result, answer->size);
+    answer_encode(answer, gateway->frame);
+    /* Lost if it cannot be sent: the caller asks again. */
+    (void)gateway->host.send(gateway->host.context, to, gateway->frame,
+                             ANSWER_HEADER_BYTES + answer->size);
+}
+
+/* Answers an ask and forgets it first, since its caller may ask anew at once. */
+static void settle(struct octo_gateway *gateway, octo_time_ns now, uint32_t number,
+                   struct answer answer)
+{
+    const octo_node_id from = gateway->asks[number].from;
+
+    answer.id = gateway->asks[number].ask.id;
+    answer.attempt = gateway->asks[number].ask.attempt;
+    forget(gateway, number);
+    tell(gateway, now, from, &answer);
+}
+
+static void refuse(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
+                   const struct ask *ask)
+{
+    const struct answer answer = {.status = OCTO_ERR_FULL, .id = ask->id, .attempt = ask->attempt};
+
+    gateway->counts.asks_refused++;
+    tell(gateway, now, from, &answer);
+}
+
+/* ---- Asks ------------------------------------------------------------------------------------ */
+
+/* Keeps the command of another node's ask; false: there is no room. */
+static bool command_keep(struct octo_gateway *gateway, struct desk_ask *kept)
+{
+    const uint32_t size = kept->ask.size;
+
+    if (size == 0)
+        return true;
+    if (gateway->owned_bytes + size > gateway->options.asks_bytes_max)
+        return false;
+    kept->owned = malloc(size);
+    if (kept->owned == NULL)
+        return false;
+    memcpy(kept->owned, kept->ask.command, size);
+    kept->ask.command = kept->owned;
+    gateway->owned_bytes += size;
+    return true;
+}
+
+void desk_ask(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
+              const struct ask *ask)
+{
+    const struct key key = key_of(ask, from);
+    const uint32_t former = find(gateway, key);
+
+    gateway->counts.asks++;
+    if (former != 0 && (ask->kind == ASK_OPEN || ask->kind == ASK_CLOSE) &&
+        lists_in(&gateway->asks_in, former) == DESK_KERNEL) {
+        gateway->asks[former].ask = *ask;
+        gateway->asks[former].expires = now + ask->patience_ms * OCTO_MS;
+        return;
+    }
+    if (former != 0)
+        forget(gateway, former);
+    const uint32_t number =
+        lists_take(&gateway->asks_in, ask->kind == ASK_READ ? DESK_GATHERED : DESK_READY);
+    if (number == 0) {
+        refuse(gateway, now, from, ask);
+        return;
+    }
+    struct desk_ask *kept = &gateway->asks[number];
+    *kept =
+        (struct desk_ask){.ask = *ask, .from = from, .expires = now + ask->patience_ms * OCTO_MS};
+    if (from != gateway->options.node_id && !command_keep(gateway, kept)) {
+        lists_move(&gateway->asks_in, number, LIST_FREE);
+        refuse(gateway, now, from, ask);
+        return;
+    }
+    uint32_t *bucket = bucket_of(gateway, key);
+    kept->bucket = *bucket;
+    *bucket = number;
+    gateway->counts.waiting++;
+}
+
+void desk_forget(struct octo_gateway *gateway, const struct ask *ask)
+{
+    const uint32_t number = find(gateway, key_of(ask, gateway->options.node_id));
+
+    if (number != 0 && gateway->asks[number].from == gateway->options.node_id)
+        forget(gateway, number);
+}
+
+/* Every list of asks, all numbers that satisfy the condition: they are forgotten. */
+static uint32_t forget_if(struct octo_gateway *gateway, octo_node_id from, octo_time_ns now)
+{
+    uint32_t forgotten = 0;
+
+    for (uint32_t list = DESK_READY; list < DESK_ROUNDS + ROUNDS_MAX; list++) {
+        uint32_t next = 0;
+        for (uint32_t at = gateway->asks_in.heads[list].first; at != 0; at = next) {
+            const struct desk_ask *ask = &gateway->asks[at];
+            next = gateway->asks_in.links[at].next;
+            if (from == 0 ? ask->expires > now : ask->from != from)
+                continue;
+            forget(gateway, at);
+            forgotten++;
+        }
+    }
+    return forgotten;
+}
+
+void desk_tick(struct octo_gateway *gateway, octo_time_ns now)
+{
+    if (now < gateway->swept + SWEEP_NS)
+        return;
+    gateway->swept = now;
+    gateway->counts.asks_expired += forget_if(gateway, 0, now);
+}
+
+void desk_lost(struct octo_gateway *gateway, octo_node_id node)
+{
+    (void)forget_if(gateway, node, 0);
+}
+
+/* ---- The kernel ------------------------------------------------------------------------------ */
+
+/* One round for all reads that have come since the last one began. */
+static bool round_begin(struct octo_gateway *gateway, struct octo_event *event)
+{
+    const uint64_t round = gateway->last_round + 1;
+    const uint32_t at = (uint32_t)(round % ROUNDS_MAX);
+
+    if (gateway->asks_in.heads[DESK_GATHERED].count == 0 || gateway->rounds[at] != 0)
+        return false;
+    while (gateway->asks_in.heads[DESK_GATHERED].first != 0)
+        lists_move(&gateway->asks_in, gateway->asks_in.heads[DESK_GATHERED].first,
+                   DESK_ROUNDS + at);
+    gateway->last_round = round;
+    gateway->rounds[at] = round;
+    *event = (struct octo_event){.kind = OCTO_EVENT_READ,
+                                 .read = {.id = round, .anywhere = gateway->options.reads_here}};
+    return true;
+}
+
+/* The kernel copies a command: its bytes go with the next event, not with the answer. */
+static void command_give(struct octo_gateway *gateway, struct desk_ask *ask)
+{
+    gateway->given = ask->owned;
+    if (ask->owned != NULL)
+        gateway->owned_bytes -= ask->ask.size;
+    ask->owned = NULL;
+    ask->ask.command = NULL;
+}
+
+bool octo_gateway_event(struct octo_gateway *gateway, struct octo_event *event)
+{
+    const uint32_t number = gateway->asks_in.heads[DESK_READY].first;
+
+    free(gateway->given);
+    gateway->given = NULL;
+    if (number == 0)
+        return round_begin(gateway, event);
+    const struct ask *ask = &gateway->asks[number].ask;
+    lists_move(&gateway->asks_in, number, DESK_KERNEL);
+    if (ask->kind == ASK_COMMAND)
+        *event = (struct octo_event){.kind = OCTO_EVENT_REQUEST,
+                                     .request = {.client = ask->session,
+                                                 .sequence = ask->sequence,
+                                                 .command = ask->command,
+                                                 .size = ask->size,
+                                                 .frees = ask->frees,
+                                                 .opened = true}};
+    else if (ask->kind == ASK_OPEN)
+        *event =
+            (struct octo_event){.kind = OCTO_EVENT_SESSION, .session = {.token = ask->session}};
+    else
+        *event =
+            (struct octo_event){.kind = OCTO_EVENT_SESSION, .session = {.close = ask->session}};
+    command_give(gateway, &gateway->asks[number]);
+    return true;
+}
+
+/* False: nobody waits for it. */
+static bool reply(struct octo_gateway *gateway, octo_time_ns now, struct key key,
+                  const struct answer *answer)
+{
+    const uint32_t number = find(gateway, key);
+
+    if (number == 0 || lists_in(&gateway->asks_in, number) != DESK_KERNEL)
+        return false;
+    settle(gateway, now, number, *answer);
+    return true;
+}
+
+static void session_reply(struct octo_gateway *gateway, octo_time_ns now,
+                          const struct octo_effect *effect)
+{
+    const bool opened = effect->session.token != 0;
+    const struct key key = {opened ? effect->session.token : effect->session.client, 0};
+    const struct answer answer = {.status = effect->session.status,
+                                  .leader = effect->session.leader,
+                                  .session = opened ? effect->session.client : 0};
+
+    if (reply(gateway, now, key, &answer) || !opened || answer.status != OCTO_ERR_OK)
+        return;
+    const struct ask close = {
+        .kind = ASK_CLOSE, .session = answer.session, .patience_ms = CLOSE_PATIENCE_MS};
+    desk_ask(gateway, now, gateway->options.node_id, &close);
+}
+
+/* The state holds all that the reads of this round have to see: now, before the next step. */
+static void round_end(struct octo_gateway *gateway, octo_time_ns now,
+                      const struct octo_effect *effect)
+{
+    const uint32_t at = (uint32_t)(effect->read.id % ROUNDS_MAX);
+    const uint32_t list = DESK_ROUNDS + at;
+
+    if (gateway->rounds[at] != effect->read.id)
+        return;
+    while (gateway->asks_in.heads[list].first != 0) {
+        const uint32_t number = gateway->asks_in.heads[list].first;
+        const struct ask *ask = &gateway->asks[number].ask;
+        struct answer answer = {.status = effect->read.status, .leader = effect->read.leader};
+        if (answer.status == OCTO_ERR_OK) {
+            struct octo_buffer result = {.bytes = gateway->frame + ANSWER_HEADER_BYTES,
+                                         .capacity = gateway->options.result_bytes_max};
+            gateway->host.query(gateway->host.context, ask->command, ask->size, &result);
+            answer.result = result.bytes;
+            answer.size = result.size;
+        }
+        settle(gateway, now, number, answer);
+    }
+    gateway->rounds[at] = 0;
+}
+
+/* Nobody hears of what the kernel had: each of it may take effect or not. */
+static void abandoned(struct octo_gateway *gateway, octo_time_ns now)
+{
+    const struct answer answer = {
+        .status = OCTO_ERR_NOT_LEADER, .doubt = true, .leader = gateway->leader};
+
+    while (gateway->asks_in.heads[DESK_KERNEL].first != 0)
+        settle(gateway, now, gateway->asks_in.heads[DESK_KERNEL].first, answer);
+}
+
+void octo_gateway_effect(struct octo_gateway *gateway, octo_time_ns now,
+                         const struct octo_effect *effect)
+{
+    switch (effect->kind) {
+    case OCTO_EFFECT_REPLY:
+        (void)reply(gateway, now, (struct key){effect->reply.client, effect->reply.sequence},
+                    &(struct answer){.status = effect->reply.status,
+                                     .leader = effect->reply.leader,
+                                     .result = effect->reply.result,
+                                     .size = effect->reply.size});
+        break;
+    case OCTO_EFFECT_SESSION:
+        session_reply(gateway, now, effect);
+        break;
+    case OCTO_EFFECT_READ:
+        round_end(gateway, now, effect);
+        break;
+    case OCTO_EFFECT_ABANDONED:
+        abandoned(gateway, now);
+        break;
+    case OCTO_EFFECT_SEND:
+    case OCTO_EFFECT_DISK:
+    case OCTO_EFFECT_TRACE:
+    case OCTO_EFFECT_HALT:
+    case OCTO_EFFECT_MEMBERS:
+    case OCTO_EFFECT_LEAD:
+        break;
+    }
+}

@@ -1,0 +1,38 @@
+/* Numbers 1 .. capacity, each in one of a few lists. Private to server/gateway/.
+ *
+ * A number that was never taken costs no memory that is touched. */
+#ifndef OCTO_SERVER_GATEWAY_LISTS_H
+#define OCTO_SERVER_GATEWAY_LISTS_H
+
+#include "kernel/kernel.h"
+
+#define LISTS_MAX 16u
+#define LIST_FREE 0u
+
+struct link {
+    uint32_t next, previous; /* 0: none */
+    uint32_t list;
+};
+
+struct lists {
+    struct link *links; /* capacity + 1 of them, zeroed */
+    uint32_t capacity;
+    uint32_t touched; /* numbers above it were never taken */
+    struct {
+        uint32_t first, last, count;
+    } heads[LISTS_MAX];
+};
+
+/* lists_move puts number at the end of list. */
+void lists_move(struct lists *lists, uint32_t number, uint32_t list);
+
+/* lists_take gives a free number, put at the end of list; 0: there is none. */
+uint32_t lists_take(struct lists *lists, uint32_t list);
+
+/* lists_in: whether number is one that was taken, and in which list it is; LIST_FREE if not. */
+static inline uint32_t lists_in(const struct lists *lists, uint32_t number)
+{
+    return number == 0 || number > lists->touched ? LIST_FREE : lists->links[number].list;
+}
+
+#endif

@@ -1,0 +1,99 @@
+/* What the files of a gateway share. Private to server/gateway/. */
+#ifndef OCTO_SERVER_GATEWAY_STATE_H
+#define OCTO_SERVER_GATEWAY_STATE_H
+
+#include "server/gateway/frames.h"
+#include "server/gateway/gateway.h"
+#include "server/gateway/lists.h"
+
+enum caller_list {
+    CALLERS_QUIET = 1, /* attached, nothing on its way */
+    CALLERS_BUSY = 2,
+    CALLERS_SPARE = 3, /* a session without a connection */
+};
+
+enum caller_phase {
+    PHASE_NONE = 0,
+    PHASE_OPENING = 1, /* its session, before the first command */
+    PHASE_ASKING = 2,
+    PHASE_CLOSING = 3,
+};
+
+struct caller {
+    void *connection; /* NULL: detached */
+    uint32_t generation;
+    enum caller_phase phase;
+    octo_client_id session; /* 0: none yet */
+    uint64_t sequence;      /* of its last command */
+
+    /* The request. */
+    struct octo_gateway_request request;
+    octo_time_ns deadline;
+
+    /* Where it is. */
+    uint64_t token; /* OPENING */
+    uint32_t attempt;
+    uint32_t hops; /* attempts in a row that followed a hint at once */
+    bool asked;    /* an answer is awaited from `node`, until `again` */
+    bool doubt;    /* an attempt has ended without a word: it may take effect */
+    octo_node_id node;
+    octo_time_ns again;     /* the next attempt */
+    octo_time_ns pause;     /* before the one after a refusal */
+    enum octo_fate refusal; /* why it was refused last */
+};
+
+enum desk_list {
+    DESK_READY = 1,    /* for the kernel */
+    DESK_KERNEL = 2,   /* it has them */
+    DESK_GATHERED = 3, /* reads, for the next round */
+    DESK_ROUNDS = 4,   /* reads of a round: one list each */
+};
+#define ROUNDS_MAX 8u
+
+struct desk_ask {
+    struct ask ask;
+    octo_node_id from;
+    octo_time_ns expires;
+    uint8_t *owned;  /* the command's bytes, if they came from another node */
+    uint32_t bucket; /* next one with the same hash */
+};
+
+struct octo_gateway {
+    struct octo_gateway_options options;
+    struct octo_gateway_host host;
+    struct octo_gateway_counts counts;
+    octo_node_id leader;
+    uint64_t tokens;
+
+    struct caller *callers;
+    struct lists callers_in;
+
+    struct desk_ask *asks;
+    struct lists asks_in;
+    uint32_t *buckets;
+    uint32_t buckets_mask;
+    uint64_t owned_bytes;
+    uint8_t *given;              /* a command's bytes that the present event shows */
+    uint64_t rounds[ROUNDS_MAX]; /* ids of READ events; 0: none under way */
+    uint64_t last_round;
+    octo_time_ns swept; /* when the desk was last looked through for what expired */
+
+    uint8_t *frame; /* scratch: a header, and the longest command or result */
+    uint32_t frame_bytes;
+};
+
+/* callers_answer takes what a desk answered, this node's or another's. */
+void callers_answer(struct octo_gateway *gateway, octo_time_ns now, const struct answer *answer);
+void callers_tick(struct octo_gateway *gateway, octo_time_ns now);
+void callers_lost(struct octo_gateway *gateway, octo_time_ns now, octo_node_id node);
+void callers_leader(struct octo_gateway *gateway, octo_time_ns now);
+
+/* desk_ask takes an ask from a caller of node `from`. The command of one of this node's is not
+ * copied: desk_forget drops it when it may go. */
+void desk_ask(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
+              const struct ask *ask);
+void desk_forget(struct octo_gateway *gateway, const struct ask *ask);
+void desk_tick(struct octo_gateway *gateway, octo_time_ns now);
+void desk_lost(struct octo_gateway *gateway, octo_node_id node);
+
+#endif

@@ -1,0 +1,180 @@
+#include "server/peers/table.h"
+#include "server/base/address.h"
+
+#include <stdio.h>
+
+_Static_assert(OCTO_SHIM_KEY_BYTES + OCTO_SHIM_ADDRESSES_MAX == OCTO_MEMBER_ABOUT_MAX,
+               "key and addresses fill a member's about");
+
+/* ---- What is said of a member ---------------------------------------------------------------- */
+
+static bool address_ok(const char *text)
+{
+    struct octo_address address;
+
+    return text != NULL && octo_address_parse(text, &address) == OCTO_ERR_OK && address.port != 0;
+}
+
+static bool node_ok(const struct octo_shim_node *node)
+{
+    static const uint8_t none[OCTO_SHIM_KEY_BYTES];
+
+    return memcmp(node->public_key, none, sizeof none) != 0 && address_ok(node->address) &&
+           (node->client_address == NULL || address_ok(node->client_address));
+}
+
+bool octo_about_encode(const struct octo_shim_node *node, struct octo_member *member)
+{
+    const bool both = node->client_address != NULL;
+    char text[OCTO_SHIM_ADDRESSES_MAX + 1];
+
+    member->about_size = 0;
+    if (!node_ok(node))
+        return false;
+    const size_t size = (size_t)snprintf(text, sizeof text, "%s%s%s", node->address,
+                                         both ? " " : "", both ? node->client_address : "");
+    if (size >= sizeof text)
+        return false;
+    memcpy(member->about, node->public_key, OCTO_SHIM_KEY_BYTES);
+    memcpy(member->about + OCTO_SHIM_KEY_BYTES, text, size);
+    member->about_size = OCTO_SHIM_KEY_BYTES + (uint32_t)size;
+    return true;
+}
+
+bool octo_about_decode(const struct octo_member *member, struct octo_shim_node *node,
+                       char text[OCTO_SHIM_ADDRESSES_MAX + 1])
+{
+    if (member->about_size <= OCTO_SHIM_KEY_BYTES)
+        return false;
+    const uint32_t size = member->about_size - OCTO_SHIM_KEY_BYTES;
+    memcpy(text, member->about + OCTO_SHIM_KEY_BYTES, size);
+    text[size] = '\0';
+    if (strlen(text) != size)
+        return false;
+    char *space = strchr(text, ' ');
+    if (space != NULL)
+        *space++ = '\0';
+    *node = (struct octo_shim_node){.address = text, .client_address = space};
+    memcpy(node->public_key, member->about, OCTO_SHIM_KEY_BYTES);
+    return node_ok(node);
+}
+
+/* ---- The roster ------------------------------------------------------------------------------ */
+
+static bool same_key(const struct octo_shim_node *a, const struct octo_shim_node *b)
+{
+    return memcmp(a->public_key, b->public_key, OCTO_SHIM_KEY_BYTES) == 0;
+}
+
+octo_node_id octo_roster_twin(const struct octo_roster *roster, uint32_t among,
+                              const struct octo_shim_node *node)
+{
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const struct octo_shim_node *other = &roster->nodes[slot - 1];
+        if ((among & roster->present & octo_members_bit(slot)) != 0 &&
+            (same_key(other, node) || strcmp(other->address, node->address) == 0))
+            return other->id;
+    }
+    return 0;
+}
+
+static bool known(const struct octo_roster *roster, uint32_t slot)
+{
+    const uint32_t named = roster->configured | roster->introduced | roster->logged;
+
+    return roster->nodes[slot - 1].id == roster->self ||
+           ((named & octo_members_bit(slot)) != 0 &&
+            roster->nodes[slot - 1].id > roster->gone[slot - 1]);
+}
+
+/* A machine may come back under a new number, with the key that it had. Whoever has
+ * not heard yet that the old number is gone knows it by that. */
+static bool superseded(const struct octo_roster *roster, const struct octo_shim_node *node)
+{
+    for (uint32_t slot = 1; node->id != roster->self && slot <= OCTO_NODES_MAX; slot++) {
+        const struct octo_shim_node *other = &roster->nodes[slot - 1];
+        if (known(roster, slot) && same_key(other, node) &&
+            (other->id == roster->self || other->id > node->id))
+            return true;
+    }
+    return false;
+}
+
+static void present_find(struct octo_roster *roster)
+{
+    roster->present = 0;
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        if (known(roster, slot) && !superseded(roster, &roster->nodes[slot - 1]))
+            roster->present |= octo_members_bit(slot);
+    }
+}
+
+/* Takes what `members` says of `wanted`, where no better source has; of whom it has said it. */
+static uint32_t take(struct octo_roster *roster, const struct octo_members *members,
+                     uint32_t wanted)
+{
+    uint32_t taken = 0;
+
+    wanted &= ~octo_members_bit(octo_slot(roster->self));
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const struct octo_member *member = &members->items[slot - 1];
+        struct octo_shim_node *node = &roster->nodes[slot - 1];
+        const uint32_t bit = octo_members_bit(slot);
+        const bool better = ((roster->configured | roster->introduced) & bit) != 0;
+        if ((wanted & bit) == 0 || (better && node->id >= member->id))
+            continue;
+        roster->configured &= ~bit;
+        roster->introduced &= ~bit;
+        roster->logged &= ~bit;
+        if (octo_about_decode(member, node, roster->texts[slot - 1]))
+            taken |= bit;
+        node->id = member->id;
+    }
+    return taken;
+}
+
+void octo_roster_init(struct octo_roster *roster, const struct octo_shim_options *options)
+{
+    *roster = (struct octo_roster){.self = options->node_id};
+    for (uint32_t i = 0; i < options->node_count; i++) {
+        const uint32_t slot = octo_slot(options->nodes[i].id);
+        roster->nodes[slot - 1] = options->nodes[i];
+        roster->configured |= octo_members_bit(slot);
+    }
+    roster->present = roster->configured;
+}
+
+/* Who is being removed stays until that is committed; whose entry was truncated goes. */
+void octo_roster_log(struct octo_roster *roster, const struct octo_members *members)
+{
+    const uint32_t taken = take(roster, members, octo_members_all(members));
+
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        if (roster->nodes[slot - 1].id > members->id_last)
+            roster->logged &= ~octo_members_bit(slot);
+    }
+    roster->logged |= taken;
+    present_find(roster);
+}
+
+/* Whoever introduces may be behind this node's log. */
+void octo_roster_introduce(struct octo_roster *roster, const struct octo_members *members)
+{
+    uint32_t wanted = octo_members_voting(members);
+
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        if (members->items[slot - 1].id < octo_roster_at(roster, slot))
+            wanted &= ~octo_members_bit(slot);
+    }
+    const uint32_t taken = take(roster, members, wanted);
+    roster->introduced |= taken;
+    present_find(roster);
+}
+
+void octo_roster_remove(struct octo_roster *roster, octo_node_id id)
+{
+    octo_node_id *gone = &roster->gone[octo_slot(id) - 1];
+
+    *gone = id > *gone ? id : *gone;
+    present_find(roster);
+}

@@ -1,0 +1,78 @@
+#include "server/process/halt.h"
+
+#define REPLACE                                                                               \
+    "The other nodes go on without it. Do not format it under the same id: it has forgotten " \
+    "its votes. Bring its own directory back, or restore a backup on all nodes."
+
+static const struct {
+    enum octo_err reason;
+    struct octo_halt halt;
+} table[] = {
+    {OCTO_ERR_UNFORMATTED,
+     {"the directory holds no data of a node",
+      "If this node is new: octoctl init. If it has run "
+      "before, its data are gone or mounted elsewhere: look "
+      "for them first. " REPLACE,
+      false}},
+    {OCTO_ERR_CLUSTER,
+     {"the directory belongs to a node of another cluster",
+      "Check directory and cluster-id of this node's configuration: one of them is another's.",
+      false}},
+    {OCTO_ERR_IDENTITY,
+     {"the directory belongs to another node of this cluster",
+      "Check directory and node-id of this node's configuration: one of them is another's.",
+      false}},
+    {OCTO_ERR_VERSION,
+     {"the data were written by a newer version of octod",
+      "Start that version, or a newer one, on this directory.", false}},
+    {OCTO_ERR_RANGE,
+     {"the data were written with other limits than the configuration has",
+      "Set memory-bytes, request-bytes-max and sessions-max as they were, or "
+      "higher.",
+      false}},
+    {OCTO_ERR_ROOM_SESSIONS,
+     {"the cluster has more sessions than this node has room for",
+      "Set sessions-max as on the other nodes, or higher.", false}},
+    {OCTO_ERR_ROOM_RESULTS,
+     {"the cluster takes longer commands than this node has room for",
+      "Set request-bytes-max as on the other nodes, or higher.", false}},
+    {OCTO_ERR_ROOM_MEMORY,
+     {"the cluster's keys and values may take more memory than this node has for them",
+      "Set memory-bytes as on the other nodes, or higher.", false}},
+    {OCTO_ERR_FULL,
+     {"the data need more room than the configuration gives",
+      "Raise memory-bytes to what it was, or higher.", false}},
+    {OCTO_ERR_MALFORMED,
+     {"the snapshot is whole, but what it holds is no state of octod's",
+      "Another program wrote it, with a machine of its own: start that on this directory. Nothing "
+      "in it was changed.",
+      false}},
+    {OCTO_ERR_VOTE_UNKNOWN,
+     {"both copies of the node's votes are damaged: it could vote twice", REPLACE, false}},
+    {OCTO_ERR_DAMAGED,
+     {"both copies of acknowledged entries are damaged, and no mark says how many there were",
+      "octo-wal explain DIRECTORY says what is lost. " REPLACE, false}},
+    {OCTO_ERR_IO,
+     {"the disk does not answer, or answers with errors",
+      "Look at the kernel's log (dmesg) and at the disk's health (smartctl). The node tries again "
+      "by "
+      "itself.",
+      true}},
+    {OCTO_ERR_NO_SPACE,
+     {"the file system is full", "Free some space there. The node tries again by itself.", true}},
+    {OCTO_ERR_NOT_FOUND,
+     {"a file that was there is gone",
+      "Check that the directory is mounted, and that nothing else "
+      "removes files in it. The node tries again by itself.",
+      true}},
+};
+
+struct octo_halt octo_halt_explain(enum octo_err reason)
+{
+    for (uint32_t i = 0; i < sizeof table / sizeof *table; i++)
+        if (table[i].reason == reason)
+            return table[i].halt;
+    return (struct octo_halt){
+        octo_err_text(reason),
+        "octo-wal explain DIRECTORY says more. The node tries again by itself.", true};
+}

@@ -1,0 +1,355 @@
+/* What a node needs to know: defaults, complaints, and what follows for the kernel. */
+#include "server/base/address.h"
+#include "server/process/options.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#define MIB (1024u * 1024u)
+
+#define SECTOR_BYTES       4096u
+#define SEGMENT_BYTES      (8 * MIB)
+#define COMMAND_EXTRA      16384u /* what a machine's command needs beside the client's bytes */
+#define MESSAGE_EXTRA      512u   /* what a message needs beside a command (kernel/config.h) */
+#define HEARTBEATS         5u     /* in the least election time-out: two lost ones disturb nobody */
+#define BATCHES            4u     /* of the log, on their way to the disk at a time */
+#define PASSWORD_BYTES     512u
+#define MACHINE_NAME_BYTES 64u
+
+/* The least that a node is told to have room for. */
+#define MEMORY_LEAST         MIB
+#define MACHINE_MEMORY_LEAST (16 * MIB) /* a machine is made in that: all nodes alike */
+#define SESSIONS_LEAST       16u
+#define REQUEST_LEAST        4096u
+
+/* A session is remembered for so many time-outs of a request after its last one. Nothing is
+ * repeated for longer than one. A client that comes later gets another session, and does not
+ * notice; but one whose node was killed has left its own behind, where others want room. */
+#define SESSION_TIMEOUTS 3u
+
+void octo_shim_defaults(struct octo_shim_options *options)
+{
+    *options = (struct octo_shim_options){
+        .client_listen = "127.0.0.1:7001",
+        .memory_bytes = 256 * MIB,
+        .sessions_max = 16384,
+        .clients_max = 10000,
+        .request_bytes_max = MIB,
+        .output_bytes_max = 32 * MIB,
+        .request_timeout_ms = 10000,
+        .election_timeout_ms = 500,
+        .stop_timeout_ms = 5000,
+        .log_level = OCTO_SHIM_INFO,
+    };
+}
+
+struct octo_shim_options octo_shim_filled(const struct octo_shim_options *options)
+{
+    struct octo_shim_options filled = *options;
+    struct octo_shim_options defaults;
+
+    octo_shim_defaults(&defaults);
+#define FILL(member)        \
+    if (filled.member == 0) \
+    filled.member = defaults.member
+    FILL(client_listen);
+    FILL(memory_bytes);
+    FILL(sessions_max);
+    FILL(clients_max);
+    FILL(request_bytes_max);
+    FILL(output_bytes_max);
+    FILL(request_timeout_ms);
+    FILL(election_timeout_ms);
+    FILL(stop_timeout_ms);
+    FILL(log_level);
+#undef FILL
+    for (uint32_t i = 0; i < filled.node_count && filled.node_listen == NULL; i++)
+        if (filled.nodes[i].id == filled.node_id)
+            filled.node_listen = filled.nodes[i].address;
+    return filled;
+}
+
+const struct octo_machine *octo_shim_machine(const struct octo_shim_options *options)
+{
+    return options->machine != NULL ? options->machine : &octo_machine_kv;
+}
+
+/* ---- Complaints ------------------------------------------------------------------------------ */
+
+struct complaint {
+    char *why;
+    size_t bytes;
+};
+
+__attribute__((format(printf, 2, 3))) static enum octo_err complain(
+    const struct complaint *complaint, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(complaint->why, complaint->bytes, format, arguments);
+    va_end(arguments);
+    return OCTO_ERR_RANGE;
+}
+
+struct bound {
+    const char *name;
+    uint64_t value, least, most;
+};
+
+static enum octo_err bounds_check(const struct octo_shim_options *options,
+                                  const struct complaint *complaint)
+{
+    const struct bound bounds[] = {
+        {"memory-bytes", options->memory_bytes,
+         octo_shim_machine(options) == &octo_machine_kv ? MEMORY_LEAST : MACHINE_MEMORY_LEAST,
+         1024 * MIB},
+        {"sessions-max", options->sessions_max, SESSIONS_LEAST, 1000000},
+        {"clients-max", options->clients_max, 1, 1000000},
+        {"request-bytes-max", options->request_bytes_max, REQUEST_LEAST, 16 * MIB},
+        {"output-bytes-max", options->output_bytes_max, 65536, UINT32_MAX},
+        {"request-timeout-ms", options->request_timeout_ms, 100, 3600000},
+        {"election-timeout-ms", options->election_timeout_ms, 50, 60000},
+        {"stop-timeout-ms", options->stop_timeout_ms, 100, 600000},
+        {"priority", options->priority, 0, 1000},
+        {"lease-drift", options->lease_drift_ppm, 0, OCTO_LEASE_DRIFT_MAX},
+        {"log-level", options->log_level, OCTO_SHIM_ERROR, OCTO_SHIM_DEBUG},
+    };
+
+    for (uint32_t i = 0; i < sizeof bounds / sizeof *bounds; i++)
+        if (bounds[i].value < bounds[i].least || bounds[i].value > bounds[i].most)
+            return complain(complaint, "%s: %llu is not within %llu .. %llu", bounds[i].name,
+                            (unsigned long long)bounds[i].value,
+                            (unsigned long long)bounds[i].least,
+                            (unsigned long long)bounds[i].most);
+    /* Or the answer to one GET closed the connection of who had not read the last one yet. */
+    if (options->output_bytes_max < 2ull * options->request_bytes_max)
+        return complain(
+            complaint,
+            "output-bytes-max: %llu is too little: at least %llu, twice request-bytes-max",
+            (unsigned long long)options->output_bytes_max, 2ull * options->request_bytes_max);
+    return OCTO_ERR_OK;
+}
+
+static bool key_absent(const uint8_t *key)
+{
+    uint8_t any = 0;
+
+    for (uint32_t i = 0; i < OCTO_SHIM_KEY_BYTES; i++)
+        any |= key[i];
+    return any == 0;
+}
+
+static enum octo_err node_check(const struct octo_shim_options *options, uint32_t at,
+                                const struct complaint *complaint)
+{
+    const struct octo_shim_node *node = &options->nodes[at];
+    struct octo_address address;
+
+    if (node->id == 0 || node->id > OCTO_NODE_ID_MAX)
+        return complain(complaint, "nodes: id %u is not within 1 .. %u", node->id,
+                        OCTO_NODE_ID_MAX);
+    if (node->address == NULL || octo_address_parse(node->address, &address) != OCTO_ERR_OK ||
+        address.port == 0)
+        return complain(complaint, "nodes: node %u: \"%s\" is not HOST:PORT", node->id,
+                        node->address == NULL ? "" : node->address);
+    if (options->node_count > 1 && key_absent(node->public_key))
+        return complain(complaint, "nodes: node %u has no public key", node->id);
+    for (uint32_t i = 0; i < at; i++) {
+        const struct octo_shim_node *other = &options->nodes[i];
+        if (other->id == node->id)
+            return complain(complaint, "nodes: node %u is there twice", node->id);
+        if (octo_slot(other->id) == octo_slot(node->id))
+            return complain(
+                complaint,
+                "nodes: %u and %u are never members at the same time: leave the earlier one out",
+                other->id, node->id);
+        if (strcmp(other->address, node->address) == 0)
+            return complain(complaint, "nodes: nodes %u and %u have one address, %s", other->id,
+                            node->id, node->address);
+        if (memcmp(other->public_key, node->public_key, OCTO_SHIM_KEY_BYTES) == 0)
+            return complain(complaint, "nodes: nodes %u and %u have the same public key", other->id,
+                            node->id);
+    }
+    return OCTO_ERR_OK;
+}
+
+static bool named(const struct octo_shim_options *options, octo_node_id id)
+{
+    for (uint32_t i = 0; i < options->node_count; i++)
+        if (options->nodes[i].id == id)
+            return true;
+    return false;
+}
+
+static enum octo_err cluster_check(const struct octo_shim_options *options,
+                                   const struct complaint *complaint)
+{
+    if (options->cluster_id == 0)
+        return complain(complaint, "cluster-id: needed, and not 0");
+    if (options->nodes == NULL || options->node_count == 0)
+        return complain(complaint, "nodes: needed: every node of the cluster, this one too");
+    if (options->node_count > OCTO_NODES_MAX)
+        return complain(complaint, "nodes: %u of them; a cluster has at most %u",
+                        options->node_count, OCTO_NODES_MAX);
+    if (!named(options, options->node_id))
+        return complain(complaint, "node-id: %u is not one of the nodes", options->node_id);
+    for (uint32_t i = 0; i < options->node_count; i++) {
+        const enum octo_err err = node_check(options, i, complaint);
+        if (err != OCTO_ERR_OK)
+            return err;
+    }
+    return OCTO_ERR_OK;
+}
+
+static enum octo_err listening_check(const struct octo_shim_options *options,
+                                     const struct complaint *complaint)
+{
+    struct octo_address address;
+
+    if (octo_address_listen(options->node_listen, &address) != OCTO_ERR_OK)
+        return complain(complaint, "node-listen: \"%s\" is not HOST:PORT", options->node_listen);
+    if (octo_address_listen(options->client_listen, &address) != OCTO_ERR_OK)
+        return complain(complaint, "client-listen: \"%s\" is not HOST:PORT",
+                        options->client_listen);
+    struct octo_address metrics;
+    if (options->metrics_listen != NULL &&
+        octo_address_listen(options->metrics_listen, &metrics) != OCTO_ERR_OK)
+        return complain(complaint, "metrics-listen: \"%s\" is neither HOST:PORT nor PORT",
+                        options->metrics_listen);
+    if (options->password != NULL &&
+        (options->password[0] == 0 || strlen(options->password) > PASSWORD_BYTES))
+        return complain(complaint, "password: it has 1 .. %u bytes", PASSWORD_BYTES);
+    if (options->password == NULL && !octo_address_loopback(&address))
+        return complain(complaint,
+                        "client-listen: %s can be reached from other machines, so that a password "
+                        "is needed; without one a node listens on loopback (127.0.0.1) only",
+                        options->client_listen);
+    return OCTO_ERR_OK;
+}
+
+/* Its name is kept in a file, and told apart there from that of octod's data. */
+static enum octo_err machine_check(const struct octo_shim_options *options,
+                                   const struct complaint *complaint)
+{
+    const struct octo_machine *machine = octo_shim_machine(options);
+    const size_t size = machine->name == NULL ? 0 : strlen(machine->name);
+
+    if (size == 0 || size > MACHINE_NAME_BYTES ||
+        strspn(machine->name, "abcdefghijklmnopqrstuvwxyz0123456789-") != size)
+        return complain(complaint, "machine: its name has 1 .. %u letters of a-z, 0-9 and -",
+                        MACHINE_NAME_BYTES);
+    if (machine != &octo_machine_kv && strcmp(machine->name, octo_machine_kv.name) == 0)
+        return complain(complaint, "machine: \"%s\" is the name of octod's", machine->name);
+    if (machine->init == NULL || machine->apply == NULL || machine->snapshot == NULL ||
+        machine->restore == NULL || machine->digest == NULL)
+        return complain(complaint, "machine: \"%s\" lacks init, apply, snapshot, restore or digest",
+                        machine->name);
+    return OCTO_ERR_OK;
+}
+
+enum octo_err octo_shim_check(const struct octo_shim_options *options, char *why, size_t why_bytes)
+{
+    const struct octo_shim_options filled = octo_shim_filled(options);
+    const struct complaint complaint = {why, why_bytes};
+
+    if (filled.directory == NULL || filled.directory[0] == 0)
+        return complain(&complaint, "directory: needed");
+    enum octo_err err = cluster_check(&filled, &complaint);
+    if (err == OCTO_ERR_OK)
+        err = bounds_check(&filled, &complaint);
+    if (err == OCTO_ERR_OK)
+        err = listening_check(&filled, &complaint);
+    if (err == OCTO_ERR_OK)
+        err = machine_check(&filled, &complaint);
+    if (err == OCTO_ERR_OK && filled.never_leads && filled.node_count == 1)
+        err = complain(&complaint, "never-leads: the only node of a cluster has to lead");
+    return err;
+}
+
+enum octo_err octo_shim_check_new(const struct octo_shim_options *options, bool restored, char *why,
+                                  size_t why_bytes)
+{
+    const struct complaint complaint = {why, why_bytes};
+    const enum octo_err err = octo_shim_check(options, why, why_bytes);
+
+    if (err != OCTO_ERR_OK)
+        return err;
+    if (options->joins && restored)
+        return complain(&complaint, "joins: a node that is restored begins a new cluster");
+    if (options->joins && options->node_count == 1)
+        return complain(&complaint, "nodes: a node that joins has to know a member");
+    for (octo_node_id id = 1; !options->joins && id <= options->node_count; id++)
+        if (!named(options, id))
+            return complain(
+                &complaint,
+                "nodes: there are %u, but no node %u: those that begin a cluster count from 1",
+                options->node_count, id);
+    return OCTO_ERR_OK;
+}
+
+struct octo_shim_options octo_shim_room(const struct octo_limits *limits)
+{
+    struct octo_shim_options options;
+
+    octo_shim_defaults(&options);
+    options.memory_bytes = octo_max_u64(limits->machine_memory_bytes, MEMORY_LEAST);
+    options.sessions_max = (uint32_t)octo_max_u64(limits->sessions_max, SESSIONS_LEAST);
+    options.request_bytes_max = REQUEST_LEAST;
+    if (limits->result_bytes_max > COMMAND_EXTRA + REQUEST_LEAST)
+        options.request_bytes_max = limits->result_bytes_max - COMMAND_EXTRA;
+    return options;
+}
+
+/* ---- The kernel's configuration -------------------------------------------------------------- */
+
+void octo_shim_config(const struct octo_shim_options *options, struct octo_config *config)
+{
+    const struct octo_shim_options filled = octo_shim_filled(options);
+    const uint32_t memory = (uint32_t)octo_align_up(filled.memory_bytes, SECTOR_BYTES);
+    const uint32_t command = filled.request_bytes_max + COMMAND_EXTRA;
+    const uint32_t flush = (uint32_t)octo_align_up(command, SECTOR_BYTES) + MIB;
+
+    *config = (struct octo_config){
+        .cluster_id = filled.cluster_id,
+        .node_id = filled.node_id,
+        .node_count = filled.joins || filled.node_id > filled.node_count ? 0 : filled.node_count,
+        .members_max = OCTO_NODES_MAX,
+        .election_timeout_ns = filled.election_timeout_ms * OCTO_MS,
+        .heartbeat_ns = filled.election_timeout_ms * OCTO_MS / HEARTBEATS,
+        .disk_retry_ns = 100 * OCTO_MS,
+        .command_bytes_max = command,
+        .message_bytes_max = (uint32_t)octo_max_u64(command, MIB) + MESSAGE_EXTRA,
+        .append_entries_max = 1024,
+        .inflight_max = 8,
+        .apply_max = 64,
+        .log_entries_max = 1u << 20,
+        .log_bytes_max = (uint32_t)octo_max_u64(256 * MIB, 8ull * command),
+        .sector_bytes = SECTOR_BYTES,
+        .flush_bytes_max = flush,
+        .read_bytes = (uint32_t)octo_max_u64(flush, 4 * MIB),
+        .batches_max = BATCHES,
+        .segment_bytes = SEGMENT_BYTES,
+        .segments_max = 256,
+        .snapshot_entries = 1u << 19,
+        .log_keep_entries = 1u << 16,
+        .snapshot_chunk_bytes = 256 * 1024,
+        .snapshot_reserve_bytes = memory,
+        .sessions_max = filled.sessions_max,
+        .result_bytes_max = command,
+        .machine_memory_bytes = memory,
+        .priority = filled.priority,
+        .never_leads = filled.never_leads,
+        .lease_drift_ppm = filled.lease_drift_ppm,
+        .pre_vote = true,
+        .check_quorum = true,
+        .limits_from_log = true,
+        .machine_memory_first =
+            octo_shim_machine(options) == &octo_machine_kv ? 0 : MACHINE_MEMORY_LEAST,
+        .session_idle_ns = (octo_time_ns)SESSION_TIMEOUTS * filled.request_timeout_ms * OCTO_MS,
+        .gathers = true,
+        .snapshot_write_bytes = MIB,
+        .batches_overlap = true,
+        .snapshot_window_bytes = 4 * MIB,
+    };
+}

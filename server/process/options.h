@@ -1,0 +1,21 @@
+/* Options with their defaults in place. */
+#ifndef OCTO_SERVER_PROCESS_OPTIONS_H
+#define OCTO_SERVER_PROCESS_OPTIONS_H
+
+#include "server/options.h"
+
+/* octo_shim_filled gives options with a value in place of every 0 or NULL that means a default; but
+ * key_file and password stay as they are. */
+struct octo_shim_options octo_shim_filled(const struct octo_shim_options *options);
+
+/* octo_shim_room gives options for a node that has just room for limits; nothing else is set. */
+struct octo_shim_options octo_shim_room(const struct octo_limits *limits);
+
+/* octo_shim_machine: what the node replicates. */
+const struct octo_machine *octo_shim_machine(const struct octo_shim_options *options);
+
+/* octo_shim_check_new is octo_shim_check for a directory that is to be formatted, or restored. */
+enum octo_err octo_shim_check_new(const struct octo_shim_options *options, bool restored, char *why,
+                                  size_t why_bytes) OCTO_MUST_USE;
+
+#endif

@@ -1,0 +1,244 @@
+/* Which commands are answered here, and small ones. */
+#include "server/resp/here.h"
+#include "server/resp/reply.h"
+
+#define LENGTH(array) (sizeof(array) / sizeof(*(array)))
+
+/* ---- Words ----------------------------------------------------------------------------------- */
+
+struct octo_kv_argument resp_words_next(struct resp_words *words)
+{
+    octo_assert(words->left > 0);
+    const struct octo_kv_argument word = {words->at + 4, octo_get_u32(words->at)};
+    words->at += 4 + word.size;
+    words->left--;
+    return word;
+}
+
+static uint8_t lower(uint8_t byte)
+{
+    return byte >= 'A' && byte <= 'Z' ? (uint8_t)(byte + 'a' - 'A') : byte;
+}
+
+bool resp_word_is(struct octo_kv_argument word, const char *text)
+{
+    uint32_t i = 0;
+
+    while (i < word.size && text[i] != 0 && lower(word.bytes[i]) == lower((uint8_t)text[i]))
+        i++;
+    return i == word.size && text[i] == 0;
+}
+
+/* ---- Small commands -------------------------------------------------------------------------- */
+
+static void ping(struct octo_resp *client, struct resp_words *words)
+{
+    if (words->left > 1) {
+        resp_put_error(client, "ERR wrong number of arguments for 'ping' command");
+    } else if (words->left == 1) {
+        const struct octo_kv_argument word = resp_words_next(words);
+        resp_put_bulk(client, word.bytes, word.size);
+    } else {
+        resp_put_status(client, "PONG");
+    }
+}
+
+static void echo(struct octo_resp *client, struct resp_words *words)
+{
+    const struct octo_kv_argument word = resp_words_next(words);
+    resp_put_bulk(client, word.bytes, word.size);
+}
+
+static void select_database(struct octo_resp *client, struct resp_words *words)
+{
+    const struct octo_kv_argument word = resp_words_next(words);
+    int64_t number = 0;
+
+    if (!resp_integer(word.bytes, word.size, &number))
+        resp_put_error(client, "ERR value is not an integer or out of range");
+    else if (number != 0)
+        resp_put_error(client, "ERR DB index is out of range");
+    else
+        resp_put_ok(client);
+}
+
+static void quit(struct octo_resp *client, struct resp_words *words)
+{
+    (void)words;
+    resp_put_ok(client);
+    resp_client_close(client, OCTO_RESP_CLOSING_QUIT);
+}
+
+static void readonly(struct octo_resp *client, struct resp_words *words)
+{
+    (void)words;
+    client->stale = true;
+    resp_put_ok(client);
+}
+
+static void readwrite(struct octo_resp *client, struct resp_words *words)
+{
+    (void)words;
+    client->stale = false;
+    resp_put_ok(client);
+}
+
+static void watch(struct octo_resp *client, struct resp_words *words)
+{
+    (void)words;
+    resp_put_error(client, client->multi.queueing
+                               ? "ERR WATCH inside MULTI is not allowed"
+                               : "ERR WATCH is not supported: use SET with IFEQ, or DELIFEQ");
+}
+
+static void unwatch(struct octo_resp *client, struct resp_words *words)
+{
+    (void)words;
+    resp_put_ok(client); /* nothing is watched */
+}
+
+/* ---- The table ------------------------------------------------------------------------------- */
+
+static const struct resp_here TABLE[] = {
+    {"auth", -2, RESP_HERE_STRANGER, resp_auth},
+    {"client", -2, 0, resp_client},
+    {"command", -1, 0, resp_command},
+    {"config", -2, 0, resp_config},
+    {"discard", 1, RESP_HERE_AT_ONCE, resp_discard},
+    {"echo", 2, 0, echo},
+    {"exec", 1, RESP_HERE_AT_ONCE, resp_exec},
+    {"hello", -1, RESP_HERE_STRANGER, resp_hello},
+    {"info", -1, 0, resp_info},
+    {"multi", 1, RESP_HERE_AT_ONCE, resp_multi},
+    {"ping", -1, 0, ping},
+    {"quit", -1, RESP_HERE_STRANGER | RESP_HERE_AT_ONCE, quit},
+    {"readonly", 1, 0, readonly},
+    {"readwrite", 1, 0, readwrite},
+    {"reset", 1, RESP_HERE_STRANGER | RESP_HERE_AT_ONCE, resp_reset},
+    {"select", 2, 0, select_database},
+    {"unwatch", 1, 0, unwatch},
+    {"watch", -2, RESP_HERE_AT_ONCE, watch},
+};
+
+const struct resp_here *resp_here_at(uint32_t position)
+{
+    return position < LENGTH(TABLE) ? &TABLE[position] : NULL;
+}
+
+static bool arity_ok(const struct resp_here *here, uint32_t words)
+{
+    return here->arity >= 0 ? words == (uint32_t)here->arity : words >= (uint32_t)-here->arity;
+}
+
+static void unknown(struct octo_resp *client, struct resp_words words)
+{
+    const struct resp_parser *parser = &client->parser;
+    char list[RESP_NAME_MAX + 8] = "";
+    size_t size = 0;
+
+    while (words.left > 0 && size < RESP_NAME_MAX) {
+        const struct octo_kv_argument word = resp_words_next(&words);
+        size_t run = octo_min_u64(word.size, RESP_NAME_MAX - size);
+        const uint8_t *end = run > 0 ? memchr(word.bytes, 0, run) : NULL;
+        if (end != NULL)
+            run = (size_t)(end - word.bytes);
+        list[size++] = '\'';
+        if (run > 0)
+            memcpy(list + size, word.bytes, run);
+        size += run;
+        list[size++] = '\'';
+        list[size++] = ' ';
+    }
+    resp_put_errorf(client, "ERR unknown command '%.*s', with args beginning with: %.*s",
+                    (int)octo_min_u64(parser->name_size, RESP_NAME_MAX), (const char *)parser->name,
+                    (int)size, list);
+}
+
+/* A browser that a web page sends here says these: nothing of it may be taken for a command. */
+static bool is_http(struct octo_kv_argument name)
+{
+    return resp_word_is(name, "post") || resp_word_is(name, "host:");
+}
+
+static void run(struct octo_resp *client, const struct resp_here *here, struct resp_words *words)
+{
+    client->last = here->name;
+    here->run(client, words);
+}
+
+/* Says what is wrong with the command that the parser has read; false if nothing is. */
+static bool refuse(struct octo_resp *client, const struct resp_here *here, struct resp_words words)
+{
+    const struct resp_parser *parser = &client->parser;
+
+    if (here == NULL)
+        unknown(client, words);
+    else if (!arity_ok(here, parser->arguments + 1))
+        resp_put_errorf(client, "ERR wrong number of arguments for '%s' command", here->name);
+    else if (!client->known && (here->flags & RESP_HERE_STRANGER) == 0)
+        resp_put_error(client, RESP_NOAUTH);
+    else if (parser->too_large)
+        resp_put_errorf(client, "TOOLARGE the command is longer than %u bytes",
+                        client->limits.command_bytes_max);
+    else
+        return false;
+    return true;
+}
+
+void resp_here(struct octo_resp *client)
+{
+    const struct resp_parser *parser = &client->parser;
+    const struct octo_kv_argument name = {parser->name, parser->name_size};
+    struct resp_words words = {client->command.bytes + client->gathered.to + RESP_CALL_HEADER,
+                               parser->too_large ? 0 : parser->arguments};
+    uint32_t position = name.size > RESP_NAME_MAX ? LENGTH(TABLE) : 0;
+
+    if (position == 0 && is_http(name)) {
+        resp_client_close(client, OCTO_RESP_CLOSING_PROTOCOL);
+        return;
+    }
+    while (position < LENGTH(TABLE) && !resp_word_is(name, TABLE[position].name))
+        position++;
+    const struct resp_here *here = resp_here_at(position);
+    if (refuse(client, here, words))
+        resp_multi_refused(client);
+    else if (client->multi.queueing && (here->flags & RESP_HERE_AT_ONCE) == 0)
+        resp_multi_queue(client, position);
+    else
+        run(client, here, &words);
+}
+
+void resp_here_sub(struct octo_resp *client, const char *command, const struct resp_here *table,
+                   uint32_t count, struct resp_words *words)
+{
+    const uint32_t given = words->left + 1;
+    const struct octo_kv_argument name = resp_words_next(words);
+    const size_t prefix = strlen(command) + 1;
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (!resp_word_is(name, table[i].name + prefix))
+            continue;
+        if (arity_ok(&table[i], given))
+            run(client, &table[i], words);
+        else
+            resp_put_errorf(client, "ERR wrong number of arguments for '%s' command",
+                            table[i].name);
+        return;
+    }
+    char upper[16] = "";
+    for (size_t i = 0; i < prefix - 1 && i < sizeof upper - 1; i++)
+        upper[i] = (char)(command[i] - 'a' + 'A');
+    resp_put_errorf(client, "ERR unknown subcommand '%.*s'. Try %s HELP.",
+                    (int)octo_min_u64(name.size, RESP_NAME_MAX), (const char *)name.bytes, upper);
+}
+
+void resp_help(struct octo_resp *client, const char *const *lines)
+{
+    uint32_t count = 0;
+
+    while (lines[count] != NULL)
+        count++;
+    resp_put_array(client, count);
+    for (uint32_t i = 0; i < count; i++)
+        resp_put_status(client, lines[i]);
+}

@@ -1,0 +1,256 @@
+/* Who is there: greeting and message 1, message 2, message 3 with HELLO, and
+ * the answer WELCOME. docs/transport.md has the tables.
+ *
+ * Whoever dials knows whom it called, and says nothing about itself before that
+ * node has shown the right key. Whoever accepted answers by name only to a key
+ * of the list; others learn nothing. */
+#include "server/transport/endpoint.h"
+
+#include <sodium.h>
+
+#define GREETING_BYTES 8u
+#define FIRST_BYTES    (GREETING_BYTES + NOISE_FIRST_BYTES)
+#define HELLO_BYTES    24u /* cluster u64, from u32, to u32, kind u8, zero u8 x 7 */
+#define WELCOME_BYTES  24u /* verdict u32, longest message u32, cluster u64, node u32, lanes u32 */
+#define VERSION        1u
+#define VERSION_AT     7u
+
+/* The prologue, too: both sides know the same greeting, or the handshake fails.
+ */
+static const uint8_t greeting[GREETING_BYTES] = {'o', 'c', 't', 'o', 'n', 'e', 't', VERSION};
+
+_Static_assert(RECORD_HEADER_BYTES + FIRST_BYTES <= HAND_BYTES, "message 1 fits");
+_Static_assert(RECORD_HEADER_BYTES + NOISE_SECOND_BYTES <= HAND_BYTES, "message 2 fits");
+_Static_assert(RECORD_HEADER_BYTES + NOISE_THIRD_BYTES + HELLO_BYTES <= HAND_BYTES, "3 fits");
+_Static_assert(RECORD_EXTRA + WELCOME_BYTES <= HAND_BYTES, "WELCOME fits");
+
+/* Verdicts of WELCOME. */
+enum {
+    VERDICT_WELCOME = 1,
+    VERDICT_CLUSTER = 2,
+    VERDICT_IDENTITY = 3,
+};
+
+/* An ephemeral key. What it was made from is gone at once, so that who reads
+ * this memory later cannot find it. */
+static void draw(struct octo_endpoint *endpoint, uint8_t out[NOISE_KEY_BYTES])
+{
+    static const uint8_t nonce[crypto_stream_chacha20_NONCEBYTES];
+    uint8_t fresh[sizeof endpoint->random + NOISE_KEY_BYTES];
+    (void)crypto_stream_chacha20(fresh, sizeof fresh, nonce, endpoint->random);
+    memcpy(endpoint->random, fresh, sizeof endpoint->random);
+    memcpy(out, fresh + sizeof endpoint->random, NOISE_KEY_BYTES);
+    sodium_memzero(fresh, sizeof fresh);
+}
+
+/* Appends a record of the handshake to the output. False: the other side's key
+ * gives no secret. */
+static bool put(struct octo_endpoint *endpoint, struct link *link, const uint8_t *before,
+                uint32_t before_size, const uint8_t *payload, uint32_t payload_size)
+{
+    uint8_t *const record = link->out + link->out_used;
+    uint8_t *const body = record + RECORD_HEADER_BYTES;
+    if (before_size > 0)
+        memcpy(body, before, before_size);
+    const size_t size = noise_write(&link->handshake, payload, payload_size, body + before_size);
+    if (size == 0)
+        return false;
+    record_header(record, before_size + (uint32_t)size);
+    link->out_used += RECORD_HEADER_BYTES + before_size + (uint32_t)size;
+    octo_assert(link->out_used <= link->out_capacity);
+    link_write(endpoint, link);
+    return true;
+}
+
+void handshake_begin(struct octo_endpoint *endpoint, struct link *link)
+{
+    uint8_t ephemeral[NOISE_KEY_BYTES];
+    draw(endpoint, ephemeral);
+    noise_begin(&link->handshake, link->dialed, greeting, sizeof greeting, endpoint->secret,
+                ephemeral);
+    sodium_memzero(ephemeral, sizeof ephemeral);
+    link->state = link->dialed ? LINK_SECOND : LINK_FIRST;
+    if (link->dialed) {
+        const bool sent = put(endpoint, link, greeting, sizeof greeting, NULL, 0);
+        octo_assert(sent); /* message 1 needs no other key */
+    }
+}
+
+/* ---- Accepted
+ * --------------------------------------------------------------------------------
+ */
+
+static void first(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
+                  const struct record *record)
+{
+    uint8_t payload[HAND_BYTES];
+    size_t size;
+    if (record->size < FIRST_BYTES || memcmp(record->body, greeting, VERSION_AT) != 0) {
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_GREETING, 0);
+    } else if (record->body[VERSION_AT] != VERSION) {
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_VERSION, record->body[VERSION_AT]);
+    } else if (noise_read(&link->handshake, record->body + GREETING_BYTES,
+                          record->size - GREETING_BYTES, payload, &size) != OCTO_ERR_OK ||
+               size != 0) {
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_MALFORMED, 0);
+    } else if (!put(endpoint, link, NULL, 0, NULL, 0)) {
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_MALFORMED, 0);
+    } else {
+        link->state = LINK_THIRD;
+    }
+}
+
+static octo_node_id key_node(const struct octo_endpoint *endpoint, const uint8_t *key)
+{
+    for (uint32_t i = 0; i < endpoint->key_count; i++) {
+        if (memcmp(endpoint->keys[i].key, key, NOISE_KEY_BYTES) == 0)
+            return endpoint->keys[i].node_id;
+    }
+    return 0;
+}
+
+/* Tells the other side what this one thinks of it. */
+static bool welcome(struct octo_endpoint *endpoint, struct link *link, uint32_t verdict)
+{
+    uint8_t *const text = lanes_text(link);
+    octo_put_u32(text, verdict);
+    octo_put_u32(text + 4, endpoint->message_bytes_max);
+    octo_put_u64(text + 8, endpoint->cluster_id);
+    octo_put_u32(text + 16, endpoint->node_id);
+    octo_put_u32(text + 20, verdict == VERDICT_WELCOME ? endpoint->lanes & LANES_WANTED : 0);
+    const bool sealed = lanes_seal(link, RECORD_WELCOME, WELCOME_BYTES);
+    link_write(endpoint, link);
+    return sealed;
+}
+
+/* Refused by name: closes once the other side was told. */
+static void part(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
+                 uint32_t verdict, enum octo_refusal refusal, uint64_t detail)
+{
+    link->refusal = refusal;
+    link->detail = detail;
+    if (welcome(endpoint, link, verdict))
+        link->state = LINK_PARTING;
+    else
+        link_refuse(endpoint, link, now, refusal, detail);
+}
+
+static void third(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
+                  const struct record *record)
+{
+    uint8_t hello[HAND_BYTES];
+    size_t size;
+    const enum octo_err err =
+        noise_read(&link->handshake, record->body, record->size, hello, &size);
+    if (err != OCTO_ERR_OK) {
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_ALTERED, 0);
+        return;
+    }
+    const octo_node_id node = key_node(endpoint, link->handshake.rs);
+    if (node == 0 || node == endpoint->node_id) {
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_STRANGER, 0);
+        return;
+    }
+    link->node = node;
+    if (size != HELLO_BYTES || hello[16] >= LINK_KINDS ||
+        !lanes_have(endpoint->lanes, (enum link_kind)hello[16])) {
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_MALFORMED, 0);
+        return;
+    }
+    link->kind = (enum link_kind)hello[16];
+    noise_split(&link->handshake, &link->sending, &link->receiving);
+
+    const uint64_t cluster = octo_get_u64(hello);
+    const octo_node_id from = octo_get_u32(hello + 8), to = octo_get_u32(hello + 12);
+    if (cluster != endpoint->cluster_id)
+        part(endpoint, link, now, VERDICT_CLUSTER, OCTO_REFUSAL_CLUSTER, cluster);
+    else if (from != node || to != endpoint->node_id)
+        part(endpoint, link, now, VERDICT_IDENTITY, OCTO_REFUSAL_IDENTITY, from);
+    else if (welcome(endpoint, link, VERDICT_WELCOME))
+        link_up(endpoint, link, now);
+}
+
+/* ---- Dialed
+ * ----------------------------------------------------------------------------------
+ */
+
+static void second(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
+                   const struct record *record)
+{
+    uint8_t payload[HAND_BYTES], hello[HELLO_BYTES] = {0};
+    size_t size;
+    if (noise_read(&link->handshake, record->body, record->size, payload, &size) != OCTO_ERR_OK ||
+        size != 0) {
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_ALTERED, 0);
+        return;
+    }
+    if (key_node(endpoint, link->handshake.rs) != link->node) {
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_WRONG_KEY, 0);
+        return;
+    }
+    octo_put_u64(hello, endpoint->cluster_id);
+    octo_put_u32(hello + 8, endpoint->node_id);
+    octo_put_u32(hello + 12, link->node);
+    hello[16] = (uint8_t)link->kind;
+    if (!put(endpoint, link, NULL, 0, hello, sizeof hello)) {
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_ALTERED, 0);
+        return;
+    }
+    noise_split(&link->handshake, &link->sending, &link->receiving);
+    link->state = LINK_WELCOME;
+}
+
+static void answer(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
+                   const struct record *record)
+{
+    uint32_t size;
+    const uint8_t *const text = endpoint->plain + RECORD_KIND_BYTES;
+    if (lanes_open(endpoint, link, record, &size) != OCTO_ERR_OK) {
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_ALTERED, 0);
+        return;
+    }
+    const bool known =
+        size == RECORD_KIND_BYTES + WELCOME_BYTES && endpoint->plain[0] == RECORD_WELCOME;
+    switch (known ? octo_get_u32(text) : 0) {
+    case VERDICT_WELCOME:
+        endpoint->peers[link->node].message_bytes_max[link->kind] = octo_get_u32(text + 4);
+        if (link->kind == LINK_MESSAGES)
+            pool_takes(endpoint, link->node, now, octo_get_u32(text + 20));
+        link_up(endpoint, link, now);
+        return;
+    case VERDICT_CLUSTER:
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_CLUSTER, octo_get_u64(text + 8));
+        return;
+    case VERDICT_IDENTITY:
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_IDENTITY, octo_get_u64(text + 16));
+        return;
+    default:
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_MALFORMED, 0);
+        return;
+    }
+}
+
+void handshake_record(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
+                      const struct record *record)
+{
+    switch (link->state) {
+    case LINK_FIRST:
+        first(endpoint, link, now, record);
+        return;
+    case LINK_SECOND:
+        second(endpoint, link, now, record);
+        return;
+    case LINK_THIRD:
+        third(endpoint, link, now, record);
+        return;
+    case LINK_WELCOME:
+        answer(endpoint, link, now, record);
+        return;
+    case LINK_FREE:
+    case LINK_CONNECTING:
+    case LINK_UP:
+    case LINK_PARTING:
+    case LINK_OVER:
+        octo_assert(false);
+    }
+}

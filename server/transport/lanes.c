@@ -1,0 +1,177 @@
+/* Records of links that are up: messages of the lanes, split and put together,
+ * and PING and PONG. */
+#include "server/transport/endpoint.h"
+
+uint8_t *lanes_text(const struct link *link)
+{
+    return link->out + link->out_used + RECORD_HEADER_BYTES + RECORD_KIND_BYTES;
+}
+
+/* Both sides count alike, so nobody has to say that the key changes. */
+static void rekey(struct noise_cipher *cipher)
+{
+    if (cipher->nonce % REKEY_RECORDS == 0)
+        noise_rekey(cipher);
+}
+
+bool lanes_seal(struct link *link, uint8_t kind, uint32_t size)
+{
+    uint8_t *const record = link->out + link->out_used;
+    uint8_t *const text = record + RECORD_HEADER_BYTES;
+    octo_assert(link->out_used + RECORD_EXTRA + size <= link->out_capacity);
+    text[0] = kind;
+    if (noise_encrypt(&link->sending, NULL, 0, text, RECORD_KIND_BYTES + size, text) != OCTO_ERR_OK)
+        return false;
+    rekey(&link->sending);
+    record_header(record, RECORD_KIND_BYTES + size + NOISE_TAG_BYTES);
+    link->out_used += RECORD_EXTRA + size;
+    return true;
+}
+
+enum octo_err lanes_open(struct octo_endpoint *endpoint, struct link *link,
+                         const struct record *record, uint32_t *size)
+{
+    if (record->size < NOISE_TAG_BYTES + RECORD_KIND_BYTES)
+        return OCTO_ERR_TRUNCATED;
+    const enum octo_err err =
+        noise_decrypt(&link->receiving, NULL, 0, record->body, record->size, endpoint->plain);
+    if (err != OCTO_ERR_OK)
+        return err;
+    rekey(&link->receiving);
+    *size = record->size - NOISE_TAG_BYTES;
+    return OCTO_ERR_OK;
+}
+
+/* ---- What comes
+ * ------------------------------------------------------------------------------
+ */
+
+/* Messages of the kernel say whom they are from and to: what a node's key does
+ * not vouch for is dropped. Requests name nobody; whom they are from is said
+ * beside them. */
+static bool vouched(const struct octo_endpoint *endpoint, const struct octo_transport_event *event)
+{
+    struct octo_message_name name;
+    if (event->lane != OCTO_LANE_KERNEL && event->lane != OCTO_LANE_BULK)
+        return true;
+    return octo_message_peek(event->bytes, event->size, &name) &&
+           octo_slot(name.from) == event->node && octo_slot(name.to) == endpoint->node_id;
+}
+
+static void deliver(struct octo_endpoint *endpoint, const struct link *link, enum octo_lane lane,
+                    const uint8_t *bytes, uint32_t size)
+{
+    struct octo_transport_event *const event = &endpoint->message;
+    if (lane == OCTO_LANE_SHIP && octo_message_begins(bytes, size, OCTO_MESSAGE_CHUNK_REQUEST))
+        lane = OCTO_LANE_BULK; /* a frame of a shipment begins with its checksum */
+    *event = (struct octo_transport_event){
+        .kind = OCTO_TRANSPORT_MESSAGE,
+        .stream = link_stream(endpoint, link),
+        .node = link->node,
+        .lane = lane,
+        .bytes = bytes,
+        .size = size,
+    };
+    if (vouched(endpoint, event)) {
+        endpoint->counts.messages_received++;
+        return;
+    }
+    event->kind = OCTO_TRANSPORT_REFUSED;
+    event->refusal = OCTO_REFUSAL_SENDER;
+    endpoint->counts.refusals[OCTO_REFUSAL_SENDER]++;
+}
+
+/* The next piece of a message. */
+static void piece(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
+                  enum octo_lane lane, bool more, const uint8_t *bytes, uint32_t size)
+{
+    struct assembly *const assembly = &endpoint->peers[link->node].assemblies[lane - 1];
+    if (size == 0) {
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_MALFORMED, 0);
+    } else if (size > endpoint->message_bytes_max - assembly->used) {
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_OVERSIZED, 0);
+    } else if (assembly->used == 0 && !more) {
+        deliver(endpoint, link, lane, bytes, size); /* usual, and not copied */
+    } else {
+        memcpy(assembly->bytes + assembly->used, bytes, size);
+        assembly->used += size;
+        if (!more) {
+            deliver(endpoint, link, lane, assembly->bytes, assembly->used);
+            assembly->used = 0;
+        }
+    }
+}
+
+void lanes_record(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
+                  const struct record *record)
+{
+    uint32_t size;
+    if (lanes_open(endpoint, link, record, &size) != OCTO_ERR_OK) {
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_ALTERED, 0);
+        return;
+    }
+    const uint8_t kind = endpoint->plain[0];
+    const enum octo_lane lane = (enum octo_lane)(kind & ~RECORD_MORE);
+    const bool is_lane = lane >= OCTO_LANE_KERNEL && lane < OCTO_LANE_COUNT;
+    if (link->dialed && kind == RECORD_PONG) {
+        return;
+    } else if (!link->dialed && kind == RECORD_PING) {
+        link->pong = true;
+        link_write(endpoint, link);
+    } else if (!link->dialed && is_lane && lane_kind(lane) == link->kind) {
+        piece(endpoint, link, now, lane, (kind & RECORD_MORE) != 0,
+              endpoint->plain + RECORD_KIND_BYTES, size - RECORD_KIND_BYTES);
+    } else {
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_MALFORMED, 0);
+    }
+}
+
+/* ---- What goes
+ * -------------------------------------------------------------------------------
+ */
+
+/* The lane whose turn it is: two lanes of one link take turns record by record,
+ * so that neither waits for a long message of the other. 0: nothing waits. */
+static enum octo_lane lane_next(struct peer *peer, enum link_kind kind)
+{
+    if (kind != LINK_MESSAGES)
+        return peer_queue(peer, kind_lane(kind))->messages > 0 ? kind_lane(kind) : 0;
+    const enum octo_lane after =
+        peer->turn == OCTO_LANE_KERNEL ? OCTO_LANE_REQUEST : OCTO_LANE_KERNEL;
+    const enum octo_lane other = after == OCTO_LANE_KERNEL ? OCTO_LANE_REQUEST : OCTO_LANE_KERNEL;
+    if (peer_queue(peer, after)->messages > 0)
+        return after;
+    return peer_queue(peer, other)->messages > 0 ? other : 0;
+}
+
+static bool room(const struct octo_endpoint *endpoint, const struct link *link)
+{
+    return link->out_capacity - link->out_used >= endpoint->record_bytes_max;
+}
+
+static bool signal(struct link *link, bool *wanted, enum record_kind kind)
+{
+    if (!*wanted || link->out_capacity - link->out_used < RECORD_EXTRA)
+        return true;
+    *wanted = false;
+    return lanes_seal(link, (uint8_t)kind, 0);
+}
+
+void lanes_fill(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now)
+{
+    bool good = signal(link, &link->ping, RECORD_PING) && signal(link, &link->pong, RECORD_PONG);
+    struct peer *const peer = &endpoint->peers[link->node];
+    while (good && link->dialed && room(endpoint, link)) {
+        const enum octo_lane lane = lane_next(peer, link->kind);
+        if (lane == 0)
+            break;
+        bool last;
+        const uint32_t size = queue_take(peer_queue(peer, lane), lanes_text(link),
+                                         endpoint->record_bytes_max - RECORD_EXTRA, &last);
+        good = lanes_seal(link, (uint8_t)(lane | (last ? 0 : RECORD_MORE)), size);
+        peer->turn = (uint8_t)lane;
+        endpoint->counts.messages_sent += last ? 1 : 0;
+    }
+    if (!good) /* all nonces of the key are used: a new connection has new ones */
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_NONE, 0);
+}

@@ -1,0 +1,98 @@
+/* Noise_XX_25519_ChaChaPoly_BLAKE2b, revision 34 of the specification
+ * (noiseprotocol.org), on libsodium. Names are the specification's. Private to
+ * shim/transport/.
+ *
+ *     -> e                       message 1
+ *     <- e, ee, s, es            message 2
+ *     -> s, se                   message 3
+ *
+ * Messages are written and read in turns, the initiator first; after the third
+ * both sides have the two ciphers of the transport phase. No framing, no I/O,
+ * no heap, no randomness of its own.
+ */
+#ifndef OCTO_SERVER_TRANSPORT_NOISE_H
+#define OCTO_SERVER_TRANSPORT_NOISE_H
+
+#include "kernel/kernel.h"
+
+#define NOISE_KEY_BYTES     32u
+#define NOISE_HASH_BYTES    64u
+#define NOISE_TAG_BYTES     16u
+#define NOISE_MESSAGE_BYTES 65535u     /* the longest */
+#define NOISE_NONCE_MAX     UINT64_MAX /* reserved: never used for a message */
+
+/* What messages 1 to 3 add to their payloads. */
+#define NOISE_FIRST_BYTES  (NOISE_KEY_BYTES)
+#define NOISE_SECOND_BYTES (2 * NOISE_KEY_BYTES + 2 * NOISE_TAG_BYTES)
+#define NOISE_THIRD_BYTES  (NOISE_KEY_BYTES + 2 * NOISE_TAG_BYTES)
+
+/* ---- CipherState
+ * -----------------------------------------------------------------------------
+ */
+
+struct noise_cipher {
+    uint8_t key[NOISE_KEY_BYTES];
+    uint64_t nonce; /* of the next message */
+    bool has_key;
+};
+
+/* noise_encrypt writes size + NOISE_TAG_BYTES bytes to out, which may be `text`
+ * itself. FULL: the nonces are used up, and nothing may be sent with this key
+ * again. Without a key: a copy. */
+enum octo_err noise_encrypt(struct noise_cipher *cipher, const uint8_t *ad, size_t ad_size,
+                            const uint8_t *text, size_t size, uint8_t *out) OCTO_MUST_USE;
+
+/* noise_decrypt reads size bytes, tag included, and writes size -
+ * NOISE_TAG_BYTES, in place if out is `bytes`. CHECKSUM: not authentic: the
+ * cipher is as before. FULL as above. */
+enum octo_err noise_decrypt(struct noise_cipher *cipher, const uint8_t *ad, size_t ad_size,
+                            const uint8_t *bytes, size_t size, uint8_t *out) OCTO_MUST_USE;
+
+/* noise_rekey: a new key that the old one cannot be found from. The nonce goes
+ * on. */
+void noise_rekey(struct noise_cipher *cipher);
+
+/* ---- HandshakeState
+ * -------------------------------------------------------------------------- */
+
+struct noise_handshake {
+    struct noise_cipher cipher;
+    uint8_t ck[NOISE_HASH_BYTES];
+    uint8_t h[NOISE_HASH_BYTES]; /* at the end: the handshake's hash, which names
+                                    the session */
+    uint8_t s[NOISE_KEY_BYTES];  /* private keys: static, ephemeral */
+    uint8_t e[NOISE_KEY_BYTES];
+    uint8_t rs[NOISE_KEY_BYTES]; /* the other side's public keys; rs once message
+                                    2 or 3 was read */
+    uint8_t re[NOISE_KEY_BYTES];
+    uint8_t messages; /* written and read so far */
+    bool initiator;
+};
+
+/* noise_begin starts a handshake with this side's private keys. e is for this
+ * handshake alone: 32 bytes that nobody can guess. */
+void noise_begin(struct noise_handshake *handshake, bool initiator, const uint8_t *prologue,
+                 size_t prologue_size, const uint8_t s[NOISE_KEY_BYTES],
+                 const uint8_t e[NOISE_KEY_BYTES]);
+
+/* noise_write makes this side's next message, with payload; out has room for
+ * what it adds. Returns its size; 0: the other side's key is one that gives no
+ * secret. */
+size_t noise_write(struct noise_handshake *handshake, const uint8_t *payload, size_t payload_size,
+                   uint8_t *out) OCTO_MUST_USE;
+
+/* noise_read takes the other side's next message. payload has room for size
+ * bytes. TRUNCATED: too short; CHECKSUM: not authentic, or such a key. After an
+ * error the handshake is over. */
+enum octo_err noise_read(struct noise_handshake *handshake, const uint8_t *message, size_t size,
+                         uint8_t *payload, size_t *payload_size) OCTO_MUST_USE;
+
+/* noise_split ends a handshake of three messages: the ciphers of the transport
+ * phase. It wipes every secret of the handshake; h and rs stay. */
+void noise_split(struct noise_handshake *handshake, struct noise_cipher *sending,
+                 struct noise_cipher *receiving);
+
+/* noise_public: the public key of a private one. */
+void noise_public(const uint8_t secret[NOISE_KEY_BYTES], uint8_t key[NOISE_KEY_BYTES]);
+
+#endif

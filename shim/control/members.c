@@ -1,0 +1,79 @@
+/* The other end of shim/members.h: for octoctl, and programs that look after nodes. */
+#include "shim/admin.h"
+#include "shim/system/error_text.h"
+#include "server/peers/table.h"
+#include "shim/transport/transport.h"
+
+#include <stdio.h>
+
+#define CHANGE_MS 60000u /* until it is committed: a majority has to be there */
+#define NO_MEMBER "that node is no such member"
+
+static enum octo_err ask(const struct octo_complaint *complaint, const char *request,
+                         octo_node_id *last)
+{
+    char text[2 * OCTO_SHIM_WHY_BYTES];
+    struct octo_buffer answer = {.bytes = (uint8_t *)text, .capacity = sizeof text};
+    char refusal[512];
+    octo_node_id leader;
+    int code;
+    const enum octo_err err = octo_shim_ask(complaint->about, request, CHANGE_MS, &answer,
+                                            complaint->why, complaint->why_bytes);
+
+    if (err != OCTO_ERR_OK || sscanf(text, "{\"last\":%u}", last) == 1)
+        return err;
+    if (sscanf(text, "{\"leader\":%u,\"code\":%d,\"error\":\"%511[^\"]", &leader, &code, refusal) !=
+        3)
+        return octo_complain(complaint, OCTO_ERR_OLD_RELEASE,
+                             "the node does not know that request: upgrade it");
+    if (code == OCTO_ERR_NOT_LEADER && leader != 0)
+        (void)snprintf(refusal, sizeof refusal, "node %u leads: it has to be asked", leader);
+    else if (code == OCTO_ERR_NOT_FOUND)
+        (void)snprintf(refusal, sizeof refusal, NO_MEMBER);
+    else if (code == OCTO_ERR_TIMED_OUT)
+        (void)snprintf(refusal, sizeof refusal,
+                       "the node does not lead any more: the change may be done or not");
+    return octo_complain(complaint, (enum octo_err)code, refusal);
+}
+
+enum octo_err octo_shim_add(const char *directory, const struct octo_shim_node *node,
+                            octo_node_id *id, char *why, size_t why_bytes)
+{
+    const struct octo_complaint complaint = {directory, why, why_bytes};
+    char request[OCTO_ADMIN_REQUEST_BYTES];
+    char key[OCTO_KEY_TEXT_BYTES];
+    struct octo_member member;
+
+    *id = 0;
+    if (!octo_about_encode(node, &member)) {
+        (void)snprintf(
+            why, why_bytes,
+            "a new node needs a key, and addresses that are HOST:PORT, of up to %u bytes together",
+            OCTO_SHIM_ADDRESSES_MAX);
+        return OCTO_ERR_RANGE;
+    }
+    octo_key_text(OCTO_KEY_PUBLIC, node->public_key, key);
+    (void)snprintf(request, sizeof request, "add %s %.*s", key,
+                   (int)(member.about_size - OCTO_SHIM_KEY_BYTES),
+                   (const char *)member.about + OCTO_SHIM_KEY_BYTES);
+    return ask(&complaint, request, id);
+}
+
+enum octo_err octo_shim_change(const char *directory, enum octo_members_change_kind kind,
+                               octo_node_id id, char *why, size_t why_bytes)
+{
+    static const char *const verbs[] = {[OCTO_MEMBERS_PROMOTE] = "promote",
+                                        [OCTO_MEMBERS_DEMOTE] = "demote",
+                                        [OCTO_MEMBERS_REMOVE] = "remove"};
+    const struct octo_complaint complaint = {directory, why, why_bytes};
+    char request[OCTO_ADMIN_REQUEST_BYTES];
+    octo_node_id last;
+
+    if (kind < OCTO_MEMBERS_PROMOTE || kind > OCTO_MEMBERS_REMOVE)
+        return octo_complain(&complaint, OCTO_ERR_RANGE,
+                             "a member is promoted, demoted or removed");
+    if (id > OCTO_NODE_ID_MAX)
+        return octo_complain(&complaint, OCTO_ERR_NOT_FOUND, NO_MEMBER);
+    (void)snprintf(request, sizeof request, "%s %u", verbs[kind], id);
+    return ask(&complaint, request, &last);
+}

@@ -1,0 +1,249 @@
+#include "shim/host/metrics_http.h"
+#include "shim/system/clock.h"
+#include "shim/system/listen.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define CONNECTIONS_MAX 8u
+#define REQUEST_BYTES   8192u
+#define HEAD_BYTES      256u
+#define PATIENCE        (5 * OCTO_SECOND) /* for all of a connection */
+#define PAGE_AGE        OCTO_SECOND       /* until another one is made */
+
+/* One connection: a request, its answer, the end. */
+struct visitor {
+    struct octo_metrics *metrics;
+    struct visitor *next;
+    octo_time_ns until;
+    uv_tcp_t tcp;
+    uv_write_t write;
+    bool answered;
+    uint32_t size;
+    char request[REQUEST_BYTES];
+    uint8_t *answer;
+};
+
+struct octo_metrics {
+    struct octo_metrics_host host;
+    uv_tcp_t listener;
+    struct visitor *first;
+    uint32_t count;
+    octo_time_ns page_at; /* when it was made; 0: never */
+    uint32_t page_size;
+    uint8_t page[OCTO_METRICS_PAGE_BYTES];
+};
+
+/* ---- One connection -------------------------------------------------------------------------- */
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct visitor *visitor = handle->data;
+
+    free(visitor->answer);
+    free(visitor);
+}
+
+static void visitor_close(struct visitor *visitor)
+{
+    struct octo_metrics *metrics = visitor->metrics;
+
+    if (uv_is_closing((uv_handle_t *)&visitor->tcp))
+        return;
+    for (struct visitor **at = &metrics->first; *at != NULL; at = &(*at)->next) {
+        if (*at != visitor)
+            continue;
+        *at = visitor->next;
+        break;
+    }
+    metrics->count--;
+    uv_close((uv_handle_t *)&visitor->tcp, on_closed);
+}
+
+/* What was written has yet to arrive: he closes, or his time is over. */
+static void on_shut(uv_shutdown_t *request, int status)
+{
+    struct visitor *visitor = request->data;
+
+    free(request);
+    if (status != 0)
+        visitor_close(visitor);
+}
+
+static void on_written(uv_write_t *write, int status)
+{
+    struct visitor *visitor = write->data;
+    uv_shutdown_t *request = status == 0 ? malloc(sizeof *request) : NULL;
+
+    if (request != NULL) {
+        request->data = visitor;
+        if (uv_shutdown(request, (uv_stream_t *)&visitor->tcp, on_shut) == 0)
+            return;
+        free(request);
+    }
+    visitor_close(visitor);
+}
+
+/* GET or HEAD of a path, HTTP/1. */
+static const char *status_of(const char *request, bool *head)
+{
+    *head = strncmp(request, "HEAD ", 5) == 0;
+    if (!*head && strncmp(request, "GET ", 4) != 0)
+        return "405 Method Not Allowed";
+    const char *path = strchr(request, ' ') + 1;
+    const size_t size = strcspn(path, " ?\r\n");
+    return size == 8 && strncmp(path, "/metrics", 8) == 0 ? "200 OK" : "404 Not Found";
+}
+
+/* Copies the page, which costs milliseconds where thousands of sockets are open. */
+static void page_give(struct octo_metrics *metrics, struct octo_buffer *out)
+{
+    struct octo_buffer page = {.bytes = metrics->page, .capacity = sizeof metrics->page};
+    const octo_time_ns now = octo_clock();
+
+    if (metrics->page_at == 0 || now >= metrics->page_at + PAGE_AGE) {
+        metrics->host.page(metrics->host.context, &page);
+        metrics->page_size = page.size;
+        metrics->page_at = now;
+    }
+    memcpy(out->bytes, metrics->page, metrics->page_size);
+    out->size = metrics->page_size;
+}
+
+static void answer(struct visitor *visitor)
+{
+    bool head_only;
+    const char *status = status_of(visitor->request, &head_only);
+    struct octo_buffer page = {.capacity = OCTO_METRICS_PAGE_BYTES};
+    char head[HEAD_BYTES];
+
+    visitor->answered = true;
+    visitor->answer = malloc(HEAD_BYTES + OCTO_METRICS_PAGE_BYTES);
+    if (visitor->answer == NULL) {
+        visitor_close(visitor);
+        return;
+    }
+    page.bytes = visitor->answer + HEAD_BYTES;
+    if (status[0] == '2')
+        page_give(visitor->metrics, &page);
+    else
+        page.size = (uint32_t)snprintf((char *)page.bytes, page.capacity, "GET /metrics\n");
+    const int size = snprintf(head, sizeof head,
+                              "HTTP/1.1 %s\r\nContent-Type: text/plain; version=0.0.4; "
+                              "charset=utf-8\r\nContent-Length: %u\r\nConnection: close\r\n\r\n",
+                              status, page.size);
+    octo_assert(size > 0 && size < (int)HEAD_BYTES);
+    uint8_t *begin = page.bytes - size;
+    memcpy(begin, head, (size_t)size);
+    const uv_buf_t buffer = {.base = (char *)begin,
+                             .len = (size_t)size + (head_only ? 0 : page.size)};
+    visitor->write.data = visitor;
+    if (uv_write(&visitor->write, (uv_stream_t *)&visitor->tcp, &buffer, 1, on_written) != 0)
+        visitor_close(visitor);
+}
+
+static void on_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
+{
+    struct visitor *visitor = handle->data;
+
+    (void)suggested;
+    if (visitor->answered) /* whatever he still says is read and forgotten */
+        visitor->size = 0;
+    *buffer = uv_buf_init(visitor->request + visitor->size, REQUEST_BYTES - 1 - visitor->size);
+}
+
+static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
+{
+    struct visitor *visitor = stream->data;
+
+    (void)buffer;
+    if (size < 0) { /* gone, or no end of his request in sight */
+        visitor_close(visitor);
+        return;
+    }
+    if (visitor->answered)
+        return;
+    visitor->size += (uint32_t)size;
+    visitor->request[visitor->size] = '\0';
+    if (strstr(visitor->request, "\r\n\r\n") != NULL || strstr(visitor->request, "\n\n") != NULL)
+        answer(visitor);
+}
+
+/* Who has been there longest makes room: a scraper that dawdles does not keep others out. */
+static void room_make(struct octo_metrics *metrics)
+{
+    struct visitor *oldest = metrics->first;
+
+    while (oldest != NULL && oldest->next != NULL)
+        oldest = oldest->next;
+    if (metrics->count == CONNECTIONS_MAX)
+        visitor_close(oldest);
+}
+
+static void on_connection(uv_stream_t *listener, int status)
+{
+    struct octo_metrics *metrics = listener->data;
+    struct visitor *visitor = status == 0 ? calloc(1, sizeof *visitor) : NULL;
+
+    if (visitor == NULL)
+        return;
+    room_make(metrics);
+    visitor->metrics = metrics;
+    visitor->until = octo_clock() + PATIENCE;
+    visitor->next = metrics->first;
+    metrics->first = visitor;
+    metrics->count++;
+    const int error = uv_tcp_init(listener->loop, &visitor->tcp);
+    octo_assert(error == 0);
+    visitor->tcp.data = visitor;
+    if (uv_accept(listener, (uv_stream_t *)&visitor->tcp) != 0 ||
+        uv_read_start((uv_stream_t *)&visitor->tcp, on_room, on_read) != 0)
+        visitor_close(visitor);
+}
+
+/* ---- Life ------------------------------------------------------------------------------------ */
+
+struct octo_metrics *octo_metrics_open(uv_loop_t *loop, const char *address,
+                                       const struct octo_metrics_host *host, char *why,
+                                       size_t why_bytes)
+{
+    struct octo_metrics *metrics = calloc(1, sizeof *metrics);
+
+    if (metrics == NULL) {
+        (void)snprintf(why, why_bytes, "no memory for the metrics");
+        return NULL;
+    }
+    metrics->host = *host;
+    metrics->listener.data = metrics;
+    if (octo_listen(loop, &metrics->listener, address, on_connection, why, why_bytes))
+        return metrics;
+    octo_metrics_close(metrics);
+    (void)uv_run(loop, UV_RUN_NOWAIT);
+    octo_metrics_free(metrics);
+    return NULL;
+}
+
+void octo_metrics_tick(struct octo_metrics *metrics)
+{
+    const octo_time_ns now = octo_clock();
+    struct visitor *next = NULL;
+
+    for (struct visitor *visitor = metrics->first; visitor != NULL; visitor = next) {
+        next = visitor->next;
+        if (now >= visitor->until)
+            visitor_close(visitor);
+    }
+}
+
+void octo_metrics_close(struct octo_metrics *metrics)
+{
+    if (!uv_is_closing((uv_handle_t *)&metrics->listener))
+        uv_close((uv_handle_t *)&metrics->listener, NULL);
+    while (metrics->first != NULL)
+        visitor_close(metrics->first);
+}
+
+void octo_metrics_free(struct octo_metrics *metrics)
+{
+    free(metrics);
+}

@@ -1,0 +1,106 @@
+#include "shim/local.h"
+#include "shim/system/error_text.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define CLUSTER 0x6c6f63616cull /* any number: their keys keep clusters apart */
+#define MADE    "made"          /* a file: all nodes have what they need */
+
+/* Those of one node; the others' are in the same places. */
+static void paths_of(struct octo_shim_local *local, struct octo_shim_options *options,
+                     octo_node_id node)
+{
+    (void)snprintf(local->directory, sizeof local->directory, "%s/%u", local->folder, node);
+    (void)snprintf(local->key_file, sizeof local->key_file, "%s/key%u", local->folder, node);
+    options->node_id = node;
+    options->directory = local->directory;
+    options->key_file = local->key_file;
+}
+
+static enum octo_err keys_fill(struct octo_shim_local *local, struct octo_shim_options *options,
+                               char *why, size_t why_bytes)
+{
+    enum octo_err err = OCTO_ERR_OK;
+
+    for (uint32_t i = 0; i < options->node_count && err == OCTO_ERR_OK; i++) {
+        paths_of(local, options, i + 1);
+        err = octo_shim_key(local->key_file, local->nodes[i].public_key, why, why_bytes);
+    }
+    return err;
+}
+
+/* A node's directory that is there already is left from a process that was killed at this. */
+static enum octo_err directories_make(struct octo_shim_local *local,
+                                      struct octo_shim_options *options, char *why,
+                                      size_t why_bytes)
+{
+    enum octo_err err = OCTO_ERR_OK;
+
+    for (uint32_t i = 0; i < options->node_count && err == OCTO_ERR_OK; i++) {
+        paths_of(local, options, i + 1);
+        err = octo_shim_format(options, why, why_bytes);
+        if (err == OCTO_ERR_IDENTITY)
+            err = OCTO_ERR_OK;
+    }
+    return err;
+}
+
+/* Under the folder's lock: processes may start together. */
+static enum octo_err fill(struct octo_shim_local *local, struct octo_shim_options *options,
+                          int folder, char *why, size_t why_bytes)
+{
+    const struct octo_complaint complaint = {local->folder, why, why_bytes};
+    const octo_node_id node = options->node_id;
+    enum octo_err err = keys_fill(local, options, why, why_bytes);
+
+    if (err == OCTO_ERR_OK && faccessat(folder, MADE, F_OK, 0) != 0) {
+        err = directories_make(local, options, why, why_bytes);
+        const int made =
+            err == OCTO_ERR_OK ? openat(folder, MADE, O_WRONLY | O_CREAT | O_CLOEXEC, 0600) : -1;
+        if (made >= 0)
+            close(made);
+        else if (err == OCTO_ERR_OK)
+            err = octo_complain_system(&complaint);
+    }
+    paths_of(local, options, node);
+    return err == OCTO_ERR_OK ? octo_shim_check(options, why, why_bytes) : err;
+}
+
+enum octo_err octo_shim_local(struct octo_shim_local *local, struct octo_shim_options *options,
+                              char *why, size_t why_bytes)
+{
+    const struct octo_complaint complaint = {local->folder == NULL ? "folder" : local->folder, why,
+                                             why_bytes};
+
+    if (local->folder == NULL || strlen(local->folder) + 16 > OCTO_SHIM_LOCAL_PATH)
+        return octo_complain(&complaint, OCTO_ERR_RANGE, "needed, and not that long");
+    if (options->node_id == 0 || options->node_id > options->node_count ||
+        options->node_count > OCTO_NODES_MAX || local->port == 0 ||
+        local->port + options->node_count > 65536)
+        return octo_complain(&complaint, OCTO_ERR_RANGE,
+                             "node-id is 1 .. node-count, which is at most 15; port is needed");
+    for (uint32_t i = 0; i < options->node_count; i++) {
+        (void)snprintf(local->addresses[i], sizeof local->addresses[i], "127.0.0.1:%u",
+                       local->port + i);
+        local->nodes[i] = (struct octo_shim_node){.id = i + 1, .address = local->addresses[i]};
+    }
+    options->cluster_id = CLUSTER;
+    options->nodes = local->nodes;
+    if (mkdir(local->folder, 0700) != 0 && errno != EEXIST)
+        return octo_complain_system(&complaint);
+    const int folder = open(local->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (folder < 0 || flock(folder, LOCK_EX) != 0) {
+        const enum octo_err err = octo_complain_system(&complaint);
+        if (folder >= 0)
+            close(folder);
+        return err;
+    }
+    const enum octo_err err = fill(local, options, folder, why, why_bytes);
+    close(folder);
+    return err;
+}

@@ -1,0 +1,22 @@
+#include "shim/system/clock.h"
+
+#include <time.h>
+
+static octo_time_ns clock_read(clockid_t clock)
+{
+    struct timespec time;
+
+    clock_gettime(clock, &time);
+    return (octo_time_ns)time.tv_sec * OCTO_SECOND + (octo_time_ns)time.tv_nsec;
+}
+
+octo_time_ns octo_clock(void)
+{
+    return clock_read(
+        CLOCK_BOOTTIME); /* as CLOCK_MONOTONIC, which stops while the machine sleeps */
+}
+
+octo_time_ns octo_clock_wall(void)
+{
+    return clock_read(CLOCK_REALTIME);
+}

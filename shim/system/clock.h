@@ -1,0 +1,12 @@
+/* The host's clocks. Private to shim/. */
+#ifndef OCTO_SHIM_SYSTEM_CLOCK_H
+#define OCTO_SHIM_SYSTEM_CLOCK_H
+
+#include "kernel/kernel.h"
+
+/* octo_clock never goes back: it is the node's, and that of all deadlines here. octo_clock_wall: ns
+ * since 1970. */
+octo_time_ns octo_clock(void);
+octo_time_ns octo_clock_wall(void);
+
+#endif

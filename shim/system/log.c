@@ -1,0 +1,226 @@
+#include "shim/system/log.h"
+
+#include <poll.h>
+#include <stdarg.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <time.h>
+#include <unistd.h>
+
+#define LINE_BYTES     2048u /* below PIPE_BUF: a line is written whole */
+#define WORDS_BYTES    1920u /* of a line: the rest is time, level and what */
+#define LEFT_OUT_BYTES 32u
+#define KINDS          64u
+#define BURST          10u
+#define WINDOW_S       10
+
+/* One for all nodes of the process. */
+static _Atomic enum octo_shim_level level_now = OCTO_SHIM_INFO;
+static atomic_bool json_now;
+
+/* How often each `what` was logged lately. Two that share a place share its count. */
+static struct {
+    const char *what;
+    time_t since;
+    uint32_t lines, left_out;
+} kinds[KINDS];
+static pthread_mutex_t kinds_lock = PTHREAD_MUTEX_INITIALIZER;
+
+void octo_log_level(enum octo_shim_level level)
+{
+    level_now = level;
+}
+
+void octo_log_json(bool json)
+{
+    json_now = json;
+}
+
+bool octo_logged(enum octo_shim_level level)
+{
+    return level <= level_now;
+}
+
+static const char *level_text(enum octo_shim_level level)
+{
+    switch (level) {
+    case OCTO_SHIM_ERROR:
+        return "error";
+    case OCTO_SHIM_WARNING:
+        return "warning";
+    case OCTO_SHIM_INFO:
+        return "info";
+    case OCTO_SHIM_DEBUG:
+        return "debug";
+    }
+    return "?";
+}
+
+/* Whether a line may go out; *left_out: how many could not before it. */
+static bool may_locked(const char *what, time_t now, uint32_t *left_out)
+{
+    const uint64_t hash = octo_hash(what, strlen(what), 0);
+    const uint32_t at = (uint32_t)(hash % KINDS);
+
+    *left_out = 0;
+    if (kinds[at].what == NULL || now >= kinds[at].since + WINDOW_S || now < kinds[at].since) {
+        *left_out = kinds[at].left_out;
+        kinds[at].what = what;
+        kinds[at].since = now;
+        kinds[at].lines = 0;
+        kinds[at].left_out = 0;
+    }
+    if (kinds[at].lines++ < BURST)
+        return true;
+    kinds[at].left_out++;
+    return false;
+}
+
+static bool may(const char *what, time_t now, uint32_t *left_out)
+{
+    pthread_mutex_lock(&kinds_lock);
+    const bool allowed = may_locked(what, now, left_out);
+    pthread_mutex_unlock(&kinds_lock);
+    return allowed;
+}
+
+static void put(const char *line, size_t size)
+{
+    struct pollfd error = {.fd = STDERR_FILENO, .events = POLLOUT};
+
+    /* A pipe that nobody reads must not stop the node. */
+    if (poll(&error, 1, 0) == 1 && (error.revents & POLLOUT) != 0) {
+        const ssize_t written = write(STDERR_FILENO, line, size);
+        (void)written;
+    }
+}
+
+/* ---- JSON ------------------------------------------------------------------------------------ */
+
+struct object {
+    size_t size;
+    char text[LINE_BYTES];
+};
+
+/* What does not fit is left out; room for the end is always there. */
+static void object_put(struct object *object, const char *bytes, size_t size)
+{
+    if (object->size + size + sizeof "\"}" > sizeof object->text)
+        return;
+    memcpy(object->text + object->size, bytes, size);
+    object->size += size;
+}
+
+/* A value up to its end; \\xHH of octo_log_quote becomes \\u00HH. */
+static const char *object_value(struct object *object, const char *at)
+{
+    const bool quoted = *at == '"';
+    const char *end = quoted ? strchr(++at, '"') : at + strcspn(at, " ");
+    const bool number = !quoted && end != at && end - at <= 15 &&
+                        strspn(at, "0123456789") == (size_t)(end - at) &&
+                        (*at != '0' || end - at == 1);
+
+    if (end == NULL)
+        end = at + strlen(at);
+    if (!number)
+        object_put(object, "\"", 1);
+    while (at < end) {
+        const bool escaped = at[0] == '\\' && at[1] == 'x';
+        object_put(object, escaped ? "\\u00" : at, escaped ? 4 : 1);
+        at += escaped ? 2 : 1;
+    }
+    if (!number)
+        object_put(object, "\"", 1);
+    return quoted && *end == '"' ? end + 1 : end;
+}
+
+/* The words key=value of a line, as members. */
+static void object_words(struct object *object, const char *at)
+{
+    while (*at != '\0') {
+        const size_t key = strcspn(at, "= ");
+        if (at[key] != '=') {
+            at += key + (at[key] == ' ');
+            continue;
+        }
+        object_put(object, ",\"", 2);
+        object_put(object, at, key);
+        object_put(object, "\":", 2);
+        at = object_value(object, at + key + 1);
+    }
+}
+
+static void put_json(const char *time, enum octo_shim_level level, const char *what,
+                     const char *words)
+{
+    struct object object;
+
+    object.size = (size_t)snprintf(object.text, sizeof object.text,
+                                   "{\"time\":\"%s\",\"level\":\"%s\",\"event\":\"%s\"", time,
+                                   level_text(level), what);
+    object_words(&object, words);
+    memcpy(object.text + object.size, "}\n", 2);
+    put(object.text, object.size + 2);
+}
+
+/* ---- octo_log -------------------------------------------------------------------------------- */
+
+static void put_text(const char *time, enum octo_shim_level level, const char *what,
+                     const char *words)
+{
+    char line[LINE_BYTES];
+    const int size =
+        snprintf(line, sizeof line, "%s %s %s %s\n", time, level_text(level), what, words);
+
+    octo_assert(size > 0 && (size_t)size < sizeof line);
+    put(line, (size_t)size);
+}
+
+void octo_log(enum octo_shim_level level, const char *what, const char *format, ...)
+{
+    char words[WORDS_BYTES];
+    char time[32];
+    struct timespec now;
+    struct tm utc;
+    uint32_t left_out;
+    va_list arguments;
+
+    clock_gettime(CLOCK_REALTIME, &now);
+    if (!octo_logged(level) || !may(what, now.tv_sec, &left_out))
+        return;
+    gmtime_r(&now.tv_sec, &utc);
+    const size_t seconds = strftime(time, sizeof time, "%Y-%m-%dT%H:%M:%S", &utc);
+    (void)snprintf(time + seconds, sizeof time - seconds, ".%03ldZ", now.tv_nsec / 1000000);
+    va_start(arguments, format);
+    const int size = vsnprintf(words, sizeof words, format, arguments);
+    va_end(arguments);
+    if (left_out > 0) {
+        const size_t at =
+            octo_min_u64((uint64_t)(size < 0 ? 0 : size), sizeof words - LEFT_OUT_BYTES);
+        (void)snprintf(words + at, sizeof words - at, " left-out=%u", left_out);
+    }
+    (json_now ? put_json : put_text)(time, level, what, words);
+}
+
+const char *octo_log_quote(const char *text, size_t size, char out[OCTO_LOG_QUOTE_BYTES])
+{
+    static const char digits[] = "0123456789abcdef";
+    size_t at = 0;
+
+    out[at++] = '"';
+    for (size_t i = 0; i < size && at + 6 < OCTO_LOG_QUOTE_BYTES; i++) {
+        const uint8_t byte = (uint8_t)text[i];
+        if (byte >= ' ' && byte <= '~' && byte != '"' && byte != '\\') {
+            out[at++] = (char)byte;
+            continue;
+        }
+        out[at++] = '\\';
+        out[at++] = 'x';
+        out[at++] = digits[byte >> 4];
+        out[at++] = digits[byte & 15];
+    }
+    out[at++] = '"';
+    out[at] = 0;
+    return out;
+}

@@ -1,0 +1,50 @@
+#include "shim/system/pid.h"
+#include "shim/shim.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define NEW_NAME OCTO_SHIM_PID_FILE ".new"
+
+static bool write_all(int directory)
+{
+    char text[24];
+    const int size = snprintf(text, sizeof text, "%ld\n", (long)getpid());
+    const int file = openat(directory, NEW_NAME, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+
+    if (file < 0)
+        return false;
+    const bool written = write(file, text, (size_t)size) == size;
+    return close(file) == 0 && written &&
+           renameat(directory, NEW_NAME, directory, OCTO_SHIM_PID_FILE) == 0;
+}
+
+bool octo_pid_write(const char *path, char *why, size_t why_bytes)
+{
+    const int directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const bool written = directory >= 0 && write_all(directory);
+
+    if (!written)
+        (void)snprintf(why, why_bytes, "%s/" OCTO_SHIM_PID_FILE ": %s", path, strerror(errno));
+    if (directory >= 0)
+        close(directory);
+    return written;
+}
+
+void octo_pid_remove(const char *path)
+{
+    const int directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (directory < 0)
+        return;
+    const int file = openat(directory, OCTO_SHIM_PID_FILE, O_RDONLY | O_CLOEXEC);
+    char text[24] = "";
+    if (file >= 0 && read(file, text, sizeof text - 1) > 0 && atol(text) == (long)getpid())
+        (void)unlinkat(directory, OCTO_SHIM_PID_FILE, 0); /* else the next process has it already */
+    if (file >= 0)
+        close(file);
+    close(directory);
+}

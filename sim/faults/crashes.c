@@ -1,0 +1,327 @@
+/* Crashes: of one node or a majority, again during recovery, and during formatting. */
+#include "sim/faults/schedule.h"
+
+#define FORMAT_CRASH_PPM  500000u
+#define FORMAT_OPERATIONS 6u /* formatting takes about so long, in disk latencies */
+#define OUTLAST_ELECTIONS 8u /* time-outs: for so long the next term is waited for */
+#define OUTLAST_LOOK_NS   (20 * OCTO_MS)
+
+static bool power_chosen(const struct octo_world *world, uint64_t bits)
+{
+    const bool *const on = world->drawing.on;
+
+    if (!on[OCTO_FAULT_KILL])
+        return true;
+    return on[OCTO_FAULT_POWER_LOSS] && octo_strikes(bits, 600000);
+}
+
+/* Crashing a node that is not ready is a kind of its own. */
+static bool may_crash(const struct octo_world *world, octo_node_id id)
+{
+    const struct octo_host_node *host = &world->hosts[id];
+    return host->up && (host->ready_seen || world->drawing.on[OCTO_FAULT_CRASH_IN_RECOVERY]);
+}
+
+octo_time_ns crash_down(const struct octo_world *world, uint64_t bits)
+{
+    return 1 + octo_range(bits, world->drawing.down_ns);
+}
+
+void schedule_crash(struct octo_world *world, octo_node_id id, bool power_loss, octo_time_ns down)
+{
+    host_stop(world, id, power_loss);
+    world_at(world, world->now + down, OCTO_ITEM_START, id, world->hosts[id].incarnation);
+}
+
+static struct octo_plan_line crash_line(const struct octo_world *world, octo_node_id id,
+                                        bool power_loss, uint64_t bits)
+{
+    struct octo_plan_line line = plan_timed_line(
+        OCTO_DECIDE_CRASH, power_loss ? OCTO_FAULT_POWER_LOSS : OCTO_FAULT_KILL, id);
+
+    plan_line_set(&line, VALUE_DOWN, crash_down(world, bits));
+    return line;
+}
+
+/* Crashes a node that is up. A second crash may be scheduled for a moment after its restart. */
+static void crash(struct octo_world *world, const struct octo_plan_line *line)
+{
+    const octo_node_id id = line->key.actor;
+    const octo_time_ns down = plan_line_value(line, VALUE_DOWN);
+
+    plan_injected(world, line);
+    schedule_crash(world, id, line->fault == OCTO_FAULT_POWER_LOSS, down);
+    if (plan_line_has(line, VALUE_AGAIN))
+        world_at(world, world->now + down + plan_line_value(line, VALUE_AGAIN), OCTO_ITEM_SCHEDULE,
+                 world->schedule.window,
+                 WHAT_AGAIN | (uint64_t)id << 8 |
+                     ((uint64_t)world->hosts[id].incarnation + 1) << 16);
+}
+
+void crash_drawn(struct octo_world *world, octo_node_id id, bool power_loss, uint64_t bits)
+{
+    const struct octo_plan_line line = crash_line(world, id, power_loss, bits);
+
+    crash(world, &line);
+}
+
+/* Of the nodes that may crash, the one that has done so least; 0 if all have often enough. */
+static octo_node_id crash_due(const struct octo_world *world)
+{
+    octo_node_id least = 0;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const uint32_t crashes = world->hosts[id].crashes;
+        if (crashes < world->options.crash_cycles && may_crash(world, id) &&
+            (least == 0 || crashes < world->hosts[least].crashes))
+            least = id;
+    }
+    return least;
+}
+
+bool schedule_cycles_over(const struct octo_world *world)
+{
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const bool out = (world->ledger.out & 1u << id) != 0;
+        if (!out && world->hosts[id].crashes < world->options.crash_cycles)
+            return false;
+    }
+    return true;
+}
+
+static bool all_ready(const struct octo_world *world)
+{
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (!world->hosts[id].up || !world->hosts[id].ready_seen)
+            return false;
+    }
+    return true;
+}
+
+/* Whom a scenario wants to crash now; 0: nobody. */
+static octo_node_id crash_wanted(struct octo_world *world, uint64_t bits)
+{
+    const enum octo_sim_target target = world->options.tuning.crash_target;
+    octo_node_id id = 0;
+
+    if (target != OCTO_SIM_TARGET_TURN)
+        id = schedule_whom(world, target, bits);
+    else if (all_ready(world))
+        id = world->schedule.turn++ % world->options.node_count + 1;
+    return id != 0 && may_crash(world, id) ? id : 0;
+}
+
+/* The leader in half of the cases, else any node; the next one if that cannot crash. */
+static octo_node_id crash_target(struct octo_world *world, uint64_t bits)
+{
+    const uint32_t nodes = world->options.node_count;
+    const uint64_t target = schedule_part(bits, PART_TARGET);
+    if (world->options.tuning.crash_target != OCTO_SIM_TARGET_DRAWN)
+        return crash_wanted(world, target);
+    const octo_node_id leader = schedule_leader(world);
+    octo_node_id id = 1 + (octo_node_id)octo_range(octo_mix(target), nodes);
+
+    const octo_node_id due = crash_due(world);
+    if (due != 0)
+        return due;
+    if (leader != 0 && octo_strikes(target, 500000))
+        id = leader;
+    for (uint32_t i = 0; i < nodes; i++) {
+        if (may_crash(world, id))
+            return id;
+        id = id % nodes + 1;
+    }
+    return 0;
+}
+
+/* Down, or not ready again since. */
+static uint32_t nodes_away(const struct octo_world *world)
+{
+    uint32_t away = 0;
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        away += !world->hosts[id].up || !world->hosts[id].ready_seen;
+    return away;
+}
+
+void crash_majority_count(struct octo_world *world)
+{
+    const uint32_t away = nodes_away(world);
+
+    if (away > world->options.node_count / 2)
+        record_fault(world, OCTO_FAULT_MAJORITY_CRASH, 0, 0, away);
+}
+
+static void crash_member(struct octo_world *world, octo_node_id id, bool power_loss, uint64_t bits)
+{
+    struct octo_plan_line line =
+        crash_line(world, id, power_loss, schedule_part(bits, PART_MEMBER_DOWN + id));
+
+    plan_line_set(&line, VALUE_MAJORITY, 1);
+    crash(world, &line);
+}
+
+static void crash_majority(struct octo_world *world, uint64_t bits)
+{
+    const uint32_t nodes = world->options.node_count;
+    const uint32_t majority = nodes / 2 + 1;
+    uint32_t wanted =
+        majority + (uint32_t)octo_range(schedule_part(bits, PART_COUNT), nodes - majority + 1);
+    const bool power_loss = power_chosen(world, schedule_part(bits, PART_POWER));
+    const uint32_t before = world->crashes;
+
+    for (octo_node_id id = 1; id <= nodes; id++) {
+        if (octo_range(schedule_part(bits, PART_MEMBER + id), nodes - id + 1) >= wanted)
+            continue;
+        wanted--;
+        if (may_crash(world, id))
+            crash_member(world, id, power_loss, bits);
+    }
+    /* Some of them could not crash: they were starting. Others stand in. */
+    for (octo_node_id id = 1; id <= nodes && nodes_away(world) < majority; id++) {
+        if (may_crash(world, id))
+            crash_member(world, id, power_loss, bits);
+    }
+    if (world->crashes > before)
+        crash_majority_count(world);
+}
+
+/* The second crash comes a moment after the boot: in half of the cases before any disk operation
+ * can have come back, so that it surely finds the node recovering. */
+static octo_time_ns again_delay(const struct octo_world *world, uint64_t bits)
+{
+    const uint64_t again = schedule_part(bits, PART_AGAIN);
+    const octo_time_ns latency = world->drawing.disk_latency_ns;
+    const octo_time_ns most = octo_strikes(again, 500000) ? latency / 2 : 30 * latency;
+
+    return 1 + octo_range(octo_mix(again), most);
+}
+
+/* Some stay down until the next term has begun without them. Not where somebody has said how long
+ * nodes are down, or how often they crash. */
+static void crash_outlast(struct octo_world *world, octo_node_id id, octo_term term)
+{
+    const struct octo_key key = {.purpose = OCTO_DECIDE_CRASH,
+                                 .detail = OCTO_CRASH_OUTLASTS,
+                                 .actor = (uint8_t)id,
+                                 .incarnation = world->hosts[id].incarnation};
+    const bool told = tuning_has(&world->options.tuning, OCTO_TUNE_DOWN) ||
+                      world->options.tuning.crash_target != OCTO_SIM_TARGET_DRAWN ||
+                      world->options.crash_cycles > 0;
+    uint64_t bits;
+
+    if (told || !world_chance(world, &key, world->drawing.outlast_ppm, false, &bits))
+        return;
+    world->hosts[id].outlasts = term;
+    world->hosts[id].outlasts_to =
+        world->now + OUTLAST_ELECTIONS * world->config.election_timeout_ns;
+}
+
+bool crash_outlasts(struct octo_world *world, const struct octo_item *item)
+{
+    const struct octo_host_node *host = &world->hosts[item->subject];
+    const octo_node_id leader = host_leader(world);
+    struct octo_node_view view = {0};
+
+    if (world->now >= host->outlasts_to)
+        return false;
+    if (leader != 0)
+        world->hosts[leader].release->look(world->hosts[leader].node, &view);
+    if (view.term > host->outlasts)
+        return false;
+    world_at(world, world->now + OUTLAST_LOOK_NS, OCTO_ITEM_START, item->subject, item->token);
+    return true;
+}
+
+void crash_inject(struct octo_world *world, const struct octo_plan_line *line)
+{
+    const octo_node_id id = line->key.actor;
+    struct octo_node_view view;
+
+    if (!world->hosts[id].up)
+        return;
+    world->hosts[id].release->look(world->hosts[id].node, &view);
+    crash(world, line);
+    if (!plan_line_has(line, VALUE_AGAIN) && !plan_line_has(line, VALUE_MAJORITY))
+        crash_outlast(world, id, view.term);
+}
+
+static void crash_one(struct octo_world *world, enum octo_fault kind, uint64_t bits)
+{
+    const octo_node_id id = crash_target(world, bits);
+    if (id == 0)
+        return;
+    bool power_loss = kind == OCTO_FAULT_POWER_LOSS;
+    if (kind == OCTO_FAULT_CRASH_IN_RECOVERY)
+        power_loss = power_chosen(world, schedule_part(bits, PART_POWER));
+    struct octo_plan_line line =
+        crash_line(world, id, power_loss, schedule_part(bits, PART_LENGTH));
+    if (kind == OCTO_FAULT_CRASH_IN_RECOVERY)
+        plan_line_set(&line, VALUE_AGAIN, again_delay(world, bits));
+    crash_inject(world, &line);
+}
+
+void crash_strike(struct octo_world *world)
+{
+    uint64_t bits = world->schedule.crash;
+    const enum octo_fault kind = (enum octo_fault)world->schedule.crash_kind;
+
+    if (kind == OCTO_FAULT_MAJORITY_CRASH) {
+        crash_majority(world, bits);
+        return;
+    }
+    for (uint32_t i = 0; i < world->drawing.crash_count; i++, bits = octo_mix(bits))
+        crash_one(world, kind, bits);
+}
+
+void crash_again(struct octo_world *world, uint32_t window, uint64_t token)
+{
+    const octo_node_id id = (octo_node_id)(token >> 8 & 0xff);
+    const struct octo_host_node *host = &world->hosts[id];
+
+    if (!host->up || host->ready_seen || host->incarnation != (uint32_t)(token >> 16))
+        return;
+    const struct octo_key key = {
+        .purpose = OCTO_DECIDE_CRASH,
+        .detail = OCTO_CRASH_AGAIN,
+        .actor = (uint8_t)id,
+        .incarnation = host->incarnation,
+        .identity = {window, 0},
+    };
+    uint64_t bits;
+    if (!world_chance(world, &key, 0, true, &bits))
+        return;
+    const bool power_loss =
+        world_value(world, VALUE_HOW, power_chosen(world, schedule_part(bits, PART_AGAIN_POWER))) !=
+        0;
+    schedule_crash(
+        world, id, power_loss,
+        world_value(world, VALUE_DOWN, crash_down(world, schedule_part(bits, PART_AGAIN_DOWN))));
+}
+
+/* Directory entries are made once, and so are lost early or never: the power fails while some of
+ * the nodes format. */
+void crash_format_begin(struct octo_world *world)
+{
+    if (!world->drawing.on[OCTO_FAULT_DISK_ENTRY_LOST])
+        return;
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const struct octo_key key = {
+            .purpose = OCTO_DECIDE_CRASH, .detail = OCTO_CRASH_FORMAT, .actor = (uint8_t)id};
+        uint64_t bits;
+        if (!world_chance(world, &key, FORMAT_CRASH_PPM, false, &bits))
+            continue;
+        const octo_time_ns most = FORMAT_OPERATIONS * world->drawing.disk_latency_ns;
+        const octo_time_ns after =
+            world_value(world, VALUE_AFTER, 1 + octo_range(schedule_part(bits, PART_OFFSET), most));
+        world->schedule.format[id] = world_value(
+            world, VALUE_DOWN, crash_down(world, schedule_part(bits, PART_FORMAT_DOWN)));
+        world_at(world, world->now + after, OCTO_ITEM_SCHEDULE, 0, WHAT_FORMAT | (uint64_t)id << 8);
+    }
+}
+
+void crash_format_strike(struct octo_world *world, uint64_t token)
+{
+    const octo_node_id id = (octo_node_id)(token >> 8 & 0xff);
+    if (world->hosts[id].up && !world->hosts[id].formatted)
+        schedule_crash(world, id, true, world->schedule.format[id]);
+}

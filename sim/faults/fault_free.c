@@ -1,0 +1,70 @@
+/* The lull: half way faults pause.
+ *
+ *     faults come and go ──> the lull ────────────────────────> faults come and go, as before
+ *                            all is healed, clients wait; the
+ *                            cluster comes to rest, and is judged
+ *
+ * What the end shows it shows of a cluster that then goes on: a state that is wrong and harms
+ * nobody yet, or that later faults would have hidden.
+ */
+#include "sim/workload/clients.h"
+
+#define LULL_PPM 125000u /* of the seeds that nobody has told anything */
+
+/* Runs in which all is judged, and nobody waits for what a scenario wants to happen. */
+static bool usual(const struct octo_world *world)
+{
+    const struct octo_sim_options *options = &world->options;
+
+    return options->faults != OCTO_SIM_FAULTS_ALL && options->tuning.set == 0 &&
+           options->tuning.step_count == 0 && options->tuning.unjudged == 0 &&
+           options->crash_cycles == 0;
+}
+
+void lull_draw(struct octo_world *world)
+{
+    const struct octo_key key = {.purpose = OCTO_DECIDE_LULL};
+    const struct octo_sim_tuning *tuning = &world->options.tuning;
+    const bool wanted = tuning_has(tuning, OCTO_TUNE_LULL);
+    const uint64_t before = world->options.operations - world->stage.kept;
+    uint64_t bits;
+
+    world->lull = (struct octo_lull){.drawn = false};
+    if (world->options.unbounded || before < 2 ||
+        (tuning->unjudged >> OCTO_PROPERTY_LIVENESS & 1) ||
+        !world_chance(world, &key, usual(world) ? LULL_PPM : 0, wanted, &bits))
+        return;
+    const uint64_t part =
+        wanted ? tuning->values[OCTO_TUNE_LULL] : 250000 + octo_range(octo_mix(bits), 500001);
+    world->lull.drawn = true;
+    const int64_t drawn = (int64_t)octo_max_u64(before * part / 1000000, 1);
+    world->lull.operations =
+        (uint32_t)world_value_in(world, VALUE_OPERATIONS, drawn, 1, (int64_t)before - 1);
+}
+
+bool lull_due(const struct octo_world *world)
+{
+    return lull_ahead(world) && !world->lull.on && world->steps.left == 0 &&
+           (clients_ended(world) >= world->lull.operations ||
+            world->now >= world->drawing.faults_end_ns / 2);
+}
+
+void lull_begin(struct octo_world *world)
+{
+    world->lull.on = true;
+    world_calm_follow(world);
+    world->lull.began = world->now;
+    finish_calm_begins(world);
+    world->lull.operations =
+        world->clients->begun; /* fewer, if it is for the time that has passed */
+    schedule_heal(world, UINT32_MAX);
+    text_calm(world);
+}
+
+void lull_end(struct octo_world *world)
+{
+    world->lull.on = false;
+    world_calm_follow(world);
+    world->lull.over = true;
+    clients_go_on(world);
+}

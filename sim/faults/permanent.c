@@ -1,0 +1,333 @@
+/* The stage: one thing breaks for good, beside a majority of nodes that nothing ails.
+ *
+ *     faults come and go ──> the stage ──────────────────────> the quiet tail
+ *                            its core is restarted and healed;  all is healed
+ *                            outside of it something breaks
+ *
+ * Some of the operations are kept for it. Each has to be answered within what octo_service_bound
+ * allows: clients do not give up meanwhile. The core is a majority without impaired nodes; the
+ * leader is left out of it more often than not, as it is what clients would miss.
+ */
+#include "sim/world/network.h"
+
+#define STAGE_PPM  200000u /* of the seeds that nobody has told anything */
+#define LEADER_PPM 800000u
+#define ALL_PPM    500000u /* all outside the core break, not one of them */
+#define RAGGED_PPM 400000u /* and some of their links to the core are cut as well */
+
+#define LATE_LEAST_NS  (50 * OCTO_MS)
+#define LATE_DOUBLINGS 8u
+#define AWAY_MOST_PPM  64000000u       /* gained: 65 times too fast */
+#define CRAWL_NS       (100 * OCTO_MS) /* and up to seven times as much more */
+
+enum {
+    PART_KEPT = 1,
+    PART_FAULT,
+    PART_LEADER,
+    PART_ALL,
+    PART_MEMBER,
+    PART_RAGGED,
+    PART_LATE,
+    PART_AWAY,
+    PART_LINKS = 100
+};
+
+static const uint8_t stage_faults[] = {
+    OCTO_FAULT_NODE_DEAF,       OCTO_FAULT_NODE_MUTE,       OCTO_FAULT_NODE_ALONE,
+    OCTO_FAULT_NODE_CUT_OFF,    OCTO_FAULT_DISK_HUNG,       OCTO_FAULT_DISK_DEAD,
+    OCTO_FAULT_DISK_STAYS_FULL, OCTO_FAULT_DISK_CRAWLS,     OCTO_FAULT_NODE_LATE,
+    OCTO_FAULT_PARTITION_STAYS, OCTO_FAULT_CLOCK_RUNS_AWAY,
+};
+
+#define FAULTS (sizeof stage_faults / sizeof stage_faults[0])
+
+static uint64_t part(uint64_t bits, uint32_t number)
+{
+    return octo_mix(bits ^ octo_mix(number + 2000));
+}
+
+bool stage_has(enum octo_fault fault)
+{
+    for (uint32_t i = 0; i < FAULTS; i++) {
+        if (stage_faults[i] == fault)
+            return true;
+    }
+    return false;
+}
+
+/* ---- Whether there is one ----------------------------------------------------------------------
+ */
+
+/* A scenario has turned one of its faults on. */
+static bool stage_wanted(const struct octo_world *world)
+{
+    for (uint32_t i = 0; i < FAULTS; i++) {
+        if (world->options.tuning.kinds[stage_faults[i]] == OCTO_SIM_KIND_ON)
+            return true;
+    }
+    return false;
+}
+
+/* Runs that were asked for by their seed alone. */
+static bool stage_usual(const struct octo_world *world)
+{
+    const struct octo_sim_options *options = &world->options;
+
+    return options->faults == OCTO_SIM_FAULTS_SWARM && options->tuning.set == 0 &&
+           options->tuning.unjudged == 0 && options->io_error_ppm == 0 &&
+           options->crash_cycles == 0;
+}
+
+/* One of the faults that are on, those first that a scenario wants; COUNT: none is. */
+static enum octo_fault fault_pick(const struct octo_world *world, uint64_t bits)
+{
+    const bool wanted = stage_wanted(world);
+    uint8_t found[FAULTS];
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < FAULTS; i++) {
+        const uint8_t fault = stage_faults[i];
+        if (world->drawing.on[fault] &&
+            (!wanted || world->options.tuning.kinds[fault] == OCTO_SIM_KIND_ON))
+            found[count++] = fault;
+    }
+    return count == 0 ? OCTO_FAULT_COUNT
+                      : (enum octo_fault)found[octo_range(part(bits, PART_FAULT), count)];
+}
+
+void stage_draw(struct octo_world *world)
+{
+    const struct octo_sim_tuning *tuning = &world->options.tuning;
+    struct octo_stage *stage = &world->stage;
+    const struct octo_key key = {.purpose = OCTO_DECIDE_STAGE};
+    uint8_t fault = OCTO_FAULT_COUNT;
+
+    *stage = (struct octo_stage){.drawn = false};
+    if (world->options.unbounded || world->options.node_count < 3 || churn_on(world))
+        return;
+    const enum plan_answer answer = world_planned(world, &key, &stage->bits, &fault);
+    if (answer == PLAN_NOTHING)
+        return;
+    if (answer == PLAN_SILENT &&
+        (stage_wanted(world) || (stage_usual(world) && octo_strikes(stage->bits, STAGE_PPM))))
+        fault = (uint8_t)fault_pick(world, stage->bits);
+    if (fault == OCTO_FAULT_COUNT)
+        return;
+    world_planned_record(world, &key, stage->bits, fault);
+    const uint32_t operations = world->options.operations;
+    uint64_t kept = operations >> (1 + octo_range(part(stage->bits, PART_KEPT), 3));
+    if (tuning_has(tuning, OCTO_TUNE_STAGE_OPERATIONS))
+        kept = operations * tuning->values[OCTO_TUNE_STAGE_OPERATIONS] / 1000000;
+    stage->drawn = true;
+    stage->fault = (enum octo_fault)fault;
+    stage->kept = (uint32_t)world_value_in(world, VALUE_OPERATIONS, (int64_t)octo_max_u64(kept, 1),
+                                           1, operations);
+}
+
+/* ---- It begins ---------------------------------------------------------------------------------
+ */
+
+/* The nodes that are left out of the core, as bits. */
+static uint32_t outside_draw(const struct octo_world *world, octo_node_id leader)
+{
+    const uint32_t nodes = world->options.node_count;
+    const uint64_t bits = world->stage.bits;
+    uint32_t outside = world->ledger.impaired;
+    octo_assert(octo_members_count(outside) <= (nodes - 1) / 2);
+
+    uint32_t left = (nodes - 1) / 2 - octo_members_count(outside);
+    if (left > 0 && leader != 0 && (outside & 1u << leader) == 0 &&
+        octo_strikes(part(bits, PART_LEADER), LEADER_PPM)) {
+        outside |= 1u << leader;
+        left--;
+    }
+    octo_node_id id = 1 + (octo_node_id)octo_range(part(bits, PART_MEMBER), nodes);
+    for (; left > 0; id = id % nodes + 1) {
+        left -= (outside & 1u << id) == 0;
+        outside |= 1u << id;
+    }
+    return outside;
+}
+
+/* The plan may name the nodes outside the core: a minority that includes all impaired nodes. */
+static uint32_t outside_decide(struct octo_world *world, octo_node_id leader)
+{
+    const uint32_t nodes = world->options.node_count;
+    const uint32_t drawn = outside_draw(world, leader);
+    const uint32_t outside = (uint32_t)world_value(world, VALUE_OUTSIDE, drawn);
+
+    if (outside < 2u << nodes && octo_members_count(outside) <= (nodes - 1) / 2 &&
+        (world->ledger.impaired & ~outside) == 0)
+        return outside;
+    return (uint32_t)plan_value_refused(world, VALUE_OUTSIDE, drawn);
+}
+
+/* The nodes that break: all outside the core, or the first of them from the leader on. */
+static uint32_t broken_decide(struct octo_world *world, octo_node_id leader, uint32_t outside)
+{
+    octo_node_id first = leader;
+
+    while (first == 0 || (outside & 1u << first) == 0)
+        first = first % world->options.node_count + 1;
+    const bool all = octo_strikes(part(world->stage.bits, PART_ALL), ALL_PPM);
+    const uint32_t drawn = all ? outside : 1u << first;
+    const uint32_t broken = (uint32_t)world_value(world, VALUE_NODES, drawn);
+    return (broken & ~outside) == 0 ? broken
+                                    : (uint32_t)plan_value_refused(world, VALUE_NODES, drawn);
+}
+
+static void cut(struct octo_world *world, octo_node_id id, bool hears, bool heard, bool clients)
+{
+    for (octo_node_id other = clients ? 0 : 1; other <= world->options.node_count; other++) {
+        if (other == id)
+            continue;
+        if (!hears)
+            network_cut(world, other, id, true);
+        if (!heard)
+            network_cut(world, id, other, true);
+    }
+}
+
+/* Some links between the node and the core are cut, in both ways or in one: others may still follow
+ * it, and be a majority with it. */
+static void cut_ragged(struct octo_world *world, octo_node_id id)
+{
+    for (octo_node_id other = 1; other <= world->options.node_count; other++) {
+        const uint64_t links = part(world->stage.bits, PART_LINKS + 16 * id + other);
+        if ((world->stage.core & 1u << other) == 0 || (links & 1) != 0)
+            continue;
+        if ((links & 12) != 4)
+            network_cut(world, id, other, true);
+        if ((links & 12) != 8)
+            network_cut(world, other, id, true);
+    }
+}
+
+/* A fast clock makes a leader date its entries as no other clock would. */
+static void clock_away(struct octo_world *world, octo_node_id id)
+{
+    const uint64_t bits = part(world->stage.bits, PART_AWAY);
+    const int64_t slow = -(1000000 + world->hosts[id].clock_drift_ppm) / 10 * 9;
+    const bool fast = (bits & 3) != 0;
+
+    octo_oracles_drift(world->oracles, AWAY_MOST_PPM);
+    host_clock_away(world, id, fast ? (int64_t)(AWAY_MOST_PPM >> octo_range(bits, 7)) : slow);
+}
+
+static void strike(struct octo_world *world, octo_node_id id)
+{
+    const enum octo_fault fault = world->stage.fault;
+
+    world->stage.struck |= 1u << id;
+    record_fault(world, fault, id, 0, world->stage.core);
+    if (fault != OCTO_FAULT_PARTITION_STAYS && world->stage.ragged)
+        record_fault(world, OCTO_FAULT_PARTITION_STAYS, id, 0, world->stage.core);
+    if (fault == OCTO_FAULT_PARTITION_STAYS || world->stage.ragged)
+        cut_ragged(world, id);
+    if (fault == OCTO_FAULT_CLOCK_RUNS_AWAY)
+        clock_away(world, id);
+    else if (fault == OCTO_FAULT_NODE_DEAF)
+        cut(world, id, false, true, true);
+    else if (fault == OCTO_FAULT_NODE_MUTE)
+        cut(world, id, true, false, true);
+    else if (fault == OCTO_FAULT_NODE_ALONE)
+        cut(world, id, false, false, false);
+    else if (fault == OCTO_FAULT_NODE_CUT_OFF)
+        cut(world, id, false, false, true);
+}
+
+/* Disk operations that have stalled, and what was put off in a pause, are not waited for. */
+static octo_time_ns sound_since(const struct octo_world *world)
+{
+    octo_time_ns since = world->now;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const struct octo_host_node *host = &world->hosts[id];
+        if ((world->stage.core & 1u << id) != 0)
+            since = octo_max_u64(since, octo_max_u64(host->paused_until, host->disk_until));
+    }
+    return since;
+}
+
+static struct octo_service service_of(const struct octo_world *world, uint32_t struck)
+{
+    const struct octo_drawing *drawing = &world->drawing;
+    const uint64_t slowest = 1000000 - drawing->clock_drift_ppm;
+
+    return (struct octo_service){
+        .node_count = world->options.node_count,
+        .election_ns = world->config.election_timeout_ns * 1000000 / slowest,
+        .message_ns = drawing->latency_base_ns + drawing->latency_jitter_ns,
+        .disk_ns = drawing->disk_latency_ns + drawing->disk_jitter_ns,
+        .retry_ns = world->config.disk_retry_ns,
+        .timeout_ns = drawing->timeout_ns,
+        .clocks_away = world->stage.fault == OCTO_FAULT_CLOCK_RUNS_AWAY ? struck : 0,
+    };
+}
+
+void stage_begin(struct octo_world *world)
+{
+    struct octo_stage *stage = &world->stage;
+    const octo_node_id leader = host_leader(world);
+
+    plan_resume(world, &(struct octo_key){.purpose = OCTO_DECIDE_STAGE});
+    const uint32_t outside = outside_decide(world, leader);
+    const uint32_t broken = broken_decide(world, leader, outside);
+    const struct octo_service service = service_of(world, octo_members_count(broken));
+
+    octo_assert(stage->drawn);
+    octo_assert(!stage->begun);
+    stage->begun = true;
+    world_calm_follow(world);
+    stage->began = world->now;
+    stage->ended_before = clients_ended(world);
+    stage->core = ((2u << world->options.node_count) - 2) & ~outside;
+    schedule_heal(world, stage->core);
+    stage->sound_since = sound_since(world);
+    stage->bound = octo_service_bound(&service);
+    octo_oracles_sound(world->oracles, &service, stage->sound_since);
+
+    stage->ragged = octo_strikes(part(stage->bits, PART_RAGGED), RAGGED_PPM);
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if ((broken & 1u << id) != 0)
+            strike(world, id);
+    }
+    clients_go_on(world);
+}
+
+/* ---- It lasts ----------------------------------------------------------------------------------
+ */
+
+octo_time_ns stage_late(const struct octo_world *world, octo_node_id id)
+{
+    if (!stage_strikes(world, id, OCTO_FAULT_NODE_LATE))
+        return 0;
+    return LATE_LEAST_NS << octo_range(part(world->stage.bits, PART_LATE), LATE_DOUBLINGS);
+}
+
+octo_time_ns stage_crawl(const struct octo_world *world, octo_node_id id, uint64_t bits)
+{
+    if (!stage_strikes(world, id, OCTO_FAULT_DISK_CRAWLS))
+        return 0;
+    return CRAWL_NS * (1 + (octo_mix(~bits) & 7));
+}
+
+void stage_judge(struct octo_world *world)
+{
+    const octo_time_ns asked = clients_waiting(world);
+    const struct octo_node *nodes[OCTO_SIM_NODES_MAX];
+
+    if (asked == OCTO_NEVER)
+        return;
+    host_nodes(world, nodes);
+    if (!octo_oracles_waits(world->oracles, world->events, asked, world->now, nodes))
+        world->over = true;
+    else if (world->now > octo_max_u64(asked, world->stage.sound_since) + world->stage.bound)
+        world->stage.overdue = true;
+}
+
+bool stage_vacuous(const struct octo_world *world)
+{
+    const struct octo_stage *stage = &world->stage;
+    return stage->drawn && (!stage->begun || clients_ended(world) == stage->ended_before);
+}

@@ -1,0 +1,553 @@
+/* The schedule of crashes (crashes.c), partitions and pauses.
+ *
+ * Virtual time is cut into windows. At the start of each, one decision per family (crash,
+ * partition, pause) says whether it strikes, whom, how, when in the window and for how long; a
+ * crash and its restart, a cut and its heal are one decision. A kind that is on and has not struck
+ * yet is forced, in every second window or in each, so that no run ends before each has struck
+ * (finish.c waits for it).
+ *
+ * A drawn fault is first described as a timed line of a plan, and then injected from that line. The
+ * timed lines of a plan are injected by the same functions, so a recording replays exactly.
+ */
+#include "sim/world/network.h"
+#include "sim/plan/table.h"
+#include "sim/faults/schedule.h"
+
+#define FLAPS 6u /* of a flapping partition, about */
+
+static const uint8_t crash_kinds[] = {
+    OCTO_FAULT_POWER_LOSS,
+    OCTO_FAULT_KILL,
+    OCTO_FAULT_CRASH_IN_RECOVERY,
+    OCTO_FAULT_MAJORITY_CRASH,
+};
+static const uint8_t partition_kinds[] = {
+    OCTO_FAULT_PARTITION_SYMMETRIC, OCTO_FAULT_PARTITION_ONE_WAY, OCTO_FAULT_PARTITION_LEADER,
+    OCTO_FAULT_PARTITION_MINORITY,  OCTO_FAULT_PARTITION_BRIDGE,  OCTO_FAULT_PARTITION_FLAPPING,
+    OCTO_FAULT_PARTITION_CLIENTS,
+};
+static const uint8_t pause_kinds[] = {OCTO_FAULT_PAUSE};
+static const uint8_t damage_kinds[] = {
+    OCTO_FAULT_DISK_FULL,       OCTO_FAULT_DISK_SLOW, OCTO_FAULT_DISK_ROT,
+    OCTO_FAULT_DISK_ROT_DOUBLE, OCTO_FAULT_DISK_WIPE, OCTO_FAULT_DISK_SWAP,
+    OCTO_FAULT_DISK_UNREADABLE,
+};
+
+struct family {
+    enum octo_decision purpose;
+    enum schedule_what what;
+    const uint8_t *kinds;
+    uint32_t kind_count;
+    uint32_t force_windows; /* forced in windows whose number modulo 2 is this bit */
+};
+
+static const struct family families[] = {
+    {OCTO_DECIDE_CRASH, WHAT_CRASH, crash_kinds, sizeof crash_kinds, 1u << 1},
+    {OCTO_DECIDE_PARTITION, WHAT_PARTITION, partition_kinds, sizeof partition_kinds, 1u << 0},
+    {OCTO_DECIDE_PAUSE, WHAT_PAUSE, pause_kinds, sizeof pause_kinds, 1u << 1},
+    {OCTO_DECIDE_DAMAGE, WHAT_DAMAGE, damage_kinds, sizeof damage_kinds, 1u << 0 | 1u << 1},
+};
+
+#define FAMILIES (sizeof families / sizeof families[0])
+
+/* In the end what had nobody to strike is not missed. */
+static bool kind_missing(const struct octo_world *world, uint8_t kind)
+{
+    return world->drawing.on[kind] &&
+           world->faults[kind] < world_required(world, (enum octo_fault)kind) &&
+           !(world->quiet && !damage_possible(world, (enum octo_fault)kind));
+}
+
+enum octo_fault schedule_missing(const struct octo_world *world)
+{
+    for (uint32_t i = 0; i < FAMILIES; i++) {
+        for (uint32_t k = 0; k < families[i].kind_count; k++) {
+            if (kind_missing(world, families[i].kinds[k]))
+                return (enum octo_fault)families[i].kinds[k];
+        }
+    }
+    return OCTO_FAULT_COUNT;
+}
+
+octo_node_id schedule_leader(struct octo_world *world)
+{
+    const octo_node_id leader = host_leader(world);
+    if (leader != 0)
+        world->schedule.leader = leader;
+    return world->schedule.leader;
+}
+
+octo_node_id schedule_whom(const struct octo_world *world, enum octo_sim_target target,
+                           uint64_t bits)
+{
+    const uint32_t nodes = world->options.node_count;
+    const octo_node_id leader = host_leader(world);
+    octo_node_id id = 0;
+
+    switch (target) {
+    case OCTO_SIM_TARGET_DRAWN:
+        octo_assert(false);
+        break;
+    case OCTO_SIM_TARGET_LEADER:
+        id = leader;
+        break;
+    case OCTO_SIM_TARGET_FOLLOWER:
+        id = 1 + (octo_node_id)octo_range(bits, nodes);
+        if (id == leader)
+            id = id % nodes + 1;
+        break;
+    case OCTO_SIM_TARGET_SAME:
+        id = world->drawing.victim;
+        break;
+    case OCTO_SIM_TARGET_TURN:
+        id = 1 + world->schedule.window % nodes;
+        break;
+    }
+    return id;
+}
+
+bool schedule_disk_spared(const struct octo_world *world, octo_node_id id)
+{
+    const enum octo_sim_target target = world->options.tuning.disk_target;
+
+    if (target == OCTO_SIM_TARGET_DRAWN)
+        return false;
+    if (target == OCTO_SIM_TARGET_FOLLOWER)
+        return id == host_leader(world);
+    return id != schedule_whom(world, target, 0);
+}
+
+/* ---- Windows -----------------------------------------------------------------------------------
+ */
+
+/* Picks one of the family's kinds that are on (only missing ones, if asked); COUNT if there is
+ * none. */
+static uint8_t kind_pick(const struct octo_world *world, const struct family *family, bool missing,
+                         uint64_t bits)
+{
+    uint8_t found[8];
+    uint32_t count = 0;
+
+    octo_assert(family->kind_count <= sizeof found);
+    for (uint32_t k = 0; k < family->kind_count; k++) {
+        const uint8_t kind = family->kinds[k];
+        const uint64_t required = world_required(world, (enum octo_fault)kind);
+        if (world->drawing.on[kind] && (!missing || world->faults[kind] < required))
+            found[count++] = kind;
+    }
+    return count == 0 ? OCTO_FAULT_COUNT : found[octo_range(schedule_part(bits, PART_KIND), count)];
+}
+
+static uint32_t family_ppm(const struct octo_world *world, const struct family *family)
+{
+    if (family->purpose == OCTO_DECIDE_CRASH)
+        return world->drawing.crash_ppm;
+    if (family->purpose == OCTO_DECIDE_DAMAGE)
+        return world->drawing.damage_ppm;
+    return family->purpose == OCTO_DECIDE_PARTITION ? world->drawing.partition_ppm
+                                                    : world->drawing.pause_ppm;
+}
+
+/* No other one begins before the time when faults end. */
+static bool window_is_last(const struct octo_world *world)
+{
+    return world->drawing.faults_to_ns - world->now <= world->drawing.window_ns;
+}
+
+/* Decides for one family; true if it strikes in this window. */
+static bool family_decide(struct octo_world *world, const struct family *family, uint64_t *bits,
+                          uint8_t *kind)
+{
+    const uint32_t window = world->schedule.window;
+    const struct octo_key key = {.purpose = (uint8_t)family->purpose, .identity = {window, 0}};
+
+    if (kind_pick(world, family, false, 0) == OCTO_FAULT_COUNT)
+        return false;
+    const enum plan_answer answer = world_planned(world, &key, bits, kind);
+    if (answer == PLAN_NOTHING)
+        return false;
+    if (answer == PLAN_STRIKES) {
+        world_planned_record(world, &key, *bits, *kind);
+        return true;
+    }
+    *kind = OCTO_FAULT_COUNT;
+    if ((family->force_windows & 1u << window % 2) != 0 || window_is_last(world))
+        *kind = kind_pick(world, family, true, *bits);
+    if (*kind == OCTO_FAULT_COUNT && octo_strikes(*bits, family_ppm(world, family)))
+        *kind = kind_pick(world, family, false, *bits);
+    if (*kind == OCTO_FAULT_COUNT)
+        return false;
+    world_planned_record(world, &key, *bits, *kind);
+    return true;
+}
+
+static bool has_log(const struct octo_world *world, octo_node_id id)
+{
+    const struct octo_host_node *host = &world->hosts[id];
+    struct octo_node_view view;
+
+    if (!host->up || !host->ready_seen)
+        return false;
+    host->release->look(host->node, &view);
+    return view.last > 0;
+}
+
+static void window_begin(struct octo_world *world)
+{
+    struct octo_schedule *schedule = &world->schedule;
+    uint64_t *const bits[FAMILIES] = {&schedule->crash, &schedule->partition, &schedule->pause,
+                                      &schedule->damage};
+    uint8_t pause_kind = 0;
+    uint8_t *const kinds[FAMILIES] = {&schedule->crash_kind, &schedule->partition_kind, &pause_kind,
+                                      &schedule->damage_kind};
+
+    schedule->window++;
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        schedule->lived[id] += has_log(world, id);
+    for (uint32_t i = 0; i < FAMILIES; i++) {
+        if (world_calm(world) || !family_decide(world, &families[i], bits[i], kinds[i]))
+            continue;
+        const uint64_t part_bits = schedule_part(*bits[i], PART_OFFSET);
+        const octo_time_ns left = world->drawing.faults_to_ns - world->now;
+        octo_time_ns offset = octo_range(part_bits, world->drawing.window_ns);
+        if (offset >= left) /* it would come too late to strike */
+            offset = octo_range(octo_mix(part_bits), left);
+        world_at(world, world->now + offset, OCTO_ITEM_SCHEDULE, schedule->window,
+                 families[i].what);
+    }
+    world_at(world, world->now + world->drawing.window_ns, OCTO_ITEM_SCHEDULE, schedule->window + 1,
+             WHAT_WINDOW);
+}
+
+/* ---- Partitions and pauses ---------------------------------------------------------------------
+ */
+
+static void links_apply(struct octo_world *world, bool cut)
+{
+    struct octo_schedule *schedule = &world->schedule;
+    const uint32_t nodes = world->options.node_count;
+
+    for (octo_node_id from = 0; from <= nodes; from++) {
+        for (octo_node_id to = 0; to <= nodes; to++) {
+            if (schedule->links[from] & 1u << to)
+                network_cut(world, from, to, cut);
+        }
+    }
+    steps_cut(world);
+    schedule->partition_cut = cut;
+}
+
+static void partition_end(struct octo_world *world)
+{
+    if (world->schedule.partition_active && world->schedule.partition_cut)
+        links_apply(world, false);
+    world->schedule.partition_active = false;
+}
+
+static void flap_later(struct octo_world *world, uint32_t window)
+{
+    world->schedule.flap_at = world->now + world->schedule.flap_ns;
+    world_at(world, world->schedule.flap_at, OCTO_ITEM_SCHEDULE, window, WHAT_FLAP);
+}
+
+/* One partition at a time: a new one ends the one before. */
+static void partition_inject(struct octo_world *world, const struct octo_plan_line *line)
+{
+    struct octo_schedule *schedule = &world->schedule;
+    const octo_time_ns length = plan_line_value(line, VALUE_FOR);
+
+    plan_injected(world, line);
+    partition_end(world);
+    plan_line_links(line, schedule->links);
+    links_apply(world, true);
+    schedule->partition_active = true;
+    schedule->partition_shape = line->fault;
+    schedule->partition_window = schedule->window;
+    schedule->partition_until = world->now + length;
+    schedule->flap_ns = length / FLAPS + 1;
+    schedule->flap_at = OCTO_NEVER;
+    record_fault(world, (enum octo_fault)line->fault, line->key.actor, 0, length);
+    world_at(world, schedule->partition_until, OCTO_ITEM_SCHEDULE, schedule->window, WHAT_HEAL);
+    if (line->fault == OCTO_FAULT_PARTITION_FLAPPING)
+        flap_later(world, schedule->window);
+}
+
+static void strike_partition(struct octo_world *world)
+{
+    const struct octo_schedule *schedule = &world->schedule;
+    const uint64_t bits = schedule->partition;
+    const enum octo_fault shape = (enum octo_fault)schedule->partition_kind;
+    const octo_time_ns most = world->drawing.cut_ns;
+    const octo_time_ns length = most / 4 + 1 + octo_range(schedule_part(bits, PART_LENGTH), most);
+    const octo_node_id leader = schedule_leader(world);
+    const enum octo_sim_target target = world->options.tuning.partition_target;
+    octo_node_id alone = 0;
+
+    if (target != OCTO_SIM_TARGET_DRAWN) {
+        alone = schedule_whom(world, target, schedule_part(bits, PART_MEMBER));
+        if (alone == 0)
+            return;
+    }
+    struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_PARTITION, shape,
+                                                 shape == OCTO_FAULT_PARTITION_LEADER ? leader : 0);
+    uint16_t links[OCTO_SIM_NODES_MAX + 1];
+    shape_links(world, shape, schedule_part(bits, PART_TARGET), leader, alone, links);
+    plan_line_set_links(&line, links);
+    plan_line_set(&line, VALUE_FOR, length);
+    partition_inject(world, &line);
+}
+
+/* A plan may start several partitions in one window, so the time identifies the active one, too. */
+static void partition_flap(struct octo_world *world, uint32_t window)
+{
+    struct octo_schedule *schedule = &world->schedule;
+
+    if (!schedule->partition_active || schedule->partition_window != window ||
+        schedule->flap_at != world->now)
+        return;
+    links_apply(world, !schedule->partition_cut);
+    if (world->now + schedule->flap_ns < schedule->partition_until)
+        flap_later(world, window);
+}
+
+static void pause_inject(struct octo_world *world, const struct octo_plan_line *line)
+{
+    const octo_node_id id = line->key.actor;
+
+    if (!world->hosts[id].up || host_is_paused(world, id))
+        return;
+    plan_injected(world, line);
+    host_pause(world, id, world->now + plan_line_value(line, VALUE_FOR));
+}
+
+static void strike_pause(struct octo_world *world)
+{
+    const uint32_t nodes = world->options.node_count;
+    const uint64_t bits = world->schedule.pause;
+    const uint64_t target = schedule_part(bits, PART_TARGET);
+    const octo_node_id leader = schedule_leader(world);
+    const octo_time_ns length =
+        1 + octo_range(schedule_part(bits, PART_LENGTH), world->drawing.pause_ns);
+    octo_node_id id = 1 + (octo_node_id)octo_range(octo_mix(target), nodes);
+
+    if (leader != 0 && octo_strikes(target, 500000))
+        id = leader;
+    for (uint32_t i = 0; i < nodes; i++) {
+        if (world->hosts[id].up && !host_is_paused(world, id)) {
+            struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_PAUSE, OCTO_FAULT_PAUSE, id);
+            plan_line_set(&line, VALUE_FOR, length);
+            pause_inject(world, &line);
+            return;
+        }
+        id = id % nodes + 1;
+    }
+}
+
+/* ---- The timed lines of a plan --------------------------------------------------------------- */
+
+/* Windows begin half a window from the start; but one has to begin between `from` and `to`. */
+static octo_time_ns first_window(const struct octo_world *world)
+{
+    const struct octo_drawing *drawing = &world->drawing;
+    octo_time_ns first = drawing->window_ns / 2;
+
+    if (first < drawing->faults_from_ns)
+        first += (drawing->faults_from_ns - first + drawing->window_ns - 1) / drawing->window_ns *
+                 drawing->window_ns;
+    return first < drawing->faults_to_ns ? drawing->window_ns / 2 : drawing->faults_from_ns;
+}
+
+/* Queues the next timed line. Its item equals that of a drawn fault, because the order of items at
+ * one instant depends on their contents. */
+static void timed_queue(struct octo_world *world)
+{
+    const struct octo_world_plan *plan = world->plan;
+
+    if (plan == NULL || plan->faults_done == plan->fault_count)
+        return;
+    const struct octo_plan_line *line = &plan->faults[plan->faults_done].line;
+    const octo_time_ns first = first_window(world);
+    const uint64_t window =
+        line->at_ns < first ? 0 : 1 + (line->at_ns - first) / world->drawing.window_ns;
+    for (uint32_t i = 0; i < FAMILIES; i++) {
+        if (families[i].purpose == line->key.purpose)
+            world_at(world, line->at_ns, OCTO_ITEM_SCHEDULE, (uint32_t)window, families[i].what);
+    }
+}
+
+static const struct plan_entry *timed_due(const struct octo_world *world)
+{
+    const struct octo_world_plan *plan = world->plan;
+
+    if (plan == NULL || plan->faults_done == plan->fault_count ||
+        plan->faults[plan->faults_done].line.at_ns != world->now)
+        return NULL;
+    return &plan->faults[plan->faults_done];
+}
+
+/* Returns whether the line had an effect. */
+static bool timed_inject(struct octo_world *world, const struct plan_entry *entry)
+{
+    const struct octo_plan_line *line = &entry->line;
+    const octo_node_id leader = host_leader(world);
+
+    if (line->none) {
+        plan_injected(world, line);
+        return false;
+    }
+    if (world_calm(world)) {
+        plan_stale(world, entry, "no faults are injected at that time");
+        return false;
+    }
+    if (plan_line_has(line, VALUE_LEADER) && plan_line_value(line, VALUE_LEADER) != leader)
+        plan_stale(world, entry, leader == 0 ? "there is no leader" : "the leader is n%u", leader);
+    world->schedule.injected = false;
+    if (line->key.actor > world->options.node_count)
+        plan_stale(world, entry, "the cluster has no such node");
+    else if (line->key.purpose == OCTO_DECIDE_CRASH)
+        crash_inject(world, line);
+    else if (line->key.purpose == OCTO_DECIDE_PARTITION)
+        partition_inject(world, line);
+    else if (line->key.purpose == OCTO_DECIDE_PAUSE)
+        pause_inject(world, line);
+    else
+        damage_inject(world, line);
+    if (!world->schedule.injected)
+        plan_stale(world, entry, "the fault had no effect: %s",
+                   line->key.purpose == OCTO_DECIDE_DAMAGE
+                       ? "the fault budget forbids it, or the sector holds no data"
+                       : "the node was already down or paused");
+    return world->schedule.injected;
+}
+
+/* Injects all lines of this instant, in their order. */
+static void timed_strike(struct octo_world *world)
+{
+    bool majority = false;
+
+    world->schedule.timed = true;
+    for (const struct plan_entry *entry; (entry = timed_due(world)) != NULL;) {
+        world->plan->faults_done++;
+        if (timed_inject(world, entry) && plan_line_has(&entry->line, VALUE_MAJORITY))
+            majority = true;
+    }
+    if (majority)
+        crash_majority_count(world);
+    world->schedule.timed = false;
+    timed_queue(world);
+}
+
+/* ---- Items ----------------------------------------------------------------------------------- */
+
+void schedule_begin(struct octo_world *world)
+{
+    world->schedule = (struct octo_schedule){0};
+    world_at(world, 0, OCTO_ITEM_FINISH, 0, 0);
+    crash_format_begin(world);
+    timed_queue(world);
+    for (uint32_t i = 0; i < FAMILIES; i++) {
+        if (kind_pick(world, &families[i], false, 0) == OCTO_FAULT_COUNT)
+            continue;
+        world_at(world, first_window(world), OCTO_ITEM_SCHEDULE, 1, WHAT_WINDOW);
+        return;
+    }
+}
+
+/* The family whose strike in a window this is; NONE: it is something else. */
+static enum octo_decision strike_family(enum schedule_what what)
+{
+    for (uint32_t i = 0; i < FAMILIES; i++) {
+        if (families[i].what == what)
+            return families[i].purpose;
+    }
+    return OCTO_DECIDE_NONE;
+}
+
+static void drawn_item(struct octo_world *world, uint32_t window, uint64_t token)
+{
+    const enum schedule_what what = (enum schedule_what)(token & 0xff);
+    const bool strikes = what != WHAT_WINDOW && what != WHAT_FLAP && what != WHAT_HEAL;
+
+    if (world->quiet || (strikes && world_calm(world)))
+        return;
+    switch (what) {
+    case WHAT_WINDOW:
+        window_begin(world);
+        break;
+    case WHAT_CRASH:
+        crash_strike(world);
+        break;
+    case WHAT_AGAIN:
+        crash_again(world, window, token);
+        break;
+    case WHAT_PARTITION:
+        strike_partition(world);
+        break;
+    case WHAT_FLAP:
+        partition_flap(world, window);
+        break;
+    case WHAT_HEAL:
+        if (world->schedule.partition_window == window &&
+            world->schedule.partition_until == world->now)
+            partition_end(world);
+        break;
+    case WHAT_PAUSE:
+        strike_pause(world);
+        break;
+    case WHAT_FORMAT:
+        crash_format_strike(world, token);
+        break;
+    case WHAT_DAMAGE:
+        damage_strike(world, (enum octo_fault)world->schedule.damage_kind, world->schedule.damage);
+        break;
+    }
+}
+
+void schedule_item(struct octo_world *world, uint32_t window, uint64_t token)
+{
+    const enum octo_decision family = strike_family((enum schedule_what)(token & 0xff));
+
+    world->schedule.striking = (uint8_t)family;
+    world->schedule.injected = false;
+    if (family != OCTO_DECIDE_NONE && timed_due(world) != NULL) {
+        timed_strike(world);
+    } else {
+        drawn_item(world, window, token);
+        /* A fault without an effect is recorded too: the length of a run is limited in items. */
+        if (family != OCTO_DECIDE_NONE && !world->schedule.injected)
+            plan_injected(world, &(struct octo_plan_line){.key.purpose = (uint8_t)family,
+                                                          .none = true,
+                                                          .timed = true,
+                                                          .readable = true});
+    }
+    world->schedule.striking = OCTO_DECIDE_NONE;
+}
+
+void schedule_heal(struct octo_world *world, uint32_t nodes)
+{
+    world->schedule.partition_active = false;
+    network_heal(world);
+    steps_heal(world, nodes);
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if ((nodes & 1u << id) == 0)
+            continue;
+        if (!world->hosts[id].up)
+            host_start(world, id);
+        else if (world->hosts[id].paused)
+            host_resume(world, id);
+    }
+}
+
+void schedule_end(struct octo_world *world)
+{
+    octo_assert(!world->quiet);
+    world->quiet = true;
+    world_calm_follow(world);
+    world->quiet_since = world->now;
+    finish_calm_begins(world);
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        host_clock_away(world, id, 0);
+    schedule_heal(world, UINT32_MAX);
+    text_calm(world);
+    clients_go_on(world);
+}

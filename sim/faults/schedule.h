@@ -1,0 +1,56 @@
+/* What the schedule's files share. Private to them. */
+#ifndef OCTO_SIM_FAULTS_SCHEDULE_H
+#define OCTO_SIM_FAULTS_SCHEDULE_H
+
+#include "sim/world/world.h"
+
+/* Tokens of OCTO_ITEM_SCHEDULE: what, and for AGAIN also the node and its incarnation. */
+enum schedule_what {
+    WHAT_WINDOW = 1,
+    WHAT_CRASH = 2,
+    WHAT_AGAIN = 3, /* a second crash, while the node recovers from the first */
+    WHAT_PARTITION = 4,
+    WHAT_FLAP = 5,
+    WHAT_HEAL = 6,
+    WHAT_PAUSE = 7,
+    WHAT_FORMAT = 8, /* power loss while a new node formats its directory */
+    WHAT_DAMAGE = 9,
+};
+
+/* Independent 64-bit words out of one decision. */
+static inline uint64_t schedule_part(uint64_t bits, uint32_t number)
+{
+    return octo_mix(bits ^ octo_mix(number));
+}
+
+enum {
+    PART_KIND = 100,
+    PART_OFFSET,
+    PART_LENGTH,
+    PART_TARGET,
+    PART_POWER,
+    PART_AGAIN,
+    PART_AGAIN_POWER,
+    PART_AGAIN_DOWN,
+    PART_COUNT,
+    PART_FORMAT_DOWN,
+    PART_MEMBER = 200,      /* + node */
+    PART_MEMBER_DOWN = 300, /* + node */
+};
+
+/* schedule_leader is the leader; while there is none, the last one; 0 if there never was one. */
+octo_node_id schedule_leader(struct octo_world *world);
+
+/* crashes.c: what becomes of WHAT_CRASH, WHAT_AGAIN and WHAT_FORMAT. crash_format_begin draws which
+ * nodes lose power while they format. */
+void crash_strike(struct octo_world *world);
+void crash_again(struct octo_world *world, uint32_t window, uint64_t token);
+void crash_format_begin(struct octo_world *world);
+void crash_format_strike(struct octo_world *world, uint64_t token);
+
+/* crash_inject injects the crash of a timed line, if its node is up. crash_majority_count follows
+ * the crashes of a majority, and counts the fault if a majority is down or recovering. */
+void crash_inject(struct octo_world *world, const struct octo_plan_line *line);
+void crash_majority_count(struct octo_world *world);
+
+#endif

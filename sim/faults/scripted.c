@@ -1,0 +1,313 @@
+/* Steps: what a scenario does to nodes at times that it names, beside what is drawn.
+ *
+ * Each is one decision, so that a plan has a line for it. Who "the leader" is shows when the time
+ * has come, by what the nodes declare; while there is none the step waits for one. What lasts, as a
+ * cut, is what all steps together have begun and not ended: several may cut one link.
+ */
+#include "sim/world/network.h"
+
+#define LOOK_NS    (10 * OCTO_MS) /* until a leader is looked for again */
+#define WAIT_NS    (10 * OCTO_SECOND)
+#define RESTART_NS (100 * OCTO_MS)
+
+#define BEGINS 0u /* tokens of OCTO_ITEM_STEP */
+#define ENDS   1u
+
+bool steps_ok(const struct octo_sim_tuning *tuning)
+{
+    if (tuning->step_count > OCTO_SIM_STEPS_MAX)
+        return false;
+    for (uint32_t i = 0; i < tuning->step_count; i++) {
+        const struct octo_sim_step *step = &tuning->steps[i];
+        const bool cuts = step->action == OCTO_SIM_CUT || step->action == OCTO_SIM_MUTE;
+        if (step->action == 0 || step->action >= OCTO_SIM_ACTION_COUNT || step->whom == 0 ||
+            step->at > OCTO_SIM_STEP_MAX_NS || step->until > OCTO_SIM_STEP_MAX_NS ||
+            (step->until != 0 && step->until <= step->at) || cuts != (step->from != 0) ||
+            (step->action == OCTO_SIM_PAUSE && step->until == 0))
+            return false;
+    }
+    return true;
+}
+
+octo_time_ns steps_end_ns(const struct octo_sim_tuning *tuning)
+{
+    octo_time_ns end = 0;
+
+    for (uint32_t i = 0; i < tuning->step_count; i++)
+        end = octo_max_u64(end, octo_max_u64(tuning->steps[i].at, tuning->steps[i].until));
+    return end;
+}
+
+/* Steps of one instant come in the order of the file, before all else. */
+static void due(struct octo_world *world, octo_time_ns time, uint32_t number, uint64_t token)
+{
+    const struct octo_item item = {
+        .token = token, .subject = number, .kind = (uint8_t)OCTO_ITEM_STEP};
+
+    world_put_off(world, time, &item);
+}
+
+void steps_begin(struct octo_world *world)
+{
+    const struct octo_sim_tuning *tuning = &world->options.tuning;
+
+    for (uint32_t i = 0; i < tuning->step_count; i++)
+        due(world, tuning->steps[i].at, i, BEGINS);
+    world->steps.left = tuning->step_count;
+}
+
+/* ---- Whom --------------------------------------------------------------------------------------
+ */
+
+static uint16_t all_nodes(const struct octo_world *world)
+{
+    return (uint16_t)((2u << world->options.node_count) - 2);
+}
+
+/* The next one after the leader that is ready; 0: none. */
+static octo_node_id follower_of(const struct octo_world *world, octo_node_id leader)
+{
+    const uint32_t nodes = world->options.node_count;
+
+    for (octo_node_id id = leader % nodes + 1; id != leader; id = id % nodes + 1) {
+        if (world->hosts[id].up && world->hosts[id].ready_seen)
+            return id;
+    }
+    return 0;
+}
+
+/* Those who are meant, as bits; false: one of them is not to be found now. */
+static bool resolve(const struct octo_world *world, uint16_t meant, uint16_t *found)
+{
+    const uint16_t all = all_nodes(world);
+    const uint16_t ids = meant & ((2u << OCTO_SIM_NODES_MAX) - 2);
+
+    *found = (meant & OCTO_SIM_ALL) != 0 ? all : ids | (meant & OCTO_SIM_CLIENTS);
+    if ((ids & ~all) != 0)
+        return false;
+    if ((meant & (OCTO_SIM_LEADER | OCTO_SIM_FOLLOWER)) == 0)
+        return true;
+    const octo_node_id leader = host_leader(world);
+    const octo_node_id follower = leader != 0 ? follower_of(world, leader) : 0;
+    if ((meant & OCTO_SIM_LEADER) != 0)
+        *found |= (uint16_t)(1u << leader);
+    if ((meant & OCTO_SIM_FOLLOWER) != 0)
+        *found |= (uint16_t)(1u << follower);
+    return leader != 0 && (follower != 0 || (meant & OCTO_SIM_FOLLOWER) == 0);
+}
+
+/* ---- What lasts --------------------------------------------------------------------------------
+ */
+
+void steps_cut(struct octo_world *world)
+{
+    for (octo_node_id from = 0; from <= world->options.node_count; from++) {
+        for (octo_node_id to = 0; to <= world->options.node_count; to++) {
+            if ((world->steps.cuts[from] >> to & 1) != 0)
+                network_cut(world, from, to, true);
+        }
+    }
+}
+
+/* The schedule's partition cuts the link now. */
+static bool partition_cuts(const struct octo_world *world, octo_node_id from, octo_node_id to)
+{
+    const struct octo_schedule *schedule = &world->schedule;
+
+    return schedule->partition_active && schedule->partition_cut &&
+           (schedule->links[from] >> to & 1) != 0;
+}
+
+static void links_add(struct octo_steps *steps, uint32_t number, bool both)
+{
+    for (octo_node_id id = 0; id <= OCTO_SIM_NODES_MAX; id++) {
+        if ((steps->whom[number] >> id & 1) != 0)
+            steps->cuts[id] |= steps->from[number];
+        if (both && (steps->from[number] >> id & 1) != 0)
+            steps->cuts[id] |= steps->whom[number];
+    }
+}
+
+/* Sums up what the steps that last do; opens and cuts links accordingly. */
+static void look(struct octo_world *world)
+{
+    struct octo_steps *steps = &world->steps;
+    const struct octo_steps before = *steps;
+
+    memset(steps->ailing, 0, sizeof steps->ailing);
+    memset(steps->cuts, 0, sizeof steps->cuts);
+    for (uint32_t i = 0; i < world->options.tuning.step_count; i++) {
+        const uint8_t action = world->options.tuning.steps[i].action;
+        if (action == OCTO_SIM_CUT || action == OCTO_SIM_MUTE)
+            links_add(steps, i, action == OCTO_SIM_CUT);
+        else
+            steps->ailing[action == OCTO_SIM_POWER_LOSS ? OCTO_SIM_STOP : action] |= steps->whom[i];
+    }
+    for (octo_node_id from = 0; from <= world->options.node_count; from++) {
+        const uint32_t opened = before.cuts[from] & ~(uint32_t)steps->cuts[from];
+        for (octo_node_id to = 0; to <= world->options.node_count; to++) {
+            if ((opened >> to & 1) != 0 && !partition_cuts(world, from, to))
+                network_cut(world, from, to, false);
+        }
+    }
+    steps_cut(world);
+}
+
+static bool stops(uint8_t action)
+{
+    return action == OCTO_SIM_STOP || action == OCTO_SIM_POWER_LOSS;
+}
+
+/* What steps have cut, or stopped, is over for these nodes. */
+static void release(struct octo_world *world, bool cuts, uint16_t nodes)
+{
+    const struct octo_sim_tuning *tuning = &world->options.tuning;
+
+    for (uint32_t i = 0; i < tuning->step_count; i++) {
+        const uint8_t action = tuning->steps[i].action;
+        if (cuts ? action != OCTO_SIM_CUT && action != OCTO_SIM_MUTE : !stops(action))
+            continue;
+        world->steps.whom[i] &= (uint16_t)~nodes;
+        world->steps.from[i] &= (uint16_t)~nodes;
+    }
+}
+
+void steps_heal(struct octo_world *world, uint32_t nodes)
+{
+    const struct octo_sim_tuning *tuning = &world->options.tuning;
+
+    if (tuning->step_count == 0)
+        return;
+    for (uint32_t i = 0; i < tuning->step_count; i++)
+        world->steps.whom[i] &= stops(tuning->steps[i].action) ? (uint16_t)~nodes : 0;
+    look(world);
+}
+
+/* ---- They take place ---------------------------------------------------------------------------
+ */
+
+/* To one node; what it comes to lasts until the step ends, or is over at once. */
+static void strike(struct octo_world *world, const struct octo_sim_step *step, octo_node_id id)
+{
+    struct octo_host_node *host = &world->hosts[id];
+
+    switch ((enum octo_sim_action)step->action) {
+    case OCTO_SIM_STOP:
+    case OCTO_SIM_POWER_LOSS:
+        host_stop(world, id, step->action == OCTO_SIM_POWER_LOSS);
+        return;
+    case OCTO_SIM_RESTART:
+    case OCTO_SIM_UPGRADE:
+        host_stop(world, id, false);
+        world_at(world, world->now + RESTART_NS, OCTO_ITEM_START, id, host->incarnation);
+        return;
+    case OCTO_SIM_START:
+        host_start(world, id);
+        return;
+    case OCTO_SIM_PAUSE:
+        host_pause(world, id, step->until);
+        return;
+    case OCTO_SIM_FILL:
+        record_fault(world, OCTO_FAULT_DISK_FULL, id, 0, step->until);
+        return;
+    case OCTO_SIM_HANG:
+        record_fault(world, OCTO_FAULT_DISK_HUNG, id, 0, step->until);
+        return;
+    case OCTO_SIM_FAIL:
+        record_fault(world, OCTO_FAULT_DISK_DEAD, id, 0, step->until);
+        return;
+    case OCTO_SIM_SLOW:
+        record_fault(world, OCTO_FAULT_DISK_SLOW, id, 0, step->until);
+        return;
+    case OCTO_SIM_CLOCK:
+        host->clock_steps_ns += step->clock_ns;
+        record_fault(world, OCTO_FAULT_CLOCK_OFFSET, id, 0, (uint64_t)step->clock_ns);
+        return;
+    case OCTO_SIM_CUT:
+        record_fault(world, OCTO_FAULT_PARTITION_SYMMETRIC, id, 0, step->until);
+        return;
+    case OCTO_SIM_MUTE:
+        record_fault(world, OCTO_FAULT_PARTITION_ONE_WAY, id, 0, step->until);
+        return;
+    case OCTO_SIM_HEAL:
+    case OCTO_SIM_ACTION_COUNT:
+        return;
+    }
+}
+
+static bool lasts(uint8_t action)
+{
+    return action != OCTO_SIM_START && action != OCTO_SIM_RESTART && action != OCTO_SIM_PAUSE &&
+           action != OCTO_SIM_HEAL && action != OCTO_SIM_CLOCK && action != OCTO_SIM_UPGRADE;
+}
+
+static void step_begin(struct octo_world *world, uint32_t number, uint16_t whom, uint16_t from)
+{
+    const struct octo_sim_step *step = &world->options.tuning.steps[number];
+    struct octo_steps *steps = &world->steps;
+
+    if (step->action == OCTO_SIM_START || step->action == OCTO_SIM_HEAL)
+        release(world, step->action == OCTO_SIM_HEAL, whom);
+    if (step->action == OCTO_SIM_UPGRADE)
+        world->outdated &= ~(uint32_t)whom;
+    if (lasts(step->action)) {
+        steps->whom[number] = whom;
+        steps->from[number] = from;
+    }
+    look(world);
+    for (octo_node_id id = 1; id <= world->options.node_count && !world->over; id++) {
+        if ((whom >> id & 1) != 0)
+            strike(world, step, id);
+    }
+    if (step->until == 0)
+        steps->left--;
+    else
+        due(world, step->until, number, ENDS);
+}
+
+static void step_end(struct octo_world *world, uint32_t number)
+{
+    const uint16_t whom = world->steps.whom[number];
+
+    world->steps.left--;
+    world->steps.whom[number] = 0;
+    look(world);
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if ((whom >> id & 1) != 0 && stops(world->options.tuning.steps[number].action) &&
+            !steps_ail(world, id, OCTO_SIM_STOP))
+            host_start(world, id);
+    }
+}
+
+void steps_item(struct octo_world *world, uint32_t number, uint64_t ends)
+{
+    const struct octo_sim_step *step = &world->options.tuning.steps[number];
+    const octo_time_ns latest = step->until != 0 ? step->until : step->at + WAIT_NS;
+    const struct octo_key key = {.purpose = OCTO_DECIDE_STEP, .identity = {number + 1, 0}};
+    uint16_t whom = 0;
+    uint16_t from = 0;
+    uint64_t bits;
+
+    if (ends == ENDS) {
+        step_end(world, number);
+        return;
+    }
+    if (world_healed(world))
+        return;
+    const bool found = resolve(world, step->whom, &whom) && resolve(world, step->from, &from) &&
+                       (step->action != OCTO_SIM_UPGRADE || upgrade_possible(world, whom));
+    if (!found && world->now + LOOK_NS < latest) {
+        due(world, world->now + LOOK_NS, number, BEGINS);
+        return;
+    }
+    if ((step->from & OCTO_SIM_OTHERS) != 0)
+        from |= all_nodes(world);
+    from &= (uint16_t)~whom;
+    const bool itself = step->from != 0 && from == 0; /* the leader is n3, and cut from n3 */
+    if (!found)
+        world->steps.missed = octo_max_u64(step->at, 1);
+    if (found && !itself && world_chance(world, &key, 0, true, &bits))
+        step_begin(world, number, whom, from);
+    else
+        world->steps.left--;
+}

@@ -1,0 +1,322 @@
+/* A tuning: its limits, and how it goes over what was drawn. */
+#include "sim/world/world.h"
+
+#define SECTORS_PER_ENTRY 3u /* its own, its marker's, and its share of long commands */
+#define USUAL_ELECTION_NS (150 * OCTO_MS) /* of octo_config_small */
+
+/* ---- Limits ------------------------------------------------------------------------------------
+ */
+
+bool tuning_has(const struct octo_sim_tuning *tuning, enum octo_tune tune)
+{
+    return (tuning->set >> tune & 1) != 0;
+}
+
+bool tuning_targets(const struct octo_sim_tuning *tuning, enum octo_sim_target target)
+{
+    return tuning->crash_target == target || tuning->disk_target == target ||
+           tuning->partition_target == target;
+}
+
+static bool values_ok(const struct octo_sim_tuning *tuning)
+{
+    static const struct {
+        uint64_t least, most;
+    } limits[OCTO_TUNE_COUNT] = {
+#define TUNE_LIMITS(name, section, key, unit, least, most) [OCTO_TUNE_##name] = {(least), (most)},
+        OCTO_TUNES(TUNE_LIMITS)
+#undef TUNE_LIMITS
+    };
+
+    for (uint32_t i = 0; i < OCTO_TUNE_COUNT; i++) {
+        const uint64_t value = tuning->values[i];
+        if (tuning_has(tuning, (enum octo_tune)i) &&
+            (value < limits[i].least || value > limits[i].most))
+            return false;
+    }
+    return true;
+}
+
+bool tuning_ok(const struct octo_sim_tuning *tuning)
+{
+    for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++) {
+        if (tuning->kinds[i] > OCTO_SIM_KIND_OFF || tuning->rates_ppm[i] > 1000000)
+            return false;
+    }
+    /* A clock that runs backwards is none. */
+    if (tuning->rates_ppm[OCTO_FAULT_CLOCK_DRIFT] > OCTO_SIM_DRIFT_MAX_PPM)
+        return false;
+    if ((uint32_t)tuning->crash_target > OCTO_SIM_TARGET_TURN ||
+        (uint32_t)tuning->disk_target > OCTO_SIM_TARGET_TURN ||
+        (uint32_t)tuning->partition_target > OCTO_SIM_TARGET_TURN ||
+        tuning->pre_vote > OCTO_SIM_KIND_OFF || tuning->check_quorum > OCTO_SIM_KIND_OFF ||
+        (tuning->node_counts & ~((2u << OCTO_SIM_NODES_MAX) - 2)) != 0 ||
+        (uint32_t)tuning->rot_target > OCTO_SIM_ROT_SNAPSHOT ||
+        (tuning->unjudged & ~OCTO_PROPERTIES_OPTIONAL) != 0)
+        return false;
+    if (!steps_ok(tuning))
+        return false;
+    const bool both =
+        tuning_has(tuning, OCTO_TUNE_FAULTS_FROM) && tuning_has(tuning, OCTO_TUNE_FAULTS_TO);
+    const octo_time_ns election_ns = tuning_has(tuning, OCTO_TUNE_ELECTION_TIMEOUT)
+                                         ? tuning->values[OCTO_TUNE_ELECTION_TIMEOUT]
+                                         : USUAL_ELECTION_NS;
+    if (tuning_has(tuning, OCTO_TUNE_HEARTBEAT) &&
+        3 * tuning->values[OCTO_TUNE_HEARTBEAT] >= election_ns)
+        return false;
+    return values_ok(tuning) &&
+           !(both && tuning->values[OCTO_TUNE_FAULTS_FROM] >= tuning->values[OCTO_TUNE_FAULTS_TO]);
+}
+
+uint64_t world_required(const struct octo_world *world, enum octo_fault fault)
+{
+    return octo_max_u64(world->options.tuning.required_faults[fault], 1);
+}
+
+/* ---- Keys without effect -----------------------------------------------------------------------
+ */
+
+const char *tuning_idle(const struct octo_sim_options *options, const bool on[OCTO_FAULT_COUNT])
+{
+#define KIND(name) (1ull << OCTO_FAULT_##name)
+    static const uint64_t crashes =
+        KIND(POWER_LOSS) | KIND(KILL) | KIND(CRASH_IN_RECOVERY) | KIND(MAJORITY_CRASH);
+    static const uint64_t partitions = KIND(PARTITION_SYMMETRIC) | KIND(PARTITION_ONE_WAY) |
+                                       KIND(PARTITION_LEADER) | KIND(PARTITION_MINORITY) |
+                                       KIND(PARTITION_BRIDGE) | KIND(PARTITION_FLAPPING) |
+                                       KIND(PARTITION_CLIENTS);
+    static const uint64_t damages = KIND(DISK_FULL) | KIND(DISK_SLOW) | KIND(DISK_ROT) |
+                                    KIND(DISK_ROT_DOUBLE) | KIND(DISK_WIPE) | KIND(DISK_SWAP) |
+                                    KIND(DISK_UNREADABLE);
+    static const uint64_t disks = damages | KIND(DISK_READ_ERROR) | KIND(DISK_WRITE_ERROR) |
+                                  KIND(DISK_SYNC_ERROR) | KIND(DISK_STALL) | KIND(DISK_SHORT_READ) |
+                                  KIND(DISK_LOST_WRITE) | KIND(DISK_MISDIRECTED_WRITE) |
+                                  KIND(DISK_MISDIRECTED_READ);
+    const struct {
+        enum octo_tune tune;
+        const char *key;
+        uint64_t kinds; /* any of them gives the key a meaning */
+    } keys[] = {
+        {OCTO_TUNE_CRASH_RATE, "crash-rate", crashes},
+        {OCTO_TUNE_CRASH_COUNT, "crash-count", crashes},
+        {OCTO_TUNE_PARTITION_RATE, "partition-rate", partitions},
+        {OCTO_TUNE_DAMAGE_RATE, "damage-rate", damages},
+        {OCTO_TUNE_CUT, "cut", partitions},
+        {OCTO_TUNE_PAUSE, "pause", KIND(PAUSE)},
+        {OCTO_TUNE_DAMAGE, "damage", KIND(DISK_FULL) | KIND(DISK_SLOW)},
+        {OCTO_TUNE_DELAY, "delay", KIND(MESSAGE_DELAYED)},
+        {OCTO_TUNE_STALL, "stall", KIND(DISK_STALL)},
+        {OCTO_TUNE_READ_BACK_ROT, "read-back-rot",
+         KIND(DISK_ROT) | KIND(DISK_ROT_DOUBLE) | KIND(DISK_UNREADABLE)},
+        {OCTO_TUNE_CLOCK_OFFSET, "offset", KIND(CLOCK_OFFSET)},
+    };
+#undef KIND
+    uint64_t kinds = 0;
+
+    if (options->faults != OCTO_SIM_FAULTS_NONE) /* each seed draws what is on */
+        return NULL;
+    for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++)
+        kinds |= (uint64_t)on[i] << i;
+    for (uint32_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+        if (tuning_has(&options->tuning, keys[i].tune) && (kinds & keys[i].kinds) == 0)
+            return keys[i].key;
+    }
+    const struct {
+        enum octo_sim_target target;
+        const char *key;
+        uint64_t kinds;
+    } targets[] = {
+        {options->tuning.crash_target, "crash-target", crashes},
+        {options->tuning.disk_target, "disk-target", disks},
+        {options->tuning.partition_target, "partition-target", partitions},
+    };
+    for (uint32_t i = 0; i < sizeof targets / sizeof targets[0]; i++) {
+        if (targets[i].target != OCTO_SIM_TARGET_DRAWN && (kinds & targets[i].kinds) == 0)
+            return targets[i].key;
+    }
+    return NULL;
+}
+
+/* ---- Rates -------------------------------------------------------------------------------------
+ */
+
+struct rate {
+    enum octo_fault fault;
+    uint32_t *ppm;
+};
+
+/* The rates of kinds that have one of their own; returns how many. */
+static uint32_t rates_of(struct octo_drawing *drawing, struct rate rates[OCTO_FAULT_COUNT])
+{
+    const struct rate all[] = {
+        {OCTO_FAULT_MESSAGE_LOST, &drawing->loss_ppm},
+        {OCTO_FAULT_MESSAGE_DUPLICATED, &drawing->duplicate_ppm},
+        {OCTO_FAULT_MESSAGE_DELAYED, &drawing->delay_ppm},
+        {OCTO_FAULT_MESSAGE_CORRUPTED, &drawing->corrupt_ppm},
+        {OCTO_FAULT_DISK_READ_ERROR, &drawing->disk_ppm[OCTO_CHANCE_READ_ERROR]},
+        {OCTO_FAULT_DISK_WRITE_ERROR, &drawing->disk_ppm[OCTO_CHANCE_WRITE_ERROR]},
+        {OCTO_FAULT_DISK_SYNC_ERROR, &drawing->disk_ppm[OCTO_CHANCE_SYNC_ERROR]},
+        {OCTO_FAULT_DISK_STALL, &drawing->disk_stall_ppm},
+        {OCTO_FAULT_DISK_SHORT_READ, &drawing->disk_ppm[OCTO_CHANCE_SHORT_READ]},
+        {OCTO_FAULT_DISK_LOST_WRITE, &drawing->disk_ppm[OCTO_CHANCE_LOST_WRITE]},
+        {OCTO_FAULT_DISK_MISDIRECTED_WRITE, &drawing->disk_ppm[OCTO_CHANCE_MISDIRECTED_WRITE]},
+        {OCTO_FAULT_DISK_MISDIRECTED_READ, &drawing->disk_ppm[OCTO_CHANCE_MISDIRECTED_READ]},
+        {OCTO_FAULT_CRASH_AT_IO, &drawing->crash_at_io_ppm},
+        {OCTO_FAULT_PAUSE, &drawing->pause_ppm},
+        {OCTO_FAULT_CLOCK_DRIFT, &drawing->clock_drift_ppm},
+        {OCTO_FAULT_CLIENT_CRASH, &drawing->client_crash_ppm},
+        {OCTO_FAULT_CLIENT_DUPLICATE, &drawing->client_duplicate_ppm},
+    };
+
+    memcpy(rates, all, sizeof all);
+    return sizeof all / sizeof all[0];
+}
+
+bool drawing_has_rate(enum octo_fault fault)
+{
+    struct octo_drawing drawing = {0};
+    struct rate rates[OCTO_FAULT_COUNT];
+    const uint32_t count = rates_of(&drawing, rates);
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (rates[i].fault == fault)
+            return true;
+    }
+    return false;
+}
+
+void drawing_rates_off(struct octo_drawing *drawing)
+{
+    struct rate rates[OCTO_FAULT_COUNT];
+    const uint32_t count = rates_of(drawing, rates);
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (!drawing->on[rates[i].fault])
+            *rates[i].ppm = 0;
+    }
+    if (!drawing->on[OCTO_FAULT_CLOCK_OFFSET])
+        drawing->clock_offset_ns = 0;
+}
+
+/* ---- What is set goes over what was drawn ------------------------------------------------------
+ */
+
+static void tune_small(const struct octo_sim_tuning *tuning, enum octo_tune tune, uint32_t *value)
+{
+    if (tuning_has(tuning, tune))
+        *value = (uint32_t)tuning->values[tune];
+}
+
+static void tune_wide(const struct octo_sim_tuning *tuning, enum octo_tune tune, uint64_t *value)
+{
+    if (tuning_has(tuning, tune))
+        *value = tuning->values[tune];
+}
+
+static void tune_rates(struct octo_drawing *drawing, const struct octo_sim_tuning *tuning)
+{
+    struct rate rates[OCTO_FAULT_COUNT];
+    const uint32_t count = rates_of(drawing, rates);
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (tuning->rates_ppm[rates[i].fault] != 0)
+            *rates[i].ppm = tuning->rates_ppm[rates[i].fault];
+    }
+    tune_small(tuning, OCTO_TUNE_CRASH_RATE, &drawing->crash_ppm);
+    tune_small(tuning, OCTO_TUNE_CRASH_COUNT, &drawing->crash_count);
+    tune_small(tuning, OCTO_TUNE_CRASH_ELECTED_RATE, &drawing->crash_elected_ppm);
+    tune_small(tuning, OCTO_TUNE_CRASH_TRUNCATING_RATE, &drawing->crash_truncated_ppm);
+    tune_small(tuning, OCTO_TUNE_PARTITION_RATE, &drawing->partition_ppm);
+    tune_small(tuning, OCTO_TUNE_DAMAGE_RATE, &drawing->damage_ppm);
+}
+
+static void tune_times(struct octo_drawing *drawing, const struct octo_sim_tuning *tuning)
+{
+    tune_wide(tuning, OCTO_TUNE_WINDOW, &drawing->window_ns);
+    tune_wide(tuning, OCTO_TUNE_FAULTS_FROM, &drawing->faults_from_ns);
+    tune_wide(tuning, OCTO_TUNE_FAULTS_TO, &drawing->faults_to_ns);
+    tune_wide(tuning, OCTO_TUNE_DOWN, &drawing->down_ns);
+    tune_wide(tuning, OCTO_TUNE_CUT, &drawing->cut_ns);
+    tune_wide(tuning, OCTO_TUNE_PAUSE, &drawing->pause_ns);
+    tune_wide(tuning, OCTO_TUNE_DAMAGE, &drawing->damage_ns);
+    tune_wide(tuning, OCTO_TUNE_LATENCY, &drawing->latency_base_ns);
+    tune_wide(tuning, OCTO_TUNE_JITTER, &drawing->latency_jitter_ns);
+    tune_wide(tuning, OCTO_TUNE_DELAY, &drawing->delay_ns);
+    tune_wide(tuning, OCTO_TUNE_BANDWIDTH, &drawing->bandwidth_bytes);
+    tune_wide(tuning, OCTO_TUNE_DISK_LATENCY, &drawing->disk_latency_ns);
+    tune_wide(tuning, OCTO_TUNE_DISK_JITTER, &drawing->disk_jitter_ns);
+    tune_wide(tuning, OCTO_TUNE_STALL, &drawing->disk_stall_ns);
+    tune_wide(tuning, OCTO_TUNE_CLOCK_OFFSET, &drawing->clock_offset_ns);
+    tune_wide(tuning, OCTO_TUNE_TIMEOUT, &drawing->timeout_ns);
+    tune_wide(tuning, OCTO_TUNE_GIVE_UP, &drawing->give_up_ns);
+    tune_small(tuning, OCTO_TUNE_CLIENTS, &drawing->client_count);
+    tune_small(tuning, OCTO_TUNE_BURST, &drawing->burst_operations);
+    tune_small(tuning, OCTO_TUNE_READ_INDEX, &drawing->read_ppm);
+    tune_small(tuning, OCTO_TUNE_REDIS, &drawing->calls_ppm);
+    tune_small(tuning, OCTO_TUNE_SNAPSHOT_ASKS, &drawing->snapshot_asks_ppm);
+}
+
+static void tune_workload(struct octo_workload *workload, const struct octo_sim_tuning *tuning)
+{
+    workload->mixed = tuning_has(tuning, OCTO_TUNE_READS);
+    tune_small(tuning, OCTO_TUNE_READS, &workload->reads_ppm);
+    tune_small(tuning, OCTO_TUNE_KEYS, &workload->keys);
+    tune_small(tuning, OCTO_TUNE_VALUE_BYTES, &workload->value_bytes);
+}
+
+/* Sectors are larger, and the segments with them: they hold as many batches as ever. */
+static void sectors_grow(struct octo_config *config, uint32_t sector_bytes)
+{
+    uint32_t sector = config->sector_bytes;
+
+    while (2 * sector <= sector_bytes)
+        sector *= 2;
+    config->segment_bytes = config->segment_bytes / config->sector_bytes * sector;
+    config->sector_bytes = sector;
+}
+
+/* A log's segments can hold all that memory can: a node that has run out of them has not merely
+ * failed to commit. */
+static void log_fit(struct octo_config *config)
+{
+    const uint64_t sectors = config->segments_max * (config->segment_bytes / config->sector_bytes);
+    const uint32_t entry_bytes = config->log_bytes_max / config->log_entries_max;
+
+    config->log_entries_max =
+        (uint32_t)octo_min_u64(config->log_entries_max, sectors / SECTORS_PER_ENTRY);
+    config->log_bytes_max = entry_bytes * config->log_entries_max;
+    config->log_keep_entries =
+        (uint32_t)octo_min_u64(config->log_keep_entries, config->log_entries_max - 1);
+}
+
+/* A heartbeat is a fifth of the time-out, unless it is given: as in the usual configuration. */
+static void tune_consensus(struct octo_config *config, const struct octo_sim_tuning *tuning)
+{
+    tune_wide(tuning, OCTO_TUNE_ELECTION_TIMEOUT, &config->election_timeout_ns);
+    if (tuning_has(tuning, OCTO_TUNE_ELECTION_TIMEOUT))
+        config->heartbeat_ns = config->election_timeout_ns / 5;
+    tune_wide(tuning, OCTO_TUNE_HEARTBEAT, &config->heartbeat_ns);
+}
+
+void tuning_apply(struct octo_world *world)
+{
+    const struct octo_sim_tuning *tuning = &world->options.tuning;
+    struct octo_config *config = &world->config;
+
+    tune_rates(&world->drawing, tuning);
+    tune_times(&world->drawing, tuning);
+    tune_workload(&world->drawing.workload, tuning);
+    tune_consensus(config, tuning);
+    for (uint32_t i = 0; i < tuning->step_count; i++) { /* there is a wall clock to be set */
+        if (tuning->steps[i].action == OCTO_SIM_CLOCK)
+            world->drawing.clockless = false;
+    }
+    tune_small(tuning, OCTO_TUNE_LEASE_DRIFT, &config->lease_drift_ppm);
+    tune_small(tuning, OCTO_TUNE_SNAPSHOT_ENTRIES, &config->snapshot_entries);
+    tune_small(tuning, OCTO_TUNE_KEEP_ENTRIES, &config->log_keep_entries);
+    tune_small(tuning, OCTO_TUNE_CHUNK_BYTES, &config->snapshot_chunk_bytes);
+    tune_small(tuning, OCTO_TUNE_SEGMENT_BYTES, &config->segment_bytes);
+    tune_small(tuning, OCTO_TUNE_SECTOR_BYTES, &world->drawing.sector_bytes);
+    sectors_grow(config, world->drawing.sector_bytes);
+    log_fit(config);
+}

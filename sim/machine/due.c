@@ -1,0 +1,93 @@
+#include "sim/machine/due.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define OVERDUE_CALLS 16u /* fewer than these explain nothing */
+#define CALLS_MAX     1000u
+#define BACKLOG_TIMES 8u
+#define CAUSE_BYTES   256u
+
+#define BIT(name) (1u << OCTO_PROPERTY_##name)
+#define DIVERGENCE                                                                             \
+    (BIT(SNAPSHOT_EQUALS_PREFIX) | BIT(CONVERGENCE) | BIT(NO_LOST_WRITE) | BIT(EXACTLY_ONCE) | \
+     BIT(REPLIES) | BIT(LINEARIZABLE) | BIT(RECOVERY_IDEMPOTENT))
+#define NO_PROGRESS (BIT(LIVENESS) | BIT(AVAILABILITY) | BIT(BOUNDED))
+
+void due_restored(struct due_notes *notes, octo_node_id node, uint64_t event, octo_time_ns saved,
+                  const struct octo_machine_context *context)
+{
+    if (node == 0 || context->due == saved || notes->lost.node != 0)
+        return;
+    notes->lost.node = node;
+    notes->lost.event = event;
+    notes->lost.saved = saved;
+    notes->lost.restored = context->due;
+}
+
+static bool lost_cause(const struct due_notes *notes, char cause[CAUSE_BYTES])
+{
+    if (notes->lost.node == 0)
+        return false;
+    (void)snprintf(cause, CAUSE_BYTES,
+                   "restore does not set context->due as apply did; n%u restored a snapshot at "
+                   "event %" PRIu64 " and had due %" PRIu64
+                   ", but the state that wrote it had due %" PRIu64,
+                   notes->lost.node, notes->lost.event, notes->lost.restored, notes->lost.saved);
+    return true;
+}
+
+static void overdue_text(const struct due_notes *notes, octo_node_id node, char cause[CAUSE_BYTES])
+{
+    (void)snprintf(cause, CAUSE_BYTES,
+                   "apply never moves context->due past log time; n%u was called for it %" PRIu64
+                   " times in a row (the limit is overdue_calls_max), and due is %" PRIu64
+                   " at log time %" PRIu64,
+                   node, notes->overdue[node].calls, notes->overdue[node].due,
+                   notes->overdue[node].time);
+}
+
+static bool overdue_cause(const struct due_notes *notes, char cause[CAUSE_BYTES])
+{
+    octo_node_id most = 1;
+
+    for (octo_node_id node = 2; node <= OCTO_SIM_NODES_MAX; node++) {
+        if (notes->overdue[node].calls > notes->overdue[most].calls)
+            most = node;
+    }
+    if (notes->overdue[most].calls < OVERDUE_CALLS)
+        return false;
+    overdue_text(notes, most, cause);
+    return true;
+}
+
+bool due_overdue(struct due_notes *notes, octo_node_id node,
+                 const struct octo_machine_context *context, bool changed, char why[OCTO_WHY_BYTES])
+{
+    const struct octo_machine_tests *const tests = octo_machine_tests();
+    const uint64_t most =
+        tests != NULL && tests->overdue_calls_max != 0 ? tests->overdue_calls_max : CALLS_MAX;
+    notes->overdue[node].calls++;
+    notes->overdue[node].idle = changed ? 0 : notes->overdue[node].idle + 1;
+    notes->overdue[node].due = context->due;
+    notes->overdue[node].time = context->time;
+    if (notes->overdue[node].idle < most && notes->overdue[node].calls < BACKLOG_TIMES * most)
+        return true;
+    overdue_text(notes, node, why);
+    return false;
+}
+
+void due_explain(const struct due_notes *notes, bool diverged, struct octo_verdict *verdict)
+{
+    const uint32_t property = 1u << verdict->property;
+    char cause[CAUSE_BYTES];
+    char why[OCTO_WHY_BYTES];
+
+    if (!((diverged || (property & DIVERGENCE) != 0) && lost_cause(notes, cause)) &&
+        !((property & NO_PROGRESS) != 0 && overdue_cause(notes, cause)))
+        return;
+    (void)snprintf(why, sizeof why, "%s; then %.24s: %.220s", cause,
+                   octo_property_text(verdict->property), verdict->why);
+    memcpy(verdict->why, why, sizeof why);
+    verdict->property = OCTO_PROPERTY_MACHINE;
+}

@@ -1,0 +1,574 @@
+/* The user's machine under guard: guard.h.
+ *
+ * A machine's functions have no argument that is ours, so what runs is known by thread. A breach
+ * ends the step at once, as a broken assert does: nobody goes on with a machine that is broken. */
+#include "sim/machine/guard.h"
+#include "sim/machine/due.h"
+#include "sim/machine/user_checks.h"
+#include "sim/world/trap.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#define NODES        (OCTO_SIM_NODES_MAX + 1)
+#define OUTCOMES     1024u /* entries that replicas are compared by: the newest ones */
+#define APPLIED      64u   /* entries of one step whose text is kept */
+#define RESULT_BYTES 64u
+#define SAVED        64u
+#define HASH_BASIS   0xcbf29ce484222325ull
+#define HASH_PRIME   0x100000001b3ull
+#define EFFECTS_BACK 8u
+
+/* What the first replica made of an entry. */
+struct outcome {
+    uint64_t entry;         /* 2 * index, and + 1 but for what fell due before it; 0: none */
+    uint64_t before, after; /* digests */
+    uint64_t result_hash;
+    uint64_t event;
+    octo_node_id node;
+    uint32_t size;
+    uint8_t result[RESULT_BYTES]; /* if it is no longer */
+};
+
+/* A snapshot on its way out of the machine, or into it. */
+struct stream {
+    uint64_t hash, bytes;
+    uint64_t digest;  /* out: of the state that it is of */
+    octo_time_ns due; /* likewise */
+};
+
+struct guard {
+    const struct octo_machine *machine;
+    struct octo_machine guarded;
+    uint64_t digests[NODES]; /* of each node's state */
+    bool known[NODES];
+    struct stream out[NODES], in[NODES];
+    struct {
+        uint64_t hash, digest;
+        octo_time_ns due;
+    } saved[SAVED];
+    uint32_t saved_count;
+    uint64_t hash;
+    struct own own;
+    struct due_notes due;
+    bool diverged; /* the failure is a wrong state or result */
+    struct outcome outcomes[OUTCOMES];
+    struct {
+        octo_index index;
+        char text[OWN_TEXT_BYTES + 32];
+    } applied[APPLIED];
+};
+
+static _Thread_local struct guard_place place;
+static _Thread_local char failure[OCTO_WHY_BYTES]; /* "": none */
+static _Thread_local bool ended;                   /* the step has broken off */
+
+const struct guard_place *guard_place(void)
+{
+    return &place;
+}
+
+void guard_enter(struct octo_world *world)
+{
+    place = (struct guard_place){.world = world};
+    failure[0] = '\0';
+    ended = false;
+    trap_call_end();
+}
+
+void guard_node(octo_node_id id)
+{
+    place.node = id;
+}
+
+/* ---- What is said ------------------------------------------------------------------------------
+ */
+
+/* What the machine is at. */
+static struct own_text command_text(void)
+{
+    return own_say(octo_machine_tests(), place.command, place.size, NULL, 0);
+}
+
+/* Ends the step. */
+__attribute__((format(printf, 1, 2))) static _Noreturn void fail(const char *format, ...)
+{
+    va_list list;
+
+    va_start(list, format);
+    (void)vsnprintf(failure, sizeof failure, format, list);
+    va_end(list);
+    octo_assert_failed(failure, "kernel/machine.h", 0);
+}
+
+/* Ends the step in place of a call that has killed an earlier process (trap.h). */
+static _Noreturn void fail_trapped(const char *why)
+{
+    char node[24] = "";
+
+    if (place.node != 0)
+        (void)snprintf(node, sizeof node, "; on n%u", place.node);
+    if (place.command != NULL)
+        fail("%s%s; the command: %s", why, node, command_text().text);
+    fail("%s%s", why, node);
+}
+
+/* `text` has just been called for the trace. Within another failure's message, a crash in `text`
+ * only changes the wording to hexadecimal. */
+static void text_judge(void)
+{
+    if (!ended && place.world != NULL && trap_text_reached(place.world))
+        fail_trapped(trap_get()->text.why);
+}
+
+bool guard_blames(const char *assertion, char why[OCTO_WHY_BYTES])
+{
+    char who[16] = "an oracle";
+
+    ended = true;
+    trap_call_end();
+    if (failure[0] != '\0') {
+        memcpy(why, failure, OCTO_WHY_BYTES);
+        return true;
+    }
+    if (place.call == NULL)
+        return false;
+    if (place.node != 0)
+        (void)snprintf(who, sizeof who, "n%u", place.node);
+    (void)snprintf(why, OCTO_WHY_BYTES,
+                   "an assertion of the machine breaks in %s, for %s: %.240s; the command: %s",
+                   place.call, who, assertion, command_text().text);
+    return true;
+}
+
+/* ---- Calls -------------------------------------------------------------------------------------
+ */
+
+static inline void call_begin(const char *name)
+{
+    if (!trap_call_begin(place.world, name))
+        fail_trapped(trap_get()->call.why);
+}
+
+void guard_calls(const char *name)
+{
+    place.call = name;
+    call_begin(name);
+}
+
+static inline struct guard *enter(const char *call, const uint8_t *command, uint32_t size)
+{
+    octo_assert(place.world != NULL);
+    place.command = command;
+    place.size = size;
+    place.call = call;
+    call_begin(call);
+    return place.world->guard;
+}
+
+static inline void leave(void)
+{
+    place.call = NULL;
+    place.command = NULL;
+    trap_call_end();
+}
+
+void guard_rpc_begin(const char *name)
+{
+    call_begin(name);
+}
+
+void guard_rpc_end(void)
+{
+    trap_call_end();
+}
+
+static void result_judge(const char *call, const struct octo_buffer *result)
+{
+    if (result->size > result->capacity)
+        fail("%s writes %u bytes where %u fit (command %s)", call, result->size, result->capacity,
+             command_text().text);
+}
+
+static uint64_t guarded_digest(const struct octo_machine_context *context)
+{
+    const struct guard *guard = enter("digest", NULL, 0);
+    const uint64_t digest = guard->machine->digest(context);
+
+    leave();
+    return digest;
+}
+
+/* The digest of the state of the node whose step it is. */
+static uint64_t digest_of_node(struct guard *guard, const struct octo_machine_context *context)
+{
+    if (!guard->known[place.node]) {
+        guard->digests[place.node] = guarded_digest(context);
+        guard->known[place.node] = true;
+    }
+    return guard->digests[place.node];
+}
+
+static enum octo_err guarded_init(struct octo_machine_context *context)
+{
+    struct guard *guard = enter("init", NULL, 0);
+    const enum octo_err err = guard->machine->init(context);
+
+    if (err == OCTO_ERR_FULL)
+        fail("the machine's memory is too small for init: it has %u bytes in this run, "
+             "and --machine-memory gives it more",
+             context->allocator->size);
+    if (err != OCTO_ERR_OK)
+        fail("init fails: %s", octo_err_text(err));
+    leave();
+    guard->known[place.node] = false;
+    due_reset(&guard->due, place.node);
+    guard->in[place.node] = (struct stream){.hash = HASH_BASIS};
+    return err;
+}
+
+/* The entry that is being applied: the kernel has just said so. */
+static octo_index entry_index(void)
+{
+    const struct octo_effects *effects = &place.world->effects;
+
+    for (uint32_t i = 1; i <= effects->count && i <= EFFECTS_BACK; i++) {
+        const struct octo_effect *effect = &effects->items[effects->count - i];
+        if (effect->kind == OCTO_EFFECT_TRACE && effect->trace.kind == OCTO_TRACE_APPLY)
+            return effect->trace.words[0];
+    }
+    return 0;
+}
+
+/* With the command that the machine is at: all replicas have it. */
+static struct own_text outcome_text(const struct outcome *outcome)
+{
+    return own_say(octo_machine_tests(), place.command, place.size,
+                   outcome->size <= RESULT_BYTES ? outcome->result : NULL, outcome->size);
+}
+
+static void applied_text(struct guard *guard, const struct outcome *outcome)
+{
+    const octo_index index = outcome->entry / 2;
+
+    if (!text_watched(place.world))
+        return;
+    guard->applied[index % APPLIED].index = index;
+    (void)snprintf(guard->applied[index % APPLIED].text, sizeof guard->applied[0].text,
+                   " state=%016" PRIx64 " | %s", outcome->after, outcome_text(outcome).text);
+    text_judge();
+}
+
+/* Replicas in one state make one state and one result of a command. */
+static void outcome_judge(struct guard *guard, const struct outcome *outcome)
+{
+    struct outcome *first = &guard->outcomes[outcome->entry % OUTCOMES];
+
+    guard->hash = octo_mix(guard->hash ^ outcome->entry ^ octo_mix(outcome->after ^ place.node) ^
+                           outcome->result_hash);
+    /* Otherwise the oracles report replicas that have diverged, as the kernel's fault. */
+    if (guard->due.lost.node != 0 && place.command != NULL && outcome->entry > 1 &&
+        first->entry == outcome->entry && first->before != outcome->before) {
+        guard->diverged = true;
+        fail("the state of n%u before entry %" PRIu64 " differs from that of n%u at event %" PRIu64,
+             outcome->node, outcome->entry / 2, first->node, first->event);
+    }
+    if (first->entry != outcome->entry || first->before != outcome->before) {
+        if (first->entry < outcome->entry)
+            *first = *outcome;
+        return;
+    }
+    if (first->result_hash == outcome->result_hash && first->after == outcome->after)
+        return;
+    guard->diverged = true;
+    fail("the machine is not deterministic: from one state, entry %" PRIu64
+         " gave n%u: %s, and the state %016" PRIx64 " (event %" PRIu64
+         "); and n%u: %s, and the state %016" PRIx64,
+         outcome->entry / 2, first->node, outcome_text(first).text, first->after, first->event,
+         outcome->node, outcome_text(outcome).text, outcome->after);
+}
+
+static void applied_judge(struct guard *guard, struct outcome *outcome,
+                          const struct octo_machine_context *context,
+                          const struct octo_buffer *result)
+{
+    char why[OCTO_WHY_BYTES];
+    struct octo_applied applied = {.context = context,
+                                   .command = place.command,
+                                   .command_size = place.size,
+                                   .result = result->bytes,
+                                   .result_size = result->size};
+
+    outcome->size = result->size;
+    memcpy(outcome->result, result->bytes, octo_min_u64(result->size, RESULT_BYTES));
+    applied_text(guard, outcome);
+    outcome_judge(guard, outcome);
+    if (context->due == 0 || context->due > context->time)
+        due_reset(&guard->due, place.node);
+    else if (place.command == NULL &&
+             !due_overdue(&guard->due, place.node, context,
+                          outcome->before != (outcome->after ^ octo_mix(context->time)), why))
+        fail("%s", why);
+    guard->diverged = !own_judge(&guard->own, outcome->entry, &applied, why);
+    if (guard->diverged)
+        fail("%.440s; entry %" PRIu64 " on n%u", why, outcome->entry / 2, place.node);
+}
+
+static void guarded_apply(struct octo_machine_context *context, const uint8_t *command,
+                          uint32_t size, struct octo_buffer *result)
+{
+    const struct octo_world *world = place.world;
+    struct guard *guard = world->guard;
+    const uint64_t before = place.node != 0 ? digest_of_node(guard, context) : 0;
+
+    (void)enter("apply", command, size);
+    if (place.node != 0)
+        own_before(&guard->own, context);
+    guard->machine->apply(context, command, size, result);
+    result_judge("apply", result);
+    if (place.node != 0) {
+        guard->known[place.node] = false;
+        const uint64_t after = digest_of_node(guard, context);
+        (void)enter("apply", command, size);
+        struct outcome outcome = {
+            .entry = 2 * entry_index() + (command != NULL),
+            .before = before ^ octo_mix(context->time),
+            .after = after,
+            /* What falls due has no result. */
+            .result_hash = command == NULL ? 0 : octo_hash(result->bytes, result->size, 0),
+            .event = world->events,
+            .node = place.node,
+        };
+        applied_judge(guard, &outcome, context, result);
+    }
+    leave();
+}
+
+static void guarded_query(const struct octo_machine_context *context, const uint8_t *command,
+                          uint32_t size, struct octo_buffer *result)
+{
+    const struct guard *guard = enter("query", command, size);
+
+    guard->machine->query(context, command, size, result);
+    result_judge("query", result);
+    leave();
+}
+
+void guard_answered(struct octo_world *world, octo_node_id id, const struct octo_read_state *state,
+                    const struct octo_buffer *command, const struct octo_buffer *answer)
+{
+    char why[OCTO_WHY_BYTES];
+
+    if (world->guard == NULL)
+        return;
+    (void)enter("query", command->bytes, command->size);
+    world->guard->diverged =
+        !models_read(&world->guard->own.models, state->index, state->time, command, answer, why);
+    if (world->guard->diverged)
+        fail("%.440s; a read on n%u, of entries up to %" PRIu64, why, id, state->index);
+    leave();
+}
+
+/* ---- Snapshots ---------------------------------------------------------------------------------
+ */
+
+static void stream_add(struct stream *stream, const uint8_t *bytes, uint32_t size)
+{
+    for (uint32_t i = 0; i < size; i++)
+        stream->hash = (stream->hash ^ bytes[i]) * HASH_PRIME;
+    stream->bytes += size;
+}
+
+static bool guarded_snapshot(const struct octo_machine_context *context, uint64_t *cursor,
+                             struct octo_buffer *out)
+{
+    struct guard *guard = place.world->guard;
+    struct stream *stream = &guard->out[place.node];
+    const uint64_t from = *cursor;
+
+    if (from == 0)
+        *stream = (struct stream){
+            .hash = HASH_BASIS, .digest = guarded_digest(context), .due = context->due};
+    (void)enter("snapshot", NULL, 0);
+    const bool done = guard->machine->snapshot(context, cursor, out);
+    result_judge("snapshot", out);
+    const bool idle = !done && out->size == 0 && *cursor == from;
+    if (idle && out->capacity >= octo_block_raw_bytes(place.world->config.snapshot_chunk_bytes))
+        fail("snapshot does not get on: at cursor %" PRIu64 " it writes nothing into %u bytes, and "
+             "does not say that it is done",
+             from, out->capacity);
+    leave();
+    stream_add(stream, out->bytes, out->size);
+    if (done) {
+        guard->saved[guard->saved_count % SAVED].hash = stream->hash;
+        guard->saved[guard->saved_count % SAVED].digest = stream->digest;
+        guard->saved[guard->saved_count % SAVED].due = stream->due;
+        guard->saved_count++;
+    }
+    return done;
+}
+
+/* Where its bytes are known, so is the state that they are of. */
+static void restored_judge(struct guard *guard, const struct octo_machine_context *context)
+{
+    const struct stream *stream = &guard->in[place.node];
+
+    for (uint32_t i = 0; i < SAVED && i < guard->saved_count; i++) {
+        if (guard->saved[i].hash != stream->hash)
+            continue;
+        const uint64_t digest = digest_of_node(guard, context);
+        if (digest == guard->saved[i].digest) {
+            due_restored(&guard->due, place.node, place.world->events, guard->saved[i].due,
+                         context);
+            return;
+        }
+        fail("the machine does not come back from its own snapshot as it was: n%u restores %" PRIu64
+             " bytes and has the digest %016" PRIx64 "; the state that wrote them had %016" PRIx64
+             " (is a field left out by snapshot or restore?)",
+             place.node, stream->bytes, digest, guard->saved[i].digest);
+    }
+}
+
+static enum octo_err guarded_restore(struct octo_machine_context *context, const uint8_t *bytes,
+                                     uint32_t size, bool last)
+{
+    struct guard *guard = enter("restore", NULL, 0);
+    struct stream *stream = &guard->in[place.node];
+    const enum octo_err err = guard->machine->restore(context, bytes, size, last);
+
+    if (err != OCTO_ERR_OK) /* every block was verified before */
+        fail("the machine refuses its own snapshot: restore says '%s' on n%u to the %u bytes after "
+             "the first %" PRIu64 "%s",
+             octo_err_text(err), place.node, size, stream->bytes,
+             last && size == 0 ? " (the last piece may be empty)"
+             : last            ? ", the last piece"
+                               : " (a piece may end anywhere)");
+    leave();
+    guard->known[place.node] = false;
+    stream_add(stream, bytes, size);
+    if (last)
+        restored_judge(guard, context);
+    return err;
+}
+
+/* ---- The others --------------------------------------------------------------------------------
+ */
+
+static void guarded_compact(struct octo_machine_context *context)
+{
+    const struct guard *guard = enter("compact", NULL, 0);
+
+    guard->machine->compact(context);
+    leave();
+}
+
+static void guarded_sample(const struct octo_workload *workload, uint64_t random, uint64_t choice,
+                           struct octo_buffer *command)
+{
+    const struct guard *guard = enter("sample", NULL, 0);
+
+    guard->machine->sample(workload, random, choice, command);
+    result_judge("sample", command);
+    leave();
+}
+
+static bool guarded_reads(const uint8_t *command, uint32_t size)
+{
+    const struct guard *guard = enter("reads", command, size);
+    const bool reads = guard->machine->reads(command, size);
+
+    leave();
+    return reads;
+}
+
+/* ---- The whole ---------------------------------------------------------------------------------
+ */
+
+bool guard_create(struct octo_world *world)
+{
+    const struct octo_machine *machine = world->machine;
+
+    if (machine == &octo_machine_kv && octo_machine_tests() == NULL)
+        return true;
+    struct guard *guard = octo_arena_alloc(&world->arena, sizeof *guard);
+    if (guard == NULL)
+        return false;
+    memset(guard, 0, sizeof *guard);
+    guard->machine = machine;
+    guard->guarded = (struct octo_machine){
+        .name = machine->name,
+        .version = machine->version,
+        .init = guarded_init,
+        .apply = guarded_apply,
+        .query = machine->query != NULL ? guarded_query : NULL,
+        .snapshot = machine->snapshot != NULL ? guarded_snapshot : NULL,
+        .restore = machine->restore != NULL ? guarded_restore : NULL,
+        .compact = machine->compact != NULL ? guarded_compact : NULL,
+        .digest = guarded_digest,
+        .sample = guarded_sample,
+        .reads = machine->reads != NULL ? guarded_reads : NULL,
+        .usage = machine->usage,
+    };
+    world->guard = guard;
+    return own_create(world, machine, &guard->own);
+}
+
+const struct octo_machine_tests *guard_tests(const struct octo_world *world)
+{
+    return world->guard != NULL ? world->guard->own.tests : NULL;
+}
+
+void guard_ask(struct octo_world *world, const struct octo_client *client, uint64_t random,
+               struct octo_buffer *command)
+{
+    (void)enter("ask", NULL, 0);
+    guard_tests(world)->ask(client, random, command);
+    result_judge("ask", command);
+    leave();
+}
+
+void guard_verdict(const struct octo_world *world, struct octo_verdict *verdict)
+{
+    *verdict = *octo_oracles_verdict(world->oracles);
+    if (world->guard != NULL)
+        due_explain(&world->guard->due, world->guard->diverged, verdict);
+}
+
+void guard_marks(const struct octo_world *world, uint64_t marks[OCTO_OWN_MARKS_MAX])
+{
+    if (world->guard != NULL)
+        memcpy(marks, world->guard->own.marks, sizeof world->guard->own.marks);
+}
+
+const struct octo_machine *guard_machine(const struct octo_world *world)
+{
+    return world->guard != NULL ? &world->guard->guarded : world->machine;
+}
+
+uint64_t guard_hash(const struct octo_world *world)
+{
+    return world->guard != NULL ? world->guard->hash : 0;
+}
+
+const char *guard_applied(const struct octo_world *world, octo_index index)
+{
+    const struct guard *guard = world->guard;
+
+    if (guard == NULL || guard->applied[index % APPLIED].index != index)
+        return "";
+    return guard->applied[index % APPLIED].text;
+}
+
+void guard_says(const struct octo_world *world, const struct octo_buffer *command,
+                const struct octo_buffer *result, char text[GUARD_TEXT_BYTES])
+{
+    text[0] = '\0';
+    if (world->guard != NULL)
+        (void)snprintf(text, GUARD_TEXT_BYTES, " | %s",
+                       own_say(octo_machine_tests(), command->bytes, command->size,
+                               result != NULL ? result->bytes : NULL,
+                               result != NULL ? result->size : 0)
+                           .text);
+    text_judge();
+}

@@ -1,0 +1,356 @@
+/* Decisions under a plan, and the recorder. */
+#include "sim/machine/guard.h"
+#include "sim/plan/table.h"
+
+/* A run that broke before its quiet tail: a replay that does not break goes on for so long. */
+#define AFTER_BREAK_NS (2 * OCTO_SECOND)
+
+static _Thread_local struct octo_plan *recorder;
+
+/* The latest decision, whose values world_value is asked for. */
+static _Thread_local struct {
+    const struct plan_entry *entry; /* NULL: the plan gives no values */
+    uint32_t recorded;              /* index in the recording, or PLAN_NO_LINE */
+} current;
+
+/* Begins a decision. Returns the plan's line for the key, or NULL if it has none. */
+static const struct plan_slot *plan_asked(struct octo_world *world, const struct octo_key *key)
+{
+    current.entry = NULL;
+    current.recorded = PLAN_NO_LINE;
+    if (world->plan == NULL)
+        return NULL;
+    struct plan_slot *slot = plan_slot_of(world->plan, key);
+    if (slot->name == 0)
+        return NULL;
+    slot->matched = true;
+    current.entry = slot->entry;
+    return slot;
+}
+
+/* ---- The calm base --------------------------------------------------------------------------- */
+
+/* What is usual, of decisions that are no strikes: the first of a choice, the shortest delay, and
+ * for what has to differ from node to node or from operation to operation, a constant of its key.
+ */
+static uint64_t calm_bits(const struct octo_key *key)
+{
+    switch ((enum octo_decision)key->purpose) {
+    case OCTO_DECIDE_CLIENT_COMMAND:
+        return key->detail == OCTO_COMMAND_REDIS ? 0 : octo_base_seeded(0, key);
+    case OCTO_DECIDE_JITTER:
+        return octo_base_seeded(0, key);
+    case OCTO_DECIDE_CLOCK:
+        return 1ull << 63; /* half of the largest offset; no drift */
+    case OCTO_DECIDE_DISK:
+        return 1; /* nothing but the usual latency; at a power loss, what was not synced is lost */
+    case OCTO_DECIDE_NONE:
+    case OCTO_DECIDE_DRAWING:
+    case OCTO_DECIDE_MESSAGE_LATENCY:
+    case OCTO_DECIDE_MESSAGE_LOST:
+    case OCTO_DECIDE_MESSAGE_DUPLICATED:
+    case OCTO_DECIDE_MESSAGE_DELAYED:
+    case OCTO_DECIDE_MESSAGE_CORRUPTED:
+    case OCTO_DECIDE_TIE:
+    case OCTO_DECIDE_PARTITION:
+    case OCTO_DECIDE_CRASH:
+    case OCTO_DECIDE_CRASH_AT_IO:
+    case OCTO_DECIDE_PAUSE:
+    case OCTO_DECIDE_DAMAGE:
+    case OCTO_DECIDE_CLIENT_TARGET:
+    case OCTO_DECIDE_CLIENT_THINK:
+    case OCTO_DECIDE_CLIENT_CRASH:
+    case OCTO_DECIDE_CLIENT_DUPLICATE:
+    case OCTO_DECIDE_CLIENT_READ:
+    case OCTO_DECIDE_CLIENT_TOLD:
+    case OCTO_DECIDE_CLIENT_OPENS:
+    case OCTO_DECIDE_CLIENT_CLOSES:
+    case OCTO_DECIDE_ROOM:
+    case OCTO_DECIDE_SECTOR:
+    case OCTO_DECIDE_STAGE:
+    case OCTO_DECIDE_SNAPSHOT:
+    case OCTO_DECIDE_TURN:
+    case OCTO_DECIDE_STEP:
+    case OCTO_DECIDE_NO_PRE_VOTE:
+    case OCTO_DECIDE_NO_CHECK_QUORUM:
+    case OCTO_DECIDE_NODE_ASKS:
+    case OCTO_DECIDE_SMALL_LOG:
+    case OCTO_DECIDE_LULL:
+    case OCTO_DECIDE_MEMBERS:
+    case OCTO_DECIDE_CHUNK:
+    case OCTO_DECIDE_TRANSFERS:
+    case OCTO_DECIDE_LEASES:
+    case OCTO_DECIDE_NEAR_READS:
+    case OCTO_DECIDE_CHURN:
+    case OCTO_DECIDE_SUCCESSOR:
+    case OCTO_DECIDE_READ_BACK_ROT:
+    case OCTO_DECISION_COUNT:
+        break;
+    }
+    return 0;
+}
+
+bool octo_key_strikes(const struct octo_key *key)
+{
+    switch ((int)key->purpose) {
+    case OCTO_DECIDE_DRAWING:
+    case OCTO_DECIDE_MESSAGE_LATENCY:
+    case OCTO_DECIDE_JITTER:
+    case OCTO_DECIDE_CLOCK:
+    case OCTO_DECIDE_CLIENT_COMMAND:
+    case OCTO_DECIDE_CLIENT_TARGET:
+    case OCTO_DECIDE_CLIENT_THINK:
+        return false;
+    case OCTO_DECIDE_DISK:
+        return key->detail != OCTO_CHANCE_LATENCY;
+    default:
+        return true;
+    }
+}
+
+/* ---- Decisions ------------------------------------------------------------------------------- */
+
+static bool base_is_calm(const struct octo_world *world, const struct octo_key *key)
+{
+    if (world->plan == NULL || world->plan->base == OCTO_BASE_SEEDED)
+        return false;
+    return world->plan->base == OCTO_BASE_CALM || !octo_key_strikes(key);
+}
+
+/* What the seed says. Its drawing stays whatever the luck is. */
+static uint64_t seeded_bits(const struct octo_world *world, const struct octo_key *key)
+{
+    const bool other = world->plan != NULL && key->purpose != OCTO_DECIDE_DRAWING;
+
+    return octo_base_seeded(world->options.seed ^ (other ? world->plan->luck : 0), key);
+}
+
+/* Whether other lines of the recording describe this decision. workload.c records commands. */
+static bool recorded_elsewhere(const struct octo_key *key, uint8_t fault)
+{
+    const enum octo_plan_form form = recorder->form;
+
+    switch (key->purpose) {
+    case OCTO_DECIDE_CLIENT_COMMAND:
+        return key->detail == 0 || form != OCTO_PLAN_BITS;
+    case OCTO_DECIDE_CLIENT_THINK:
+        return form == OCTO_PLAN_OPERATIONS && key->detail == 0;
+    case OCTO_DECIDE_CLIENT_READ:
+        return form == OCTO_PLAN_OPERATIONS && key->target == 0;
+    case OCTO_DECIDE_STAGE:
+        return false;
+    default: /* The fault of a window becomes timed lines: plan_injected. */
+        return form == OCTO_PLAN_READABLE && fault != 0;
+    }
+}
+
+static void record(const struct octo_world *world, const struct octo_key *key, uint64_t bits,
+                   uint8_t fault)
+{
+    struct octo_plan_line line = {.key = *key, .bits = bits, .fault = fault};
+
+    if (recorded_elsewhere(key, fault))
+        return;
+    if (recorder->form == OCTO_PLAN_READABLE) {
+        line.readable = true;
+        line.bits = plan_form_of(&line).random ? bits : 0;
+    } else if (current.entry != NULL) {
+        line = current.entry->line;
+    }
+    if (fault == 0)
+        line.at_ns = world->now; /* what a window has in store comes later: plan_struck */
+    current.recorded = plan_record_line(&line);
+}
+
+void plan_enter(struct octo_world *world)
+{
+    world->seeded = world->plan == NULL && recorder == NULL;
+}
+
+__attribute__((noinline)) static uint64_t decide_planned(struct octo_world *world,
+                                                         const struct octo_key *key)
+{
+    const struct plan_slot *line = plan_asked(world, key);
+    const bool drawing = key->purpose == OCTO_DECIDE_DRAWING;
+    uint64_t bits;
+
+    if (line != NULL)
+        bits = line->bits;
+    else if (!drawing && base_is_calm(world, key))
+        bits = calm_bits(key);
+    else
+        bits = seeded_bits(world, key);
+    /* A drawing is the seed's, but for the lines about it. */
+    if (recorder != NULL &&
+        (drawing ? line != NULL : current.entry != NULL || bits != calm_bits(key)))
+        record(world, key, bits, 0);
+    return bits;
+}
+
+uint64_t world_decide(struct octo_world *world, const struct octo_key *key)
+{
+    octo_assert(key->purpose > OCTO_DECIDE_NONE);
+    octo_assert(key->purpose < OCTO_DECISION_COUNT);
+    if (world->seeded)
+        return octo_base_seeded(world->options.seed, key);
+    const struct octo_key copy = *key; /* as in world_chance */
+    return decide_planned(world, &copy);
+}
+
+__attribute__((noinline)) bool world_chance_planned(struct octo_world *world,
+                                                    const struct octo_key *key, uint32_t ppm,
+                                                    bool forced, uint64_t *bits)
+{
+    const struct plan_slot *line = plan_asked(world, key);
+    bool strikes = false;
+
+    if (line != NULL) {
+        *bits = line->bits;
+        strikes = !line->none;
+    } else if (!plan_calm(world)) {
+        *bits = seeded_bits(world, key);
+        strikes = forced || octo_strikes(*bits, ppm);
+    }
+    if (strikes && recorder != NULL)
+        record(world, key, *bits, 0);
+    return strikes;
+}
+
+enum plan_answer world_planned(struct octo_world *world, const struct octo_key *key, uint64_t *bits,
+                               uint8_t *fault)
+{
+    const struct plan_slot *line = plan_asked(world, key);
+
+    if (line != NULL) {
+        *bits = line->bits;
+        *fault = line->fault;
+        return line->none ? PLAN_NOTHING : PLAN_STRIKES;
+    }
+    if (plan_calm(world))
+        return PLAN_NOTHING;
+    *bits = seeded_bits(world, key);
+    return PLAN_SILENT;
+}
+
+void world_planned_record(const struct octo_world *world, const struct octo_key *key, uint64_t bits,
+                          uint8_t fault)
+{
+    if (recorder != NULL)
+        record(world, key, bits, fault);
+}
+
+void plan_struck(const struct octo_world *world, octo_node_id id)
+{
+    const uint8_t striking = world->schedule.striking;
+
+    if (recorder == NULL || recorder->form == OCTO_PLAN_READABLE || striking == OCTO_DECIDE_NONE ||
+        world->schedule.timed)
+        return;
+    for (uint32_t i = recorder->count; i-- > 0;) {
+        struct octo_plan_line *line = &recorder->lines[i];
+        if (line->fault == 0 || line->timed || line->key.purpose != striking)
+            continue;
+        line->at_ns = world->now;
+        line->struck |= (uint16_t)(1u << id);
+        return;
+    }
+}
+
+/* ---- Named values ---------------------------------------------------------------------------- */
+
+const struct plan_entry *plan_current(void)
+{
+    return current.entry;
+}
+
+void plan_resume(struct octo_world *world, const struct octo_key *key)
+{
+    if (world->seeded)
+        return;
+    (void)plan_asked(world, key);
+    for (uint32_t i = 0; recorder != NULL && i < recorder->count; i++) {
+        if (recorder->lines[i].key.purpose == key->purpose) {
+            current.recorded = i;
+            return;
+        }
+    }
+}
+
+uint64_t plan_value(enum plan_value name, uint64_t drawn)
+{
+    const struct octo_plan_line *line = current.entry != NULL ? &current.entry->line : NULL;
+    uint64_t value = drawn;
+
+    /* A line with named values has a stall only if it says so. */
+    if (line != NULL &&
+        (plan_line_has(line, name) || (name == VALUE_STALL && line->names[0] != VALUE_UNUSED)))
+        value = plan_line_value(line, name);
+    if (current.recorded != PLAN_NO_LINE && recorder->form == OCTO_PLAN_READABLE &&
+        (name != VALUE_STALL || value != VALUE_ABSENT))
+        plan_line_set(&recorder->lines[current.recorded], name, value);
+    return value;
+}
+
+uint64_t plan_value_refused(struct octo_world *world, enum plan_value name, uint64_t drawn)
+{
+    octo_assert(current.entry != NULL);
+    plan_stale(world, current.entry, "%s= is outside the limits of this run",
+               plan_value_info(name)->name);
+    if (current.recorded != PLAN_NO_LINE && recorder->form == OCTO_PLAN_READABLE)
+        plan_line_set(&recorder->lines[current.recorded], name, drawn);
+    return drawn;
+}
+
+void plan_injected(struct octo_world *world, const struct octo_plan_line *line)
+{
+    if (world->schedule.striking == OCTO_DECIDE_NONE)
+        return; /* The fault belongs to a decision that has a line of its own. */
+    world->schedule.injected = true;
+    if (recorder == NULL || (recorder->form != OCTO_PLAN_READABLE && !world->schedule.timed))
+        return;
+    const octo_node_id leader = host_leader(world);
+    struct octo_plan_line timed = *line;
+    timed.at_ns = world->now;
+    plan_line_unset(&timed, VALUE_LEADER);
+    if (leader != 0 && !line->none)
+        plan_line_set(&timed, VALUE_LEADER, leader);
+    (void)plan_record_line(&timed);
+}
+
+/* ---- Recording ------------------------------------------------------------------------------- */
+
+struct octo_plan *plan_recorder(void)
+{
+    return recorder;
+}
+
+uint32_t plan_record_line(const struct octo_plan_line *line)
+{
+    if (!octo_plan_add(recorder, line))
+        octo_assert(false); /* out of memory: an incomplete recording would mislead */
+    return recorder->count - 1;
+}
+
+void octo_plan_record(struct octo_plan *plan)
+{
+    recorder = plan;
+}
+
+void octo_plan_record_end(struct octo_plan *plan, const struct octo_world *world)
+{
+    struct octo_verdict verdict;
+
+    guard_verdict(world, &verdict);
+    plan->options = world->options;
+    plan->options.timing = false;
+    (void)snprintf(plan->machine, sizeof plan->machine, "%s", world->machine->name);
+    plan->base = OCTO_BASE_CALM;
+    plan->quiet_ns = world->quiet ? world->quiet_since : world->now + AFTER_BREAK_NS;
+    /* A stage that had not begun never does. */
+    plan->stage_ns = world->stage.begun ? world->stage.began : plan->quiet_ns;
+    if (verdict.property == OCTO_PROPERTY_NON_VACUOUS)
+        plan->expect[0] = '\0'; /* that a run shows too little is no failure of a plan */
+    else
+        octo_sim_signature(&verdict, plan->expect);
+    workload_record_end(plan, world, verdict.property);
+}

@@ -1,0 +1,563 @@
+/* One line of a plan as text: docs/plans.md. */
+#include <stdarg.h>
+
+#include "sim/plan/parse.h"
+#include "sim/world/world.h"
+#include "vfs/vfs.h"
+
+#define TEXT_BYTES  512u /* of a line */
+#define DETAILS_MAX 128u
+
+/* ---- Words ------------------------------------------------------------------------------------
+ */
+
+static bool is_window(const struct octo_key *key)
+{
+    return key->actor == 0 && key->detail == 0;
+}
+
+static bool is_message(const struct octo_key *key)
+{
+    return key->purpose >= OCTO_DECIDE_MESSAGE_LATENCY &&
+           key->purpose <= OCTO_DECIDE_MESSAGE_CORRUPTED;
+}
+
+static bool among_nodes(const struct octo_key *key)
+{
+    return key->actor < OCTO_ACTOR_CLIENT && key->target < OCTO_ACTOR_CLIENT;
+}
+
+static bool is_disk(const struct octo_key *key)
+{
+    return key->purpose == OCTO_DECIDE_DISK || key->purpose == OCTO_DECIDE_CRASH_AT_IO ||
+           key->purpose == OCTO_DECIDE_READ_BACK_ROT;
+}
+
+/* The names of the two words of an identity. A line may also call them `of` and `at`. */
+struct names {
+    const char *first, *second;
+};
+
+static const struct names all_names[] = {
+    {"of", "at"},    {"term", "index"}, {"session", "sequence"},
+    {"file", "nth"}, {"window", "at"},  {"file", "sector"},
+};
+#define NAMES (sizeof all_names / sizeof all_names[0])
+
+static const struct names *names_of(const struct octo_key *key)
+{
+    const bool client =
+        key->purpose >= OCTO_DECIDE_CLIENT_COMMAND && key->purpose <= OCTO_DECIDE_CLIENT_CLOSES;
+
+    if (is_message(key))
+        return &all_names[among_nodes(key) ? 1 : 2];
+    if (client)
+        return &all_names[2];
+    if (is_disk(key))
+        return &all_names[3];
+    return &all_names[key->purpose >= OCTO_DECIDE_PARTITION && key->purpose != OCTO_DECIDE_STEP &&
+                              is_window(key)
+                          ? 4
+                          : 0];
+}
+
+static const char *crash_word(uint8_t detail)
+{
+    switch (detail) {
+    case OCTO_CRASH_AGAIN:
+        return "again";
+    case OCTO_CRASH_FORMAT:
+        return "format";
+    case OCTO_CRASH_ELECTED:
+        return "elected";
+    case OCTO_CRASH_TRUNCATED:
+        return "truncated";
+    case OCTO_CRASH_OUTLASTS:
+        return "outlasts";
+    default:
+        return NULL;
+    }
+}
+
+static const char *packet_word(uint8_t detail)
+{
+    static const char *const words[] = {NULL, "request", "reply", "second-request", "abandoned"};
+    return detail < sizeof words / sizeof words[0] ? words[detail] : NULL;
+}
+
+/* The word for a detail of a decision like this; NULL: it has none, and is a number. */
+static const char *detail_word(const struct octo_key *key, uint8_t detail)
+{
+    const char *word = NULL;
+
+    if (is_message(key))
+        word = among_nodes(key) ? octo_message_type_text((enum octo_message_type)detail)
+                                : packet_word(detail);
+    else if (key->purpose == OCTO_DECIDE_DISK)
+        word = octo_disk_chance_text((enum octo_disk_chance_kind)detail);
+    else if (key->purpose == OCTO_DECIDE_CRASH_AT_IO)
+        word = octo_disk_kind_text((enum octo_disk_kind)detail);
+    else if (key->purpose == OCTO_DECIDE_CRASH)
+        word = crash_word(detail);
+    else if ((key->purpose == OCTO_DECIDE_CLIENT_COMMAND || key->purpose == OCTO_PLAN_OP) &&
+             detail == OCTO_COMMAND_REDIS)
+        word = "redis";
+    return detail == 0 || word == NULL || strcmp(word, "unknown") == 0 ? NULL : word;
+}
+
+/* ---- Writing ----------------------------------------------------------------------------------
+ */
+
+void plan_put(struct plan_text *text, const char *format, ...)
+{
+    va_list values;
+
+    va_start(values, format);
+    const int size = vsnprintf(text->bytes + text->used, text->size - text->used, format, values);
+    va_end(values);
+    text->used = octo_min_u64(text->used + (size_t)size, text->size - 1);
+}
+
+static void put_actor(struct plan_text *text, const char *name, uint8_t actor)
+{
+    if (actor >= OCTO_ACTOR_CLIENT)
+        plan_put(text, " %s=c%u", name, actor - OCTO_ACTOR_CLIENT);
+    else if (actor != 0)
+        plan_put(text, " %s=n%u", name, actor);
+}
+
+static void put_target(struct plan_text *text, const struct octo_key *key)
+{
+    const char *op = octo_disk_kind_text((enum octo_disk_kind)key->target);
+
+    if (key->purpose != OCTO_DECIDE_DISK)
+        put_actor(text, "to", key->target);
+    else if (key->target != 0 && strcmp(op, "unknown") != 0)
+        plan_put(text, " op=%s", op);
+    else if (key->target != 0)
+        plan_put(text, " op=%u", key->target);
+}
+
+static void put_detail(struct plan_text *text, const struct octo_key *key)
+{
+    const bool copy = is_message(key) && among_nodes(key) && (key->detail & OCTO_MESSAGE_COPY) != 0;
+    const uint8_t detail = copy ? key->detail & (uint8_t)~OCTO_MESSAGE_COPY : key->detail;
+    const char *word = detail_word(key, detail);
+
+    if (word != NULL)
+        plan_put(text, " what=%s%s", word, copy ? "+copy" : "");
+    else if (key->detail != 0)
+        plan_put(text, " what=%u", key->detail);
+}
+
+static void put_identity(struct plan_text *text, const struct octo_plan_line *line)
+{
+    const struct octo_key *key = &line->key;
+    const struct names *names = line->timed ? &all_names[5] : names_of(key);
+    const uint32_t kind = (uint32_t)(key->identity[0] >> 32);
+    const uint32_t number = (uint32_t)key->identity[0];
+    const char *file = octo_file_kind_text((enum octo_file_kind)kind);
+
+    if ((is_disk(key) || line->timed) && kind != 0 && strcmp(file, "unknown") != 0)
+        plan_put(text, number == 0 ? " %s=%s" : " %s=%s.%u", names->first, file, number);
+    else if (key->identity[0] != 0)
+        plan_put(text, " %s=%" PRIu64, names->first, key->identity[0]);
+    if (key->identity[1] != 0)
+        plan_put(text, " %s=%" PRIu64, names->second, key->identity[1]);
+}
+
+static void put_key(struct plan_text *text, const struct octo_plan_line *line)
+{
+    const struct octo_key *key = &line->key;
+
+    if (key->purpose == OCTO_PLAN_OP) {
+        plan_put(text, "op");
+        put_actor(text, "by", key->actor);
+        if (!plan_line_has_command(line))
+            put_detail(text, key);
+        return;
+    }
+    plan_put(text, "%s", octo_decision_text((enum octo_decision)key->purpose));
+    put_actor(text, "by", key->actor);
+    put_target(text, key);
+    if (key->incarnation != 0)
+        plan_put(text, " life=%u", key->incarnation);
+    put_detail(text, key);
+    put_identity(text, line);
+    if (key->attempt != 0)
+        plan_put(text, " try=%u", key->attempt);
+}
+
+void plan_line_put(struct plan_text *text, const struct octo_plan *plan,
+                   const struct octo_plan_line *line)
+{
+    put_key(text, line);
+    if (line->timed) {
+        plan_put(text, " time=");
+        plan_duration_put(text, line->at_ns);
+    }
+    if (line->fault != 0)
+        plan_put(text, " fault=%s", octo_fault_text((enum octo_fault)line->fault));
+    plan_values_put(text, plan, line);
+    if (line->none)
+        plan_put(text, " none");
+    else if (!line->readable)
+        plan_put(text, " bits=%" PRIx64, line->bits);
+    else if (plan_form_of(line).random)
+        plan_put(text, " seed=%" PRIx64, line->bits);
+}
+
+void plan_line_describe(const struct octo_plan *plan, const struct octo_plan_line *line,
+                        char text[OCTO_PLAN_LINE_BYTES])
+{
+    struct plan_text out = {text, OCTO_PLAN_LINE_BYTES, 0};
+
+    plan_line_put(&out, plan, line);
+}
+
+void octo_plan_line_text(const struct octo_plan_line *line, char text[OCTO_PLAN_LINE_BYTES])
+{
+    plan_line_describe(NULL, line, text);
+}
+
+/* ---- Reading ----------------------------------------------------------------------------------
+ */
+
+static bool actor_parse(const char *word, uint8_t *actor)
+{
+    uint64_t value;
+    const bool client = word[0] == 'c';
+
+    if ((!client && word[0] != 'n') || !plan_number(word + 1, 10, client ? 200 : 9, &value))
+        return false;
+    *actor = (uint8_t)(client ? OCTO_ACTOR_CLIENT + value : value);
+    return true;
+}
+
+static bool fault_parse(const char *word, uint8_t *fault)
+{
+    for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++) {
+        if (strcmp(word, octo_fault_text((enum octo_fault)i)) == 0) {
+            *fault = (uint8_t)i;
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool op_parse(const char *word, uint8_t *op)
+{
+    uint64_t value = 0;
+
+    for (uint32_t i = 1; i <= UINT8_MAX; i++) {
+        if (strcmp(word, octo_disk_kind_text((enum octo_disk_kind)i)) == 0) {
+            *op = (uint8_t)i;
+            return strcmp(word, "unknown") != 0;
+        }
+    }
+    const bool number = plan_number(word, 10, UINT8_MAX, &value);
+    *op = (uint8_t)value;
+    return number;
+}
+
+/* What a decision's detail is: a word of that decision, or a number. Whether nodes are among
+ * themselves is known when `by` and `to` stand before. */
+static bool detail_parse(char *word, struct octo_key *key)
+{
+    char *copy = strstr(word, "+copy");
+    uint64_t value = 0;
+
+    if (copy != NULL && copy[5] == '\0')
+        *copy = '\0';
+    else
+        copy = NULL;
+    for (uint8_t i = 1; i < DETAILS_MAX; i++) {
+        const char *known = detail_word(key, i);
+        if (known != NULL && strcmp(known, word) == 0) {
+            key->detail = copy != NULL ? i | OCTO_MESSAGE_COPY : i;
+            return true;
+        }
+    }
+    const bool number = copy == NULL && plan_number(word, 10, UINT8_MAX, &value);
+    if (number)
+        key->detail = (uint8_t)value;
+    return number;
+}
+
+/* A file's name, as in a trace: main.3, vote. */
+static bool file_parse(const char *word, uint64_t *identity)
+{
+    const size_t length = strcspn(word, ".");
+    uint64_t number = 0;
+
+    if (word[length] == '.' && !plan_number(word + length + 1, 10, UINT32_MAX, &number))
+        return false;
+    for (uint32_t kind = 1; kind < DETAILS_MAX; kind++) {
+        const char *known = octo_file_kind_text((enum octo_file_kind)kind);
+        if (strlen(known) != length || strncmp(known, word, length) != 0 ||
+            strcmp(known, "unknown") == 0)
+            continue;
+        *identity = (uint64_t)kind << 32 | number;
+        return true;
+    }
+    return false;
+}
+
+static bool identity_parse(const char *name, const char *text, struct octo_key *key, bool *known)
+{
+    *known = true;
+    for (size_t i = 0; i < NAMES; i++) {
+        if (strcmp(name, all_names[i].first) == 0)
+            return plan_number(text, 10, UINT64_MAX, &key->identity[0]) ||
+                   ((is_disk(key) || key->purpose == OCTO_DECIDE_DAMAGE) &&
+                    file_parse(text, &key->identity[0]));
+        if (strcmp(name, all_names[i].second) == 0)
+            return plan_number(text, 10, UINT64_MAX, &key->identity[1]);
+    }
+    *known = false;
+    return false;
+}
+
+/* What a line has besides its key. Named values are parsed last, because the key decides which of
+ * them are accepted. */
+struct fields {
+    const char *values[VALUE_COUNT]; /* NULL: not given */
+    bool bits;
+};
+
+/* One "name=value". */
+static bool field_parse(char *word, struct octo_plan_line *line, struct fields *fields,
+                        char error[OCTO_PLAN_ERROR_BYTES])
+{
+    struct octo_key *key = &line->key;
+    uint64_t value = 0;
+    bool known;
+    char *is = strchr(word, '=');
+
+    if (strcmp(word, "none") == 0)
+        return line->none = true;
+    if (is == NULL)
+        return plan_refuse(error, word, "expected name=value or none");
+    *is = '\0';
+    char *text = is + 1;
+    const enum plan_value named = plan_value_named(word);
+    if (named != VALUE_UNUSED) {
+        fields->values[named] = text;
+        return true;
+    }
+    if (strcmp(word, "time") == 0)
+        return (line->timed = plan_duration_parse(text, PLAN_TIME_MAX, &line->at_ns)) ||
+               plan_refuse(error, text, "time= wants a virtual time such as 250ms or 1.5s");
+    if (strcmp(word, "by") == 0)
+        return actor_parse(text, &key->actor) ||
+               plan_refuse(error, text, "by= wants n1 .. n9 or c0 ..");
+    if (strcmp(word, "to") == 0)
+        return actor_parse(text, &key->target) ||
+               plan_refuse(error, text, "to= wants n1 .. n9 or c0 ..");
+    if (strcmp(word, "op") == 0)
+        return op_parse(text, &key->target) ||
+               plan_refuse(error, text, "op= wants a disk operation");
+    if (strcmp(word, "what") == 0)
+        return detail_parse(text, key) ||
+               plan_refuse(error, text, "what= wants a word of this decision, or 0 to 255");
+    if (strcmp(word, "fault") == 0)
+        return fault_parse(text, &line->fault) ||
+               plan_refuse(error, text, "fault= wants a fault kind");
+    if (strcmp(word, "bits") == 0)
+        return (fields->bits = plan_number(text, 16, UINT64_MAX, &line->bits)) ||
+               plan_refuse(error, text, "bits= wants up to 16 hex digits, small letters");
+    if (identity_parse(word, text, key, &known))
+        return true;
+    if (!known && strcmp(word, "life") != 0 && strcmp(word, "try") != 0)
+        return plan_refuse(
+            error, word,
+            "expected by, to, op, life, what, what it is of (window, term, index, file, "
+            "nth, session, sequence), try, time, fault or a value of this decision");
+    if (known || !plan_number(text, 10, UINT32_MAX, &value))
+        return plan_refuse(error, text, "expected a number in range");
+    *(strcmp(word, "life") == 0 ? &key->incarnation : &key->attempt) = (uint32_t)value;
+    return true;
+}
+
+/* The strikes of windows, and the stage, say which fault it is, and the other decisions do not. */
+static bool fault_fits(const struct octo_plan_line *line)
+{
+    const bool window = is_window(&line->key);
+    switch ((int)line->key.purpose) {
+    case OCTO_DECIDE_CRASH:
+        return !window || line->none || line->fault == OCTO_FAULT_POWER_LOSS ||
+               line->fault == OCTO_FAULT_KILL || line->fault == OCTO_FAULT_CRASH_IN_RECOVERY ||
+               line->fault == OCTO_FAULT_MAJORITY_CRASH;
+    case OCTO_DECIDE_PARTITION:
+        return line->none || (line->fault >= OCTO_FAULT_PARTITION_SYMMETRIC &&
+                              line->fault <= OCTO_FAULT_PARTITION_CLIENTS);
+    case OCTO_DECIDE_PAUSE:
+        return line->none || line->fault == OCTO_FAULT_PAUSE;
+    case OCTO_DECIDE_DAMAGE:
+        return !window || line->none || line->fault == OCTO_FAULT_DISK_UNREADABLE ||
+               (line->fault >= OCTO_FAULT_DISK_FULL && line->fault <= OCTO_FAULT_DISK_SWAP &&
+                line->fault != OCTO_FAULT_DISK_NO_SPACE);
+    case OCTO_DECIDE_STAGE:
+        return line->none || stage_has((enum octo_fault)line->fault);
+    default:
+        return line->fault == 0;
+    }
+}
+
+static bool decision_check(const struct octo_plan_line *line, const char *text,
+                           char error[OCTO_PLAN_ERROR_BYTES])
+{
+    if (line->none && !octo_key_strikes(&line->key))
+        return plan_refuse(error, "none", "this decision always comes: bits= say how");
+    if (fault_fits(line))
+        return true;
+    if (line->key.purpose == OCTO_DECIDE_STAGE)
+        return plan_refuse(error, text, "a stage wants fault= with what stays broken, or none");
+    return line->fault == 0
+               ? plan_refuse(error, text, "a window's strike wants fault= with its kind, or none")
+               : plan_refuse(error, octo_fault_text((enum octo_fault)line->fault),
+                             "fault= wants a kind that goes with the decision");
+}
+
+static bool is_node(uint8_t actor)
+{
+    return actor >= 1 && actor <= OCTO_SIM_NODES_MAX;
+}
+
+/* Returns what is wrong with a timed fault, or NULL. Sets the fault if it has a default. */
+static const char *timed_check(struct octo_plan_line *line)
+{
+    const struct octo_key *key = &line->key;
+    const bool partition = key->purpose == OCTO_DECIDE_PARTITION;
+    const bool crash = key->purpose == OCTO_DECIDE_CRASH;
+
+    if (!partition && !crash && key->purpose != OCTO_DECIDE_PAUSE &&
+        key->purpose != OCTO_DECIDE_DAMAGE)
+        return "time= goes only with crash, partition, pause, damage and op";
+    if (line->fault == 0 && !line->none && (partition || key->purpose == OCTO_DECIDE_PAUSE))
+        line->fault = partition ? OCTO_FAULT_PARTITION_SYMMETRIC : OCTO_FAULT_PAUSE;
+    const struct octo_plan_line window = {
+        .key.purpose = key->purpose, .fault = line->fault, .none = line->none};
+    if (!fault_fits(&window) || (line->none && line->fault != 0) ||
+        (crash && line->fault > OCTO_FAULT_KILL))
+        return crash ? "a timed crash wants fault=kill or fault=power-loss"
+                     : "a timed line wants fault= with a kind that goes with the decision";
+    const bool rot = line->fault == OCTO_FAULT_DISK_ROT ||
+                     line->fault == OCTO_FAULT_DISK_ROT_DOUBLE ||
+                     line->fault == OCTO_FAULT_DISK_UNREADABLE;
+    const uint64_t file = key->identity[0] >> 32;
+    if (!is_node(key->actor) && (key->actor != 0 || !(partition || line->none)))
+        return "a timed line wants by= with its node";
+    if (line->fault == OCTO_FAULT_DISK_SWAP ? !is_node(key->target) : key->target != 0)
+        return "a disk swap, and no other timed line, wants to= with the second node";
+    if (rot && (file == 0 || file >= DETAILS_MAX || key->identity[1] > UINT32_MAX ||
+                strcmp(octo_file_kind_text((enum octo_file_kind)file), "unknown") == 0))
+        return "this fault wants file= with a name such as main.3, and sector=";
+    if (key->detail != 0 || key->incarnation != 0 || key->attempt != 0 ||
+        (!rot && (key->identity[0] != 0 || key->identity[1] != 0)))
+        return "a timed line goes without window=, life=, what= and the like";
+    return NULL;
+}
+
+/* Returns what is wrong with an operation, or NULL. Sets the client if none is given. */
+static const char *operation_check(struct octo_plan_line *line, const struct fields *fields)
+{
+    struct octo_key *key = &line->key;
+
+    if (key->actor == 0)
+        key->actor = OCTO_ACTOR_CLIENT;
+    if (key->actor < OCTO_ACTOR_CLIENT || key->actor >= OCTO_ACTOR_CLIENT + PLAN_CLIENTS_MAX)
+        return "op wants by= with a client, c0 to c199";
+    if (key->target != 0 || key->incarnation != 0 || key->attempt != 0 || key->identity[0] != 0 ||
+        key->identity[1] != 0 || key->detail > OCTO_COMMAND_REDIS || line->fault != 0 || line->none)
+        return "op wants only by=, time=, read=, command=, bytes=, result= and repeat=";
+    if (fields->values[VALUE_COMMAND] == NULL && fields->values[VALUE_BYTES] == NULL &&
+        !fields->bits)
+        return "op wants command= or bytes=";
+    return NULL;
+}
+
+static bool values_parse(const struct fields *fields, struct octo_plan *plan,
+                         struct octo_plan_line *line, char error[OCTO_PLAN_ERROR_BYTES])
+{
+    const struct plan_form form = plan_form_of(line);
+
+    for (enum plan_value name = VALUE_UNUSED + 1; name < VALUE_COUNT; name++) {
+        const char *text = fields->values[name];
+        const bool seed = name == VALUE_SEED && form.random;
+        if (text == NULL ? (form.required >> name & 1) != 0
+                         : (form.accepted >> name & 1) == 0 && !seed) {
+            (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
+                           "this line %s %s=", text == NULL ? "wants" : "does not accept",
+                           plan_value_info(name)->name);
+            return false;
+        }
+        if (text != NULL && !plan_value_parse(name, text, plan, line, error))
+            return false;
+        if (text != NULL && seed) {
+            line->bits = plan_line_value(line, VALUE_SEED);
+            plan_line_unset(line, VALUE_SEED);
+        }
+    }
+    /* A line of format 1 may lack `bits=`, too. Its bits are then 0. */
+    line->readable = line->timed && line->key.purpose != OCTO_PLAN_OP;
+    line->readable |= !fields->bits && !line->none &&
+                      (line->names[0] != VALUE_UNUSED || fields->values[VALUE_SEED] != NULL ||
+                       (form.accepted == 0 && !form.random));
+    return true;
+}
+
+/* Cuts the next word off *rest. Returns NULL at the end. */
+static char *word_next(char **rest)
+{
+    char *word = *rest + strspn(*rest, " \t");
+    char *end = word + plan_span(word, " \t");
+
+    *rest = end + (*end != '\0');
+    *end = '\0';
+    return *word == '\0' ? NULL : word;
+}
+
+bool plan_line_read(char *text, struct octo_plan *plan, struct octo_plan_line *line,
+                    char error[OCTO_PLAN_ERROR_BYTES])
+{
+    struct fields fields = {.bits = false};
+    char shown[64];
+
+    (void)snprintf(shown, sizeof shown, "%.63s", text);
+    *line = (struct octo_plan_line){0};
+    const char *purpose = word_next(&text);
+    for (uint8_t i = 1; purpose != NULL && i < OCTO_DECISION_COUNT; i++) {
+        if (strcmp(purpose, octo_decision_text((enum octo_decision)i)) == 0)
+            line->key.purpose = i;
+    }
+    if (purpose != NULL && strcmp(purpose, "op") == 0)
+        line->key.purpose = OCTO_PLAN_OP;
+    if (line->key.purpose == 0)
+        return plan_refuse(error, purpose == NULL ? "" : purpose,
+                           "expected a header's name or a decision");
+    for (char *word; (word = word_next(&text)) != NULL;) {
+        if (!field_parse(word, line, &fields, error))
+            return false;
+    }
+    const char *wrong = NULL;
+    if (line->key.purpose == OCTO_PLAN_OP)
+        wrong = operation_check(line, &fields);
+    else if (line->timed)
+        wrong = timed_check(line);
+    else if (!decision_check(line, shown, error))
+        return false;
+    return wrong != NULL ? plan_refuse(error, shown, wrong)
+                         : values_parse(&fields, plan, line, error);
+}
+
+bool octo_plan_line_parse(const char *text, struct octo_plan_line *line,
+                          char error[OCTO_PLAN_ERROR_BYTES])
+{
+    char words[TEXT_BYTES];
+
+    if (strlen(text) >= sizeof words)
+        return plan_refuse(error, text, "expected a line of less than 512 bytes");
+    memcpy(words, text, strlen(text) + 1);
+    return plan_line_read(words, NULL, line, error);
+}

@@ -1,0 +1,74 @@
+/* What the files share that read and write plans. Private to them. */
+#ifndef OCTO_SIM_PLAN_PARSE_H
+#define OCTO_SIM_PLAN_PARSE_H
+
+#include <ctype.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "sim/plan/values.h"
+
+#define PLAN_TEXT_LINE_BYTES 65536u /* The longest command fits, with every byte escaped. */
+
+/* plan_put appends to a '\0'-terminated text. What does not fit is cut off. */
+struct plan_text {
+    char *bytes;
+    size_t size, used;
+};
+__attribute__((format(printf, 2, 3))) void plan_put(struct plan_text *text, const char *format,
+                                                    ...);
+
+/* plan_line_put formats a line, and plan_values_put its named values. Commands and results are
+ * omitted if `plan` is NULL. */
+void plan_line_put(struct plan_text *text, const struct octo_plan *plan,
+                   const struct octo_plan_line *line);
+void plan_values_put(struct plan_text *text, const struct octo_plan *plan,
+                     const struct octo_plan_line *line);
+void plan_duration_put(struct plan_text *text, uint64_t ns);
+
+/* plan_line_read parses a line, and destroys its text. Commands and results go to the data of
+ * `plan`, and are refused if that is NULL. plan_value_parse does so for one value, once the key of
+ * the line is complete. */
+bool plan_line_read(char *text, struct octo_plan *plan, struct octo_plan_line *line,
+                    char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
+bool plan_value_parse(enum plan_value name, const char *text, struct octo_plan *plan,
+                      struct octo_plan_line *line, char error[OCTO_PLAN_ERROR_BYTES]) OCTO_MUST_USE;
+bool plan_duration_parse(const char *text, uint64_t most, uint64_t *ns) OCTO_MUST_USE;
+const char *plan_base_text(enum octo_plan_base base);
+enum plan_value plan_value_named(const char *name); /* VALUE_UNUSED: there is none */
+
+/* plan_span returns the length of the text up to the first of `stops` outside double quotes. */
+static inline size_t plan_span(const char *text, const char *stops)
+{
+    bool quoted = false;
+    size_t at = 0;
+
+    for (; text[at] != '\0' && (quoted || strchr(stops, text[at]) == NULL); at++) {
+        if (text[at] == '"')
+            quoted = !quoted;
+        else if (quoted && text[at] == '\\' && text[at + 1] != '\0')
+            at++;
+    }
+    return at;
+}
+
+static inline bool plan_refuse(char error[OCTO_PLAN_ERROR_BYTES], const char *word,
+                               const char *expected)
+{
+    (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "%s, not '%.60s'", expected, word);
+    return false;
+}
+
+static inline bool plan_number(const char *word, int base, uint64_t most, uint64_t *value)
+{
+    char *end = NULL;
+
+    if ((*word < '0' || *word > '9') && !(base == 16 && *word >= 'a' && *word <= 'f'))
+        return false;
+    errno = 0;
+    *value = strtoull(word, &end, base);
+    return errno == 0 && *end == '\0' && *value <= most;
+}
+
+#endif

@@ -1,0 +1,483 @@
+/* Reads plans from text: docs/plans.md. */
+#include "sim/plan/parse.h"
+
+#include <unistd.h>
+
+#define TEXT_BYTES PLAN_TEXT_LINE_BYTES
+
+#define SETTLE_NS OCTO_SECOND /* from the last timed line to the default healing phase */
+
+#define MACHINE_LEAST 65536u /* bytes: as --machine-memory */
+#define MACHINE_MOST  268435456u
+
+/* ---- Headers --------------------------------------------------------------------------------- */
+
+static const char *const bases[] = {
+    [OCTO_BASE_SEEDED] = "seeded",
+    [OCTO_BASE_CALM] = "calm",
+    [OCTO_BASE_STEADY] = "steady",
+};
+#define BASES (sizeof bases / sizeof bases[0])
+
+const char *plan_base_text(enum octo_plan_base base)
+{
+    return bases[base];
+}
+
+static bool base_parse(const char *value, struct octo_plan *plan)
+{
+    for (uint32_t i = 0; i < BASES; i++) {
+        if (strcmp(value, bases[i]) == 0) {
+            plan->base = (enum octo_plan_base)i;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The scenario that the plan names, and the lines of it that the plan holds. */
+struct named {
+    bool waits;         /* until the last of these lines has come */
+    uint32_t line;      /* where it is named */
+    const char *folder; /* of the plan, with its '/'; "": unknown, or here */
+    char *text;
+    size_t size;
+};
+
+static bool named_add(struct named *named, const char *line, char error[OCTO_PLAN_ERROR_BYTES])
+{
+    const size_t length = strlen(line);
+    char *text = named->waits ? realloc(named->text, named->size + length + 1) : NULL;
+
+    if (text == NULL) {
+        (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "%s",
+                       named->waits ? "out of memory"
+                                    : "lines with '|' stand right behind 'scenario'");
+        return false;
+    }
+    memcpy(text + named->size, line, length + 1);
+    text[named->size + length] = '\n';
+    named->text = text;
+    named->size += length + 1;
+    return true;
+}
+
+/* From its lines, from the file that it names, or from the one beside the plan. */
+static bool named_load(const struct named *named, const char *name, struct octo_scenario *scenario,
+                       char why[OCTO_SCENARIO_ERROR_BYTES])
+{
+    char beside[4096];
+    char error[OCTO_SCENARIO_ERROR_BYTES];
+
+    if (named->text != NULL)
+        return octo_scenario_read(name, named->text, named->size, scenario, why);
+    if (octo_scenario_load(name, scenario, why))
+        return true;
+    if (named->folder[0] == '\0' || name[0] == '/' || access(name, F_OK) == 0 ||
+        (size_t)snprintf(beside, sizeof beside, "%s%s", named->folder, name) >= sizeof beside)
+        return false;
+    if (octo_scenario_load(beside, scenario, error))
+        return true;
+    if (access(beside, F_OK) == 0)
+        memcpy(why, error, sizeof error);
+    else
+        (void)snprintf(why, OCTO_SCENARIO_ERROR_BYTES,
+                       "there is no scenario '%.120s', neither here nor beside the plan", name);
+    return false;
+}
+
+/* The headers that follow say what is different from the scenario's options. */
+static bool named_take(struct named *named, struct octo_plan *plan,
+                       char error[OCTO_PLAN_ERROR_BYTES])
+{
+    struct octo_scenario scenario;
+    char why[OCTO_SCENARIO_ERROR_BYTES];
+
+    if (!named->waits)
+        return true;
+    named->waits = false;
+    if (!named_load(named, plan->scenario, &scenario, why)) {
+        (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "%.*s", (int)OCTO_PLAN_ERROR_BYTES - 1, why);
+        return false;
+    }
+    plan->options = scenario.options;
+    return true;
+}
+
+static bool marks_take(char *value, struct octo_plan *plan, char error[OCTO_PLAN_ERROR_BYTES])
+{
+    char *rest = value;
+
+    for (char *word = strtok_r(value, " \t", &rest); word != NULL;
+         word = strtok_r(NULL, " \t", &rest)) {
+        uint32_t mark = 0;
+        while (mark < OCTO_MARK_COUNT && strcmp(word, octo_mark_text((enum octo_mark)mark)) != 0)
+            mark++;
+        if (mark == OCTO_MARK_COUNT)
+            return plan_refuse(error, word, "marks wants names of marks, as octo-sim prints them");
+        plan->marks[mark] = true;
+    }
+    return true;
+}
+
+static bool is_header(const char *text, const char *name)
+{
+    const size_t length = strlen(name);
+    return strncmp(text, name, length) == 0 && (text[length] == ' ' || text[length] == '\0');
+}
+
+/* A header whose value is a text. */
+static bool text_take(const char *value, char *to, size_t size)
+{
+    return (size_t)snprintf(to, size, "%s", value) < size;
+}
+
+/* A header's line: 1 taken, 0 not a header, -1 refused. */
+static int header_parse(const char *text, struct octo_plan *plan, char error[OCTO_PLAN_ERROR_BYTES])
+{
+    struct octo_sim_options *options = &plan->options;
+    const struct {
+        const char *name;
+        uint64_t least, most;
+        uint64_t *wide;
+        uint32_t *narrow;
+    } numbers[] = {
+        {"seed", 0, UINT64_MAX, &options->seed, NULL},
+        {"nodes", 1, OCTO_SIM_NODES_MAX, NULL, &options->node_count},
+        {"ops", 1, 100000, NULL, &options->operations},
+        {"io-errors-ppm", 1, 500000, NULL, &options->io_error_ppm},
+        {"crash-cycles", 1, 100, NULL, &options->crash_cycles},
+        {"luck", 0, UINT64_MAX, &plan->luck, NULL},
+        {"quiet-ns", 0, OCTO_NEVER - 1, &plan->quiet_ns, NULL},
+        {"stage-ns", 0, OCTO_NEVER - 1, &plan->stage_ns, NULL},
+        {"machine-memory", MACHINE_LEAST, MACHINE_MOST,
+         &options->tuning.values[OCTO_TUNE_MACHINE_MEMORY], NULL},
+    };
+    const char *space = strchr(text, ' ');
+    const size_t length = space == NULL ? strlen(text) : (size_t)(space - text);
+    const char *value = space == NULL ? "" : space + 1;
+
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+        uint64_t number;
+        if (strlen(numbers[i].name) != length || strncmp(text, numbers[i].name, length) != 0)
+            continue;
+        if (!plan_number(value, 10, numbers[i].most, &number) || number < numbers[i].least) {
+            (void)snprintf(error, OCTO_PLAN_ERROR_BYTES,
+                           "%s wants a whole number from %" PRIu64 " to %" PRIu64 ", not '%.40s'",
+                           numbers[i].name, numbers[i].least, numbers[i].most, value);
+            return -1;
+        }
+        if (numbers[i].wide != NULL)
+            *numbers[i].wide = number;
+        else
+            *numbers[i].narrow = (uint32_t)number;
+        if (options->tuning.values[OCTO_TUNE_MACHINE_MEMORY] != 0)
+            options->tuning.set |= 1ull << OCTO_TUNE_MACHINE_MEMORY;
+        return 1;
+    }
+    if (strncmp(text, "scenario ", 9) == 0)
+        return text_take(value, plan->scenario, sizeof plan->scenario)
+                   ? 1
+                   : (plan_refuse(error, value,
+                                  "scenario wants a name or a path of less than 128 bytes"),
+                      -1);
+    if (strncmp(text, "faults ", 7) == 0)
+        return octo_sim_faults_parse(value, &options->faults)
+                   ? 1
+                   : (plan_refuse(error, value, "faults wants swarm, none, all or disk"), -1);
+    if (is_header(text, "unbounded")) {
+        options->unbounded = strcmp(value, "1") == 0;
+        return options->unbounded ? 1 : (plan_refuse(error, value, "unbounded wants 1"), -1);
+    }
+    if (strncmp(text, "base ", 5) == 0)
+        return base_parse(value, plan)
+                   ? 1
+                   : (plan_refuse(error, value, "base wants seeded, calm or steady"), -1);
+    if (strncmp(text, "bug ", 4) == 0)
+        return text_take(value, plan->bug, sizeof plan->bug)
+                   ? 1
+                   : (plan_refuse(error, value, "bug wants a name of less than 64 bytes"), -1);
+    if (strncmp(text, "machine ", 8) == 0)
+        return text_take(value, plan->machine, sizeof plan->machine)
+                   ? 1
+                   : (plan_refuse(error, value, "machine wants a name of less than 48 bytes"), -1);
+    if (strncmp(text, "marks ", 6) == 0) {
+        char words[TEXT_BYTES];
+        (void)text_take(value, words, sizeof words);
+        return marks_take(words, plan, error) ? 1 : -1;
+    }
+    if (is_header(text, "expect"))
+        return value[0] != '\0' && text_take(value, plan->expect, sizeof plan->expect)
+                   ? 1
+                   : (plan_refuse(error, value, "expect wants a text of less than 192 bytes"), -1);
+    return 0;
+}
+
+/* Whether a line that is none of the plan's would be a header above them. */
+static bool is_late_header(const char *text)
+{
+    struct octo_plan other = {.base = OCTO_BASE_SEEDED};
+    char reason[OCTO_PLAN_ERROR_BYTES];
+
+    return header_parse(text, &other, reason) != 0;
+}
+
+/* Cuts the comment and the blanks at the end; `expect` and the lines of a scenario have none. */
+static void line_trim(char *text)
+{
+    char *comment = text[0] == '|' || is_header(text, "expect") ? NULL : strchr(text, '#');
+    if (is_header(text, "op") || is_header(text, "client-command"))
+        comment = text + plan_span(text, "#"); /* a command may contain '#' */
+    if (comment != NULL)
+        *comment = '\0';
+    size_t length = strlen(text);
+    while (length > 0 && strchr(" \t\r\n", text[length - 1]) != NULL)
+        text[--length] = '\0';
+}
+
+/* A file as editors and shells save it: UTF-16, too, and lines that end in a carriage return. */
+struct source {
+    FILE *file;
+    enum { SOURCE_NEW = 0, SOURCE_BYTES, SOURCE_LITTLE, SOURCE_BIG } kind;
+    char more[4];  /* the rest of a character */
+    bool returned; /* the last one was a carriage return: a newline behind it is its own */
+};
+
+/* The next unit of UTF-16; EOF: there is none. */
+static int unit_read(const struct source *source)
+{
+    const int first = getc_unlocked(source->file);
+    const int second = first == EOF ? EOF : getc_unlocked(source->file);
+
+    if (second == EOF)
+        return EOF;
+    return source->kind == SOURCE_LITTLE ? second << 8 | first : first << 8 | second;
+}
+
+static int wide_read(struct source *source)
+{
+    const int unit = unit_read(source);
+    if (unit < 0x80)
+        return unit;
+    uint32_t code = (uint32_t)unit;
+    if (code >> 10 == 0x36) /* the first of two */
+        code = 0x10000 + ((code & 0x3ff) << 10) + ((uint32_t)unit_read(source) & 0x3ff);
+    const uint32_t tails = code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
+    for (uint32_t i = 0; i < tails; i++)
+        source->more[i] = (char)(0x80 | (code >> 6 * i & 0x3f)); /* the last one first */
+    static const uint8_t heads[] = {0, 0xc0, 0xe0, 0xf0};
+    return (int)(heads[tails] | code >> 6 * tails);
+}
+
+static int byte_read(struct source *source)
+{
+    for (int i = sizeof source->more - 1; i >= 0 && source->kind >= SOURCE_LITTLE; i--) {
+        const int byte = (uint8_t)source->more[i];
+        source->more[i] = 0;
+        if (byte != 0)
+            return byte;
+    }
+    if (source->kind >= SOURCE_LITTLE)
+        return wide_read(source);
+    const int byte = getc_unlocked(source->file);
+    if (source->kind == SOURCE_BYTES || (byte != 0xff && byte != 0xfe)) {
+        source->kind = SOURCE_BYTES;
+        return byte;
+    }
+    source->kind = byte == 0xff ? SOURCE_LITTLE : SOURCE_BIG;
+    (void)getc_unlocked(source->file); /* the mark's other half */
+    return wide_read(source);
+}
+
+/* The next line, without its end; false: there is none. `why` says what makes it no line of a plan.
+ */
+static bool line_read(struct source *source, char text[TEXT_BYTES], char *why, size_t why_bytes)
+{
+    size_t size = 0;
+    int byte = byte_read(source);
+
+    if (source->returned && byte == '\n')
+        byte = byte_read(source);
+    for (; byte != EOF && byte != '\n' && byte != '\r' && why[0] == '\0';
+         byte = byte_read(source)) {
+        if ((byte < ' ' && byte != '\t') || byte == 0x7f)
+            (void)snprintf(why, why_bytes, "has a byte that is no text (0x%02x)", (unsigned)byte);
+        else if (size == TEXT_BYTES - 2)
+            (void)snprintf(why, why_bytes, "is longer than %u bytes", TEXT_BYTES - 2);
+        else
+            text[size++] = (char)byte;
+    }
+    source->returned = byte == '\r';
+    text[size] = '\0';
+    return byte != EOF || size > 0;
+}
+
+/* A byte-order mark may come first. Format 2 has other defaults, which suit a handwritten plan. */
+static bool first_line(const char *text, struct octo_plan *plan, char *why, size_t why_bytes)
+{
+    const char *version = text + (strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0);
+
+    if (strcmp(version, "octo-plan 2") == 0) {
+        plan->base = OCTO_BASE_CALM;
+        plan->quiet_ns = OCTO_NEVER; /* see plan_complete */
+    } else if (why[0] == '\0' && strcmp(version, "octo-plan 1") != 0) {
+        (void)snprintf(why, why_bytes, "expected 'octo-plan 1' or 'octo-plan 2', not '%.40s'",
+                       text);
+    }
+    return why[0] == '\0';
+}
+
+/* Whether a timed fault names only nodes of the cluster. */
+static bool nodes_exist(const struct octo_plan_line *line, uint32_t nodes)
+{
+    uint16_t links[OCTO_SIM_NODES_MAX + 1] = {0};
+
+    if (plan_line_has(line, VALUE_CUT))
+        plan_line_links(line, links);
+    for (uint32_t id = 0; id <= OCTO_SIM_NODES_MAX; id++) {
+        if (links[id] >= (id <= nodes ? 2u << nodes : 1))
+            return false;
+    }
+    return line->key.actor <= nodes && line->key.target <= nodes;
+}
+
+/* Derives the headers that follow from the lines. Returns what is wrong, or NULL. */
+static const char *plan_complete(struct octo_plan *plan)
+{
+    const uint32_t operations = plan_operations(plan);
+    octo_time_ns end = 0, last_operation = 0;
+
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct octo_plan_line *line = &plan->lines[i];
+        const enum plan_value length = plan_line_has(line, VALUE_FOR) ? VALUE_FOR : VALUE_DOWN;
+        if (line->timed)
+            end = octo_max_u64(
+                end,
+                line->at_ns + (plan_line_has(line, length) ? plan_line_value(line, length) : 0));
+        if (line->timed && line->key.purpose == OCTO_PLAN_OP)
+            last_operation = octo_max_u64(last_operation, line->at_ns);
+    }
+    if (plan->quiet_ns == OCTO_NEVER)
+        plan->quiet_ns = end + SETTLE_NS;
+    if (operations > 0)
+        plan->options.operations = operations;
+    if (last_operation > PLAN_IDLE_NS && last_operation - PLAN_IDLE_NS > plan->quiet_ns)
+        return "has an operation more than 600 s after quiet-ns";
+    return NULL;
+}
+
+/* Adds a line as often as it says. *operations counts the `op` lines. */
+static bool line_add(struct octo_plan *plan, struct octo_plan_line *line, uint32_t *operations,
+                     char reason[OCTO_PLAN_ERROR_BYTES])
+{
+    uint64_t repeat = plan_line_has(line, VALUE_REPEAT) ? plan_line_value(line, VALUE_REPEAT) : 1;
+
+    plan_line_unset(line, VALUE_REPEAT);
+    *operations += line->key.purpose == OCTO_PLAN_OP ? (uint32_t)repeat : 0;
+    while (repeat > 0 && *operations <= PLAN_OPERATIONS_MAX && octo_plan_add(plan, line))
+        repeat--;
+    if (repeat > 0)
+        (void)snprintf(reason, OCTO_PLAN_ERROR_BYTES, "%s",
+                       *operations > PLAN_OPERATIONS_MAX ? "a plan has at most 100000 operations"
+                                                         : "out of memory");
+    return repeat == 0;
+}
+
+/* Line number `*number`, trimmed and not empty. False: that is the line that is wrong. */
+static bool line_take(char *text, uint32_t *number, uint32_t *operations, struct named *named,
+                      struct octo_plan *plan, char reason[OCTO_PLAN_ERROR_BYTES])
+{
+    struct octo_plan_line line;
+
+    if (text[0] == '|')
+        return named_add(named, text + 1 + (text[1] == ' '), reason);
+    if (!named_take(named, plan, reason)) {
+        *number = named->line;
+        return false;
+    }
+    const int header = plan->count == 0 ? header_parse(text, plan, reason) : 0;
+    named->waits = header == 1 && strncmp(text, "scenario ", 9) == 0;
+    if (named->waits)
+        named->line = *number;
+    if (header != 0)
+        return header == 1;
+    char start[64];
+    (void)snprintf(start, sizeof start, "%.63s", text);
+    if (!plan_line_read(text, plan, &line, reason)) {
+        if (plan->count > 0 && is_late_header(start))
+            (void)snprintf(reason, OCTO_PLAN_ERROR_BYTES,
+                           "'%.40s' is a header: headers stand before the lines", start);
+        return false;
+    }
+    if (line.timed && line.key.purpose != OCTO_PLAN_OP &&
+        !nodes_exist(&line, plan->options.node_count))
+        return plan_refuse(reason, start, "expected only nodes of the cluster");
+    return line_add(plan, &line, operations, reason);
+}
+
+static bool plan_read(struct octo_plan *plan, FILE *file, const char *folder,
+                      char error[OCTO_PLAN_ERROR_BYTES])
+{
+    char text[TEXT_BYTES];
+    char why[OCTO_PLAN_ERROR_BYTES - 16] = "";
+    char reason[OCTO_PLAN_ERROR_BYTES] = "";
+    struct source source = {.file = file};
+    struct named named = {.folder = folder};
+    uint32_t number = 0, operations = 0;
+
+    *plan = (struct octo_plan){.options = octo_sim_options_default()};
+    while (line_read(&source, text, why, sizeof why)) {
+        number++;
+        line_trim(text);
+        if ((number == 1 && !first_line(text, plan, why, sizeof why)) || why[0] != '\0')
+            break;
+        if (number > 1 && text[0] != '\0' &&
+            !line_take(text, &number, &operations, &named, plan, reason))
+            break;
+    }
+    if (why[0] == '\0' && reason[0] == '\0' && !named_take(&named, plan, reason))
+        number = named.line;
+    free(named.text);
+    if (reason[0] != '\0')
+        (void)snprintf(why, sizeof why, "%.*s", (int)sizeof why - 1, reason);
+    if (why[0] == '\0' && ferror(file))
+        (void)snprintf(why, sizeof why, "cannot be read");
+    if (why[0] == '\0' && number == 0)
+        (void)snprintf(why, sizeof why, "is empty: expected 'octo-plan 1' or 'octo-plan 2'");
+    const char *wrong = why[0] == '\0' ? plan_complete(plan) : NULL;
+    if (wrong != NULL)
+        (void)snprintf(why, sizeof why, "%s", wrong);
+    if (why[0] == '\0')
+        return true;
+    (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "%u: %s", number == 0 ? 1 : number, why);
+    return false;
+}
+
+bool octo_plan_read(struct octo_plan *plan, FILE *file, char error[OCTO_PLAN_ERROR_BYTES])
+{
+    return plan_read(plan, file, "", error);
+}
+
+bool octo_plan_load(struct octo_plan *plan, const char *path, char error[OCTO_PLAN_ERROR_BYTES])
+{
+    const char *slash = strrchr(path, '/');
+    char *folder = slash == NULL ? strdup("") : strndup(path, (size_t)(slash - path) + 1);
+    char why[OCTO_PLAN_ERROR_BYTES];
+    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "r");
+
+    *plan = (struct octo_plan){.count = 0};
+    if (file == NULL || folder == NULL) {
+        (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "cannot read '%.160s': %s", path,
+                       strerror(errno));
+        free(folder);
+        return false;
+    }
+    const bool read = plan_read(plan, file, folder, why);
+    if (!read)
+        (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "%.100s:%.*s", path,
+                       (int)OCTO_PLAN_ERROR_BYTES - 110, why);
+    if (file != stdin)
+        (void)fclose(file);
+    free(folder);
+    return read;
+}

@@ -1,0 +1,322 @@
+/* Plans as data: their lines, the values of a line, and which values each kind of line accepts. */
+#include "sim/plan/values.h"
+
+#include <stdlib.h>
+
+#define LINK_BITS      (OCTO_SIM_NODES_MAX + 1) /* of one endpoint's links */
+#define LINKS_PER_WORD 5u
+
+/* ---- Plans ----------------------------------------------------------------------------------- */
+
+void octo_plan_free(struct octo_plan *plan)
+{
+    free(plan->lines);
+    free(plan->data);
+    plan->lines = NULL;
+    plan->data = NULL;
+    plan->count = plan->capacity = 0;
+    plan->data_size = plan->data_capacity = 0;
+}
+
+bool octo_plan_named(struct octo_plan *plan, const char *scenario)
+{
+    const size_t length = strlen(scenario);
+
+    if (length >= sizeof plan->scenario || strpbrk(scenario, "#\r\n") != NULL ||
+        (length > 0 && strchr(" \t", scenario[length - 1]) != NULL))
+        return false;
+    memcpy(plan->scenario, scenario, length + 1);
+    return true;
+}
+
+bool octo_plan_add(struct octo_plan *plan, const struct octo_plan_line *line)
+{
+    if (plan->count == plan->capacity) {
+        const uint32_t capacity = plan->capacity == 0 ? 64 : 2 * plan->capacity;
+        struct octo_plan_line *lines = realloc(plan->lines, capacity * sizeof *lines);
+        if (lines == NULL)
+            return false;
+        plan->lines = lines;
+        plan->capacity = capacity;
+    }
+    plan->lines[plan->count++] = *line;
+    return true;
+}
+
+bool octo_plan_copy(struct octo_plan *plan, const struct octo_plan *from)
+{
+    *plan = *from;
+    plan->capacity = from->count + 1;
+    plan->data_capacity = from->data_size + 1;
+    plan->lines = malloc(plan->capacity * sizeof *plan->lines);
+    plan->data = malloc(plan->data_capacity);
+    if (plan->lines == NULL || plan->data == NULL) {
+        octo_plan_free(plan);
+        return false;
+    }
+    if (from->count > 0)
+        memcpy(plan->lines, from->lines, from->count * sizeof *from->lines);
+    if (from->data_size > 0)
+        memcpy(plan->data, from->data, from->data_size);
+    return true;
+}
+
+uint32_t plan_operations(const struct octo_plan *plan)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < plan->count; i++)
+        count += plan->lines[i].key.purpose == OCTO_PLAN_OP;
+    return count;
+}
+
+uint64_t plan_hash(const struct octo_plan *plan)
+{
+    uint64_t hash = plan->data_size == 0 ? 0 : octo_hash(plan->data, plan->data_size, 0);
+
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct octo_plan_line *line = &plan->lines[i];
+        const uint64_t what = (uint64_t)line->none << 8 | line->fault;
+        hash = octo_mix(hash ^ octo_key_hash(what, &line->key) ^ octo_mix(line->bits));
+        if (line->timed)
+            hash = octo_mix(hash ^ ~line->at_ns);
+        for (uint32_t k = 0; k < OCTO_PLAN_LINE_VALUES && line->names[k] != VALUE_UNUSED; k++)
+            hash = octo_mix(octo_mix(hash + line->names[k]) ^ line->values[k]);
+    }
+    return hash;
+}
+
+/* ---- The values of a line -------------------------------------------------------------------- */
+
+const struct plan_value_info *plan_value_info(enum plan_value value)
+{
+    static const struct plan_value_info infos[] = {
+#define PLAN_VALUE_INFO(symbol, name, type, least, most) \
+    [VALUE_##symbol] = {name, PLAN_TYPE_##type, least, most},
+        PLAN_VALUES(PLAN_VALUE_INFO)
+#undef PLAN_VALUE_INFO
+    };
+
+    octo_assert(value > VALUE_UNUSED);
+    octo_assert(value < VALUE_COUNT);
+    return &infos[value];
+}
+
+/* Returns the position of the value, or else the first unused one. Used positions come first. */
+static uint32_t position_of(const struct octo_plan_line *line, enum plan_value name)
+{
+    uint32_t at = 0;
+
+    while (at < OCTO_PLAN_LINE_VALUES && line->names[at] != name && line->names[at] != VALUE_UNUSED)
+        at++;
+    return at;
+}
+
+bool plan_line_has(const struct octo_plan_line *line, enum plan_value name)
+{
+    const uint32_t at = position_of(line, name);
+    return at < OCTO_PLAN_LINE_VALUES && line->names[at] == name;
+}
+
+uint64_t plan_line_value(const struct octo_plan_line *line, enum plan_value name)
+{
+    return plan_line_has(line, name) ? line->values[position_of(line, name)] : VALUE_ABSENT;
+}
+
+void plan_line_set(struct octo_plan_line *line, enum plan_value name, uint64_t value)
+{
+    const uint32_t at = position_of(line, name);
+
+    octo_assert(at < OCTO_PLAN_LINE_VALUES); /* no form accepts more */
+    line->names[at] = (uint8_t)name;
+    line->values[at] = value;
+}
+
+void plan_line_unset(struct octo_plan_line *line, enum plan_value name)
+{
+    if (!plan_line_has(line, name))
+        return;
+    for (uint32_t at = position_of(line, name); at + 1 < OCTO_PLAN_LINE_VALUES; at++) {
+        line->names[at] = line->names[at + 1];
+        line->values[at] = line->values[at + 1];
+    }
+    line->names[OCTO_PLAN_LINE_VALUES - 1] = VALUE_UNUSED;
+}
+
+void plan_line_links(const struct octo_plan_line *line, uint16_t links[OCTO_SIM_NODES_MAX + 1])
+{
+    for (uint32_t from = 0; from <= OCTO_SIM_NODES_MAX; from++) {
+        const uint64_t word =
+            plan_line_value(line, from < LINKS_PER_WORD ? VALUE_CUT : VALUE_CUT_MORE);
+        links[from] =
+            (uint16_t)(word >> from % LINKS_PER_WORD * LINK_BITS & ((1u << LINK_BITS) - 1));
+    }
+}
+
+void plan_line_set_links(struct octo_plan_line *line, const uint16_t links[OCTO_SIM_NODES_MAX + 1])
+{
+    uint64_t words[2] = {0, 0};
+
+    for (uint32_t from = 0; from <= OCTO_SIM_NODES_MAX; from++)
+        words[from / LINKS_PER_WORD] |= (uint64_t)links[from] << from % LINKS_PER_WORD * LINK_BITS;
+    plan_line_set(line, VALUE_CUT, words[0]);
+    plan_line_set(line, VALUE_CUT_MORE, words[1]);
+}
+
+struct plan_bytes plan_line_bytes(const uint8_t *data, const struct octo_plan_line *line,
+                                  enum plan_value name)
+{
+    const uint64_t value = plan_line_value(line, name);
+
+    octo_assert(value != VALUE_ABSENT);
+    if ((uint32_t)value == 0)
+        return (struct plan_bytes){(const uint8_t *)"", 0};
+    return (struct plan_bytes){data + (value >> 32), (uint32_t)value};
+}
+
+bool plan_line_set_bytes(struct octo_plan *plan, struct octo_plan_line *line, enum plan_value name,
+                         const void *bytes, uint32_t size)
+{
+    const uint64_t needed = (uint64_t)plan->data_size + size;
+
+    if (needed > OCTO_PLAN_DATA_MAX)
+        return false;
+    if (needed > plan->data_capacity) {
+        uint8_t *data = realloc(plan->data, 2 * needed);
+        if (data == NULL)
+            return false;
+        plan->data = data;
+        plan->data_capacity = (uint32_t)(2 * needed);
+    }
+    if (size > 0)
+        memcpy(plan->data + plan->data_size, bytes, size);
+    plan_line_set(line, name, (uint64_t)plan->data_size << 32 | size);
+    plan->data_size += size;
+    return true;
+}
+
+/* ---- Forms ----------------------------------------------------------------------------------- */
+
+#define V(symbol) (1ull << VALUE_##symbol)
+
+static struct plan_form form(uint64_t accepted, const char *words)
+{
+    return (struct plan_form){.accepted = accepted, .words = words};
+}
+
+static struct plan_form timed_form(const struct octo_plan_line *line)
+{
+    struct plan_form timed = {.accepted = 0};
+
+    if (line->none)
+        return timed;
+    if (line->key.purpose == OCTO_DECIDE_CRASH)
+        timed = (struct plan_form){.required = V(DOWN), .accepted = V(AGAIN) | V(MAJORITY)};
+    else if (line->key.purpose == OCTO_DECIDE_PARTITION)
+        timed.required = V(CUT) | V(FOR);
+    else if (line->fault == OCTO_FAULT_DISK_WIPE)
+        timed.required = V(DOWN);
+    else if (line->fault == OCTO_FAULT_DISK_SWAP)
+        timed.required = V(DOWN) | V(OTHER_DOWN);
+    else if (line->fault == OCTO_FAULT_DISK_ROT || line->fault == OCTO_FAULT_DISK_ROT_DOUBLE)
+        timed = (struct plan_form){V(SEED), V(HOW), "flip garbage zero old", false};
+    else if (line->fault == OCTO_FAULT_DISK_UNREADABLE)
+        timed.accepted |= V(SEED);
+    else
+        timed.required = V(FOR);
+    timed.accepted |= timed.required | V(LEADER);
+    return timed;
+}
+
+/* The words of `how=` are in the order of the answers in vfs/vfs.h. */
+static struct plan_form disk_form(uint8_t chance)
+{
+    switch (chance) {
+    case OCTO_CHANCE_LATENCY:
+        return form(V(TAKES) | V(STALL) | V(DELAY), NULL);
+    case OCTO_CHANCE_WRITE_ERROR:
+        return form(V(HOW), "nothing-written partly-written short-write");
+    case OCTO_CHANCE_SYNC_ERROR:
+        return form(V(HOW), "pages-dropped pages-never-durable");
+    case OCTO_CHANCE_CRASH_SECTOR:
+        return form(V(HOW) | V(SIZE) | V(SEED), "lost kept torn garbage");
+    case OCTO_CHANCE_CRASH_ENTRY:
+        return form(V(HOW), "lost kept");
+    case OCTO_CHANCE_CRASH_SIZE:
+        return form(V(HOW), "consistent zero-filled old-size");
+    case OCTO_CHANCE_MISDIRECTED_WRITE:
+    case OCTO_CHANCE_MISDIRECTED_READ:
+        return form(V(SECTORS), NULL);
+    default:
+        return form(0, NULL);
+    }
+}
+
+static struct plan_form crash_form(uint8_t detail)
+{
+    switch (detail) {
+    case OCTO_CRASH_AGAIN:
+        return form(V(HOW) | V(DOWN), "kill power-loss");
+    case OCTO_CRASH_FORMAT:
+    case OCTO_CRASH_ELECTED:
+    case OCTO_CRASH_TRUNCATED:
+        return form(V(AFTER) | V(DOWN), NULL);
+    default:
+        return (struct plan_form){.random = detail != OCTO_CRASH_OUTLASTS};
+    }
+}
+
+struct plan_form plan_form_of(const struct octo_plan_line *line)
+{
+    static const uint64_t accepted[OCTO_DECISION_COUNT] = {
+        [OCTO_DECIDE_MESSAGE_LATENCY] = V(TAKES),
+        [OCTO_DECIDE_MESSAGE_DELAYED] = V(DELAY),
+        [OCTO_DECIDE_CLOCK] = V(OFFSET) | V(DRIFT) | V(STEP),
+        [OCTO_DECIDE_CLIENT_COMMAND] = V(COMMAND) | V(BYTES) | V(RESULT),
+        [OCTO_DECIDE_CLIENT_TARGET] = V(NODE),
+        [OCTO_DECIDE_CLIENT_THINK] = V(DELAY),
+        [OCTO_DECIDE_CLIENT_CRASH] = V(AFTER),
+        [OCTO_DECIDE_CLIENT_DUPLICATE] = V(DELAY),
+        [OCTO_DECIDE_ROOM] = V(SESSIONS) | V(SIZE) | V(FOR),
+        [OCTO_DECIDE_TURN] = V(DELAY),
+        [OCTO_DECIDE_SMALL_LOG] = V(SECTORS),
+        [OCTO_DECIDE_LULL] = V(OPERATIONS),
+        [OCTO_DECIDE_CHUNK] = V(SIZE),
+        [OCTO_DECIDE_TRANSFERS] = V(EVERY) | V(CAMPAIGN),
+        [OCTO_DECIDE_CHURN] = V(VOTERS),
+        [OCTO_DECIDE_SUCCESSOR] = V(NODE),
+    };
+
+    if (line->key.purpose == OCTO_PLAN_OP)
+        return form(V(READ) | V(REPEAT) | accepted[OCTO_DECIDE_CLIENT_COMMAND], NULL);
+    if (line->timed)
+        return timed_form(line);
+    switch (line->key.purpose) {
+    case OCTO_DECIDE_DISK:
+        return disk_form(line->key.detail);
+    case OCTO_DECIDE_CRASH:
+        return crash_form(line->key.detail);
+    case OCTO_DECIDE_CRASH_AT_IO:
+        return form(V(HOW) | V(DOWN), "before after");
+    case OCTO_DECIDE_STAGE:
+        return (struct plan_form){V(OPERATIONS) | V(OUTSIDE) | V(NODES), 0, NULL, true};
+    case OCTO_DECIDE_MESSAGE_LOST: /* These happen or do not, and have no parameters. */
+    case OCTO_DECIDE_MESSAGE_DUPLICATED:
+    case OCTO_DECIDE_CLIENT_READ:
+    case OCTO_DECIDE_CLIENT_TOLD:
+    case OCTO_DECIDE_CLIENT_OPENS:
+    case OCTO_DECIDE_CLIENT_CLOSES:
+    case OCTO_DECIDE_SECTOR:
+    case OCTO_DECIDE_SNAPSHOT:
+    case OCTO_DECIDE_STEP:
+    case OCTO_DECIDE_NO_PRE_VOTE:
+    case OCTO_DECIDE_NO_CHECK_QUORUM:
+    case OCTO_DECIDE_LEASES:
+    case OCTO_DECIDE_NEAR_READS:
+        return form(0, NULL);
+    default:
+        octo_assert(line->key.purpose < OCTO_DECISION_COUNT);
+        return (struct plan_form){.accepted = accepted[line->key.purpose],
+                                  .random = accepted[line->key.purpose] == 0};
+    }
+}

@@ -1,0 +1,129 @@
+/* Writes plans as text: docs/plans.md. */
+#include "sim/plan/parse.h"
+
+static void marks_write(const struct octo_plan *plan, FILE *file)
+{
+    const char *before = "marks ";
+
+    for (uint32_t mark = 0; mark < OCTO_MARK_COUNT; mark++) {
+        if (!plan->marks[mark])
+            continue;
+        fprintf(file, "%s%s", before, octo_mark_text((enum octo_mark)mark));
+        before = " ";
+    }
+    if (before[1] == '\0')
+        fputc('\n', file);
+}
+
+/* When it took effect, and on whom, stands behind it as a comment. */
+static void line_write(const struct octo_plan *plan, const struct octo_plan_line *line, FILE *file)
+{
+    char text[PLAN_TEXT_LINE_BYTES];
+    struct plan_text out = {text, sizeof text, 0};
+
+    plan_line_put(&out, plan, line);
+    fputs(text, file);
+    if (line->at_ns != 0 && !line->timed)
+        fprintf(file, "  # at %llu.%03llu ms", (unsigned long long)(line->at_ns / OCTO_MS),
+                (unsigned long long)(line->at_ns % OCTO_MS / 1000));
+    for (octo_node_id id = 1; id <= OCTO_SIM_NODES_MAX; id++) {
+        if ((line->struck & 1u << id) != 0)
+            fprintf(file, ", n%u", id);
+    }
+    fputc('\n', file);
+}
+
+static bool operations_equal(const struct octo_plan *plan, const struct octo_plan_line *a,
+                             const struct octo_plan_line *b)
+{
+    char first[PLAN_TEXT_LINE_BYTES], second[PLAN_TEXT_LINE_BYTES];
+
+    if (b->key.purpose != OCTO_PLAN_OP)
+        return false;
+    plan_line_put(&(struct plan_text){first, sizeof first, 0}, plan, a);
+    plan_line_put(&(struct plan_text){second, sizeof second, 0}, plan, b);
+    return strcmp(first, second) == 0;
+}
+
+/* The operations come last, in a paragraph of their own. */
+static void lines_write(const struct octo_plan *plan, FILE *file)
+{
+    const uint32_t operations = plan_operations(plan);
+
+    for (uint32_t i = 0; i < plan->count; i++) {
+        if (plan->lines[i].key.purpose != OCTO_PLAN_OP)
+            line_write(plan, &plan->lines[i], file);
+    }
+    if (operations > 0 && operations < plan->count)
+        fputc('\n', file);
+    for (uint32_t i = 0, repeat = 1; i < plan->count; i += repeat, repeat = 1) {
+        struct octo_plan_line line = plan->lines[i];
+        if (line.key.purpose != OCTO_PLAN_OP)
+            continue;
+        while (i + repeat < plan->count && operations_equal(plan, &line, &plan->lines[i + repeat]))
+            repeat++;
+        if (repeat > 1)
+            plan_line_set(&line, VALUE_REPEAT, repeat);
+        line_write(plan, &line, file);
+    }
+}
+
+static bool stage_there(const struct octo_plan *plan)
+{
+    for (uint32_t i = 0; i < plan->count; i++) {
+        if (plan->lines[i].key.purpose == OCTO_DECIDE_STAGE)
+            return true;
+    }
+    return false;
+}
+
+/* What a file of the user's says goes along: the plan replays wherever it is. */
+static void scenario_write(const char *name, FILE *file)
+{
+    char *text = octo_scenario_source(name);
+
+    fprintf(file, "scenario %s\n", name);
+    for (const char *line = text; line != NULL && *line != '\0';) {
+        const size_t length = strcspn(line, "\n") + 1;
+        fprintf(file, "| %.*s", (int)length, line);
+        line += length;
+    }
+    free(text);
+}
+
+bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build)
+{
+    const struct octo_sim_options *options = &plan->options;
+
+    fprintf(file, "octo-plan %u\n# made by %s\n", OCTO_PLAN_VERSION, build);
+    if (plan->machine[0] != '\0')
+        fprintf(file, "machine %s\n", plan->machine);
+    if (plan->scenario[0] != '\0')
+        scenario_write(plan->scenario, file);
+    fprintf(file, "seed %" PRIu64 "\nnodes %u\nops %u\nfaults %s\n", options->seed,
+            options->node_count, options->operations, octo_sim_faults_text(options->faults));
+    if (options->io_error_ppm != 0)
+        fprintf(file, "io-errors-ppm %u\n", options->io_error_ppm);
+    if (options->crash_cycles != 0)
+        fprintf(file, "crash-cycles %u\n", options->crash_cycles);
+    if (options->unbounded)
+        fprintf(file, "unbounded 1\n");
+    if (options->tuning.values[OCTO_TUNE_MACHINE_MEMORY] != 0)
+        fprintf(file, "machine-memory %" PRIu64 "\n",
+                options->tuning.values[OCTO_TUNE_MACHINE_MEMORY]);
+    fprintf(file, "base %s\n", plan_base_text(plan->base));
+    if (plan->luck != 0)
+        fprintf(file, "luck %" PRIu64 "\n", plan->luck);
+    if (plan->base == OCTO_BASE_CALM)
+        fprintf(file, "quiet-ns %" PRIu64 "\n", plan->quiet_ns);
+    if (plan->base == OCTO_BASE_CALM && stage_there(plan))
+        fprintf(file, "stage-ns %" PRIu64 "\n", plan->stage_ns);
+    if (plan->bug[0] != '\0')
+        fprintf(file, "bug %s\n", plan->bug);
+    if (plan->expect[0] != '\0')
+        fprintf(file, "expect %s\n", plan->expect);
+    marks_write(plan, file);
+    fputc('\n', file);
+    lines_write(plan, file);
+    return fflush(file) == 0 && ferror(file) == 0;
+}

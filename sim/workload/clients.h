@@ -1,0 +1,197 @@
+/* Clients from the inside: shared by clients.c (what a client does) and packets.c (what travels).
+ * Private to sim/.
+ *
+ * A client holds one session at a time and has one operation in it at a time, which it sends again
+ * and again until it knows the end of it or gives up. After a give-up or a crash its outcome is
+ * unknown and may yet take effect, so the client goes on in a new session.
+ */
+#ifndef OCTO_SIM_WORKLOAD_CLIENTS_H
+#define OCTO_SIM_WORKLOAD_CLIENTS_H
+
+#include "sim/world/world.h"
+
+#define CLIENT_BEGIN_NS (200 * OCTO_MS) /* the first election takes about this long */
+
+enum client_state {
+    CLIENT_IDLE = 1,    /* thinks; its timer begins the next operation */
+    CLIENT_WAITING = 2, /* for an answer; its timer is the timeout */
+    CLIENT_PAUSING = 3, /* before it tries again */
+    CLIENT_DONE = 4,    /* no operations are left */
+};
+
+struct client {
+    octo_client_id session; /* what it calls its session; also the id of one that opens itself */
+    octo_client_id opened;  /* the id that the cluster gave it, 0 if none */
+    bool opens;             /* the cluster is to open it */
+    bool opening;           /* what it asks for is that, and no operation */
+    uint64_t sequence;      /* of the present operation, or the last */
+    uint64_t generation;    /* of its timer: an older item is void */
+    octo_time_ns watch;     /* when the last of its items in the queue comes, void or not */
+    octo_time_ns timer;     /* when its timer goes off, if that has no item until `watch`; else 0 */
+    uint64_t random, choice; /* what the machine's sample makes the command of */
+    octo_time_ns give_up_at;
+    octo_time_ns crash_at; /* OCTO_NEVER: it does not crash in this operation */
+    enum client_state state;
+    uint32_t operation;             /* number in the whole world */
+    uint32_t attempt;               /* how often this one was sent */
+    uint32_t redirects;             /* hints followed without a pause */
+    uint32_t in_burst;              /* operations since it last slept */
+    uint32_t sessions;              /* how many it has had */
+    octo_node_id hint;              /* believed leader, 0 if unknown */
+    octo_node_id target;            /* of the last attempt */
+    octo_node_id served;            /* who gave the last result, 0 if nobody */
+    octo_node_id before;            /* who did before that one, 0 if nobody */
+    bool reads;                     /* the present operation is a read without a log entry */
+    octo_time_ns woke;              /* when it last stopped thinking */
+    const struct plan_entry *given; /* the plan's line for the present operation, or NULL */
+    uint32_t recorded;              /* the index of its line in the recording, or UINT32_MAX */
+    uint64_t command_hash;          /* of the present operation, in a replay */
+    uint32_t step, next_step;       /* its present and its next `op` line */
+    /* What each node has taken of it and not answered. */
+    struct client_taken {
+        octo_client_id session; /* 0: nothing */
+        uint64_t sequence;
+    } taken[OCTO_SIM_NODES_MAX + 1];
+};
+
+/* A request or a reply on its way. */
+struct client_packet {
+    octo_client_id session; /* as the client calls it */
+    octo_client_id opened;  /* the id that the cluster gave it; reply to `opens`: has given */
+    bool opens;             /* the request for it */
+    bool closes;            /* the request to forget it */
+    uint64_t sequence;
+    uint64_t random, choice; /* request: its command */
+    struct octo_key key;     /* of the last decision before it was filled in: for the queue */
+    uint8_t *result;         /* reply: result_short, or a buffer of packets->large */
+    uint32_t size;
+    enum octo_err status;
+    octo_node_id node, leader;
+    octo_index index; /* reply to a read: of the state that gave it, and at which log time */
+    octo_time_ns time;
+    uint32_t operation; /* of a read */
+    bool read;
+    bool waits;     /* a read that node `node` has taken */
+    bool abandoned; /* no answer: the node leads no more */
+    uint32_t next_free;
+    uint8_t result_short[64];
+};
+
+#define PACKETS_CHUNK  32u
+#define PACKETS_CHUNKS 64u
+
+struct client_packets {
+    struct client_packet *chunks[PACKETS_CHUNKS];
+    uint32_t count; /* slots ever used */
+    uint32_t free_slot;
+    uint8_t *free_large; /* the first bytes of a free buffer point at the next one */
+    uint64_t sent;
+};
+
+/* A lock that was taken (locks.c); the last ones are kept. */
+#define CLIENT_LOCKS 64u
+struct client_locks {
+    struct client_lock {
+        octo_time_ns asked, told, life;
+    } items[CLIENT_LOCKS];
+    uint32_t count;
+};
+
+/* A command of the built-in machine that was made of late: an operation needs it when it begins,
+ * whenever its request arrives, and when it is answered. */
+#define CLIENT_COMMANDS 64u
+struct client_command {
+    uint64_t random, choice;
+    uint32_t size; /* 0: none is kept */
+    uint8_t bytes[236];
+};
+
+struct octo_clients {
+    struct client_locks locks;
+    struct client *clients;
+    uint32_t count;
+    uint32_t begun, acked, failed, unknown; /* operations */
+    uint32_t begun_loud;                    /* before the quiet tail */
+    uint32_t sessions;       /* that opened themselves: the cluster remembers them for ever */
+    uint32_t reads_possible; /* operations that only read, asked either way */
+    uint32_t reads_answered; /* without a log entry */
+    octo_time_ns progress;
+    octo_time_ns slowest; /* operation, from when it was asked to its end */
+    struct client_packets packets;
+    struct octo_buffer command; /* scratch: the command that a request carries */
+    struct octo_buffer answer;  /* scratch: what a node answers to a read */
+    struct client_command commands[CLIENT_COMMANDS]; /* by operation */
+    struct asking *asking; /* asking.c; NULL: the machine's sample makes commands */
+    bool generating;       /* the workload is making a command for a recording */
+    struct script *script; /* workload.c; NULL: the plan has no `op` lines */
+};
+
+static inline struct octo_key client_key(const struct octo_world *world, uint32_t number,
+                                         enum octo_decision purpose)
+{
+    const struct client *client = &world->clients->clients[number];
+    return (struct octo_key){
+        .purpose = (uint8_t)purpose,
+        .actor = (uint8_t)(OCTO_ACTOR_CLIENT + number),
+        .identity = {client->session, client->sequence},
+    };
+}
+
+/* The client's operation ends now. */
+static inline void clients_progressed(struct octo_world *world, const struct client *client)
+{
+    const octo_time_ns asked = client->give_up_at - world->drawing.give_up_ns;
+
+    world->clients->progress = world->now;
+    world->clients->slowest = octo_max_u64(world->clients->slowest, world->now - asked);
+}
+
+/* locks_told judges what a client is told of a command that it asked for first at `asked`: a lock
+ * that it takes nobody else may have. */
+void locks_told(struct octo_world *world, const struct octo_buffer *command, octo_time_ns asked,
+                const uint8_t *result, uint32_t size);
+
+/* clients_command makes the command of an operation, which random and choice stand for; valid until
+ * the next call. */
+struct octo_buffer clients_command(const struct octo_world *world, uint32_t operation,
+                                   uint64_t random, uint64_t choice);
+
+/* workload.c. workload_begin chooses the command of the operation that a client begins, and whether
+ * it is a read. workload_answered compares the result with the plan, and records it. */
+struct octo_buffer workload_begin(struct octo_world *world, uint32_t number);
+void workload_answered(struct octo_world *world, uint32_t number, const uint8_t *result,
+                       uint32_t size);
+
+/* The `op` lines of a plan. script_clients returns how many clients they need. script_create
+ * returns false if memory is exhausted. script_start returns when an idle client begins its next
+ * operation; OCTO_NEVER means that it has none, or waits for the previous line. script_ended ends
+ * the operation of a client, and returns the idle client that waited for it, or else `number`.
+ * script_last_ns returns the latest start time that a line gives. */
+uint32_t script_clients(const struct octo_world *world);
+bool script_create(struct octo_world *world) OCTO_MUST_USE;
+octo_time_ns script_start(const struct octo_world *world, uint32_t number);
+uint32_t script_ended(struct octo_world *world, uint32_t number);
+octo_time_ns script_last_ns(const struct octo_world *world);
+
+/* client_hears takes the answer that reached client number `number`. */
+void client_hears(struct octo_world *world, uint32_t number, const struct client_packet *packet);
+
+/* packets.c: the present attempt of client number `number` goes to its target, `late` beyond the
+ * usual; copy says that it is the second of two. */
+void packets_request(struct octo_world *world, uint32_t number, bool copy, octo_time_ns late);
+/* packets_aside: the present attempt, a read, goes to another node, too. */
+void packets_aside(struct octo_world *world, uint32_t number, octo_node_id node);
+void packets_init(struct client_packets *packets);
+
+/* Client number n has sessions n + 1, n + 1001, n + 2001 … */
+#define CLIENT_SESSION_STEP 1000u
+
+/* packets_close has node `target` of client number `number` forget its opened session. */
+void packets_close(struct octo_world *world, uint32_t number);
+
+static inline uint32_t client_number(octo_client_id session)
+{
+    return (uint32_t)((session - 1) % CLIENT_SESSION_STEP);
+}
+
+#endif

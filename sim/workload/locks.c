@@ -1,0 +1,57 @@
+/* A lock taken with SET lock TOKEN NX PX is a lock: while a client may believe that it has it,
+ * nobody else gets it.
+ *
+ * A client believes so from its answer until the lock's life has passed since it asked. Of two that
+ * got the lock, one asked for good that life before the other was told. That takes clocks that tell
+ * the time (docs/commands.md): where theirs are off or drift, nothing is judged.
+ */
+#include "sim/workload/clients.h"
+
+/* Reads a command as the taking of the lock; life in ns. */
+static bool lock_command(const struct octo_buffer *command, octo_time_ns *life)
+{
+    struct octo_kv_calls calls;
+    struct octo_kv_argument words[5];
+
+    if (octo_kv_calls_open(command->bytes, command->size, &calls) != OCTO_ERR_OK ||
+        calls.calls != 1 || octo_kv_calls_next(&calls)->call != OCTO_KV_CALL_SET ||
+        calls.arguments != 5)
+        return false;
+    for (uint32_t i = 0; i < 5; i++)
+        words[i] = octo_kv_argument_next(&calls);
+    if (words[0].size != 4 || memcmp(words[0].bytes, "lock", 4) != 0)
+        return false;
+    *life = 0;
+    for (uint32_t i = 0; i < words[4].size; i++)
+        *life = *life * 10 + (octo_time_ns)(words[4].bytes[i] - '0');
+    *life *= OCTO_MS;
+    return true;
+}
+
+void locks_told(struct octo_world *world, const struct octo_buffer *command, octo_time_ns asked,
+                const uint8_t *result, uint32_t size)
+{
+    struct client_locks *locks = &world->clients->locks;
+    const struct octo_drawing *drawing = &world->drawing;
+    struct client_lock taken = {.asked = asked, .told = world->now};
+    struct octo_kv_replies replies;
+
+    if (drawing->clockless || world->stage.fault == OCTO_FAULT_CLOCK_RUNS_AWAY ||
+        world->faults[OCTO_FAULT_CLOCK_OFFSET] != 0 || drawing->on[OCTO_FAULT_CLOCK_DRIFT] ||
+        !lock_command(command, &taken.life) ||
+        octo_kv_replies_read(result, size, &replies) != OCTO_ERR_OK || replies.size == 0 ||
+        replies.bytes[0] != '+')
+        return;
+    for (uint32_t i = 0; i < octo_min_u64(locks->count, CLIENT_LOCKS); i++) {
+        const struct client_lock *other = &locks->items[i];
+        if (taken.told >= other->asked + other->life || other->told >= taken.asked + taken.life)
+            continue;
+        octo_oracles_break(world->oracles, OCTO_PROPERTY_LOCK, world->events,
+                           "a lock taken for %llu ms at %llu us is taken again by %llu us",
+                           (unsigned long long)(other->life / OCTO_MS),
+                           (unsigned long long)(other->asked / 1000),
+                           (unsigned long long)(taken.told / 1000));
+        world->over = true;
+    }
+    locks->items[locks->count++ % CLIENT_LOCKS] = taken;
+}

@@ -1,0 +1,422 @@
+/* Messages between nodes: what is lost, late, doubled or damaged on the way, and what is cut.
+ *
+ * A message in flight is a slot and a recycled buffer. Slots come in chunks and buffers in a few
+ * sizes, all from the world's arena, so that a world holds no more than its busiest moment needed.
+ */
+#include "sim/world/network.h"
+#include "sim/octo/streams.h"
+#include "sim/octo/rpc.h"
+#include "sim/octo/shipping.h"
+
+#define CHUNK_SLOTS 256u
+#define CHUNKS_MAX  64u
+#define SLOT_NONE   UINT32_MAX
+
+#define SIZE_CLASSES 4u
+
+struct network_slot {
+    uint8_t *bytes;
+    uint32_t size;
+    uint32_t next_free;
+    uint8_t size_class;
+    uint8_t lane; /* enum octo_lane: whom it is for, there */
+    struct network_name name;
+    struct octo_key key; /* of its latency: from its actor, to its target */
+};
+
+struct network_buffer {
+    struct network_buffer *next;
+};
+
+struct octo_network {
+    struct octo_arena *arena;
+    uint32_t class_bytes[SIZE_CLASSES];
+    struct network_buffer *free_buffers[SIZE_CLASSES];
+    struct network_slot *chunks[CHUNKS_MAX];
+    uint32_t slot_count; /* ever used */
+    uint32_t free_slot;
+    /* When the link from a to b has sent all that was given to it; only with a limited bandwidth.
+     */
+    octo_time_ns busy_until[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
+    uint16_t cuts[OCTO_SIM_NODES_MAX + 1]; /* bit b of cuts[a]: nothing passes from a to b */
+    struct network_name sending, arriving; /* for the trace's text alone */
+};
+
+struct octo_network *network_create(struct octo_arena *arena, uint32_t message_bytes_max)
+{
+    struct octo_network *network = octo_arena_alloc(arena, sizeof *network);
+    if (network == NULL)
+        return NULL;
+    const uint32_t largest = (uint32_t)octo_max_u64(octo_align_up(message_bytes_max, 64), 4096);
+    *network = (struct octo_network){
+        .arena = arena,
+        .class_bytes = {128, 512, 2048, largest},
+        .free_slot = SLOT_NONE,
+    };
+    return network;
+}
+
+/* ---- Cuts ------------------------------------------------------------------------------------ */
+
+bool network_is_cut(const struct octo_world *world, octo_node_id from, octo_node_id to)
+{
+    return (world->network->cuts[from] >> to & 1) != 0;
+}
+
+void network_cut(struct octo_world *world, octo_node_id from, octo_node_id to, bool cut)
+{
+    octo_assert(from <= world->options.node_count);
+    octo_assert(to <= world->options.node_count);
+    const uint16_t bit = (uint16_t)(1u << to);
+    if (cut)
+        world->network->cuts[from] |= bit;
+    else
+        world->network->cuts[from] &= (uint16_t)~bit;
+}
+
+void network_heal(struct octo_world *world)
+{
+    memset(world->network->cuts, 0, sizeof world->network->cuts);
+}
+
+/* ---- Names ----------------------------------------------------------------------------------- */
+
+struct network_name network_name(const struct octo_world *world, bool arriving)
+{
+    return arriving ? world->network->arriving : world->network->sending;
+}
+
+static void name_next(struct octo_world *world)
+{
+    struct network_name *const name = &world->network->sending;
+
+    if (name->event != world->events)
+        *name = (struct network_name){.event = world->events};
+    name->number++;
+}
+
+/* ---- Slots ----------------------------------------------------------------------------------- */
+
+static struct network_slot *slot_at(const struct octo_network *network, uint32_t slot)
+{
+    octo_assert(slot < network->slot_count);
+    return &network->chunks[slot / CHUNK_SLOTS][slot % CHUNK_SLOTS];
+}
+
+const struct octo_key *network_key(const struct octo_world *world, uint32_t slot)
+{
+    return &slot_at(world->network, slot)->key;
+}
+
+static uint8_t *buffer_take(struct octo_network *network, uint32_t size_class)
+{
+    struct network_buffer *const buffer = network->free_buffers[size_class];
+    if (buffer == NULL)
+        return octo_arena_alloc(network->arena, network->class_bytes[size_class]);
+    network->free_buffers[size_class] = buffer->next;
+    return (uint8_t *)buffer;
+}
+
+static void buffer_give(struct octo_network *network, uint32_t size_class, uint8_t *bytes)
+{
+    struct network_buffer *const buffer = (struct network_buffer *)(void *)bytes;
+    buffer->next = network->free_buffers[size_class];
+    network->free_buffers[size_class] = buffer;
+}
+
+/* A slot that holds a copy of bytes, or SLOT_NONE. */
+static uint32_t slot_take(struct octo_network *network, const uint8_t *bytes, uint32_t size)
+{
+    uint32_t size_class = 0;
+    while (network->class_bytes[size_class] < size) {
+        size_class++;
+        octo_assert(size_class < SIZE_CLASSES);
+    }
+    uint32_t number = network->free_slot;
+    if (number == SLOT_NONE) {
+        const uint32_t chunk = network->slot_count / CHUNK_SLOTS;
+        if (chunk == CHUNKS_MAX)
+            return SLOT_NONE;
+        if (network->slot_count % CHUNK_SLOTS == 0) {
+            network->chunks[chunk] =
+                octo_arena_alloc(network->arena, CHUNK_SLOTS * sizeof(struct network_slot));
+            octo_assert(network->chunks[chunk] != NULL);
+        }
+        number = network->slot_count++;
+    } else {
+        network->free_slot = slot_at(network, number)->next_free;
+    }
+    struct network_slot *const slot = slot_at(network, number);
+    slot->bytes = buffer_take(network, size_class);
+    octo_assert(slot->bytes != NULL);
+    memcpy(slot->bytes, bytes, size);
+    slot->size = size;
+    slot->size_class = (uint8_t)size_class;
+    return number;
+}
+
+static void slot_give(struct octo_network *network, uint32_t number)
+{
+    struct network_slot *const slot = slot_at(network, number);
+    buffer_give(network, slot->size_class, slot->bytes);
+    slot->bytes = NULL;
+    slot->next_free = network->free_slot;
+    network->free_slot = number;
+}
+
+/* ---- Sending --------------------------------------------------------------------------------- */
+
+/* Clients are 0. */
+static octo_node_id endpoint(uint8_t actor)
+{
+    return actor >= OCTO_ACTOR_CLIENT ? 0 : actor;
+}
+
+const struct octo_sim_link *network_link(const struct octo_world *world, const struct octo_key *key)
+{
+    const octo_node_id from = endpoint(key->actor);
+    const octo_node_id to = endpoint(key->target);
+
+    return &world->options.tuning.links[from < to ? from : to][from < to ? to : from];
+}
+
+octo_time_ns network_latency_of(const struct octo_world *world, const struct octo_key *key,
+                                uint64_t bits)
+{
+    const struct octo_drawing *const drawing = &world->drawing;
+    return drawing->latency_base_ns + network_link(world, key)->latency_ns +
+           octo_range(bits, drawing->latency_jitter_ns + 1);
+}
+
+octo_time_ns network_latency(struct octo_world *world, const struct octo_key *key)
+{
+    return world_value(world, VALUE_TAKES,
+                       network_latency_of(world, key, world_decide(world, key)));
+}
+
+bool network_strikes(struct octo_world *world, struct octo_key *key, enum octo_decision purpose,
+                     uint32_t ppm, uint64_t *bits)
+{
+    if (ppm == 0 || world_calm(world))
+        return false;
+    key->purpose = (uint8_t)purpose;
+    return world_chance(world, key, ppm, false, bits);
+}
+
+uint32_t network_loss(const struct octo_world *world, const struct octo_key *key)
+{
+    const uint64_t ppm = (uint64_t)world->drawing.loss_ppm + network_link(world, key)->loss_ppm;
+    return (uint32_t)octo_min_u64(ppm, 1000000);
+}
+
+static struct octo_key message_key(const struct octo_world *world, octo_node_id from,
+                                   octo_node_id to, const uint8_t *bytes, uint32_t size)
+{
+    struct octo_message_name name = {0};
+    const bool known = octo_message_peek(bytes, size, &name);
+    octo_assert(known);
+    return (struct octo_key){
+        .detail = (uint8_t)name.type,
+        .actor = (uint8_t)from,
+        .target = (uint8_t)to,
+        .incarnation = world->hosts[from].incarnation,
+        .identity = {name.term, name.index},
+    };
+}
+
+void network_corrupt(struct octo_world *world, octo_node_id from, octo_node_id to, uint8_t *bytes,
+                     uint32_t size, uint64_t bits)
+{
+    uint64_t random = octo_mix(bits);
+    const uint32_t count = 1 + (uint32_t)octo_range(random, 3);
+    for (uint32_t i = 0; i < count; i++) {
+        random = octo_mix(random + i + 1);
+        const uint64_t bit = octo_range(random, 8ull * size);
+        bytes[bit / 8] ^= (uint8_t)(1u << (bit % 8));
+    }
+    record_fault(world, OCTO_FAULT_MESSAGE_CORRUPTED, from, to, random);
+}
+
+/* How long a message waits for those before it on its link, and for its own bytes. Who waits longer
+ * than messages usually travel counts as delayed. */
+static octo_time_ns bandwidth_wait(struct octo_world *world, const struct octo_key *key,
+                                   uint32_t size)
+{
+    const struct octo_drawing *const drawing = &world->drawing;
+    octo_time_ns *const busy = &world->network->busy_until[key->actor][key->target];
+    if (drawing->bandwidth_bytes == 0 || world_calm(world))
+        return 0;
+    *busy = octo_max_u64(*busy, world->now) + size * OCTO_SECOND / drawing->bandwidth_bytes;
+    const octo_time_ns wait = *busy - world->now;
+    if (wait > drawing->latency_base_ns + drawing->latency_jitter_ns)
+        record_fault(world, OCTO_FAULT_MESSAGE_DELAYED, key->actor, key->target, wait);
+    return wait;
+}
+
+octo_time_ns network_late(struct octo_world *world, struct octo_key *key, uint32_t size)
+{
+    uint64_t bits = 0;
+    const struct octo_drawing *const drawing = &world->drawing;
+    const octo_time_ns wait = bandwidth_wait(world, key, size) + stage_late(world, key->actor);
+    if (!network_strikes(world, key, OCTO_DECIDE_MESSAGE_DELAYED, drawing->delay_ppm, &bits))
+        return wait;
+    const octo_time_ns delay =
+        world_value(world, VALUE_DELAY, 1 + octo_range(octo_mix(bits), drawing->delay_ns + 1));
+    record_fault(world, OCTO_FAULT_MESSAGE_DELAYED, key->actor, key->target, delay);
+    return wait + delay;
+}
+
+/* The slot of a copy that is about to go on its way; SLOT_NONE: it is lost. */
+static inline uint32_t stow(struct octo_world *world, enum octo_lane lane,
+                            const struct octo_key *key, const uint8_t *bytes, uint32_t size)
+{
+    const uint32_t number = slot_take(world->network, bytes, size);
+    if (number == SLOT_NONE) {
+        record_fault(world, OCTO_FAULT_MESSAGE_LOST, key->actor, key->target, size);
+        return SLOT_NONE;
+    }
+    struct network_slot *const slot = slot_at(world->network, number);
+    slot->key = *key;
+    slot->key.purpose = OCTO_DECIDE_MESSAGE_LATENCY;
+    slot->lane = (uint8_t)lane;
+    slot->name = world->network->sending;
+    return number;
+}
+
+/* One copy goes on its way. */
+static void launch(struct octo_world *world, enum octo_lane lane, struct octo_key *key,
+                   const uint8_t *bytes, uint32_t size)
+{
+    uint64_t bits = 0;
+    const struct octo_drawing *const drawing = &world->drawing;
+    const octo_time_ns late = network_late(world, key, size);
+    const uint32_t number = stow(world, lane, key, bytes, size);
+    if (number == SLOT_NONE)
+        return;
+    if (network_strikes(world, key, OCTO_DECIDE_MESSAGE_CORRUPTED, drawing->corrupt_ppm, &bits))
+        network_corrupt(world, key->actor, key->target, slot_at(world->network, number)->bytes,
+                        size, bits);
+
+    key->purpose = OCTO_DECIDE_MESSAGE_LATENCY;
+    const octo_time_ns when = world->now + late + network_latency(world, key);
+    world_at(world, when, OCTO_ITEM_MESSAGE, number, 0);
+}
+
+static inline bool seed_strikes(const struct octo_key_stem *stem, enum octo_decision purpose,
+                                uint8_t detail, uint32_t ppm)
+{
+    return ppm != 0 && octo_strikes(octo_stem_seeded(stem, (uint8_t)purpose, detail), ppm);
+}
+
+/* Nearly always the seed decides, and nothing strikes: how long the message then takes, as launch
+ * would have it, by decisions that share most of their hash. 0: they have to be asked for. */
+static octo_time_ns usual_of(const struct octo_world *world, const struct octo_key *key)
+{
+    const struct octo_drawing *const drawing = &world->drawing;
+    const struct octo_key_stem stem = octo_stem_of(world->options.seed, key);
+    const uint8_t type = key->detail;
+
+    if (!world->seeded || drawing->bandwidth_bytes != 0)
+        return 0;
+    if (!world_calm(world) &&
+        (seed_strikes(&stem, OCTO_DECIDE_MESSAGE_LOST, type, network_loss(world, key)) ||
+         seed_strikes(&stem, OCTO_DECIDE_MESSAGE_DELAYED, type, drawing->delay_ppm) ||
+         seed_strikes(&stem, OCTO_DECIDE_MESSAGE_DUPLICATED, type, drawing->duplicate_ppm) ||
+         seed_strikes(&stem, OCTO_DECIDE_MESSAGE_CORRUPTED, type, drawing->corrupt_ppm)))
+        return 0;
+    return stage_late(world, key->actor) +
+           network_latency_of(world, key,
+                              octo_stem_seeded(&stem, OCTO_DECIDE_MESSAGE_LATENCY, type));
+}
+
+/* One question after the other. */
+__attribute__((noinline)) static void carry_asking(struct octo_world *world, enum octo_lane lane,
+                                                   struct octo_key key, const uint8_t *bytes,
+                                                   uint32_t size)
+{
+    uint64_t bits = 0;
+
+    if (network_strikes(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key), &bits)) {
+        record_fault(world, OCTO_FAULT_MESSAGE_LOST, key.actor, key.target, octo_key_hash(0, &key));
+        return;
+    }
+    const bool twice = network_strikes(world, &key, OCTO_DECIDE_MESSAGE_DUPLICATED,
+                                       world->drawing.duplicate_ppm, &bits);
+    launch(world, lane, &key, bytes, size);
+    if (!twice)
+        return;
+    record_fault(world, OCTO_FAULT_MESSAGE_DUPLICATED, key.actor, key.target,
+                 octo_key_hash(0, &key));
+    key.detail |= OCTO_MESSAGE_COPY;
+    launch(world, lane, &key, bytes, size);
+}
+
+void network_carry(struct octo_world *world, enum octo_lane lane, struct octo_key key,
+                   const uint8_t *bytes, uint32_t size)
+{
+    key.purpose = OCTO_DECIDE_MESSAGE_LATENCY;
+    key.attempt = world_attempt(world, &key);
+    if (network_is_cut(world, key.actor, key.target))
+        return;
+    const octo_time_ns usual = usual_of(world, &key);
+    if (usual == 0) {
+        carry_asking(world, lane, key, bytes, size);
+        return;
+    }
+    const uint32_t number = stow(world, lane, &key, bytes, size);
+    if (number != SLOT_NONE)
+        world_at(world, world->now + usual, OCTO_ITEM_MESSAGE, number, 0);
+}
+
+__attribute__((noinline)) OCTO_FLAT void network_send(struct octo_world *world, octo_node_id from,
+                                                      octo_node_id to, const uint8_t *bytes,
+                                                      uint32_t size)
+{
+    octo_assert(to >= 1);
+    octo_assert(to <= world->options.node_count);
+    const enum octo_sim_share share = world_share(world, OCTO_SHARE_NETWORK);
+    if (world->streams != NULL) {
+        streams_send(world, from, to, bytes, size);
+    } else {
+        name_next(world);
+        network_carry(world, OCTO_LANE_KERNEL, message_key(world, from, to, bytes, size), bytes,
+                      size);
+    }
+    world_share(world, share);
+}
+
+static void arrive(struct octo_world *world, const struct network_slot *slot)
+{
+    struct octo_event event = {
+        .kind = OCTO_EVENT_MESSAGE,
+        .message = {.bytes = slot->bytes, .size = slot->size},
+    };
+
+    world->deliveries++;
+    if (slot->lane == OCTO_LANE_RPC) {
+        rpc_received(world, slot->key.target, slot->key.actor, slot->bytes, slot->size);
+        return;
+    }
+    if (slot->lane == OCTO_LANE_SHIP) {
+        shipping_received(world, slot->key.target, slot->key.actor, slot->bytes, slot->size);
+        return;
+    }
+    world->network->arriving = slot->name;
+    host_step(world, slot->key.target, &event);
+    world->network->arriving = (struct network_name){0};
+}
+
+void network_arrive(struct octo_world *world, const struct octo_item *item)
+{
+    const struct network_slot *const slot = slot_at(world->network, item->subject);
+    const struct octo_host_node *const host = &world->hosts[slot->key.target];
+
+    if (host->up && !network_is_cut(world, slot->key.actor, slot->key.target)) {
+        if (host_is_paused(world, slot->key.target)) {
+            world_put_off(world, host->paused_until, item);
+            return;
+        }
+        arrive(world, slot);
+    }
+    slot_give(world->network, item->subject);
+}

@@ -1,0 +1,47 @@
+#include "sim/world/trap.h"
+
+_Thread_local struct trap_state trap_state;
+
+void trap_set(const struct traps *traps)
+{
+    trap_state.traps = traps != NULL ? *traps : (struct traps){.call.number = 0};
+}
+
+const struct traps *trap_get(void)
+{
+    return &trap_state.traps;
+}
+
+void trap_publish(volatile struct trap_call *call)
+{
+    trap_state.published = call;
+}
+
+static void publish(const char *name, uint64_t number)
+{
+    if (trap_state.published == NULL)
+        return;
+    trap_state.published->serial++;
+    trap_state.published->number = number;
+    trap_state.published->name = name;
+}
+
+bool trap_text_reached(const struct octo_world *world)
+{
+    return trap_state.traps.text.number != 0 && world->text_calls >= trap_state.traps.text.number;
+}
+
+bool trap_text(struct octo_world *world, const struct octo_machine_tests *tests,
+               const struct octo_buffer *command, const struct octo_buffer *result,
+               struct octo_buffer *out)
+{
+    const char *const outer = trap_state.published != NULL ? trap_state.published->name : NULL;
+
+    world->text_calls++;
+    if (trap_text_reached(world))
+        return false;
+    publish(TRAP_TEXT_CALL, world->text_calls);
+    tests->text(command->bytes, command->size, result->bytes, result->size, out);
+    publish(outer, world->calls);
+    return true;
+}

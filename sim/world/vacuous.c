@@ -1,0 +1,280 @@
+/* Whether a run did anything: what its drawing has on, its scenario requires, its plan says. */
+#include "sim/world/vacuous.h"
+#include "sim/machine/guard.h"
+#include "sim/octo/rpc.h"
+
+#define EXPECTED_AT_LEAST 40u /* strikes: that none comes then has a chance of one in 10^17 */
+
+/* What could have struck, while faults lasted. */
+static struct octo_simdisk_stats disk_work(const struct octo_world *world)
+{
+    struct octo_simdisk_stats sum = {0};
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const struct octo_simdisk_stats *stats = octo_simdisk_stats(world->hosts[id].disk);
+        sum.reads += stats->reads;
+        sum.writes += stats->writes;
+        sum.syncs += stats->syncs;
+        sum.sectors_kept += stats->sectors_kept;
+        sum.sectors_torn += stats->sectors_torn;
+    }
+    return sum;
+}
+
+void vacuous_chances_count(struct octo_world *world)
+{
+    const struct octo_simdisk_stats work = disk_work(world);
+    world->schedule.chances = (struct octo_chances){
+        .messages = world->deliveries,
+        .reads = work.reads,
+        .writes = work.writes,
+        .syncs = work.syncs,
+        /* Not stats.sectors_lost: what a failed sync left behind is lost without being asked. */
+        .sectors =
+            work.sectors_kept + work.sectors_torn + world->faults[OCTO_FAULT_DISK_SECTOR_LOST],
+    };
+}
+
+/* A kind with a rate that should have struck many times, and never did; COUNT if there is none. */
+static enum octo_fault rate_missing(const struct octo_world *world)
+{
+    const struct octo_drawing *drawing = &world->drawing;
+    const struct octo_chances *chances = &world->schedule.chances;
+    const uint64_t operations = chances->reads + chances->writes + chances->syncs;
+    const struct {
+        enum octo_fault fault;
+        uint64_t chances;
+        uint32_t ppm;
+    } rates[] = {
+        {OCTO_FAULT_MESSAGE_LOST, chances->messages, drawing->loss_ppm},
+        {OCTO_FAULT_MESSAGE_DUPLICATED, chances->messages, drawing->duplicate_ppm},
+        {OCTO_FAULT_MESSAGE_DELAYED, chances->messages, drawing->delay_ppm},
+        {OCTO_FAULT_MESSAGE_CORRUPTED, chances->messages, drawing->corrupt_ppm},
+        {OCTO_FAULT_DISK_READ_ERROR, chances->reads, drawing->disk_ppm[OCTO_CHANCE_READ_ERROR]},
+        {OCTO_FAULT_DISK_WRITE_ERROR, chances->writes, drawing->disk_ppm[OCTO_CHANCE_WRITE_ERROR]},
+        {OCTO_FAULT_DISK_SYNC_ERROR, chances->syncs, drawing->disk_ppm[OCTO_CHANCE_SYNC_ERROR]},
+        {OCTO_FAULT_DISK_STALL, operations, drawing->disk_stall_ppm},
+        {OCTO_FAULT_CRASH_AT_IO, operations, drawing->crash_at_io_ppm},
+        {OCTO_FAULT_DISK_SECTOR_LOST, chances->sectors, 500000},
+        {OCTO_FAULT_DISK_SECTOR_TORN, chances->sectors, 250000},
+    };
+
+    for (uint32_t i = 0; i < sizeof rates / sizeof rates[0]; i++) {
+        const enum octo_fault fault = rates[i].fault;
+        if (drawing->on[fault] && world->faults[fault] == 0 &&
+            rates[i].chances * rates[i].ppm >= EXPECTED_AT_LEAST * 1000000ull)
+            return fault;
+    }
+    return OCTO_FAULT_COUNT;
+}
+
+/* Kinds that strike by construction: the schedule's, the clocks' at every boot, the clients' half
+ * way. */
+static enum octo_fault certain_missing(const struct octo_world *world)
+{
+    static const uint8_t clocks[] = {OCTO_FAULT_CLOCK_OFFSET, OCTO_FAULT_CLOCK_DRIFT};
+    static const uint8_t clients[] = {OCTO_FAULT_CLIENT_CRASH, OCTO_FAULT_CLIENT_DUPLICATE};
+    const bool half_way = clients_begun_loud(world) > clients_force_from(world);
+
+    for (uint32_t i = 0; i < sizeof clocks; i++) {
+        if (world->drawing.on[clocks[i]] && world->faults[clocks[i]] == 0)
+            return (enum octo_fault)clocks[i];
+    }
+    for (uint32_t i = 0; i < sizeof clients && half_way; i++) {
+        if (world->drawing.on[clients[i]] && world->faults[clients[i]] == 0)
+            return (enum octo_fault)clients[i];
+    }
+    return schedule_missing(world);
+}
+
+/* What a scenario requires and the run does not show: its name and the counts. */
+struct shortfall {
+    const char *name;
+    uint64_t required, count;
+};
+
+/* What it says of one kind of event, or mark. most: + 1; 0: any. */
+struct required {
+    const char *name;
+    uint64_t least, most, count;
+};
+
+static struct required required_at(const struct octo_world *world,
+                                   const struct octo_sim_result *result, uint32_t at)
+{
+    const struct octo_sim_tuning *tuning = &world->options.tuning;
+
+    if (at < OCTO_FAULT_COUNT)
+        return (struct required){octo_fault_text((enum octo_fault)at), tuning->required_faults[at],
+                                 tuning->most_faults[at], world->faults[at]};
+    const uint32_t mark = at - OCTO_FAULT_COUNT;
+    if (mark < OCTO_MARK_COUNT)
+        return (struct required){octo_mark_text((enum octo_mark)mark), tuning->required_marks[mark],
+                                 tuning->most_marks[mark], result->marks[mark]};
+    const uint32_t own = mark - OCTO_MARK_COUNT;
+    return (struct required){octo_own_mark_text(own), tuning->required_own[own],
+                             tuning->most_own[own], result->own_marks[own]};
+}
+
+#define REQUIRED_COUNT (OCTO_FAULT_COUNT + OCTO_MARK_COUNT + OCTO_OWN_MARKS_MAX)
+
+/* False: nothing is missing, or came about more often than the scenario allows. */
+static bool required_judge(const struct octo_world *world, bool exceeded, struct shortfall *found)
+{
+    struct octo_sim_result result;
+
+    world_marks(world, result.marks);
+    memset(result.own_marks, 0, sizeof result.own_marks);
+    guard_marks(world, result.own_marks);
+    for (uint32_t i = 0; i < REQUIRED_COUNT; i++) {
+        const struct required required = required_at(world, &result, i);
+        const uint64_t limit = exceeded ? required.most - 1 : required.least;
+        *found = (struct shortfall){required.name, limit, required.count};
+        if (exceeded ? required.most != 0 && required.count > limit : required.count < limit)
+            return true;
+    }
+    return false;
+}
+
+/* A kind that a scenario turned on, and a cluster of this size cannot suffer; COUNT: none. */
+static enum octo_fault tuned_impossible(const struct octo_world *world)
+{
+    for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++) {
+        if (world->options.tuning.kinds[i] == OCTO_SIM_KIND_ON && !world->drawing.on[i])
+            return (enum octo_fault)i;
+    }
+    return OCTO_FAULT_COUNT;
+}
+
+bool vacuous_required_missing(const struct octo_world *world)
+{
+    struct shortfall missing;
+
+    return required_judge(world, false, &missing);
+}
+
+bool vacuous_judge_asked(struct octo_world *world)
+{
+    const enum octo_fault impossible = tuned_impossible(world);
+    const char *idle = tuning_idle(&world->options, world->drawing.on);
+    struct shortfall missing;
+
+    if (impossible != OCTO_FAULT_COUNT)
+        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
+                           "the scenario turns %s on, which %u nodes cannot suffer",
+                           octo_fault_text(impossible), world->options.node_count);
+    else if (idle != NULL)
+        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
+                           "the scenario sets '%s', but no kind of fault is on that it could be "
+                           "of: turn one on under 'faults'",
+                           idle);
+    else if (world->steps.missed != 0)
+        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
+                           "the step at %llu ms found nobody: no leader was there in time, or no "
+                           "such node",
+                           (unsigned long long)(world->steps.missed / OCTO_MS));
+    else if (world->options.tuning.values[OCTO_TUNE_SHIPMENTS] > 0 && world->shipping == NULL)
+        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
+                           "the scenario wants shipments, and there is one node");
+    else if (tuning_has(&world->options.tuning, OCTO_TUNE_LULL) && !world->lull.over)
+        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
+                           "the scenario wants a lull, and there was none: liveness is not judged, "
+                           "or there is one operation");
+    else if (!schedule_cycles_over(world))
+        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
+                           "the faults ended before every node had crashed %u times",
+                           world->options.crash_cycles);
+    else if (required_judge(world, false, &missing))
+        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
+                           "the scenario requires %s; it wants %llu, and there were %llu",
+                           missing.name, (unsigned long long)missing.required,
+                           (unsigned long long)missing.count);
+    else if (required_judge(world, true, &missing))
+        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
+                           "the scenario allows %s %llu times, and there were %llu", missing.name,
+                           (unsigned long long)missing.required, (unsigned long long)missing.count);
+    else if (tuning_has(&world->options.tuning, OCTO_TUNE_ANSWERED_WITHIN) &&
+             clients_slowest(world) > world->options.tuning.values[OCTO_TUNE_ANSWERED_WITHIN])
+        octo_oracles_break(
+            world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
+            "the scenario wants operations answered within %llu ms, and one took "
+            "%llu ms",
+            (unsigned long long)(world->options.tuning.values[OCTO_TUNE_ANSWERED_WITHIN] / OCTO_MS),
+            (unsigned long long)(clients_slowest(world) / OCTO_MS));
+    else
+        return true;
+    return false;
+}
+
+/* Where nothing fails, a leader leads until it is restarted, or is to hand over. */
+static bool leaders_changed(const struct octo_world *world)
+{
+    uint64_t faults = 0;
+
+    for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++)
+        faults += world->faults[i] + world->drawing.on[i];
+    return faults == 0 && world->options.tuning.set == 0 &&
+           world->elections > 1 + world->restarts + world->lead_asks;
+}
+
+static bool did_something(struct octo_world *world)
+{
+    uint32_t acked = 0;
+    uint32_t failed = 0;
+    uint32_t unknown = 0;
+    clients_count(world, &acked, &failed, &unknown);
+    uint32_t reads_answered = 0;
+    const uint64_t reads_expected = clients_reads(world, &reads_answered);
+    enum octo_fault missing = certain_missing(world);
+    if (missing == OCTO_FAULT_COUNT)
+        missing = rate_missing(world);
+
+    if (world->elections == 0)
+        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
+                           "no leader was ever elected");
+    else if (leaders_changed(world))
+        octo_oracles_break(world->oracles, OCTO_PROPERTY_BOUNDED, world->events,
+                           "nothing failed, and %u leaders were elected, with %u restarts of nodes",
+                           world->elections, world->restarts);
+    else if (acked == 0 && (unknown == 0 || world->options.operations > world->config.sessions_max))
+        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
+                           "no operation was ever acknowledged");
+    else if (reads_expected >= EXPECTED_AT_LEAST && reads_answered == 0)
+        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
+                           "reads by read index are on in this drawing, but none was answered");
+    else if (missing != OCTO_FAULT_COUNT)
+        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
+                           "the fault %s is on in this drawing, but never struck",
+                           octo_fault_text(missing));
+    else if (rpc_vacuous(world))
+        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
+                           "no node's request was ever answered by another node");
+    else if (stage_vacuous(world))
+        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
+                           "no operation has ended between %s and the quiet tail",
+                           octo_fault_text(world->stage.fault));
+    else
+        return vacuous_judge_asked(world);
+    return false;
+}
+
+/* The marks that the plan says its run hits. */
+static bool marks_hit(struct octo_world *world)
+{
+    uint64_t marks[OCTO_MARK_COUNT];
+
+    world_marks(world, marks);
+    for (uint32_t i = 0; i < OCTO_MARK_COUNT; i++) {
+        if (marks[i] != 0 || !plan_wants(world, (enum octo_mark)i))
+            continue;
+        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
+                           "the plan is stale: its run does not hit the mark %s any more",
+                           octo_mark_text((enum octo_mark)i));
+        return false;
+    }
+    return true;
+}
+
+bool vacuous_judge(struct octo_world *world)
+{
+    return marks_hit(world) && (plan_calm(world) || did_something(world));
+}

@@ -1,0 +1,450 @@
+/* The world: made in one block, stepped item by item, copied whole. */
+#include "sim/world/network.h"
+#include "sim/octo/streams.h"
+#include "sim/machine/guard.h"
+#include "sim/machine/models.h"
+
+#include "sim/plan.h"
+#include "sim/octo/rpc.h"
+#include "sim/octo/shipping.h"
+
+#include <time.h>
+
+#if defined(__has_feature)
+#if __has_feature(address_sanitizer)
+#define WORLD_POISONS 1
+#endif
+#endif
+#if defined(__SANITIZE_ADDRESS__)
+#define WORLD_POISONS 1
+#endif
+#if defined(WORLD_POISONS)
+#include <sanitizer/asan_interface.h>
+#define UNPOISON(at, size) ASAN_UNPOISON_MEMORY_REGION((at), (size))
+#else
+#define UNPOISON(at, size) ((void)(at), (void)(size))
+#endif
+
+#define WORLD_ALIGNMENT 4096u
+#define OPERATIONS_MAX  100000u
+
+#define CLUSTER_SALT 0x6f63746f2d73696dull /* "octo-sim" */
+#define NODES_SALT   0x6e6f6465636f756eull /* "nodecoun" */
+
+/* Address space: what every world may need, and what grows with the run (sectors, log, history). */
+#define WORLD_BYTES_BASE          (256ull << 20)
+#define WORLD_BYTES_PER_OPERATION 4096ull /* and again for each node */
+
+#define SECTOR_BYTES_MAX 4096u
+#define MODELS_MAX       4u /* machines of the oracles at one time */
+
+#define LOG_ENTRIES_MAX 512u
+#define LOG_BYTES_MAX   (112u << 10)
+
+#define INDEXES_BASE 4096u /* retries and no-ops */
+
+#define KEYS_PER_OPERATION 8u /* whose attempts are counted, as a rule: of messages, mostly */
+
+/* Items of the queue until a run counts as one that does not end. */
+#define ITEMS_BASE          2000000ull
+#define ITEMS_PER_OPERATION 100ull  /* and 40 for each node */
+#define ITEMS_PER_SECOND    5000ull /* while faults last, for each node */
+
+struct octo_sim_options octo_sim_options_default(void)
+{
+    return (struct octo_sim_options){
+        .seed = 1, .node_count = 5, .operations = 1000, .faults = OCTO_SIM_FAULTS_SWARM};
+}
+
+void octo_sim_options_seed(struct octo_sim_options *options, uint64_t seed)
+{
+    uint32_t counts[OCTO_SIM_NODES_MAX];
+    uint32_t count = 0;
+
+    options->seed = seed;
+    for (uint32_t nodes = 1; nodes <= OCTO_SIM_NODES_MAX; nodes++) {
+        if ((options->tuning.node_counts & 1u << nodes) != 0)
+            counts[count++] = nodes;
+    }
+    if (count > 0)
+        options->node_count = counts[octo_range(octo_mix(seed ^ NODES_SALT), count)];
+}
+
+static bool options_ok(const struct octo_sim_options *options)
+{
+    return options->node_count >= 1 && options->node_count <= OCTO_SIM_NODES_MAX &&
+           options->operations >= 1 && options->operations <= OPERATIONS_MAX &&
+           tuning_ok(&options->tuning);
+}
+
+static void config_make(const struct octo_sim_options *options, struct octo_config *config)
+{
+    const uint64_t cluster_id = octo_mix(options->seed ^ CLUSTER_SALT) | 1;
+    octo_config_small(config, cluster_id, 1, options->node_count, options->operations);
+    octo_assert(config->sector_bytes == OCTO_SIMDISK_SECTOR_BYTES);
+    /* A short log, so that snapshots matter. */
+    config->log_entries_max = LOG_ENTRIES_MAX;
+    config->log_bytes_max = LOG_BYTES_MAX;
+    if (tuning_has(&options->tuning, OCTO_TUNE_MACHINE_MEMORY)) /* half of it at first: room.c */
+        config->machine_memory_bytes =
+            2 * (uint32_t)octo_align_up(options->tuning.values[OCTO_TUNE_MACHINE_MEMORY], 64);
+    else if (octo_machine_tests() != NULL && octo_machine_tests()->memory_bytes != 0)
+        config->machine_memory_bytes =
+            2 * (uint32_t)octo_align_up(octo_machine_tests()->memory_bytes, 64);
+}
+
+/* Somebody has said how much the machine needs: it may be more than all worlds have room for. */
+static bool memory_given(const struct octo_sim_options *options)
+{
+    return tuning_has(&options->tuning, OCTO_TUNE_MACHINE_MEMORY) ||
+           (octo_machine_tests() != NULL && octo_machine_tests()->memory_bytes != 0);
+}
+
+size_t octo_world_bytes(const struct octo_sim_options *options)
+{
+    if (!options_ok(options))
+        return 0;
+    struct octo_config config;
+    config_make(options, &config);
+    config.sector_bytes = SECTOR_BYTES_MAX; /* a node has buffers of some sectors */
+    const size_t nodes = options->node_count;
+    const size_t growing = options->operations * WORLD_BYTES_PER_OPERATION * (nodes + 1);
+    const size_t models = memory_given(options) ? MODELS_MAX * (size_t)config.machine_memory_bytes +
+                                                      models_bytes(&config)
+                                                : 0;
+    return octo_align_up(WORLD_BYTES_BASE + nodes * octo_node_bytes(&config) + growing + models +
+                             streams_bytes(options, &config) + rpc_bytes(options),
+                         WORLD_ALIGNMENT);
+}
+
+/* ---- Creation -------------------------------------------------------------------------------- */
+
+static bool oracles_make(struct octo_world *world)
+{
+    const struct octo_config *const config = &world->config;
+    const struct octo_oracles_config oracles = {
+        .cluster_id = config->cluster_id,
+        .node_count = config->node_count,
+        .sector_bytes = config->sector_bytes,
+        .log_entries_max = config->log_entries_max,
+        .index_max = world->options.operations + world->options.operations / 2 + INDEXES_BASE,
+        .operations_max = world->options.operations,
+        .machine = guard_machine(world),
+        .machine_memory_bytes = config->machine_memory_bytes,
+        .sessions_max = config->sessions_max,
+        .result_bytes_max = config->result_bytes_max,
+        .unjudged = world->options.tuning.unjudged | drawing_unjudged(world),
+        .reads_max = config->reads_max,
+        .election_ns = config->election_timeout_ns,
+    };
+    world->oracles = octo_oracles_create(&world->arena, &oracles);
+    return world->oracles != NULL;
+}
+
+static bool effects_make(struct octo_world *world)
+{
+    struct octo_effects *const effects = &world->effects;
+    octo_effects_limits(&world->config, &effects->capacity, &effects->bytes_capacity);
+    effects->items =
+        octo_arena_alloc(&world->arena, effects->capacity * sizeof(struct octo_effect));
+    effects->bytes = octo_arena_alloc(&world->arena, effects->bytes_capacity);
+    effects->machine = guard_machine(world);
+    world->scratch_bytes = world->config.read_bytes;
+    world->scratch = octo_arena_alloc(&world->arena, world->scratch_bytes);
+    return effects->items != NULL && effects->bytes != NULL && world->scratch != NULL;
+}
+
+static bool parts_make(struct octo_world *world)
+{
+    struct octo_arena *const arena = &world->arena;
+    world->queue = queue_create(world);
+    world->attempts =
+        attempts_create(arena, KEYS_PER_OPERATION * (uint64_t)world->options.operations);
+    world->network = network_create(arena, world->config.message_bytes_max);
+    if (!guard_create(world) || world->queue == NULL || world->attempts == NULL ||
+        world->network == NULL || !streams_create(world) || !rpc_create(world))
+        return false;
+    drawing_make(world); /* the configuration's, too */
+    world_calm_follow(world);
+    world->images = host_images(world);
+    churn_begin(world);
+    upgrade_begin(world);
+    if (!effects_make(world) || !oracles_make(world))
+        return false;
+    octo_oracles_drift(world->oracles, world->drawing.clock_drift_ppm);
+    octo_oracles_limits(world->oracles, &world->drawing.limits);
+    octo_oracles_members(world->oracles, churn_voters(world));
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        octo_oracles_id(world->oracles, id, world->drawing.ids[id]);
+    room_begin(world);
+    ledger_tell(world);
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (!host_create(world, id))
+            return false;
+        world_at(world, 0, OCTO_ITEM_START, id, 0);
+    }
+    return clients_create(world) && shipping_create(world);
+}
+
+static struct octo_world *world_create(void *block, size_t size,
+                                       const struct octo_sim_options *options,
+                                       const struct octo_plan *plan,
+                                       const struct octo_machine *machine)
+{
+    octo_assert((uintptr_t)block % WORLD_ALIGNMENT == 0);
+    if (!options_ok(options))
+        return NULL;
+    struct octo_arena arena;
+    octo_arena_init(&arena, block, size);
+    struct octo_world *const world = octo_arena_alloc(&arena, sizeof *world);
+    if (world == NULL)
+        return NULL;
+    memset(world, 0, sizeof *world);
+    world->arena = arena;
+    world->options = *options;
+    world->machine = machine;
+    world->hash = octo_mix(options->seed);
+    world->items_max =
+        ITEMS_BASE + options->operations * (ITEMS_PER_OPERATION + 40ull * options->node_count);
+    config_make(options, &world->config);
+    const size_t before_plan = world->arena.used;
+    if (plan != NULL && !plan_install(world, plan))
+        return NULL;
+    /* Where a run meets the end of its memory does not depend on the block that it happens to have,
+     * nor on the length of its plan. */
+    world->arena.size = octo_min_u64(world->arena.size,
+                                     octo_world_bytes(options) + (world->arena.used - before_plan));
+    plan_enter(world);
+    if (!parts_make(world))
+        return NULL;
+    clients_begin(world);
+    schedule_begin(world);
+    steps_begin(world);
+    leadership_begin(world);
+    return world;
+}
+
+struct octo_world *octo_world_create(void *block, size_t size,
+                                     const struct octo_sim_options *options,
+                                     const struct octo_machine *machine)
+{
+    return world_create(block, size, options, NULL, machine);
+}
+
+struct octo_world *octo_world_create_planned(void *block, size_t size, const struct octo_plan *plan,
+                                             const struct octo_machine *machine)
+{
+    return world_create(block, size, &plan->options, plan, machine);
+}
+
+/* ---- Steps ----------------------------------------------------------------------------------- */
+
+/* An item about a node's life. */
+static void life_dispatch(struct octo_world *world, const struct octo_item *item)
+{
+    const octo_node_id id = item->subject;
+    const struct octo_host_node *const host = &world->hosts[id];
+    const bool meant = host->incarnation == item->token;
+
+    if (item->kind == OCTO_ITEM_START) {
+        if (!host->up && meant && !steps_ail(world, id, OCTO_SIM_STOP) &&
+            !crash_outlasts(world, item))
+            host_start(world, id);
+    } else if (item->kind == OCTO_ITEM_RESUME) {
+        if (host->up && host->paused && !host_is_paused(world, id))
+            host_resume(world, id);
+    } else if (host->up && meant && !world_calm(world)) {
+        host_stop(world, id, true);
+    }
+}
+
+static void world_dispatch(struct octo_world *world, const struct octo_item *item)
+{
+    switch ((enum octo_item_kind)item->kind) {
+    case OCTO_ITEM_TIMER:
+        host_timer(world, item);
+        return;
+    case OCTO_ITEM_MESSAGE:
+        network_arrive(world, item);
+        return;
+    case OCTO_ITEM_DISK:
+        host_disk(world, item);
+        return;
+    case OCTO_ITEM_START:
+    case OCTO_ITEM_RESUME:
+    case OCTO_ITEM_CRASH:
+        life_dispatch(world, item);
+        return;
+    case OCTO_ITEM_CLIENT:
+        clients_item(world, item->subject, item->token);
+        return;
+    case OCTO_ITEM_REQUEST:
+        clients_request_arrives(world, item->subject);
+        return;
+    case OCTO_ITEM_REPLY:
+        clients_reply_arrives(world, item->subject);
+        return;
+    case OCTO_ITEM_SCHEDULE:
+        schedule_item(world, item->subject, item->token);
+        return;
+    case OCTO_ITEM_FINISH:
+        finish_look(world);
+        return;
+    case OCTO_ITEM_CHURN:
+        churn_item(world, item->token);
+        return;
+    case OCTO_ITEM_ROOM:
+        room_item(world, item->subject);
+        return;
+    case OCTO_ITEM_STEP:
+        steps_item(world, item->subject, item->token);
+        return;
+    case OCTO_ITEM_STREAM:
+        streams_item(world, item);
+        return;
+    case OCTO_ITEM_ENDPOINT:
+        streams_timer(world, item);
+        return;
+    case OCTO_ITEM_SHIP_JOB:
+    case OCTO_ITEM_SHIP_TIMER:
+        shipping_item(world, item);
+        return;
+    case OCTO_ITEM_RPC:
+        rpc_turn(world, item);
+        return;
+    case OCTO_ITEM_LEAD:
+        leadership_item(world, item->subject, item->token);
+        return;
+    }
+    octo_assert(false); /* an item of an unknown kind */
+}
+
+/* Faults may go on for hours, and clocks tick meanwhile: the time until the quiet tail has begun,
+ * and disks have done what they were asked before, has items of its own. False: they are used up as
+ * well. */
+__attribute__((noinline)) static bool items_add(struct octo_world *world)
+{
+    const octo_time_ns healed = octo_max_u64(world->quiet_since, world->catching_up.disks_until);
+    const uint64_t seconds =
+        (world->quiet ? octo_min_u64(world->now, healed) : world->now) / OCTO_SECOND;
+
+    world->items_max +=
+        (seconds - world->items_seconds) * ITEMS_PER_SECOND * world->options.node_count;
+    world->items_seconds = seconds;
+    return world->items <= world->items_max;
+}
+
+static void world_advance(struct octo_world *world)
+{
+    struct octo_item item;
+    if (!queue_pop(world->queue, &item)) {
+        finish_stuck(world, "nothing is left to happen, and the run is not over");
+        return;
+    }
+    if (++world->items > world->items_max && !items_add(world)) {
+        finish_endless(world);
+        return;
+    }
+    octo_assert(item.time >= world->now);
+    world->now = item.time;
+    world_dispatch(world, &item);
+}
+
+/* Steps until the run is over, event `until` has been taken, or `items` items have. Not inlined: a
+ * function that calls setjmp keeps next to nothing in registers. */
+__attribute__((noinline)) static void world_go(struct octo_world *world, uint64_t until,
+                                               uint64_t items)
+{
+    const uint64_t items_end =
+        items > UINT64_MAX - world->items ? UINT64_MAX : world->items + items;
+
+    while (!world->over && world->events < until && world->items < items_end)
+        world_advance(world);
+}
+
+/* world_go; asserts that break meanwhile are verdicts. */
+static void world_guarded(struct octo_world *world, uint64_t until, uint64_t items)
+{
+    jmp_buf jump;
+    if (setjmp(jump) != 0) {
+        char why[OCTO_WHY_BYTES];
+        const bool machine = guard_blames(panic_text(), why);
+        world->over = true;
+        world->culprit = (struct plan_bytes){guard_place()->command, guard_place()->size};
+        octo_oracles_break(world->oracles, machine ? OCTO_PROPERTY_MACHINE : OCTO_PROPERTY_ASSERT,
+                           world->events, "%s", machine ? why : panic_text());
+        text_broken(world, guard_place()->node);
+        guard_enter(NULL);
+        return;
+    }
+    guard_enter(world);
+    plan_enter(world);
+    panic_arm(&jump);
+    world_share(world, OCTO_SHARE_OTHER);
+    world_go(world, until, items);
+    world_share(world, OCTO_SHARE_COUNT);
+    panic_arm(NULL);
+    guard_enter(NULL);
+}
+
+bool octo_world_step(struct octo_world *world)
+{
+    world_guarded(world, UINT64_MAX, 1);
+    return !world->over;
+}
+
+void octo_world_run(struct octo_world *world, uint64_t until)
+{
+    world_guarded(world, until, UINT64_MAX);
+}
+
+bool octo_world_over(const struct octo_world *world)
+{
+    return world->over;
+}
+
+uint64_t octo_world_hash(const struct octo_world *world)
+{
+    return world->hash;
+}
+
+uint64_t octo_world_events(const struct octo_world *world)
+{
+    return world->events;
+}
+
+/* The clock that measures the simulator itself; nothing in a world depends on it. OCTO_SHARE_COUNT
+ * stands for time that nobody is charged for. */
+enum octo_sim_share world_share_slow(struct octo_world *world, enum octo_sim_share share)
+{
+    struct timespec time;
+    clock_gettime(CLOCK_MONOTONIC, &time);
+    const uint64_t now = (uint64_t)time.tv_sec * OCTO_SECOND + (uint64_t)time.tv_nsec;
+    const enum octo_sim_share before = world->share_current;
+    if (before < OCTO_SHARE_COUNT && world->share_since_ns != 0)
+        world->share_ns[before] += now - world->share_since_ns;
+    world->share_current = share;
+    world->share_since_ns = now;
+    return before;
+}
+
+/* ---- Copies ---------------------------------------------------------------------------------- */
+
+size_t octo_world_used(const struct octo_world *world)
+{
+    return world->arena.used;
+}
+
+void octo_world_save(const struct octo_world *world, void *copy)
+{
+    UNPOISON(world, world->arena.used);
+    memcpy(copy, world, world->arena.used);
+}
+
+void octo_world_restore(struct octo_world *world, const void *copy, size_t used)
+{
+    UNPOISON(world, used); /* what lies beyond is unpoisoned when the arena hands it out again */
+    memcpy(world, copy, used);
+    octo_assert(world->arena.base == (uint8_t *)world);
+    octo_assert(world->arena.used == used);
+}
