@@ -8,6 +8,7 @@ server_sources = files(
   'gateway/gateway.c',
   'gateway/lists.c',
   'peers/table.c',
+  'process/config.c',
   'process/halt.c',
   'process/meter.c',
   'process/options.c',

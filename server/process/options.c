@@ -1,4 +1,4 @@
-/* What a node needs to know: defaults, complaints, and what follows for the kernel. */
+/* The defaults of the options, and their validation. */
 #include "server/base/address.h"
 #include "server/process/options.h"
 
@@ -7,25 +7,13 @@
 
 #define MIB (1024u * 1024u)
 
-#define SECTOR_BYTES       4096u
-#define SEGMENT_BYTES      (8 * MIB)
-#define COMMAND_EXTRA      16384u /* what a machine's command needs beside the client's bytes */
-#define MESSAGE_EXTRA      512u   /* what a message needs beside a command (kernel/config.h) */
-#define HEARTBEATS         5u     /* in the least election time-out: two lost ones disturb nobody */
-#define BATCHES            4u     /* of the log, on their way to the disk at a time */
 #define PASSWORD_BYTES     512u
 #define MACHINE_NAME_BYTES 64u
 
 /* The least that a node is told to have room for. */
-#define MEMORY_LEAST         MIB
-#define MACHINE_MEMORY_LEAST (16 * MIB) /* a machine is made in that: all nodes alike */
-#define SESSIONS_LEAST       16u
-#define REQUEST_LEAST        4096u
-
-/* A session is remembered for so many time-outs of a request after its last one. Nothing is
- * repeated for longer than one. A client that comes later gets another session, and does not
- * notice; but one whose node was killed has left its own behind, where others want room. */
-#define SESSION_TIMEOUTS 3u
+#define MEMORY_LEAST   MIB
+#define SESSIONS_LEAST 16u
+#define REQUEST_LEAST  4096u
 
 void octo_shim_defaults(struct octo_shim_options *options)
 {
@@ -102,7 +90,7 @@ static enum octo_err bounds_check(const struct octo_shim_options *options,
 {
     const struct bound bounds[] = {
         {"memory-bytes", options->memory_bytes,
-         octo_shim_machine(options) == &octo_machine_kv ? MEMORY_LEAST : MACHINE_MEMORY_LEAST,
+         octo_shim_machine(options) == &octo_machine_kv ? MEMORY_LEAST : OCTO_MACHINE_MEMORY_FIRST,
          1024 * MIB},
         {"sessions-max", options->sessions_max, SESSIONS_LEAST, 1000000},
         {"clients-max", options->clients_max, 1, 1000000},
@@ -296,60 +284,7 @@ struct octo_shim_options octo_shim_room(const struct octo_limits *limits)
     options.memory_bytes = octo_max_u64(limits->machine_memory_bytes, MEMORY_LEAST);
     options.sessions_max = (uint32_t)octo_max_u64(limits->sessions_max, SESSIONS_LEAST);
     options.request_bytes_max = REQUEST_LEAST;
-    if (limits->result_bytes_max > COMMAND_EXTRA + REQUEST_LEAST)
-        options.request_bytes_max = limits->result_bytes_max - COMMAND_EXTRA;
+    if (limits->result_bytes_max > OCTO_COMMAND_EXTRA_BYTES + REQUEST_LEAST)
+        options.request_bytes_max = limits->result_bytes_max - OCTO_COMMAND_EXTRA_BYTES;
     return options;
-}
-
-/* ---- The kernel's configuration -------------------------------------------------------------- */
-
-void octo_shim_config(const struct octo_shim_options *options, struct octo_config *config)
-{
-    const struct octo_shim_options filled = octo_shim_filled(options);
-    const uint32_t memory = (uint32_t)octo_align_up(filled.memory_bytes, SECTOR_BYTES);
-    const uint32_t command = filled.request_bytes_max + COMMAND_EXTRA;
-    const uint32_t flush = (uint32_t)octo_align_up(command, SECTOR_BYTES) + MIB;
-
-    *config = (struct octo_config){
-        .cluster_id = filled.cluster_id,
-        .node_id = filled.node_id,
-        .node_count = filled.joins || filled.node_id > filled.node_count ? 0 : filled.node_count,
-        .members_max = OCTO_NODES_MAX,
-        .election_timeout_ns = filled.election_timeout_ms * OCTO_MS,
-        .heartbeat_ns = filled.election_timeout_ms * OCTO_MS / HEARTBEATS,
-        .disk_retry_ns = 100 * OCTO_MS,
-        .command_bytes_max = command,
-        .message_bytes_max = (uint32_t)octo_max_u64(command, MIB) + MESSAGE_EXTRA,
-        .append_entries_max = 1024,
-        .inflight_max = 8,
-        .apply_max = 64,
-        .log_entries_max = 1u << 20,
-        .log_bytes_max = (uint32_t)octo_max_u64(256 * MIB, 8ull * command),
-        .sector_bytes = SECTOR_BYTES,
-        .flush_bytes_max = flush,
-        .read_bytes = (uint32_t)octo_max_u64(flush, 4 * MIB),
-        .batches_max = BATCHES,
-        .segment_bytes = SEGMENT_BYTES,
-        .segments_max = 256,
-        .snapshot_entries = 1u << 19,
-        .log_keep_entries = 1u << 16,
-        .snapshot_chunk_bytes = 256 * 1024,
-        .snapshot_reserve_bytes = memory,
-        .sessions_max = filled.sessions_max,
-        .result_bytes_max = command,
-        .machine_memory_bytes = memory,
-        .priority = filled.priority,
-        .never_leads = filled.never_leads,
-        .lease_drift_ppm = filled.lease_drift_ppm,
-        .pre_vote = true,
-        .check_quorum = true,
-        .limits_from_log = true,
-        .machine_memory_first =
-            octo_shim_machine(options) == &octo_machine_kv ? 0 : MACHINE_MEMORY_LEAST,
-        .session_idle_ns = (octo_time_ns)SESSION_TIMEOUTS * filled.request_timeout_ms * OCTO_MS,
-        .gathers = true,
-        .snapshot_write_bytes = MIB,
-        .batches_overlap = true,
-        .snapshot_window_bytes = 4 * MIB,
-    };
 }

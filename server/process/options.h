@@ -4,6 +4,11 @@
 
 #include "server/options.h"
 
+/* A command of the state machine may be this much longer than the client's request. */
+#define OCTO_COMMAND_EXTRA_BYTES  16384u
+/* A user's state machine is initialized in this much memory, on all nodes alike. */
+#define OCTO_MACHINE_MEMORY_FIRST (16u << 20)
+
 /* octo_shim_filled gives options with a value in place of every 0 or NULL that means a default; but
  * key_file and password stay as they are. */
 struct octo_shim_options octo_shim_filled(const struct octo_shim_options *options);

@@ -1,0 +1,100 @@
+/* The production configuration, for real and simulated servers. */
+#include "server/process/options.h"
+#include "server/server.h"
+
+#define MIB (1024u * 1024u)
+
+#define SECTOR_BYTES  4096u
+#define MESSAGE_EXTRA 512u /* A message needs this beside a command (kernel/config.h). */
+#define HEARTBEATS    5u   /* With this many in an election timeout, two may be lost. */
+
+/* A session lasts for this many request timeouts after its last request, and no request is retried
+ * for longer than one. A client that returns later gets a new session without noticing. A longer
+ * time would let the sessions of a killed node fill the table. */
+#define SESSION_TIMEOUTS 3u
+
+static struct octo_config kernel_sizes(const struct octo_shim_options *options)
+{
+    const uint32_t memory = (uint32_t)octo_align_up(options->memory_bytes, SECTOR_BYTES);
+    const uint32_t command = options->request_bytes_max + OCTO_COMMAND_EXTRA_BYTES;
+    const uint32_t flush = (uint32_t)octo_align_up(command, SECTOR_BYTES) + MIB;
+
+    return (struct octo_config){
+        .election_timeout_ns = options->election_timeout_ms * OCTO_MS,
+        .heartbeat_ns = options->election_timeout_ms * OCTO_MS / HEARTBEATS,
+        .disk_retry_ns = 100 * OCTO_MS,
+        .command_bytes_max = command,
+        .message_bytes_max = (uint32_t)octo_max_u64(command, MIB) + MESSAGE_EXTRA,
+        .append_entries_max = 1024,
+        .inflight_max = 8,
+        .apply_max = 64,
+        .log_entries_max = 1u << 20,
+        .log_bytes_max = (uint32_t)octo_max_u64(256 * MIB, 8ull * command),
+        .flush_bytes_max = flush,
+        .read_bytes = (uint32_t)octo_max_u64(flush, 4 * MIB),
+        .batches_max = 4,
+        .segment_bytes = 8 * MIB,
+        .segments_max = 256,
+        .snapshot_entries = 1u << 19,
+        .log_keep_entries = 1u << 16,
+        .snapshot_chunk_bytes = 256 * 1024,
+        .snapshot_reserve_bytes = memory,
+        .snapshot_write_bytes = MIB,
+        .snapshot_window_bytes = 4 * MIB,
+        .sessions_max = options->sessions_max,
+        .result_bytes_max = command,
+        .machine_memory_bytes = memory,
+        .machine_memory_first =
+            octo_shim_machine(options) == &octo_machine_kv ? 0 : OCTO_MACHINE_MEMORY_FIRST,
+        .session_idle_ns = (octo_time_ns)SESSION_TIMEOUTS * options->request_timeout_ms * OCTO_MS,
+    };
+}
+
+struct octo_server_sizes octo_server_sizes(const struct octo_shim_options *options)
+{
+    const struct octo_shim_options filled = octo_shim_filled(options);
+    const struct octo_config kernel = kernel_sizes(&filled);
+
+    return (struct octo_server_sizes){
+        .kernel = kernel,
+        .forwarded_max = 65536,
+        .forwarded_bytes_max = octo_max_u64(filled.memory_bytes, 4ull * kernel.command_bytes_max),
+        .client_memory_bytes = octo_max_u64(filled.memory_bytes, 4 * filled.output_bytes_max),
+        .spare_session_ns = OCTO_SECOND,
+        .restart_pause_ns = OCTO_SECOND,
+        .restart_pause_max_ns = 60 * OCTO_SECOND,
+    };
+}
+
+void octo_server_config(const struct octo_shim_options *options,
+                        const struct octo_server_sizes *sizes, struct octo_config *config)
+{
+    const bool joins = options->joins || options->node_id > options->node_count;
+
+    /* A size of 0 would switch these two features off. */
+    octo_assert(sizes->kernel.snapshot_write_bytes != 0);
+    octo_assert(sizes->kernel.snapshot_window_bytes != 0);
+    *config = sizes->kernel;
+    config->cluster_id = options->cluster_id;
+    config->node_id = options->node_id;
+    config->node_count = joins ? 0 : options->node_count;
+    config->priority = options->priority;
+    config->never_leads = options->never_leads;
+    config->lease_drift_ppm = options->lease_drift_ppm;
+
+    config->members_max = OCTO_NODES_MAX;
+    config->sector_bytes = SECTOR_BYTES;
+    config->marker_lazy = false;
+    config->pre_vote = true;
+    config->check_quorum = true;
+    config->limits_from_log = true;
+    config->gathers = true;
+    config->batches_overlap = true;
+}
+
+void octo_shim_config(const struct octo_shim_options *options, struct octo_config *config)
+{
+    const struct octo_server_sizes sizes = octo_server_sizes(options);
+
+    octo_server_config(options, &sizes, config);
+}
