@@ -255,7 +255,7 @@ struct octo_server_setup {
      * ranges of octo_shim_check, so that a simulation can go below them. */
     const struct octo_shim_options *options;
     const struct octo_server_sizes *sizes; /* NULL selects the production sizes. */
-    struct octo_allocator allocator;
+    struct octo_heap allocator;
     const struct octo_transport *transport; /* NULL selects octo_transport_noise. */
     uint8_t random[32];                     /* All of the server's randomness derives from this. */
     uint64_t process_id;

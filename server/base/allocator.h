@@ -4,7 +4,7 @@
 
 #include "kernel/kernel.h"
 
-struct octo_allocator {
+struct octo_heap {
     void *context;
     /* resize works like realloc, for a block of old_size bytes (0 for NULL). A size of 0 frees the
      * block. If memory is exhausted, it returns NULL and the block stays valid. */
@@ -16,7 +16,7 @@ struct octo_allocator {
 };
 
 /* octo_allocate returns `size` zeroed bytes, or NULL. */
-static inline void *octo_allocate(const struct octo_allocator *allocator, size_t size)
+static inline void *octo_allocate(const struct octo_heap *allocator, size_t size)
 {
     void *block = allocator->resize(allocator->context, NULL, 0, size);
 
@@ -24,15 +24,14 @@ static inline void *octo_allocate(const struct octo_allocator *allocator, size_t
 }
 
 /* octo_deallocate frees a block of `size` bytes. `block` may be NULL. */
-static inline void octo_deallocate(const struct octo_allocator *allocator, void *block, size_t size)
+static inline void octo_deallocate(const struct octo_heap *allocator, void *block, size_t size)
 {
     if (block != NULL)
         (void)allocator->resize(allocator->context, block, size, 0);
 }
 
 /* octo_release_block releases a reserved block of `size` bytes. `block` may be NULL. */
-static inline void octo_release_block(const struct octo_allocator *allocator, void *block,
-                                      size_t size)
+static inline void octo_release_block(const struct octo_heap *allocator, void *block, size_t size)
 {
     if (block != NULL)
         allocator->release(allocator->context, block, size);
