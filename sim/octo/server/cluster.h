@@ -1,0 +1,153 @@
+/* A world of whole servers, as its simulated clients and its operator see it.
+ *
+ * A world has the machines 1 .. options.node_count, which are world->hosts[]. Machine n has a disk,
+ * a clock, settings and at most one server process.
+ * The first cluster_founders machines begin the cluster. The others are spare.
+ *
+ * All handlers are constants of the program, and all contexts point into the world. A function of
+ * this header never steps a server and never calls a handler before it returns, so every handler
+ * may call every function.
+ */
+#ifndef OCTO_SIM_OCTO_SERVER_CLUSTER_H
+#define OCTO_SIM_OCTO_SERVER_CLUSTER_H
+
+#include "server/server.h"
+#include "sim/world/world.h"
+
+/* ---- Timers ---------------------------------------------------------------------------------- */
+
+/* A timer is a member of its owner's state, and stays at its address for the rest of the run. */
+struct timer {
+    void (*fire)(struct octo_world *world, void *context);
+    void *context;
+    uint64_t name;       /* This stable number orders timers that fire at the same time. */
+    octo_time_ns due;    /* This is OCTO_NEVER if the timer is not set. */
+    octo_time_ns queued; /* The queue has an item for this time, which is not later than `due`. */
+};
+
+void timer_init(struct timer *timer, void (*fire)(struct octo_world *world, void *context),
+                void *context, uint64_t name);
+/* timer_set replaces the virtual time at which the timer fires once. OCTO_NEVER cancels it. */
+void timer_set(struct octo_world *world, struct timer *timer, octo_time_ns due);
+
+/* ---- Connections ----------------------------------------------------------------------------- */
+
+/* This is one end of a byte stream. It is invalid after socket_close and after `closed`. */
+struct socket;
+
+struct socket_handler {
+    /* The connection is established. This may be NULL. */
+    void (*connected)(struct octo_world *world, void *context);
+    /* Bytes have arrived, split anywhere. A size of 0 means that the other end has closed; the
+     * socket must still be closed with socket_close. */
+    void (*received)(struct octo_world *world, void *context, const uint8_t *bytes, uint32_t size);
+    /* The connection was refused or reset. Bytes that were in transit are lost. */
+    void (*closed)(struct octo_world *world, void *context);
+};
+
+/* cluster_connect connects to the CLIENT or ADMIN port of a machine. `actor` is OCTO_ACTOR_CLIENT
+ * plus a number, and keys the decisions about the connection. A machine that is partitioned from
+ * the clients or has no power stays silent, so the caller needs a timeout. The ADMIN port is local
+ * to the machine, and network faults do not affect it. */
+struct socket *cluster_connect(struct octo_world *world, uint8_t actor, octo_node_id machine,
+                               enum octo_port port, const struct socket_handler *handler,
+                               void *context);
+
+/* socket_write copies all bytes and sends them in order. It may be called before `connected`. */
+void socket_write(struct octo_world *world, struct socket *socket, const void *bytes,
+                  uint32_t size);
+/* socket_shutdown ends the stream in this direction, after the bytes that were written. */
+void socket_shutdown(struct octo_world *world, struct socket *socket);
+/* socket_pause stops or resumes `received`. The writes of the other end stall once the buffers are
+ * full. */
+void socket_pause(struct octo_world *world, struct socket *socket, bool paused);
+
+enum socket_ending {
+    SOCKET_CLOSE = 1, /* Written bytes are delivered, followed by the end of the stream. */
+    SOCKET_RESET,     /* Bytes in transit are lost, and the other end sees a reset. */
+    SOCKET_VANISH,    /* The other end is not told. It sees a reset if it writes. */
+};
+
+/* socket_close releases the socket. Its handler is not called again. */
+void socket_close(struct octo_world *world, struct socket *socket, enum socket_ending ending);
+
+/* ---- Library calls --------------------------------------------------------------------------- */
+
+/* cluster_speaks_redis returns true if the servers have CLIENT ports, and false if they take calls.
+ */
+bool cluster_speaks_redis(const struct octo_world *world);
+
+/* This receives the ANSWER, whose bytes are valid during the call. `answer` is NULL if the process
+ * crashed first, which leaves the outcome unknown. */
+typedef void call_handler(struct octo_world *world, void *context,
+                          const struct octo_server_effect *answer);
+
+/* cluster_call makes a call from a thread of the machine's process, with a copy of the command. It
+ * returns false if no process runs there. Otherwise the handler is called exactly once. */
+bool cluster_call(struct octo_world *world, octo_node_id machine, enum octo_call_kind kind,
+                  const uint8_t *command, uint32_t size, call_handler *handler, void *context);
+
+/* ---- Machines -------------------------------------------------------------------------------- */
+
+/* These are the configuration file, the key file and the identity file of a machine. A process
+ * copies them when it starts, so they may be changed at any time. */
+struct machine_settings {
+    /* `options.nodes` points to `nodes`, of which `options.node_count` are in use. */
+    struct octo_shim_options options;
+    struct octo_shim_node nodes[OCTO_NODES_MAX];
+    /* The machine has the addresses and the key pair with these numbers, which are at first its
+     * own. A peer that dials an address reaches the process that listens there. */
+    uint8_t address_of, key_of;
+    uint32_t founders; /* The identity file records this. It is 0 for a node that joins. */
+};
+
+struct machine_settings *cluster_settings(struct octo_world *world, octo_node_id machine);
+
+/* cluster_node describes a node by the numbers (1 .. 255) of its addresses and its key pair. The
+ * strings stay valid. */
+struct octo_shim_node cluster_node(struct octo_world *world, octo_node_id id, uint8_t address_of,
+                                   uint8_t key_of);
+
+/* cluster_founders returns how many machines begin the cluster. Their processes start by
+ * themselves, and their IDs are their numbers. A spare machine is disabled, has `joins` set and
+ * lists the founders. It still needs an ID and an entry of its own. */
+uint32_t cluster_founders(const struct octo_world *world);
+
+/* A supervisor restarts the process of an enabled machine after a crash or an exit. Neither it nor
+ * the fault schedule starts a disabled machine, and the end of a run does not wait for one.
+ * cluster_start enables the machine and starts its process, unless one runs. cluster_stop disables
+ * the machine and sends SIGTERM. cluster_kill disables it and sends SIGKILL. All three take effect
+ * at the current virtual time, after the caller has returned. */
+void cluster_start(struct octo_world *world, octo_node_id machine);
+void cluster_stop(struct octo_world *world, octo_node_id machine);
+void cluster_kill(struct octo_world *world, octo_node_id machine);
+bool cluster_enabled(const struct octo_world *world, octo_node_id machine);
+
+/* cluster_server returns the server that runs on a machine, or NULL. It is for queries only. */
+const struct octo_server *cluster_server(const struct octo_world *world, octo_node_id machine);
+
+/* cluster_sizes returns the sizes that all servers of the world have. */
+const struct octo_server_sizes *cluster_sizes(const struct octo_world *world);
+
+/* ---- Observers ------------------------------------------------------------------------------- */
+
+/* Each function may be NULL. */
+struct cluster_observer {
+    /* A kernel has made a step, and the oracles have judged it. The server has not yet seen the
+     * effects. */
+    void (*kernel_stepped)(struct octo_world *world, octo_node_id machine,
+                           const struct octo_event *event, const struct octo_effects *effects);
+    /* A server has emitted an effect, which is about to be executed. */
+    void (*emitted)(struct octo_world *world, octo_node_id machine,
+                    const struct octo_server_effect *effect);
+    /* An allocation of the process is about to fail. */
+    void (*allocation_failed)(struct octo_world *world, octo_node_id machine);
+    /* A process has ended. `exit` is its effect EXIT, or NULL after a crash. */
+    void (*process_ended)(struct octo_world *world, octo_node_id machine,
+                          const struct octo_server_effect *exit);
+};
+
+/* cluster_observe adds one of at most four observers. */
+void cluster_observe(struct octo_world *world, const struct cluster_observer *observer);
+
+#endif
