@@ -56,7 +56,7 @@ static int node_say(const struct octo_oracles *oracles, octo_node_id id,
     case OCTO_ROLE_FOLLOWER:
         if (view.leader != 0)
             return snprintf(text, size, "; n%u follows n%u, term %" PRIu64 ", log %" PRIu64, id,
-                            octo_oracles_number(view.leader), view.term, view.last);
+                            octo_oracles_node(oracles, view.leader), view.term, view.last);
         break;
     case OCTO_ROLE_PRE_CANDIDATE:
     case OCTO_ROLE_CANDIDATE:

@@ -47,7 +47,10 @@ OCTO_C_BEGIN
     P(MACHINE,                "machine",                "the machine does what kernel/machine.h says, and what its own tests do") \
     P(SHIPMENT,               "shipment",               "bulk data arrives as it was sent, once, and every shipment ends") \
     P(REQUESTS,               "requests",               "what nodes ask each other runs once at most, and ends once, with its answer") \
-    P(CONFIG_SAFETY,          "config-safety",          "members change one at a time, and majorities before and after meet")
+    P(CONFIG_SAFETY,          "config-safety",          "members change one at a time, and majorities before and after meet") \
+    P(OUTCOME,                "outcome",                "a request takes effect as its client was told, and in the order of its connection") \
+    P(ADMINISTRATION,         "administration",         "the answer to an administration command is true and comes in time") \
+    P(BACKUP,                 "backup",                 "a backup holds all that was acknowledged, and a restore starts one cluster from it")
 /* clang-format on */
 
 enum octo_property {
@@ -148,12 +151,15 @@ void octo_oracles_limits(struct octo_oracles *oracles, const struct octo_limits 
 void octo_oracles_members(struct octo_oracles *oracles, uint32_t node_count);
 
 /* The oracles identify nodes by the numbers 1 .. node_count, including in the effects of an
- * observation. By default, a node's number is also its ID. octo_oracles_id assigns node n the ID
- * OCTO_NODES_MAX * n + slot, so that nodes that share a slot can run at the same time. Call it
- * before the first step. */
+ * observation. By default, a node's number is also its ID. octo_oracles_id assigns another ID, so
+ * that nodes that share a slot can run at the same time, or 0 to a node that has none yet. Call it
+ * before the node's first step and before any log names it as a voter. */
 void octo_oracles_id(struct octo_oracles *oracles, octo_node_id node, octo_node_id id);
 
-/* octo_oracles_number converts such an ID back to the node's number. */
+/* octo_oracles_node returns the number of the node with this ID, or 0 if there is none. */
+octo_node_id octo_oracles_node(const struct octo_oracles *oracles, octo_node_id id);
+
+/* octo_oracles_number converts an ID of the form OCTO_NODES_MAX * number + slot to the number. */
 static inline octo_node_id octo_oracles_number(octo_node_id id)
 {
     return id <= OCTO_NODES_MAX ? id : (id - 1) / OCTO_NODES_MAX;
@@ -354,6 +360,16 @@ void octo_oracles_undecided(struct octo_oracles *oracles, const char *why);
 
 /* octo_oracles_committed returns the highest index that is known to be committed in the cluster. */
 octo_index octo_oracles_committed(const struct octo_oracles *oracles);
+
+/* octo_oracles_membership returns the membership as of the committed entry at `index`. */
+void octo_oracles_membership(const struct octo_oracles *oracles, octo_index index,
+                             struct octo_members *members);
+
+/* octo_oracles_led returns the latest term that a node has led, or 0. */
+octo_term octo_oracles_led(const struct octo_oracles *oracles, octo_node_id node);
+
+/* octo_oracles_saved returns the index of a node's newest snapshot that is known to be durable. */
+octo_index octo_oracles_saved(const struct octo_oracles *oracles, octo_node_id node);
 
 /* octo_oracles_verdict returns the verdict so far. The oracles own the struct. */
 const struct octo_verdict *octo_oracles_verdict(const struct octo_oracles *oracles);

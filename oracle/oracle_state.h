@@ -222,7 +222,8 @@ struct oracle_changes {
 #define ORACLE_UNJUDGED_MAX 64u
 
 struct octo_oracles {
-    bool mixed; /* a node is or was of an earlier release */
+    bool mixed;   /* a node is or was of an earlier release */
+    bool renamed; /* The ID of some node differs from its number. */
     struct octo_arena *arena;
     struct octo_oracles_config config;
     struct octo_limits limits; /* in force before the first entry */
@@ -391,7 +392,8 @@ void oracle_time_committed(struct octo_oracles *oracles, octo_index index,
 /* oracle_lead_message: the node took a message. oracle_lead_follow: what it is now, before the
  * state takes it over. oracle_lead_helped: it says that it would vote for candidate.
  * oracle_lead_begins: a term has a leader. */
-void oracle_lead_message(const struct oracle_step *step, const uint8_t *bytes);
+void oracle_lead_message(const struct octo_oracles *oracles, const struct oracle_step *step,
+                         const uint8_t *bytes);
 void oracle_lead_follow(struct octo_oracles *oracles, const struct oracle_step *step);
 void oracle_lead_helped(struct octo_oracles *oracles, const struct oracle_step *step,
                         octo_node_id candidate);

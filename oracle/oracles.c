@@ -114,6 +114,16 @@ octo_index octo_oracles_committed(const struct octo_oracles *oracles)
     return oracles->committed_count;
 }
 
+octo_term octo_oracles_led(const struct octo_oracles *oracles, octo_node_id node)
+{
+    return oracles->nodes[node].led;
+}
+
+octo_index octo_oracles_saved(const struct octo_oracles *oracles, octo_node_id node)
+{
+    return oracles->nodes[node].saved;
+}
+
 /* ---- Creation ------------------------------------------------------------------------------ */
 
 static bool node_create(struct octo_oracles *oracles, octo_node_id id)
@@ -419,14 +429,14 @@ static void message_follow(struct octo_oracles *oracles, const struct oracle_ste
     const uint32_t size = step->seen->input->message.size;
 
     if (size > ORACLE_MESSAGE_FIELDS)
-        oracle_lead_message(step, bytes);
+        oracle_lead_message(oracles, step, bytes);
     if (size >= ORACLE_REQUEST_BYTES && bytes[ORACLE_MESSAGE_TYPE] == OCTO_MESSAGE_APPEND_REQUEST)
         oracle_verify(step);
     if (size < ORACLE_VOTE_BYTES || bytes[ORACLE_MESSAGE_TYPE] != OCTO_MESSAGE_VOTE_REQUEST)
         return;
     const bool decided = node->term != step->view.term || node->voted != step->view.vote;
     if (decided &&
-        step->view.vote == octo_oracles_number(octo_get_u32(bytes + ORACLE_MESSAGE_FROM)))
+        step->view.vote == octo_oracles_node(oracles, octo_get_u32(bytes + ORACLE_MESSAGE_FROM)))
         oracle_voter_decides(oracles, step, bytes);
 }
 
@@ -477,9 +487,9 @@ bool octo_oracles_step(struct octo_oracles *oracles, const struct octo_observati
     oracle_time_seen(oracles, &step);
     const struct findings found = effects_look(&step);
     step.node->release->look(observation->node, &step.view);
-    if ((step.view.vote | step.view.leader) > OCTO_NODES_MAX) { /* else they are the numbers */
-        step.view.vote = octo_oracles_number(step.view.vote);
-        step.view.leader = octo_oracles_number(step.view.leader);
+    if (oracles->renamed) {
+        step.view.vote = octo_oracles_node(oracles, step.view.vote);
+        step.view.leader = octo_oracles_node(oracles, step.view.leader);
     }
     if (step.node->ready || found.ready != NULL)
         node_follow(oracles, &step, &found);

@@ -58,7 +58,14 @@ OCTO_C_BEGIN
     D(NEAR_READS, "near-reads")           /* whether clients read at a fixed, local node */    \
     D(CHURN, "churn")                     /* whether the membership changes during the run */  \
     D(SUCCESSOR, "successor")             /* whether a joining node reuses a slot */           \
-    D(READ_BACK_ROT, "read-back-rot")     /* whether a log sector rots under a read */
+    D(READ_BACK_ROT, "read-back-rot")     /* whether a log sector rots under a read */         \
+    D(SERVER, "server")                   /* a setting of a world of whole servers */          \
+    D(STREAM, "stream")                   /* where a byte stream is split */                   \
+    D(CONNECTION_RESET, "connection-reset")                                                    \
+    D(ALLOCATION, "allocation") /* whether an allocation fails */                              \
+    D(LOOK_UP, "look-up")       /* how a name look-up ends */                                  \
+    D(OPEN, "open")             /* whether a data directory fails to open */                   \
+    D(OPERATOR, "operator")     /* a procedure or a mistake of the operator */
 
 enum octo_decision {
     OCTO_DECIDE_NONE = 0,

@@ -25,7 +25,7 @@ static bool slot_read(const struct octo_oracles *oracles, octo_node_id node, uin
     *ballot = (struct oracle_ballot){
         .generation = octo_get_u64(at + 16),
         .term = octo_get_u64(at + 24),
-        .vote = octo_oracles_number(octo_get_u32(at + 32)),
+        .vote = octo_oracles_node(oracles, octo_get_u32(at + 32)),
         .known = true,
     };
     return ballot->generation % 2 == slot / 2 && ballot->generation <= OCTO_FORMAT_NUMBER_MAX &&

@@ -21,8 +21,41 @@ void octo_oracles_id(struct octo_oracles *oracles, octo_node_id node, octo_node_
 {
     octo_assert(node >= 1);
     octo_assert(node <= oracles->config.node_count);
-    octo_assert(octo_oracles_number(id) == node);
     oracles->nodes[node].name = id;
+    oracles->renamed = oracles->renamed || id != node;
+}
+
+octo_node_id octo_oracles_node(const struct octo_oracles *oracles, octo_node_id id)
+{
+    if (!oracles->renamed)
+        return id <= oracles->config.node_count ? id : 0;
+    for (octo_node_id node = 1; id != 0 && node <= oracles->config.node_count; node++) {
+        if (oracles->nodes[node].name == id)
+            return node;
+    }
+    return 0;
+}
+
+void octo_oracles_membership(const struct octo_oracles *oracles, octo_index index,
+                             struct octo_members *members)
+{
+    octo_index newest = 0;
+
+    octo_assert(index <= oracles->committed_count);
+    for (uint32_t i = 0; i < oracles->members.count; i++) {
+        const struct oracle_members *change = &oracles->members.items[i];
+        if (change->index > newest && change->index <= index &&
+            oracle_committed_at(oracles, change->index)->term == change->term)
+            newest = change->index;
+    }
+    if (newest == 0) {
+        octo_members_first(members, oracle_count(oracles->members.first.voters));
+        return;
+    }
+    const struct oracle_committed *entry = oracle_committed_at(oracles, newest);
+    const enum octo_err err = octo_members_decode(entry->command, entry->size, members);
+    octo_assert(err == OCTO_ERR_OK);
+    members->index = newest;
 }
 
 uint32_t oracle_count(uint32_t set)
@@ -148,14 +181,15 @@ static struct oracle_members *item_add(struct octo_oracles *oracles)
     return &changes->items[changes->count++];
 }
 
-/* The nodes that have a set of slots. */
-static uint32_t nodes_of(const struct octo_member *items, uint32_t slots)
+/* Returns the nodes in a set of slots. A learner that was added but never set up is no node. */
+static uint32_t nodes_of(const struct octo_oracles *oracles, const struct octo_member *items,
+                         uint32_t slots)
 {
     uint32_t nodes = 0;
 
     for (uint32_t slot = 1; slots >> slot != 0; slot++)
-        nodes |= (slots >> slot & 1) << octo_oracles_number(items[slot - 1].id);
-    return nodes;
+        nodes |= (slots >> slot & 1) << octo_oracles_node(oracles, items[slot - 1].id);
+    return nodes & ~1u;
 }
 
 void oracle_members_read(struct octo_oracles *oracles, const struct octo_entry *entry)
@@ -181,9 +215,9 @@ void oracle_members_read(struct octo_oracles *oracles, const struct octo_entry *
     *members = (struct oracle_members){
         .index = entry->index,
         .term = entry->term,
-        .voters = nodes_of(items, voters),
-        .outgoing = nodes_of(items, outgoing),
-        .learners = nodes_of(items, learners),
+        .voters = nodes_of(oracles, items, voters),
+        .outgoing = nodes_of(oracles, items, outgoing),
+        .learners = nodes_of(oracles, items, learners),
     };
 }
 
@@ -218,8 +252,8 @@ void oracle_members_followed(struct octo_oracles *oracles, const struct oracle_s
     if (oracles->stopped || members->index == 0)
         return; /* who has joined knows of nobody before */
     octo_node_members(step->seen->node, &own);
-    if (nodes_of(own.items, own.voters) != members->voters ||
-        nodes_of(own.items, own.outgoing) != members->outgoing)
+    if (nodes_of(oracles, own.items, own.voters) != members->voters ||
+        nodes_of(oracles, own.items, own.outgoing) != members->outgoing)
         oracle_break(oracles, OCTO_PROPERTY_CONFIG_SAFETY,
                      "n%u counts by the members of index %" PRIu64
                      "; the newest that its log brings are those of index %" PRIu64,

@@ -25,14 +25,15 @@ static uint64_t ms_since(const struct oracle_step *step, octo_time_ns then)
     return (step->seen->input->now - then) / OCTO_MS;
 }
 
-void oracle_lead_message(const struct oracle_step *step, const uint8_t *bytes)
+void oracle_lead_message(const struct octo_oracles *oracles, const struct oracle_step *step,
+                         const uint8_t *bytes)
 {
     struct oracle_node *node = step->node;
-    const octo_node_id from = octo_oracles_number(octo_get_u32(bytes + ORACLE_MESSAGE_FROM));
+    const octo_node_id from = octo_oracles_node(oracles, octo_get_u32(bytes + ORACLE_MESSAGE_FROM));
     const uint8_t type = bytes[ORACLE_MESSAGE_TYPE];
     const octo_term term = octo_get_u64(bytes + ORACLE_MESSAGE_TERM);
 
-    if (step->refused != 0 || from > OCTO_NODES_MAX)
+    if (step->refused != 0 || from == 0)
         return;
     if (type == OCTO_MESSAGE_TIMEOUT_NOW && term >= node->term)
         node->heard = 0; /* the leader itself wants this one to stand */

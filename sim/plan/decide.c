@@ -84,6 +84,13 @@ static uint64_t calm_bits(const struct octo_key *key)
     case OCTO_DECIDE_CHURN:
     case OCTO_DECIDE_SUCCESSOR:
     case OCTO_DECIDE_READ_BACK_ROT:
+    case OCTO_DECIDE_SERVER:
+    case OCTO_DECIDE_STREAM:
+    case OCTO_DECIDE_CONNECTION_RESET:
+    case OCTO_DECIDE_ALLOCATION:
+    case OCTO_DECIDE_LOOK_UP:
+    case OCTO_DECIDE_OPEN:
+    case OCTO_DECIDE_OPERATOR:
     case OCTO_DECISION_COUNT:
         break;
     }

@@ -12,8 +12,9 @@ static const struct {
         {"election-safety vote-once steady-lead", TOPIC_ELECTION},
         {"durable-ack recovery-idempotent vote-once", TOPIC_DISK},
         {"no-lost-write exactly-once replies linearizable snapshot-equals-prefix", TOPIC_STATE},
+        {"outcome backup", TOPIC_STATE},
         {"log-time lock", TOPIC_TIME},
-        {"config-safety", TOPIC_MEMBERS},
+        {"config-safety administration", TOPIC_MEMBERS},
         {"liveness availability", TOPIC_STALL},
 },
   keywords[] = {
