@@ -323,7 +323,7 @@ static void node_dials(struct run *run, struct input *input)
     const uint8_t ephemeral[NOISE_KEY_BYTES] = {3};
     size_t size;
     key_of(2, secret, key);
-    noise_begin(&side, true, greeting, sizeof greeting, secret, ephemeral);
+    noise_begin(&side, &noise_suite_sodium, true, greeting, sizeof greeting, secret, ephemeral);
     const octo_stream stream = noise->accept(run->endpoints[0], run->now, 2);
     size = noise_write(&side, NULL, 0, message);
     tell_record(run, stream, greeting, sizeof greeting, message, size);
@@ -352,7 +352,7 @@ static void node_is_called(struct run *run, struct input *input)
         octo_assert(more);
     }
     noise->connected(run->endpoints[0], run->now, event.stream);
-    noise_begin(&side, false, greeting, sizeof greeting, secret, ephemeral);
+    noise_begin(&side, &noise_suite_sodium, false, greeting, sizeof greeting, secret, ephemeral);
     size = hear(run, event.stream, body, sizeof body);
     enum octo_err err =
         noise_read(&side, body + sizeof greeting, size - sizeof greeting, message, &size);

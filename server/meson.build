@@ -32,9 +32,11 @@ server_sources = files(
   'transport/key.c',
   'transport/lanes.c',
   'transport/noise.c',
+  'transport/plain.c',
   'transport/pool.c',
   'transport/queue.c',
   'transport/record.c',
+  'transport/suite_sodium.c',
 )
 server_lib = static_library('octo-server', server_sources, include_directories: root,
   c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())], dependencies: kernel)

@@ -180,13 +180,11 @@ static size_t noise_bytes(const struct octo_transport_config *config)
  */
 
 static enum octo_err own_key_ok(const struct octo_transport_config *config,
-                                const uint8_t secret[NOISE_KEY_BYTES])
+                                const uint8_t own[NOISE_KEY_BYTES])
 {
-    uint8_t own[NOISE_KEY_BYTES];
     bool listed = false, ours = false;
-    noise_public(secret, own);
     for (uint32_t i = 0; i < config->peer_count; i++) {
-        const bool same = memcmp(config->peers[i].key, own, sizeof own) == 0;
+        const bool same = memcmp(config->peers[i].key, own, NOISE_KEY_BYTES) == 0;
         if (same && config->peers[i].node_id != config->node_id)
             return OCTO_ERR_IDENTITY;
         listed = listed || config->peers[i].node_id == config->node_id;
@@ -220,9 +218,9 @@ static void list_take(struct octo_endpoint *endpoint, octo_time_ns now,
     endpoint->key_count = config->peer_count;
 }
 
-static enum octo_err noise_init(void *block, size_t size,
-                                const struct octo_transport_config *config, octo_time_ns now,
-                                struct octo_endpoint **endpoint)
+enum octo_err endpoint_init(const struct noise_suite *suite, void *block, size_t size,
+                            const struct octo_transport_config *config, octo_time_ns now,
+                            struct octo_endpoint **endpoint)
 {
     octo_assert((uintptr_t)block % 64 == 0);
     if (!config_ok(config))
@@ -232,13 +230,17 @@ static enum octo_err noise_init(void *block, size_t size,
         return OCTO_ERR_FULL;
     if (sodium_init() < 0) /* picks the code for this processor */
         return OCTO_ERR_IO;
-    const enum octo_err err = own_key_ok(config, config->secret);
+    uint8_t key[NOISE_KEY_BYTES];
+    suite->public_key(config->secret, key);
+    const enum octo_err err = own_key_ok(config, key);
     if (err != OCTO_ERR_OK)
         return err;
 
     UNPOISON(block, size);
     (void)layout(block, &full);
     struct octo_endpoint *const made = block;
+    made->suite = suite;
+    memcpy(made->key, key, sizeof key);
     made->cluster_id = full.cluster_id;
     made->node_id = full.node_id;
     memcpy(made->secret, full.secret, sizeof made->secret);
@@ -260,6 +262,13 @@ static enum octo_err noise_init(void *block, size_t size,
     return OCTO_ERR_OK;
 }
 
+static enum octo_err noise_init(void *block, size_t size,
+                                const struct octo_transport_config *config, octo_time_ns now,
+                                struct octo_endpoint **endpoint)
+{
+    return endpoint_init(&noise_suite_sodium, block, size, config, now, endpoint);
+}
+
 static enum octo_err noise_allow(struct octo_endpoint *endpoint, octo_time_ns now,
                                  const struct octo_transport_peer *peers, uint32_t peer_count)
 {
@@ -267,7 +276,7 @@ static enum octo_err noise_allow(struct octo_endpoint *endpoint, octo_time_ns no
         .node_id = endpoint->node_id, .peers = peers, .peer_count = peer_count};
     if (!peers_ok(&list) || (others(&list) & ~endpoint->placed) != 0)
         return OCTO_ERR_RANGE;
-    const enum octo_err err = own_key_ok(&list, endpoint->secret);
+    const enum octo_err err = own_key_ok(&list, endpoint->key);
     if (err == OCTO_ERR_OK)
         list_take(endpoint, now, &list);
     return err;

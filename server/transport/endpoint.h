@@ -121,6 +121,8 @@ struct peer {
 };
 
 struct octo_endpoint {
+    const struct noise_suite *suite;
+    uint8_t key[NOISE_KEY_BYTES]; /* This is the public key of `secret`. */
     uint64_t cluster_id;
     octo_node_id node_id;
     uint8_t secret[NOISE_KEY_BYTES];
@@ -174,6 +176,11 @@ static inline bool lanes_have(uint32_t lanes, enum link_kind kind)
 {
     return (lanes >> kind_lane(kind) & 1) != 0;
 }
+
+/* endpoint_init is `init` of struct octo_transport, with the given cryptographic functions. */
+enum octo_err endpoint_init(const struct noise_suite *suite, void *block, size_t size,
+                            const struct octo_transport_config *config, octo_time_ns now,
+                            struct octo_endpoint **endpoint) OCTO_MUST_USE;
 
 /* pool.c. pool_know: these are the nodes of the list from now on, and links to `revoked` end.
  * pool_tick does what is due. link_tell puts a link on the list of

@@ -66,8 +66,8 @@ void handshake_begin(struct octo_endpoint *endpoint, struct link *link)
 {
     uint8_t ephemeral[NOISE_KEY_BYTES];
     draw(endpoint, ephemeral);
-    noise_begin(&link->handshake, link->dialed, greeting, sizeof greeting, endpoint->secret,
-                ephemeral);
+    noise_begin(&link->handshake, endpoint->suite, link->dialed, greeting, sizeof greeting,
+                endpoint->secret, ephemeral);
     sodium_memzero(ephemeral, sizeof ephemeral);
     link->state = link->dialed ? LINK_SECOND : LINK_FIRST;
     if (link->dialed) {

@@ -37,12 +37,12 @@ void octo_key_make(const uint8_t random[32], uint8_t secret[OCTO_KEY_BYTES],
                    uint8_t key[OCTO_KEY_BYTES])
 {
     memmove(secret, random, OCTO_KEY_BYTES); /* X25519 takes any 32 bytes */
-    noise_public(secret, key);
+    noise_suite_sodium.public_key(secret, key);
 }
 
 void octo_key_public(const uint8_t secret[OCTO_KEY_BYTES], uint8_t key[OCTO_KEY_BYTES])
 {
-    noise_public(secret, key);
+    noise_suite_sodium.public_key(secret, key);
 }
 
 void octo_key_text(enum octo_key_kind kind, const uint8_t key[OCTO_KEY_BYTES],

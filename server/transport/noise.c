@@ -2,59 +2,8 @@
 
 #include <sodium.h>
 
-#define BLOCK_BYTES 128u /* BLOCKLEN of BLAKE2b */
-
 static const uint8_t protocol_name[] = "Noise_XX_25519_ChaChaPoly_BLAKE2b";
 _Static_assert(sizeof protocol_name - 1 <= NOISE_HASH_BYTES, "the name is not hashed");
-_Static_assert(NOISE_KEY_BYTES == crypto_scalarmult_BYTES, "DHLEN");
-_Static_assert(NOISE_KEY_BYTES == crypto_aead_chacha20poly1305_ietf_KEYBYTES, "keys are 32 bytes");
-_Static_assert(NOISE_TAG_BYTES == crypto_aead_chacha20poly1305_ietf_ABYTES, "tags are 16 bytes");
-
-/* ---- Hashes (sections 4.3, 12.8) ------------------------------------------------------------- */
-
-/* HASH(a || b). */
-static void hash(const uint8_t *a, size_t a_size, const uint8_t *b, size_t b_size,
-                 uint8_t out[NOISE_HASH_BYTES])
-{
-    crypto_generichash_blake2b_state state;
-    crypto_generichash_blake2b_init(&state, NULL, 0, NOISE_HASH_BYTES);
-    crypto_generichash_blake2b_update(&state, a, a_size);
-    if (b_size > 0)
-        crypto_generichash_blake2b_update(&state, b, b_size);
-    crypto_generichash_blake2b_final(&state, out, NOISE_HASH_BYTES);
-}
-
-/* HMAC-HASH (RFC 2104), not BLAKE2's own keyed mode: the specification wants it so. */
-static void hmac(const uint8_t key[NOISE_HASH_BYTES], const uint8_t *data, size_t size,
-                 uint8_t out[NOISE_HASH_BYTES])
-{
-    uint8_t inner[BLOCK_BYTES], outer[BLOCK_BYTES], middle[NOISE_HASH_BYTES];
-    for (uint32_t i = 0; i < BLOCK_BYTES; i++) {
-        const uint8_t byte = i < NOISE_HASH_BYTES ? key[i] : 0;
-        inner[i] = byte ^ 0x36;
-        outer[i] = byte ^ 0x5c;
-    }
-    hash(inner, sizeof inner, data, size, middle);
-    hash(outer, sizeof outer, middle, sizeof middle, out);
-    sodium_memzero(inner, sizeof inner);
-    sodium_memzero(outer, sizeof outer);
-    sodium_memzero(middle, sizeof middle);
-}
-
-/* HKDF(chaining_key, input, 2). first may be chaining_key. */
-static void hkdf(const uint8_t chaining_key[NOISE_HASH_BYTES], const uint8_t *input, size_t size,
-                 uint8_t first[NOISE_HASH_BYTES], uint8_t second[NOISE_HASH_BYTES])
-{
-    uint8_t temp[NOISE_HASH_BYTES], data[NOISE_HASH_BYTES + 1];
-    hmac(chaining_key, input, size, temp);
-    data[0] = 1;
-    hmac(temp, data, 1, first);
-    memcpy(data, first, NOISE_HASH_BYTES);
-    data[NOISE_HASH_BYTES] = 2;
-    hmac(temp, data, sizeof data, second);
-    sodium_memzero(temp, sizeof temp);
-    sodium_memzero(data, sizeof data);
-}
 
 /* ---- CipherState (5.1) ----------------------------------------------------------------------- */
 
@@ -65,17 +14,9 @@ static void cipher_key(struct noise_cipher *cipher, const uint8_t key[NOISE_KEY_
     cipher->has_key = true;
 }
 
-/* 32 zero bits, then n little-endian (12.3). */
-static void nonce_encode(uint64_t nonce, uint8_t out[crypto_aead_chacha20poly1305_ietf_NPUBBYTES])
-{
-    octo_put_u32(out, 0);
-    octo_put_u64(out + 4, nonce);
-}
-
 enum octo_err noise_encrypt(struct noise_cipher *cipher, const uint8_t *ad, size_t ad_size,
                             const uint8_t *text, size_t size, uint8_t *out)
 {
-    uint8_t nonce[crypto_aead_chacha20poly1305_ietf_NPUBBYTES];
     if (!cipher->has_key) {
         if (size > 0)
             memmove(out, text, size);
@@ -83,9 +24,7 @@ enum octo_err noise_encrypt(struct noise_cipher *cipher, const uint8_t *ad, size
     }
     if (cipher->nonce == NOISE_NONCE_MAX)
         return OCTO_ERR_FULL;
-    nonce_encode(cipher->nonce, nonce);
-    (void)crypto_aead_chacha20poly1305_ietf_encrypt(out, NULL, text, size, ad, ad_size, NULL, nonce,
-                                                    cipher->key);
+    cipher->suite->encrypt(cipher->key, cipher->nonce, ad, ad_size, text, size, out);
     cipher->nonce++;
     return OCTO_ERR_OK;
 }
@@ -93,7 +32,6 @@ enum octo_err noise_encrypt(struct noise_cipher *cipher, const uint8_t *ad, size
 enum octo_err noise_decrypt(struct noise_cipher *cipher, const uint8_t *ad, size_t ad_size,
                             const uint8_t *bytes, size_t size, uint8_t *out)
 {
-    uint8_t nonce[crypto_aead_chacha20poly1305_ietf_NPUBBYTES];
     if (!cipher->has_key) {
         if (size > 0)
             memmove(out, bytes, size);
@@ -103,9 +41,7 @@ enum octo_err noise_decrypt(struct noise_cipher *cipher, const uint8_t *ad, size
         return OCTO_ERR_FULL;
     if (size < NOISE_TAG_BYTES)
         return OCTO_ERR_CHECKSUM;
-    nonce_encode(cipher->nonce, nonce);
-    if (crypto_aead_chacha20poly1305_ietf_decrypt(out, NULL, NULL, bytes, size, ad, ad_size, nonce,
-                                                  cipher->key) != 0)
+    if (!cipher->suite->decrypt(cipher->key, cipher->nonce, ad, ad_size, bytes, size, out))
         return OCTO_ERR_CHECKSUM;
     cipher->nonce++;
     return OCTO_ERR_OK;
@@ -115,12 +51,9 @@ enum octo_err noise_decrypt(struct noise_cipher *cipher, const uint8_t *ad, size
 void noise_rekey(struct noise_cipher *cipher)
 {
     static const uint8_t zeros[NOISE_KEY_BYTES];
-    uint8_t nonce[crypto_aead_chacha20poly1305_ietf_NPUBBYTES];
     uint8_t out[NOISE_KEY_BYTES + NOISE_TAG_BYTES];
     octo_assert(cipher->has_key);
-    nonce_encode(NOISE_NONCE_MAX, nonce);
-    (void)crypto_aead_chacha20poly1305_ietf_encrypt(out, NULL, zeros, sizeof zeros, NULL, 0, NULL,
-                                                    nonce, cipher->key);
+    cipher->suite->encrypt(cipher->key, NOISE_NONCE_MAX, NULL, 0, zeros, sizeof zeros, out);
     memcpy(cipher->key, out, NOISE_KEY_BYTES);
     sodium_memzero(out, sizeof out);
 }
@@ -129,7 +62,7 @@ void noise_rekey(struct noise_cipher *cipher)
 
 static void mix_hash(struct noise_handshake *handshake, const uint8_t *data, size_t size)
 {
-    hash(handshake->h, NOISE_HASH_BYTES, data, size, handshake->h);
+    handshake->cipher.suite->hash(handshake->h, NOISE_HASH_BYTES, data, size, handshake->h);
 }
 
 /* MixKey(DH(secret, key)). False for keys of low order, which give zeros whatever the secret is. */
@@ -137,9 +70,9 @@ static bool mix_key(struct noise_handshake *handshake, const uint8_t secret[NOIS
                     const uint8_t key[NOISE_KEY_BYTES])
 {
     uint8_t shared[NOISE_KEY_BYTES], temp[NOISE_HASH_BYTES];
-    const bool good = crypto_scalarmult(shared, secret, key) == 0;
+    const bool good = handshake->cipher.suite->dh(secret, key, shared);
     if (good) {
-        hkdf(handshake->ck, shared, sizeof shared, handshake->ck, temp);
+        handshake->cipher.suite->hkdf(handshake->ck, shared, sizeof shared, handshake->ck, temp);
         cipher_key(&handshake->cipher, temp);
     }
     sodium_memzero(shared, sizeof shared);
@@ -162,7 +95,8 @@ static enum octo_err decrypt_and_hash(struct noise_handshake *handshake, const u
                                       size_t size, uint8_t *out)
 {
     uint8_t h[NOISE_HASH_BYTES];
-    hash(handshake->h, NOISE_HASH_BYTES, bytes, size, h); /* before out overwrites them */
+    handshake->cipher.suite->hash(handshake->h, NOISE_HASH_BYTES, bytes, size,
+                                  h); /* before out overwrites them */
     const enum octo_err err =
         noise_decrypt(&handshake->cipher, handshake->h, NOISE_HASH_BYTES, bytes, size, out);
     memcpy(handshake->h, h, NOISE_HASH_BYTES);
@@ -171,11 +105,12 @@ static enum octo_err decrypt_and_hash(struct noise_handshake *handshake, const u
 
 /* ---- HandshakeState (5.3, 7.5) --------------------------------------------------------------- */
 
-void noise_begin(struct noise_handshake *handshake, bool initiator, const uint8_t *prologue,
-                 size_t prologue_size, const uint8_t s[NOISE_KEY_BYTES],
+void noise_begin(struct noise_handshake *handshake, const struct noise_suite *suite, bool initiator,
+                 const uint8_t *prologue, size_t prologue_size, const uint8_t s[NOISE_KEY_BYTES],
                  const uint8_t e[NOISE_KEY_BYTES])
 {
     memset(handshake, 0, sizeof *handshake);
+    handshake->cipher.suite = suite;
     memcpy(handshake->h, protocol_name, sizeof protocol_name - 1);
     memcpy(handshake->ck, handshake->h, NOISE_HASH_BYTES);
     mix_hash(handshake, prologue, prologue_size);
@@ -184,14 +119,9 @@ void noise_begin(struct noise_handshake *handshake, bool initiator, const uint8_
     handshake->initiator = initiator;
 }
 
-void noise_public(const uint8_t secret[NOISE_KEY_BYTES], uint8_t key[NOISE_KEY_BYTES])
-{
-    (void)crypto_scalarmult_base(key, secret);
-}
-
 static size_t write_ephemeral(struct noise_handshake *handshake, uint8_t *out)
 {
-    noise_public(handshake->e, out);
+    handshake->cipher.suite->public_key(handshake->e, out);
     mix_hash(handshake, out, NOISE_KEY_BYTES);
     return NOISE_KEY_BYTES;
 }
@@ -199,7 +129,7 @@ static size_t write_ephemeral(struct noise_handshake *handshake, uint8_t *out)
 static size_t write_static(struct noise_handshake *handshake, uint8_t *out)
 {
     uint8_t key[NOISE_KEY_BYTES];
-    noise_public(handshake->s, key);
+    handshake->cipher.suite->public_key(handshake->s, key);
     return encrypt_and_hash(handshake, key, sizeof key, out);
 }
 
@@ -281,7 +211,8 @@ void noise_split(struct noise_handshake *handshake, struct noise_cipher *sending
 {
     uint8_t first[NOISE_HASH_BYTES], second[NOISE_HASH_BYTES];
     octo_assert(handshake->messages == 3);
-    hkdf(handshake->ck, NULL, 0, first, second);
+    handshake->cipher.suite->hkdf(handshake->ck, NULL, 0, first, second);
+    sending->suite = receiving->suite = handshake->cipher.suite;
     cipher_key(sending, handshake->initiator ? first : second);
     cipher_key(receiving, handshake->initiator ? second : first);
     sodium_memzero(first, sizeof first);

@@ -26,11 +26,33 @@
 #define NOISE_SECOND_BYTES (2 * NOISE_KEY_BYTES + 2 * NOISE_TAG_BYTES)
 #define NOISE_THIRD_BYTES  (NOISE_KEY_BYTES + 2 * NOISE_TAG_BYTES)
 
+/* These are the cryptographic functions on which the protocol is built (section 4). */
+struct noise_suite {
+    void (*public_key)(const uint8_t secret[NOISE_KEY_BYTES], uint8_t key[NOISE_KEY_BYTES]);
+    /* dh returns false for a key of low order. */
+    bool (*dh)(const uint8_t secret[NOISE_KEY_BYTES], const uint8_t key[NOISE_KEY_BYTES],
+               uint8_t shared[NOISE_KEY_BYTES]);
+    /* hash hashes `a` followed by `b`. */
+    void (*hash)(const uint8_t *a, size_t a_size, const uint8_t *b, size_t b_size,
+                 uint8_t out[NOISE_HASH_BYTES]);
+    void (*hkdf)(const uint8_t chaining_key[NOISE_HASH_BYTES], const uint8_t *input, size_t size,
+                 uint8_t first[NOISE_HASH_BYTES], uint8_t second[NOISE_HASH_BYTES]);
+    /* encrypt appends a tag. decrypt removes it, and returns false if it does not match. */
+    void (*encrypt)(const uint8_t key[NOISE_KEY_BYTES], uint64_t nonce, const uint8_t *ad,
+                    size_t ad_size, const uint8_t *text, size_t size, uint8_t *out);
+    bool (*decrypt)(const uint8_t key[NOISE_KEY_BYTES], uint64_t nonce, const uint8_t *ad,
+                    size_t ad_size, const uint8_t *bytes, size_t size, uint8_t *out);
+};
+
+/* This is 25519_ChaChaPoly_BLAKE2b, the only suite of real nodes. */
+extern const struct noise_suite noise_suite_sodium;
+
 /* ---- CipherState
  * -----------------------------------------------------------------------------
  */
 
 struct noise_cipher {
+    const struct noise_suite *suite;
     uint8_t key[NOISE_KEY_BYTES];
     uint64_t nonce; /* of the next message */
     bool has_key;
@@ -71,8 +93,8 @@ struct noise_handshake {
 
 /* noise_begin starts a handshake with this side's private keys. e is for this
  * handshake alone: 32 bytes that nobody can guess. */
-void noise_begin(struct noise_handshake *handshake, bool initiator, const uint8_t *prologue,
-                 size_t prologue_size, const uint8_t s[NOISE_KEY_BYTES],
+void noise_begin(struct noise_handshake *handshake, const struct noise_suite *suite, bool initiator,
+                 const uint8_t *prologue, size_t prologue_size, const uint8_t s[NOISE_KEY_BYTES],
                  const uint8_t e[NOISE_KEY_BYTES]);
 
 /* noise_write makes this side's next message, with payload; out has room for
@@ -91,8 +113,5 @@ enum octo_err noise_read(struct noise_handshake *handshake, const uint8_t *messa
  * phase. It wipes every secret of the handshake; h and rs stay. */
 void noise_split(struct noise_handshake *handshake, struct noise_cipher *sending,
                  struct noise_cipher *receiving);
-
-/* noise_public: the public key of a private one. */
-void noise_public(const uint8_t secret[NOISE_KEY_BYTES], uint8_t key[NOISE_KEY_BYTES]);
 
 #endif

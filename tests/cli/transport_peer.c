@@ -66,7 +66,7 @@ static int vector(int count, char **words)
     for (int side = 0; side < 2; side++) {
         (void)unhex(words[1 + 2 * side], s, sizeof s);
         (void)unhex(words[2 + 2 * side], e, sizeof e);
-        noise_begin(&sides[side], side == 0, prologue, prologue_size, s, e);
+        noise_begin(&sides[side], &noise_suite_sodium, side == 0, prologue, prologue_size, s, e);
     }
     for (int i = 0; i < count - 5; i++) {
         size_t size = unhex(words[5 + i], text, sizeof text), ignored;

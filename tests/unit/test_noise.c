@@ -41,7 +41,7 @@ Test(noise, vectors_of_an_independent_implementation)
         for (int side = 0; side < 2; side++) {
             unhex(vector->s[side], s, &ignored);
             unhex(vector->e[side], e, &ignored);
-            noise_begin(&sides[side], side == 0, prologue, size, s, e);
+            noise_begin(&sides[side], &noise_suite_sodium, side == 0, prologue, size, s, e);
         }
         for (uint32_t j = 0; j < NOISE_VECTOR_MESSAGES; j++) {
             const int from = (int)(j % 2);
@@ -81,7 +81,8 @@ Test(noise, vectors_of_an_independent_implementation)
 /* Section 5.1: nonce 2^64 - 1 is reserved, and nothing is sent after the one before. */
 Test(noise, nonces_end)
 {
-    struct noise_cipher sending = {.has_key = true, .nonce = NOISE_NONCE_MAX - 1};
+    struct noise_cipher sending = {
+        .suite = &noise_suite_sodium, .has_key = true, .nonce = NOISE_NONCE_MAX - 1};
     struct noise_cipher receiving = sending;
     uint8_t message[4 + NOISE_TAG_BYTES], text[4] = "abc";
     cr_assert_eq(noise_encrypt(&sending, NULL, 0, text, 4, message), OCTO_ERR_OK);
@@ -93,7 +94,8 @@ Test(noise, nonces_end)
 /* A message that is not authentic changes nothing: the right one still comes through (5.1). */
 Test(noise, a_forged_message_uses_no_nonce)
 {
-    struct noise_cipher sending = {.has_key = true}, receiving = sending;
+    struct noise_cipher sending = {.suite = &noise_suite_sodium, .has_key = true},
+                        receiving = sending;
     uint8_t message[4 + NOISE_TAG_BYTES], text[4] = "abc";
     cr_assert_eq(noise_encrypt(&sending, NULL, 0, text, 4, message), OCTO_ERR_OK);
     for (uint32_t i = 0; i < sizeof message; i++) {
@@ -126,7 +128,7 @@ Test(noise, keys_of_low_order_are_refused)
         uint8_t message[256], payload[256];
         size_t size;
         unhex(keys[i], message, &size);
-        noise_begin(&responder, false, NULL, 0, s, e);
+        noise_begin(&responder, &noise_suite_sodium, false, NULL, 0, s, e);
         cr_assert_eq(noise_read(&responder, message, size, payload, &size), OCTO_ERR_OK);
         cr_assert_eq(noise_write(&responder, NULL, 0, message), 0, "key %u", i);
     }
