@@ -1,10 +1,11 @@
 /* A follower's append, through octo_node_step alone. */
 #include "bench/bench.h"
 
+#include "tests/memory_cluster.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
-#define QUEUE_MAX     16u
 #define CLUSTER_ID    7u
 #define LEADER        1u
 #define FOLLOWER      2u
@@ -14,12 +15,7 @@
 #define HEARTBEATS        1000u /* each */
 
 struct follower {
-    struct octo_config config;
-    struct octo_node *node;
-    void *block;
-    struct octo_effects effects;
-    struct octo_disk_op queue[QUEUE_MAX]; /* disk operations that have not returned */
-    uint32_t queued;
+    struct memory_node node;
     uint32_t steps;
     octo_index acked; /* of the last acknowledgement that was sent */
     octo_time_ns now;
@@ -49,21 +45,17 @@ static void look_at_send(struct follower *follower, const struct octo_effect *ef
 static void step(struct follower *follower, struct octo_event *event)
 {
     event->now = ++follower->now;
-    octo_node_step(follower->node, event, &follower->effects);
+    memory_node_step(&follower->node, event);
     follower->steps++;
 }
 
 /* What the step asked for; not measured. */
 static void take_effects(struct follower *follower)
 {
-    for (uint32_t i = 0; i < follower->effects.count; i++) {
-        const struct octo_effect *effect = &follower->effects.items[i];
-        if (effect->kind == OCTO_EFFECT_DISK) {
-            octo_assert(follower->queued < QUEUE_MAX);
-            follower->queue[follower->queued++] = effect->disk;
-        } else if (effect->kind == OCTO_EFFECT_SEND) {
+    for (uint32_t i = 0; i < follower->node.effects.count; i++) {
+        const struct octo_effect *effect = &follower->node.effects.items[i];
+        if (effect->kind == OCTO_EFFECT_SEND)
             look_at_send(follower, effect);
-        }
     }
 }
 
@@ -80,44 +72,24 @@ static uint64_t timed_step(struct follower *follower, struct octo_event *event)
 static uint64_t drain(struct follower *follower)
 {
     uint64_t spent = 0;
-    while (follower->queued > 0) {
-        struct octo_event event = bench_completion(&follower->queue[0]);
-        follower->queued--;
-        memmove(follower->queue, follower->queue + 1, follower->queued * sizeof *follower->queue);
+    while (follower->node.op_count > 0) {
+        const struct octo_disk_op op = memory_node_take_op(&follower->node);
+        struct octo_event event = bench_completion(&op);
         spent += timed_step(follower, &event);
     }
     return spent;
 }
 
-static bool follower_make(struct follower *follower, uint32_t rounds)
+static void follower_make(struct follower *follower, uint32_t rounds)
 {
-    uint32_t items, bytes;
     memset(follower, 0, sizeof *follower);
-    octo_config_small(&follower->config, CLUSTER_ID, FOLLOWER, 3,
+    octo_config_small(&follower->node.config, CLUSTER_ID, FOLLOWER, 3,
                       rounds * BENCH_APPEND_ENTRIES + 1);
     /* Nothing but appends: the log, in memory and on the disk, holds all there is to come. */
-    follower->config.snapshot_entries = 0;
-    follower->config.segments_max = 8 + rounds * MESSAGE_BYTES / follower->config.segment_bytes;
-    octo_effects_limits(&follower->config, &items, &bytes);
-    const size_t size = octo_node_bytes(&follower->config);
-    follower->block = aligned_alloc(64, size);
-    follower->effects = (struct octo_effects){.items = calloc(items, sizeof(struct octo_effect)),
-                                              .capacity = items,
-                                              .bytes = malloc(bytes),
-                                              .bytes_capacity = bytes,
-                                              .machine = &octo_machine_kv};
-    if (follower->block == NULL || follower->effects.items == NULL ||
-        follower->effects.bytes == NULL)
-        return false;
-    memset(follower->block, 1, size); /* no page fault is to be measured */
-    return octo_node_init(follower->block, size, &follower->config, &follower->node) == OCTO_ERR_OK;
-}
-
-static void follower_free(struct follower *follower)
-{
-    free(follower->block);
-    free(follower->effects.items);
-    free(follower->effects.bytes);
+    follower->node.config.snapshot_entries = 0;
+    follower->node.config.segments_max =
+        8 + rounds * MESSAGE_BYTES / follower->node.config.segment_bytes;
+    memory_node_init(&follower->node, &octo_machine_kv);
 }
 
 /* The leader's message number round, from 0; returns its size. */
@@ -202,7 +174,8 @@ bool bench_append_run(uint32_t rounds, struct bench_append *result)
 {
     struct follower follower;
     uint64_t *samples = calloc(rounds, sizeof *samples);
-    bool good = follower_make(&follower, rounds) && samples != NULL;
+    bool good = samples != NULL;
+    follower_make(&follower, rounds);
     if (good) {
         struct octo_event boot = {.kind = OCTO_EVENT_BOOT, .boot = {.seed = 1, .format = true}};
         (void)timed_step(&follower, &boot);
@@ -210,7 +183,7 @@ bool bench_append_run(uint32_t rounds, struct bench_append *result)
         good = rounds_run(&follower, rounds, samples, result);
         result->heartbeat_ns = heartbeats_run(&follower, follower.acked);
     }
-    follower_free(&follower);
+    memory_node_free(&follower.node);
     free(samples);
     return good;
 }

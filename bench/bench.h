@@ -25,7 +25,7 @@ struct bench_append {
 /* bench_append_run measures a follower that is sent BENCH_APPEND_ENTRIES entries of
  * BENCH_APPEND_BYTES bytes at a time: decoding, the log in memory, the encoded batch for the disk,
  * and (in round_ns) the disk's completions and the encoded acknowledgement. No disk and no network
- * behind it. False if memory is short or the follower did not take part. */
+ * behind it. False if the follower did not take part. */
 bool bench_append_run(uint32_t rounds, struct bench_append *result) OCTO_MUST_USE;
 
 /* bench_completion is the answer of a disk that is empty, fast and good. */

@@ -2,35 +2,17 @@
  * answers; no disk, no network and no state machine behind them. */
 #include "bench/bench.h"
 
+#include "tests/memory_cluster.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
-#define NODES         3u
-#define CLUSTER_ID    7u
-#define QUEUE_MAX     64u
-#define MESSAGE_BYTES 16384u
-#define EVENTS_MOST   10000u /* until there is a leader, or a batch is answered */
-
-struct node {
-    struct octo_config config;
-    struct octo_node *node;
-    void *block;
-    struct octo_effects effects;
-    octo_time_ns deadline;
-    struct octo_disk_op disk[QUEUE_MAX]; /* that have not returned */
-    uint32_t disk_count;
-};
-
-struct message {
-    octo_node_id to;
-    uint32_t size;
-    uint8_t bytes[MESSAGE_BYTES];
-};
+#define NODES       3u
+#define CLUSTER_ID  7u
+#define EVENTS_MOST 10000u /* until there is a leader, or a batch is answered */
 
 struct cluster {
-    struct node nodes[NODES];
-    struct message queue[QUEUE_MAX]; /* a ring */
-    uint32_t first, count;
+    struct memory_cluster memory;
     octo_time_ns now;
     uint64_t answered;
 };
@@ -68,73 +50,44 @@ static const struct octo_machine nothing = {
 /* ---- The cluster --------------------------------------------------------------------------------
  */
 
-static void message_queue(struct cluster *cluster, const struct octo_effect *effect)
+static void step(struct cluster *cluster, octo_node_id id, struct octo_event *event)
 {
-    octo_assert(cluster->count < QUEUE_MAX);
-    octo_assert(effect->send.size <= MESSAGE_BYTES);
-    struct message *message = &cluster->queue[(cluster->first + cluster->count) % QUEUE_MAX];
-    cluster->count++;
-    message->to = effect->send.to;
-    message->size = effect->send.size;
-    memcpy(message->bytes, effect->send.bytes, effect->send.size);
-}
+    const struct octo_effects *effects = &cluster->memory.nodes[id].effects;
 
-static void step(struct cluster *cluster, struct node *node, struct octo_event *event)
-{
     event->now = ++cluster->now;
-    octo_node_step(node->node, event, &node->effects);
-    node->deadline = node->effects.deadline;
-    for (uint32_t i = 0; i < node->effects.count; i++) {
-        const struct octo_effect *effect = &node->effects.items[i];
-        if (effect->kind == OCTO_EFFECT_SEND) {
-            message_queue(cluster, effect);
-        } else if (effect->kind == OCTO_EFFECT_DISK) {
-            octo_assert(node->disk_count < QUEUE_MAX);
-            node->disk[node->disk_count++] = effect->disk;
-        } else if (effect->kind == OCTO_EFFECT_REPLY) {
-            cluster->answered += effect->reply.status == OCTO_ERR_OK;
-        }
+    memory_step(&cluster->memory, id, event);
+    for (uint32_t i = 0; i < effects->count; i++) {
+        const struct octo_effect *effect = &effects->items[i];
+        cluster->answered +=
+            effect->kind == OCTO_EFFECT_REPLY && effect->reply.status == OCTO_ERR_OK;
     }
 }
 
 /* All that has come, then the timer if it is due, as a host's loop does. False: all is at rest. */
 static bool turn(struct cluster *cluster)
 {
-    bool busy = false;
+    const octo_time_ns began = cluster->now; /* Every step advances the time. */
+    struct octo_event event;
 
-    for (uint32_t count = cluster->count; count > 0; count--) {
-        const struct message *message = &cluster->queue[cluster->first];
-        struct octo_event event = {.kind = OCTO_EVENT_MESSAGE,
-                                   .message = {.bytes = message->bytes, .size = message->size}};
-        step(cluster, &cluster->nodes[message->to - 1], &event);
-        cluster->first = (cluster->first + 1) % QUEUE_MAX;
-        cluster->count--;
-        busy = true;
-    }
-    for (uint32_t i = 0; i < NODES; i++) {
-        struct node *node = &cluster->nodes[i];
-        struct octo_disk_op done[QUEUE_MAX];
-        const uint32_t count = node->disk_count;
-        memcpy(done, node->disk, count * sizeof done[0]);
-        node->disk_count = 0;
-        for (uint32_t at = 0; at < count; at++) {
-            struct octo_event event = bench_completion(&done[at]);
-            step(cluster, node, &event);
-            busy = true;
+    for (uint32_t count = cluster->memory.count; count > 0; count--)
+        step(cluster, memory_take(&cluster->memory, 0, &event), &event);
+    for (octo_node_id id = 1; id <= NODES; id++) {
+        struct memory_node *node = &cluster->memory.nodes[id];
+        for (uint32_t count = node->op_count; count > 0; count--) {
+            const struct octo_disk_op op = memory_node_take_op(node);
+            event = bench_completion(&op);
+            step(cluster, id, &event);
         }
-        if (node->deadline <= cluster->now) {
-            struct octo_event event = {.kind = OCTO_EVENT_TIMER};
-            step(cluster, node, &event);
-            busy = true;
+        if (node->effects.deadline <= cluster->now) {
+            event = (struct octo_event){.kind = OCTO_EVENT_TIMER};
+            step(cluster, id, &event);
         }
     }
-    return busy;
+    return cluster->now != began;
 }
 
-static bool node_make(struct node *node, octo_node_id id, uint32_t batches)
+static void node_make(struct memory_node *node, octo_node_id id, uint32_t batches)
 {
-    uint32_t items, bytes;
-
     octo_config_small(&node->config, CLUSTER_ID, id, NODES, batches * BENCH_BATCH + 1024);
     node->config.snapshot_entries = 0;
     node->config.segment_bytes = 1u << 20;
@@ -142,45 +95,34 @@ static bool node_make(struct node *node, octo_node_id id, uint32_t batches)
     node->config.result_bytes_max = 16;
     node->config.apply_max = 2 * BENCH_BATCH;
     node->config.gathers = true;
-    octo_effects_limits(&node->config, &items, &bytes);
-    const size_t size = octo_node_bytes(&node->config);
-    node->block = aligned_alloc(64, size);
-    node->effects = (struct octo_effects){.items = calloc(items, sizeof(struct octo_effect)),
-                                          .capacity = items,
-                                          .bytes = malloc(bytes),
-                                          .bytes_capacity = bytes,
-                                          .machine = &nothing};
-    if (node->block == NULL || node->effects.items == NULL || node->effects.bytes == NULL)
-        return false;
-    memset(node->block, 1, size); /* no page fault is to be measured */
-    return octo_node_init(node->block, size, &node->config, &node->node) == OCTO_ERR_OK;
+    memory_node_init(node, &nothing);
 }
 
-/* Boots all and returns the leader; NULL: there is none. */
-static struct node *leader_make(struct cluster *cluster)
+/* Boots all nodes and returns the leader, or 0 if none is elected. */
+static octo_node_id leader_make(struct cluster *cluster)
 {
-    for (uint32_t i = 0; i < NODES; i++) {
-        struct octo_event boot = {.kind = OCTO_EVENT_BOOT, .boot = {.seed = i, .format = true}};
-        step(cluster, &cluster->nodes[i], &boot);
+    for (octo_node_id id = 1; id <= NODES; id++) {
+        struct octo_event boot = {.kind = OCTO_EVENT_BOOT,
+                                  .boot = {.seed = id - 1, .format = true}};
+        step(cluster, id, &boot);
     }
     for (uint32_t i = 0; i < EVENTS_MOST; i++) {
-        struct octo_node_view view;
+        octo_time_ns next = OCTO_NEVER;
         if (turn(cluster))
             continue;
-        for (uint32_t at = 0; at < NODES; at++) {
-            octo_node_look(cluster->nodes[at].node, &view);
+        for (octo_node_id id = 1; id <= NODES; id++) {
+            struct octo_node_view view;
+            octo_node_look(cluster->memory.nodes[id].node, &view);
             if (view.role == OCTO_ROLE_LEADER && view.commit > 0)
-                return &cluster->nodes[at];
+                return id;
+            next = octo_min_u64(next, cluster->memory.nodes[id].effects.deadline);
         }
-        octo_time_ns next = OCTO_NEVER;
-        for (uint32_t at = 0; at < NODES; at++)
-            next = octo_min_u64(next, cluster->nodes[at].deadline);
         cluster->now = octo_max_u64(cluster->now, next);
     }
-    return NULL;
+    return 0;
 }
 
-static bool batch_run(struct cluster *cluster, struct node *leader, uint64_t batch)
+static bool batch_run(struct cluster *cluster, octo_node_id leader, uint64_t batch)
 {
     static const uint8_t command[BENCH_APPEND_BYTES] = "a command of sixty-four bytes";
     const uint64_t wanted = cluster->answered + BENCH_BATCH;
@@ -203,12 +145,13 @@ static bool batch_run(struct cluster *cluster, struct node *leader, uint64_t bat
 bool bench_proposals_run(uint32_t batches, uint64_t *samples, uint64_t *batch_ns)
 {
     struct cluster *cluster = calloc(1, sizeof *cluster);
-    bool good = cluster != NULL;
 
-    for (uint32_t i = 0; good && i < NODES; i++)
-        good = node_make(&cluster->nodes[i], i + 1, batches);
-    struct node *leader = good ? leader_make(cluster) : NULL;
-    good = leader != NULL;
+    if (cluster == NULL)
+        return false;
+    for (octo_node_id id = 1; id <= NODES; id++)
+        node_make(&cluster->memory.nodes[id], id, batches);
+    const octo_node_id leader = leader_make(cluster);
+    bool good = leader != 0;
     for (uint32_t i = 0; good && i < batches; i++) {
         const uint64_t begin = bench_clock_ns();
         good = batch_run(cluster, leader, i);
@@ -216,11 +159,7 @@ bool bench_proposals_run(uint32_t batches, uint64_t *samples, uint64_t *batch_ns
     }
     if (good)
         *batch_ns = bench_median(samples, batches);
-    for (uint32_t i = 0; cluster != NULL && i < NODES; i++) {
-        free(cluster->nodes[i].block);
-        free(cluster->nodes[i].effects.items);
-        free(cluster->nodes[i].effects.bytes);
-    }
+    memory_cluster_free(&cluster->memory);
     free(cluster);
     return good;
 }

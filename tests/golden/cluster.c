@@ -1,39 +1,26 @@
 #include "tests/golden/cluster.h"
 
+#include "tests/memory_cluster.h"
+
 #include <stdarg.h>
 #include <stdlib.h>
 
-#define NODES_MAX   5u
-#define FLIGHT_MAX  256u
-#define DISK_QUEUE  64u
 #define ARENA_BYTES (32u << 20)
 
-struct flight {
-    octo_node_id from, to;
-    uint32_t size;
-    uint8_t *bytes;
-};
-
+/* This is what a node has here besides its part in the cluster. */
 struct member {
-    struct octo_node *node;
-    void *block;
     struct octo_simdisk *disk;
-    struct octo_config config;
-    octo_time_ns now, deadline;
+    octo_time_ns now;
     octo_time_ns wall; /* of its wall clock when its own shows 0; 0: it has none */
     uint32_t incarnation;
-    bool up, cut, formatted;
-    uint32_t pending[DISK_QUEUE]; /* disk slots, oldest first */
-    uint32_t pending_count;
+    bool formatted;
 };
 
 static struct {
     FILE *out;
     uint32_t count;
-    struct member members[NODES_MAX + 1];
-    struct flight flights[FLIGHT_MAX];
-    uint32_t flight_count;
-    struct octo_effects effects;
+    struct member members[MEMORY_NODES_MAX + 1];
+    struct memory_cluster memory;
     struct octo_arena arena;
     uint64_t client_sequence;
     bool saying; /* the last line written was a comment */
@@ -43,15 +30,6 @@ _Noreturn void octo_assert_failed(const char *expression, const char *file, int 
 {
     fprintf(stderr, "%s:%d: %s\n", file, line, expression);
     exit(3);
-}
-
-static void *must(void *pointer)
-{
-    if (pointer == NULL) {
-        fprintf(stderr, "out of memory\n");
-        exit(3);
-    }
-    return pointer;
 }
 
 static uint64_t honest(void *context, const struct octo_disk_question *question)
@@ -72,7 +50,7 @@ __attribute__((format(printf, 2, 3))) static void line(octo_node_id id, const ch
 {
     cluster.saying = false;
     struct octo_node_view view;
-    octo_node_look(cluster.members[id].node, &view);
+    octo_node_look(cluster.memory.nodes[id].node, &view);
     fprintf(cluster.out, "n%u %c%-2llu ", id, role_letter(view.role),
             (unsigned long long)view.term);
     va_list list;
@@ -100,7 +78,7 @@ static void tell_trace(octo_node_id id, const struct octo_trace *trace)
 static void tell_message(octo_node_id id, const char *verb, const uint8_t *bytes, uint32_t size)
 {
     struct octo_message message;
-    if (octo_message_decode(bytes, size, cluster.members[id].config.cluster_id, &message) !=
+    if (octo_message_decode(bytes, size, cluster.memory.nodes[id].config.cluster_id, &message) !=
         OCTO_ERR_OK) {
         line(id, "%s an undecodable message", verb);
         return;
@@ -109,21 +87,6 @@ static void tell_message(octo_node_id id, const char *verb, const uint8_t *bytes
     (void)octo_message_text(&message, text, sizeof text);
     line(id, "%s n%u -> n%u term=%llu %s", verb, message.from, message.to,
          (unsigned long long)message.term, text);
-}
-
-static void send(const struct octo_effect *effect, octo_node_id from)
-{
-    tell_message(from, "send   ", effect->send.bytes, effect->send.size);
-    if (cluster.members[from].cut || cluster.members[effect->send.to].cut) {
-        return;
-    }
-    octo_assert(cluster.flight_count < FLIGHT_MAX);
-    struct flight *flight = &cluster.flights[cluster.flight_count++];
-    flight->from = from;
-    flight->to = effect->send.to;
-    flight->size = effect->send.size;
-    flight->bytes = must(malloc(flight->size));
-    memcpy(flight->bytes, effect->send.bytes, flight->size);
 }
 
 static void tell_read(octo_node_id id, const struct octo_effect *effect)
@@ -137,20 +100,17 @@ static void tell_read(octo_node_id id, const struct octo_effect *effect)
              effect->read.leader);
 }
 
-static void execute(octo_node_id id)
+static void tell_effects(octo_node_id id)
 {
     struct member *member = &cluster.members[id];
-    for (uint32_t i = 0; i < cluster.effects.count; i++) {
-        const struct octo_effect *effect = &cluster.effects.items[i];
+    const struct octo_effects *effects = &cluster.memory.nodes[id].effects;
+    for (uint32_t i = 0; i < effects->count; i++) {
+        const struct octo_effect *effect = &effects->items[i];
         switch (effect->kind) {
         case OCTO_EFFECT_SEND:
-            send(effect, id);
+            tell_message(id, "send   ", effect->send.bytes, effect->send.size);
             break;
         case OCTO_EFFECT_DISK:
-            octo_assert(member->pending_count < DISK_QUEUE);
-            octo_assert(octo_simdisk_submit(member->disk, &effect->disk, &honest_host,
-                                            &member->pending[member->pending_count]) != 0);
-            member->pending_count++;
             break;
         case OCTO_EFFECT_REPLY:
             line(id, "reply   client=%llu sequence=%llu %s",
@@ -184,32 +144,30 @@ static void execute(octo_node_id id)
             break;
         }
     }
-    member->deadline = cluster.effects.deadline;
 }
 
-static void event_clocks(const struct member *member, struct octo_event *event)
+static void step_once(octo_node_id id, struct octo_event *event)
 {
+    const struct member *member = &cluster.members[id];
     event->now = member->now;
     event->wall = member->wall == 0 ? 0 : member->wall + member->now;
+    memory_step(&cluster.memory, id, event);
+    tell_effects(id);
 }
 
 static void step(octo_node_id id, struct octo_event *event)
 {
-    struct member *member = &cluster.members[id];
-    event_clocks(member, event);
-    octo_node_step(member->node, event, &cluster.effects);
-    execute(id);
-    while (member->pending_count > 0) {
+    struct octo_simdisk *disk = cluster.members[id].disk;
+    step_once(id, event);
+    while (cluster.memory.nodes[id].op_count > 0) {
         static uint8_t scratch[1u << 20];
+        const struct octo_disk_op op = memory_node_take_op(&cluster.memory.nodes[id]);
         struct octo_event done;
+        uint32_t slot;
         memset(&done, 0, sizeof done);
-        const uint32_t slot = member->pending[0];
-        member->pending_count--;
-        memmove(member->pending, member->pending + 1, member->pending_count * sizeof slot);
-        octo_simdisk_complete(member->disk, slot, &honest_host, scratch, sizeof scratch, &done);
-        event_clocks(member, &done);
-        octo_node_step(member->node, &done, &cluster.effects);
-        execute(id);
+        octo_assert(octo_simdisk_submit(disk, &op, &honest_host, &slot) != 0);
+        octo_simdisk_complete(disk, slot, &honest_host, scratch, sizeof scratch, &done);
+        step_once(id, &done);
     }
 }
 
@@ -217,9 +175,7 @@ static void boot(octo_node_id id)
 {
     struct member *member = &cluster.members[id];
     member->incarnation++;
-    octo_assert(octo_node_init(member->block, octo_node_bytes(&member->config), &member->config,
-                               &member->node) == OCTO_ERR_OK);
-    member->up = true;
+    memory_node_init(&cluster.memory.nodes[id], &octo_machine_kv);
     struct octo_event event = {.kind = OCTO_EVENT_BOOT};
     event.boot.seed = id * 1000u + member->incarnation;
     event.boot.format = !member->formatted;
@@ -231,27 +187,19 @@ static void nodes_open(uint32_t node_count, uint32_t entries_max, bool changing,
     memset(&cluster, 0, sizeof cluster);
     cluster.out = out;
     cluster.count = node_count;
-    octo_arena_init(&cluster.arena, must(aligned_alloc(4096, ARENA_BYTES)), ARENA_BYTES);
-    cluster.effects.machine = &octo_machine_kv;
+    octo_arena_init(&cluster.arena, memory_must(aligned_alloc(4096, ARENA_BYTES)), ARENA_BYTES);
     for (octo_node_id id = 1; id <= node_count; id++) {
         struct member *member = &cluster.members[id];
-        octo_config_small(&member->config, 1, id, node_count, 100);
-        member->config.append_entries_max = entries_max;
+        struct octo_config *config = &cluster.memory.nodes[id].config;
+        octo_config_small(config, 1, id, node_count, 100);
+        config->append_entries_max = entries_max;
         if (changing) {
-            member->config.members_max = node_count;
-            member->config.node_count = id < node_count ? node_count - 1 : 0;
+            config->members_max = node_count;
+            config->node_count = id < node_count ? node_count - 1 : 0;
         }
-        member->block = must(octo_arena_alloc(&cluster.arena, octo_node_bytes(&member->config)));
-        member->disk = must(octo_simdisk_create(&cluster.arena, DISK_QUEUE));
+        member->disk = memory_must(octo_simdisk_create(&cluster.arena, 1));
         member->now = OCTO_SECOND;
     }
-    uint32_t items = 0, bytes = 0;
-    octo_effects_limits(&cluster.members[1].config, &items, &bytes);
-    cluster.effects.items =
-        must(octo_arena_alloc(&cluster.arena, items * sizeof(struct octo_effect)));
-    cluster.effects.bytes = must(octo_arena_alloc(&cluster.arena, bytes));
-    cluster.effects.capacity = items;
-    cluster.effects.bytes_capacity = bytes;
     for (octo_node_id id = 1; id <= node_count; id++) {
         boot(id);
     }
@@ -269,7 +217,7 @@ void cluster_open_changing(uint32_t node_count, FILE *out)
 
 void cluster_close(void)
 {
-    drop_all();
+    memory_cluster_free(&cluster.memory);
     free(cluster.arena.base);
 }
 
@@ -282,8 +230,9 @@ void say(const char *text)
 void timeout(octo_node_id node)
 {
     struct member *member = &cluster.members[node];
-    octo_assert(member->up && member->deadline != OCTO_NEVER);
-    member->now = octo_max_u64(member->now, member->deadline);
+    const octo_time_ns deadline = cluster.memory.nodes[node].effects.deadline;
+    octo_assert(cluster.memory.nodes[node].up && deadline != OCTO_NEVER);
+    member->now = octo_max_u64(member->now, deadline);
     line(node, "timer");
     struct octo_event event = {.kind = OCTO_EVENT_TIMER};
     step(node, &event);
@@ -300,7 +249,8 @@ void clock_set(octo_node_id node, uint64_t seconds)
 void times(octo_node_id node)
 {
     struct octo_entry entry;
-    for (octo_index index = 1; octo_node_entry(cluster.members[node].node, index, &entry); index++)
+    for (octo_index index = 1; octo_node_entry(cluster.memory.nodes[node].node, index, &entry);
+         index++)
         line(node, "entry %llu term=%llu %s %llu.%03llu s", (unsigned long long)index,
              (unsigned long long)entry.term, octo_entry_kind_text(entry.kind),
              (unsigned long long)(entry.time / OCTO_SECOND),
@@ -314,33 +264,26 @@ void elapse(void)
     }
 }
 
-static void take(uint32_t at, struct flight *flight)
-{
-    *flight = cluster.flights[at];
-    cluster.flight_count--;
-    memmove(&cluster.flights[at], &cluster.flights[at + 1],
-            (cluster.flight_count - at) * sizeof *flight);
-}
-
 static void hand_over(uint32_t at)
 {
-    struct flight flight;
-    take(at, &flight);
-    struct member *member = &cluster.members[flight.to];
-    if (member->up && !member->cut) {
-        tell_message(flight.to, "receive", flight.bytes, flight.size);
-        struct octo_event event = {.kind = OCTO_EVENT_MESSAGE};
-        event.message.bytes = flight.bytes;
-        event.message.size = flight.size;
-        step(flight.to, &event);
+    struct octo_event event;
+    const uint32_t to = memory_take(&cluster.memory, at, &event);
+    if (to != 0) {
+        tell_message(to, "receive", event.message.bytes, event.message.size);
+        step(to, &event);
     }
-    free(flight.bytes);
+}
+
+static bool goes(uint32_t at, octo_node_id from, octo_node_id to)
+{
+    const struct memory_packet *packet = memory_packet_at(&cluster.memory, at);
+    return packet->from == from && packet->to == to;
 }
 
 void deliver(octo_node_id from, octo_node_id to)
 {
-    for (uint32_t i = 0; i < cluster.flight_count; i++) {
-        if (cluster.flights[i].from == from && cluster.flights[i].to == to) {
+    for (uint32_t i = 0; i < cluster.memory.count; i++) {
+        if (goes(i, from, to)) {
             hand_over(i);
             return;
         }
@@ -350,41 +293,37 @@ void deliver(octo_node_id from, octo_node_id to)
 
 void deliver_all(void)
 {
-    while (cluster.flight_count > 0) {
+    while (cluster.memory.count > 0) {
         hand_over(0);
     }
 }
 
 void drop(octo_node_id from, octo_node_id to)
 {
-    for (uint32_t i = 0; i < cluster.flight_count;) {
-        if (cluster.flights[i].from != from || cluster.flights[i].to != to) {
+    for (uint32_t i = 0; i < cluster.memory.count;) {
+        struct octo_event lost;
+        if (goes(i, from, to))
+            (void)memory_take(&cluster.memory, i, &lost);
+        else
             i++;
-            continue;
-        }
-        struct flight flight;
-        take(i, &flight);
-        free(flight.bytes);
     }
 }
 
 void drop_all(void)
 {
-    while (cluster.flight_count > 0) {
-        free(cluster.flights[--cluster.flight_count].bytes);
-    }
+    cluster.memory.count = 0;
 }
 
 void cut(octo_node_id node)
 {
     fprintf(cluster.out, "n%u is cut off\n", node);
-    cluster.members[node].cut = true;
+    cluster.memory.nodes[node].away = true;
 }
 
 void join(octo_node_id node)
 {
     fprintf(cluster.out, "n%u is joined again\n", node);
-    cluster.members[node].cut = false;
+    cluster.memory.nodes[node].away = false;
 }
 
 void set(octo_node_id node, const char *key, const char *value)
@@ -448,8 +387,7 @@ void crash(octo_node_id node)
 {
     struct member *member = &cluster.members[node];
     line(node, "power loss");
-    member->up = false;
-    member->pending_count = 0;
+    cluster.memory.nodes[node].up = false;
     octo_simdisk_power_loss(member->disk, &honest_host);
 }
 
@@ -464,12 +402,12 @@ void show(void)
     cluster.saying = false;
     for (octo_node_id id = 1; id <= cluster.count; id++) {
         struct octo_node_view view;
-        octo_node_look(cluster.members[id].node, &view);
+        octo_node_look(cluster.memory.nodes[id].node, &view);
         fprintf(cluster.out, "n%u %-13s term %llu vote %u commit %llu log", id,
-                cluster.members[id].up ? octo_role_text(view.role) : "down",
+                cluster.memory.nodes[id].up ? octo_role_text(view.role) : "down",
                 (unsigned long long)view.term, view.vote, (unsigned long long)view.commit);
         struct octo_entry entry;
-        for (octo_index i = 1; octo_node_entry(cluster.members[id].node, i, &entry); i++) {
+        for (octo_index i = 1; octo_node_entry(cluster.memory.nodes[id].node, i, &entry); i++) {
             fprintf(cluster.out, " %llu@%llu", (unsigned long long)i,
                     (unsigned long long)entry.term);
         }

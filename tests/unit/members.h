@@ -3,36 +3,19 @@
 #ifndef OCTO_TESTS_MEMBERS_H
 #define OCTO_TESTS_MEMBERS_H
 
-#include "kernel/kernel.h"
 #include "snapshot_disk.h"
+#include "tests/memory_cluster.h"
 
 #include <criterion/criterion.h>
 
 #ifndef NODES
 #define NODES 3u
 #endif
-#define PACKETS 4096u
-#define OPS     64u
-#define TURNS   200000u
+#define TURNS 200000u
 
-struct packet {
-    octo_node_id from;
-    octo_node_id to;
-    uint32_t size;
-    uint8_t *bytes;
-};
-
+/* This is what a node has here besides its part in the cluster. */
 struct member {
-    struct octo_config config;
-    void *block;
-    struct octo_node *node;
-    struct octo_effects effects;
     struct snapdisk *disk;
-    struct octo_disk_op ops[OPS];
-    uint32_t op_count;
-    octo_time_ns deadline;
-    bool up;
-    bool away;     /* nothing reaches it, nothing comes from it */
     uint64_t dies; /* after so many operations of its disk; 0: never */
     bool may_halt;
     enum octo_err halted; /* why it did */
@@ -40,9 +23,7 @@ struct member {
 
 struct world {
     struct member members[NODES + 1];
-    struct packet packets[PACKETS];
-    uint32_t first;
-    uint32_t count;
+    struct memory_cluster cluster;
     octo_time_ns now;
     uint64_t answered;
     uint64_t random;
@@ -57,22 +38,9 @@ static void member_step(struct world *world, octo_node_id id, struct octo_event 
 
 static void member_boot(struct world *world, octo_node_id id, bool format)
 {
-    struct member *member = &world->members[id];
-    const size_t bytes = octo_node_bytes(&member->config);
     struct octo_event event = {.kind = OCTO_EVENT_BOOT, .boot = {.seed = id, .format = format}};
 
-    free(member->block); /* what it remembers is on its disk */
-    free(member->effects.items);
-    free(member->effects.bytes);
-    octo_effects_limits(&member->config, &member->effects.capacity,
-                        &member->effects.bytes_capacity);
-    member->effects.items = calloc(member->effects.capacity, sizeof *member->effects.items);
-    member->effects.bytes = malloc(member->effects.bytes_capacity);
-    member->block = aligned_alloc(64, bytes);
-    memset(member->block, 0xa5, bytes);
-    cr_assert_eq(octo_node_init(member->block, bytes, &member->config, &member->node), OCTO_ERR_OK);
-    member->op_count = 0;
-    member->up = true;
+    memory_node_init(&world->cluster.nodes[id], &octo_machine_kv);
     member_step(world, id, &event);
 }
 
@@ -82,8 +50,7 @@ static struct world *world_make(uint32_t chunk_bytes)
 
     world->now = OCTO_SECOND;
     for (octo_node_id id = 1; id <= NODES; id++) {
-        struct member *member = &world->members[id];
-        struct octo_config *config = &member->config;
+        struct octo_config *config = &world->cluster.nodes[id].config;
         octo_config_small(config, 3, id, NODES, 200);
         config->segment_bytes = 16384;
         config->snapshot_entries = 20;
@@ -92,9 +59,8 @@ static struct world *world_make(uint32_t chunk_bytes)
         config->snapshot_reserve_bytes = 4096;
         config->machine_memory_bytes = 32768;
         config->sessions_max = 8;
-        member->disk = snapdisk_make();
-        member->effects.machine = &octo_machine_kv;
-        member->deadline = OCTO_NEVER;
+        world->members[id].disk = snapdisk_make();
+        world->cluster.nodes[id].effects.deadline = OCTO_NEVER;
     }
     return world;
 }
@@ -107,54 +73,33 @@ static void world_start(struct world *world)
 
 static void world_free(struct world *world)
 {
-    for (uint32_t i = 0; i < world->count; i++)
-        free(world->packets[(world->first + i) % PACKETS].bytes);
-    for (octo_node_id id = 1; id <= NODES; id++) {
-        struct member *member = &world->members[id];
-        free(member->block);
-        free(member->effects.items);
-        free(member->effects.bytes);
-        snapdisk_free(member->disk);
-    }
+    memory_cluster_free(&world->cluster);
+    for (octo_node_id id = 1; id <= NODES; id++)
+        snapdisk_free(world->members[id].disk);
     free(world);
-}
-
-static void packet_send(struct world *world, octo_node_id from, const struct octo_effect *effect)
-{
-    const octo_node_id to = octo_slot(effect->send.to);
-
-    if (world->count == PACKETS || world->members[from].away || world->members[to].away)
-        return;
-    struct packet *packet = &world->packets[(world->first + world->count++) % PACKETS];
-    *packet = (struct packet){from, to, effect->send.size, malloc(effect->send.size)};
-    memcpy(packet->bytes, effect->send.bytes, effect->send.size);
 }
 
 static void member_step(struct world *world, octo_node_id id, struct octo_event *event)
 {
     struct member *member = &world->members[id];
+    struct memory_node *node = &world->cluster.nodes[id];
 
-    if (!member->up)
+    if (!node->up)
         return;
     event->now = world->now;
     event->wall = world->wall != 0 ? world->wall + world->now : 0;
-    octo_node_step(member->node, event, &member->effects);
-    octo_node_check(member->node);
-    member->deadline = member->effects.deadline;
-    for (uint32_t i = 0; i < member->effects.count; i++) {
-        const struct octo_effect *effect = &member->effects.items[i];
+    memory_step(&world->cluster, id, event);
+    octo_node_check(node->node);
+    for (uint32_t i = 0; i < node->effects.count; i++) {
+        const struct octo_effect *effect = &node->effects.items[i];
         if (effect->kind == OCTO_EFFECT_HALT) {
             cr_assert(member->may_halt, "node %u halts: %s", id,
                       octo_err_text(effect->halt.reason));
             member->halted = effect->halt.reason;
-            member->up = false;
-            member->op_count = 0;
+            node->up = false;
+            node->op_count = 0;
             return;
         }
-        if (effect->kind == OCTO_EFFECT_SEND)
-            packet_send(world, id, effect);
-        if (effect->kind == OCTO_EFFECT_DISK)
-            member->ops[member->op_count++] = effect->disk;
         if (effect->kind == OCTO_EFFECT_SESSION)
             world->session = *effect;
         if (effect->kind == OCTO_EFFECT_MEMBERS)
@@ -172,10 +117,8 @@ static void disk_turn(struct world *world, octo_node_id id)
 {
     struct member *member = &world->members[id];
     struct octo_event event = {.kind = OCTO_EVENT_DISK};
-    const struct octo_disk_op op = member->ops[0];
+    const struct octo_disk_op op = memory_node_take_op(&world->cluster.nodes[id]);
 
-    member->op_count--;
-    memmove(&member->ops[0], &member->ops[1], member->op_count * sizeof op);
     event.disk.id = op.id;
     event.disk.result = snapdisk_do(member->disk, &op, &event);
     if (member->dies != 0 && member->disk->operations >= member->dies) {
@@ -189,16 +132,11 @@ static void disk_turn(struct world *world, octo_node_id id)
 
 static void packet_turn(struct world *world)
 {
-    struct packet packet = world->packets[world->first];
-    struct octo_event event = {.kind = OCTO_EVENT_MESSAGE};
+    struct octo_event event;
+    const uint32_t to = memory_take(&world->cluster, 0, &event);
 
-    world->first = (world->first + 1) % PACKETS;
-    world->count--;
-    event.message.bytes = packet.bytes;
-    event.message.size = packet.size;
-    if (!world->members[packet.to].away)
-        member_step(world, packet.to, &event);
-    free(packet.bytes);
+    if (to != 0)
+        member_step(world, to, &event);
 }
 
 /* One thing happens: an operation or a packet if there is any, else the next deadline comes. */
@@ -209,9 +147,9 @@ static void world_turn(struct world *world)
 
     world->now += 1000;
     for (octo_node_id id = 1; id <= NODES; id++) {
-        const struct member *member = &world->members[id];
-        if (member->deadline < next) {
-            next = member->deadline;
+        const octo_time_ns deadline = world->cluster.nodes[id].effects.deadline;
+        if (deadline < next) {
+            next = deadline;
             who = id;
         }
     }
@@ -221,12 +159,12 @@ static void world_turn(struct world *world)
         return;
     }
     for (octo_node_id id = 1; id <= NODES; id++) {
-        if (world->members[id].op_count > 0) {
+        if (world->cluster.nodes[id].op_count > 0) {
             disk_turn(world, id);
             return;
         }
     }
-    if (world->count > 0)
+    if (world->cluster.count > 0)
         packet_turn(world);
     else
         world->now = next;
@@ -236,7 +174,7 @@ static struct octo_node_view view_of(const struct world *world, octo_node_id id)
 {
     struct octo_node_view view;
 
-    octo_node_look(world->members[id].node, &view);
+    octo_node_look(world->cluster.nodes[id].node, &view);
     return view;
 }
 
@@ -247,8 +185,8 @@ static octo_node_id leader_of(const struct world *world)
 
     for (octo_node_id id = 1; id <= NODES; id++) {
         const struct octo_node_view view = view_of(world, id);
-        if (world->members[id].up && !world->members[id].away && view.role == OCTO_ROLE_LEADER &&
-            view.term > term) {
+        if (world->cluster.nodes[id].up && !world->cluster.nodes[id].away &&
+            view.role == OCTO_ROLE_LEADER && view.term > term) {
             leader = id;
             term = view.term;
         }
@@ -274,10 +212,10 @@ static void caught_up_await(struct world *world)
             break;
         world_turn(world);
     }
-    const struct octo_node *first = world->members[1].node;
+    const struct octo_node *first = world->cluster.nodes[1].node;
     for (octo_node_id id = 2; id <= NODES; id++) {
         cr_assert_eq(view_of(world, id).applied, view_of(world, 1).applied, "node %u", id);
-        cr_assert_eq(octo_node_digest(world->members[id].node, &octo_machine_kv),
+        cr_assert_eq(octo_node_digest(world->cluster.nodes[id].node, &octo_machine_kv),
                      octo_node_digest(first, &octo_machine_kv));
     }
 }

@@ -41,7 +41,7 @@ static void commands(struct world *world, uint64_t sequence)
 
 static uint32_t mark_of(const struct world *world, octo_node_id id, enum octo_mark mark)
 {
-    return octo_node_marks(world->members[id].node)[mark];
+    return octo_node_marks(world->cluster.nodes[id].node)[mark];
 }
 
 Test(install, a_follower_that_was_away_is_sent_the_snapshot)
@@ -54,15 +54,15 @@ Test(install, a_follower_that_was_away_is_sent_the_snapshot)
     for (uint32_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct world *world = world_make(rows[i].chunk);
         for (octo_node_id id = 1; id <= NODES; id++)
-            world->members[id].config.gathers = rows[i].gathers;
+            world->cluster.nodes[id].config.gathers = rows[i].gathers;
         world_start(world);
         commands(world, 5);
         const octo_node_id away = leader_of(world) % NODES + 1;
-        world->members[away].away = true;
+        world->cluster.nodes[away].away = true;
         commands(world, 90);
         const octo_index last = view_of(world, away).last;
         cr_assert_gt(view_of(world, leader_of(world)).base, last);
-        world->members[away].away = false;
+        world->cluster.nodes[away].away = false;
         caught_up_await(world);
         cr_assert_geq(mark_of(world, away, OCTO_MARK_SNAPSHOT_INSTALLED), 1);
         cr_assert_gt(view_of(world, away).base, last);
@@ -80,7 +80,7 @@ Test(install, a_snapshot_over_a_longer_log_that_lost)
 
     commands(world, 5);
     const octo_node_id away = leader_of(world);
-    world->members[away].away = true;
+    world->cluster.nodes[away].away = true;
     for (uint64_t sequence = 1; sequence <= 150; sequence++) { /* never answered */
         uint8_t command[OCTO_KV_HEADER_BYTES + 1] = {OCTO_KV_GET, 1};
         struct octo_event event = {
@@ -94,7 +94,7 @@ Test(install, a_snapshot_over_a_longer_log_that_lost)
         world_turn(world);
     cr_assert_gt(view_of(world, away).last, 100);
     commands(world, 60);
-    world->members[away].away = false;
+    world->cluster.nodes[away].away = false;
     caught_up_await(world);
     cr_assert_eq(mark_of(world, away, OCTO_MARK_SNAPSHOT_INSTALLED), 1);
     cr_assert_eq(mark_of(world, away, OCTO_MARK_SNAPSHOT_OVER_LONGER), 1);
@@ -127,7 +127,7 @@ static void rotted_at_the_leader(uint32_t from)
 
     commands(world, 5);
     const octo_node_id away = leader_of(world) % NODES + 1;
-    world->members[away].away = true;
+    world->cluster.nodes[away].away = true;
     for (;; sequence++) { /* until the last entry is the snapshot's */
         commands(world, sequence);
         for (uint32_t turn = 0; turn < 300; turn++)
@@ -140,7 +140,7 @@ static void rotted_at_the_leader(uint32_t from)
     const octo_node_id leader = leader_of(world);
     const octo_index last = view_of(world, leader).last;
     snapshot_rots(world, leader, from);
-    world->members[away].away = false;
+    world->cluster.nodes[away].away = false;
     caught_up_await(world);
     cr_assert_eq(leader_of(world), leader);
     cr_assert_eq(view_of(world, leader).last, last);
@@ -165,9 +165,9 @@ Test(install, the_follower_dies_at_every_operation)
         world->random = dies;
         commands(world, 5);
         const octo_node_id away = leader_of(world) % NODES + 1;
-        world->members[away].away = true;
+        world->cluster.nodes[away].away = true;
         commands(world, 90);
-        world->members[away].away = false;
+        world->cluster.nodes[away].away = false;
         world->members[away].dies = world->members[away].disk->operations + dies;
         caught_up_await(world);
         installed += mark_of(world, away, OCTO_MARK_SNAPSHOT_INSTALLED);
@@ -199,14 +199,15 @@ Test(install, a_cluster_lives_on_its_snapshots)
 }
 
 /* Takes a copy of what the node tells its leader of a snapshot that it has a part of. */
-static void answer_overhear(const struct world *world, octo_node_id from, struct packet *heard)
+static void answer_overhear(struct world *world, octo_node_id from, struct memory_packet *heard)
 {
     struct octo_message message;
 
-    for (uint32_t i = 0; i < world->count && heard->bytes == NULL; i++) {
-        const struct packet *packet = &world->packets[(world->first + i) % PACKETS];
+    for (uint32_t i = 0; i < world->cluster.count && heard->bytes == NULL; i++) {
+        const struct memory_packet *packet = memory_packet_at(&world->cluster, i);
         if (packet->from != from ||
-            octo_message_decode(packet->bytes, packet->size, world->members[from].config.cluster_id,
+            octo_message_decode(packet->bytes, packet->size,
+                                world->cluster.nodes[from].config.cluster_id,
                                 &message) != OCTO_ERR_OK ||
             message.type != OCTO_MESSAGE_CHUNK_RESPONSE || message.chunk_response.offset == 0)
             continue;
@@ -221,15 +222,15 @@ static void answer_overhear(const struct world *world, octo_node_id from, struct
 Test(install, an_answer_about_an_earlier_snapshot)
 {
     struct world *world = world_new(512);
-    struct packet late = {0};
+    struct memory_packet late = {0};
 
     commands(world, 5);
     const octo_node_id leader = leader_of(world);
     const octo_node_id away = leader % NODES + 1;
     for (uint64_t sequence = 90; sequence <= 180; sequence += 90) {
-        world->members[away].away = true;
+        world->cluster.nodes[away].away = true;
         commands(world, sequence);
-        world->members[away].away = false;
+        world->cluster.nodes[away].away = false;
         for (uint32_t turn = 0; turn < 20000; turn++) {
             struct octo_event event = {.kind = OCTO_EVENT_MESSAGE,
                                        .message = {.bytes = late.bytes, .size = late.size}};

@@ -17,7 +17,7 @@ static struct world *world_new(uint32_t sessions_max, uint32_t snapshot_entries)
 
     world->wall = WALL;
     for (octo_node_id id = 1; id <= NODES; id++) {
-        struct octo_config *config = &world->members[id].config;
+        struct octo_config *config = &world->cluster.nodes[id].config;
         config->sessions_max = sessions_max;
         config->session_idle_ns = IDLE;
         config->snapshot_entries = snapshot_entries;
@@ -78,14 +78,14 @@ static uint32_t sessions_max_of(const struct world *world, octo_node_id id)
 {
     struct octo_limits limits;
 
-    octo_node_limits(world->members[id].node, &limits);
+    octo_node_limits(world->cluster.nodes[id].node, &limits);
     return limits.sessions_max;
 }
 
 static void restart(struct world *world, octo_node_id id, uint32_t sessions_max)
 {
     snapdisk_crash(world->members[id].disk, &world->random);
-    world->members[id].config.sessions_max = sessions_max;
+    world->cluster.nodes[id].config.sessions_max = sessions_max;
     member_boot(world, id, false);
     turns(world, 20000);
 }

@@ -14,7 +14,7 @@ static struct world *world_new(uint32_t voters)
     struct world *world = world_make(1024);
 
     for (octo_node_id id = 1; id <= NODES; id++) {
-        struct octo_config *config = &world->members[id].config;
+        struct octo_config *config = &world->cluster.nodes[id].config;
         config->members_max = NODES;
         config->node_count = id <= voters ? voters : 0;
     }
@@ -27,7 +27,7 @@ static struct octo_members members_of(const struct world *world, octo_node_id id
 {
     struct octo_members members;
 
-    octo_node_members(world->members[id].node, &members);
+    octo_node_members(world->cluster.nodes[id].node, &members);
     return members;
 }
 
@@ -158,8 +158,8 @@ static void successor_boot(struct world *world, octo_node_id id)
 
     snapdisk_free(member->disk);
     member->disk = snapdisk_make();
-    member->config.node_id = id;
-    member->config.node_count = 0;
+    world->cluster.nodes[octo_slot(id)].config.node_id = id;
+    world->cluster.nodes[octo_slot(id)].config.node_count = 0;
     member_boot(world, octo_slot(id), true);
 }
 
@@ -169,7 +169,7 @@ Test(membership, slots_are_given_again_and_ids_never)
     struct world *world = world_new(3);
 
     for (uint32_t round = 0; round < 40; round++) {
-        const octo_node_id gone = world->members[1 + round % 3].config.node_id;
+        const octo_node_id gone = world->cluster.nodes[1 + round % 3].config.node_id;
         writes_do(world, 7);
         change_do(world, (struct octo_members_change){.kind = OCTO_MEMBERS_REMOVE, .id = gone});
         turns(world, 3000);
@@ -177,7 +177,7 @@ Test(membership, slots_are_given_again_and_ids_never)
         cr_assert_eq(change_ask(world, leader_of(world),
                                 (struct octo_members_change){.kind = OCTO_MEMBERS_ADD, .id = gone}),
                      OCTO_ERR_ID_USED);
-        cr_assert(octo_node_removed(world->members[leader_of(world)].node, gone));
+        cr_assert(octo_node_removed(world->cluster.nodes[leader_of(world)].node, gone));
         successor_boot(world, gone + OCTO_NODES_MAX);
         learner_add(world, gone + OCTO_NODES_MAX);
         voters_do(world, 0x0e);
@@ -189,7 +189,8 @@ Test(membership, slots_are_given_again_and_ids_never)
     for (uint32_t slot = 1; slot <= 3; slot++) {
         cr_assert_eq(members_of(world, slot).items[0].id, 211);
         cr_assert_eq(view_of(world, slot).applied, view_of(world, leader_of(world)).last);
-        cr_assert_eq(view_of(world, slot).leader, world->members[leader_of(world)].config.node_id);
+        cr_assert_eq(view_of(world, slot).leader,
+                     world->cluster.nodes[leader_of(world)].config.node_id);
     }
     world_free(world);
 }
@@ -205,7 +206,7 @@ Test(membership, no_answer_counts_for_a_successor)
     const octo_node_id leader = leader_of(world);
     const octo_node_id gone = leader % 3 + 1;
     change_do(world, (struct octo_members_change){.kind = OCTO_MEMBERS_REMOVE, .id = gone});
-    world->members[gone].away = true;
+    world->cluster.nodes[gone].away = true;
     learner_add(world, gone + OCTO_NODES_MAX);
     const struct octo_message late = {
         .type = OCTO_MESSAGE_APPEND_RESPONSE,
@@ -217,7 +218,7 @@ Test(membership, no_answer_counts_for_a_successor)
         .kind = OCTO_EVENT_MESSAGE,
         .message = {bytes, octo_message_encode(&late, 3, bytes, sizeof bytes)}};
     member_step(world, leader, &event);
-    octo_node_tell(world->members[leader].node, &octo_machine_kv, &report);
+    octo_node_tell(world->cluster.nodes[leader].node, &octo_machine_kv, &report);
     cr_assert_eq(report.nodes[gone - 1].match, 0);
     world_free(world);
 }
@@ -260,11 +261,11 @@ Test(membership, one_change_at_a_time)
     cr_assert_eq(change_ask(world, leader, add), OCTO_ERR_IO);
     cr_assert_eq(change_ask(world, leader, promote), OCTO_ERR_CHANGING);
     turns(world, 100);
-    world->members[4].away = true;
+    world->cluster.nodes[4].away = true;
     writes_do(world, 30);
     turns(world, 2000); /* longer than an election time-out */
     cr_assert_eq(change_ask(world, leader, promote), OCTO_ERR_BEHIND);
-    world->members[4].away = false;
+    world->cluster.nodes[4].away = false;
     change_do(world, promote);
     cr_assert_eq(members_of(world, leader).voters, 0x1e);
     world_free(world);
@@ -279,14 +280,14 @@ Test(membership, uncommitted_change_rolls_back)
         writes_do(world, 5);
         const octo_node_id leader = leader_of(world);
         turns(world, 1000);
-        world->members[leader].away = true;
+        world->cluster.nodes[leader].away = true;
         (void)change_ask(world, leader,
                          (struct octo_members_change){.kind = OCTO_MEMBERS_SET,
                                                       .voters = octo_members_bit(leader)});
         cr_assert_eq(members_of(world, leader).outgoing, 0x0e);
         turns(world, 20000);
         writes_do(world, snapshot == 0 ? 5 : 100);
-        world->members[leader].away = false;
+        world->cluster.nodes[leader].away = false;
         for (uint32_t turn = 0; turn < TURNS && members_of(world, leader).index != 0; turn++)
             world_turn(world);
         cr_assert_eq(members_of(world, leader).voters, 0x0e);

@@ -7,6 +7,8 @@
  * long that it needs a snapshot, every other time) and comes back on its disk with the new one.
  * After each the cluster is watched: whoever leads, clients are answered, and all nodes get to the
  * same state.
+ *
+ * This cluster is separate on purpose: it must not include the headers of either kernel.
  */
 #include "host.h"
 

@@ -23,13 +23,14 @@ LAYERS = {
     "shim": {"shim", "server", "kernel", "vfs"},
     "tools": {"tools", "sim", "shim", "server", "kernel", "vfs", "oracle"},
     "examples": {"sim", "shim", "kernel"},
-    "bench": {"bench", "sim", "shim", "server", "kernel", "vfs", "oracle"},
+    "bench": {"bench", "tests", "sim", "shim", "server", "kernel", "vfs", "oracle"},
     "fuzz": {"fuzz", "kernel", "server", "vfs", "oracle", "sim", "shim", "tools"},
 }
 # The benchmark of the durable log drives it without a node around it. The farm makes the runs that
 # octo-sim makes, and names and reports them alike. Histories are judged with the simulator's search.
+# The benchmarks of the kernel use the cluster of the tests.
 # octo-load reads addresses as octod does. A journal is the durable log with another host around it.
-PRIVATE = {"bench": {"server/resp/resp.h"},
+PRIVATE = {"bench": {"server/resp/resp.h", "tests/memory_cluster.h"},
            "shim/journal": {"kernel/wal/wal.h", "kernel/snapshot/codec.h"},
            "bench/wal": {"kernel/wal/wal.h", "kernel/wal/record.h"},
            "tools/farm": {"sim/main/outcome.h", "sim/main/object.h", "sim/main/scenarios.h"},
