@@ -12,11 +12,15 @@ _octo_sweep()
         mapfile -t COMPREPLY < <(compgen -W '1 3' -- "$word")
         return
         ;;
+    --config)
+        mapfile -t COMPREPLY < <(compgen -W 'basic production' -- "$word")
+        return
+        ;;
     --point | --failures)
         return
         ;;
     esac
     mapfile -t COMPREPLY < <(compgen -W '--only --nodes --quick --every --point --failures --json
-        -h --help --version' -- "$word")
+        --config --split -h --help --version' -- "$word")
 }
 complete -F _octo_sweep octo-sweep

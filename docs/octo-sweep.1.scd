@@ -6,7 +6,7 @@ octo-sweep - inject a fault at every disk operation of a node, exhaustively
 
 # SYNOPSIS
 
-*octo-sweep* [*--only* _SWEEP_] [*--nodes* _N_] [*--quick*] [*--every*] [*--json*]
+*octo-sweep* [*--only* _SWEEP_] [*--nodes* _N_] [*--config* _NAME_ | *--split*] [*--quick*] [*--every*] [*--json*]
 
 *octo-sweep* *--only* _SWEEP_ *--point* _N_
 
@@ -28,6 +28,18 @@ power fails.
 In the second workload, three voters do the same. In addition, one node stays down
 until it needs a snapshot from the leader, and a leader is partitioned and later
 has its last entries truncated. The sweep is repeated for the disk of each node.
+
+## Configurations
+
+Each workload runs under two configurations of the kernel:
+
+*basic*
+	The defaults of the bare kernel, with 512-byte sectors.
+
+*production*
+	The switches of every server: group commit, overlapping batches, capacity for 15
+	members, limits from the log, a snapshot window, and 4096-byte sectors. They
+	come from the function that configures *octod*(1). Only the sizes are smaller.
 
 ## Sweeps
 
@@ -100,7 +112,7 @@ and is not run, unless *--every* is given.
 
 ## Output
 
-The table has a row for each sweep, workload and target node. It reports:
+The table has a row for each sweep, configuration, workload and target node. It reports:
 
 - the number of points, how many were run, and how many were equivalent
 - the runs in which a node stayed out of the cluster and was allowed to
@@ -118,6 +130,13 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 *--nodes* _N_
 	Run only the workload with one voter (1) or the one with three (3).
 
+*--config* _NAME_
+	Run only one configuration: _basic_ or _production_.
+
+*--split*
+	Run each sweep of a workload and target node under one configuration only,
+	alternating between the two. This takes about half the time.
+
 *--quick*
 	Run only every 7th point. The summary states that the result is not exhaustive.
 
@@ -127,7 +146,7 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 *--point* _N_
 	With *--only*, run only this point, and print every transition from the injected
 	fault onward. Points are numbered consecutively across the workloads. With
-	*--nodes*, the numbers refer to that workload alone.
+	*--nodes*, *--config* or *--split*, the numbers refer to the selected rows alone.
 
 *--failures* _N_
 	Report at most _N_ failures per row, each with its point. The default is 10.

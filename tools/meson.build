@@ -53,7 +53,7 @@ sweep_sources = files(
   'sweep/script.c',
   'sweep/world.c',
 )
-octo_sweep = executable('octo-sweep', sweep_sources, dependencies: [vfs, kernel, command],
+octo_sweep = executable('octo-sweep', sweep_sources, dependencies: [vfs, server, command],
   c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
   install: true)
 

@@ -17,7 +17,7 @@ static const struct {
 } worlds[] = {{&sweep_one, 1}, {&sweep_three, 1}, {&sweep_three, 2}, {&sweep_three, 3}};
 
 #define WORLDS (sizeof worlds / sizeof worlds[0])
-#define ROWS   (WORLDS * SWEEP_KIND_COUNT)
+#define ROWS   (WORLDS * SWEEP_CONFIG_COUNT * SWEEP_KIND_COUNT)
 
 struct arguments {
     struct sweep_options options;
@@ -29,6 +29,9 @@ struct arguments {
 #define ONLY_FLAG(F) F(ONLY, "only", "SWEEP", 0, "one sweep alone:")
 #define OTHER_FLAGS(F)                                                                            \
     F(NODES, "nodes", "N", 0, "the workload of one voter alone (1), or of three (3)")             \
+    F(CONFIG, "config", "NAME", 0,                                                                \
+      "only with the server's switches (production), or only without (basic)")                    \
+    F(SPLIT, "split", "", 0, "run each row under one configuration only, in turn: half the time") \
     F(QUICK, "quick", "", 0, "every 7th point only: not exhaustive, for a quick look")            \
     F(EVERY, "every", "", 0,                                                                      \
       "run again what a power loss leaves just as another one left it: bytes on the disk, roles " \
@@ -45,7 +48,7 @@ enum flag { FLAGS(LINE_FLAG_CODE) };
 static const struct option flags[] = {FLAGS(LINE_OPTION){NULL, 0, NULL, 0}};
 
 static const char intro[] =
-    "usage: octo-sweep [--only SWEEP] [--nodes N] [--quick] [--json]\n"
+    "usage: octo-sweep [--only SWEEP] [--nodes N] [--config NAME | --split] [--quick] [--json]\n"
     "       octo-sweep --only SWEEP --point N\n"
     "\n"
     "Runs one fixed workload over a simulated disk, again and again, and makes the disk fail at\n"
@@ -88,6 +91,15 @@ static bool sweep_named(const char *name, enum sweep_kind *sweep)
     return false;
 }
 
+static bool config_named(const char *name, enum sweep_config *config)
+{
+    for (*config = 0; *config < SWEEP_CONFIG_COUNT; (*config)++) {
+        if (strcmp(name, sweep_config_name(*config)) == 0)
+            return true;
+    }
+    return false;
+}
+
 /* Returns an exit status, or -1 to go on. */
 static int take(struct arguments *arguments, enum flag flag, const char *value)
 {
@@ -101,6 +113,10 @@ static int take(struct arguments *arguments, enum flag flag, const char *value)
             arguments->options.nodes == 2)
             return usage("--nodes wants 1 or 3, not \"%s\"", value);
         return -1;
+    case FLAG_CONFIG:
+        if (!config_named(value, &arguments->options.config))
+            return usage("--config wants basic or production, not \"%s\"", value);
+        return -1;
     case FLAG_POINT:
         if (!command_number(value, 1, UINT64_MAX, &arguments->options.point))
             return usage("--point wants a number from 1 on, not \"%s\"", value);
@@ -108,6 +124,9 @@ static int take(struct arguments *arguments, enum flag flag, const char *value)
     case FLAG_FAILURES:
         if (!command_number(value, 1, UINT64_MAX, &arguments->options.failures_max))
             return usage("--failures wants a number from 1 on, not \"%s\"", value);
+        return -1;
+    case FLAG_SPLIT:
+        arguments->options.split = true;
         return -1;
     case FLAG_QUICK:
         arguments->options.quick = true;
@@ -159,6 +178,8 @@ static int parse(struct arguments *arguments, int argc, char **argv)
         return usage("%s", "--point counts the points of a sweep: say which with --only");
     if (arguments->options.point != 0 && arguments->options.quick)
         return usage("%s", "--point and --quick exclude each other");
+    if (arguments->options.split && arguments->options.config != SWEEP_CONFIG_COUNT)
+        return usage("%s", "--split and --config exclude each other");
     return -1;
 }
 
@@ -187,13 +208,13 @@ static void print_table(const struct sweep_row *rows, uint32_t count, bool quick
 {
     struct sweep_row all = {.seconds = 0};
 
-    printf("%-7s %-13s %4s %9s %9s %9s %6s %6s %8s %6s %8s\n", "sweep", "workload", "node",
-           "points", "run", "same", "out", "lost", "diverged", "broken", "seconds");
+    printf("%-7s %-10s %-13s %4s %9s %9s %9s %6s %6s %8s %6s %8s\n", "sweep", "config", "workload",
+           "node", "points", "run", "same", "out", "lost", "diverged", "broken", "seconds");
     for (uint32_t i = 0; i < count; i++) {
         const struct sweep_row *row = &rows[i];
-        printf("%-7s %-13s %4u %9llu %9llu %9llu %6llu %6llu %8llu %6llu %8.1f\n",
-               sweep_name(row->sweep), row->scenario->name, row->struck,
-               (unsigned long long)row->points, (unsigned long long)row->runs,
+        printf("%-7s %-10s %-13s %4u %9llu %9llu %9llu %6llu %6llu %8llu %6llu %8.1f\n",
+               sweep_name(row->sweep), sweep_config_name(row->config), row->scenario->name,
+               row->struck, (unsigned long long)row->points, (unsigned long long)row->runs,
                (unsigned long long)row->same, (unsigned long long)row->out,
                (unsigned long long)row->lost, (unsigned long long)row->diverged,
                (unsigned long long)row->broken, row->seconds);
@@ -220,11 +241,12 @@ static void print_json_row(const struct sweep_row *row)
 {
     const char *comma = "";
 
-    printf("{\"sweep\":\"%s\",\"workload\":\"%s\",\"node\":%u,\"points\":%llu,\"run\":%llu,"
+    printf("{\"sweep\":\"%s\",\"config\":\"%s\",\"workload\":\"%s\",\"node\":%u,\"points\":%llu,"
+           "\"run\":%llu,"
            "\"same\":%llu,"
            "\"out\":%llu,\"lost\":%llu,\"diverged\":%llu,\"broken\":%llu,\"seconds\":%.3f,"
            "\"power_losses\":%llu,\"kills\":%llu,\"damaged\":%llu,\"halts\":%llu,\"faults\":{",
-           sweep_name(row->sweep), row->scenario->name, row->struck,
+           sweep_name(row->sweep), sweep_config_name(row->config), row->scenario->name, row->struck,
            (unsigned long long)row->points, (unsigned long long)row->runs,
            (unsigned long long)row->same, (unsigned long long)row->out,
            (unsigned long long)row->lost, (unsigned long long)row->diverged,
@@ -259,6 +281,17 @@ static void print_json(const struct sweep_row *rows, uint32_t count, bool exhaus
 
 /* ---- The program ----------------------------------------------------------------------------- */
 
+static bool row_wanted(const struct sweep_row *row, const struct sweep_options *options)
+{
+    const uint32_t turn = row->sweep + row->struck + (row->scenario->nodes > 1);
+
+    if (options->nodes != 0 && options->nodes != row->scenario->nodes)
+        return false;
+    if (options->split)
+        return row->config == turn % SWEEP_CONFIG_COUNT;
+    return options->config == SWEEP_CONFIG_COUNT || options->config == row->config;
+}
+
 static int run_all(const struct arguments *arguments)
 {
     static struct sweep_row rows[ROWS];
@@ -271,14 +304,15 @@ static int run_all(const struct arguments *arguments)
         uint64_t point = 0;
         if (arguments->only != SWEEP_KIND_COUNT && sweep != arguments->only)
             continue;
-        for (uint32_t i = 0; i < WORLDS; i++) {
-            if (arguments->options.nodes != 0 &&
-                arguments->options.nodes != worlds[i].scenario->nodes)
-                continue;
-            struct sweep_row *row = &rows[count++];
+        for (uint32_t world = 0; world < SWEEP_CONFIG_COUNT * WORLDS; world++) {
+            struct sweep_row *row = &rows[count];
             *row = (struct sweep_row){.sweep = (enum sweep_kind)sweep,
-                                      .scenario = worlds[i].scenario,
-                                      .struck = worlds[i].struck};
+                                      .config = (enum sweep_config)(world / WORLDS),
+                                      .scenario = worlds[world % WORLDS].scenario,
+                                      .struck = worlds[world % WORLDS].struck};
+            if (!row_wanted(row, &arguments->options))
+                continue;
+            count++;
             sweep_run(row, &arguments->options, &point, out);
             bad += row->lost + row->diverged + row->broken;
             runs += row->runs;
@@ -296,7 +330,7 @@ static int run_all(const struct arguments *arguments)
 
 int main(int argc, char **argv)
 {
-    struct arguments arguments = {.only = SWEEP_KIND_COUNT};
+    struct arguments arguments = {.only = SWEEP_KIND_COUNT, .options.config = SWEEP_CONFIG_COUNT};
 
     arguments.options.failures_max = 10;
     arguments.options.progress = isatty(STDERR_FILENO) == 1;

@@ -12,7 +12,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 PROGRAM = ""
-FLAGS = ["only", "nodes", "quick", "every", "point", "failures", "json", "help", "version"]
+FLAGS = ["only", "nodes", "config", "split", "quick", "every", "point", "failures", "json", "help", "version"]
 SWEEPS = ["fail", "crash", "twice", "damage", "mend"]
 BAD_USAGE = [
     (["--frobnicate"], "--frobnicate"),
@@ -24,6 +24,8 @@ BAD_USAGE = [
     (["--only", "all"], "fail, crash, twice, damage or mend"),
     (["--nodes", "2"], "1 or 3"),
     (["--nodes", "0"], "1 or 3"),
+    (["--config", "fast"], "basic or production"),
+    (["--config", "basic", "--split"], "exclude"),
     (["--point", "7"], "--only"),
     (["--only", "fail", "--point", "0"], "from 1 on"),
     (["--only", "fail", "--point", "-1"], "from 1 on"),
@@ -66,7 +68,7 @@ class Usage(unittest.TestCase):
 
 class Sweeps(unittest.TestCase):
     def test_every_operation_fails(self):
-        done = run("--only", "fail", "--nodes", 1, "--json")
+        done = run("--only", "fail", "--nodes", 1, "--config", "basic", "--json")
         self.assertEqual(done.returncode, 0, done.stderr + done.stdout)
         report = json.loads(done.stdout)
         self.assertTrue(report["exhaustive"])
@@ -84,9 +86,9 @@ class Sweeps(unittest.TestCase):
         done = run("--only", "damage", "--json")
         self.assertEqual(done.returncode, 0, done.stderr + done.stdout)
         rows = json.loads(done.stdout)["rows"]
-        self.assertEqual([(row["workload"], row["node"]) for row in rows],
-                         [("one-voter", 1), ("three-voters", 1), ("three-voters", 2),
-                          ("three-voters", 3)])
+        self.assertEqual([(row["config"], row["workload"], row["node"]) for row in rows],
+                         [(config, *world) for config in ["basic", "production"] for world in
+                          [("one-voter", 1), ("three-voters", 1), ("three-voters", 2), ("three-voters", 3)]])
         for row in rows:
             self.assertEqual(row["lost"] + row["diverged"] + row["broken"], 0)
             self.assertGreater(row["marks"]["record-rewritten"], 0)
@@ -94,10 +96,16 @@ class Sweeps(unittest.TestCase):
         self.assertGreater(rows[1]["marks"]["recovered"], 0)
 
     def test_crashes_quickly(self):
-        done = run("--only", "crash", "--nodes", 1, "--quick")
+        done = run("--only", "crash", "--nodes", 1, "--config", "production", "--quick")
         self.assertEqual(done.returncode, 0, done.stderr + done.stdout)
+        self.assertIn("limits-raised", done.stdout)  # The limits come from the log.
         self.assertIn("not exhaustive", done.stdout)
         self.assertIn(" 0 lost, 0 diverged, 0 broken", done.stdout)
+
+    def test_a_split_runs_each_row_once_and_both_configurations(self):
+        rows = json.loads(run("--only", "damage", "--split", "--quick", "--json").stdout)["rows"]
+        self.assertEqual(len({(row["workload"], row["node"]) for row in rows}), 4)
+        self.assertEqual([row["config"] for row in rows], ["basic", "basic", "production", "production"])
 
     def test_a_point_is_repeated_with_its_trace(self):
         first = run("--only", "crash", "--nodes", 1, "--point", 1500)

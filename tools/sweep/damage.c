@@ -4,7 +4,6 @@
 #define OUT_NS   (5 * OCTO_SECOND) /* of virtual time, after which a node counts as staying out */
 #define BITS     0x9e3779b97f4a7c15ull
 #define FILES    64u
-#define SECTOR   OCTO_SIMDISK_SECTOR_BYTES
 #define BOUND_NS (60 * OCTO_SECOND)
 
 struct damage {
@@ -41,6 +40,17 @@ static uint64_t recoverings(const struct sweep_world *world)
     return marks[OCTO_MARK_RECOVERING];
 }
 
+/* Damages a sector of the size that the node is configured for, and returns whether that changed
+ * anything. */
+static bool sector_damage(struct sweep_host *host, struct octo_file file,
+                          const struct damage *damage)
+{
+    const uint32_t bytes = host->config.sector_bytes;
+
+    return octo_simdisk_damage(sweep_host_disk(host), file, damage->sector * bytes,
+                               damage->how == OCTO_DAMAGE_FLIP ? 1 : bytes, damage->how, BITS) != 0;
+}
+
 /* Kills the struck node and damages a sector. Returns whether there was anything to damage. */
 static bool strike(struct sweep_run *run, struct octo_file file, const struct damage *damage)
 {
@@ -52,7 +62,7 @@ static bool strike(struct sweep_run *run, struct octo_file file, const struct da
     world->over = false;
     world->may_stay_out = damage->may_stay_out;
     world->bound = world->now + (damage->may_stay_out ? OUT_NS : BOUND_NS);
-    if (octo_simdisk_damage(host->disk, file, damage->sector * SECTOR, 1, damage->how, BITS) == 0)
+    if (!sector_damage(host, file, damage))
         return false;
     run->row->damaged++;
     sweep_say(world, host->id, "damage: %s-%u, sector %llu: %s", octo_file_kind_text(file.kind),
@@ -118,9 +128,7 @@ static void damage_sector(struct sweep_run *run, struct damage damage)
     for (uint32_t i = 0; i < sizeof hows / sizeof hows[0]; i++) {
         damage.how = hows[i];
         sweep_world_restore(run->world, run->copies[SWEEP_COPY_BEFORE]);
-        const struct sweep_host *host = &run->world->hosts[run->row->struck - 1];
-        if (octo_simdisk_damage(host->disk, damage.file, damage.sector * SECTOR, 1, damage.how,
-                                BITS) == 0)
+        if (!sector_damage(&run->world->hosts[run->row->struck - 1], damage.file, &damage))
             continue; /* a hole, or it is that already */
         sweep_world_restore(run->world, run->copies[SWEEP_COPY_BEFORE]);
         (void)snprintf(what, sizeof what, "%s-%u, sector %llu: %s",
@@ -145,7 +153,7 @@ static void damage_file(struct sweep_run *run, struct damage damage)
 
     if (!octo_simdisk_durable_size(host->disk, damage.file, &size))
         return;
-    for (damage.sector = 0; damage.sector * SECTOR < size; damage.sector++)
+    for (damage.sector = 0; damage.sector * host->config.sector_bytes < size; damage.sector++)
         damage_sector(run, damage);
     sweep_world_restore(run->world, run->copies[SWEEP_COPY_BEFORE]);
 }
@@ -167,7 +175,8 @@ static void damage_kind(struct sweep_run *run, uint8_t kind, const struct damage
 
 void sweep_damage(struct sweep_run *run)
 {
-    run->world = sweep_world_create(run->block, SWEEP_WORLD_BYTES, run->row->scenario);
+    run->world =
+        sweep_world_create(run->block, SWEEP_WORLD_BYTES, run->row->scenario, run->row->config);
     sweep_world_run(run->world);
     sweep_base_end(run);
     if (run->world->judge.verdict != SWEEP_HELD)

@@ -167,6 +167,12 @@ static struct octo_disk_host disk_host(struct sweep_world *world)
 
 /* ---- Hosts ----------------------------------------------------------------------------------- */
 
+struct octo_simdisk *sweep_host_disk(struct sweep_host *host)
+{
+    sweep_region_changed(&host->disk_region);
+    return host->disk;
+}
+
 static void host_stop(struct sweep_host *host)
 {
     const uint32_t *marks = octo_node_marks(host->node);
@@ -189,11 +195,11 @@ void sweep_host_crash(struct sweep_world *world, struct sweep_host *host,
         host_stop(host);
     if (crash->power) {
         world->crash = crash;
-        octo_simdisk_power_loss(host->disk, &chance);
+        octo_simdisk_power_loss(sweep_host_disk(host), &chance);
         world->crash = NULL;
         world->crashes++;
     } else {
-        octo_simdisk_kill(host->disk);
+        octo_simdisk_kill(sweep_host_disk(host));
         world->kills++;
     }
     host->boot_at = host->dead ? OCTO_NEVER : world->now + RESTART_NS;
@@ -203,7 +209,7 @@ static void host_halt(struct sweep_world *world, struct sweep_host *host, enum o
 {
     sweep_say(world, host->id, "halt: %s", octo_err_text(reason));
     host_stop(host);
-    octo_simdisk_kill(host->disk);
+    octo_simdisk_kill(sweep_host_disk(host));
     world->halts++;
     host->halts++;
     host->halt_reason = reason;
@@ -221,6 +227,7 @@ void sweep_host_boot(struct sweep_world *world, struct sweep_host *host)
     host->boot_at = OCTO_NEVER;
     host->incarnation++;
     world->restarts++;
+    sweep_region_changed(&host->node_region);
     const enum octo_err err =
         octo_node_init(host->block, octo_node_bytes(&host->config), &host->config, &host->node);
     octo_assert(err == OCTO_ERR_OK);
@@ -259,7 +266,7 @@ static void op_submit(struct sweep_world *world, struct sweep_host *host,
     uint32_t slot;
 
     world->asked = 0;
-    const octo_time_ns after = octo_simdisk_submit(host->disk, op, &chance, &slot);
+    const octo_time_ns after = octo_simdisk_submit(sweep_host_disk(host), op, &chance, &slot);
     octo_assert(after != 0);
     octo_assert(host->pending_count < SWEEP_PENDING_MAX);
     host->pending[host->pending_count++] = (struct sweep_pending){
@@ -379,6 +386,7 @@ static void execute(struct sweep_world *world, struct sweep_host *host)
 void sweep_host_step(struct sweep_world *world, struct sweep_host *host, struct octo_event *event)
 {
     event->now = world->now;
+    sweep_region_changed(&host->node_region);
     octo_node_step(host->node, event, &effects);
     host->deadline = effects.deadline;
     apart = true;
@@ -395,7 +403,8 @@ void sweep_host_complete(struct sweep_world *world, struct sweep_host *host, uin
 
     memset(&event, 0, sizeof event);
     host->pending[at] = host->pending[--host->pending_count];
-    octo_simdisk_complete(host->disk, pending.slot, &chance, scratch, sizeof scratch, &event);
+    octo_simdisk_complete(sweep_host_disk(host), pending.slot, &chance, scratch, sizeof scratch,
+                          &event);
     if (sweep_trace != NULL)
         sweep_say(world, host->id, "done %s %s-%u: %s, %u bytes", octo_disk_kind_text(pending.kind),
                   octo_file_kind_text(pending.file.kind), pending.file.number,

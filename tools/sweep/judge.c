@@ -3,8 +3,6 @@
 
 #include <stdarg.h>
 
-#define REPLAY_BYTES 65536u
-
 void sweep_judge_break(struct sweep_world *world, enum sweep_verdict verdict, const char *format,
                        ...)
 {
@@ -24,10 +22,10 @@ void sweep_judge_init(struct sweep_world *world)
 {
     struct sweep_judge *judge = &world->judge;
 
-    judge->memory = octo_arena_alloc(&world->arena, REPLAY_BYTES);
-    octo_assert(judge->memory != NULL);
-    judge->machine.allocator =
-        octo_allocator_init(judge->memory, world->hosts[0].config.machine_memory_bytes);
+    const uint32_t size = world->hosts[0].config.machine_memory_bytes;
+    void *memory = octo_arena_alloc(&judge->region.arena, size);
+    octo_assert(memory != NULL);
+    judge->machine.allocator = octo_allocator_init(memory, size);
     const enum octo_err err = octo_machine_kv.init(&judge->machine);
     octo_assert(err == OCTO_ERR_OK);
     judge->digests[0] = octo_machine_kv.digest(&judge->machine);
@@ -53,6 +51,7 @@ static void replay(struct sweep_world *world, const struct octo_entry *entry)
                           (unsigned long long)entry->client, (unsigned long long)*applied,
                           (unsigned long long)entry->sequence);
     *applied = entry->sequence;
+    sweep_region_changed(&judge->region);
     octo_machine_kv.apply(&judge->machine, entry->command, entry->size, &result);
 }
 

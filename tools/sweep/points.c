@@ -29,8 +29,10 @@ static void *must_map(size_t size)
 void sweep_run_open(struct sweep_run *run)
 {
     run->block = must_map(SWEEP_WORLD_BYTES);
-    for (uint32_t i = 0; i < SWEEP_COPIES; i++)
+    for (uint32_t i = 0; i < SWEEP_COPIES; i++) {
         run->copies[i] = must_map(SWEEP_WORLD_BYTES);
+        memset(run->copies[i], 0, sizeof *run->world);
+    }
 }
 
 void sweep_run_close(struct sweep_run *run)
@@ -101,9 +103,14 @@ static void tell_failure(struct sweep_run *run, const char *what)
     fprintf(run->out, "octo-sweep --only %s", sweep_name(run->row->sweep));
     if (run->options->nodes != 0)
         fprintf(run->out, " --nodes %llu", (unsigned long long)run->options->nodes);
-    fprintf(run->out, " --point %llu\n    %s, node %u: %s\n    %s%s%s\n",
-            (unsigned long long)*run->point, run->row->scenario->name, run->row->struck, what,
-            verdicts[judge->verdict], judge->why[0] != '\0' ? ": " : "", judge->why);
+    if (run->options->split)
+        fprintf(run->out, " --split");
+    if (run->options->config != SWEEP_CONFIG_COUNT)
+        fprintf(run->out, " --config %s", sweep_config_name(run->options->config));
+    fprintf(run->out, " --point %llu\n    %s, %s, node %u: %s\n    %s%s%s\n",
+            (unsigned long long)*run->point, sweep_config_name(run->row->config),
+            run->row->scenario->name, run->row->struck, what, verdicts[judge->verdict],
+            judge->why[0] != '\0' ? ": " : "", judge->why);
 }
 
 static bool power_lost(const struct sweep_world *world)
@@ -335,7 +342,8 @@ static void base_run(struct sweep_run *run,
 {
     bool goes_on = true;
 
-    run->world = sweep_world_create(run->block, SWEEP_WORLD_BYTES, run->row->scenario);
+    run->world =
+        sweep_world_create(run->block, SWEEP_WORLD_BYTES, run->row->scenario, run->row->config);
     while (goes_on) {
         struct sweep_op ops[SWEEP_OPS_MAX];
         sweep_world_save(run->world, run->copies[SWEEP_COPY_BEFORE]);

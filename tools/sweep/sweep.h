@@ -4,8 +4,8 @@
  *     script -> world -> base run -> at every disk operation: save, strike, run to the end, judge,
  *                                    restore
  *
- * A world lies in one block of memory and is copied with memcpy. Everything in it is fixed: network
- * and disks take always the same time, nothing is drawn, so that a point has a number.
+ * A world lies in one block of memory and can be saved and restored. Everything in it is fixed:
+ * network and disks take always the same time, nothing is drawn, so that a point has a number.
  */
 #ifndef OCTO_TOOLS_SWEEP_SWEEP_H
 #define OCTO_TOOLS_SWEEP_SWEEP_H
@@ -112,6 +112,15 @@ struct sweep_scenario {
 
 extern const struct sweep_scenario sweep_one, sweep_three;
 
+/* The switches of the kernel under which a workload runs. */
+enum sweep_config {
+    SWEEP_BASIC,      /* These are the defaults of the bare kernel, with 512-byte sectors. */
+    SWEEP_PRODUCTION, /* These are the switches of every server (octo_server_config). */
+    SWEEP_CONFIG_COUNT,
+};
+
+const char *sweep_config_name(enum sweep_config config);
+
 /* ---- The world ---------------------------------------------------------------------------------
  */
 
@@ -125,12 +134,22 @@ struct sweep_pending {
 
 struct sweep_world;
 
+/* A part of the world's block. Copying takes most of a sweep's time, so a save or a restore skips a
+ * region whose version is the same on both sides. Every change gives it a new version. */
+struct sweep_region {
+    struct octo_arena arena;
+    uint64_t version;
+};
+
+void sweep_region_changed(struct sweep_region *region);
+
 struct sweep_host {
     struct sweep_world *world;
     octo_node_id id;
     struct octo_node *node;
     void *block;
-    struct octo_simdisk *disk;
+    struct octo_simdisk *disk; /* Change it only through sweep_host_disk. */
+    struct sweep_region node_region, disk_region;
     struct octo_config config;
     octo_time_ns deadline;
     octo_time_ns boot_at;  /* OCTO_NEVER: not by itself */
@@ -186,7 +205,7 @@ struct sweep_judge {
     uint64_t acked[SWEEP_CLIENTS];
     octo_node_id leaders[SWEEP_TERMS_MAX];
     struct octo_machine_context machine; /* the replay */
-    void *memory;
+    struct sweep_region region;          /* This is its memory. */
 };
 
 struct sweep_world {
@@ -212,12 +231,13 @@ struct sweep_world {
     struct sweep_client clients[SWEEP_CLIENTS];
     struct sweep_judge judge;
     struct sweep_host hosts[SWEEP_NODES_MAX]; /* node id - 1 */
-    struct sweep_network network;
+    struct sweep_network network; /* This is last, because only its used bytes are copied. */
 };
 
 /* sweep_world_create makes the world of a scenario in block (the caller's). */
 struct sweep_world *sweep_world_create(void *block, size_t size,
-                                       const struct sweep_scenario *scenario);
+                                       const struct sweep_scenario *scenario,
+                                       enum sweep_config config);
 
 /* sweep_world_step takes the next event; false when the run is over, one way or the other. */
 bool sweep_world_step(struct sweep_world *world);
@@ -225,6 +245,7 @@ bool sweep_world_step(struct sweep_world *world);
 /* sweep_world_run steps to the end. A failed assert is a verdict. */
 void sweep_world_run(struct sweep_world *world);
 
+/* Before the first save, the first sizeof *world bytes of `copy` must be zero. */
 void sweep_world_save(struct sweep_world *world, void *copy);
 void sweep_world_restore(struct sweep_world *world, const void *copy);
 
@@ -236,6 +257,9 @@ void sweep_world_calm(struct sweep_world *world);
 
 /* sweep_world_marks adds up the marks of all nodes. */
 void sweep_world_marks(const struct sweep_world *world, uint64_t *marks);
+
+/* sweep_host_disk returns the disk for a change. */
+struct octo_simdisk *sweep_host_disk(struct sweep_host *host);
 
 void sweep_host_crash(struct sweep_world *world, struct sweep_host *host,
                       const struct sweep_crash *crash);
@@ -313,6 +337,7 @@ enum sweep_kind {
 struct sweep_row {
     enum sweep_kind sweep;
     const struct sweep_scenario *scenario;
+    enum sweep_config config;
     octo_node_id struck;
     uint64_t points; /* that exist */
     uint64_t runs;   /* that were run */
@@ -328,9 +353,11 @@ struct sweep_row {
 
 struct sweep_options {
     bool quick;
-    bool every;     /* what is the same is run again */
-    uint64_t point; /* 0: all */
-    uint64_t nodes; /* of the workloads that are run; 0: all */
+    bool every;               /* what is the same is run again */
+    uint64_t point;           /* 0: all */
+    uint64_t nodes;           /* of the workloads that are run; 0: all */
+    enum sweep_config config; /* SWEEP_CONFIG_COUNT selects all. */
+    bool split;               /* The rows alternate between the configurations. */
     uint64_t failures_max;
     bool progress;
 };

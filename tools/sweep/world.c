@@ -1,6 +1,8 @@
 /* The world: time, network, and what comes next. */
 #include "tools/sweep/sweep.h"
 
+#include "server/server.h"
+
 #if defined(__has_feature)
 #if __has_feature(address_sanitizer)
 #define SWEEP_POISONS 1
@@ -17,6 +19,7 @@
 #endif
 
 #define EVENTS_MAX 400000u
+#define DISK_BYTES ((size_t)8 << 20)
 
 /* ---- Events ---------------------------------------------------------------------------------- */
 
@@ -173,7 +176,12 @@ void sweep_world_run(struct sweep_world *world)
 
 /* ---- Making, saving -------------------------------------------------------------------------- */
 
-static struct octo_config host_config(octo_node_id id, uint32_t nodes)
+const char *sweep_config_name(enum sweep_config config)
+{
+    return config == SWEEP_PRODUCTION ? "production" : "basic";
+}
+
+static struct octo_config basic_config(octo_node_id id, uint32_t nodes)
 {
     struct octo_config config;
 
@@ -198,6 +206,24 @@ static struct octo_config host_config(octo_node_id id, uint32_t nodes)
     return config;
 }
 
+/* The sizes are as small as sectors of 4096 bytes allow, so that segments still roll over and are
+ * recycled within the workload. */
+static struct octo_config production_config(octo_node_id id, uint32_t nodes)
+{
+    const struct octo_shim_options options = {.cluster_id = 1, .node_id = id, .node_count = nodes};
+    struct octo_server_sizes sizes = {.kernel = basic_config(id, nodes)};
+    struct octo_config config;
+
+    sizes.kernel.flush_bytes_max = 4 * 4096;
+    sizes.kernel.read_bytes = 4 * 4096;
+    sizes.kernel.segment_bytes = 4 * 4096;
+    sizes.kernel.result_bytes_max = 128; /* It must exceed the placeholder limits. */
+    sizes.kernel.snapshot_write_bytes = 4096;
+    sizes.kernel.snapshot_window_bytes = 8192;
+    octo_server_config(&options, &sizes, &config);
+    return config;
+}
+
 static void *must_alloc(struct octo_arena *arena, size_t size)
 {
     void *block = octo_arena_alloc(arena, size);
@@ -206,18 +232,35 @@ static void *must_alloc(struct octo_arena *arena, size_t size)
     return block;
 }
 
-static void host_create(struct sweep_world *world, octo_node_id id)
+void sweep_region_changed(struct sweep_region *region)
 {
+    static uint64_t versions; /* A restore must not reset this, so it is outside the world. */
+
+    region->version = ++versions;
+}
+
+static void region_create(struct sweep_world *world, struct sweep_region *region, size_t size)
+{
+    octo_arena_init(&region->arena, must_alloc(&world->arena, size), size);
+    sweep_region_changed(region);
+}
+
+static void host_create(struct sweep_world *world, octo_node_id id, enum sweep_config config)
+{
+    const uint32_t nodes = world->scenario->nodes;
     struct sweep_host *host = &world->hosts[id - 1];
 
     host->world = world;
     host->id = id;
-    host->config = host_config(id, world->scenario->nodes);
-    host->block = must_alloc(&world->arena, octo_node_bytes(&host->config));
+    host->config =
+        config == SWEEP_PRODUCTION ? production_config(id, nodes) : basic_config(id, nodes);
+    region_create(world, &host->node_region, octo_node_bytes(&host->config));
+    region_create(world, &host->disk_region, DISK_BYTES);
+    host->block = must_alloc(&host->node_region.arena, octo_node_bytes(&host->config));
     host->deadline = OCTO_NEVER;
     host->ready_by = OCTO_NEVER;
     host->boot_at = world->now;
-    host->disk = octo_simdisk_create(&world->arena, SWEEP_PENDING_MAX);
+    host->disk = octo_simdisk_create(&host->disk_region.arena, SWEEP_PENDING_MAX);
     octo_assert(host->disk != NULL);
     /* Until its first start it can be looked at as well. */
     const enum octo_err err =
@@ -226,7 +269,8 @@ static void host_create(struct sweep_world *world, octo_node_id id)
 }
 
 struct sweep_world *sweep_world_create(void *block, size_t size,
-                                       const struct sweep_scenario *scenario)
+                                       const struct sweep_scenario *scenario,
+                                       enum sweep_config config)
 {
     struct octo_arena arena;
 
@@ -241,24 +285,42 @@ struct sweep_world *sweep_world_create(void *block, size_t size,
     for (uint32_t i = 0; i < SWEEP_CLIENTS; i++)
         world->clients[i].target = 1;
     for (octo_node_id id = 1; id <= scenario->nodes; id++)
-        host_create(world, id);
+        host_create(world, id, config);
+    region_create(world, &world->judge.region, world->hosts[0].config.machine_memory_bytes);
     sweep_judge_init(world);
     sweep_effects_create(&world->hosts[0].config);
     return world;
 }
 
+static void region_copy(struct sweep_world *to, const struct sweep_world *from,
+                        const struct sweep_region *held, const struct sweep_region *wanted)
+{
+    const size_t offset = (size_t)(wanted->arena.base - from->arena.base);
+
+    if (held->version == wanted->version)
+        return;
+    UNPOISON(wanted->arena.base, octo_max_u64(held->arena.used, wanted->arena.used));
+    memcpy((uint8_t *)to + offset, (const uint8_t *)from + offset, wanted->arena.used);
+}
+
+static void world_copy(struct sweep_world *to, const struct sweep_world *from)
+{
+    for (uint32_t i = 0; i < from->scenario->nodes; i++) {
+        region_copy(to, from, &to->hosts[i].node_region, &from->hosts[i].node_region);
+        region_copy(to, from, &to->hosts[i].disk_region, &from->hosts[i].disk_region);
+    }
+    region_copy(to, from, &to->judge.region, &from->judge.region);
+    memcpy(to, from, offsetof(struct sweep_world, network.bytes) + from->network.used);
+}
+
 void sweep_world_save(struct sweep_world *world, void *copy)
 {
-    UNPOISON(world, world->arena.used);
-    memcpy(copy, world, world->arena.used);
+    world_copy(copy, world);
 }
 
 void sweep_world_restore(struct sweep_world *world, const void *copy)
 {
-    const struct sweep_world *saved = copy;
-
-    UNPOISON(world, world->arena.size);
-    memcpy(world, copy, saved->arena.used);
+    world_copy(world, copy);
 }
 
 void sweep_world_marks(const struct sweep_world *world, uint64_t *marks)
