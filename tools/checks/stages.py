@@ -165,10 +165,16 @@ def scenarios(scope: Scope) -> None:
 
 
 def sweep(scope: Scope) -> None:
-    """every point at which a disk can fail"""
+    """every point at which a disk can fail, alternating between two configurations of the kernel"""
     if scope.remaining:
         scope.simulations.insert(0, Check("every point at which a disk can fail", show=True, command=[
-            RELEASE.program(scope.report, "tools/octo-sweep"), *["--quick"] * scope.quick]))
+            RELEASE.program(scope.report, "tools/octo-sweep"), "--split", *["--quick"] * scope.quick]))
+
+
+def sweeps(scope: Scope) -> None:
+    """every point at which a disk can fail, under both configurations of the kernel"""
+    scope.report.check(Check("every point at which a disk can fail, under both configurations", show=True, command=[
+        RELEASE.program(scope.report, "tools/octo-sweep"), *["--quick"] * scope.quick]))
 
 
 def bugs(scope: Scope) -> None:
@@ -265,4 +271,4 @@ def run_postponed(scope: Scope) -> None:
 Stage = Callable[[Scope], None]
 FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, docs, example,
                      bench]
-LONG: list[Stage] = [recipes, aarch64, cluster]
+LONG: list[Stage] = [sweeps, recipes, aarch64, cluster]

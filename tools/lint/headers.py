@@ -40,7 +40,7 @@ PRIVATE = {"bench": {"server/resp/resp.h", "tests/memory_cluster.h"},
 # Command lines and files of settings, and pictures of traces: layers of their own below sim/, which
 # know nothing of Octo.
 BELOW = ("tools/command", "tools/view")
-PARTS = ("shim/", "server/", "kernel/ship/")
+PARTS = ("shim/", "server/", "kernel/ship/", "oracle/outcome/")
 SYSTEM_IN_KERNEL = {"stdalign.h", "stdbool.h", "stddef.h", "stdint.h", "string.h", "limits.h",
                     "stdatomic.h", "xxhash.h", "lz4.h", "sodium.h"}
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]', re.M)
