@@ -21,6 +21,7 @@
  *     replay.c          no-lost-write, exactly-once
  *     sessions.h, .c    the session rule, for the replay
  *     replies.c         every answer, whether anybody waits for it or not
+ *     outcome/          what the clients of whole servers are told
  *     convergence.c     the end
  *
  * A file that finds a property broken says so by oracle_break and returns; the dispatcher stops at
@@ -195,6 +196,8 @@ struct oracle_operation {
     uint32_t read_size;                    /* bytes of `read` */
     const uint8_t *read;                   /* the command, if it is no log entry; else NULL */
     struct octo_read_state read_state;     /* what answered it */
+    uint32_t read_capacity;                /* of the buffer for its answer; 0: the largest */
+    bool stale;                            /* it need not have seen the latest state */
     bool checkable;                        /* `history` says something about a register */
     uint8_t call;                          /* enum octo_kv_call, if it is one: its result is RESP */
     struct octo_history_operation history; /* its times are in any case those of the call */
@@ -260,6 +263,7 @@ struct octo_oracles {
     uint32_t saved_count;
     uint32_t saved_capacity;
     struct oracle_chains *chains;
+    struct oracle_outcomes *outcomes; /* NULL: the clients talk to bare kernels */
     struct oracle_scratch scratch;
     struct oracle_node nodes[OCTO_NODES_MAX + 1]; /* [0] unused */
 };

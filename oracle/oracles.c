@@ -43,7 +43,7 @@ static bool machine_unsteady(struct octo_oracles *oracles, enum octo_property pr
     const uint32_t machines = 1u << OCTO_PROPERTY_SNAPSHOT_EQUALS_PREFIX |
                               1u << OCTO_PROPERTY_CONVERGENCE | 1u << OCTO_PROPERTY_NO_LOST_WRITE |
                               1u << OCTO_PROPERTY_EXACTLY_ONCE | 1u << OCTO_PROPERTY_REPLIES |
-                              1u << OCTO_PROPERTY_LINEARIZABLE;
+                              1u << OCTO_PROPERTY_LINEARIZABLE | 1u << OCTO_PROPERTY_OUTCOME;
 
     if ((machines >> property & 1) == 0)
         return false;

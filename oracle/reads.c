@@ -111,6 +111,8 @@ void oracle_read_answer(const struct octo_oracles *oracles,
     context.time = time;
     answer->size = 0;
     answer->capacity = oracles->config.result_bytes_max;
+    if (operation->read_capacity != 0 && operation->read_capacity < answer->capacity)
+        answer->capacity = operation->read_capacity;
     oracles->config.machine->query(&context, operation->read, operation->read_size, answer);
     answer->capacity = capacity;
 }

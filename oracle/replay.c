@@ -1,11 +1,11 @@
 /* no-lost-write and exactly-once: the committed sequence, applied to a fresh machine with the
  * session rule as it is written down, explains what clients were told. The commit order is also a
  * witness of linearizability, for any machine: every result is the replay's, and it respects real
- * time.
+ * time. In a world of whole servers an entry may hold several operations (outcome/outcome.h).
  */
-#include "oracle/oracle_state.h"
+#include "oracle/outcome/state.h"
 
-#define NOBODY UINT32_MAX
+#define NOBODY OUTCOME_NONE
 
 struct replay {
     struct octo_oracles *oracles;
@@ -20,6 +20,8 @@ struct replay {
     octo_index *effects; /* of each operation: where it first took effect, 0 if nowhere */
     uint32_t *reads; /* of each index, 0 .. committed_count: the first read that it answered, + 1 */
     uint32_t *reads_next; /* of each operation: the next one of its index, + 1 */
+    uint32_t *order;      /* the operations as they take effect or read, without stale reads */
+    uint32_t order_count;
     uint32_t misread;     /* a read that was told another answer, or NOBODY */
 
     uint32_t different;        /* an operation that was told another result, or NOBODY */
@@ -61,6 +63,19 @@ static uint32_t *operation_slot(const struct replay *replay, octo_client_id clie
         at = (at + 1) & mask;
     }
     return &replay->operations[at];
+}
+
+/* Returns the first operation that an entry holds, or NOBODY if no client has sent it. */
+static uint32_t entry_operation(const struct replay *replay, const struct oracle_committed *command)
+{
+    if (replay->oracles->outcomes != NULL)
+        return outcome_entry_command(replay->oracles, command);
+    const uint32_t slot = *operation_slot(replay, command->client, command->sequence);
+
+    if (slot == 0 || oracle_operation_at(replay->oracles, slot - 1)->command_hash !=
+                         oracle_hash(command->command, command->size, 0))
+        return NOBODY;
+    return slot - 1;
 }
 
 static bool machine_make(struct replay *replay, struct octo_arena *scratch)
@@ -124,13 +139,14 @@ static bool replay_make(struct replay *replay, struct octo_oracles *oracles, enu
     const size_t effects_bytes = (size_t)count * sizeof *replay->effects;
     replay->operations = octo_arena_alloc(scratch, operations_bytes);
     replay->effects = octo_arena_alloc(scratch, effects_bytes);
-    if (replay->operations == NULL || replay->effects == NULL ||
+    replay->order = octo_arena_alloc(scratch, 2 * (size_t)count * sizeof *replay->order);
+    if (replay->operations == NULL || replay->effects == NULL || replay->order == NULL ||
         !oracle_sessions_make(&replay->sessions, oracles->clients.count + opened_count(oracles),
                               &oracles->limits, scratch))
         return false;
     memset(replay->operations, 0, operations_bytes);
     memset(replay->effects, 0, effects_bytes);
-    for (uint32_t i = 0; i < count; i++) {
+    for (uint32_t i = 0; i < count && oracles->outcomes == NULL; i++) {
         const struct oracle_operation *operation = oracle_operation_at(oracles, i);
         if (operation->read == NULL) /* a read stands nowhere in the log */
             *operation_slot(replay, operation->client, operation->sequence) = i + 1;
@@ -140,31 +156,56 @@ static bool replay_make(struct replay *replay, struct octo_oracles *oracles, enu
 
 /* ---- One command --------------------------------------------------------------------------- */
 
-static bool result_fits(const struct replay *replay, const struct oracle_operation *operation)
+static bool result_fits(const struct octo_buffer *result, const struct oracle_operation *operation)
 {
-    return replay->result.size == operation->result_size &&
-           oracle_hash(replay->result.bytes, replay->result.size, 0) == operation->result_hash;
+    return result->size == operation->result_size &&
+           oracle_hash(result->bytes, result->size, 0) == operation->result_hash;
 }
 
 /* An operation takes effect at index, with the result that the machine has just given. */
-static void effect_note(struct replay *replay, uint32_t number, octo_index index)
+static void effect_note(struct replay *replay, uint32_t number, octo_index index,
+                        const struct octo_buffer *result)
 {
     struct octo_oracles *oracles = replay->oracles;
     const struct oracle_operation *operation = oracle_operation_at(oracles, number);
 
-    if (number == replay->suspect && result_fits(replay, operation))
+    if (number == replay->suspect && result_fits(result, operation))
         replay->explained = true;
     if (replay->effects[number] != 0)
         return; /* again */
     replay->effects[number] = index;
+    replay->order[replay->order_count++] = number;
     if (operation->outcome == ORACLE_FAILED)
         oracle_break(oracles, OCTO_PROPERTY_NO_LOST_WRITE,
                      "command %" PRIu64 " of client %" PRIu64 " was refused for good at event "
                      "%" PRIu64 ", yet takes effect at index %" PRIu64,
                      operation->sequence, operation->client, operation->ended_event, index);
     else if (operation->outcome == ORACLE_RETURNED && replay->different == NOBODY &&
-             !result_fits(replay, operation))
+             !result_fits(result, operation))
         replay->different = number;
+}
+
+/* A server's request takes effect. The session rule cannot stop a command that the server has sent
+ * again under another session or sequence number. */
+static void request_note(struct replay *replay, uint32_t first, octo_index index)
+{
+    struct octo_oracles *oracles = replay->oracles;
+    struct outcome_executed executed = outcome_executed_begin(oracles, first, &replay->result);
+
+    while (outcome_executed_next(oracles, &executed)) {
+        const uint32_t number = executed.number;
+        const struct oracle_operation *operation = oracle_operation_at(oracles, number);
+        if (replay->effects[number] != 0 && replay->rule == ORACLE_ONCE)
+            outcome_broken(oracles, OCTO_PROPERTY_OUTCOME, number,
+                           "takes effect twice, in entries %" PRIu64 " and %" PRIu64,
+                           replay->effects[number], index);
+        else if (operation->outcome == ORACLE_FAILED)
+            outcome_broken(oracles, OCTO_PROPERTY_OUTCOME, number,
+                           "was reported as not executed at event %" PRIu64
+                           ", but takes effect in entry %" PRIu64,
+                           operation->ended_event, index);
+        effect_note(replay, number, index, &executed.result);
+    }
 }
 
 /* The machine is told log time as every replica is, and called when it is due. */
@@ -186,17 +227,16 @@ static void command_apply(struct replay *replay, octo_index index,
                           const struct oracle_committed *command)
 {
     struct octo_oracles *oracles = replay->oracles;
-    const uint32_t slot = *operation_slot(replay, command->client, command->sequence);
+    const uint32_t number = entry_operation(replay, command);
 
-    if (slot == 0 || oracle_operation_at(oracles, slot - 1)->command_hash !=
-                         oracle_hash(command->command, command->size, 0)) {
+    if (number == NOBODY) {
         oracle_break(oracles, OCTO_PROPERTY_NO_LOST_WRITE,
                      "entry %" PRIu64 " (term %" PRIu64 ") holds a command %" PRIu64
                      " of client %" PRIu64 " that the client never asked for",
                      index, command->term, command->sequence, command->client);
         return;
     }
-    const octo_index before = replay->effects[slot - 1];
+    const octo_index before = replay->effects[number];
     if (before != 0 && replay->repeated == 0)
         replay->repeated = index;
     if (before != 0 && oracle_committed_at(oracles, before)->term == command->term &&
@@ -208,7 +248,10 @@ static void command_apply(struct replay *replay, octo_index index,
     oracles->config.machine->apply(&replay->context, command->command, command->size,
                                    &replay->result);
     oracle_sessions_result(&replay->sessions, command, replay->result.bytes, replay->result.size);
-    effect_note(replay, slot - 1, index);
+    if (oracles->outcomes != NULL)
+        request_note(replay, number, index);
+    else
+        effect_note(replay, number, index, &replay->result);
 }
 
 /* What the state at index answers is what clients were told. */
@@ -218,8 +261,10 @@ static void reads_judge(struct replay *replay, octo_index index)
         const struct oracle_operation *operation = oracle_operation_at(replay->oracles, next - 1);
         oracle_read_answer(replay->oracles, &replay->context, operation, operation->read_state.time,
                            &replay->result);
-        if (!result_fits(replay, operation) && replay->misread == NOBODY)
+        if (!result_fits(&replay->result, operation) && replay->misread == NOBODY)
             replay->misread = next - 1;
+        if (!operation->stale)
+            replay->order[replay->order_count++] = next - 1;
     }
 }
 
@@ -303,67 +348,24 @@ static uint32_t missing_find(const struct octo_oracles *oracles, const struct re
     return NOBODY;
 }
 
-/* The latest call among what has taken effect so far. */
-struct latest {
-    uint64_t invoked;
-    uint32_t number;
-};
-
-static bool is_late(const struct oracle_operation *operation, const struct latest *latest)
-{
-    return operation->outcome == ORACLE_RETURNED && operation->history.returned < latest->invoked;
-}
-
-static void latest_raise(struct latest *latest, const struct oracle_operation *operation,
-                         uint32_t number)
-{
-    if (operation->history.invoked > latest->invoked)
-        *latest = (struct latest){operation->history.invoked, number};
-}
-
-/* The reads of one index stand behind its command, in the order of their calls. Gives one that is
- * late, or NOBODY. */
-static uint32_t late_read(const struct octo_oracles *oracles, const struct replay *replay,
-                          octo_index index, struct latest *latest)
-{
-    const struct latest before = *latest;
-
-    for (uint32_t next = replay->reads[index]; next != 0; next = replay->reads_next[next - 1]) {
-        const struct oracle_operation *read = oracle_operation_at(oracles, next - 1);
-        if (is_late(read, &before)) {
-            *latest = before;
-            return next - 1;
-        }
-        latest_raise(latest, read, next - 1);
-    }
-    return NOBODY;
-}
-
 /* An operation that returned before another was invoked takes effect before it. Gives one that does
- * not and the other, or NOBODY. */
+ * not and the other, or NOBODY. The reads of one index stand behind its command, in the order of
+ * their calls. */
 static uint32_t late_find(const struct octo_oracles *oracles, const struct replay *replay,
                           uint32_t *earlier)
 {
-    struct latest latest = {0, NOBODY};
-    uint32_t late = late_read(oracles, replay, 0, &latest);
+    uint64_t latest = 0; /* call, among what has taken effect so far */
 
-    for (octo_index i = 1; i <= oracles->committed_count && late == NOBODY; i++) {
-        const struct oracle_committed *command = oracle_committed_at(oracles, i);
-        const uint32_t slot = !oracle_entry_commands(command->kind)
-                                  ? 0
-                                  : *operation_slot(replay, command->client, command->sequence);
-        if (slot != 0 && replay->effects[slot - 1] == i) {
-            const struct oracle_operation *operation = oracle_operation_at(oracles, slot - 1);
-            if (is_late(operation, &latest))
-                late = slot - 1;
-            else
-                latest_raise(&latest, operation, slot - 1);
+    for (uint32_t i = 0; i < replay->order_count; i++) {
+        const struct oracle_operation *operation = oracle_operation_at(oracles, replay->order[i]);
+        if (operation->outcome == ORACLE_RETURNED && operation->history.returned < latest)
+            return replay->order[i];
+        if (operation->history.invoked > latest) {
+            latest = operation->history.invoked;
+            *earlier = replay->order[i];
         }
-        if (late == NOBODY)
-            late = late_read(oracles, replay, i, &latest);
     }
-    *earlier = latest.number;
-    return late;
+    return NOBODY;
 }
 
 static void missing_broken(struct octo_oracles *oracles, uint32_t number)
@@ -394,12 +396,12 @@ static void different_broken(struct octo_oracles *oracles, const struct replay *
 static void crowded_broken(struct octo_oracles *oracles, const struct replay *replay)
 {
     const struct oracle_committed *command = oracle_committed_at(oracles, replay->crowded);
-    const uint32_t slot = *operation_slot(replay, command->client, command->sequence);
+    const uint32_t number = entry_operation(replay, command);
 
     oracle_break(oracles, OCTO_PROPERTY_BOUNDED,
                  "the leader of term %" PRIu64 " puts command %" PRIu64 " of client %" PRIu64
                  " into its log twice: entries %" PRIu64 " and %" PRIu64,
-                 command->term, command->sequence, command->client, replay->effects[slot - 1],
+                 command->term, command->sequence, command->client, replay->effects[number],
                  replay->crowded);
 }
 
@@ -445,7 +447,12 @@ static void replay_judge(struct octo_oracles *oracles, const struct replay *repl
     const bool witness = replay->different == NOBODY && replay->misread == NOBODY &&
                          missing == NOBODY && late == NOBODY;
 
-    oracle_history_check(oracles, scratch, witness);
+    /* If a kernel has given a wrong reply, its server is not to blame. */
+    if (oracles->outcomes != NULL && replay->wrong.why == NULL)
+        outcome_judge(oracles, &(struct outcome_replayed){replay->effects, replay->order,
+                                                          replay->order_count, replay->different});
+    if (!oracles->stopped)
+        oracle_history_check(oracles, scratch, witness);
     if (missing != NOBODY && !oracles->stopped)
         missing_broken(oracles, missing);
     if (replay->different != NOBODY && !oracles->stopped)
