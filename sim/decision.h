@@ -65,7 +65,8 @@ OCTO_C_BEGIN
     D(ALLOCATION, "allocation") /* whether an allocation fails */                              \
     D(LOOK_UP, "look-up")       /* how a name look-up ends */                                  \
     D(OPEN, "open")             /* whether a data directory fails to open */                   \
-    D(OPERATOR, "operator")     /* a procedure or a mistake of the operator */
+    D(OPERATOR, "operator")     /* a procedure or a mistake of the operator */                 \
+    D(CLIENT_CONNECTION, "client-connection") /* how a client of a server uses its connection */
 
 enum octo_decision {
     OCTO_DECIDE_NONE = 0,

@@ -91,6 +91,7 @@ static uint64_t calm_bits(const struct octo_key *key)
     case OCTO_DECIDE_LOOK_UP:
     case OCTO_DECIDE_OPEN:
     case OCTO_DECIDE_OPERATOR:
+    case OCTO_DECIDE_CLIENT_CONNECTION:
     case OCTO_DECISION_COUNT:
         break;
     }
