@@ -285,6 +285,15 @@ const char *octo_sim_faults_text(enum octo_sim_faults faults);
  * *faults unchanged. */
 bool octo_sim_faults_parse(const char *word, enum octo_sim_faults *faults) OCTO_MUST_USE;
 
+/* The host is what runs on the nodes of a world. */
+enum octo_sim_host {
+    OCTO_SIM_HOST_KERNEL = 0, /* Each node is a bare kernel. */
+    OCTO_SIM_HOST_SERVER = 1, /* Each node is a whole server, as in octod and libocto. */
+    /* octo_sim_options_seed replaces this by one of the above, a little more often by the server.
+     * A world cannot be created with this value. */
+    OCTO_SIM_HOST_DRAWN = 2,
+};
+
 struct octo_sim_options {
     uint64_t seed;
     uint32_t node_count; /* The range is 1 .. OCTO_SIM_NODES_MAX. */
@@ -302,6 +311,7 @@ struct octo_sim_options {
     bool timing;
     /* Messages between nodes go through octo_sim_transport, over simulated byte streams. */
     bool transport;
+    enum octo_sim_host host;
 };
 
 /* octo_sim_transport_use registers the transport for all worlds that set options.transport. Call it
@@ -316,7 +326,8 @@ const struct octo_transport *octo_sim_transport(void);
 struct octo_sim_options octo_sim_options_default(void);
 
 /* octo_sim_options_seed sets the seed. If tuning.node_counts is nonzero, it also selects node_count
- * from that set. Call it before creating a world, because a world uses its options unchanged. */
+ * from that set, and it resolves OCTO_SIM_HOST_DRAWN. Call it on a copy of the options for each
+ * seed, before creating a world, because a world uses its options unchanged. */
 void octo_sim_options_seed(struct octo_sim_options *options, uint64_t seed);
 
 struct octo_world;

@@ -3,7 +3,7 @@
 
 #define FORMAT_CRASH_PPM  500000u
 #define FORMAT_OPERATIONS 6u /* formatting takes about so long, in disk latencies */
-#define OUTLAST_ELECTIONS 8u /* time-outs: for so long the next term is waited for */
+#define OUTLAST_ELECTIONS 8u /* time-outs: for so long the next epoch is waited for */
 #define OUTLAST_LOOK_NS   (20 * OCTO_MS)
 
 static bool power_chosen(const struct octo_world *world, uint64_t bits)
@@ -82,7 +82,7 @@ static octo_node_id crash_due(const struct octo_world *world)
 bool schedule_cycles_over(const struct octo_world *world)
 {
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        const bool out = (world->ledger.out & 1u << id) != 0;
+        const bool out = (world->ledger.out & 1u << id) != 0 || world->hosts[id].held;
         if (!out && world->hosts[id].crashes < world->options.crash_cycles)
             return false;
     }
@@ -92,7 +92,8 @@ bool schedule_cycles_over(const struct octo_world *world)
 static bool all_ready(const struct octo_world *world)
 {
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (!world->hosts[id].up || !world->hosts[id].ready_seen)
+        const struct octo_host_node *host = &world->hosts[id];
+        if (!host->held && (!host->up || !host->ready_seen))
             return false;
     }
     return true;
@@ -196,9 +197,9 @@ static octo_time_ns again_delay(const struct octo_world *world, uint64_t bits)
     return 1 + octo_range(octo_mix(again), most);
 }
 
-/* Some stay down until the next term has begun without them. Not where somebody has said how long
+/* Some stay down until the next epoch has begun without them. Not where somebody has said how long
  * nodes are down, or how often they crash. */
-static void crash_outlast(struct octo_world *world, octo_node_id id, octo_term term)
+static void crash_outlast(struct octo_world *world, octo_node_id id, uint64_t epoch)
 {
     const struct octo_key key = {.purpose = OCTO_DECIDE_CRASH,
                                  .detail = OCTO_CRASH_OUTLASTS,
@@ -211,22 +212,18 @@ static void crash_outlast(struct octo_world *world, octo_node_id id, octo_term t
 
     if (told || !world_chance(world, &key, world->drawing.outlast_ppm, false, &bits))
         return;
-    world->hosts[id].outlasts = term;
-    world->hosts[id].outlasts_to =
-        world->now + OUTLAST_ELECTIONS * world->config.election_timeout_ns;
+    world->hosts[id].outlasts = epoch;
+    world->hosts[id].outlasts_to = world->now + OUTLAST_ELECTIONS * world->drawing.election_ns;
 }
 
 bool crash_outlasts(struct octo_world *world, const struct octo_item *item)
 {
     const struct octo_host_node *host = &world->hosts[item->subject];
     const octo_node_id leader = host_leader(world);
-    struct octo_node_view view = {0};
 
     if (world->now >= host->outlasts_to)
         return false;
-    if (leader != 0)
-        world->hosts[leader].release->look(world->hosts[leader].node, &view);
-    if (view.term > host->outlasts)
+    if (leader != 0 && world->engine->epoch(world, leader) > host->outlasts)
         return false;
     world_at(world, world->now + OUTLAST_LOOK_NS, OCTO_ITEM_START, item->subject, item->token);
     return true;
@@ -235,14 +232,14 @@ bool crash_outlasts(struct octo_world *world, const struct octo_item *item)
 void crash_inject(struct octo_world *world, const struct octo_plan_line *line)
 {
     const octo_node_id id = line->key.actor;
-    struct octo_node_view view;
 
     if (!world->hosts[id].up)
         return;
-    world->hosts[id].release->look(world->hosts[id].node, &view);
+    const bool epochs = world->engine->epoch != NULL;
+    const uint64_t epoch = epochs ? world->engine->epoch(world, id) : 0;
     crash(world, line);
-    if (!plan_line_has(line, VALUE_AGAIN) && !plan_line_has(line, VALUE_MAJORITY))
-        crash_outlast(world, id, view.term);
+    if (epochs && !plan_line_has(line, VALUE_AGAIN) && !plan_line_has(line, VALUE_MAJORITY))
+        crash_outlast(world, id, epoch);
 }
 
 static void crash_one(struct octo_world *world, enum octo_fault kind, uint64_t bits)
@@ -324,4 +321,22 @@ void crash_format_strike(struct octo_world *world, uint64_t token)
     const octo_node_id id = (octo_node_id)(token >> 8 & 0xff);
     if (world->hosts[id].up && !world->hosts[id].formatted)
         schedule_crash(world, id, true, world->schedule.format[id]);
+}
+
+void crash_soon(struct octo_world *world, const struct octo_key *key, uint32_t ppm,
+                octo_time_ns within)
+{
+    if (ppm == 0 || world_calm(world))
+        return;
+    uint64_t bits;
+    if (!world_chance(world, key, ppm, false, &bits))
+        return;
+    const uint64_t when = octo_mix(bits);
+    const octo_time_ns at =
+        world->now + world_value(world, VALUE_AFTER, 1 + octo_range(when, within));
+    const octo_time_ns back =
+        at +
+        world_value(world, VALUE_DOWN, 1 + octo_range(octo_mix(when), world->drawing.down_ns + 1));
+    world_at(world, at, OCTO_ITEM_CRASH, key->actor, key->incarnation);
+    world_at(world, back, OCTO_ITEM_START, key->actor, key->incarnation);
 }

@@ -66,5 +66,5 @@ void lull_end(struct octo_world *world)
     world->lull.on = false;
     world_calm_follow(world);
     world->lull.over = true;
-    clients_go_on(world);
+    world->engine->clients_continue(world);
 }

@@ -4,10 +4,11 @@
  *                            its core is restarted and healed;  all is healed
  *                            outside of it something breaks
  *
- * Some of the operations are kept for it. Each has to be answered within what octo_service_bound
- * allows: clients do not give up meanwhile. The core is a majority without impaired nodes; the
+ * Some of the operations are kept for it. Each has to be answered within the engine's
+ * bound: clients do not give up meanwhile. The core is a majority without impaired nodes; the
  * leader is left out of it more often than not, as it is what clients would miss.
  */
+#include "sim/workload/clients.h"
 #include "sim/world/network.h"
 
 #define STAGE_PPM  200000u /* of the seeds that nobody has told anything */
@@ -17,7 +18,6 @@
 
 #define LATE_LEAST_NS  (50 * OCTO_MS)
 #define LATE_DOUBLINGS 8u
-#define AWAY_MOST_PPM  64000000u       /* gained: 65 times too fast */
 #define CRAWL_NS       (100 * OCTO_MS) /* and up to seven times as much more */
 
 enum {
@@ -103,7 +103,8 @@ void stage_draw(struct octo_world *world)
     uint8_t fault = OCTO_FAULT_COUNT;
 
     *stage = (struct octo_stage){.drawn = false};
-    if (world->options.unbounded || world->options.node_count < 3 || churn_on(world))
+    if (world->options.unbounded || world->options.node_count < 3 ||
+        world->drawing.members_change || world->engine->checks->stage_began == NULL)
         return;
     const enum plan_answer answer = world_planned(world, &key, &stage->bits, &fault);
     if (answer == PLAN_NOTHING)
@@ -133,9 +134,9 @@ static uint32_t outside_draw(const struct octo_world *world, octo_node_id leader
     const uint32_t nodes = world->options.node_count;
     const uint64_t bits = world->stage.bits;
     uint32_t outside = world->ledger.impaired;
-    octo_assert(octo_members_count(outside) <= (nodes - 1) / 2);
+    octo_assert(host_count(outside) <= (nodes - 1) / 2);
 
-    uint32_t left = (nodes - 1) / 2 - octo_members_count(outside);
+    uint32_t left = (nodes - 1) / 2 - host_count(outside);
     if (left > 0 && leader != 0 && (outside & 1u << leader) == 0 &&
         octo_strikes(part(bits, PART_LEADER), LEADER_PPM)) {
         outside |= 1u << leader;
@@ -156,7 +157,7 @@ static uint32_t outside_decide(struct octo_world *world, octo_node_id leader)
     const uint32_t drawn = outside_draw(world, leader);
     const uint32_t outside = (uint32_t)world_value(world, VALUE_OUTSIDE, drawn);
 
-    if (outside < 2u << nodes && octo_members_count(outside) <= (nodes - 1) / 2 &&
+    if (outside < 2u << nodes && host_count(outside) <= (nodes - 1) / 2 &&
         (world->ledger.impaired & ~outside) == 0)
         return outside;
     return (uint32_t)plan_value_refused(world, VALUE_OUTSIDE, drawn);
@@ -203,15 +204,13 @@ static void cut_ragged(struct octo_world *world, octo_node_id id)
     }
 }
 
-/* A fast clock makes a leader date its entries as no other clock would. */
 static void clock_away(struct octo_world *world, octo_node_id id)
 {
     const uint64_t bits = part(world->stage.bits, PART_AWAY);
     const int64_t slow = -(1000000 + world->hosts[id].clock_drift_ppm) / 10 * 9;
     const bool fast = (bits & 3) != 0;
 
-    octo_oracles_drift(world->oracles, AWAY_MOST_PPM);
-    host_clock_away(world, id, fast ? (int64_t)(AWAY_MOST_PPM >> octo_range(bits, 7)) : slow);
+    host_clock_away(world, id, fast ? (int64_t)(STAGE_DRIFT_MAX_PPM >> octo_range(bits, 7)) : slow);
 }
 
 static void strike(struct octo_world *world, octo_node_id id)
@@ -249,22 +248,6 @@ static octo_time_ns sound_since(const struct octo_world *world)
     return since;
 }
 
-static struct octo_service service_of(const struct octo_world *world, uint32_t struck)
-{
-    const struct octo_drawing *drawing = &world->drawing;
-    const uint64_t slowest = 1000000 - drawing->clock_drift_ppm;
-
-    return (struct octo_service){
-        .node_count = world->options.node_count,
-        .election_ns = world->config.election_timeout_ns * 1000000 / slowest,
-        .message_ns = drawing->latency_base_ns + drawing->latency_jitter_ns,
-        .disk_ns = drawing->disk_latency_ns + drawing->disk_jitter_ns,
-        .retry_ns = world->config.disk_retry_ns,
-        .timeout_ns = drawing->timeout_ns,
-        .clocks_away = world->stage.fault == OCTO_FAULT_CLOCK_RUNS_AWAY ? struck : 0,
-    };
-}
-
 void stage_begin(struct octo_world *world)
 {
     struct octo_stage *stage = &world->stage;
@@ -273,7 +256,6 @@ void stage_begin(struct octo_world *world)
     plan_resume(world, &(struct octo_key){.purpose = OCTO_DECIDE_STAGE});
     const uint32_t outside = outside_decide(world, leader);
     const uint32_t broken = broken_decide(world, leader, outside);
-    const struct octo_service service = service_of(world, octo_members_count(broken));
 
     octo_assert(stage->drawn);
     octo_assert(!stage->begun);
@@ -284,15 +266,14 @@ void stage_begin(struct octo_world *world)
     stage->core = ((2u << world->options.node_count) - 2) & ~outside;
     schedule_heal(world, stage->core);
     stage->sound_since = sound_since(world);
-    stage->bound = octo_service_bound(&service);
-    octo_oracles_sound(world->oracles, &service, stage->sound_since);
+    stage->bound = world->engine->checks->stage_began(world, broken);
 
     stage->ragged = octo_strikes(part(stage->bits, PART_RAGGED), RAGGED_PPM);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if ((broken & 1u << id) != 0)
             strike(world, id);
     }
-    clients_go_on(world);
+    world->engine->clients_continue(world);
 }
 
 /* ---- It lasts ----------------------------------------------------------------------------------
@@ -314,13 +295,11 @@ octo_time_ns stage_crawl(const struct octo_world *world, octo_node_id id, uint64
 
 void stage_judge(struct octo_world *world)
 {
-    const octo_time_ns asked = clients_waiting(world);
-    const struct octo_node *nodes[OCTO_SIM_NODES_MAX];
+    const octo_time_ns asked = world->engine->clients_waiting(world);
 
     if (asked == OCTO_NEVER)
         return;
-    host_nodes(world, nodes);
-    if (!octo_oracles_waits(world->oracles, world->events, asked, world->now, nodes))
+    if (!world->engine->checks->check_waiting(world, asked))
         world->over = true;
     else if (world->now > octo_max_u64(asked, world->stage.sound_since) + world->stage.bound)
         world->stage.overdue = true;

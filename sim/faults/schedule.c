@@ -181,15 +181,12 @@ static bool family_decide(struct octo_world *world, const struct family *family,
     return true;
 }
 
-static bool has_log(const struct octo_world *world, octo_node_id id)
+static bool has_data(const struct octo_world *world, octo_node_id id)
 {
-    const struct octo_host_node *host = &world->hosts[id];
-    struct octo_node_view view;
+    const struct octo_engine_storage *storage = world->engine->storage;
 
-    if (!host->up || !host->ready_seen)
-        return false;
-    host->release->look(host->node, &view);
-    return view.last > 0;
+    return world->hosts[id].up && world->hosts[id].ready_seen &&
+           (storage->has_data == NULL || storage->has_data(world, id));
 }
 
 static void window_begin(struct octo_world *world)
@@ -203,7 +200,7 @@ static void window_begin(struct octo_world *world)
 
     schedule->window++;
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        schedule->lived[id] += has_log(world, id);
+        schedule->lived[id] += has_data(world, id);
     for (uint32_t i = 0; i < FAMILIES; i++) {
         if (world_calm(world) || !family_decide(world, &families[i], bits[i], kinds[i]))
             continue;
@@ -549,5 +546,5 @@ void schedule_end(struct octo_world *world)
         host_clock_away(world, id, 0);
     schedule_heal(world, UINT32_MAX);
     text_calm(world);
-    clients_go_on(world);
+    world->engine->clients_continue(world);
 }

@@ -248,8 +248,8 @@ static void step_begin(struct octo_world *world, uint32_t number, uint16_t whom,
 
     if (step->action == OCTO_SIM_START || step->action == OCTO_SIM_HEAL)
         release(world, step->action == OCTO_SIM_HEAL, whom);
-    if (step->action == OCTO_SIM_UPGRADE)
-        world->outdated &= ~(uint32_t)whom;
+    if (step->action == OCTO_SIM_UPGRADE && world->engine->upgrade != NULL)
+        world->engine->upgrade(world, whom);
     if (lasts(step->action)) {
         steps->whom[number] = whom;
         steps->from[number] = from;
@@ -295,7 +295,8 @@ void steps_item(struct octo_world *world, uint32_t number, uint64_t ends)
     if (world_healed(world))
         return;
     const bool found = resolve(world, step->whom, &whom) && resolve(world, step->from, &from) &&
-                       (step->action != OCTO_SIM_UPGRADE || upgrade_possible(world, whom));
+                       (step->action != OCTO_SIM_UPGRADE || world->engine->can_upgrade == NULL ||
+                        world->engine->can_upgrade(world, whom));
     if (!found && world->now + LOOK_NS < latest) {
         due(world, world->now + LOOK_NS, number, BEGINS);
         return;

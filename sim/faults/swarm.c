@@ -9,18 +9,16 @@
 
 #define US 1000ull /* nanoseconds in a microsecond */
 
-#define TURN_MAX_NS  (200 * US)
 #define THINK_MAX_NS OCTO_SECOND
 #define BURST_MAX_NS (3 * OCTO_SECOND)
 
-#define LATENCY_MOST_NS (12 * OCTO_MS)
-#define DELAY_MOST_NS   (4 * OCTO_SECOND) /* the answer comes some elections later */
-#define GUARD_OFF_PPM   62500u
-#define OUTLAST_PPM     250000u
+#define DELAY_MOST_NS (4 * OCTO_SECOND) /* the answer comes some elections later */
+#define OUTLAST_PPM   250000u
 
 #define STEPS_AFTER_NS (2 * OCTO_SECOND) /* clients go on after the last step */
 
-/* What a DRAWING decision is about: its detail. The numbers are part of every plan. */
+/* What a DRAWING decision is about: its detail. The numbers are part of every plan. Those
+ * that are missing belong to the engines. */
 enum drawing_item {
     ITEM_FAULTLESS = 1,
     ITEM_KIND = 2, /* identity: enum octo_fault */
@@ -60,22 +58,12 @@ enum drawing_item {
     ITEM_FEW_CLIENTS = 36,
     ITEM_CRASH_ELECTED = 37,
     ITEM_CRASH_ELECTED_RATE = 38,
-    ITEM_SMALL_MESSAGES = 39,
-    ITEM_APPEND_ENTRIES = 40,
-    ITEM_SHORT_PIPELINE = 41,
-    ITEM_INFLIGHT = 42,
     ITEM_SHORT_READ = 43,
     ITEM_LOST_WRITE = 44,
     ITEM_MISDIRECTED_WRITE = 45,
     ITEM_MISDIRECTED_READ = 46,
     ITEM_DAMAGE = 47,
     ITEM_DAMAGE_LENGTH = 48,
-    ITEM_BATCHES = 49,
-    ITEM_SEGMENT = 50,
-    ITEM_SNAPSHOT = 51,
-    ITEM_KEEP = 52,
-    ITEM_CHUNK = 53,
-    ITEM_SEGMENTS = 54,
     ITEM_CRASH_TRUNCATED = 55,
     ITEM_VICTIM = 56,
     ITEM_CLOCKLESS = 58,
@@ -83,39 +71,34 @@ enum drawing_item {
     ITEM_READS_RATE = 60,
     ITEM_CALLS = 62,
     ITEM_CALLS_RATE = 63,
-    /* 64 to 67 are room.c's. */
 };
 
-static uint64_t draw_bits(struct octo_world *world, enum drawing_item item, uint64_t identity)
+uint64_t swarm_bits(struct octo_world *world, uint8_t item, uint64_t identity)
 {
     const struct octo_key key = {
         .purpose = OCTO_DECIDE_DRAWING,
-        .detail = (uint8_t)item,
+        .detail = item,
         .identity = {identity, 0},
     };
     return world_decide(world, &key);
 }
 
-static bool draw_chance(struct octo_world *world, enum drawing_item item, uint32_t ppm)
+bool swarm_chance(struct octo_world *world, uint8_t item, uint32_t ppm)
 {
-    return octo_strikes(draw_bits(world, item, 0), ppm);
+    return octo_strikes(swarm_bits(world, item, 0), ppm);
 }
 
-/* low .. high, both possible, evenly. */
-static uint64_t draw_between(struct octo_world *world, enum drawing_item item, uint64_t low,
-                             uint64_t high)
+uint64_t swarm_between(struct octo_world *world, uint8_t item, uint64_t low, uint64_t high)
 {
     octo_assert(low <= high);
-    return low + octo_range(draw_bits(world, item, 0), high - low + 1);
+    return low + octo_range(swarm_bits(world, item, 0), high - low + 1);
 }
 
-/* low .. high, each doubling as likely as the next: small values deserve as much attention. */
-static uint64_t draw_scaled(struct octo_world *world, enum drawing_item item, uint64_t low,
-                            uint64_t high)
+uint64_t swarm_scaled(struct octo_world *world, uint8_t item, uint64_t low, uint64_t high)
 {
     octo_assert(low > 0);
     octo_assert(low <= high);
-    const uint64_t bits = draw_bits(world, item, 0);
+    const uint64_t bits = swarm_bits(world, item, 0);
     uint32_t doublings = 1;
     while ((high >> doublings) >= low)
         doublings++;
@@ -194,13 +177,13 @@ static bool kind_possible(enum octo_fault fault, uint32_t nodes)
     return false;
 }
 
-/* What only impaired nodes suffer is for as many as are a minority of those that vote at first. */
+/* What only impaired nodes suffer is for as many as are a minority of the founders. */
 static uint32_t nodes_for(const struct octo_world *world, enum octo_fault fault)
 {
     const bool impairs = fault == OCTO_FAULT_DISK_ROT_DOUBLE || fault == OCTO_FAULT_DISK_WIPE ||
                          fault == OCTO_FAULT_DISK_SWAP;
 
-    return impairs ? churn_voters(world) : world->options.node_count;
+    return impairs ? world->drawing.founders : world->options.node_count;
 }
 
 /* A majority crash and a crash in recovery need a way to crash; sectors and directory entries are
@@ -239,7 +222,7 @@ static bool kind_drawn(struct octo_world *world, uint32_t fault)
         return true;
     if (faults == OCTO_SIM_FAULTS_DISK && !kind_of_disk(fault))
         return false;
-    return octo_strikes(draw_bits(world, ITEM_KIND, fault),
+    return octo_strikes(swarm_bits(world, ITEM_KIND, fault),
                         faults == OCTO_SIM_FAULTS_DISK ? 800000 : 500000);
 }
 
@@ -250,7 +233,7 @@ static void kinds_draw(struct octo_world *world)
 
     if (faults == OCTO_SIM_FAULTS_NONE)
         return;
-    if (faults == OCTO_SIM_FAULTS_SWARM && draw_chance(world, ITEM_FAULTLESS, 200000))
+    if (faults == OCTO_SIM_FAULTS_SWARM && swarm_chance(world, ITEM_FAULTLESS, 200000))
         return;
     for (uint32_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
         if (!kind_possible((enum octo_fault)fault, nodes_for(world, (enum octo_fault)fault)))
@@ -287,8 +270,10 @@ static void draw_kinds(struct octo_world *world)
     }
     if (world->options.crash_cycles > 0)
         on[OCTO_FAULT_POWER_LOSS] = true;
-    kinds_complete(on, churn_voters(world));
+    kinds_complete(on, world->drawing.founders);
     kinds_tune(world);
+    for (uint32_t fault = 0; fault < OCTO_FAULT_COUNT && world->engine->survives != NULL; fault++)
+        on[fault] = on[fault] && world->engine->survives(world, (enum octo_fault)fault);
 }
 
 /* ---- How much ----------------------------------------------------------------------------------
@@ -298,165 +283,63 @@ static void draw_network(struct octo_world *world)
 {
     struct octo_drawing *drawing = &world->drawing;
 
-    drawing->latency_base_ns = draw_scaled(world, ITEM_LATENCY_BASE, 100 * US, LATENCY_MOST_NS);
-    drawing->latency_jitter_ns = draw_scaled(world, ITEM_LATENCY_JITTER, 10 * US, 8 * OCTO_MS);
-    drawing->loss_ppm = (uint32_t)draw_scaled(world, ITEM_LOSS, 1000, 100000);
-    drawing->duplicate_ppm = (uint32_t)draw_scaled(world, ITEM_DUPLICATE, 1000, 100000);
-    drawing->delay_ppm = (uint32_t)draw_scaled(world, ITEM_DELAY_RATE, 1000, 50000);
-    drawing->delay_ns = draw_scaled(world, ITEM_DELAY, 10 * OCTO_MS, DELAY_MOST_NS);
-    drawing->corrupt_ppm = (uint32_t)draw_scaled(world, ITEM_CORRUPT, 1000, 50000);
+    drawing->latency_base_ns =
+        swarm_scaled(world, ITEM_LATENCY_BASE, 100 * US, SWARM_LATENCY_MAX_NS);
+    drawing->latency_jitter_ns = swarm_scaled(world, ITEM_LATENCY_JITTER, 10 * US, 8 * OCTO_MS);
+    drawing->loss_ppm = (uint32_t)swarm_scaled(world, ITEM_LOSS, 1000, 100000);
+    drawing->duplicate_ppm = (uint32_t)swarm_scaled(world, ITEM_DUPLICATE, 1000, 100000);
+    drawing->delay_ppm = (uint32_t)swarm_scaled(world, ITEM_DELAY_RATE, 1000, 50000);
+    drawing->delay_ns = swarm_scaled(world, ITEM_DELAY, 10 * OCTO_MS, DELAY_MOST_NS);
+    drawing->corrupt_ppm = (uint32_t)swarm_scaled(world, ITEM_CORRUPT, 1000, 50000);
 }
 
 static void draw_disk(struct octo_world *world)
 {
     struct octo_drawing *drawing = &world->drawing;
 
-    drawing->disk_latency_ns = draw_scaled(world, ITEM_DISK_LATENCY, 20 * US, 3 * OCTO_MS);
-    drawing->disk_jitter_ns = draw_scaled(world, ITEM_DISK_JITTER, 10 * US, 2 * OCTO_MS);
+    drawing->disk_latency_ns = swarm_scaled(world, ITEM_DISK_LATENCY, 20 * US, 3 * OCTO_MS);
+    drawing->disk_jitter_ns = swarm_scaled(world, ITEM_DISK_JITTER, 10 * US, 2 * OCTO_MS);
     drawing->disk_ppm[OCTO_CHANCE_READ_ERROR] =
-        (uint32_t)draw_scaled(world, ITEM_READ_ERROR, 2000, 200000);
+        (uint32_t)swarm_scaled(world, ITEM_READ_ERROR, 2000, 200000);
     drawing->disk_ppm[OCTO_CHANCE_WRITE_ERROR] =
-        (uint32_t)draw_scaled(world, ITEM_WRITE_ERROR, 100, 50000);
+        (uint32_t)swarm_scaled(world, ITEM_WRITE_ERROR, 100, 50000);
     drawing->disk_ppm[OCTO_CHANCE_SYNC_ERROR] =
-        (uint32_t)draw_scaled(world, ITEM_SYNC_ERROR, 100, 50000);
-    drawing->disk_stall_ppm = (uint32_t)draw_scaled(world, ITEM_STALL_RATE, 100, 5000);
-    drawing->disk_stall_ns = draw_scaled(world, ITEM_STALL, 10 * OCTO_MS, 500 * OCTO_MS);
-    drawing->crash_at_io_ppm = (uint32_t)draw_scaled(world, ITEM_CRASH_AT_IO, 100, 3000);
+        (uint32_t)swarm_scaled(world, ITEM_SYNC_ERROR, 100, 50000);
+    drawing->disk_stall_ppm = (uint32_t)swarm_scaled(world, ITEM_STALL_RATE, 100, 5000);
+    drawing->disk_stall_ns = swarm_scaled(world, ITEM_STALL, 10 * OCTO_MS, 500 * OCTO_MS);
+    drawing->crash_at_io_ppm = (uint32_t)swarm_scaled(world, ITEM_CRASH_AT_IO, 100, 3000);
     drawing->disk_ppm[OCTO_CHANCE_SHORT_READ] =
-        (uint32_t)draw_scaled(world, ITEM_SHORT_READ, 10000, 300000);
+        (uint32_t)swarm_scaled(world, ITEM_SHORT_READ, 10000, 300000);
     drawing->disk_ppm[OCTO_CHANCE_LOST_WRITE] =
-        (uint32_t)draw_scaled(world, ITEM_LOST_WRITE, 200, 20000);
+        (uint32_t)swarm_scaled(world, ITEM_LOST_WRITE, 200, 20000);
     drawing->disk_ppm[OCTO_CHANCE_MISDIRECTED_WRITE] =
-        (uint32_t)draw_scaled(world, ITEM_MISDIRECTED_WRITE, 200, 20000);
+        (uint32_t)swarm_scaled(world, ITEM_MISDIRECTED_WRITE, 200, 20000);
     drawing->disk_ppm[OCTO_CHANCE_MISDIRECTED_READ] =
-        (uint32_t)draw_scaled(world, ITEM_MISDIRECTED_READ, 2000, 50000);
-}
-
-/* Small segments roll over and are recycled within a run; snapshots are taken again and again. Real
- * hosts have sectors of 4096 bytes; small ones make more of everything. */
-static void draw_storage(struct octo_world *world)
-{
-    struct octo_config *config = &world->config;
-
-    config->batches_max = (uint32_t)draw_between(world, ITEM_BATCHES, 1, config->batches_max);
-    config->segment_bytes =
-        (uint32_t)draw_scaled(world, ITEM_SEGMENT, 32, 256) * config->sector_bytes;
-    config->snapshot_entries = (uint32_t)draw_scaled(world, ITEM_SNAPSHOT, 20, 400);
-    config->log_keep_entries = (uint32_t)draw_between(world, ITEM_KEEP, 0, 64);
-    /* A strike, and no part of the drawing: a plan over the calm base has small sectors. */
-    const struct octo_key key = {.purpose = OCTO_DECIDE_SECTOR};
-    uint64_t bits;
-    if (world_chance(world, &key, 125000, false, &bits))
-        world->drawing.sector_bytes = 4096;
-    const struct octo_key chunk = {.purpose = OCTO_DECIDE_CHUNK};
-    if (world_chance(world, &chunk, 250000, false, &bits))
-        config->snapshot_chunk_bytes =
-            (uint32_t)world_value_in(world, VALUE_SIZE, 512 << octo_range(bits, 4), 512, 8192);
-}
-
-#define SMALL_LOG_PPM     125000u
-#define SMALL_LOG_SECTORS 28u /* of a segment, on top of the 4 that it has at least */
-
-/* Small segments: batches are longer than one, some failures in a row leave one empty, nearly every
- * batch begins another, and memory (tuning.c) and disk run full. A strike for the same reason. */
-static void draw_small_log(struct octo_world *world)
-{
-    const struct octo_key key = {.purpose = OCTO_DECIDE_SMALL_LOG};
-    uint64_t bits;
-
-    if (!world_chance(world, &key, SMALL_LOG_PPM, false, &bits))
-        return;
-    const int64_t drawn = 4 + (int64_t)octo_range(octo_mix(bits), SMALL_LOG_SECTORS);
-    const int64_t sectors = world_value_in(world, VALUE_SECTORS, drawn, 4, 3 + SMALL_LOG_SECTORS);
-    world->config.segment_bytes = (uint32_t)sectors * world->config.sector_bytes;
-}
-
-#define SNAPSHOT_WRITE_BYTES 32768u
-
-/* Hosts that bring all that has come before their nodes send and write, as octod does, and whose
- * nodes write snapshots by the megabyte. A strike for the same reason. */
-static void draw_turn(struct octo_world *world)
-{
-    const struct octo_key key = {.purpose = OCTO_DECIDE_TURN};
-    uint64_t bits;
-
-    world->config.gathers = world_chance(world, &key, 125000, false, &bits);
-    if (!world->config.gathers)
-        return;
-    world->config.snapshot_write_bytes = SNAPSHOT_WRITE_BYTES;
-    world->config.batches_overlap = true;
-    const int64_t drawn = 1 + (int64_t)octo_range(octo_mix(bits), TURN_MAX_NS);
-    world->drawing.turn_ns =
-        (octo_time_ns)world_value_in(world, VALUE_DELAY, drawn, 1, TURN_MAX_NS);
-}
-
-/* Some hosts run without what spares a cluster its needless elections. Nothing may be lost by that;
- * but a leader may be deposed at any time, and one that is cut off stays, so that a stage, which is
- * about being served, goes without this. Strikes for the same reason. */
-static void draw_guards(struct octo_world *world)
-{
-    const struct octo_sim_tuning *tuning = &world->options.tuning;
-    const bool drawn = world->options.faults == OCTO_SIM_FAULTS_SWARM && !world->stage.drawn;
-    const struct {
-        enum octo_decision purpose;
-        uint8_t wanted;
-        bool *on;
-    } guards[] = {
-        {OCTO_DECIDE_NO_PRE_VOTE, tuning->pre_vote, &world->config.pre_vote},
-        {OCTO_DECIDE_NO_CHECK_QUORUM, tuning->check_quorum, &world->config.check_quorum},
-    };
-
-    for (uint32_t i = 0; i < sizeof guards / sizeof guards[0]; i++) {
-        const struct octo_key key = {.purpose = (uint8_t)guards[i].purpose};
-        uint64_t bits;
-        if (guards[i].wanted != OCTO_SIM_KIND_DRAWN)
-            *guards[i].on = guards[i].wanted == OCTO_SIM_KIND_ON;
-        else if (drawn)
-            *guards[i].on = !world_chance(world, &key, GUARD_OFF_PPM, false, &bits);
-    }
-}
-
-uint32_t drawing_unjudged(const struct octo_world *world)
-{
-    if (world->config.pre_vote && world->config.check_quorum)
-        return 0;
-    return 1u << OCTO_PROPERTY_AVAILABILITY | 1u << OCTO_PROPERTY_STEADY_LEAD;
-}
-
-/* Small limits make states that large ones pass over in one step: a log that is half brought up to
- * date, a window that is full. Limits only go down: the buffers were made for the usual ones. */
-static void draw_limits(struct octo_world *world)
-{
-    struct octo_config *config = &world->config;
-
-    if (draw_chance(world, ITEM_SMALL_MESSAGES, 250000))
-        config->append_entries_max = (uint32_t)draw_between(world, ITEM_APPEND_ENTRIES, 1, 4);
-    if (draw_chance(world, ITEM_SHORT_PIPELINE, 250000))
-        config->inflight_max = (uint32_t)draw_between(world, ITEM_INFLIGHT, 1, 3);
+        (uint32_t)swarm_scaled(world, ITEM_MISDIRECTED_READ, 2000, 50000);
 }
 
 static void draw_windows(struct octo_world *world)
 {
     struct octo_drawing *drawing = &world->drawing;
 
-    drawing->window_ns = draw_scaled(world, ITEM_WINDOW, 100 * OCTO_MS, 500 * OCTO_MS);
-    drawing->crash_ppm = (uint32_t)draw_scaled(world, ITEM_CRASH, 50000, 600000);
-    drawing->partition_ppm = (uint32_t)draw_scaled(world, ITEM_PARTITION, 50000, 600000);
-    drawing->pause_ppm = (uint32_t)draw_scaled(world, ITEM_PAUSE_RATE, 50000, 400000);
-    drawing->down_ns = draw_scaled(world, ITEM_DOWN, 5 * OCTO_MS, 1000 * OCTO_MS);
+    drawing->window_ns = swarm_scaled(world, ITEM_WINDOW, 100 * OCTO_MS, 500 * OCTO_MS);
+    drawing->crash_ppm = (uint32_t)swarm_scaled(world, ITEM_CRASH, 50000, 600000);
+    drawing->partition_ppm = (uint32_t)swarm_scaled(world, ITEM_PARTITION, 50000, 600000);
+    drawing->pause_ppm = (uint32_t)swarm_scaled(world, ITEM_PAUSE_RATE, 50000, 400000);
+    drawing->down_ns = swarm_scaled(world, ITEM_DOWN, 5 * OCTO_MS, 1000 * OCTO_MS);
     drawing->outlast_ppm = OUTLAST_PPM;
-    drawing->cut_ns = draw_scaled(world, ITEM_CUT, 50 * OCTO_MS, 1000 * OCTO_MS);
-    drawing->pause_ns = draw_scaled(world, ITEM_PAUSE, 10 * OCTO_MS, 600 * OCTO_MS);
-    if (drawing->on[OCTO_FAULT_POWER_LOSS] && draw_chance(world, ITEM_CRASH_ELECTED, 400000))
+    drawing->cut_ns = swarm_scaled(world, ITEM_CUT, 50 * OCTO_MS, 1000 * OCTO_MS);
+    drawing->pause_ns = swarm_scaled(world, ITEM_PAUSE, 10 * OCTO_MS, 600 * OCTO_MS);
+    if (drawing->on[OCTO_FAULT_POWER_LOSS] && swarm_chance(world, ITEM_CRASH_ELECTED, 400000))
         drawing->crash_elected_ppm =
-            (uint32_t)draw_scaled(world, ITEM_CRASH_ELECTED_RATE, 100000, 700000);
-    if (drawing->on[OCTO_FAULT_POWER_LOSS] && draw_chance(world, ITEM_CRASH_TRUNCATED, 400000))
+            (uint32_t)swarm_scaled(world, ITEM_CRASH_ELECTED_RATE, 100000, 700000);
+    if (drawing->on[OCTO_FAULT_POWER_LOSS] && swarm_chance(world, ITEM_CRASH_TRUNCATED, 400000))
         drawing->crash_truncated_ppm = 300000;
-    drawing->damage_ppm = (uint32_t)draw_scaled(world, ITEM_DAMAGE, 50000, 600000);
-    drawing->damage_ns = draw_scaled(world, ITEM_DAMAGE_LENGTH, 50 * OCTO_MS, 2000 * OCTO_MS);
-    drawing->clock_offset_ns = draw_scaled(world, ITEM_CLOCK_OFFSET, OCTO_MS, 100 * OCTO_SECOND);
-    drawing->clock_drift_ppm = (uint32_t)draw_scaled(world, ITEM_CLOCK_DRIFT, 100, 50000);
-    drawing->clockless = draw_chance(world, ITEM_CLOCKLESS, 60000);
+    drawing->damage_ppm = (uint32_t)swarm_scaled(world, ITEM_DAMAGE, 50000, 600000);
+    drawing->damage_ns = swarm_scaled(world, ITEM_DAMAGE_LENGTH, 50 * OCTO_MS, 2000 * OCTO_MS);
+    drawing->clock_offset_ns = swarm_scaled(world, ITEM_CLOCK_OFFSET, OCTO_MS, 100 * OCTO_SECOND);
+    drawing->clock_drift_ppm = (uint32_t)swarm_scaled(world, ITEM_CLOCK_DRIFT, 100, 50000);
+    drawing->clockless = swarm_chance(world, ITEM_CLOCKLESS, 60000);
 }
 
 static void draw_clients(struct octo_world *world)
@@ -465,22 +348,22 @@ static void draw_clients(struct octo_world *world)
 
     /* Few clients make small groups, and so many disk operations: an eighth of the seeds suffices.
      */
-    drawing->client_count = draw_chance(world, ITEM_FEW_CLIENTS, 125000)
-                                ? (uint32_t)draw_between(world, ITEM_CLIENTS, 2, 8)
-                                : (uint32_t)draw_between(world, ITEM_CLIENTS, 10, 24);
-    drawing->timeout_ns = draw_scaled(world, ITEM_TIMEOUT, 120 * OCTO_MS, 600 * OCTO_MS);
-    drawing->give_up_ns = draw_scaled(world, ITEM_GIVE_UP, 1000 * OCTO_MS, 10 * OCTO_SECOND);
-    drawing->client_crash_ppm = (uint32_t)draw_scaled(world, ITEM_CLIENT_CRASH, 2000, 50000);
+    drawing->client_count = swarm_chance(world, ITEM_FEW_CLIENTS, 125000)
+                                ? (uint32_t)swarm_between(world, ITEM_CLIENTS, 2, 8)
+                                : (uint32_t)swarm_between(world, ITEM_CLIENTS, 10, 24);
+    drawing->timeout_ns = swarm_scaled(world, ITEM_TIMEOUT, 120 * OCTO_MS, 600 * OCTO_MS);
+    drawing->give_up_ns = swarm_scaled(world, ITEM_GIVE_UP, 1000 * OCTO_MS, 10 * OCTO_SECOND);
+    drawing->client_crash_ppm = (uint32_t)swarm_scaled(world, ITEM_CLIENT_CRASH, 2000, 50000);
     drawing->client_duplicate_ppm =
-        (uint32_t)draw_scaled(world, ITEM_CLIENT_DUPLICATE, 2000, 200000);
-    drawing->burst_operations = draw_chance(world, ITEM_BURST, 750000)
-                                    ? (uint32_t)draw_between(world, ITEM_BURST_OPERATIONS, 2, 8)
+        (uint32_t)swarm_scaled(world, ITEM_CLIENT_DUPLICATE, 2000, 200000);
+    drawing->burst_operations = swarm_chance(world, ITEM_BURST, 750000)
+                                    ? (uint32_t)swarm_between(world, ITEM_BURST_OPERATIONS, 2, 8)
                                     : 0;
-    drawing->read_ppm = draw_chance(world, ITEM_READS, 875000)
-                            ? (uint32_t)draw_between(world, ITEM_READS_RATE, 200000, 1000000)
+    drawing->read_ppm = swarm_chance(world, ITEM_READS, 875000)
+                            ? (uint32_t)swarm_between(world, ITEM_READS_RATE, 200000, 1000000)
                             : 0;
-    drawing->calls_ppm = draw_chance(world, ITEM_CALLS, 750000)
-                             ? (uint32_t)draw_between(world, ITEM_CALLS_RATE, 200000, 1000000)
+    drawing->calls_ppm = swarm_chance(world, ITEM_CALLS, 750000)
+                             ? (uint32_t)swarm_between(world, ITEM_CALLS_RATE, 200000, 1000000)
                              : 0;
 }
 
@@ -536,9 +419,9 @@ static void draw_pace(struct octo_world *world)
     octo_time_ns duration_ns = 3 * OCTO_SECOND;
 
     if (world->options.faults != OCTO_SIM_FAULTS_ALL) {
-        const bool slow = draw_chance(world, ITEM_SLOW, 250000);
-        duration_ns = slow ? draw_between(world, ITEM_DURATION, 10 * OCTO_SECOND, 30 * OCTO_SECOND)
-                           : draw_between(world, ITEM_DURATION, 2 * OCTO_SECOND, 6 * OCTO_SECOND);
+        const bool slow = swarm_chance(world, ITEM_SLOW, 250000);
+        duration_ns = slow ? swarm_between(world, ITEM_DURATION, 10 * OCTO_SECOND, 30 * OCTO_SECOND)
+                           : swarm_between(world, ITEM_DURATION, 2 * OCTO_SECOND, 6 * OCTO_SECOND);
         if (slow && !tuning_has(tuning, OCTO_TUNE_WINDOW))
             drawing->window_ns *= 4;
     }
@@ -557,45 +440,36 @@ static void draw_pace(struct octo_world *world)
                        10 * (drawing->timeout_ns + drawing->delay_ns + drawing->disk_stall_ns) +
                        2 * (drawing->think_ns + drawing->burst_ns);
     if (tuning_has(tuning, OCTO_TUNE_ELECTION_TIMEOUT))
-        drawing->heal_ns += 50 * world->config.election_timeout_ns;
+        drawing->heal_ns += 50 * tuning->values[OCTO_TUNE_ELECTION_TIMEOUT];
 }
 
-/* Small messages are so for the latencies that are drawn. One entry at a time over a way of 40 ms
- * would be twelve a second: sessions expire before their turn comes, and a run does not end. */
-static void limits_grow(struct octo_world *world)
+void swarm_draw_faults(struct octo_world *world)
 {
-    const uint64_t least = world->drawing.latency_base_ns / LATENCY_MOST_NS + 1;
-    uint32_t *const most = &world->config.append_entries_max;
+    struct octo_drawing *drawing = &world->drawing;
 
-    if (world->drawing.latency_base_ns > LATENCY_MOST_NS)
-        *most = (uint32_t)octo_max_u64(*most, least);
-}
-
-void drawing_make(struct octo_world *world)
-{
-    world->drawing = (struct octo_drawing){.faults_to_ns = OCTO_NEVER, .crash_count = 1};
-    churn_draw(world);
+    drawing->faults_to_ns = OCTO_NEVER;
+    drawing->crash_count = 1;
+    if (drawing->founders == 0)
+        drawing->founders = world->options.node_count;
     draw_kinds(world);
     if (world->options.faults == OCTO_SIM_FAULTS_ALL) {
-        reference_rates(&world->drawing);
+        reference_rates(drawing);
     } else {
         draw_network(world);
         draw_disk(world);
-        draw_limits(world);
-        draw_storage(world);
-        draw_small_log(world);
-        draw_turn(world);
+    }
+}
+
+void swarm_draw_load(struct octo_world *world)
+{
+    if (world->options.faults != OCTO_SIM_FAULTS_ALL) {
         draw_windows(world);
         draw_clients(world);
     }
     tuning_apply(world);
-    limits_grow(world);
-    /* A client that crashes comes back under another session, which the table would not hold. */
-    if (world->drawing.client_count >= world->config.sessions_max)
-        world->drawing.on[OCTO_FAULT_CLIENT_CRASH] = false;
     if (tuning_targets(&world->options.tuning, OCTO_SIM_TARGET_SAME))
         world->drawing.victim =
-            (octo_node_id)draw_between(world, ITEM_VICTIM, 1, world->options.node_count);
+            (octo_node_id)swarm_between(world, ITEM_VICTIM, 1, world->options.node_count);
     if (world->options.io_error_ppm > 0) {
         world->drawing.disk_ppm[OCTO_CHANCE_READ_ERROR] = world->options.io_error_ppm;
         world->drawing.disk_ppm[OCTO_CHANCE_WRITE_ERROR] = world->options.io_error_ppm;
@@ -603,10 +477,11 @@ void drawing_make(struct octo_world *world)
     }
     drawing_rates_off(&world->drawing);
     draw_pace(world);
-    room_draw(world);
+}
+
+void swarm_draw_phases(struct octo_world *world)
+{
     ledger_draw(world);
     stage_draw(world);
     lull_draw(world);
-    draw_guards(world);
-    leadership_draw(world);
 }

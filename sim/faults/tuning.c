@@ -1,8 +1,7 @@
 /* A tuning: its limits, and how it goes over what was drawn. */
 #include "sim/world/world.h"
 
-#define SECTORS_PER_ENTRY 3u /* its own, its marker's, and its share of long commands */
-#define USUAL_ELECTION_NS (150 * OCTO_MS) /* of octo_config_small */
+#define USUAL_ELECTION_NS (150 * OCTO_MS) /* This applies unless a scenario sets it. */
 
 /* ---- Limits ------------------------------------------------------------------------------------
  */
@@ -201,13 +200,13 @@ void drawing_rates_off(struct octo_drawing *drawing)
 /* ---- What is set goes over what was drawn ------------------------------------------------------
  */
 
-static void tune_small(const struct octo_sim_tuning *tuning, enum octo_tune tune, uint32_t *value)
+void tune_small(const struct octo_sim_tuning *tuning, enum octo_tune tune, uint32_t *value)
 {
     if (tuning_has(tuning, tune))
         *value = (uint32_t)tuning->values[tune];
 }
 
-static void tune_wide(const struct octo_sim_tuning *tuning, enum octo_tune tune, uint64_t *value)
+void tune_wide(const struct octo_sim_tuning *tuning, enum octo_tune tune, uint64_t *value)
 {
     if (tuning_has(tuning, tune))
         *value = tuning->values[tune];
@@ -253,7 +252,6 @@ static void tune_times(struct octo_drawing *drawing, const struct octo_sim_tunin
     tune_small(tuning, OCTO_TUNE_BURST, &drawing->burst_operations);
     tune_small(tuning, OCTO_TUNE_READ_INDEX, &drawing->read_ppm);
     tune_small(tuning, OCTO_TUNE_REDIS, &drawing->calls_ppm);
-    tune_small(tuning, OCTO_TUNE_SNAPSHOT_ASKS, &drawing->snapshot_asks_ppm);
 }
 
 static void tune_workload(struct octo_workload *workload, const struct octo_sim_tuning *tuning)
@@ -264,59 +262,15 @@ static void tune_workload(struct octo_workload *workload, const struct octo_sim_
     tune_small(tuning, OCTO_TUNE_VALUE_BYTES, &workload->value_bytes);
 }
 
-/* Sectors are larger, and the segments with them: they hold as many batches as ever. */
-static void sectors_grow(struct octo_config *config, uint32_t sector_bytes)
-{
-    uint32_t sector = config->sector_bytes;
-
-    while (2 * sector <= sector_bytes)
-        sector *= 2;
-    config->segment_bytes = config->segment_bytes / config->sector_bytes * sector;
-    config->sector_bytes = sector;
-}
-
-/* A log's segments can hold all that memory can: a node that has run out of them has not merely
- * failed to commit. */
-static void log_fit(struct octo_config *config)
-{
-    const uint64_t sectors = config->segments_max * (config->segment_bytes / config->sector_bytes);
-    const uint32_t entry_bytes = config->log_bytes_max / config->log_entries_max;
-
-    config->log_entries_max =
-        (uint32_t)octo_min_u64(config->log_entries_max, sectors / SECTORS_PER_ENTRY);
-    config->log_bytes_max = entry_bytes * config->log_entries_max;
-    config->log_keep_entries =
-        (uint32_t)octo_min_u64(config->log_keep_entries, config->log_entries_max - 1);
-}
-
-/* A heartbeat is a fifth of the time-out, unless it is given: as in the usual configuration. */
-static void tune_consensus(struct octo_config *config, const struct octo_sim_tuning *tuning)
-{
-    tune_wide(tuning, OCTO_TUNE_ELECTION_TIMEOUT, &config->election_timeout_ns);
-    if (tuning_has(tuning, OCTO_TUNE_ELECTION_TIMEOUT))
-        config->heartbeat_ns = config->election_timeout_ns / 5;
-    tune_wide(tuning, OCTO_TUNE_HEARTBEAT, &config->heartbeat_ns);
-}
-
 void tuning_apply(struct octo_world *world)
 {
     const struct octo_sim_tuning *tuning = &world->options.tuning;
-    struct octo_config *config = &world->config;
 
     tune_rates(&world->drawing, tuning);
     tune_times(&world->drawing, tuning);
     tune_workload(&world->drawing.workload, tuning);
-    tune_consensus(config, tuning);
     for (uint32_t i = 0; i < tuning->step_count; i++) { /* there is a wall clock to be set */
         if (tuning->steps[i].action == OCTO_SIM_CLOCK)
             world->drawing.clockless = false;
     }
-    tune_small(tuning, OCTO_TUNE_LEASE_DRIFT, &config->lease_drift_ppm);
-    tune_small(tuning, OCTO_TUNE_SNAPSHOT_ENTRIES, &config->snapshot_entries);
-    tune_small(tuning, OCTO_TUNE_KEEP_ENTRIES, &config->log_keep_entries);
-    tune_small(tuning, OCTO_TUNE_CHUNK_BYTES, &config->snapshot_chunk_bytes);
-    tune_small(tuning, OCTO_TUNE_SEGMENT_BYTES, &config->segment_bytes);
-    tune_small(tuning, OCTO_TUNE_SECTOR_BYTES, &world->drawing.sector_bytes);
-    sectors_grow(config, world->drawing.sector_bytes);
-    log_fit(config);
 }

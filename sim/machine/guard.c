@@ -5,6 +5,7 @@
 #include "sim/machine/guard.h"
 #include "sim/machine/due.h"
 #include "sim/machine/user_checks.h"
+#include "sim/octo/replicas.h"
 #include "sim/world/trap.h"
 
 #include <inttypes.h>
@@ -231,7 +232,7 @@ static enum octo_err guarded_init(struct octo_machine_context *context)
 /* The entry that is being applied: the kernel has just said so. */
 static octo_index entry_index(void)
 {
-    const struct octo_effects *effects = &place.world->effects;
+    const struct octo_effects *effects = replicas_of(place.world)->stepping;
 
     for (uint32_t i = 1; i <= effects->count && i <= EFFECTS_BACK; i++) {
         const struct octo_effect *effect = &effects->items[effects->count - i];
@@ -394,7 +395,8 @@ static bool guarded_snapshot(const struct octo_machine_context *context, uint64_
     const bool done = guard->machine->snapshot(context, cursor, out);
     result_judge("snapshot", out);
     const bool idle = !done && out->size == 0 && *cursor == from;
-    if (idle && out->capacity >= octo_block_raw_bytes(place.world->config.snapshot_chunk_bytes))
+    if (idle && out->capacity >=
+                    octo_block_raw_bytes(replicas_of(place.world)->config.snapshot_chunk_bytes))
         fail("snapshot does not get on: at cursor %" PRIu64 " it writes nothing into %u bytes, and "
              "does not say that it is done",
              from, out->capacity);
@@ -530,7 +532,7 @@ void guard_ask(struct octo_world *world, const struct octo_client *client, uint6
 
 void guard_verdict(const struct octo_world *world, struct octo_verdict *verdict)
 {
-    *verdict = *octo_oracles_verdict(world->oracles);
+    *verdict = *world->engine->checks->verdict(world);
     if (world->guard != NULL)
         due_explain(&world->guard->due, world->guard->diverged, verdict);
 }

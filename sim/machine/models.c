@@ -2,6 +2,7 @@
  * is searched, and each part's state is but what its own commands make. */
 #include "sim/machine/guard.h"
 #include "sim/machine/user_checks.h"
+#include "sim/octo/replicas.h"
 
 #include <stdio.h>
 
@@ -26,7 +27,7 @@ uint32_t models_bytes(const struct octo_config *config)
 bool models_create(struct octo_world *world, const struct octo_machine_tests *tests,
                    const struct octo_machine *machine, struct models *models)
 {
-    const uint32_t bytes = models_bytes(&world->config);
+    const uint32_t bytes = models_bytes(&replicas_of(world)->config);
 
     if (bytes == 0)
         return true;
@@ -36,8 +37,9 @@ bool models_create(struct octo_world *world, const struct octo_machine_tests *te
         .machine = tests->model != NULL ? tests->model : machine,
         .arena = &world->arena,
         .first = octo_arena_alloc(&world->arena, BUCKETS * sizeof *models->first),
-        .expected = {.bytes = octo_arena_alloc(&world->arena, world->config.result_bytes_max),
-                     .capacity = world->config.result_bytes_max},
+        .expected = {.bytes = octo_arena_alloc(&world->arena,
+                                               replicas_of(world)->config.result_bytes_max),
+                     .capacity = replicas_of(world)->config.result_bytes_max},
     };
     if (memory == NULL || models->first == NULL || models->expected.bytes == NULL)
         return false;

@@ -78,7 +78,7 @@ static uint64_t difference_kind(const char *why)
 
 uint64_t world_symptom(const struct octo_world *world)
 {
-    const struct octo_verdict *verdict = octo_oracles_verdict(world->oracles);
+    const struct octo_verdict *verdict = world->engine->checks->verdict(world);
     bool has_text;
 
     if (verdict->property != OCTO_PROPERTY_MACHINE || world->culprit.bytes == NULL)

@@ -2,7 +2,7 @@
 
 #include "sim/main/block.h"
 #include "sim/main/site.h"
-#include "sim/octo/rpc.h"
+#include "sim/octo/kernel/rpc.h"
 #include "tools/command/command.h"
 
 #include <errno.h>

@@ -1,5 +1,4 @@
-/* Clients from the inside: shared by clients.c (what a client does) and packets.c (what travels).
- * Private to sim/.
+/* The clients of a world, and the commands that they send. This is private to sim/.
  *
  * A client holds one session at a time and has one operation in it at a time, which it sends again
  * and again until it knows the end of it or gives up. After a give-up or a crash its outcome is
@@ -32,17 +31,17 @@ struct client {
     octo_time_ns give_up_at;
     octo_time_ns crash_at; /* OCTO_NEVER: it does not crash in this operation */
     enum client_state state;
-    uint32_t operation;             /* number in the whole world */
-    uint32_t attempt;               /* how often this one was sent */
-    uint32_t redirects;             /* hints followed without a pause */
-    uint32_t in_burst;              /* operations since it last slept */
-    uint32_t sessions;              /* how many it has had */
-    octo_node_id hint;              /* believed leader, 0 if unknown */
-    octo_node_id target;            /* of the last attempt */
-    octo_node_id served;            /* who gave the last result, 0 if nobody */
-    octo_node_id before;            /* who did before that one, 0 if nobody */
-    bool reads;                     /* the present operation is a read without a log entry */
-    octo_time_ns woke;              /* when it last stopped thinking */
+    uint32_t operation;  /* number in the whole world */
+    uint32_t attempt;    /* how often this one was sent */
+    uint32_t redirects;  /* hints followed without a pause */
+    uint32_t in_burst;   /* operations since it last slept */
+    uint32_t sessions;   /* how many it has had */
+    octo_node_id hint;   /* believed leader, 0 if unknown */
+    octo_node_id target; /* of the last attempt */
+    octo_node_id served; /* who gave the last result, 0 if nobody */
+    octo_node_id before; /* who did before that one, 0 if nobody */
+    bool reads;          /* the present operation is a read that bypasses the write path */
+    octo_time_ns woke;   /* when it last stopped thinking */
     const struct plan_entry *given; /* the plan's line for the present operation, or NULL */
     uint32_t recorded;              /* the index of its line in the recording, or UINT32_MAX */
     uint64_t command_hash;          /* of the present operation, in a replay */
@@ -52,49 +51,6 @@ struct client {
         octo_client_id session; /* 0: nothing */
         uint64_t sequence;
     } taken[OCTO_SIM_NODES_MAX + 1];
-};
-
-/* A request or a reply on its way. */
-struct client_packet {
-    octo_client_id session; /* as the client calls it */
-    octo_client_id opened;  /* the id that the cluster gave it; reply to `opens`: has given */
-    bool opens;             /* the request for it */
-    bool closes;            /* the request to forget it */
-    uint64_t sequence;
-    uint64_t random, choice; /* request: its command */
-    struct octo_key key;     /* of the last decision before it was filled in: for the queue */
-    uint8_t *result;         /* reply: result_short, or a buffer of packets->large */
-    uint32_t size;
-    enum octo_err status;
-    octo_node_id node, leader;
-    octo_index index; /* reply to a read: of the state that gave it, and at which log time */
-    octo_time_ns time;
-    uint32_t operation; /* of a read */
-    bool read;
-    bool waits;     /* a read that node `node` has taken */
-    bool abandoned; /* no answer: the node leads no more */
-    uint32_t next_free;
-    uint8_t result_short[64];
-};
-
-#define PACKETS_CHUNK  32u
-#define PACKETS_CHUNKS 64u
-
-struct client_packets {
-    struct client_packet *chunks[PACKETS_CHUNKS];
-    uint32_t count; /* slots ever used */
-    uint32_t free_slot;
-    uint8_t *free_large; /* the first bytes of a free buffer point at the next one */
-    uint64_t sent;
-};
-
-/* A lock that was taken (locks.c); the last ones are kept. */
-#define CLIENT_LOCKS 64u
-struct client_locks {
-    struct client_lock {
-        octo_time_ns asked, told, life;
-    } items[CLIENT_LOCKS];
-    uint32_t count;
 };
 
 /* A command of the built-in machine that was made of late: an operation needs it when it begins,
@@ -107,23 +63,23 @@ struct client_command {
 };
 
 struct octo_clients {
-    struct client_locks locks;
     struct client *clients;
     uint32_t count;
     uint32_t begun, acked, failed, unknown; /* operations */
     uint32_t begun_loud;                    /* before the quiet tail */
     uint32_t sessions;       /* that opened themselves: the cluster remembers them for ever */
     uint32_t reads_possible; /* operations that only read, asked either way */
-    uint32_t reads_answered; /* without a log entry */
+    uint32_t reads_answered; /* that bypasses the write path */
     octo_time_ns progress;
-    octo_time_ns slowest; /* operation, from when it was asked to its end */
-    struct client_packets packets;
+    octo_time_ns slowest;       /* operation, from when it was asked to its end */
+    uint64_t packets_sent;      /* The engine counts requests and replies here. */
     struct octo_buffer command; /* scratch: the command that a request carries */
     struct octo_buffer answer;  /* scratch: what a node answers to a read */
     struct client_command commands[CLIENT_COMMANDS]; /* by operation */
-    struct asking *asking; /* asking.c; NULL: the machine's sample makes commands */
+    struct asking *asking; /* user_commands.c; NULL: the machine's sample makes commands */
+    bool reads_off;        /* Every command has to take the write path. */
     bool generating;       /* the workload is making a command for a recording */
-    struct script *script; /* workload.c; NULL: the plan has no `op` lines */
+    struct script *script; /* commands.c; NULL: the plan has no `op` lines */
 };
 
 static inline struct octo_key client_key(const struct octo_world *world, uint32_t number,
@@ -146,17 +102,34 @@ static inline void clients_progressed(struct octo_world *world, const struct cli
     world->clients->slowest = octo_max_u64(world->clients->slowest, world->now - asked);
 }
 
-/* locks_told judges what a client is told of a command that it asked for first at `asked`: a lock
- * that it takes nobody else may have. */
-void locks_told(struct octo_world *world, const struct octo_buffer *command, octo_time_ns asked,
-                const uint8_t *result, uint32_t size);
+/* clients_create creates world->clients, for commands and results of at most the given sizes. It
+ * returns false if the arena is full. */
+bool clients_create(struct octo_world *world, uint32_t command_bytes,
+                    uint32_t result_bytes) OCTO_MUST_USE;
+
+/* clients_allowed returns how many operations may have begun by now. The fault-free interval and
+ * the permanent-fault phase hold some back. clients_ended returns how many have ended, and
+ * clients_done whether that is all of those that the current phase waits for. */
+uint32_t clients_allowed(const struct octo_world *world);
+uint32_t clients_ended(const struct octo_world *world);
+bool clients_done(const struct octo_world *world);
+void clients_count(const struct octo_world *world, uint32_t *acked, uint32_t *failed,
+                   uint32_t *unknown);
+
+/* clients_progress returns when the latest operation ended. clients_waiting returns when the oldest
+ * operation of a waiting or pausing client began, or OCTO_NEVER. */
+octo_time_ns clients_progress(const struct octo_world *world);
+octo_time_ns clients_waiting(const struct octo_world *world);
+
+/* From this operation on, a client fault that is on and has not occurred is forced. */
+uint32_t clients_force_from(const struct octo_world *world);
 
 /* clients_command makes the command of an operation, which random and choice stand for; valid until
  * the next call. */
 struct octo_buffer clients_command(const struct octo_world *world, uint32_t operation,
                                    uint64_t random, uint64_t choice);
 
-/* workload.c. workload_begin chooses the command of the operation that a client begins, and whether
+/* commands.c. workload_begin chooses the command of the operation that a client begins, and whether
  * it is a read. workload_answered compares the result with the plan, and records it. */
 struct octo_buffer workload_begin(struct octo_world *world, uint32_t number);
 void workload_answered(struct octo_world *world, uint32_t number, const uint8_t *result,
@@ -172,26 +145,5 @@ bool script_create(struct octo_world *world) OCTO_MUST_USE;
 octo_time_ns script_start(const struct octo_world *world, uint32_t number);
 uint32_t script_ended(struct octo_world *world, uint32_t number);
 octo_time_ns script_last_ns(const struct octo_world *world);
-
-/* client_hears takes the answer that reached client number `number`. */
-void client_hears(struct octo_world *world, uint32_t number, const struct client_packet *packet);
-
-/* packets.c: the present attempt of client number `number` goes to its target, `late` beyond the
- * usual; copy says that it is the second of two. */
-void packets_request(struct octo_world *world, uint32_t number, bool copy, octo_time_ns late);
-/* packets_aside: the present attempt, a read, goes to another node, too. */
-void packets_aside(struct octo_world *world, uint32_t number, octo_node_id node);
-void packets_init(struct client_packets *packets);
-
-/* Client number n has sessions n + 1, n + 1001, n + 2001 … */
-#define CLIENT_SESSION_STEP 1000u
-
-/* packets_close has node `target` of client number `number` forget its opened session. */
-void packets_close(struct octo_world *world, uint32_t number);
-
-static inline uint32_t client_number(octo_client_id session)
-{
-    return (uint32_t)((session - 1) % CLIENT_SESSION_STEP);
-}
 
 #endif

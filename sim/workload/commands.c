@@ -56,14 +56,14 @@ static bool calls_decide(struct octo_world *world, uint32_t number)
     return bits != 0 && octo_strikes(bits, world->drawing.calls_ppm);
 }
 
-/* Decides whether the command is sent as a read, without a log entry. */
+/* Decides whether the command is sent as a read, which bypasses the write path. */
 static bool read_decide(struct octo_world *world, uint32_t number,
                         const struct octo_buffer *command)
 {
     const struct octo_machine *machine = guard_machine(world);
     uint64_t bits;
 
-    if (machine->query == NULL || machine->reads == NULL || world->outdated != 0 ||
+    if (machine->query == NULL || machine->reads == NULL || world->clients->reads_off ||
         !machine->reads(command->bytes, command->size))
         return false;
     if (world->clients->script != NULL)

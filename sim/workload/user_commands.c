@@ -29,7 +29,7 @@ static bool asker_create(struct octo_world *world, struct asker *asker, uint32_t
     const uint32_t bytes = octo_machine_tests()->client_bytes;
 
     *asker =
-        (struct asker){.answer = octo_arena_alloc(&world->arena, world->config.result_bytes_max),
+        (struct asker){.answer = octo_arena_alloc(&world->arena, world->clients->answer.capacity),
                        .state = octo_arena_alloc(&world->arena, octo_max_u64(bytes, 1))};
     if (asker->answer == NULL || asker->state == NULL)
         return false;

@@ -1,78 +1,42 @@
 /* The end of a run: when faults stop, and whether the cluster recovers.
  *
  * Faults stop when every operation has ended and every scheduled kind has struck, or at the
- * drawing's end. Then all is healed, and the cluster has to come to rest: a leader, no operation
- * pending, every node ready with the same log applied. What takes longer than heal_ns without any
- * operation ending, or a node that is behind coming nearer, is a breach of liveness. That time
- * runs from when pauses and disk operations of before are over, and what boots spend on sectors
- * that cannot be read is not counted.
+ * configured end. Then everything is healed and the cluster has to come to rest: it has a leader,
+ * no operation is pending, and the engine has nothing left to do. Liveness is violated if heal_ns
+ * pass in which no operation ends and no node catches up. That time starts when earlier pauses and
+ * disk operations are over.
  */
 #include <stdio.h>
 
-#include "sim/octo/rpc.h"
-#include "sim/octo/shipping.h"
+#include "sim/workload/clients.h"
 #include "sim/world/vacuous.h"
 
-#define LOOK_NS      (20 * OCTO_MS)
-#define WINDOWS_MAX  120u /* every kind is forced within some 20, if it is possible at all */
-#define SECTOR_TRIES 33u  /* until a boot gives one up: 32 there, one elsewhere */
+#define LOOK_NS     (20 * OCTO_MS)
+#define WINDOWS_MAX 120u /* every kind is forced within some 20, if it is possible at all */
 
-/* Writes what keeps the cluster from being at rest, and returns false; or returns true. */
+/* Returns true if the cluster is at rest. Otherwise it writes the reason to `why`. */
 static bool at_rest(const struct octo_world *world, char *why, size_t size)
 {
     const octo_node_id leader = host_leader(world);
-    const uint32_t ended = clients_ended(world);
-    struct octo_node_view first = {0};
 
-    if (leader == 0) {
+    if (leader == 0 && world->engine->leader != NULL) {
         (void)snprintf(why, size, "there is no leader");
         return false;
     }
     if (!clients_done(world)) {
-        (void)snprintf(why, size, "%u of %u operations have ended, under leader n%u", ended,
-                       world->options.operations, leader);
+        (void)snprintf(why, size,
+                       leader != 0 ? "%u of %u operations have ended, under leader n%u"
+                                   : "%u of %u operations have ended",
+                       clients_ended(world), world->options.operations, leader);
         return false;
     }
-    if (world->quiet && !shipping_rests(world, why, size))
-        return false;
-    world->hosts[leader].release->look(world->hosts[leader].node, &first);
-    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        const struct octo_host_node *host = &world->hosts[id];
-        if (host_excused(world, id) || churn_outside(world, id))
-            continue;
-        if (!host->up || !host->ready_seen) {
-            (void)snprintf(why, size, "n%u is %s", id,
-                           host->halted ? "halted"
-                           : host->up   ? "not ready"
-                                        : "down");
-            return false;
-        }
-        struct octo_node_view view;
-        host->release->look(host->node, &view);
-        if (view.due != 0 && view.clock >= view.due) {
-            (void)snprintf(why, size, "n%u leads, and nothing comes of what fell due %llu ms ago",
-                           id, (unsigned long long)((view.clock - view.due) / OCTO_MS));
-            return false;
-        }
-        if (view.last != first.last || view.commit != first.last || view.applied != first.last ||
-            view.term != first.term) {
-            (void)snprintf(why, size,
-                           "n%u is behind in term %llu: last %llu, commit %llu, applied %llu; the "
-                           "leader n%u has %llu in term %llu",
-                           id, (unsigned long long)view.term, (unsigned long long)view.last,
-                           (unsigned long long)view.commit, (unsigned long long)view.applied,
-                           leader, (unsigned long long)first.last, (unsigned long long)first.term);
-            return false;
-        }
-    }
-    return !world->quiet || rpc_at_rest(world, why, size);
+    return world->engine->at_rest(world, why, size);
 }
 
-/* Judges the end: nodes as octo_oracles_finish takes them. */
-static bool end_judged(struct octo_world *world, const struct octo_node *const *nodes)
+static bool end_judged(struct octo_world *world, bool rests)
 {
     const enum octo_sim_share share = world_share(world, OCTO_SHARE_ORACLES);
-    const bool holds = octo_oracles_finish(world->oracles, world->events, nodes, &world->images);
+    const bool holds = world->engine->checks->check_end(world, rests);
 
     world_share(world, share);
     return holds;
@@ -88,9 +52,7 @@ static bool liveness_judged(const struct octo_world *world)
  * the disks hold is judged all the same, but for damage that knows no budget. */
 static void judge_restless(struct octo_world *world)
 {
-    const struct octo_node *const nobody[OCTO_SIM_NODES_MAX + 1] = {0};
-
-    if ((world->options.unbounded || end_judged(world, nobody)) && !plan_calm(world))
+    if ((world->options.unbounded || end_judged(world, false)) && !plan_calm(world))
         (void)vacuous_judge_asked(world);
 }
 
@@ -102,9 +64,11 @@ static const char *too_slow(const struct octo_world *world)
     const octo_time_ns message_ns = drawing->latency_base_ns + drawing->latency_jitter_ns;
     const octo_time_ns disk_ns = drawing->disk_latency_ns + drawing->disk_jitter_ns;
 
-    if (4 * message_ns >= world->config.election_timeout_ns)
+    if (drawing->election_ns == 0)
+        return "";
+    if (4 * message_ns >= drawing->election_ns)
         return " (messages take too long for 'election-timeout': raise that)";
-    return 4 * disk_ns >= world->config.election_timeout_ns
+    return 4 * disk_ns >= drawing->election_ns
                ? " (disks are too slow for 'election-timeout': raise that)"
                : "";
 }
@@ -112,18 +76,16 @@ static const char *too_slow(const struct octo_world *world)
 static void restless(struct octo_world *world, const char *why, octo_time_ns since)
 {
     const octo_time_ns calm_since = world->quiet ? world->quiet_since : world->lull.began;
-    const struct octo_node *nodes[OCTO_SIM_NODES_MAX];
-    char detail[OCTO_WHY_BYTES / 2];
+    char detail[OCTO_WHY_BYTES / 2] = "";
 
-    host_nodes(world, nodes);
-    octo_nodes_say(world->oracles, nodes, detail, sizeof detail);
+    if (world->engine->checks->describe != NULL)
+        world->engine->checks->describe(world, detail, sizeof detail);
     if (liveness_judged(world))
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_LIVENESS, world->events,
-                           "%s%s, %llu ms after faults stopped and %llu ms after the last "
-                           "progress%s",
-                           why, too_slow(world),
-                           (unsigned long long)((world->now - calm_since) / OCTO_MS),
-                           (unsigned long long)((world->now - since) / OCTO_MS), detail);
+        world_break(world, OCTO_PROPERTY_LIVENESS,
+                    "%s%s, %llu ms after faults stopped and %llu ms after the last "
+                    "progress%s",
+                    why, too_slow(world), (unsigned long long)((world->now - calm_since) / OCTO_MS),
+                    (unsigned long long)((world->now - since) / OCTO_MS), detail);
     else
         judge_restless(world);
 }
@@ -132,42 +94,35 @@ void finish_stuck(struct octo_world *world, const char *why)
 {
     world->over = true;
     if (liveness_judged(world))
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_LIVENESS, world->events, "%s", why);
+        world_break(world, OCTO_PROPERTY_LIVENESS, "%s", why);
     else
         judge_restless(world);
 }
 
 void finish_endless(struct octo_world *world)
 {
-    const bool clients_storm = 4 * clients_packets(world) > world->items;
+    const bool clients_storm = 4 * world->clients->packets_sent > world->items;
 
     if (!clients_storm || world->now > clients_progress(world) + world->drawing.heal_ns) {
         finish_stuck(world, "the run does not end");
         return;
     }
     world->over = true;
-    octo_oracles_undecided(world->oracles,
-                           "operations end, but clients ask too often for a run to hold: fewer "
-                           "operations, or a longer 'timeout', need less");
+    world->engine->checks->undecided(
+        world, "operations end, but clients ask too often for a run to hold: fewer "
+               "operations, or a longer 'timeout', need less");
 }
 
-/* When a node that is behind last got on. One that was away for long, and is sent an entry at a
- * time, may take as long as it likes, as long as it comes nearer; the way has an end. */
+/* Returns when a node that is behind last made progress. It may take as long as it needs to catch
+ * up, provided that it keeps getting nearer. */
 static octo_time_ns caught_up_at(struct octo_world *world)
 {
+    const struct octo_engine_checks *checks = world->engine->checks;
     struct octo_catching_up *up = &world->catching_up;
-    uint64_t reached = 0;
 
-    if (!clients_done(world))
+    if (!clients_done(world) || checks->progress == NULL)
         return 0;
-    if (up->to == 0)
-        up->to = octo_oracles_committed(world->oracles);
-    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        struct octo_node_view view = {0};
-        if (world->hosts[id].up)
-            world->hosts[id].release->look(world->hosts[id].node, &view);
-        reached += octo_min_u64(view.applied, up->to);
-    }
+    const uint64_t reached = checks->progress(world);
     if (reached > up->reached) {
         up->reached = reached;
         up->at = world->now;
@@ -175,32 +130,20 @@ static octo_time_ns caught_up_at(struct octo_world *world)
     return up->at;
 }
 
-static uint64_t sectors_given_up(const struct octo_world *world)
-{
-    uint64_t marks[OCTO_MARK_COUNT];
-
-    world_marks(world, marks);
-    return marks[OCTO_MARK_SECTOR_UNREADABLE];
-}
-
 void finish_calm_begins(struct octo_world *world)
 {
     struct octo_catching_up *up = &world->catching_up;
 
-    *up = (struct octo_catching_up){.unreadable = sectors_given_up(world)};
+    *up = (struct octo_catching_up){0};
+    if (world->engine->checks->healing_began != NULL)
+        world->engine->checks->healing_began(world);
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         up->disks_until = octo_max_u64(up->disks_until, world->hosts[id].disk_until);
 }
 
-/* What boots have spent on sectors that cannot be read, since it is calm: a long run leaves
- * hundreds. */
-static octo_time_ns unreadable_ns(const struct octo_world *world)
+static octo_time_ns grace_ns(const struct octo_world *world)
 {
-    const struct octo_drawing *drawing = &world->drawing;
-    const octo_time_ns try_ns =
-        world->config.disk_retry_ns + drawing->disk_latency_ns + drawing->disk_jitter_ns;
-
-    return (sectors_given_up(world) - world->catching_up.unreadable) * SECTOR_TRIES * try_ns;
+    return world->engine->checks->grace_ns != NULL ? world->engine->checks->grace_ns(world) : 0;
 }
 
 /* Whether the cluster has come to rest, now that nothing ails it. What takes too long ends the run.
@@ -215,47 +158,37 @@ static bool comes_to_rest(struct octo_world *world, octo_time_ns calm_since)
 
     if (at_rest(world, why, sizeof why))
         return true;
-    if (world->now > due && world->now > due + unreadable_ns(world)) {
+    if (world->now > due && world->now > due + grace_ns(world)) {
         world->over = true;
         restless(world, why, since);
     }
     return false;
 }
 
-/* Judges a cluster that has come to rest; returns how many nodes are excused, in *excuses. */
-static bool rest_judged(struct octo_world *world, uint32_t *excuses)
+static uint32_t excused_count(const struct octo_world *world)
 {
-    const struct octo_node *nodes[OCTO_SIM_NODES_MAX + 1] = {0};
+    uint32_t count = 0;
 
-    *excuses = 0;
-    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (host_excused(world, id))
-            (*excuses)++;
-        else if (!churn_outside(world, id))
-            nodes[id - 1] = world->hosts[id].node;
-    }
-    return end_judged(world, nodes);
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        count += host_excused(world, id);
+    return count;
 }
 
 static void look_quiet(struct octo_world *world)
 {
-    uint32_t excuses;
-
     if (!comes_to_rest(world, world->quiet_since))
         return;
-    if (rest_judged(world, &excuses))
+    if (end_judged(world, true))
         (void)vacuous_judge(world);
-    world->excuses[OCTO_EXCUSE_NODE_HALTED] += excuses;
+    world->excuses[OCTO_EXCUSE_NODE_HALTED] += excused_count(world);
     world->over = true;
 }
 
 static void look_lull(struct octo_world *world)
 {
-    uint32_t excuses;
-
     if (!comes_to_rest(world, world->lull.began))
         return;
-    if (rest_judged(world, &excuses))
+    if (end_judged(world, true))
         lull_end(world);
     else
         world->over = true;

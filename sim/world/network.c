@@ -4,9 +4,6 @@
  * sizes, all from the world's arena, so that a world holds no more than its busiest moment needed.
  */
 #include "sim/world/network.h"
-#include "sim/octo/streams.h"
-#include "sim/octo/rpc.h"
-#include "sim/octo/shipping.h"
 
 #define CHUNK_SLOTS 256u
 #define CHUNKS_MAX  64u
@@ -19,7 +16,7 @@ struct network_slot {
     uint32_t size;
     uint32_t next_free;
     uint8_t size_class;
-    uint8_t lane; /* enum octo_lane: whom it is for, there */
+    uint8_t channel; /* The engine gives this its meaning. */
     struct network_name name;
     struct octo_key key; /* of its latency: from its actor, to its target */
 };
@@ -42,18 +39,25 @@ struct octo_network {
     struct network_name sending, arriving; /* for the trace's text alone */
 };
 
-struct octo_network *network_create(struct octo_arena *arena, uint32_t message_bytes_max)
+struct octo_network *network_create(struct octo_arena *arena)
 {
     struct octo_network *network = octo_arena_alloc(arena, sizeof *network);
     if (network == NULL)
         return NULL;
-    const uint32_t largest = (uint32_t)octo_max_u64(octo_align_up(message_bytes_max, 64), 4096);
     *network = (struct octo_network){
         .arena = arena,
-        .class_bytes = {128, 512, 2048, largest},
+        .class_bytes = {128, 512, 2048, 4096},
         .free_slot = SLOT_NONE,
     };
     return network;
+}
+
+void network_reserve(struct octo_world *world, uint32_t message_bytes_max)
+{
+    uint32_t *const largest = &world->network->class_bytes[SIZE_CLASSES - 1];
+
+    octo_assert(world->network->slot_count == 0);
+    *largest = (uint32_t)octo_max_u64(octo_align_up(message_bytes_max, 64), *largest);
 }
 
 /* ---- Cuts ------------------------------------------------------------------------------------ */
@@ -67,16 +71,19 @@ void network_cut(struct octo_world *world, octo_node_id from, octo_node_id to, b
 {
     octo_assert(from <= world->options.node_count);
     octo_assert(to <= world->options.node_count);
-    const uint16_t bit = (uint16_t)(1u << to);
-    if (cut)
-        world->network->cuts[from] |= bit;
-    else
-        world->network->cuts[from] &= (uint16_t)~bit;
+    if (network_is_cut(world, from, to) == cut)
+        return;
+    world->network->cuts[from] ^= (uint16_t)(1u << to);
+    if (world->engine->link_changed != NULL)
+        world->engine->link_changed(world, from, to, cut);
 }
 
 void network_heal(struct octo_world *world)
 {
-    memset(world->network->cuts, 0, sizeof world->network->cuts);
+    for (octo_node_id from = 0; from <= world->options.node_count; from++) {
+        for (octo_node_id to = 0; to <= world->options.node_count; to++)
+            network_cut(world, from, to, false);
+    }
 }
 
 /* ---- Names ----------------------------------------------------------------------------------- */
@@ -86,7 +93,7 @@ struct network_name network_name(const struct octo_world *world, bool arriving)
     return arriving ? world->network->arriving : world->network->sending;
 }
 
-static void name_next(struct octo_world *world)
+void network_name_next(struct octo_world *world)
 {
     struct network_name *const name = &world->network->sending;
 
@@ -209,21 +216,6 @@ uint32_t network_loss(const struct octo_world *world, const struct octo_key *key
     return (uint32_t)octo_min_u64(ppm, 1000000);
 }
 
-static struct octo_key message_key(const struct octo_world *world, octo_node_id from,
-                                   octo_node_id to, const uint8_t *bytes, uint32_t size)
-{
-    struct octo_message_name name = {0};
-    const bool known = octo_message_peek(bytes, size, &name);
-    octo_assert(known);
-    return (struct octo_key){
-        .detail = (uint8_t)name.type,
-        .actor = (uint8_t)from,
-        .target = (uint8_t)to,
-        .incarnation = world->hosts[from].incarnation,
-        .identity = {name.term, name.index},
-    };
-}
-
 void network_corrupt(struct octo_world *world, octo_node_id from, octo_node_id to, uint8_t *bytes,
                      uint32_t size, uint64_t bits)
 {
@@ -267,8 +259,8 @@ octo_time_ns network_late(struct octo_world *world, struct octo_key *key, uint32
 }
 
 /* The slot of a copy that is about to go on its way; SLOT_NONE: it is lost. */
-static inline uint32_t stow(struct octo_world *world, enum octo_lane lane,
-                            const struct octo_key *key, const uint8_t *bytes, uint32_t size)
+static inline uint32_t stow(struct octo_world *world, uint8_t channel, const struct octo_key *key,
+                            const uint8_t *bytes, uint32_t size)
 {
     const uint32_t number = slot_take(world->network, bytes, size);
     if (number == SLOT_NONE) {
@@ -278,19 +270,19 @@ static inline uint32_t stow(struct octo_world *world, enum octo_lane lane,
     struct network_slot *const slot = slot_at(world->network, number);
     slot->key = *key;
     slot->key.purpose = OCTO_DECIDE_MESSAGE_LATENCY;
-    slot->lane = (uint8_t)lane;
+    slot->channel = channel;
     slot->name = world->network->sending;
     return number;
 }
 
 /* One copy goes on its way. */
-static void launch(struct octo_world *world, enum octo_lane lane, struct octo_key *key,
+static void launch(struct octo_world *world, uint8_t channel, struct octo_key *key,
                    const uint8_t *bytes, uint32_t size)
 {
     uint64_t bits = 0;
     const struct octo_drawing *const drawing = &world->drawing;
     const octo_time_ns late = network_late(world, key, size);
-    const uint32_t number = stow(world, lane, key, bytes, size);
+    const uint32_t number = stow(world, channel, key, bytes, size);
     if (number == SLOT_NONE)
         return;
     if (network_strikes(world, key, OCTO_DECIDE_MESSAGE_CORRUPTED, drawing->corrupt_ppm, &bits))
@@ -330,7 +322,7 @@ static octo_time_ns usual_of(const struct octo_world *world, const struct octo_k
 }
 
 /* One question after the other. */
-__attribute__((noinline)) static void carry_asking(struct octo_world *world, enum octo_lane lane,
+__attribute__((noinline)) static void carry_asking(struct octo_world *world, uint8_t channel,
                                                    struct octo_key key, const uint8_t *bytes,
                                                    uint32_t size)
 {
@@ -342,16 +334,16 @@ __attribute__((noinline)) static void carry_asking(struct octo_world *world, enu
     }
     const bool twice = network_strikes(world, &key, OCTO_DECIDE_MESSAGE_DUPLICATED,
                                        world->drawing.duplicate_ppm, &bits);
-    launch(world, lane, &key, bytes, size);
+    launch(world, channel, &key, bytes, size);
     if (!twice)
         return;
     record_fault(world, OCTO_FAULT_MESSAGE_DUPLICATED, key.actor, key.target,
                  octo_key_hash(0, &key));
     key.detail |= OCTO_MESSAGE_COPY;
-    launch(world, lane, &key, bytes, size);
+    launch(world, channel, &key, bytes, size);
 }
 
-void network_carry(struct octo_world *world, enum octo_lane lane, struct octo_key key,
+void network_carry(struct octo_world *world, uint8_t channel, struct octo_key key,
                    const uint8_t *bytes, uint32_t size)
 {
     key.purpose = OCTO_DECIDE_MESSAGE_LATENCY;
@@ -360,49 +352,20 @@ void network_carry(struct octo_world *world, enum octo_lane lane, struct octo_ke
         return;
     const octo_time_ns usual = usual_of(world, &key);
     if (usual == 0) {
-        carry_asking(world, lane, key, bytes, size);
+        carry_asking(world, channel, key, bytes, size);
         return;
     }
-    const uint32_t number = stow(world, lane, &key, bytes, size);
+    const uint32_t number = stow(world, channel, &key, bytes, size);
     if (number != SLOT_NONE)
         world_at(world, world->now + usual, OCTO_ITEM_MESSAGE, number, 0);
 }
 
-__attribute__((noinline)) OCTO_FLAT void network_send(struct octo_world *world, octo_node_id from,
-                                                      octo_node_id to, const uint8_t *bytes,
-                                                      uint32_t size)
-{
-    octo_assert(to >= 1);
-    octo_assert(to <= world->options.node_count);
-    const enum octo_sim_share share = world_share(world, OCTO_SHARE_NETWORK);
-    if (world->streams != NULL) {
-        streams_send(world, from, to, bytes, size);
-    } else {
-        name_next(world);
-        network_carry(world, OCTO_LANE_KERNEL, message_key(world, from, to, bytes, size), bytes,
-                      size);
-    }
-    world_share(world, share);
-}
-
 static void arrive(struct octo_world *world, const struct network_slot *slot)
 {
-    struct octo_event event = {
-        .kind = OCTO_EVENT_MESSAGE,
-        .message = {.bytes = slot->bytes, .size = slot->size},
-    };
-
     world->deliveries++;
-    if (slot->lane == OCTO_LANE_RPC) {
-        rpc_received(world, slot->key.target, slot->key.actor, slot->bytes, slot->size);
-        return;
-    }
-    if (slot->lane == OCTO_LANE_SHIP) {
-        shipping_received(world, slot->key.target, slot->key.actor, slot->bytes, slot->size);
-        return;
-    }
     world->network->arriving = slot->name;
-    host_step(world, slot->key.target, &event);
+    world->engine->receive(&world->hosts[slot->key.target], slot->key.actor, slot->channel,
+                           slot->bytes, slot->size);
     world->network->arriving = (struct network_name){0};
 }
 
@@ -412,10 +375,8 @@ void network_arrive(struct octo_world *world, const struct octo_item *item)
     const struct octo_host_node *const host = &world->hosts[slot->key.target];
 
     if (host->up && !network_is_cut(world, slot->key.actor, slot->key.target)) {
-        if (host_is_paused(world, slot->key.target)) {
-            world_put_off(world, host->paused_until, item);
+        if (host_defers(world, slot->key.target, item))
             return;
-        }
         arrive(world, slot);
     }
     slot_give(world->network, item->subject);

@@ -4,17 +4,18 @@
 
 #include "sim/world/world.h"
 
-/* Links are directed. Endpoints are nodes 1 .. n, and 0 for all clients. network_send:
- * a message of the kernel. network_carry: any other one, of a lane; the key has its ends, and what
- * tells it from others. */
-void network_send(struct octo_world *world, octo_node_id from, octo_node_id to,
-                  const uint8_t *bytes, uint32_t size);
-void network_carry(struct octo_world *world, enum octo_lane lane, struct octo_key key,
+/* Links are directed. The endpoints are the nodes 1 .. n, and 0 for all clients.
+ *
+ * network_carry sends a datagram, which may be lost, delayed, duplicated or corrupted. The key
+ * holds the two nodes and a stable name for the message. The engine's `receive` gets the channel.
+ * Datagrams have at most 4096 bytes, unless network_reserve allows more before the first one. */
+void network_carry(struct octo_world *world, uint8_t channel, struct octo_key key,
                    const uint8_t *bytes, uint32_t size);
+void network_reserve(struct octo_world *world, uint32_t message_bytes_max);
 void network_arrive(struct octo_world *world, const struct octo_item *item); /* OCTO_ITEM_MESSAGE */
 /* The key of the latency of a message that is on its way. */
 const struct octo_key *network_key(const struct octo_world *world, uint32_t slot);
-struct octo_network *network_create(struct octo_arena *arena, uint32_t message_bytes_max);
+struct octo_network *network_create(struct octo_arena *arena);
 bool network_is_cut(const struct octo_world *world, octo_node_id from, octo_node_id to);
 void network_cut(struct octo_world *world, octo_node_id from, octo_node_id to, bool cut);
 void network_heal(struct octo_world *world); /* removes every cut */
@@ -25,6 +26,8 @@ struct network_name {
     uint32_t number; /* from 1 */
 };
 struct network_name network_name(const struct octo_world *world, bool arriving);
+void text_add_name(struct text_line *line, struct network_name name);
+void network_name_next(struct octo_world *world); /* This numbers the next message. */
 /* What a scenario says of the link of the key's two ends; how often it loses a message, in all. */
 const struct octo_sim_link *network_link(const struct octo_world *world,
                                          const struct octo_key *key);

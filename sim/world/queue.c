@@ -52,37 +52,32 @@ uint32_t queue_count(const struct octo_queue *queue)
 
 /* ---- Order ----------------------------------------------------------------------------------- */
 
+uint64_t queue_identity(const struct octo_item *item)
+{
+    return item->name != 0 ? octo_mix(item->name) : octo_mix(item->subject) ^ item->token;
+}
+
 static uint64_t identity_of(const struct octo_world *world, const struct octo_item *item)
 {
-    switch ((enum octo_item_kind)item->kind) {
+    switch (item->kind) {
     case OCTO_ITEM_MESSAGE:
         return octo_key_hash(0, network_key(world, item->subject));
-    case OCTO_ITEM_REQUEST:
-    case OCTO_ITEM_REPLY:
-        return octo_key_hash(0, clients_packet_key(world, item->subject));
     case OCTO_ITEM_TIMER:
         return item->subject;
     case OCTO_ITEM_DISK:
         return octo_mix(item->name) + item->subject;
-    case OCTO_ITEM_STREAM:
-        return octo_mix(item->name);
     case OCTO_ITEM_START:
     case OCTO_ITEM_RESUME:
     case OCTO_ITEM_CLIENT:
     case OCTO_ITEM_SCHEDULE:
     case OCTO_ITEM_FINISH:
     case OCTO_ITEM_CRASH:
-    case OCTO_ITEM_ENDPOINT:
-    case OCTO_ITEM_ROOM:
-    case OCTO_ITEM_CHURN:
     case OCTO_ITEM_STEP:
-    case OCTO_ITEM_SHIP_JOB:
-    case OCTO_ITEM_SHIP_TIMER:
-    case OCTO_ITEM_RPC:
-    case OCTO_ITEM_LEAD:
-        break;
+        return queue_identity(item);
+    default:
+        return world->engine->item_identity != NULL ? world->engine->item_identity(world, item)
+                                                    : queue_identity(item);
     }
-    return octo_mix(item->subject) ^ item->token;
 }
 
 uint64_t queue_tie(const struct octo_queue *queue, const struct octo_item *item)
@@ -219,8 +214,8 @@ bool queue_pop(struct octo_queue *queue, struct octo_item *item)
 
 /* What is due later, or comes to the row's last place. */
 __attribute__((noinline)) static void queue_push(struct octo_world *world, octo_time_ns time,
-                                                 enum octo_item_kind kind, uint32_t subject,
-                                                 uint64_t token, uint64_t name)
+                                                 uint32_t kind, uint32_t subject, uint64_t token,
+                                                 uint64_t name)
 {
     octo_assert(time >= world->now);
     const struct octo_item item = {
@@ -231,8 +226,8 @@ __attribute__((noinline)) static void queue_push(struct octo_world *world, octo_
         heap_push(world->queue, &item);
 }
 
-void world_at_named(struct octo_world *world, octo_time_ns time, enum octo_item_kind kind,
-                    uint32_t subject, uint64_t token, uint64_t name)
+void world_at_named(struct octo_world *world, octo_time_ns time, uint32_t kind, uint32_t subject,
+                    uint64_t token, uint64_t name)
 {
     struct octo_queue *const queue = world->queue;
 

@@ -1,18 +1,14 @@
 /* What a run came to. */
 #include "sim/machine/guard.h"
+#include "sim/workload/clients.h"
 
 #include <stdio.h>
 
 void world_marks(const struct octo_world *world, uint64_t marks[OCTO_MARK_COUNT])
 {
-    memcpy(marks, world->marks, sizeof world->marks);
-    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (!world->hosts[id].up)
-            continue;
-        const uint32_t *const now = world->hosts[id].release->marks(world->hosts[id].node);
-        for (uint32_t i = 0; i < OCTO_MARK_COUNT; i++)
-            marks[i] += now[i];
-    }
+    memset(marks, 0, OCTO_MARK_COUNT * sizeof marks[0]);
+    if (world->engine->checks->marks != NULL)
+        world->engine->checks->marks(world, marks);
 }
 
 void octo_world_result(const struct octo_world *world, struct octo_sim_result *result)

@@ -1,7 +1,7 @@
 /* Whether a run did anything: what its drawing has on, its scenario requires, its plan says. */
 #include "sim/world/vacuous.h"
 #include "sim/machine/guard.h"
-#include "sim/octo/rpc.h"
+#include "sim/workload/clients.h"
 
 #define EXPECTED_AT_LEAST 40u /* strikes: that none comes then has a chance of one in 10^17 */
 
@@ -73,7 +73,7 @@ static enum octo_fault certain_missing(const struct octo_world *world)
 {
     static const uint8_t clocks[] = {OCTO_FAULT_CLOCK_OFFSET, OCTO_FAULT_CLOCK_DRIFT};
     static const uint8_t clients[] = {OCTO_FAULT_CLIENT_CRASH, OCTO_FAULT_CLIENT_DUPLICATE};
-    const bool half_way = clients_begun_loud(world) > clients_force_from(world);
+    const bool half_way = world->clients->begun_loud > clients_force_from(world);
 
     for (uint32_t i = 0; i < sizeof clocks; i++) {
         if (world->drawing.on[clocks[i]] && world->faults[clocks[i]] == 0)
@@ -156,102 +156,73 @@ bool vacuous_judge_asked(struct octo_world *world)
 {
     const enum octo_fault impossible = tuned_impossible(world);
     const char *idle = tuning_idle(&world->options, world->drawing.on);
+    const char *unmet = world->engine->unmet != NULL ? world->engine->unmet(world) : NULL;
     struct shortfall missing;
 
     if (impossible != OCTO_FAULT_COUNT)
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
-                           "the scenario turns %s on, which %u nodes cannot suffer",
-                           octo_fault_text(impossible), world->options.node_count);
+        world_break(world, OCTO_PROPERTY_NON_VACUOUS,
+                    "the scenario turns %s on, which %u nodes cannot suffer",
+                    octo_fault_text(impossible), world->options.node_count);
     else if (idle != NULL)
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
-                           "the scenario sets '%s', but no kind of fault is on that it could be "
-                           "of: turn one on under 'faults'",
-                           idle);
+        world_break(world, OCTO_PROPERTY_NON_VACUOUS,
+                    "the scenario sets '%s', but no kind of fault is on that it could be "
+                    "of: turn one on under 'faults'",
+                    idle);
     else if (world->steps.missed != 0)
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
-                           "the step at %llu ms found nobody: no leader was there in time, or no "
-                           "such node",
-                           (unsigned long long)(world->steps.missed / OCTO_MS));
-    else if (world->options.tuning.values[OCTO_TUNE_SHIPMENTS] > 0 && world->shipping == NULL)
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
-                           "the scenario wants shipments, and there is one node");
+        world_break(world, OCTO_PROPERTY_NON_VACUOUS,
+                    "the step at %llu ms found nobody: no leader was there in time, or no "
+                    "such node",
+                    (unsigned long long)(world->steps.missed / OCTO_MS));
+    else if (unmet != NULL)
+        world_break(world, OCTO_PROPERTY_NON_VACUOUS, "%s", unmet);
     else if (tuning_has(&world->options.tuning, OCTO_TUNE_LULL) && !world->lull.over)
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
-                           "the scenario wants a lull, and there was none: liveness is not judged, "
-                           "or there is one operation");
+        world_break(world, OCTO_PROPERTY_NON_VACUOUS,
+                    "the scenario wants a lull, and there was none: liveness is not judged, "
+                    "or there is one operation");
     else if (!schedule_cycles_over(world))
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
-                           "the faults ended before every node had crashed %u times",
-                           world->options.crash_cycles);
+        world_break(world, OCTO_PROPERTY_NON_VACUOUS,
+                    "the faults ended before every node had crashed %u times",
+                    world->options.crash_cycles);
     else if (required_judge(world, false, &missing))
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
-                           "the scenario requires %s; it wants %llu, and there were %llu",
-                           missing.name, (unsigned long long)missing.required,
-                           (unsigned long long)missing.count);
+        world_break(world, OCTO_PROPERTY_NON_VACUOUS,
+                    "the scenario requires %s; it wants %llu, and there were %llu", missing.name,
+                    (unsigned long long)missing.required, (unsigned long long)missing.count);
     else if (required_judge(world, true, &missing))
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
-                           "the scenario allows %s %llu times, and there were %llu", missing.name,
-                           (unsigned long long)missing.required, (unsigned long long)missing.count);
+        world_break(world, OCTO_PROPERTY_NON_VACUOUS,
+                    "the scenario allows %s %llu times, and there were %llu", missing.name,
+                    (unsigned long long)missing.required, (unsigned long long)missing.count);
     else if (tuning_has(&world->options.tuning, OCTO_TUNE_ANSWERED_WITHIN) &&
-             clients_slowest(world) > world->options.tuning.values[OCTO_TUNE_ANSWERED_WITHIN])
-        octo_oracles_break(
-            world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
+             world->clients->slowest > world->options.tuning.values[OCTO_TUNE_ANSWERED_WITHIN])
+        world_break(
+            world, OCTO_PROPERTY_NON_VACUOUS,
             "the scenario wants operations answered within %llu ms, and one took "
             "%llu ms",
             (unsigned long long)(world->options.tuning.values[OCTO_TUNE_ANSWERED_WITHIN] / OCTO_MS),
-            (unsigned long long)(clients_slowest(world) / OCTO_MS));
+            (unsigned long long)(world->clients->slowest / OCTO_MS));
     else
         return true;
     return false;
 }
 
-/* Where nothing fails, a leader leads until it is restarted, or is to hand over. */
-static bool leaders_changed(const struct octo_world *world)
-{
-    uint64_t faults = 0;
-
-    for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++)
-        faults += world->faults[i] + world->drawing.on[i];
-    return faults == 0 && world->options.tuning.set == 0 &&
-           world->elections > 1 + world->restarts + world->lead_asks;
-}
-
 static bool did_something(struct octo_world *world)
 {
-    uint32_t acked = 0;
-    uint32_t failed = 0;
-    uint32_t unknown = 0;
-    clients_count(world, &acked, &failed, &unknown);
-    uint32_t reads_answered = 0;
-    const uint64_t reads_expected = clients_reads(world, &reads_answered);
     enum octo_fault missing = certain_missing(world);
     if (missing == OCTO_FAULT_COUNT)
         missing = rate_missing(world);
 
-    if (world->elections == 0)
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
-                           "no leader was ever elected");
-    else if (leaders_changed(world))
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_BOUNDED, world->events,
-                           "nothing failed, and %u leaders were elected, with %u restarts of nodes",
-                           world->elections, world->restarts);
-    else if (acked == 0 && (unknown == 0 || world->options.operations > world->config.sessions_max))
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
-                           "no operation was ever acknowledged");
-    else if (reads_expected >= EXPECTED_AT_LEAST && reads_answered == 0)
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
-                           "reads by read index are on in this drawing, but none was answered");
+    if (world->engine->checks->check_coverage != NULL &&
+        !world->engine->checks->check_coverage(world))
+        return false;
+    if (world->clients->acked == 0 && world->clients->failed == world->clients->begun)
+        world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no operation was ever acknowledged");
     else if (missing != OCTO_FAULT_COUNT)
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
-                           "the fault %s is on in this drawing, but never struck",
-                           octo_fault_text(missing));
-    else if (rpc_vacuous(world))
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
-                           "no node's request was ever answered by another node");
+        world_break(world, OCTO_PROPERTY_NON_VACUOUS,
+                    "the fault %s is on in this drawing, but never struck",
+                    octo_fault_text(missing));
     else if (stage_vacuous(world))
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
-                           "no operation has ended between %s and the quiet tail",
-                           octo_fault_text(world->stage.fault));
+        world_break(world, OCTO_PROPERTY_NON_VACUOUS,
+                    "no operation has ended between %s and the quiet tail",
+                    octo_fault_text(world->stage.fault));
     else
         return vacuous_judge_asked(world);
     return false;
@@ -266,9 +237,9 @@ static bool marks_hit(struct octo_world *world)
     for (uint32_t i = 0; i < OCTO_MARK_COUNT; i++) {
         if (marks[i] != 0 || !plan_wants(world, (enum octo_mark)i))
             continue;
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_NON_VACUOUS, world->events,
-                           "the plan is stale: its run does not hit the mark %s any more",
-                           octo_mark_text((enum octo_mark)i));
+        world_break(world, OCTO_PROPERTY_NON_VACUOUS,
+                    "the plan is stale: its run does not hit the mark %s any more",
+                    octo_mark_text((enum octo_mark)i));
         return false;
     }
     return true;

@@ -1,13 +1,9 @@
 /* The world: made in one block, stepped item by item, copied whole. */
-#include "sim/world/network.h"
-#include "sim/octo/streams.h"
 #include "sim/machine/guard.h"
-#include "sim/machine/models.h"
+#include "sim/world/network.h"
 
-#include "sim/plan.h"
-#include "sim/octo/rpc.h"
-#include "sim/octo/shipping.h"
-
+#include <stdarg.h>
+#include <stdio.h>
 #include <time.h>
 
 #if defined(__has_feature)
@@ -28,20 +24,13 @@
 #define WORLD_ALIGNMENT 4096u
 #define OPERATIONS_MAX  100000u
 
-#define CLUSTER_SALT 0x6f63746f2d73696dull /* "octo-sim" */
-#define NODES_SALT   0x6e6f6465636f756eull /* "nodecoun" */
+#define NODES_SALT 0x6e6f6465636f756eull /* "nodecoun" */
+#define HOST_SALT  0x686f73746b696e64ull /* "hostkind" */
+#define SERVER_PPM 550000u               /* This share of the drawn hosts are servers. */
 
-/* Address space: what every world may need, and what grows with the run (sectors, log, history). */
+/* Address space: what every world may need, and what grows with the run (sectors, history). */
 #define WORLD_BYTES_BASE          (256ull << 20)
 #define WORLD_BYTES_PER_OPERATION 4096ull /* and again for each node */
-
-#define SECTOR_BYTES_MAX 4096u
-#define MODELS_MAX       4u /* machines of the oracles at one time */
-
-#define LOG_ENTRIES_MAX 512u
-#define LOG_BYTES_MAX   (112u << 10)
-
-#define INDEXES_BASE 4096u /* retries and no-ops */
 
 #define KEYS_PER_OPERATION 8u /* whose attempts are counted, as a rule: of messages, mostly */
 
@@ -68,6 +57,9 @@ void octo_sim_options_seed(struct octo_sim_options *options, uint64_t seed)
     }
     if (count > 0)
         options->node_count = counts[octo_range(octo_mix(seed ^ NODES_SALT), count)];
+    if (options->host == OCTO_SIM_HOST_DRAWN)
+        options->host = octo_strikes(octo_mix(seed ^ HOST_SALT), SERVER_PPM) ? OCTO_SIM_HOST_SERVER
+                                                                             : OCTO_SIM_HOST_KERNEL;
 }
 
 static bool options_ok(const struct octo_sim_options *options)
@@ -77,82 +69,21 @@ static bool options_ok(const struct octo_sim_options *options)
            tuning_ok(&options->tuning);
 }
 
-static void config_make(const struct octo_sim_options *options, struct octo_config *config)
+size_t world_bytes(const struct octo_engine *engine, const struct octo_sim_options *options)
 {
-    const uint64_t cluster_id = octo_mix(options->seed ^ CLUSTER_SALT) | 1;
-    octo_config_small(config, cluster_id, 1, options->node_count, options->operations);
-    octo_assert(config->sector_bytes == OCTO_SIMDISK_SECTOR_BYTES);
-    /* A short log, so that snapshots matter. */
-    config->log_entries_max = LOG_ENTRIES_MAX;
-    config->log_bytes_max = LOG_BYTES_MAX;
-    if (tuning_has(&options->tuning, OCTO_TUNE_MACHINE_MEMORY)) /* half of it at first: room.c */
-        config->machine_memory_bytes =
-            2 * (uint32_t)octo_align_up(options->tuning.values[OCTO_TUNE_MACHINE_MEMORY], 64);
-    else if (octo_machine_tests() != NULL && octo_machine_tests()->memory_bytes != 0)
-        config->machine_memory_bytes =
-            2 * (uint32_t)octo_align_up(octo_machine_tests()->memory_bytes, 64);
-}
-
-/* Somebody has said how much the machine needs: it may be more than all worlds have room for. */
-static bool memory_given(const struct octo_sim_options *options)
-{
-    return tuning_has(&options->tuning, OCTO_TUNE_MACHINE_MEMORY) ||
-           (octo_machine_tests() != NULL && octo_machine_tests()->memory_bytes != 0);
+    if (engine == NULL || !options_ok(options))
+        return 0;
+    const size_t growing =
+        options->operations * WORLD_BYTES_PER_OPERATION * (options->node_count + 1);
+    return octo_align_up(WORLD_BYTES_BASE + growing + engine->bytes(options), WORLD_ALIGNMENT);
 }
 
 size_t octo_world_bytes(const struct octo_sim_options *options)
 {
-    if (!options_ok(options))
-        return 0;
-    struct octo_config config;
-    config_make(options, &config);
-    config.sector_bytes = SECTOR_BYTES_MAX; /* a node has buffers of some sectors */
-    const size_t nodes = options->node_count;
-    const size_t growing = options->operations * WORLD_BYTES_PER_OPERATION * (nodes + 1);
-    const size_t models = memory_given(options) ? MODELS_MAX * (size_t)config.machine_memory_bytes +
-                                                      models_bytes(&config)
-                                                : 0;
-    return octo_align_up(WORLD_BYTES_BASE + nodes * octo_node_bytes(&config) + growing + models +
-                             streams_bytes(options, &config) + rpc_bytes(options),
-                         WORLD_ALIGNMENT);
+    return world_bytes(engine_of(options), options);
 }
 
 /* ---- Creation -------------------------------------------------------------------------------- */
-
-static bool oracles_make(struct octo_world *world)
-{
-    const struct octo_config *const config = &world->config;
-    const struct octo_oracles_config oracles = {
-        .cluster_id = config->cluster_id,
-        .node_count = config->node_count,
-        .sector_bytes = config->sector_bytes,
-        .log_entries_max = config->log_entries_max,
-        .index_max = world->options.operations + world->options.operations / 2 + INDEXES_BASE,
-        .operations_max = world->options.operations,
-        .machine = guard_machine(world),
-        .machine_memory_bytes = config->machine_memory_bytes,
-        .sessions_max = config->sessions_max,
-        .result_bytes_max = config->result_bytes_max,
-        .unjudged = world->options.tuning.unjudged | drawing_unjudged(world),
-        .reads_max = config->reads_max,
-        .election_ns = config->election_timeout_ns,
-    };
-    world->oracles = octo_oracles_create(&world->arena, &oracles);
-    return world->oracles != NULL;
-}
-
-static bool effects_make(struct octo_world *world)
-{
-    struct octo_effects *const effects = &world->effects;
-    octo_effects_limits(&world->config, &effects->capacity, &effects->bytes_capacity);
-    effects->items =
-        octo_arena_alloc(&world->arena, effects->capacity * sizeof(struct octo_effect));
-    effects->bytes = octo_arena_alloc(&world->arena, effects->bytes_capacity);
-    effects->machine = guard_machine(world);
-    world->scratch_bytes = world->config.read_bytes;
-    world->scratch = octo_arena_alloc(&world->arena, world->scratch_bytes);
-    return effects->items != NULL && effects->bytes != NULL && world->scratch != NULL;
-}
 
 static bool parts_make(struct octo_world *world)
 {
@@ -160,39 +91,26 @@ static bool parts_make(struct octo_world *world)
     world->queue = queue_create(world);
     world->attempts =
         attempts_create(arena, KEYS_PER_OPERATION * (uint64_t)world->options.operations);
-    world->network = network_create(arena, world->config.message_bytes_max);
-    if (!guard_create(world) || world->queue == NULL || world->attempts == NULL ||
-        world->network == NULL || !streams_create(world) || !rpc_create(world))
+    world->network = network_create(arena);
+    if (world->queue == NULL || world->attempts == NULL || world->network == NULL ||
+        !world->engine->configure(world))
         return false;
-    drawing_make(world); /* the configuration's, too */
     world_calm_follow(world);
-    world->images = host_images(world);
-    churn_begin(world);
-    upgrade_begin(world);
-    if (!effects_make(world) || !oracles_make(world))
-        return false;
-    octo_oracles_drift(world->oracles, world->drawing.clock_drift_ppm);
-    octo_oracles_limits(world->oracles, &world->drawing.limits);
-    octo_oracles_members(world->oracles, churn_voters(world));
-    for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        octo_oracles_id(world->oracles, id, world->drawing.ids[id]);
-    room_begin(world);
-    ledger_tell(world);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if (!host_create(world, id))
             return false;
         world_at(world, 0, OCTO_ITEM_START, id, 0);
     }
-    return clients_create(world) && shipping_create(world);
+    return world->engine->create(world);
 }
 
-static struct octo_world *world_create(void *block, size_t size,
-                                       const struct octo_sim_options *options,
-                                       const struct octo_plan *plan,
-                                       const struct octo_machine *machine)
+struct octo_world *world_create(void *block, size_t size, const struct octo_engine *engine,
+                                const struct octo_sim_options *options,
+                                const struct octo_plan *plan, const struct octo_machine *machine)
 {
     octo_assert((uintptr_t)block % WORLD_ALIGNMENT == 0);
-    if (!options_ok(options))
+    const size_t bytes = world_bytes(engine, options);
+    if (bytes == 0)
         return NULL;
     struct octo_arena arena;
     octo_arena_init(&arena, block, size);
@@ -202,25 +120,22 @@ static struct octo_world *world_create(void *block, size_t size,
     memset(world, 0, sizeof *world);
     world->arena = arena;
     world->options = *options;
+    world->engine = engine;
     world->machine = machine;
     world->hash = octo_mix(options->seed);
     world->items_max =
         ITEMS_BASE + options->operations * (ITEMS_PER_OPERATION + 40ull * options->node_count);
-    config_make(options, &world->config);
     const size_t before_plan = world->arena.used;
     if (plan != NULL && !plan_install(world, plan))
         return NULL;
     /* Where a run meets the end of its memory does not depend on the block that it happens to have,
      * nor on the length of its plan. */
-    world->arena.size = octo_min_u64(world->arena.size,
-                                     octo_world_bytes(options) + (world->arena.used - before_plan));
+    world->arena.size = octo_min_u64(world->arena.size, bytes + (world->arena.used - before_plan));
     plan_enter(world);
     if (!parts_make(world))
         return NULL;
-    clients_begin(world);
     schedule_begin(world);
     steps_begin(world);
-    leadership_begin(world);
     return world;
 }
 
@@ -228,13 +143,13 @@ struct octo_world *octo_world_create(void *block, size_t size,
                                      const struct octo_sim_options *options,
                                      const struct octo_machine *machine)
 {
-    return world_create(block, size, options, NULL, machine);
+    return world_create(block, size, engine_of(options), options, NULL, machine);
 }
 
 struct octo_world *octo_world_create_planned(void *block, size_t size, const struct octo_plan *plan,
                                              const struct octo_machine *machine)
 {
-    return world_create(block, size, &plan->options, plan, machine);
+    return world_create(block, size, engine_of(&plan->options), &plan->options, plan, machine);
 }
 
 /* ---- Steps ----------------------------------------------------------------------------------- */
@@ -260,7 +175,7 @@ static void life_dispatch(struct octo_world *world, const struct octo_item *item
 
 static void world_dispatch(struct octo_world *world, const struct octo_item *item)
 {
-    switch ((enum octo_item_kind)item->kind) {
+    switch (item->kind) {
     case OCTO_ITEM_TIMER:
         host_timer(world, item);
         return;
@@ -275,48 +190,30 @@ static void world_dispatch(struct octo_world *world, const struct octo_item *ite
     case OCTO_ITEM_CRASH:
         life_dispatch(world, item);
         return;
-    case OCTO_ITEM_CLIENT:
-        clients_item(world, item->subject, item->token);
-        return;
-    case OCTO_ITEM_REQUEST:
-        clients_request_arrives(world, item->subject);
-        return;
-    case OCTO_ITEM_REPLY:
-        clients_reply_arrives(world, item->subject);
-        return;
     case OCTO_ITEM_SCHEDULE:
         schedule_item(world, item->subject, item->token);
         return;
     case OCTO_ITEM_FINISH:
         finish_look(world);
         return;
-    case OCTO_ITEM_CHURN:
-        churn_item(world, item->token);
-        return;
-    case OCTO_ITEM_ROOM:
-        room_item(world, item->subject);
-        return;
     case OCTO_ITEM_STEP:
         steps_item(world, item->subject, item->token);
         return;
-    case OCTO_ITEM_STREAM:
-        streams_item(world, item);
-        return;
-    case OCTO_ITEM_ENDPOINT:
-        streams_timer(world, item);
-        return;
-    case OCTO_ITEM_SHIP_JOB:
-    case OCTO_ITEM_SHIP_TIMER:
-        shipping_item(world, item);
-        return;
-    case OCTO_ITEM_RPC:
-        rpc_turn(world, item);
-        return;
-    case OCTO_ITEM_LEAD:
-        leadership_item(world, item->subject, item->token);
-        return;
+    default:
+        world->engine->item(world, item);
     }
-    octo_assert(false); /* an item of an unknown kind */
+}
+
+void world_break(struct octo_world *world, enum octo_property property, const char *format, ...)
+{
+    char why[OCTO_WHY_BYTES];
+    va_list arguments;
+
+    va_start(arguments, format);
+    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang-tidy 14 overlooks va_start. */
+    (void)vsnprintf(why, sizeof why, format, arguments);
+    va_end(arguments);
+    world->engine->checks->violated(world, property, why);
 }
 
 /* Faults may go on for hours, and clocks tick meanwhile: the time until the quiet tail has begun,
@@ -371,9 +268,9 @@ static void world_guarded(struct octo_world *world, uint64_t until, uint64_t ite
         const bool machine = guard_blames(panic_text(), why);
         world->over = true;
         world->culprit = (struct plan_bytes){guard_place()->command, guard_place()->size};
-        octo_oracles_break(world->oracles, machine ? OCTO_PROPERTY_MACHINE : OCTO_PROPERTY_ASSERT,
-                           world->events, "%s", machine ? why : panic_text());
-        text_broken(world, guard_place()->node);
+        world_break(world, machine ? OCTO_PROPERTY_MACHINE : OCTO_PROPERTY_ASSERT, "%s",
+                    machine ? why : panic_text());
+        text_interrupted(world, guard_place()->node);
         guard_enter(NULL);
         return;
     }

@@ -3,10 +3,10 @@
  * Every request and every answer begins with a number of the simulator's, which the node's program
  * never sees: so it is known which request a handler runs for, and whose answer came. */
 #include "sim/world/network.h"
-#include "sim/octo/rpc.h"
+#include "sim/octo/kernel/rpc.h"
 #include "sim/machine/guard.h"
 #include "sim/rpc_tests.h"
-#include "sim/octo/streams.h"
+#include "sim/octo/kernel/streams.h"
 
 #include <stdio.h>
 
@@ -194,7 +194,7 @@ bool rpc_create(struct octo_world *world)
         if (asker->block == NULL || asker->state == NULL)
             return false;
     }
-    world->rpc = rpc;
+    kernel_of(world)->rpc = rpc;
     return rpc->asked != NULL;
 }
 
@@ -213,7 +213,7 @@ static enum octo_err frame_send(void *context, octo_node_id to, const uint8_t *b
         .identity = {octo_get_u64(bytes + NUMBER_AT)},
     };
 
-    if (world->streams != NULL && to != sender->id)
+    if (kernel_of(world)->streams != NULL && to != sender->id)
         return streams_send_lane(world, sender->id, to, OCTO_LANE_RPC, bytes, size);
     network_carry(world, OCTO_LANE_RPC, key, bytes, size);
     return OCTO_ERR_OK;
@@ -223,9 +223,9 @@ static enum octo_err frame_send(void *context, octo_node_id to, const uint8_t *b
 
 static void broken(struct octo_world *world, octo_node_id id, uint32_t number, const char *what)
 {
-    const struct asked *const asked = &world->rpc->asked[number];
+    const struct asked *const asked = &kernel_of(world)->rpc->asked[number];
     world->over = true;
-    octo_oracles_break(world->oracles, OCTO_PROPERTY_REQUESTS, world->events,
+    octo_oracles_break(replicas_of(world)->oracles, OCTO_PROPERTY_REQUESTS, world->events,
                        "n%u: request %u, by n%u to n%u for handler %u: %s", id, number, asked->from,
                        asked->to, asked->handler, what);
 }
@@ -235,10 +235,10 @@ static uint32_t number_of(struct octo_world *world, octo_node_id id, const uint8
                           uint32_t size)
 {
     const uint64_t number = size < NUMBER_BYTES ? 0 : octo_get_u64(bytes);
-    if (number >= 1 && number <= world->rpc->asked_count)
+    if (number >= 1 && number <= kernel_of(world)->rpc->asked_count)
         return (uint32_t)number;
     world->over = true;
-    octo_oracles_break(world->oracles, OCTO_PROPERTY_REQUESTS, world->events,
+    octo_oracles_break(replicas_of(world)->oracles, OCTO_PROPERTY_REQUESTS, world->events,
                        "n%u is brought what nobody has sent", id);
     return 0;
 }
@@ -248,7 +248,7 @@ static uint32_t number_of(struct octo_world *world, octo_node_id id, const uint8
 static bool judge_run(struct octo_world *world, octo_node_id id, uint32_t number,
                       const struct octo_rpc_event *event)
 {
-    struct asked *const asked = &world->rpc->asked[number];
+    struct asked *const asked = &kernel_of(world)->rpc->asked[number];
     const char *wrong = NULL;
     if (asked->from != event->node || asked->to != id || asked->handler != event->handler ||
         asked->told != (event->kind == OCTO_RPC_EVENT_TOLD) ||
@@ -266,7 +266,7 @@ static bool judge_run(struct octo_world *world, octo_node_id id, uint32_t number
 
 static bool judge_end(struct octo_world *world, octo_node_id id, const struct octo_rpc_event *event)
 {
-    struct octo_world_rpc *const rpc = world->rpc;
+    struct octo_world_rpc *const rpc = kernel_of(world)->rpc;
     const uint32_t number = (uint32_t)event->label;
     struct asked *const asked = &rpc->asked[number];
     const char *wrong = NULL;
@@ -295,11 +295,11 @@ static bool judge_end(struct octo_world *world, octo_node_id id, const struct oc
 /* Whatever was due has ended. */
 static void judge_deadlines(struct octo_world *world, octo_node_id id)
 {
-    const struct asker *const asker = &world->rpc->askers[id];
+    const struct asker *const asker = &kernel_of(world)->rpc->askers[id];
     const octo_time_ns clock = host_clock(world, id);
     for (uint32_t i = 0; i < REQUESTS_MAX && !world->over; i++) {
         const uint32_t number = asker->live[i];
-        if (number != 0 && world->rpc->asked[number].deadline <= clock)
+        if (number != 0 && kernel_of(world)->rpc->asked[number].deadline <= clock)
             broken(world, id, number, "its deadline has passed, and it has not ended");
     }
 }
@@ -312,15 +312,15 @@ static void answer_send(struct octo_world *world, octo_node_id id, const struct 
     const struct octo_rpc_link link = {.context = &sender, .send = frame_send};
     /* Too late, or its connection is gone: then it expires. */
     const enum octo_err err =
-        octo_rpc_answer(world->rpc->askers[id].rpc, &link, host_clock(world, id), owed->task,
-                        owed->bytes, owed->size);
+        octo_rpc_answer(kernel_of(world)->rpc->askers[id].rpc, &link, host_clock(world, id),
+                        owed->task, owed->bytes, owed->size);
     octo_assert(err != OCTO_ERR_RANGE);
 }
 
 /* Runs the handler, and answers at once or has that done later, as the request's number has it. */
 static void on_asked(struct octo_world *world, octo_node_id id, struct octo_rpc_event *event)
 {
-    struct octo_world_rpc *const rpc = world->rpc;
+    struct octo_world_rpc *const rpc = kernel_of(world)->rpc;
     const uint32_t number = number_of(world, id, event->bytes, event->size);
     if (number == 0 || !judge_run(world, id, number, event))
         return;
@@ -356,7 +356,7 @@ static void on_asked(struct octo_world *world, octo_node_id id, struct octo_rpc_
 
 static void on_end(struct octo_world *world, octo_node_id id, struct octo_rpc_event *event)
 {
-    struct octo_world_rpc *const rpc = world->rpc;
+    struct octo_world_rpc *const rpc = kernel_of(world)->rpc;
     struct asker *const asker = &rpc->askers[id];
     const uint8_t end[2] = {(uint8_t)event->end, (uint8_t)id};
     record_answer(world, end, sizeof end);
@@ -382,7 +382,7 @@ static void on_end(struct octo_world *world, octo_node_id id, struct octo_rpc_ev
 
 static void arm(struct octo_world *world, octo_node_id id)
 {
-    struct asker *const asker = &world->rpc->askers[id];
+    struct asker *const asker = &kernel_of(world)->rpc->askers[id];
     const octo_time_ns due =
         octo_min_u64(asker->ask_at, host_clock_reaches(world, id, octo_rpc_deadline(asker->rpc)));
     if (due >= asker->armed)
@@ -393,7 +393,7 @@ static void arm(struct octo_world *world, octo_node_id id)
 
 static void drain(struct octo_world *world, octo_node_id id)
 {
-    struct asker *const asker = &world->rpc->askers[id];
+    struct asker *const asker = &kernel_of(world)->rpc->askers[id];
     struct sender sender = {world, id};
     const struct octo_rpc_link link = {.context = &sender, .send = frame_send};
     struct octo_rpc_event event;
@@ -412,7 +412,7 @@ static void drain(struct octo_world *world, octo_node_id id)
 /* What the node's program asks for; or, with `to`, whether that node answers at all. */
 static void ask(struct octo_world *world, octo_node_id id, uint64_t bits, octo_node_id to)
 {
-    struct octo_world_rpc *const rpc = world->rpc;
+    struct octo_world_rpc *const rpc = kernel_of(world)->rpc;
     struct asker *const asker = &rpc->askers[id];
     struct sender sender = {world, id};
     const struct octo_rpc_link link = {.context = &sender, .send = frame_send};
@@ -441,7 +441,7 @@ static void ask(struct octo_world *world, octo_node_id id, uint64_t bits, octo_n
     const enum octo_err err = told ? octo_rpc_tell(asker->rpc, &link, &request)
                                    : octo_rpc_ask(asker->rpc, &link, clock, &request);
     octo_assert(err != OCTO_ERR_RANGE);
-    octo_assert(err != OCTO_ERR_FULL || place == REQUESTS_MAX || world->streams != NULL);
+    octo_assert(err != OCTO_ERR_FULL || place == REQUESTS_MAX || kernel_of(world)->streams != NULL);
     if (err != OCTO_ERR_OK)
         return;
     text_request(world, id, told ? "tells" : "asks", "n%u request=%u handler=%u size=%u",
@@ -465,7 +465,7 @@ static void ask(struct octo_world *world, octo_node_id id, uint64_t bits, octo_n
 /* In the quiet tail: those whose answer is missing, one after the other. */
 static void ask_quietly(struct octo_world *world, octo_node_id id)
 {
-    const struct asker *const asker = &world->rpc->askers[id];
+    const struct asker *const asker = &kernel_of(world)->rpc->askers[id];
     const octo_node_id to = 1 + (octo_node_id)(asker->ticks % world->options.node_count);
     if ((asker->heard >> to & 1) == 0 && world->hosts[to].up)
         ask(world, id, octo_mix(world->options.seed + asker->ticks), to);
@@ -473,7 +473,7 @@ static void ask_quietly(struct octo_world *world, octo_node_id id)
 
 static void ask_loudly(struct octo_world *world, octo_node_id id)
 {
-    const struct octo_world_rpc *const rpc = world->rpc;
+    const struct octo_world_rpc *const rpc = kernel_of(world)->rpc;
     const struct octo_key key = {.purpose = OCTO_DECIDE_NODE_ASKS,
                                  .actor = (uint8_t)id,
                                  .incarnation = world->hosts[id].incarnation,
@@ -487,7 +487,7 @@ static void ask_loudly(struct octo_world *world, octo_node_id id)
 void rpc_turn(struct octo_world *world, const struct octo_item *item)
 {
     const octo_node_id id = item->subject;
-    struct asker *const asker = &world->rpc->askers[id];
+    struct asker *const asker = &kernel_of(world)->rpc->askers[id];
     if (asker->rpc == NULL || item->token != asker->generation)
         return;
     if (host_is_paused(world, id)) {
@@ -523,13 +523,14 @@ void rpc_received(struct octo_world *world, octo_node_id id, octo_node_id from,
     struct sender sender = {world, id};
     const struct octo_rpc_link link = {.context = &sender, .send = frame_send};
     record_answer(world, bytes, size);
-    octo_rpc_received(world->rpc->askers[id].rpc, &link, host_clock(world, id), from, bytes, size);
+    octo_rpc_received(kernel_of(world)->rpc->askers[id].rpc, &link, host_clock(world, id), from,
+                      bytes, size);
     drain(world, id);
 }
 
 void rpc_connected(struct octo_world *world, octo_node_id id, octo_node_id other, bool up)
 {
-    octo_rpc_up(world->rpc->askers[id].rpc, host_clock(world, id), other, up);
+    octo_rpc_up(kernel_of(world)->rpc->askers[id].rpc, host_clock(world, id), other, up);
     arm(world, id); /* it may be within a call of this node's: its turn comes */
 }
 
@@ -537,7 +538,7 @@ void rpc_connected(struct octo_world *world, octo_node_id id, octo_node_id other
 
 void rpc_start(struct octo_world *world, octo_node_id id)
 {
-    struct octo_world_rpc *const rpc = world->rpc;
+    struct octo_world_rpc *const rpc = kernel_of(world)->rpc;
     if (rpc == NULL)
         return;
     struct asker *const asker = &rpc->askers[id];
@@ -558,7 +559,7 @@ void rpc_start(struct octo_world *world, octo_node_id id)
         octo_assert(served == OCTO_ERR_OK);
     }
     for (octo_node_id other = 1; other <= world->options.node_count; other++) {
-        if (world->streams == NULL || other == id)
+        if (kernel_of(world)->streams == NULL || other == id)
             octo_rpc_up(asker->rpc, host_clock(world, id), other, true);
     }
     arm(world, id);
@@ -566,16 +567,17 @@ void rpc_start(struct octo_world *world, octo_node_id id)
 
 void rpc_stop(struct octo_world *world, octo_node_id id)
 {
-    if (world->rpc != NULL)
-        world->rpc->askers[id].rpc = NULL;
+    if (kernel_of(world)->rpc != NULL)
+        kernel_of(world)->rpc->askers[id].rpc = NULL;
 }
 
 /* ---- The end --------------------------------------------------------------------------------- */
 
 bool rpc_at_rest(const struct octo_world *world, char *why, size_t size)
 {
-    for (octo_node_id id = 1; world->rpc != NULL && id <= world->options.node_count; id++) {
-        const struct asker *const asker = &world->rpc->askers[id];
+    for (octo_node_id id = 1; kernel_of(world)->rpc != NULL && id <= world->options.node_count;
+         id++) {
+        const struct asker *const asker = &kernel_of(world)->rpc->askers[id];
         if (asker->rpc == NULL)
             continue;
         for (octo_node_id other = 1; other <= world->options.node_count; other++) {
@@ -596,5 +598,5 @@ bool rpc_at_rest(const struct octo_world *world, char *why, size_t size)
 
 bool rpc_vacuous(const struct octo_world *world)
 {
-    return world->rpc != NULL && world->rpc->answered == 0;
+    return kernel_of(world)->rpc != NULL && kernel_of(world)->rpc->answered == 0;
 }

@@ -1,9 +1,9 @@
 /* Nodes that ask each other (kernel/rpc/rpc.h), in scenarios that have them do so. Without, all of
  * this does nothing. Private to sim/. */
-#ifndef OCTO_SIM_OCTO_RPC_H
-#define OCTO_SIM_OCTO_RPC_H
+#ifndef OCTO_SIM_OCTO_KERNEL_RPC_H
+#define OCTO_SIM_OCTO_KERNEL_RPC_H
 
-#include "sim/world/world.h"
+#include "sim/octo/kernel/engine.h"
 
 /* rpc_bytes is the memory that it needs; rpc_create makes it. */
 size_t rpc_bytes(const struct octo_sim_options *options);

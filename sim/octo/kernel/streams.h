@@ -1,8 +1,8 @@
 /* Nodes over encrypted byte streams, as in production. Private to sim/. */
-#ifndef OCTO_SIM_OCTO_STREAMS_H
-#define OCTO_SIM_OCTO_STREAMS_H
+#ifndef OCTO_SIM_OCTO_KERNEL_STREAMS_H
+#define OCTO_SIM_OCTO_KERNEL_STREAMS_H
 
-#include "sim/world/world.h"
+#include "sim/octo/kernel/engine.h"
 
 /* With options.transport; without, start and stop do nothing. streams_bytes: memory that
  * it needs besides. streams_start and streams_stop go with a node's process. */

@@ -5,7 +5,7 @@
  * got the lock, one asked for good that life before the other was told. That takes clocks that tell
  * the time (docs/commands.md): where theirs are off or drift, nothing is judged.
  */
-#include "sim/workload/clients.h"
+#include "sim/octo/replicas.h"
 
 /* Reads a command as the taking of the lock; life in ns. */
 static bool lock_command(const struct octo_buffer *command, octo_time_ns *life)
@@ -31,7 +31,7 @@ static bool lock_command(const struct octo_buffer *command, octo_time_ns *life)
 void locks_told(struct octo_world *world, const struct octo_buffer *command, octo_time_ns asked,
                 const uint8_t *result, uint32_t size)
 {
-    struct client_locks *locks = &world->clients->locks;
+    struct client_locks *locks = &replicas_of(world)->locks;
     const struct octo_drawing *drawing = &world->drawing;
     struct client_lock taken = {.asked = asked, .told = world->now};
     struct octo_kv_replies replies;
@@ -46,7 +46,7 @@ void locks_told(struct octo_world *world, const struct octo_buffer *command, oct
         const struct client_lock *other = &locks->items[i];
         if (taken.told >= other->asked + other->life || other->told >= taken.asked + taken.life)
             continue;
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_LOCK, world->events,
+        octo_oracles_break(replicas_of(world)->oracles, OCTO_PROPERTY_LOCK, world->events,
                            "a lock taken for %llu ms at %llu us is taken again by %llu us",
                            (unsigned long long)(other->life / OCTO_MS),
                            (unsigned long long)(other->asked / 1000),

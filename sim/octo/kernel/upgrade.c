@@ -3,7 +3,7 @@
  *
  * That kernel passes over events that it does not know. Where somebody waits for an answer, its
  * host gives one. */
-#include "sim/world/world.h"
+#include "sim/octo/kernel/engine.h"
 
 __typeof__(octo_node_bytes) octo_first_node_bytes;
 __typeof__(octo_node_init) octo_first_node_init;
@@ -59,19 +59,27 @@ static const struct octo_release first_release = {
 void upgrade_begin(struct octo_world *world)
 {
     if (tuning_has(&world->options.tuning, OCTO_TUNE_RELEASE))
-        world->outdated = (2u << churn_voters(world)) - 2;
+        replicas_of(world)->outdated = (2u << churn_voters(world)) - 2;
+    world->clients->reads_off =
+        replicas_of(world)->outdated != 0; /* The first release has no reads. */
 }
 
 const struct octo_release *upgrade_release(const struct octo_world *world, octo_node_id id)
 {
-    return (world->outdated >> id & 1) != 0 ? &first_release : &octo_release_present;
+    return (replicas_of(world)->outdated >> id & 1) != 0 ? &first_release : &octo_release_present;
 }
 
 bool upgrade_possible(const struct octo_world *world, uint32_t nodes)
 {
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (((nodes & world->outdated) >> id & 1) != 0 && !world->hosts[id].formatted)
+        if (((nodes & replicas_of(world)->outdated) >> id & 1) != 0 && !world->hosts[id].formatted)
             return false;
     }
     return true;
+}
+
+void upgrade_nodes(struct octo_world *world, uint32_t nodes)
+{
+    replicas_of(world)->outdated &= ~nodes;
+    world->clients->reads_off = replicas_of(world)->outdated != 0;
 }

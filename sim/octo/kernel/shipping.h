@@ -1,9 +1,9 @@
 /* Nodes that ship to each other (kernel/ship/ship.h), in scenarios that have them do so. Without,
  * all of this does nothing. Private to sim/. */
-#ifndef OCTO_SIM_OCTO_SHIPPING_H
-#define OCTO_SIM_OCTO_SHIPPING_H
+#ifndef OCTO_SIM_OCTO_KERNEL_SHIPPING_H
+#define OCTO_SIM_OCTO_KERNEL_SHIPPING_H
 
-#include "sim/world/world.h"
+#include "sim/octo/kernel/engine.h"
 
 /* shipping_start and shipping_stop go with a node's process. shipping_received: a frame arrives at
  * a node that is up. shipping_rests: every shipment between nodes that are up has ended, and

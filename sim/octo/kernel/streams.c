@@ -7,8 +7,8 @@
  * whoever writes to it learns that it is gone when its machine is there again.
  */
 #include "sim/world/network.h"
-#include "sim/octo/streams.h"
-#include "sim/octo/rpc.h"
+#include "sim/octo/kernel/streams.h"
+#include "sim/octo/kernel/rpc.h"
 
 #define CONNECTIONS_MAX 1024u
 #define SEGMENT_BYTES   1440u
@@ -157,13 +157,14 @@ bool streams_create(struct octo_world *world)
     if (streams == NULL || registered == NULL)
         return false;
     memset(streams, 0, sizeof *streams);
-    world->streams = streams;
+    kernel_of(world)->streams = streams;
     streams->transport = registered;
     streams->lanes = lanes_of(&world->options);
     keys_make(streams, world->options.seed, world->options.node_count);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         struct host_endpoint *const host = &streams->hosts[id];
-        const struct octo_transport_config wanted = endpoint_config(streams, &world->config, id);
+        const struct octo_transport_config wanted =
+            endpoint_config(streams, &replicas_of(world)->config, id);
         host->block_bytes = registered->bytes(&wanted);
         octo_assert(host->block_bytes > 0);
         host->block = octo_arena_alloc(&world->arena, host->block_bytes);
@@ -177,7 +178,7 @@ bool streams_create(struct octo_world *world)
 
 static struct segment *segment_take(struct octo_world *world)
 {
-    struct octo_streams *const streams = world->streams;
+    struct octo_streams *const streams = kernel_of(world)->streams;
     struct segment *segment = streams->free_segments;
     if (segment != NULL)
         streams->free_segments = segment->next;
@@ -228,7 +229,7 @@ static void arm(struct octo_world *world, struct connection *connection, int sid
     if (connection->ends[side].armed)
         return;
     connection->ends[side].armed = true;
-    const uint32_t number = connection_number(world->streams, connection);
+    const uint32_t number = connection_number(kernel_of(world)->streams, connection);
     world_at_named(world, octo_max_u64(when, world->now), OCTO_ITEM_STREAM,
                    2 * number + (uint32_t)side, connection->generation,
                    connection->name + (uint32_t)side);
@@ -251,7 +252,7 @@ static void end_close(struct octo_world *world, struct connection *connection, i
         return;
     end->open = false;
     if (connection->state != CONNECTION_OPEN || !connection->ends[1 - side].open) {
-        connection_free(world->streams, connection);
+        connection_free(kernel_of(world)->streams, connection);
     } else if (told) {
         end->busy_until =
             octo_max_u64(end->busy_until, world->now + world->drawing.latency_base_ns);
@@ -266,18 +267,18 @@ static void drain(struct octo_world *world, octo_node_id id);
 static void end_hear(struct octo_world *world, struct connection *connection, int side)
 {
     const struct end end = connection->ends[side];
-    connection_free(world->streams, connection);
+    connection_free(kernel_of(world)->streams, connection);
     if (!end.open)
         return;
-    struct octo_endpoint *const endpoint = world->streams->hosts[end.node].endpoint;
-    world->streams->transport->closed(endpoint, world->now, end.stream);
+    struct octo_endpoint *const endpoint = kernel_of(world)->streams->hosts[end.node].endpoint;
+    kernel_of(world)->streams->transport->closed(endpoint, world->now, end.stream);
     drain(world, end.node);
 }
 
 static bool dial(struct octo_world *world, octo_node_id from,
                  const struct octo_transport_event *event)
 {
-    struct octo_streams *const streams = world->streams;
+    struct octo_streams *const streams = kernel_of(world)->streams;
     struct connection *connection = streams->connections;
     const struct connection *const end = connection + CONNECTIONS_MAX;
     while (connection < end && connection->state != CONNECTION_FREE)
@@ -299,7 +300,7 @@ static bool dial(struct octo_world *world, octo_node_id from,
 
 static void answer(struct octo_world *world, struct connection *connection)
 {
-    struct octo_streams *const streams = world->streams;
+    struct octo_streams *const streams = kernel_of(world)->streams;
     struct end *const ends = connection->ends;
     struct host_endpoint *const host = &streams->hosts[ends[1].node];
     if (host->dark) {
@@ -359,9 +360,9 @@ static void launch(struct octo_world *world, struct connection *connection, int 
 
 static void write_out(struct octo_world *world, struct connection *connection, int side)
 {
-    const struct octo_transport *const transport = world->streams->transport;
+    const struct octo_transport *const transport = kernel_of(world)->streams->transport;
     struct end *const end = &connection->ends[side];
-    struct octo_endpoint *const endpoint = world->streams->hosts[end->node].endpoint;
+    struct octo_endpoint *const endpoint = kernel_of(world)->streams->hosts[end->node].endpoint;
     const uint8_t *bytes;
     end->full = end->count >= WINDOW;
     while (!end->full) {
@@ -388,7 +389,7 @@ static void message(struct octo_world *world, octo_node_id id,
         .kind = OCTO_EVENT_MESSAGE,
         .message = {.bytes = event->bytes, .size = event->size},
     };
-    host_step(world, id, &arrival);
+    kernel_step(world, id, &arrival);
 }
 
 /* The connection of an endpoint's stream, and which end of it that is; NULL if it has none. */
@@ -410,7 +411,7 @@ static struct connection *stream_find(struct octo_streams *streams, octo_node_id
 static void handle(struct octo_world *world, octo_node_id id,
                    const struct octo_transport_event *event)
 {
-    struct octo_streams *const streams = world->streams;
+    struct octo_streams *const streams = kernel_of(world)->streams;
     struct connection *connection;
     int side = 0;
     switch (event->kind) {
@@ -443,8 +444,8 @@ static void handle(struct octo_world *world, octo_node_id id,
 
 static void timer_arm(struct octo_world *world, octo_node_id id)
 {
-    struct host_endpoint *const host = &world->streams->hosts[id];
-    const octo_time_ns due = world->streams->transport->deadline(host->endpoint);
+    struct host_endpoint *const host = &kernel_of(world)->streams->hosts[id];
+    const octo_time_ns due = kernel_of(world)->streams->transport->deadline(host->endpoint);
     if (due >= host->timer_at)
         return;
     host->timer_at = octo_max_u64(due, world->now);
@@ -453,7 +454,7 @@ static void timer_arm(struct octo_world *world, octo_node_id id)
 
 static void drain(struct octo_world *world, octo_node_id id)
 {
-    const struct octo_streams *const streams = world->streams;
+    const struct octo_streams *const streams = kernel_of(world)->streams;
     const struct host_endpoint *const host = &streams->hosts[id];
     struct octo_transport_event event;
     /* A message may end the node, or the run. */
@@ -470,7 +471,7 @@ static void drain(struct octo_world *world, octo_node_id id)
  * that end, is gone. */
 static bool arrive(struct octo_world *world, struct connection *connection, int side)
 {
-    struct octo_streams *const streams = world->streams;
+    struct octo_streams *const streams = kernel_of(world)->streams;
     const uint32_t generation = connection->generation;
     const struct end to = connection->ends[1 - side];
     const struct host_endpoint *const host = &streams->hosts[to.node];
@@ -496,7 +497,7 @@ static bool arrive(struct octo_world *world, struct connection *connection, int 
 /* Nobody is at the other end any more. Who lost power cannot say so. */
 static void arrive_nowhere(struct octo_world *world, struct connection *connection, int side)
 {
-    struct octo_streams *const streams = world->streams;
+    struct octo_streams *const streams = kernel_of(world)->streams;
     struct end *const other = &connection->ends[1 - side];
     if (streams->hosts[other->node].dark) {
         arm(world, connection, side, world->now + RESEND_NS);
@@ -510,7 +511,7 @@ static void arrive_nowhere(struct octo_world *world, struct connection *connecti
 
 void streams_item(struct octo_world *world, const struct octo_item *item)
 {
-    struct octo_streams *const streams = world->streams;
+    struct octo_streams *const streams = kernel_of(world)->streams;
     struct connection *const connection = &streams->connections[item->subject / 2];
     const int side = (int)(item->subject % 2);
     struct end *const ends = connection->ends;
@@ -544,7 +545,7 @@ void streams_item(struct octo_world *world, const struct octo_item *item)
 
 void streams_timer(struct octo_world *world, const struct octo_item *item)
 {
-    struct host_endpoint *const host = &world->streams->hosts[item->subject];
+    struct host_endpoint *const host = &kernel_of(world)->streams->hosts[item->subject];
     if (host->endpoint == NULL || host->timer != item->token)
         return;
     if (host_is_paused(world, item->subject)) {
@@ -559,11 +560,11 @@ void streams_timer(struct octo_world *world, const struct octo_item *item)
 
 void streams_start(struct octo_world *world, octo_node_id id)
 {
-    struct octo_streams *const streams = world->streams;
+    struct octo_streams *const streams = kernel_of(world)->streams;
     if (streams == NULL)
         return;
     struct host_endpoint *const host = &streams->hosts[id];
-    struct octo_transport_config config = endpoint_config(streams, &world->config, id);
+    struct octo_transport_config config = endpoint_config(streams, &replicas_of(world)->config, id);
     draw_bytes(octo_mix(world->options.seed + id) + world->hosts[id].incarnation, config.random);
     const enum octo_err err = streams->transport->init(host->block, host->block_bytes, &config,
                                                        world->now, &host->endpoint);
@@ -581,7 +582,7 @@ void streams_start(struct octo_world *world, octo_node_id id)
 
 void streams_stop(struct octo_world *world, octo_node_id id, bool power_loss)
 {
-    struct octo_streams *const streams = world->streams;
+    struct octo_streams *const streams = kernel_of(world)->streams;
     if (streams == NULL)
         return;
     streams->hosts[id].endpoint = NULL;
@@ -597,7 +598,7 @@ void streams_stop(struct octo_world *world, octo_node_id id, bool power_loss)
 __attribute__((noinline)) void streams_send(struct octo_world *world, octo_node_id from,
                                             octo_node_id to, const uint8_t *bytes, uint32_t size)
 {
-    const struct octo_streams *const streams = world->streams;
+    const struct octo_streams *const streams = kernel_of(world)->streams;
     /* What is not sent is lost, as the kernel expects of a network. */
     (void)octo_transport_send(streams->transport, streams->hosts[from].endpoint, world->now, to,
                               bytes, size);
@@ -607,7 +608,7 @@ __attribute__((noinline)) void streams_send(struct octo_world *world, octo_node_
 enum octo_err streams_send_lane(struct octo_world *world, octo_node_id from, octo_node_id to,
                                 enum octo_lane lane, const uint8_t *bytes, uint32_t size)
 {
-    const struct octo_streams *const streams = world->streams;
+    const struct octo_streams *const streams = kernel_of(world)->streams;
     struct octo_endpoint *const endpoint = streams->hosts[from].endpoint;
     const enum octo_err err = streams->transport->send(endpoint, world->now, to, lane, bytes, size);
     drain(world, from);

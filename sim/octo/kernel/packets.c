@@ -3,7 +3,7 @@
  * A request carries no bytes: the command is made again from its two random words when it arrives.
  * A pool that is full loses the packet, as a network may. */
 #include "sim/world/network.h"
-#include "sim/workload/clients.h"
+#include "sim/octo/kernel/engine.h"
 #include "sim/machine/guard.h"
 
 #define SLOT_NONE UINT32_MAX
@@ -14,11 +14,6 @@
 void packets_init(struct client_packets *packets)
 {
     *packets = (struct client_packets){.free_slot = SLOT_NONE};
-}
-
-uint64_t clients_packets(const struct octo_world *world)
-{
-    return world->clients->packets.sent;
 }
 
 /* ---- The pool ----------------------------------------------------------------------------------
@@ -32,12 +27,12 @@ static struct client_packet *packet_at(struct client_packets *packets, uint32_t 
 
 const struct octo_key *clients_packet_key(const struct octo_world *world, uint32_t slot)
 {
-    return &packet_at(&world->clients->packets, slot)->key;
+    return &packet_at(&kernel_of(world)->packets, slot)->key;
 }
 
 static uint32_t packet_take(struct octo_world *world)
 {
-    struct client_packets *packets = &world->clients->packets;
+    struct client_packets *packets = &kernel_of(world)->packets;
     const uint32_t slot = packets->free_slot;
 
     if (slot != SLOT_NONE) {
@@ -65,11 +60,12 @@ static void large_give(struct client_packets *packets, uint8_t *buffer)
 
 static uint8_t *large_take(struct octo_world *world)
 {
-    struct client_packets *packets = &world->clients->packets;
+    struct client_packets *packets = &kernel_of(world)->packets;
     uint8_t *buffer = packets->free_large;
 
     if (buffer == NULL)
-        return octo_arena_alloc(&world->arena, octo_max_u64(world->config.result_bytes_max, 64));
+        return octo_arena_alloc(&world->arena,
+                                octo_max_u64(replicas_of(world)->config.result_bytes_max, 64));
     memcpy(&packets->free_large, buffer, sizeof packets->free_large);
     return buffer;
 }
@@ -89,7 +85,7 @@ static void packet_give(struct client_packets *packets, uint32_t slot)
 static bool packet_fill(struct octo_world *world, struct client_packet *packet,
                         const uint8_t *result, uint32_t size)
 {
-    octo_assert(size <= world->config.result_bytes_max);
+    octo_assert(size <= replicas_of(world)->config.result_bytes_max);
     packet->size = size;
     packet->result = packet->result_short;
     if (size > sizeof packet->result_short)
@@ -165,7 +161,7 @@ static struct client_packet *request_send(struct octo_world *world, uint32_t num
     const struct client *client = &clients->clients[number];
     const octo_node_id node = key->target;
 
-    clients->packets.sent++;
+    clients->packets_sent++;
     const struct way way = way_of(world, key, 0, node);
     if (packet_lost(world, &way))
         return NULL;
@@ -175,7 +171,7 @@ static struct client_packet *request_send(struct octo_world *world, uint32_t num
         return NULL;
     }
     const octo_time_ns when = world->now + late + packet_travel(world, &way);
-    struct client_packet *packet = packet_at(&clients->packets, slot);
+    struct client_packet *packet = packet_at(&kernel_of(world)->packets, slot);
     packet->session = client->session;
     packet->opened = client->opened;
     packet->opens = client->opening;
@@ -239,15 +235,10 @@ void packets_close(struct octo_world *world, uint32_t number)
         packet->closes = true;
 }
 
-octo_time_ns clients_slowest(const struct octo_world *world)
-{
-    return world->clients->slowest;
-}
-
 /* A session is asked for, or given back. */
 static void session_arrives(struct octo_world *world, uint32_t slot)
 {
-    struct client_packets *packets = &world->clients->packets;
+    struct client_packets *packets = &kernel_of(world)->packets;
     const struct client_packet *packet = packet_at(packets, slot);
     const octo_node_id node = packet->node;
     struct octo_event event = {.kind = OCTO_EVENT_SESSION};
@@ -257,13 +248,13 @@ static void session_arrives(struct octo_world *world, uint32_t slot)
     else
         event.session.token = packet->session;
     packet_give(packets, slot);
-    host_step(world, node, &event);
+    kernel_step(world, node, &event);
 }
 
 /* The packet of a read stays with the node until that answers, or ends: the event names it. */
 static void read_arrives(struct octo_world *world, uint32_t slot)
 {
-    struct client_packet *packet = packet_at(&world->clients->packets, slot);
+    struct client_packet *packet = packet_at(&kernel_of(world)->packets, slot);
     struct octo_event event = {
         .kind = OCTO_EVENT_READ,
         .read = {.id = packet->session << READ_SLOT_BITS | (slot + 1),
@@ -271,7 +262,7 @@ static void read_arrives(struct octo_world *world, uint32_t slot)
     };
 
     packet->waits = true;
-    host_step(world, packet->node, &event);
+    kernel_step(world, packet->node, &event);
 }
 
 /* Whether somebody asks the node for a snapshot when the packet has come. */
@@ -285,14 +276,14 @@ static bool snapshot_decide(struct octo_world *world, const struct client_packet
     };
     uint64_t bits;
 
-    return world->drawing.snapshot_asks_ppm > 0 &&
-           world_chance(world, &key, world->drawing.snapshot_asks_ppm, false, &bits);
+    return replicas_of(world)->snapshot_asks_ppm > 0 &&
+           world_chance(world, &key, replicas_of(world)->snapshot_asks_ppm, false, &bits);
 }
 
 /* What has come goes to the node. */
 static void request_step(struct octo_world *world, uint32_t slot)
 {
-    struct client_packets *packets = &world->clients->packets;
+    struct client_packets *packets = &kernel_of(world)->packets;
     const struct client_packet *packet = packet_at(packets, slot);
     const octo_node_id node = packet->node;
 
@@ -320,12 +311,12 @@ static void request_step(struct octo_world *world, uint32_t slot)
             },
     };
     packet_give(packets, slot);
-    host_step(world, node, &event);
+    kernel_step(world, node, &event);
 }
 
 void clients_request_arrives(struct octo_world *world, uint32_t slot)
 {
-    struct client_packets *packets = &world->clients->packets;
+    struct client_packets *packets = &kernel_of(world)->packets;
     const struct client_packet *packet = packet_at(packets, slot);
     const octo_node_id node = packet->node;
     struct octo_event snapshot = {.kind = OCTO_EVENT_SNAPSHOT};
@@ -342,7 +333,7 @@ void clients_request_arrives(struct octo_world *world, uint32_t slot)
     const bool asked = snapshot_decide(world, packet);
     request_step(world, slot);
     if (asked && world->hosts[node].up)
-        host_step(world, node, &snapshot);
+        kernel_step(world, node, &snapshot);
 }
 
 /* Sends a packet like `answer`, with the bytes that its result points at, to its session's client.
@@ -363,7 +354,7 @@ static void answer_send(struct octo_world *world, const struct client_packet *an
         .identity = {answer->session, answer->sequence},
     };
     key.attempt = world_attempt(world, &key);
-    clients->packets.sent++;
+    clients->packets_sent++;
     const struct way way = way_of(world, &key, from, 0);
     if (packet_lost(world, &way))
         return;
@@ -372,7 +363,7 @@ static void answer_send(struct octo_world *world, const struct client_packet *an
         record_fault(world, OCTO_FAULT_MESSAGE_LOST, from, 0, answer->sequence);
         return;
     }
-    struct client_packet *packet = packet_at(&clients->packets, slot);
+    struct client_packet *packet = packet_at(&kernel_of(world)->packets, slot);
     packet->session = answer->session;
     packet->opened = answer->opened;
     packet->opens = answer->opens;
@@ -390,7 +381,7 @@ static void answer_send(struct octo_world *world, const struct client_packet *an
     packet->abandoned = answer->abandoned;
     if (!packet_fill(world, packet, answer->result, answer->size)) {
         record_fault(world, OCTO_FAULT_MESSAGE_LOST, from, 0, answer->sequence);
-        packet_give(&clients->packets, slot);
+        packet_give(&kernel_of(world)->packets, slot);
         return;
     }
     world_at(world, world->now + packet_travel(world, &way), OCTO_ITEM_REPLY, slot, 0);
@@ -451,7 +442,7 @@ __attribute__((noinline)) void clients_reply(struct octo_world *world, octo_node
 
 struct octo_buffer clients_read_command(const struct octo_world *world, uint64_t id)
 {
-    const struct client_packet *packet = packet_at(&world->clients->packets, (uint32_t)id - 1);
+    const struct client_packet *packet = packet_at(&kernel_of(world)->packets, (uint32_t)id - 1);
 
     octo_assert(packet->read);
     return clients_command(world, packet->operation, packet->random, packet->choice);
@@ -462,11 +453,11 @@ __attribute__((noinline)) void clients_read(struct octo_world *world, octo_node_
 {
     struct octo_clients *clients = world->clients;
     const uint32_t slot = (uint32_t)effect->read.id - 1;
-    struct client_packet answer = *packet_at(&clients->packets, slot);
+    struct client_packet answer = *packet_at(&kernel_of(world)->packets, slot);
 
     octo_assert(answer.waits);
     octo_assert(answer.node == from);
-    packet_give(&clients->packets, slot);
+    packet_give(&kernel_of(world)->packets, slot);
     answer.status = effect->read.status;
     answer.leader = effect->read.leader;
     answer.index = effect->read.index;
@@ -476,8 +467,8 @@ __attribute__((noinline)) void clients_read(struct octo_world *world, octo_node_
     if (answer.status == OCTO_ERR_OK) {
         const struct octo_buffer command =
             clients_command(world, answer.operation, answer.random, answer.choice);
-        octo_node_query(world->hosts[from].node, guard_machine(world), command.bytes, command.size,
-                        &clients->answer);
+        octo_node_query(replicas_of(world)->nodes[from].node, guard_machine(world), command.bytes,
+                        command.size, &clients->answer);
         const struct octo_read_state state = {answer.index, answer.time};
         text_answer(world, from, effect->read.id, &command, &clients->answer);
         guard_answered(world, from, &state, &command, &clients->answer);
@@ -523,16 +514,16 @@ void clients_forgotten(struct octo_world *world, octo_node_id node)
 
     for (uint32_t number = 0; number < clients->count; number++)
         clients->clients[number].taken[node].session = 0;
-    for (uint32_t slot = 0; slot < clients->packets.count; slot++) {
-        const struct client_packet *packet = packet_at(&clients->packets, slot);
+    for (uint32_t slot = 0; slot < kernel_of(world)->packets.count; slot++) {
+        const struct client_packet *packet = packet_at(&kernel_of(world)->packets, slot);
         if (packet->waits && packet->node == node)
-            packet_give(&clients->packets, slot);
+            packet_give(&kernel_of(world)->packets, slot);
     }
 }
 
 void clients_reply_arrives(struct octo_world *world, uint32_t slot)
 {
-    struct client_packets *packets = &world->clients->packets;
+    struct client_packets *packets = &kernel_of(world)->packets;
     const struct client_packet *packet = packet_at(packets, slot);
 
     if (!network_is_cut(world, packet->node, 0))

@@ -1,12 +1,9 @@
-/* What a step asked for: sends, disk operations with their chances, replies, traces, a halt. */
-#include "sim/world/network.h"
+/* The disk of a host: how long its operations take, and which of them fail. */
+#include "sim/world/world.h"
 
-#define ELECTED_CRASH_NS    (10 * OCTO_MS)
-#define TRUNCATED_CRASH_NS  (4 * OCTO_MS)
-#define SLOW_TIMES          20u
-#define CRASH_AT_VOTE_TIMES 20u
-#define ASTRAY_SECTORS_MAX  16u
-#define HALT_PAUSE_NS       (200 * OCTO_MS) /* a supervisor waits before it starts a halted node anew */
+#define HUNG_NS            (50 * OCTO_MS) /* A hung disk is checked again after this long. */
+#define SLOW_TIMES         20u
+#define ASTRAY_SECTORS_MAX 16u
 
 /* ---- The disk's questions -------------------------------------------------------------------- */
 
@@ -95,11 +92,10 @@ static uint64_t answer_sector(struct octo_world *world, octo_node_id id, uint64_
     }
     if (outcome == SECTOR_TORN) {
         record_fault(world, OCTO_FAULT_DISK_SECTOR_TORN, id, 0, question->occurrence);
-        /* Of a vote's sector only the first bytes say something: a tear behind them is none. */
-        const bool vote = question->file.kind == OCTO_FILE_VOTE;
-        const uint64_t words =
-            1 + octo_range(octo_mix(bits),
-                           (vote ? OCTO_VOTE_BYTES : OCTO_SIMDISK_SECTOR_BYTES) / 8 - 1);
+        const struct octo_engine_storage *storage = world->engine->storage;
+        const uint32_t used = storage->sector_used != NULL ? storage->sector_used(question->file)
+                                                           : OCTO_SIMDISK_SECTOR_BYTES;
+        const uint64_t words = 1 + octo_range(octo_mix(bits), used / 8 - 1);
         return 1 + (uint64_t)world_value_in(world, VALUE_SIZE, 8 * (int64_t)words, 8,
                                             OCTO_SIMDISK_SECTOR_BYTES - 1) /
                        8;
@@ -122,7 +118,7 @@ static uint64_t answer_size(struct octo_world *world, octo_node_id id, uint64_t 
     return answer;
 }
 
-/* A lie, if the ledger covers it. */
+/* A lost or misdirected operation, if the engine claims to survive it. */
 static uint64_t answer_lie(struct octo_world *world, octo_node_id id, uint64_t bits,
                            const struct octo_disk_question *question)
 {
@@ -131,11 +127,12 @@ static uint64_t answer_lie(struct octo_world *world, octo_node_id id, uint64_t b
     const enum octo_fault fault = read   ? OCTO_FAULT_DISK_MISDIRECTED_READ
                                   : lost ? OCTO_FAULT_DISK_LOST_WRITE
                                          : OCTO_FAULT_DISK_MISDIRECTED_WRITE;
-    if (read ? !ledger_allows_read(world, id, question->file)
-             : !ledger_allows(world, id, question->file))
+    const struct octo_engine_storage *storage = world->engine->storage;
+
+    if (storage->admit_corruption == NULL ||
+        !storage->admit_corruption(world, id, question->file, read))
         return 0;
     record_fault(world, fault, id, 0, file_word(question->file));
-    octo_oracles_damaged(world->oracles, id);
     return lost ? 1
                 : world_value(world, VALUE_SECTORS,
                               1 + octo_range(octo_mix(bits), ASTRAY_SECTORS_MAX));
@@ -277,25 +274,16 @@ __attribute__((always_inline)) static inline uint64_t disk_usual(
                                          : latency_of(world, host->id, bits, takes_of(world, bits));
 }
 
-OCTO_FLAT static void disk_durable(void *context, struct octo_file file, uint64_t offset,
-                                   uint64_t length)
-{
-    const struct octo_host_node *const host = context;
-    struct octo_world *const world = host->world;
-    const enum octo_sim_share share = world_share(world, OCTO_SHARE_ORACLES);
-    octo_oracles_durable(world->oracles, host->id, file, offset, length, &world->images);
-    world_share(world, share);
-}
-
 struct octo_disk_host host_disk_host(struct octo_host_node *host)
 {
-    return (struct octo_disk_host){.context = host, .ask = disk_ask, .durable = disk_durable};
+    return (struct octo_disk_host){
+        .context = host, .ask = disk_ask, .durable = host->world->engine->storage->durable};
 }
 
-/* ---- Effects --------------------------------------------------------------------------------- */
+/* ---- Operations ------------------------------------------------------------------------------ */
 
-__attribute__((noinline)) OCTO_FLAT static void disk_submit(struct octo_host_node *host,
-                                                            const struct octo_disk_op *op)
+__attribute__((noinline)) OCTO_FLAT void host_disk_submit(struct octo_host_node *host,
+                                                          const struct octo_disk_op *op)
 {
     struct octo_world *const world = host->world;
     const enum octo_sim_share share = world_share(world, OCTO_SHARE_DISK);
@@ -304,8 +292,8 @@ __attribute__((noinline)) OCTO_FLAT static void disk_submit(struct octo_host_nod
         octo_simdisk_submit_usual(host->disk, op, &host->disk_host, disk_usual, &slot);
     world_share(world, share);
     if (delay == 0) {
-        octo_oracles_break(world->oracles, OCTO_PROPERTY_BOUNDED, world->events,
-                           "n%u has no room for another disk operation", host->id);
+        world_break(world, OCTO_PROPERTY_BOUNDED, "n%u has no room for another disk operation",
+                    host->id);
         world->over = true;
         return;
     }
@@ -325,18 +313,16 @@ __attribute__((noinline)) static void crash_at_io_strike(struct octo_host_node *
         world_value(world, VALUE_DOWN, 1 + octo_range(octo_mix(bits), world->drawing.down_ns + 1));
 
     if (after)
-        disk_submit(host, op);
+        host_disk_submit(host, op);
     if (world->over)
         return;
     host_crash(world, host->id, true, OCTO_FAULT_CRASH_AT_IO);
     world_at(world, world->now + down, OCTO_ITEM_START, host->id, host->incarnation);
 }
 
-/* The power fails right at a disk operation: just before it is submitted, or just after. Nothing
- * else of the step's effects happens. Returns true if it did. */
-static bool crash_at_io(struct octo_world *world, struct octo_host_node *host,
-                        const struct octo_disk_op *op)
+bool host_crash_at_io(struct octo_host_node *host, const struct octo_disk_op *op, uint32_t weight)
 {
+    struct octo_world *const world = host->world;
     if (world->drawing.crash_at_io_ppm == 0 || world_calm(world))
         return false;
     struct octo_key key = {
@@ -347,60 +333,11 @@ static bool crash_at_io(struct octo_world *world, struct octo_host_node *host,
         .identity = {file_word(op->file), 0},
     };
     key.attempt = world_attempt_often(world, &key);
-    /* A vote is written a few times in a life, and each time by a rule of its own (V1). */
-    const uint32_t times = op->file.kind == OCTO_FILE_VOTE ? CRASH_AT_VOTE_TIMES : 1;
     uint64_t bits;
-    if (!world_chance(world, &key, world->drawing.crash_at_io_ppm * times, false, &bits))
+    if (!world_chance(world, &key, world->drawing.crash_at_io_ppm * weight, false, &bits))
         return false;
     crash_at_io_strike(host, op, octo_mix(bits));
     return true;
-}
-
-/* Power fails within `within` of now, or does not. Crash and restart are one decision. */
-static void crash_soon(struct octo_world *world, const struct octo_key *key, uint32_t ppm,
-                       octo_time_ns within)
-{
-    if (ppm == 0 || world_calm(world))
-        return;
-    uint64_t bits;
-    if (!world_chance(world, key, ppm, false, &bits))
-        return;
-    const uint64_t when = octo_mix(bits);
-    const octo_time_ns at =
-        world->now + world_value(world, VALUE_AFTER, 1 + octo_range(when, within));
-    const octo_time_ns back =
-        at +
-        world_value(world, VALUE_DOWN, 1 + octo_range(octo_mix(when), world->drawing.down_ns + 1));
-    world_at(world, at, OCTO_ITEM_CRASH, key->actor, key->incarnation);
-    world_at(world, back, OCTO_ITEM_START, key->actor, key->incarnation);
-}
-
-/* A new leader loses power before, or just after, its first entry has reached anybody: what the
- * episodes with several short-lived leaders begin with (figure 8). */
-static void crash_elected(struct octo_world *world, octo_node_id id, octo_term term)
-{
-    const struct octo_key key = {
-        .purpose = OCTO_DECIDE_CRASH,
-        .detail = OCTO_CRASH_ELECTED,
-        .actor = (uint8_t)id,
-        .incarnation = world->hosts[id].incarnation,
-        .identity = {term, 0},
-    };
-    crash_soon(world, &key, world->drawing.crash_elected_ppm, ELECTED_CRASH_NS);
-}
-
-/* A follower loses power while it writes entries in place of others: of those that replace and
- * those that are replaced the disk may then hold any mixture. */
-static void crash_truncated(struct octo_world *world, octo_node_id id, octo_index from)
-{
-    const struct octo_key key = {
-        .purpose = OCTO_DECIDE_CRASH,
-        .detail = OCTO_CRASH_TRUNCATED,
-        .actor = (uint8_t)id,
-        .incarnation = world->hosts[id].incarnation,
-        .identity = {from, 0},
-    };
-    crash_soon(world, &key, world->drawing.crash_truncated_ppm, TRUNCATED_CRASH_NS);
 }
 
 uint64_t host_lies(const struct octo_host_node *host)
@@ -411,95 +348,30 @@ uint64_t host_lies(const struct octo_host_node *host)
            stats->faults[OCTO_CHANCE_MISDIRECTED_WRITE];
 }
 
-/* What its disk held wrongly when the node began to start, and holds wrongly still. */
-__attribute__((noinline)) static void repairs_judge(struct octo_world *world, octo_node_id id)
+void host_disk(struct octo_world *world, const struct octo_item *item)
 {
-    const struct octo_host_node *const host = &world->hosts[id];
-    struct octo_simdisk_rot rot;
-
-    if (host_lies(host) != host->lies_before)
-        return; /* whether a sector is one of the new lies is not known */
-    for (uint32_t at = 0; !world->over && octo_simdisk_rotten(host->disk, &at, &rot);) {
-        const struct octo_rotten rotten = {
-            .file = rot.file, .sector = rot.sector, .bytes = rot.bytes};
-        world->over =
-            !octo_oracles_rotten(world->oracles, id, world->events, &rotten, &world->images);
-    }
-}
-
-static void note_trace(struct octo_world *world, octo_node_id id, const struct octo_trace *trace)
-{
+    const octo_node_id id = item->subject;
     struct octo_host_node *const host = &world->hosts[id];
-    if (trace->kind == OCTO_TRACE_READY) {
-        host->ready_seen = true;
-        host->formatted = true;
-        host->halted = false;
-        repairs_judge(world, id);
-    } else if (trace->kind == OCTO_TRACE_ROLE && trace->words[1] == OCTO_ROLE_LEADER) {
-        world->elections++;
-        crash_elected(world, id, trace->words[2]);
-    } else if (trace->kind == OCTO_TRACE_TRUNCATE) {
-        crash_truncated(world, id, trace->words[0]);
+    if (!host->up || item->token >> 32 != host->incarnation)
+        return; /* the process that asked is gone, and the operation with it */
+    if (stage_strikes(world, id, OCTO_FAULT_DISK_HUNG) || steps_ail(world, id, OCTO_SIM_HANG)) {
+        world_put_off(world, world->now + HUNG_NS, item);
+        return;
     }
+    if (host_defers(world, id, item))
+        return;
+    const enum octo_sim_share share = world_share(world, OCTO_SHARE_DISK);
+    uint8_t *const into = octo_simdisk_into(host->disk, (uint32_t)item->token);
+    struct octo_event event = {0};
+    octo_simdisk_complete(host->disk, (uint32_t)item->token, &host->disk_host,
+                          into != NULL ? into : world->scratch, world->scratch_bytes, &event);
+    world_share(world, share);
+    world->engine->disk_done(host, &event);
 }
 
-/* A node whose disk is sound, and who lost nothing with it, has no reason to stop. */
-static void halt_judge(struct octo_world *world, octo_node_id id, enum octo_err reason)
+bool host_reads_reserve(struct octo_world *world, uint32_t bytes)
 {
-    if (world->hosts[id].ailed)
-        return;
-    octo_oracles_break(world->oracles, OCTO_PROPERTY_LIVENESS, world->events,
-                       "n%u halts, although nothing ever ailed its disk: %s", id,
-                       octo_err_text(reason));
-    world->over = true;
-}
-
-__attribute__((noinline)) void host_execute(struct octo_world *world, struct octo_host_node *host)
-{
-    const struct octo_effect *const end = world->effects.items + world->effects.count;
-    const octo_node_id id = host->id;
-    bool halt = false;
-    for (const struct octo_effect *effect = world->effects.items; effect < end && !world->over;
-         effect++) {
-        switch (effect->kind) {
-        case OCTO_EFFECT_SEND:
-            network_send(world, id, effect->send.to, effect->send.bytes, effect->send.size);
-            break;
-        case OCTO_EFFECT_DISK:
-            if (crash_at_io(world, host, &effect->disk))
-                return;
-            if (effect->disk.kind == OCTO_DISK_READ && host->ready_seen)
-                damage_read_back(world, id, &effect->disk);
-            disk_submit(host, &effect->disk);
-            break;
-        case OCTO_EFFECT_REPLY:
-            clients_reply(world, id, effect);
-            break;
-        case OCTO_EFFECT_TRACE:
-            note_trace(world, id, &effect->trace);
-            break;
-        case OCTO_EFFECT_HALT:
-            if (!room_halted(world, id, effect->halt.reason))
-                halt_judge(world, id, effect->halt.reason);
-            halt = true;
-            break;
-        case OCTO_EFFECT_READ:
-            clients_read(world, id, effect);
-            break;
-        case OCTO_EFFECT_ABANDONED:
-            clients_abandoned(world, id);
-            break;
-        case OCTO_EFFECT_SESSION:
-            clients_session(world, id, effect);
-            break;
-        case OCTO_EFFECT_LEAD:
-        case OCTO_EFFECT_MEMBERS:
-            break;
-        }
-    }
-    if (!halt || world->over)
-        return;
-    host->halted = true;
-    host_end(world, id, false);
-    world_at(world, world->now + HALT_PAUSE_NS, OCTO_ITEM_START, id, host->incarnation);
+    world->scratch_bytes = bytes;
+    world->scratch = octo_arena_alloc(&world->arena, bytes);
+    return world->scratch != NULL;
 }

@@ -7,7 +7,7 @@
  */
 #include "kernel/ship/ship.h"
 #include "sim/world/network.h"
-#include "sim/octo/shipping.h"
+#include "sim/octo/kernel/shipping.h"
 
 #include <stdio.h>
 
@@ -77,7 +77,7 @@ static uint64_t draw(struct octo_world *world, uint32_t number, uint64_t what, u
 static void cargo_draw(struct octo_world *world, uint32_t number)
 {
     const uint32_t nodes = world->options.node_count;
-    struct cargo *const cargo = &world->shipping->cargoes[number];
+    struct cargo *const cargo = &kernel_of(world)->shipping->cargoes[number];
     const uint64_t cancel = draw(world, number, DRAW_CANCEL, 8);
 
     cargo->from = 1 + (octo_node_id)draw(world, number, DRAW_FROM, nodes);
@@ -95,10 +95,10 @@ static uint8_t byte_of(const struct cargo *cargo, uint64_t offset)
 static void wrong(struct octo_world *world, const struct cargo *cargo, const char *what)
 {
     world->over = true;
-    octo_oracles_break(world->oracles, OCTO_PROPERTY_SHIPMENT, world->events,
+    octo_oracles_break(replicas_of(world)->oracles, OCTO_PROPERTY_SHIPMENT, world->events,
                        "shipment %u, %u bytes from n%u to n%u: %s",
-                       (unsigned)(cargo - world->shipping->cargoes), cargo->size, cargo->from,
-                       cargo->to, what);
+                       (unsigned)(cargo - kernel_of(world)->shipping->cargoes), cargo->size,
+                       cargo->from, cargo->to, what);
 }
 
 /* ---- Frames ---------------------------------------------------------------------------------- */
@@ -119,10 +119,10 @@ static void frame_send(struct octo_world *world, octo_node_id from,
 
 static void offered(struct octo_world *world, octo_node_id id, const struct octo_ship_event *event)
 {
-    struct dock *const dock = &world->shipping->docks[id];
-    struct cargo *const cargo = &world->shipping->cargoes[event->offer.tag];
+    struct dock *const dock = &kernel_of(world)->shipping->docks[id];
+    struct cargo *const cargo = &kernel_of(world)->shipping->cargoes[event->offer.tag];
 
-    octo_assert(event->offer.tag < world->shipping->count);
+    octo_assert(event->offer.tag < kernel_of(world)->shipping->count);
     dock->cargoes[octo_ship_place(event->shipment)] = (uint32_t)event->offer.tag;
     dock->shipments[octo_ship_place(event->shipment)] = event->shipment;
     if (cargo->from != event->node || cargo->to != id || cargo->size != event->offer.size)
@@ -167,7 +167,7 @@ static void job_begin(struct octo_world *world, octo_node_id id,
 static void move(struct octo_world *world, octo_node_id id, struct cargo *cargo,
                  const struct octo_ship_event *event)
 {
-    struct octo_ship *const ship = world->shipping->docks[id].ship;
+    struct octo_ship *const ship = kernel_of(world)->shipping->docks[id].ship;
     const bool sends = octo_ship_place(event->shipment) < AT_A_TIME;
     const bool half = event->offset + event->size > cargo->size / 2;
 
@@ -196,7 +196,7 @@ static void arrived(struct octo_world *world, struct cargo *cargo)
 /* The sender hears how it ended; what was only silence is offered again. */
 static void sent(struct octo_world *world, struct cargo *cargo, enum octo_ship_end end)
 {
-    const uint32_t number = (uint32_t)(cargo - world->shipping->cargoes);
+    const uint32_t number = (uint32_t)(cargo - kernel_of(world)->shipping->cargoes);
 
     cargo->sent = 0;
     if (end == OCTO_SHIP_SILENT) {
@@ -217,7 +217,7 @@ static void ended(struct octo_world *world, struct cargo *cargo,
 {
     const bool sends = octo_ship_place(event->shipment) < AT_A_TIME;
     const uint8_t facts[] = {(uint8_t)event->end, sends,
-                             (uint8_t)(cargo - world->shipping->cargoes)};
+                             (uint8_t)(cargo - kernel_of(world)->shipping->cargoes)};
 
     record_answer(world, facts, sizeof facts);
     if (sends)
@@ -228,7 +228,7 @@ static void ended(struct octo_world *world, struct cargo *cargo,
 
 static void timer_arm(struct octo_world *world, octo_node_id id)
 {
-    struct dock *const dock = &world->shipping->docks[id];
+    struct dock *const dock = &kernel_of(world)->shipping->docks[id];
     const octo_time_ns due = octo_ship_deadline(dock->ship);
 
     if (due >= dock->timer_at)
@@ -239,7 +239,7 @@ static void timer_arm(struct octo_world *world, octo_node_id id)
 
 static void drain(struct octo_world *world, octo_node_id id)
 {
-    const struct dock *const dock = &world->shipping->docks[id];
+    const struct dock *const dock = &kernel_of(world)->shipping->docks[id];
     struct octo_ship_event event;
 
     while (!world->over && octo_ship_next(dock->ship, world->now, &event)) {
@@ -250,7 +250,8 @@ static void drain(struct octo_world *world, octo_node_id id)
             offered(world, id, &event);
         } else {
             struct cargo *const cargo =
-                &world->shipping->cargoes[dock->cargoes[octo_ship_place(event.shipment)]];
+                &kernel_of(world)
+                     ->shipping->cargoes[dock->cargoes[octo_ship_place(event.shipment)]];
             if (event.kind == OCTO_SHIP_ENDED)
                 ended(world, cargo, &event);
             else
@@ -271,8 +272,8 @@ static bool in_vain(const struct octo_world *world, octo_node_id from, octo_node
 
 static void offer(struct octo_world *world, uint32_t number)
 {
-    struct cargo *const cargo = &world->shipping->cargoes[number];
-    struct dock *const dock = &world->shipping->docks[cargo->from];
+    struct cargo *const cargo = &kernel_of(world)->shipping->cargoes[number];
+    struct dock *const dock = &kernel_of(world)->shipping->docks[cargo->from];
     const struct octo_ship_offer what = {
         .node = cargo->to, .size = cargo->size, .version = cargo->content, .tag = number};
 
@@ -293,16 +294,16 @@ void shipping_received(struct octo_world *world, octo_node_id id, octo_node_id f
 {
     if (in_vain(world, from, id))
         return;
-    octo_ship_received(world->shipping->docks[id].ship, world->now, from, bytes, size);
+    octo_ship_received(kernel_of(world)->shipping->docks[id].ship, world->now, from, bytes, size);
     drain(world, id);
 }
 
 static void job_end(struct octo_world *world, const struct octo_item *item)
 {
     const octo_node_id id = item->subject;
-    const struct dock *const dock = &world->shipping->docks[id];
+    const struct dock *const dock = &kernel_of(world)->shipping->docks[id];
     const uint32_t place = item->token & 0xff;
-    struct cargo *const cargo = &world->shipping->cargoes[dock->cargoes[place]];
+    struct cargo *const cargo = &kernel_of(world)->shipping->cargoes[dock->cargoes[place]];
 
     if (dock->ship == NULL || item->token >> 40 != world->hosts[id].incarnation)
         return;
@@ -327,9 +328,9 @@ void shipping_item(struct octo_world *world, const struct octo_item *item)
         job_end(world, item);
     } else if (id == 0) {
         offer(world, (uint32_t)item->token);
-    } else if (world->shipping->docks[id].ship != NULL &&
-               item->token == world->shipping->docks[id].timer) {
-        world->shipping->docks[id].timer_at = OCTO_NEVER;
+    } else if (kernel_of(world)->shipping->docks[id].ship != NULL &&
+               item->token == kernel_of(world)->shipping->docks[id].timer) {
+        kernel_of(world)->shipping->docks[id].timer_at = OCTO_NEVER;
         drain(world, id);
     }
 }
@@ -338,7 +339,7 @@ void shipping_item(struct octo_world *world, const struct octo_item *item)
 
 void shipping_start(struct octo_world *world, octo_node_id id)
 {
-    struct octo_shipping *const shipping = world->shipping;
+    struct octo_shipping *const shipping = kernel_of(world)->shipping;
 
     if (shipping == NULL)
         return;
@@ -362,7 +363,7 @@ void shipping_start(struct octo_world *world, octo_node_id id)
 /* Of what was not synced a lost power leaves something else; and sometimes it harms what was. */
 static void power_lost(struct octo_world *world, uint32_t number)
 {
-    struct cargo *const cargo = &world->shipping->cargoes[number];
+    struct cargo *const cargo = &kernel_of(world)->shipping->cargoes[number];
 
     if (cargo->complete || cargo->file == NULL)
         return;
@@ -378,7 +379,7 @@ static void power_lost(struct octo_world *world, uint32_t number)
 
 void shipping_stop(struct octo_world *world, octo_node_id id, bool power_loss)
 {
-    struct octo_shipping *const shipping = world->shipping;
+    struct octo_shipping *const shipping = kernel_of(world)->shipping;
 
     if (shipping == NULL)
         return;
@@ -402,7 +403,7 @@ bool shipping_create(struct octo_world *world)
     if (shipping == NULL)
         return false;
     memset(shipping, 0, sizeof *shipping);
-    world->shipping = shipping;
+    kernel_of(world)->shipping = shipping;
     shipping->options = (struct octo_ship_options){.start = 1,
                                                    .sending_max = AT_A_TIME,
                                                    .receiving_max = AT_A_TIME,
@@ -433,7 +434,7 @@ bool shipping_create(struct octo_world *world)
 
 bool shipping_rests(const struct octo_world *world, char *why, size_t size)
 {
-    const struct octo_shipping *const shipping = world->shipping;
+    const struct octo_shipping *const shipping = kernel_of(world)->shipping;
 
     for (uint32_t i = 0; shipping != NULL && i < shipping->count; i++) {
         const struct cargo *const cargo = &shipping->cargoes[i];

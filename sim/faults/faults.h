@@ -1,0 +1,159 @@
+/* These are the parts that inject faults. A set of nodes has bit n set for node n, and bit 0 for
+ * the clients. This is private to sim/. */
+#ifndef OCTO_SIM_FAULTS_FAULTS_H
+#define OCTO_SIM_FAULTS_FAULTS_H
+
+#include "sim/sim.h"
+#include "sim/world/queue.h"
+
+/* ---- The schedule (schedule.c) --------------------------------------------------------------- */
+
+/* These count the opportunities for faults that have a rate. They are set when faults stop. */
+struct octo_chances {
+    uint64_t messages, reads, writes, syncs, sectors;
+};
+
+struct octo_schedule {
+    struct octo_chances chances;
+    uint32_t window;                                 /* This numbers the current one, from 1. */
+    uint64_t crash, partition, pause, damage;        /* These are the bits of its decisions. */
+    uint8_t crash_kind, partition_kind, damage_kind; /* These are the faults that they chose. */
+    uint8_t striking; /* This is the enum octo_decision of the fault being injected, or NONE. */
+    bool timed;       /* That fault comes from timed lines of the plan. */
+    bool injected;    /* It has had an effect. */
+
+    uint64_t format[OCTO_SIM_NODES_MAX + 1]; /* This is the downtime after a crash in formatting. */
+    uint32_t lived[OCTO_SIM_NODES_MAX + 1];  /* The node had data in this many windows. */
+    uint32_t turn;                           /* This counts the crashes of OCTO_SIM_TARGET_TURN. */
+    octo_node_id leader;                     /* This is the last leader that was seen. */
+
+    bool partition_active;
+    bool partition_cut;        /* This is false while a flapping partition is open. */
+    uint8_t partition_shape;   /* This is an enum octo_fault. */
+    uint32_t partition_window; /* The partition began in this window. */
+    octo_time_ns partition_until, flap_ns, flap_at;
+    uint16_t links[OCTO_SIM_NODES_MAX + 1]; /* links[a] is the set that does not hear a. */
+};
+
+/* schedule_begin queues the first window, and schedule_item handles OCTO_ITEM_SCHEDULE. */
+void schedule_begin(struct octo_world *world);
+void schedule_item(struct octo_world *world, uint32_t window, uint64_t token);
+/* schedule_whom returns the node that a target other than DRAWN selects now, or 0. */
+octo_node_id schedule_whom(const struct octo_world *world, enum octo_sim_target target,
+                           uint64_t bits);
+/* schedule_disk_spared returns true if the scenario aims disk faults at other nodes now. */
+bool schedule_disk_spared(const struct octo_world *world, octo_node_id id);
+/* schedule_heal restores all links, and resumes or starts the nodes of the set. schedule_end stops
+ * all faults and begins the healing phase. */
+void schedule_heal(struct octo_world *world, uint32_t nodes);
+void schedule_end(struct octo_world *world);
+/* schedule_missing returns a scheduled kind that is on and has not occurred, or else COUNT. */
+enum octo_fault schedule_missing(const struct octo_world *world);
+
+/* ---- Crashes (crashes.c) and partitions (partitions.c) --------------------------------------- */
+
+/* schedule_cycles_over returns true if every node has crashed as often as the options ask. */
+bool schedule_cycles_over(const struct octo_world *world);
+/* schedule_crash crashes a node and restarts it after `down`. crash_drawn does so as a fault of the
+ * schedule, with the downtime that crash_down derives from the bits. */
+void schedule_crash(struct octo_world *world, octo_node_id id, bool power_loss, octo_time_ns down);
+void crash_drawn(struct octo_world *world, octo_node_id id, bool power_loss, uint64_t bits);
+octo_time_ns crash_down(const struct octo_world *world, uint64_t bits);
+/* crash_soon decides whether the key's actor loses power within the given time. An engine calls it
+ * at a critical moment. The crash and the restart are one decision. */
+void crash_soon(struct octo_world *world, const struct octo_key *key, uint32_t ppm,
+                octo_time_ns within);
+/* crash_outlasts returns true if the START item comes too early, and queues it again. */
+bool crash_outlasts(struct octo_world *world, const struct octo_item *item);
+
+/* shape_links selects the links that a partition cuts, at least one. `leader` may be 0. In the
+ * shapes that isolate a node, that node is `alone` unless this is 0. */
+void shape_links(const struct octo_world *world, enum octo_fault shape, uint64_t bits,
+                 octo_node_id leader, octo_node_id alone, uint16_t links[OCTO_SIM_NODES_MAX + 1]);
+
+/* ---- The fault budget (budget.c) and disk damage (disk_damage.c) ----------------------------- */
+
+struct octo_ledger {
+    uint32_t impaired; /* This minority of nodes may lose data. */
+    uint32_t out;      /* The disks of these nodes were wiped or swapped. */
+    octo_time_ns full_until[OCTO_SIM_NODES_MAX + 1];
+    octo_time_ns slow_until[OCTO_SIM_NODES_MAX + 1];
+};
+
+void ledger_draw(struct octo_world *world);
+bool ledger_impaired(const struct octo_world *world, octo_node_id id);
+
+/* damage_strike injects a scheduled disk fault. damage_inject injects that of a timed line, if the
+ * fault budget allows it. */
+void damage_strike(struct octo_world *world, enum octo_fault kind, uint64_t bits);
+void damage_inject(struct octo_world *world, const struct octo_plan_line *line);
+/* damage_possible returns false if too few suitable nodes held data long enough for this kind. */
+bool damage_possible(const struct octo_world *world, enum octo_fault kind);
+
+/* ---- The permanent-fault phase, or stage (permanent.c) --------------------------------------- */
+
+#define STAGE_DRIFT_MAX_PPM 64000000u /* A runaway clock is at most 65 times too fast. */
+
+struct octo_stage {
+    bool drawn, begun;
+    bool ragged; /* Some links of the failed nodes are cut as well. */
+    enum octo_fault fault;
+    uint64_t bits;         /* These select the nodes and the number of operations. */
+    uint32_t kept;         /* This many operations are held back for the phase. */
+    uint32_t ended_before; /* This many had ended when it began. */
+    uint32_t core, struck; /* These are the healthy majority and the failed nodes. */
+    octo_time_ns began;
+    octo_time_ns sound_since; /* The core has been free of faults since then. */
+    octo_time_ns bound;       /* An operation must be answered within this time. */
+    bool overdue; /* An operation took longer and that is not checked, so the phase ends. */
+};
+
+void stage_draw(struct octo_world *world);
+void stage_begin(struct octo_world *world);
+/* stage_late and stage_crawl return the extra delay of a node's messages and disk operations. */
+octo_time_ns stage_late(const struct octo_world *world, octo_node_id id);
+octo_time_ns stage_crawl(const struct octo_world *world, octo_node_id id, uint64_t bits);
+/* stage_judge checks that no client has waited too long. */
+void stage_judge(struct octo_world *world);
+/* stage_has returns true if the kind is a permanent fault. */
+bool stage_has(enum octo_fault fault);
+/* stage_vacuous returns true if the run was to have the phase, and no operation ended in it. */
+bool stage_vacuous(const struct octo_world *world);
+
+/* ---- The fault-free interval, or lull (fault_free.c) ----------------------------------------- */
+
+struct octo_lull {
+    bool drawn, on, over;
+    uint32_t operations; /* This many begin before the interval. */
+    octo_time_ns began;
+};
+
+/* lull_draw follows stage_draw. lull_begin is called once lull_due returns true, and lull_end when
+ * the cluster has come to rest. */
+void lull_draw(struct octo_world *world);
+bool lull_due(const struct octo_world *world);
+void lull_begin(struct octo_world *world);
+void lull_end(struct octo_world *world);
+
+/* ---- The steps of a scenario (scripted.c) ---------------------------------------------------- */
+
+struct octo_steps {
+    uint32_t left;       /* This many have not begun, or have not ended. */
+    octo_time_ns missed; /* A step that was due at this time found no node. */
+    uint16_t whom[OCTO_SIM_STEPS_MAX], from[OCTO_SIM_STEPS_MAX]; /* These are 0 once it ends. */
+    uint16_t ailing[OCTO_SIM_ACTION_COUNT]; /* Each action affects these nodes now. */
+    uint16_t cuts[OCTO_SIM_NODES_MAX + 1];  /* cuts[a] is the set that does not hear a. */
+};
+
+bool steps_ok(const struct octo_sim_tuning *tuning);
+/* steps_end_ns returns when the last step begins or ends. */
+octo_time_ns steps_end_ns(const struct octo_sim_tuning *tuning);
+/* steps_begin queues the steps, and steps_item handles OCTO_ITEM_STEP. */
+void steps_begin(struct octo_world *world);
+void steps_item(struct octo_world *world, uint32_t number, uint64_t ends);
+/* steps_cut cuts the links of the active steps again, after something else has restored them. */
+void steps_cut(struct octo_world *world);
+/* steps_heal ends the active steps. Stopped nodes outside the set stay stopped. */
+void steps_heal(struct octo_world *world, uint32_t nodes);
+
+#endif

@@ -1,0 +1,237 @@
+/* These are the checks that the world asks of Octo's engines. Most of them call the oracles. */
+#include "sim/octo/replicas.h"
+#include "sim/workload/clients.h"
+
+#include <stdio.h>
+
+#define SECTOR_TRIES   33u /* A boot reads a sector this often before it gives it up. */
+#define EXPECTED_READS 40u /* If this many are expected, the chance of none is one in 10^17. */
+
+/* ---- The verdict ----------------------------------------------------------------------------- */
+
+static const struct octo_verdict *verdict(const struct octo_world *world)
+{
+    return octo_oracles_verdict(replicas_of(world)->oracles);
+}
+
+static void violated(struct octo_world *world, enum octo_property property, const char *why)
+{
+    octo_oracles_break(replicas_of(world)->oracles, property, world->events, "%s", why);
+}
+
+static void undecided(struct octo_world *world, const char *why)
+{
+    octo_oracles_undecided(replicas_of(world)->oracles, why);
+}
+
+static void describe(const struct octo_world *world, char *text, size_t size)
+{
+    const struct octo_node *nodes[OCTO_SIM_NODES_MAX];
+
+    replicas_running(world, nodes);
+    octo_nodes_say(replicas_of(world)->oracles, nodes, text, size);
+}
+
+/* ---- Coming to rest -------------------------------------------------------------------------- */
+
+static bool awaited(const struct octo_world *world, octo_node_id id)
+{
+    return !world->hosts[id].held && !host_excused(world, id) && !churn_outside(world, id);
+}
+
+static bool replica_at_rest(const struct octo_world *world, octo_node_id id, octo_node_id leader,
+                            char *why, size_t size)
+{
+    const struct octo_host_node *host = &world->hosts[id];
+    struct octo_node_view first;
+    struct octo_node_view view;
+
+    if (!replica_look(world, id, &view) || !host->ready_seen) {
+        (void)snprintf(why, size, "n%u is %s", id,
+                       host->halted ? "halted"
+                       : host->up   ? "not ready"
+                                    : "down");
+        return false;
+    }
+    if (view.due != 0 && view.clock >= view.due) {
+        (void)snprintf(why, size, "n%u leads, and nothing comes of what fell due %llu ms ago", id,
+                       (unsigned long long)((view.clock - view.due) / OCTO_MS));
+        return false;
+    }
+    (void)replica_look(world, leader, &first);
+    if (view.last == first.last && view.commit == first.last && view.applied == first.last &&
+        view.term == first.term)
+        return true;
+    (void)snprintf(why, size,
+                   "n%u is behind in term %llu: last %llu, commit %llu, applied %llu; the "
+                   "leader n%u has %llu in term %llu",
+                   id, (unsigned long long)view.term, (unsigned long long)view.last,
+                   (unsigned long long)view.commit, (unsigned long long)view.applied, leader,
+                   (unsigned long long)first.last, (unsigned long long)first.term);
+    return false;
+}
+
+bool replicas_at_rest(const struct octo_world *world, char *why, size_t size)
+{
+    const octo_node_id leader = replicas_leader(world);
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (awaited(world, id) && !replica_at_rest(world, id, leader, why, size))
+            return false;
+    }
+    return true;
+}
+
+static bool check_end(struct octo_world *world, bool rests)
+{
+    struct octo_replicas *const replicas = replicas_of(world);
+    const struct octo_node *nodes[OCTO_SIM_NODES_MAX + 1] = {0};
+
+    for (octo_node_id id = 1; rests && id <= world->options.node_count; id++) {
+        if (awaited(world, id))
+            nodes[id - 1] = replicas->nodes[id].node;
+    }
+    return octo_oracles_finish(replicas->oracles, world->events, nodes, &replicas->images);
+}
+
+static void marks(const struct octo_world *world, uint64_t counts[OCTO_MARK_COUNT])
+{
+    const struct octo_replicas *const replicas = replicas_of(world);
+
+    memcpy(counts, replicas->marks, sizeof replicas->marks);
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const struct replica *const replica = &replicas->nodes[id];
+        if (replica->node == NULL)
+            continue;
+        const uint32_t *const now = replica->release->marks(replica->node);
+        for (uint32_t i = 0; i < OCTO_MARK_COUNT; i++)
+            counts[i] += now[i];
+    }
+}
+
+static uint64_t sectors_given_up(const struct octo_world *world)
+{
+    uint64_t counts[OCTO_MARK_COUNT];
+
+    marks(world, counts);
+    return counts[OCTO_MARK_SECTOR_UNREADABLE];
+}
+
+static void healing_began(struct octo_world *world)
+{
+    replicas_of(world)->catch_up_to = 0;
+    replicas_of(world)->unreadable_before = sectors_given_up(world);
+}
+
+/* The goal is what was committed when the clients had finished, so that progress has an end. */
+static uint64_t progress(struct octo_world *world)
+{
+    struct octo_replicas *const replicas = replicas_of(world);
+    uint64_t reached = 0;
+
+    if (replicas->catch_up_to == 0)
+        replicas->catch_up_to = octo_oracles_committed(replicas->oracles);
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        struct octo_node_view view;
+        (void)replica_look(world, id, &view);
+        reached += octo_min_u64(view.applied, replicas->catch_up_to);
+    }
+    return reached;
+}
+
+/* Boots spend time on unreadable sectors, of which a long run leaves hundreds. */
+static octo_time_ns grace_ns(const struct octo_world *world)
+{
+    const struct octo_replicas *const replicas = replicas_of(world);
+    const struct octo_drawing *drawing = &world->drawing;
+    const octo_time_ns try_ns =
+        replicas->config.disk_retry_ns + drawing->disk_latency_ns + drawing->disk_jitter_ns;
+
+    return (sectors_given_up(world) - replicas->unreadable_before) * SECTOR_TRIES * try_ns;
+}
+
+/* ---- The permanent-fault phase --------------------------------------------------------------- */
+
+static struct octo_service service_of(const struct octo_world *world, uint32_t struck)
+{
+    const struct octo_drawing *drawing = &world->drawing;
+    const uint64_t slowest = 1000000 - drawing->clock_drift_ppm;
+
+    return (struct octo_service){
+        .node_count = world->options.node_count,
+        .election_ns = replicas_of(world)->config.election_timeout_ns * 1000000 / slowest,
+        .message_ns = drawing->latency_base_ns + drawing->latency_jitter_ns,
+        .disk_ns = drawing->disk_latency_ns + drawing->disk_jitter_ns,
+        .retry_ns = replicas_of(world)->config.disk_retry_ns,
+        .timeout_ns = drawing->timeout_ns,
+        .clocks_away = world->stage.fault == OCTO_FAULT_CLOCK_RUNS_AWAY ? struck : 0,
+    };
+}
+
+static octo_time_ns stage_began(struct octo_world *world, uint32_t broken)
+{
+    const struct octo_service service = service_of(world, host_count(broken));
+
+    octo_oracles_sound(replicas_of(world)->oracles, &service, world->stage.sound_since);
+    if (service.clocks_away != 0)
+        octo_oracles_drift(replicas_of(world)->oracles, STAGE_DRIFT_MAX_PPM);
+    return octo_service_bound(&service);
+}
+
+static bool check_waiting(struct octo_world *world, octo_time_ns asked)
+{
+    const struct octo_node *nodes[OCTO_SIM_NODES_MAX];
+
+    replicas_running(world, nodes);
+    return octo_oracles_waits(replicas_of(world)->oracles, world->events, asked, world->now, nodes);
+}
+
+/* ---- Coverage -------------------------------------------------------------------------------- */
+
+/* Where nothing fails, a leader leads until it is restarted, or is to hand over. */
+static bool leaders_changed(const struct octo_world *world)
+{
+    uint64_t faults = 0;
+
+    for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++)
+        faults += world->faults[i] + world->drawing.on[i];
+    return faults == 0 && world->options.tuning.set == 0 &&
+           world->elections > 1 + world->restarts + replicas_of(world)->lead_asks;
+}
+
+static bool check_coverage(struct octo_world *world)
+{
+    const struct octo_clients *clients = world->clients;
+    const uint64_t reads = (uint64_t)clients->reads_possible * world->drawing.read_ppm / 1000000;
+
+    if (world->elections == 0)
+        world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no leader was ever elected");
+    else if (leaders_changed(world))
+        world_break(world, OCTO_PROPERTY_BOUNDED,
+                    "nothing failed, and %u leaders were elected, with %u restarts of nodes",
+                    world->elections, world->restarts);
+    else if (clients->acked == 0 &&
+             world->options.operations > replicas_of(world)->config.sessions_max)
+        world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no operation was ever acknowledged");
+    else if (reads >= EXPECTED_READS && clients->reads_answered == 0)
+        world_break(world, OCTO_PROPERTY_NON_VACUOUS,
+                    "reads by read index are on in this drawing, but none was answered");
+    else
+        return true;
+    return false;
+}
+
+const struct octo_engine_checks replicas_checks = {
+    .verdict = verdict,
+    .violated = violated,
+    .undecided = undecided,
+    .check_end = check_end,
+    .check_coverage = check_coverage,
+    .marks = marks,
+    .describe = describe,
+    .healing_began = healing_began,
+    .progress = progress,
+    .grace_ns = grace_ns,
+    .stage_began = stage_began,
+    .check_waiting = check_waiting,
+};

@@ -1,0 +1,541 @@
+/* What clients do: think, ask, follow hints, try again, give up, crash; and what they tell the
+ * oracles. */
+#include "sim/workload/user_commands.h"
+#include "sim/octo/kernel/engine.h"
+
+#define REDIRECTS_MAX   3u             /* hints in a row before a pause */
+#define PAUSE_NS        (20 * OCTO_MS) /* before another try, and as much again by chance */
+#define READ_ASIDE_PPM  500000u        /* reads that also go to who led before */
+#define BURST_SPREAD_NS (OCTO_MS / 2)
+#define QUIET_THINK_NS  (OCTO_MS / 2)
+#define SESSIONS_SPARE  8u /* for crashes: give-ups leave them alone */
+#define CLOSES_PPM      400000u
+
+/* Sets the client's timer, instead of the one before. A crash comes first. */
+static void client_timer(struct octo_world *world, uint32_t number, octo_time_ns time)
+{
+    struct client *client = &world->clients->clients[number];
+    client->generation++;
+    const octo_time_ns when = octo_max_u64(octo_min_u64(time, client->crash_at), world->now);
+    client->timer = 0;
+    /* Few time-outs come: one waits for the item of an earlier one, which spares the heap most. */
+    if (client->watch > world->now && client->watch < when) {
+        client->timer = when;
+        world->items++; /* whose storm a run is, is judged by their number */
+        return;
+    }
+    client->watch = octo_max_u64(client->watch, when);
+    world_at(world, when, OCTO_ITEM_CLIENT, number, client->generation);
+}
+
+/* ---- Between operations ------------------------------------------------------------------------
+ */
+
+/* Draws a delay below `bound`. */
+static octo_time_ns delay_decide(struct octo_world *world, const struct octo_key *key,
+                                 octo_time_ns bound)
+{
+    return world_value(world, VALUE_DELAY, octo_range(world_decide(world, key), bound));
+}
+
+/* Sets the timer of an idle client for its next `op` line, or cancels it. */
+static void script_wait(struct octo_world *world, uint32_t number)
+{
+    struct client *client = &world->clients->clients[number];
+    const octo_time_ns start = script_start(world, number);
+
+    if (start != OCTO_NEVER) {
+        client_timer(world, number, start);
+        return;
+    }
+    client->generation++;
+    client->timer = 0;
+}
+
+static void client_rest(struct octo_world *world, uint32_t number)
+{
+    const struct octo_drawing *drawing = &world->drawing;
+    struct client *client = &world->clients->clients[number];
+    const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_THINK);
+    octo_time_ns wake = world->now + 1;
+    octo_time_ns bound = 2 * drawing->think_ns;
+
+    client->state = CLIENT_IDLE;
+    if (world->clients->script != NULL) {
+        script_wait(world, number);
+        return;
+    }
+    client->in_burst++;
+    if (world->quiet || client->in_burst < drawing->burst_operations) {
+        bound = QUIET_THINK_NS;
+    } else if (drawing->burst_ns != 0) {
+        client->in_burst = 0;
+        wake = (world->now / drawing->burst_ns + 1) * drawing->burst_ns;
+        bound = BURST_SPREAD_NS;
+    }
+    client_timer(world, number, wake + delay_decide(world, &key, bound));
+}
+
+/* Leaves the session, if it has one, for another. */
+static void session_begin(struct octo_world *world, uint32_t number)
+{
+    struct client *client = &world->clients->clients[number];
+    uint64_t bits;
+
+    if (client->opened != 0) {
+        const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_CLOSES);
+        if (world_chance(world, &key, CLOSES_PPM, false, &bits))
+            packets_close(world, number);
+    }
+    client->session = 1 + number + (octo_client_id)CLIENT_SESSION_STEP * client->sessions;
+    client->sequence = 0;
+    client->sessions++;
+    client->opened = 0;
+    client->opening = false;
+    const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_OPENS);
+    client->opens = world_chance(world, &key, replicas_of(world)->open_ppm, false, &bits);
+    world->clients->sessions += !client->opens;
+}
+
+static void operation_end(struct octo_world *world, uint32_t number, uint32_t *count)
+{
+    struct client *client = &world->clients->clients[number];
+    (*count)++;
+    client->crash_at = OCTO_NEVER;
+    clients_progressed(world, client);
+    const uint32_t waiting = world->clients->script != NULL ? script_ended(world, number) : number;
+    if (waiting != number)
+        script_wait(world, waiting);
+    client_rest(world, number);
+}
+
+/* The client will never know: the command may take effect at any time from now on, or not. After a
+ * read there is nothing to fear, unless it has forgotten where it was. */
+static void operation_abandon(struct octo_world *world, uint32_t number, bool forgets)
+{
+    if (forgets || !world->clients->clients[number].reads)
+        session_begin(world, number);
+    operation_end(world, number, &world->clients->unknown);
+}
+
+static void client_crash(struct octo_world *world, uint32_t number)
+{
+    const struct client *client = &world->clients->clients[number];
+    record_fault(world, OCTO_FAULT_CLIENT_CRASH, 0, client->target, client->operation);
+    asking_forgets(world, number);
+    operation_abandon(world, number, true);
+}
+
+/* ---- Asking ------------------------------------------------------------------------------------
+ */
+
+/* The believed leader; else a node by chance, another than the last one. */
+static octo_node_id target_choose(struct octo_world *world, uint32_t number)
+{
+    const struct client *client = &world->clients->clients[number];
+    const uint32_t nodes = world->options.node_count;
+
+    if (client->reads && client->attempt == 1 && leadership_follower_reads(world, number))
+        return 1 + number % nodes;
+    if (client->hint != 0)
+        return client->hint;
+    if (world->stage.begun && client->target != 0) /* the bound counts each node once */
+        return 1 + client->target % nodes;
+    struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_TARGET);
+    key.attempt = client->attempt;
+    const uint64_t bits = world_decide(world, &key);
+    const uint64_t drawn = client->target == 0 || nodes == 1
+                               ? octo_range(bits, nodes)
+                               : (client->target + octo_range(bits, nodes - 1)) % nodes;
+    return (octo_node_id)world_value_in(world, VALUE_NODE, 1 + (int64_t)drawn, 1, nodes);
+}
+
+/* Half way, a kind that never struck is forced once: every run that has it on shows it. */
+static bool client_strikes(struct octo_world *world, uint32_t number, enum octo_fault fault,
+                           const struct octo_key *key, uint32_t ppm, uint64_t *bits)
+{
+    if (world_calm(world) || !world->drawing.on[fault])
+        return false;
+    const uint32_t operation = world->clients->clients[number].operation;
+    const bool due = operation >= clients_force_from(world) && world->faults[fault] == 0;
+    return world_chance(world, key, ppm, due, bits);
+}
+
+/* A read has no effect, and may be asked anywhere. Who led before may not know yet that it leads no
+ * more: what it answers is judged like any other answer. */
+static void read_aside(struct octo_world *world, uint32_t number)
+{
+    const struct client *client = &world->clients->clients[number];
+    const octo_node_id node = client->served != client->target ? client->served : client->before;
+    struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_READ);
+    uint64_t bits;
+
+    if (!client->reads || client->opening || node == 0 || node == client->target)
+        return;
+    key.target = (uint8_t)node;
+    key.attempt = client->attempt;
+    if (world_chance(world, &key, READ_ASIDE_PPM, false, &bits))
+        packets_aside(world, number, node);
+}
+
+static void attempt_send(struct octo_world *world, uint32_t number)
+{
+    struct client *client = &world->clients->clients[number];
+
+    client->attempt++;
+    client->target = target_choose(world, number);
+    client->state = CLIENT_WAITING;
+    packets_request(world, number, false, 0);
+    read_aside(world, number);
+    struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_DUPLICATE);
+    key.attempt = client->attempt;
+    uint64_t bits;
+    if (client_strikes(world, number, OCTO_FAULT_CLIENT_DUPLICATE, &key,
+                       world->drawing.client_duplicate_ppm, &bits)) {
+        const octo_time_ns late = world_value(
+            world, VALUE_DELAY, octo_range(octo_mix(bits), 2 * world->drawing.timeout_ns));
+        record_fault(world, OCTO_FAULT_CLIENT_DUPLICATE, 0, client->target, client->operation);
+        packets_request(world, number, true, late);
+    }
+    client_timer(world, number, world->now + world->drawing.timeout_ns);
+}
+
+/* Decides whether, and how soon after its request, the client crashes in this operation. */
+static void crash_decide(struct octo_world *world, uint32_t number)
+{
+    struct client *client = &world->clients->clients[number];
+
+    client->crash_at = OCTO_NEVER;
+    if (world->clients->sessions >= replicas_of(world)->config.sessions_max)
+        return;
+    const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_CRASH);
+    uint64_t bits;
+    if (!client_strikes(world, number, OCTO_FAULT_CLIENT_CRASH, &key,
+                        world->drawing.client_crash_ppm, &bits))
+        return;
+    const uint64_t delay = octo_mix(bits);
+    octo_time_ns after = 0;
+    /* At once, in half of the cases; the forced one too. */
+    if (octo_strikes(delay, 500000) && octo_strikes(bits, world->drawing.client_crash_ppm))
+        after = octo_range(octo_mix(delay), 4 * world->drawing.latency_base_ns);
+    client->crash_at = world->now + world_value(world, VALUE_AFTER, after);
+}
+
+/* Asks for a session: like an operation, but that nothing is lost with it. */
+static void opening_begin(struct octo_world *world, uint32_t number)
+{
+    struct client *client = &world->clients->clients[number];
+
+    client->opening = true;
+    client->attempt = 0;
+    client->redirects = 0;
+    client->give_up_at = world->now + world->drawing.give_up_ns;
+    attempt_send(world, number);
+}
+
+static void operation_begin(struct octo_world *world, uint32_t number)
+{
+    struct octo_clients *clients = world->clients;
+    struct client *client = &clients->clients[number];
+
+    if (clients->begun == clients_allowed(world)) {
+        client->state = CLIENT_DONE;
+        return;
+    }
+    if (client->opens && client->opened == 0) {
+        opening_begin(world, number);
+        return;
+    }
+    client->operation = clients->begun++;
+    client->sequence++;
+    client->attempt = 0;
+    client->redirects = 0;
+    client->give_up_at = world->now + world->drawing.give_up_ns;
+    const struct octo_buffer command = workload_begin(world, number);
+    if (!(client->reads ? octo_oracles_asked : octo_oracles_invoke)(
+            replicas_of(world)->oracles, client->operation, world->events,
+            client->opened != 0 ? client->opened : client->session, client->sequence, command.bytes,
+            command.size))
+        world->over = true;
+    if (!world_calm(world))
+        clients->begun_loud = clients->begun;
+    crash_decide(world, number);
+    attempt_send(world, number);
+    if (client->crash_at <= world->now)
+        client_crash(world, number);
+}
+
+/* The cluster opens none for it: so it opens itself. */
+static void opening_end(struct octo_world *world, uint32_t number)
+{
+    struct client *client = &world->clients->clients[number];
+
+    client->opens = false;
+    client->opening = false;
+    world->clients->sessions++;
+    operation_begin(world, number);
+}
+
+static bool may_give_up(const struct octo_world *world, const struct client *client)
+{
+    if (world_healed(world) || world->now < client->give_up_at)
+        return false;
+    return client->opening || client->opened != 0 ||
+           world->clients->sessions + SESSIONS_SPARE < replicas_of(world)->limits.sessions_max;
+}
+
+static void attempt_again(struct octo_world *world, uint32_t number)
+{
+    const struct client *client = &world->clients->clients[number];
+
+    if (!may_give_up(world, client))
+        attempt_send(world, number);
+    else if (client->opening)
+        opening_end(world, number);
+    else
+        operation_abandon(world, number, false);
+}
+
+/* ---- Answers -----------------------------------------------------------------------------------
+ */
+
+static void client_pause(struct octo_world *world, uint32_t number)
+{
+    struct client *client = &world->clients->clients[number];
+    struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_THINK);
+
+    key.detail = CLIENT_PAUSING;
+    key.attempt = client->attempt;
+    client->state = CLIENT_PAUSING;
+    client->redirects = 0;
+    client_timer(world, number, world->now + PAUSE_NS + delay_decide(world, &key, PAUSE_NS));
+}
+
+static void hears_not_leader(struct octo_world *world, uint32_t number, octo_node_id leader)
+{
+    struct client *client = &world->clients->clients[number];
+
+    client->hint = leader <= world->options.node_count && leader != client->target ? leader : 0;
+    client->redirects++;
+    if (client->hint != 0 && client->redirects <= REDIRECTS_MAX)
+        attempt_again(world, number);
+    else
+        client_pause(world, number);
+}
+
+/* A refusal that no node will ever revoke. Only the first and only request of an operation is
+ * surely without effect: of an earlier one or a copy nothing is known. */
+static void hears_refusal(struct octo_world *world, uint32_t number, bool surely)
+{
+    struct octo_clients *clients = world->clients;
+
+    if (!surely) {
+        operation_end(world, number, &clients->unknown);
+        return;
+    }
+    if (!octo_oracles_failed(replicas_of(world)->oracles, clients->clients[number].operation,
+                             world->events))
+        world->over = true;
+    asking_ended(world, number, OCTO_ASKED_REFUSED, NULL, 0);
+    operation_end(world, number, &clients->failed);
+}
+
+static void hears_result(struct octo_world *world, uint32_t number,
+                         const struct client_packet *packet)
+{
+    struct octo_clients *clients = world->clients;
+    struct client *client = &clients->clients[number];
+
+    client->hint = packet->node;
+    if (client->served != packet->node) {
+        client->before = client->served;
+        client->served = packet->node;
+    }
+    const struct octo_read_state state = {packet->index, packet->time};
+    const bool holds =
+        packet->read ? octo_oracles_answered(replicas_of(world)->oracles, client->operation,
+                                             world->events, &state, packet->result, packet->size)
+                     : octo_oracles_returned(replicas_of(world)->oracles, client->operation,
+                                             world->events, packet->result, packet->size);
+    if (!holds)
+        world->over = true;
+    clients->reads_answered += packet->read;
+    asking_ended(world, number, OCTO_ASKED_ANSWERED, packet->result, packet->size);
+    if (!world->seeded)
+        workload_answered(world, number, packet->result, packet->size);
+    const struct octo_buffer command =
+        clients_command(world, client->operation, client->random, client->choice);
+    locks_told(world, &command, client->give_up_at - world->drawing.give_up_ns, packet->result,
+               packet->size);
+    operation_end(world, number, &clients->acked);
+}
+
+/* An answer that its client waits for no longer is to be right all the same. What nodes answer to
+ * commands the oracles see by themselves. */
+static void answer_overheard(struct octo_world *world, const struct client_packet *packet)
+{
+    const struct octo_read_state state = {packet->index, packet->time};
+
+    if (packet->read && packet->status == OCTO_ERR_OK &&
+        !octo_oracles_overheard(replicas_of(world)->oracles, packet->operation, world->events,
+                                packet->node, &state, packet->result, packet->size))
+        world->over = true;
+}
+
+/* Sessions whose opening nobody heard of may hold all places of a small table. Rather than have the
+ * run end with nothing done, its last operation waits until they have expired. */
+static bool waits_for_place(const struct octo_world *world, const struct client *client)
+{
+    const octo_time_ns began = client->give_up_at - world->drawing.give_up_ns;
+
+    return world->clients->acked == 0 && client->operation + 1 == world->options.operations &&
+           !world->stage.begun &&
+           world->now <
+               began + replicas_of(world)->config.session_idle_ns + 2 * world->drawing.timeout_ns;
+}
+
+/* No other node would say anything else. So it counts of an earlier attempt, too: a client whose
+ * time-out is shorter than the way there and back hears no others. */
+static bool refuses_for_good(const struct client_packet *packet)
+{
+    const enum octo_err status = packet->status;
+
+    return !packet->abandoned && (status == OCTO_ERR_STALE || status == OCTO_ERR_SESSIONS_FULL ||
+                                  status == OCTO_ERR_SESSION_GONE || status == OCTO_ERR_RANGE ||
+                                  status == OCTO_ERR_MALFORMED);
+}
+
+void client_hears(struct octo_world *world, uint32_t number, const struct client_packet *packet)
+{
+    struct client *client = &world->clients->clients[number];
+    const bool present = client->session == packet->session &&
+                         client->sequence == packet->sequence &&
+                         (client->state == CLIENT_WAITING || client->state == CLIENT_PAUSING);
+    if (!present) {
+        answer_overheard(world, packet);
+        return;
+    }
+    if (client->opening && packet->opens && packet->status == OCTO_ERR_OK) {
+        client->hint = packet->node;
+        client->opened = packet->opened;
+        client->opening = false;
+        operation_begin(world, number);
+        return;
+    }
+    if (packet->status == OCTO_ERR_OK && !packet->abandoned) {
+        hears_result(world, number, packet);
+        return;
+    }
+    const bool late = client->state != CLIENT_WAITING || packet->node != client->target;
+    if (late && (packet->opens != client->opening || !refuses_for_good(packet)))
+        return;
+    if (packet->abandoned) { /* nobody answers there: elsewhere, at once */
+        client->hint = 0;
+        attempt_again(world, number);
+        return;
+    }
+
+    const bool only = client->attempt == 1 && !world->drawing.on[OCTO_FAULT_CLIENT_DUPLICATE];
+    switch ((int)packet->status) {
+    case OCTO_ERR_NOT_LEADER:
+        hears_not_leader(world, number, packet->leader);
+        break;
+    case OCTO_ERR_STALE: /* it took effect, but what it returned is forgotten */
+        hears_refusal(world, number, false);
+        break;
+    case OCTO_ERR_SESSIONS_FULL:
+        /* Another attempt may come when a place is free. If none ever is, then no attempt has taken
+         * effect, or the session would be known. */
+        if (client->opening)
+            opening_end(world, number);
+        else if (!room_rises(world) && !waits_for_place(world, client)) /* else it asks again */
+            hears_refusal(world, number,
+                          only || (replicas_of(world)->open_ppm == 0 &&
+                                   replicas_of(world)->room_from_ns == 0));
+        break;
+    case OCTO_ERR_SESSION_GONE: /* an earlier attempt may have taken effect before that */
+        session_begin(world, number);
+        hears_refusal(world, number, only);
+        break;
+    case OCTO_ERR_OLD_RELEASE:
+        if (client->opening)
+            opening_end(world, number);
+        else
+            hears_not_leader(world, number, 0);
+        break;
+    case OCTO_ERR_RANGE:
+    case OCTO_ERR_MALFORMED:
+        hears_refusal(world, number, only);
+        break;
+    default: /* not ready, full, in trouble: another node may do better */
+        client->hint = 0;
+        client_pause(world, number);
+    }
+}
+
+/* ---- The way in --------------------------------------------------------------------------------
+ */
+
+void clients_begin(struct octo_world *world)
+{
+    const octo_time_ns most =
+        world->drawing.burst_ns != 0 ? BURST_SPREAD_NS : 2 * world->drawing.think_ns;
+
+    for (uint32_t number = 0; number < world->clients->count; number++) {
+        struct client *client = &world->clients->clients[number];
+        session_begin(world, number);
+        client->state = CLIENT_IDLE;
+        client->crash_at = OCTO_NEVER;
+        const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_THINK);
+        if (world->clients->script != NULL)
+            script_wait(world, number);
+        else
+            client_timer(world, number, CLIENT_BEGIN_NS + delay_decide(world, &key, most));
+    }
+}
+
+void clients_item(struct octo_world *world, uint32_t number, uint64_t generation)
+{
+    octo_assert(number < world->clients->count);
+    struct client *client = &world->clients->clients[number];
+
+    if (generation != client->generation) {
+        if (client->timer != 0 && client->watch == world->now) {
+            world_at(world, client->timer, OCTO_ITEM_CLIENT, number, client->generation);
+            client->watch = client->timer;
+            client->timer = 0;
+        }
+        return;
+    }
+    if (client->crash_at <= world->now && !world_rests(world)) {
+        client_crash(world, number);
+        return;
+    }
+    client->crash_at = OCTO_NEVER;
+    switch (client->state) {
+    case CLIENT_IDLE:
+        client->woke = world->now;
+        operation_begin(world, number);
+        break;
+    case CLIENT_WAITING:
+        client->hint = 0;
+        client->redirects = 0;
+        attempt_again(world, number);
+        break;
+    case CLIENT_PAUSING:
+        attempt_again(world, number);
+        break;
+    case CLIENT_DONE:
+        break;
+    }
+}
+
+void clients_continue(struct octo_world *world)
+{
+    if (world->clients->begun == clients_allowed(world))
+        return;
+    for (uint32_t number = 0; number < world->clients->count; number++) {
+        if (world->clients->clients[number].state == CLIENT_DONE)
+            client_rest(world, number);
+    }
+}

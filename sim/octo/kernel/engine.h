@@ -1,0 +1,73 @@
+/* The kernel engine runs bare kernels, and plays the part of their servers and clients. This is
+ * private to sim/octo/kernel/. */
+#ifndef OCTO_SIM_OCTO_KERNEL_ENGINE_H
+#define OCTO_SIM_OCTO_KERNEL_ENGINE_H
+
+#include "sim/octo/kernel/clients.h"
+#include "sim/octo/replicas.h"
+
+/* These are its kinds of queue item. The numbers must not change; see enum octo_item_kind. */
+enum kernel_item_kind {
+    OCTO_ITEM_REQUEST = 7,     /* subject = the slot of a request that arrives */
+    OCTO_ITEM_REPLY = 8,       /* subject = the slot of a reply that arrives */
+    OCTO_ITEM_STREAM = 12,     /* subject = 2 * connection + sending end, token = generation */
+    OCTO_ITEM_ENDPOINT = 13,   /* subject = node whose transport is due, token = generation */
+    OCTO_ITEM_ROOM = 14,       /* subject = node that restarts with more capacity */
+    OCTO_ITEM_SHIP_JOB = 17,   /* subject = node, token = incarnation << 40 | job << 8 | place */
+    OCTO_ITEM_SHIP_TIMER = 18, /* subject = node and token = generation, or 0 and a new cargo */
+    OCTO_ITEM_RPC = 19,        /* subject = node that sends requests, token = generation */
+    OCTO_ITEM_LEAD = 20,       /* subject = count, token = LEAD_TRANSFERS or LEAD_CAMPAIGNS */
+    OCTO_ITEM_CHURN = 21,      /* token = the number of a membership change */
+};
+
+struct kernel_host {
+    void *block; /* This is the memory of the kernel. */
+    size_t block_bytes;
+    bool full_capacity;     /* The kernel was started with its final capacity. */
+    octo_time_ns turn_ends; /* A batching kernel gets its next TIMER at this virtual time. */
+};
+
+struct kernel_engine {
+    struct kernel_host hosts[OCTO_SIM_NODES_MAX + 1];
+    struct client_packets packets;
+    struct octo_streams *streams;   /* This is NULL if messages travel as datagrams. */
+    struct octo_shipping *shipping; /* This is NULL if nodes ship no bulk data. */
+    struct octo_world_rpc *rpc;     /* This is NULL if nodes send each other no requests. */
+    octo_time_ns churn_ns;          /* This is the interval of membership changes. */
+};
+
+static inline struct kernel_engine *kernel_of(const struct octo_world *world)
+{
+    return replicas_of(world)->kernel;
+}
+
+/* kernel_step sets the times of the event, steps a running kernel and executes its effects. */
+void kernel_step(struct octo_world *world, octo_node_id id, struct octo_event *event);
+
+/* In each of the following parts, _begin queues the first item and _item handles one. */
+
+/* membership.c */
+void churn_begin(struct octo_world *world);
+void churn_item(struct octo_world *world, uint64_t turn);
+
+/* leadership.c. leadership_follower_reads returns true if the client reads at a fixed node. */
+void leadership_begin(struct octo_world *world);
+void leadership_item(struct octo_world *world, uint32_t number, uint64_t what);
+bool leadership_follower_reads(const struct octo_world *world, uint32_t client);
+
+/* capacity.c. room_config returns the configuration with which a node starts now. room_rises
+ * returns true if the limits in force are about to rise. */
+void room_begin(struct octo_world *world);
+void room_item(struct octo_world *world, octo_node_id id);
+struct octo_config room_config(const struct octo_world *world, octo_node_id id);
+bool room_rises(const struct octo_world *world);
+
+/* upgrade.c. upgrade_begin makes the founders outdated if the scenario says so. upgrade_release
+ * returns the kernel with which a node starts now. upgrade_possible returns true if each node of
+ * the set has a directory that can be upgraded. */
+void upgrade_begin(struct octo_world *world);
+const struct octo_release *upgrade_release(const struct octo_world *world, octo_node_id id);
+bool upgrade_possible(const struct octo_world *world, uint32_t nodes);
+void upgrade_nodes(struct octo_world *world, uint32_t nodes);
+
+#endif

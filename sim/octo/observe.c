@@ -1,0 +1,218 @@
+/* This observes the steps of kernels, whichever engine runs them. */
+#include "sim/machine/guard.h"
+#include "sim/octo/replicas.h"
+
+#define CHECK_EVERY        512u /* After this many events a kernel checks all of its state. */
+#define ELECTED_CRASH_NS   (10 * OCTO_MS)
+#define TRUNCATED_CRASH_NS (4 * OCTO_MS)
+
+/* ---- The life of a kernel -------------------------------------------------------------------- */
+
+void replica_begin(struct octo_world *world, octo_node_id id, const struct octo_release *release,
+                   struct octo_node *node)
+{
+    struct octo_replicas *const replicas = replicas_of(world);
+    struct replica *const replica = &replicas->nodes[id];
+
+    octo_assert(!replica->booted);
+    replica->release = release;
+    replica->node = node;
+    replica->booted = true;
+    replica->lies_before = host_lies(&world->hosts[id]);
+    octo_oracles_release(replicas->oracles, id, release);
+}
+
+void replica_end(struct octo_world *world, octo_node_id id)
+{
+    struct octo_replicas *const replicas = replicas_of(world);
+    struct replica *const replica = &replicas->nodes[id];
+
+    if (replica->node == NULL)
+        return;
+    const uint32_t *const marks = replica->release->marks(replica->node);
+    for (uint32_t i = 0; i < OCTO_MARK_COUNT; i++)
+        replicas->marks[i] += marks[i];
+    replica->node = NULL;
+}
+
+void replica_reopen(struct octo_world *world, octo_node_id id)
+{
+    if (!replicas_of(world)->nodes[id].booted)
+        return;
+    replica_end(world, id);
+    host_reopen(world, id);
+}
+
+/* ---- Traces and halts ------------------------------------------------------------------------ */
+
+/* A new leader loses power before, or just after, its first entry has reached anybody: what the
+ * episodes with several short-lived leaders begin with (figure 8). */
+static void crash_elected(struct octo_world *world, octo_node_id id, octo_term term)
+{
+    const struct octo_key key = {
+        .purpose = OCTO_DECIDE_CRASH,
+        .detail = OCTO_CRASH_ELECTED,
+        .actor = (uint8_t)id,
+        .incarnation = world->hosts[id].incarnation,
+        .identity = {term, 0},
+    };
+    crash_soon(world, &key, world->drawing.crash_elected_ppm, ELECTED_CRASH_NS);
+}
+
+/* A follower loses power while it writes entries in place of others: of those that replace and
+ * those that are replaced the disk may then hold any mixture. */
+static void crash_truncated(struct octo_world *world, octo_node_id id, octo_index from)
+{
+    const struct octo_key key = {
+        .purpose = OCTO_DECIDE_CRASH,
+        .detail = OCTO_CRASH_TRUNCATED,
+        .actor = (uint8_t)id,
+        .incarnation = world->hosts[id].incarnation,
+        .identity = {from, 0},
+    };
+    crash_soon(world, &key, world->drawing.crash_truncated_ppm, TRUNCATED_CRASH_NS);
+}
+
+/* What its disk held wrongly when the node began to start, and holds wrongly still. */
+__attribute__((noinline)) static void repairs_judge(struct octo_world *world, octo_node_id id)
+{
+    const struct octo_host_node *const host = &world->hosts[id];
+    struct octo_simdisk_rot rot;
+
+    if (host_lies(host) != replicas_of(world)->nodes[id].lies_before)
+        return; /* whether a sector is one of the new lies is not known */
+    for (uint32_t at = 0; !world->over && octo_simdisk_rotten(host->disk, &at, &rot);) {
+        const struct octo_rotten rotten = {
+            .file = rot.file, .sector = rot.sector, .bytes = rot.bytes};
+        world->over = !octo_oracles_rotten(replicas_of(world)->oracles, id, world->events, &rotten,
+                                           &replicas_of(world)->images);
+    }
+}
+
+void replica_traced(struct octo_world *world, octo_node_id id, const struct octo_trace *trace)
+{
+    struct octo_host_node *const host = &world->hosts[id];
+    if (trace->kind == OCTO_TRACE_READY) {
+        host->ready_seen = true;
+        host->formatted = true;
+        host->halted = false;
+        repairs_judge(world, id);
+    } else if (trace->kind == OCTO_TRACE_ROLE && trace->words[1] == OCTO_ROLE_LEADER) {
+        world->elections++;
+        crash_elected(world, id, trace->words[2]);
+    } else if (trace->kind == OCTO_TRACE_TRUNCATE) {
+        crash_truncated(world, id, trace->words[0]);
+    }
+}
+
+/* A node whose disk is sound, and who lost nothing with it, has no reason to stop. */
+static void halt_judge(struct octo_world *world, octo_node_id id, enum octo_err reason)
+{
+    if (world->hosts[id].ailed)
+        return;
+    octo_oracles_break(replicas_of(world)->oracles, OCTO_PROPERTY_LIVENESS, world->events,
+                       "n%u halts, although nothing ever ailed its disk: %s", id,
+                       octo_err_text(reason));
+    world->over = true;
+}
+
+void replica_halted(struct octo_world *world, octo_node_id id, enum octo_err reason)
+{
+    if (!room_halted(world, id, reason))
+        halt_judge(world, id, reason);
+}
+
+/* ---- Steps ----------------------------------------------------------------------------------- */
+
+/* The oracles look before the effects are executed: what a step promises must be durable by then.
+ */
+static void oracles_look(const struct octo_host_node *host, const struct octo_event *event,
+                         const struct octo_effects *effects)
+{
+    struct octo_world *const world = host->world;
+    struct octo_replicas *const replicas = replicas_of(world);
+    const enum octo_sim_share share = world_share(world, OCTO_SHARE_ORACLES);
+    const struct octo_observation observation = {
+        .event = world->events,
+        .time = world->now,
+        .node_id = host->id,
+        .incarnation = host->incarnation,
+        .input = event,
+        .effects = effects,
+        .node = replicas->nodes[host->id].node,
+    };
+    if (!octo_oracles_step(replicas->oracles, &observation, &replicas->images))
+        world->over = true;
+    world_share(world, share);
+}
+
+/* A server needs its effects unchanged, so they are copied before they are renumbered. */
+__attribute__((noinline)) static const struct octo_effects *renumber(
+    struct octo_replicas *replicas, const struct octo_effects *effects)
+{
+    struct octo_effects *const copy = &replicas->effects;
+
+    if (effects != copy) {
+        octo_assert(effects->count <= copy->capacity);
+        memcpy(copy->items, effects->items, effects->count * sizeof *copy->items);
+        copy->count = effects->count;
+        copy->deadline = effects->deadline;
+    }
+    churn_number(replicas->oracles, copy);
+    return copy;
+}
+
+const struct octo_effects *replica_step(struct octo_host_node *host, const struct octo_event *event,
+                                        struct octo_effects *effects)
+{
+    struct octo_world *const world = host->world;
+    struct octo_replicas *const replicas = replicas_of(world);
+    const struct replica *const replica = &replicas->nodes[host->id];
+
+    world->events++;
+    replicas->stepping = effects;
+    const enum octo_sim_share share = world_share(world, OCTO_SHARE_KERNEL);
+    guard_node(host->id);
+    replica->release->step(replica->node, event, effects);
+    guard_node(0);
+    world_share(world, share);
+    replicas->stepping = NULL;
+
+    const struct octo_effects *seen = replicas->successors ? renumber(replicas, effects) : effects;
+    record_event(world, host, event, seen);
+    oracles_look(host, event, seen);
+    if (world->events % CHECK_EVERY == 0)
+        replica->release->check(replica->node);
+    return seen;
+}
+
+void replica_kernel_step(void *context, struct octo_node *node, struct octo_event *event,
+                         struct octo_effects *effects)
+{
+    struct octo_host_node *const host = context;
+    struct octo_world *const world = host->world;
+    const octo_node_id guarded = guard_place()->node;
+
+    if (host->up && event->kind == OCTO_EVENT_BOOT)
+        replica_begin(world, host->id, &octo_release_present, node);
+    /* The kernel has halted, or its process is finishing the step in which it lost power. */
+    if (replicas_of(world)->nodes[host->id].node != node) {
+        guard_node(0);
+        octo_node_step(node, event, effects);
+        guard_node(guarded);
+        return;
+    }
+    const struct octo_effects *seen = replica_step(host, event, effects);
+    for (uint32_t i = 0; i < seen->count && !world->over; i++) {
+        const struct octo_effect *effect = &seen->items[i];
+        if (effect->kind == OCTO_EFFECT_TRACE) {
+            replica_traced(world, host->id, &effect->trace);
+        } else if (effect->kind == OCTO_EFFECT_HALT) {
+            replica_halted(world, host->id, effect->halt.reason);
+            replica_end(world, host->id);
+            host->halted = true;
+            host->ready_seen = false;
+        }
+    }
+    guard_node(guarded);
+}

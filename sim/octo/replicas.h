@@ -1,0 +1,197 @@
+/* This is what Octo's two engines share: the configuration of the kernels, the oracles, and the
+ * observation of each kernel step. It is private to sim/.
+ *
+ * An engine uses it like this:
+ *
+ *     .bytes       replicas_bytes, plus its own memory
+ *     .configure   replicas_configure, and then any changes to the configuration
+ *     .create      replicas_create, and then its processes and the timers of its clients
+ *     .stop        replica_end, before it discards the process
+ *     .at_rest     replicas_at_rest, and its own conditions
+ *     the rest     REPLICAS_ENGINE_MEMBERS
+ *
+ * The world numbers its hosts 1 .. node_count. The kernel on host n has the node ID ids[n].
+ */
+#ifndef OCTO_SIM_OCTO_REPLICAS_H
+#define OCTO_SIM_OCTO_REPLICAS_H
+
+#include "sim/world/world.h"
+
+/* A replica is the kernel on one host. */
+struct replica {
+    const struct octo_release *release; /* All calls of the kernel go through this. */
+    struct octo_node *node;             /* This is NULL while the host runs no kernel. */
+    bool booted;          /* A kernel has started in this incarnation. It may have halted since. */
+    uint64_t lies_before; /* This is host_lies at the time of that start. */
+
+    /* The latest misdirected read was in segment `astray` - 1 (disk_budget.c). */
+    uint32_t astray, astray_incarnation;
+    /* Without a fault budget, these segments (modulo 64) of each log copy were misread. */
+    struct replica_misreads {
+        uint32_t incarnation;
+        uint64_t once[2], twice[2];
+    } misreads;
+};
+
+/* These are the latest locks that clients were granted (locks.c). */
+#define CLIENT_LOCKS 64u
+struct client_locks {
+    struct client_lock {
+        octo_time_ns asked, told, life;
+    } items[CLIENT_LOCKS];
+    uint32_t count;
+};
+
+enum { LEAD_TRANSFERS, LEAD_CAMPAIGNS }; /* These index lead_asked_ns. */
+
+struct octo_replicas {
+    struct octo_config config;                    /* This applies to all, except for node_id. */
+    struct replica nodes[OCTO_SIM_NODES_MAX + 1]; /* Index 0 is unused. */
+    struct octo_oracles *oracles;
+    struct octo_images images;   /* The oracles read the durable state of disks through this. */
+    struct octo_effects effects; /* This has space for the effects of any one step. */
+    const struct octo_effects *stepping; /* A kernel is writing to this, or it is NULL. */
+
+    struct kernel_engine *kernel; /* This is the state of sim/octo/kernel/, or NULL. */
+    struct server_engine *server; /* This is the state of sim/octo/server/, or NULL. */
+    /* If this is set, it returns the command of a READ event for the trace text. */
+    struct octo_buffer (*read_command)(const struct octo_world *world, uint64_t id);
+
+    /* The seed selects the following, as it does world->drawing. */
+    uint32_t voters; /* This many nodes vote at first. It is 0 if the membership is fixed. */
+    octo_node_id ids[OCTO_SIM_NODES_MAX + 1];
+    bool successors;               /* Some IDs differ from the host numbers. */
+    uint32_t sector_bytes;         /* With 0, the configuration keeps its sector size. */
+    octo_time_ns turn_ns;          /* An event-loop iteration of a batching node takes this long. */
+    uint32_t open_ppm;             /* The cluster opens this share of the sessions. */
+    uint32_t snapshot_asks_ppm;    /* This share of the requests also asks for a snapshot. */
+    uint32_t near_reads_ppm;       /* This share of the clients reads at a fixed node. */
+    octo_time_ns lead_asked_ns[2]; /* These are the intervals of transfers and campaigns, or 0. */
+    struct octo_limits limits;     /* These are in force before the first entry. */
+    octo_time_ns room_from_ns;     /* Nodes that start after this time have their full capacity. */
+    uint64_t room_apart;           /* These bits select each node's capacity until then. */
+
+    uint32_t outdated;               /* Bit n is set while node n runs the first release. */
+    uint32_t lead_asks;              /* This counts the requests for a transfer or a campaign. */
+    uint64_t marks[OCTO_MARK_COUNT]; /* These are the coverage probes of kernels that are gone. */
+    uint64_t double_rot[4];     /* The latest double rot had this time, node, segment and sector. */
+    octo_index catch_up_to;     /* This was committed when the clients had finished, or it is 0. */
+    uint64_t unreadable_before; /* Boots had given up this many sectors when faults stopped. */
+    struct client_locks locks;
+};
+
+static inline struct octo_replicas *replicas_of(const struct octo_world *world)
+{
+    return world->engine_state;
+}
+
+extern const struct octo_engine octo_engine_kernel;
+
+extern const struct octo_engine_checks replicas_checks;
+extern const struct octo_engine_storage replicas_storage;
+extern const struct octo_engine_text replicas_text;
+
+/* Both engines have these members of struct octo_engine in common. */
+#define REPLICAS_ENGINE_MEMBERS                                                   \
+    .leader = replicas_leader, .epoch = replica_term, .checks = &replicas_checks, \
+    .storage = &replicas_storage, .text = &replicas_text
+
+/* ---- Creation (replicas.c) ------------------------------------------------------------------- */
+
+/* replicas_config_largest fills `config` with the largest sizes that a seed can select. */
+void replicas_config_largest(const struct octo_sim_options *options, struct octo_config *config);
+
+/* replicas_bytes returns the memory for the oracles and for one kernel on each host. */
+size_t replicas_bytes(const struct octo_sim_options *options);
+
+/* replicas_configure creates the shared state and draws the swarm configuration. replicas_create
+ * creates the guard, the oracles and world->clients. Both return false if the arena is full. */
+bool replicas_configure(struct octo_world *world) OCTO_MUST_USE;
+bool replicas_create(struct octo_world *world) OCTO_MUST_USE;
+
+/* ---- Kernel steps (observe.c, storage.c) ----------------------------------------------------- */
+
+/* replica_kernel_step is the `kernel_step` of struct octo_server_setup, with a struct
+ * octo_host_node as the context. It steps the kernel and observes it: trace, oracles, guard,
+ * readiness and halts. It executes no effect. After a violation world->over is set. */
+void replica_kernel_step(void *context, struct octo_node *node, struct octo_event *event,
+                         struct octo_effects *effects);
+
+/* replica_disk_submit executes a DISK effect. It returns false if the power failed instead, in
+ * which case the engine's `stop` has been called. */
+bool replica_disk_submit(struct octo_host_node *host, const struct octo_disk_op *op);
+
+/* replica_end must be called before the memory of a kernel is released. It does nothing if the host
+ * runs no kernel. */
+void replica_end(struct octo_world *world, octo_node_id id);
+
+/* replica_reopen is called when a process opens its directory. If a kernel has run in this
+ * incarnation, the disk and the oracles see a restart, and a new incarnation begins. */
+void replica_reopen(struct octo_world *world, octo_node_id id);
+
+/* These are the parts of replica_kernel_step, for an engine that executes effects in between.
+ * replica_begin announces a new kernel. replica_step steps it, and returns its effects with host
+ * numbers in place of node IDs. replica_traced and replica_halted handle TRACE and HALT. */
+void replica_begin(struct octo_world *world, octo_node_id id, const struct octo_release *release,
+                   struct octo_node *node);
+const struct octo_effects *replica_step(struct octo_host_node *host, const struct octo_event *event,
+                                        struct octo_effects *effects);
+void replica_traced(struct octo_world *world, octo_node_id id, const struct octo_trace *trace);
+void replica_halted(struct octo_world *world, octo_node_id id, enum octo_err reason);
+
+/* ---- Queries --------------------------------------------------------------------------------- */
+
+/* replica_look fills *view and returns true if the host runs a kernel. Otherwise it zeroes it. */
+bool replica_look(const struct octo_world *world, octo_node_id id, struct octo_node_view *view);
+uint64_t replica_term(const struct octo_world *world, octo_node_id id);
+/* replica_members returns the membership that a running kernel knows. */
+void replica_members(const struct octo_world *world, octo_node_id id, struct octo_members *members);
+
+/* replicas_running lists the kernels in the form that octo_nodes_say takes. */
+void replicas_running(const struct octo_world *world,
+                      const struct octo_node *nodes[OCTO_SIM_NODES_MAX]);
+/* replicas_leader returns the running leader with the highest term, or 0. */
+octo_node_id replicas_leader(const struct octo_world *world);
+/* replicas_at_rest returns true if every member is ready and has applied the leader's whole log. */
+bool replicas_at_rest(const struct octo_world *world, char *why, size_t size);
+
+/* churn_on returns true if the membership changes in this run. churn_voters returns how many nodes
+ * vote at first. churn_outside returns true if the leader does not count the node as a member. */
+bool churn_on(const struct octo_world *world);
+uint32_t churn_voters(const struct octo_world *world);
+bool churn_outside(const struct octo_world *world, octo_node_id id);
+
+/* ---- Clients --------------------------------------------------------------------------------- */
+
+/* locks_told judges the result of a command that a client first sent at `asked`. If it grants a
+ * lock, no other client may hold that lock. */
+void locks_told(struct octo_world *world, const struct octo_buffer *command, octo_time_ns asked,
+                const uint8_t *result, uint32_t size);
+
+/* text_answer writes a trace line with a node's answer to a read of a user's state machine. */
+void text_answer(const struct octo_world *world, octo_node_id id, uint64_t read,
+                 const struct octo_buffer *command, const struct octo_buffer *answer);
+
+/* ---- Calls between the files of sim/octo/ ---------------------------------------------------- */
+
+/* replicas_draw draws the whole swarm configuration. It includes churn_draw for the membership, and
+ * room_draw for the sessions and the initial capacity. */
+void replicas_draw(struct octo_world *world);
+void churn_draw(struct octo_world *world);
+void room_draw(struct octo_world *world);
+/* drawing_unjudged returns the set of properties that the configuration does not promise. */
+uint32_t drawing_unjudged(const struct octo_world *world);
+
+struct octo_images replicas_images(struct octo_world *world);
+/* churn_number replaces the node IDs in effects by host numbers. */
+void churn_number(const struct octo_oracles *oracles, struct octo_effects *effects);
+/* room_halted judges a halt for lack of capacity. It returns false for any other reason. */
+bool room_halted(struct octo_world *world, octo_node_id id, enum octo_err reason);
+
+/* record_event adds a step to the trace hash, and text_event adds it to the trace text. */
+void record_event(struct octo_world *world, const struct octo_host_node *host,
+                  const struct octo_event *event, const struct octo_effects *effects);
+void text_event(struct octo_world *world, octo_node_id id, const struct octo_event *event,
+                const struct octo_effects *effects);
+
+#endif

@@ -1,0 +1,126 @@
+/* This connects the disks of Octo's nodes to the oracles and to the fault budget. */
+#include "sim/octo/storage.h"
+
+/* A vote is written only a few times in an incarnation, each time by a rule of its own (V1). */
+#define CRASH_AT_VOTE_WEIGHT 20u
+
+/* ---- Durable images -------------------------------------------------------------------------- */
+
+static const uint8_t *image_sector(void *context, octo_node_id node, struct octo_file file,
+                                   uint64_t sector)
+{
+    const struct octo_world *const world = context;
+    return octo_simdisk_durable_sector(world->hosts[node].disk, file, sector);
+}
+
+OCTO_FLAT static void image_sectors(void *context, octo_node_id node, struct octo_file file,
+                                    uint64_t first, uint32_t count, const uint8_t **bytes)
+{
+    const struct octo_world *const world = context;
+
+    octo_simdisk_durable_sectors(world->hosts[node].disk, file, first, count, bytes);
+}
+
+static uint64_t image_next(void *context, octo_node_id node, struct octo_file file, uint64_t sector)
+{
+    const struct octo_world *const world = context;
+    return octo_simdisk_durable_next(world->hosts[node].disk, file, sector);
+}
+
+static bool image_size(void *context, octo_node_id node, struct octo_file file, uint64_t *size)
+{
+    const struct octo_world *const world = context;
+    return octo_simdisk_durable_size(world->hosts[node].disk, file, size);
+}
+
+static uint32_t image_files(void *context, octo_node_id node, uint8_t kind, uint32_t *numbers,
+                            uint32_t count)
+{
+    const struct octo_world *const world = context;
+    return octo_simdisk_files(world->hosts[node].disk, kind, numbers, count);
+}
+
+struct octo_images replicas_images(struct octo_world *world)
+{
+    return (struct octo_images){.context = world,
+                                .sector = image_sector,
+                                .size = image_size,
+                                .files = image_files,
+                                .next = image_next,
+                                .sectors = image_sectors};
+}
+
+/* ---- Operations ------------------------------------------------------------------------------ */
+
+bool replica_disk_submit(struct octo_host_node *host, const struct octo_disk_op *op)
+{
+    if (host_crash_at_io(host, op, op->file.kind == OCTO_FILE_VOTE ? CRASH_AT_VOTE_WEIGHT : 1))
+        return false;
+    if (op->kind == OCTO_DISK_READ && host->ready_seen)
+        rot_read_back(host->world, host->id, op);
+    host_disk_submit(host, op);
+    return true;
+}
+
+OCTO_FLAT static void disk_durable(void *context, struct octo_file file, uint64_t offset,
+                                   uint64_t length)
+{
+    const struct octo_host_node *const host = context;
+    struct octo_world *const world = host->world;
+    const enum octo_sim_share share = world_share(world, OCTO_SHARE_ORACLES);
+    octo_oracles_durable(replicas_of(world)->oracles, host->id, file, offset, length,
+                         &replicas_of(world)->images);
+    world_share(world, share);
+}
+
+static void disk_released(struct octo_world *world, octo_node_id id, bool power_loss)
+{
+    struct octo_replicas *const replicas = replicas_of(world);
+    const struct octo_simdisk_stats *const stats = octo_simdisk_stats(world->hosts[id].disk);
+    const bool lies = stats->lies_told != stats->lies_ended;
+
+    octo_assert(replicas->nodes[id].node == NULL);
+    replicas->nodes[id].booted = false;
+    if (!octo_oracles_crash(replicas->oracles, id, world->events, power_loss, lies,
+                            &replicas->images))
+        world->over = true;
+}
+
+/* ---- Damage ---------------------------------------------------------------------------------- */
+
+static void disk_lost(struct octo_world *world, octo_node_id id)
+{
+    octo_oracles_wiped(replicas_of(world)->oracles, id);
+}
+
+static bool admit_corruption(struct octo_world *world, octo_node_id id, struct octo_file file,
+                             bool read)
+{
+    if (read ? !budget_allows_read(world, id, file) : !budget_allows(world, id, file))
+        return false;
+    octo_oracles_damaged(replicas_of(world)->oracles, id);
+    return true;
+}
+
+static uint32_t sector_used(struct octo_file file)
+{
+    return file.kind == OCTO_FILE_VOTE ? OCTO_VOTE_BYTES : OCTO_SIMDISK_SECTOR_BYTES;
+}
+
+static bool has_log(const struct octo_world *world, octo_node_id id)
+{
+    struct octo_node_view view;
+
+    return replica_look(world, id, &view) && view.last > 0;
+}
+
+const struct octo_engine_storage replicas_storage = {
+    .durable = disk_durable,
+    .released = disk_released,
+    .lost = disk_lost,
+    .admit_corruption = admit_corruption,
+    .rot = rot_strike,
+    .rot_inject = rot_inject,
+    .sector_used = sector_used,
+    .has_data = has_log,
+};

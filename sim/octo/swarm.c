@@ -1,0 +1,259 @@
+/* This draws the part of the swarm configuration that concerns Octo: the sizes and switches of the
+ * kernels, leadership transfers, and the ways in which reads are served. */
+#include "sim/octo/replicas.h"
+
+#define TURN_MAX_NS       200000u
+#define GUARD_OFF_PPM     62500u
+#define SECTORS_PER_ENTRY 3u /* An entry needs its own, its marker's, and some for long commands. \
+                              */
+
+#define EIGHTH_PPM      125000u
+#define EACH_LEAST_NS   (200 * OCTO_MS)
+#define EACH_MOST_NS    (2 * OCTO_SECOND)
+#define DRIFT_LEAST_PPM 1000u
+#define NEAR_READS_PPM  300000u
+
+/* These are details of DRAWING decisions, beside those of sim/faults/swarm.c and limits.c. */
+enum {
+    ITEM_SMALL_MESSAGES = 39,
+    ITEM_APPEND_ENTRIES = 40,
+    ITEM_SHORT_PIPELINE = 41,
+    ITEM_INFLIGHT = 42,
+    ITEM_BATCHES = 49,
+    ITEM_SEGMENT = 50,
+    ITEM_SNAPSHOT = 51,
+    ITEM_KEEP = 52,
+};
+
+/* Small segments roll over and are recycled within a run; snapshots are taken again and again. Real
+ * hosts have sectors of 4096 bytes; small ones make more of everything. */
+static void draw_storage(struct octo_world *world)
+{
+    struct octo_config *config = &replicas_of(world)->config;
+
+    config->batches_max = (uint32_t)swarm_between(world, ITEM_BATCHES, 1, config->batches_max);
+    config->segment_bytes =
+        (uint32_t)swarm_scaled(world, ITEM_SEGMENT, 32, 256) * config->sector_bytes;
+    config->snapshot_entries = (uint32_t)swarm_scaled(world, ITEM_SNAPSHOT, 20, 400);
+    config->log_keep_entries = (uint32_t)swarm_between(world, ITEM_KEEP, 0, 64);
+    /* A strike, and no part of the drawing: a plan over the calm base has small sectors. */
+    const struct octo_key key = {.purpose = OCTO_DECIDE_SECTOR};
+    uint64_t bits;
+    if (world_chance(world, &key, 125000, false, &bits))
+        replicas_of(world)->sector_bytes = 4096;
+    const struct octo_key chunk = {.purpose = OCTO_DECIDE_CHUNK};
+    if (world_chance(world, &chunk, 250000, false, &bits))
+        config->snapshot_chunk_bytes =
+            (uint32_t)world_value_in(world, VALUE_SIZE, 512 << octo_range(bits, 4), 512, 8192);
+}
+
+#define SMALL_LOG_PPM     125000u
+#define SMALL_LOG_SECTORS 28u /* of a segment, on top of the 4 that it has at least */
+
+/* Small segments: batches are longer than one, some failures in a row leave one empty, nearly every
+ * batch begins another, and memory (log_fit) and disk run full. A strike for the same reason. */
+static void draw_small_log(struct octo_world *world)
+{
+    const struct octo_key key = {.purpose = OCTO_DECIDE_SMALL_LOG};
+    uint64_t bits;
+
+    if (!world_chance(world, &key, SMALL_LOG_PPM, false, &bits))
+        return;
+    const int64_t drawn = 4 + (int64_t)octo_range(octo_mix(bits), SMALL_LOG_SECTORS);
+    const int64_t sectors = world_value_in(world, VALUE_SECTORS, drawn, 4, 3 + SMALL_LOG_SECTORS);
+    replicas_of(world)->config.segment_bytes =
+        (uint32_t)sectors * replicas_of(world)->config.sector_bytes;
+}
+
+#define SNAPSHOT_WRITE_BYTES 32768u
+
+/* Hosts that bring all that has come before their nodes send and write, as octod does, and whose
+ * nodes write snapshots by the megabyte. A strike for the same reason. */
+static void draw_turn(struct octo_world *world)
+{
+    const struct octo_key key = {.purpose = OCTO_DECIDE_TURN};
+    uint64_t bits;
+
+    replicas_of(world)->config.gathers = world_chance(world, &key, 125000, false, &bits);
+    if (!replicas_of(world)->config.gathers)
+        return;
+    replicas_of(world)->config.snapshot_write_bytes = SNAPSHOT_WRITE_BYTES;
+    replicas_of(world)->config.batches_overlap = true;
+    const int64_t drawn = 1 + (int64_t)octo_range(octo_mix(bits), TURN_MAX_NS);
+    replicas_of(world)->turn_ns =
+        (octo_time_ns)world_value_in(world, VALUE_DELAY, drawn, 1, TURN_MAX_NS);
+}
+
+/* Some hosts run without what spares a cluster its needless elections. Nothing may be lost by that;
+ * but a leader may be deposed at any time, and one that is cut off stays, so that a stage, which is
+ * about being served, goes without this. Strikes for the same reason. */
+static void draw_guards(struct octo_world *world)
+{
+    const struct octo_sim_tuning *tuning = &world->options.tuning;
+    const bool drawn = world->options.faults == OCTO_SIM_FAULTS_SWARM && !world->stage.drawn;
+    const struct {
+        enum octo_decision purpose;
+        uint8_t wanted;
+        bool *on;
+    } guards[] = {
+        {OCTO_DECIDE_NO_PRE_VOTE, tuning->pre_vote, &replicas_of(world)->config.pre_vote},
+        {OCTO_DECIDE_NO_CHECK_QUORUM, tuning->check_quorum,
+         &replicas_of(world)->config.check_quorum},
+    };
+
+    for (uint32_t i = 0; i < sizeof guards / sizeof guards[0]; i++) {
+        const struct octo_key key = {.purpose = (uint8_t)guards[i].purpose};
+        uint64_t bits;
+        if (guards[i].wanted != OCTO_SIM_KIND_DRAWN)
+            *guards[i].on = guards[i].wanted == OCTO_SIM_KIND_ON;
+        else if (drawn)
+            *guards[i].on = !world_chance(world, &key, GUARD_OFF_PPM, false, &bits);
+    }
+}
+
+uint32_t drawing_unjudged(const struct octo_world *world)
+{
+    if (replicas_of(world)->config.pre_vote && replicas_of(world)->config.check_quorum)
+        return 0;
+    return 1u << OCTO_PROPERTY_AVAILABILITY | 1u << OCTO_PROPERTY_STEADY_LEAD;
+}
+
+/* Small limits make states that large ones pass over in one step: a log that is half brought up to
+ * date, a window that is full. Limits only go down: the buffers were made for the usual ones. */
+static void draw_limits(struct octo_world *world)
+{
+    struct octo_config *config = &replicas_of(world)->config;
+
+    if (swarm_chance(world, ITEM_SMALL_MESSAGES, 250000))
+        config->append_entries_max = (uint32_t)swarm_between(world, ITEM_APPEND_ENTRIES, 1, 4);
+    if (swarm_chance(world, ITEM_SHORT_PIPELINE, 250000))
+        config->inflight_max = (uint32_t)swarm_between(world, ITEM_INFLIGHT, 1, 3);
+}
+
+/* Small messages are so for the latencies that are drawn. One entry at a time over a way of 40 ms
+ * would be twelve a second: sessions expire before their turn comes, and a run does not end. */
+static void limits_grow(struct octo_world *world)
+{
+    const uint64_t least = world->drawing.latency_base_ns / SWARM_LATENCY_MAX_NS + 1;
+    uint32_t *const most = &replicas_of(world)->config.append_entries_max;
+
+    if (world->drawing.latency_base_ns > SWARM_LATENCY_MAX_NS)
+        *most = (uint32_t)octo_max_u64(*most, least);
+}
+
+/* An eighth of the seeds, unless the scenario says so itself. With a stage some clocks break any
+ * bound, and how often the lead may change is counted. */
+static bool strikes(struct octo_world *world, enum octo_decision purpose, enum octo_tune tune,
+                    uint64_t *bits)
+{
+    const struct octo_key key = {.purpose = (uint8_t)purpose};
+
+    return world->options.faults == OCTO_SIM_FAULTS_SWARM && !world->stage.drawn &&
+           !tuning_has(&world->options.tuning, tune) &&
+           world_chance(world, &key, EIGHTH_PPM, false, bits);
+}
+
+static void draw_leadership(struct octo_world *world)
+{
+    const uint64_t *values = world->options.tuning.values;
+    struct octo_drawing *drawing = &world->drawing;
+    uint64_t bits;
+
+    replicas_of(world)->lead_asked_ns[LEAD_TRANSFERS] = values[OCTO_TUNE_TRANSFER_EACH];
+    replicas_of(world)->lead_asked_ns[LEAD_CAMPAIGNS] = values[OCTO_TUNE_CAMPAIGN_EACH];
+    replicas_of(world)->near_reads_ppm = (uint32_t)values[OCTO_TUNE_FOLLOWER_READS];
+    if (strikes(world, OCTO_DECIDE_TRANSFERS, OCTO_TUNE_TRANSFER_EACH, &bits)) {
+        for (uint32_t what = LEAD_TRANSFERS; what <= LEAD_CAMPAIGNS; what++) {
+            bits = octo_mix(bits);
+            replicas_of(world)->lead_asked_ns[what] =
+                world_value(world, what == LEAD_TRANSFERS ? VALUE_EVERY : VALUE_CAMPAIGN,
+                            EACH_LEAST_NS + octo_range(bits, EACH_MOST_NS - EACH_LEAST_NS));
+        }
+    }
+    if (strikes(world, OCTO_DECIDE_LEASES, OCTO_TUNE_LEASE_DRIFT, &bits))
+        replicas_of(world)->config.lease_drift_ppm =
+            (uint32_t)octo_max_u64(drawing->clock_drift_ppm, DRIFT_LEAST_PPM);
+    if (strikes(world, OCTO_DECIDE_NEAR_READS, OCTO_TUNE_FOLLOWER_READS, &bits))
+        replicas_of(world)->near_reads_ppm = NEAR_READS_PPM;
+}
+
+/* ---- Scenario settings ----------------------------------------------------------------------- */
+
+/* Sectors are larger, and the segments with them: they hold as many batches as ever. */
+static void sectors_grow(struct octo_config *config, uint32_t sector_bytes)
+{
+    uint32_t sector = config->sector_bytes;
+
+    while (2 * sector <= sector_bytes)
+        sector *= 2;
+    config->segment_bytes = config->segment_bytes / config->sector_bytes * sector;
+    config->sector_bytes = sector;
+}
+
+/* A log's segments can hold all that memory can: a node that has run out of them has not merely
+ * failed to commit. */
+static void log_fit(struct octo_config *config)
+{
+    const uint64_t sectors = config->segments_max * (config->segment_bytes / config->sector_bytes);
+    const uint32_t entry_bytes = config->log_bytes_max / config->log_entries_max;
+
+    config->log_entries_max =
+        (uint32_t)octo_min_u64(config->log_entries_max, sectors / SECTORS_PER_ENTRY);
+    config->log_bytes_max = entry_bytes * config->log_entries_max;
+    config->log_keep_entries =
+        (uint32_t)octo_min_u64(config->log_keep_entries, config->log_entries_max - 1);
+}
+
+/* A heartbeat is a fifth of the time-out, unless it is given: as in the usual configuration. */
+static void tune_consensus(struct octo_config *config, const struct octo_sim_tuning *tuning)
+{
+    tune_wide(tuning, OCTO_TUNE_ELECTION_TIMEOUT, &config->election_timeout_ns);
+    if (tuning_has(tuning, OCTO_TUNE_ELECTION_TIMEOUT))
+        config->heartbeat_ns = config->election_timeout_ns / 5;
+    tune_wide(tuning, OCTO_TUNE_HEARTBEAT, &config->heartbeat_ns);
+}
+
+static void tune_replicas(struct octo_replicas *replicas, const struct octo_sim_tuning *tuning)
+{
+    struct octo_config *config = &replicas->config;
+
+    tune_consensus(config, tuning);
+    tune_small(tuning, OCTO_TUNE_SNAPSHOT_ASKS, &replicas->snapshot_asks_ppm);
+    tune_small(tuning, OCTO_TUNE_LEASE_DRIFT, &config->lease_drift_ppm);
+    tune_small(tuning, OCTO_TUNE_SNAPSHOT_ENTRIES, &config->snapshot_entries);
+    tune_small(tuning, OCTO_TUNE_KEEP_ENTRIES, &config->log_keep_entries);
+    tune_small(tuning, OCTO_TUNE_CHUNK_BYTES, &config->snapshot_chunk_bytes);
+    tune_small(tuning, OCTO_TUNE_SEGMENT_BYTES, &config->segment_bytes);
+    tune_small(tuning, OCTO_TUNE_SECTOR_BYTES, &replicas->sector_bytes);
+    sectors_grow(config, replicas->sector_bytes);
+    log_fit(config);
+}
+
+void replicas_draw(struct octo_world *world)
+{
+    struct octo_replicas *replicas = replicas_of(world);
+    struct octo_drawing *drawing = &world->drawing;
+
+    churn_draw(world);
+    drawing->founders = churn_voters(world);
+    drawing->members_change = churn_on(world);
+    swarm_draw_faults(world);
+    if (world->options.faults != OCTO_SIM_FAULTS_ALL) {
+        draw_limits(world);
+        draw_storage(world);
+        draw_small_log(world);
+        draw_turn(world);
+    }
+    swarm_draw_load(world);
+    tune_replicas(replicas, &world->options.tuning);
+    limits_grow(world);
+    /* A client that crashes comes back with another session, which the table would not hold. */
+    if (drawing->client_count >= replicas->config.sessions_max) {
+        drawing->on[OCTO_FAULT_CLIENT_CRASH] = false;
+        drawing->client_crash_ppm = 0;
+    }
+    room_draw(world);
+    swarm_draw_phases(world);
+    draw_guards(world);
+    draw_leadership(world);
+}

@@ -1,0 +1,167 @@
+/* An engine is the system that a world runs. This interface is private to sim/.
+ *
+ * The world owns virtual time, the event queue, decisions, links, clocks, disks and the fault
+ * schedule. It knows a node only as a numbered host that is up, paused or down. The engine owns the
+ * processes on those hosts, their clients, and the checks of its own protocol.
+ *
+ * An engine keeps all of its state in the world's arena, reachable from world->engine_state, so
+ * that copying the block copies the world. It takes every random choice from world_decide or
+ * world_chance, and it adds what its nodes do to the trace hash. Its table must be a constant.
+ */
+#ifndef OCTO_SIM_WORLD_ENGINE_H
+#define OCTO_SIM_WORLD_ENGINE_H
+
+#include "sim/sim.h"
+#include "sim/world/queue.h"
+
+struct octo_host_node;
+struct text_line;
+
+/* In all of these tables, a member may be NULL only if a comment calls it optional. */
+
+/* The engine keeps the verdict, and judges its nodes when the world asks. A function that returns
+ * bool returns false after it has recorded a violation. */
+struct octo_engine_checks {
+    const struct octo_verdict *(*verdict)(const struct octo_world *world);
+    /* violated and undecided record what the world has found. The first violation counts. */
+    void (*violated)(struct octo_world *world, enum octo_property property, const char *why);
+    void (*undecided)(struct octo_world *world, const char *why);
+    /* check_end judges the history and the disks, at the end of a run and of a fault-free interval.
+     * If the cluster `rests`, it also judges the state of the nodes. */
+    bool (*check_end)(struct octo_world *world, bool rests);
+
+    /* The remaining members are optional. */
+
+    /* check_coverage judges whether a run that has ended did enough to prove something. */
+    bool (*check_coverage)(struct octo_world *world);
+    /* marks returns how often each coverage probe was reached. */
+    void (*marks)(const struct octo_world *world, uint64_t counts[OCTO_MARK_COUNT]);
+    /* describe writes the state of the nodes, for the end of a liveness message. */
+    void (*describe)(const struct octo_world *world, char *text, size_t size);
+
+    /* healing_began reports that faults have stopped, and that the cluster has to come to rest. The
+     * time for that starts again whenever `progress` returns a higher value than before, so that
+     * value must be bounded. grace_ns extends the time. */
+    void (*healing_began)(struct octo_world *world);
+    uint64_t (*progress)(struct octo_world *world);
+    octo_time_ns (*grace_ns)(const struct octo_world *world);
+
+    /* stage_began reports that the nodes in the set `broken` are about to fail permanently, and
+     * returns the time within which clients must still be answered. check_waiting judges the oldest
+     * operation, which began at `asked`. Without these two, runs have no permanent-fault phase. */
+    octo_time_ns (*stage_began)(struct octo_world *world, uint32_t broken);
+    bool (*check_waiting)(struct octo_world *world, octo_time_ns asked);
+};
+
+/* This describes what the engine keeps on its disks. Every member is optional. */
+struct octo_engine_storage {
+    /* durable reports that a range of a file has become durable. The context is the host. */
+    void (*durable)(void *host, struct octo_file file, uint64_t offset, uint64_t length);
+    /* released reports that a process has let go of its disk, and that the outcome for its unsynced
+     * data is settled. lost reports that a disk is about to be wiped or swapped. */
+    void (*released)(struct octo_world *world, octo_node_id id, bool power_loss);
+    void (*lost)(struct octo_world *world, octo_node_id id);
+    /* admit_corruption asks whether the engine claims to survive a lost or misdirected write, or a
+     * misdirected read, of this file now. If it returns true, the fault happens. */
+    bool (*admit_corruption)(struct octo_world *world, octo_node_id id, struct octo_file file,
+                             bool read);
+    /* rot corrupts a sector of the engine's choice, and rot_inject does so for a line of a plan. An
+     * engine without them must not survive DISK_ROT, DISK_ROT_DOUBLE or DISK_UNREADABLE. */
+    void (*rot)(struct octo_world *world, enum octo_fault fault, uint64_t bits);
+    void (*rot_inject)(struct octo_world *world, const struct octo_plan_line *line);
+    /* sector_used returns how many bytes of a sector matter in this file. Tears fall there. */
+    uint32_t (*sector_used)(struct octo_file file);
+    /* has_data says whether a ready node has stored anything that could be corrupted. */
+    bool (*has_data)(const struct octo_world *world, octo_node_id id);
+};
+
+/* These supply the engine's words for the trace. Every member is optional. */
+struct octo_engine_text {
+    /* label adds the seven columns that show the state of a node, or returns false. */
+    bool (*label)(const struct octo_world *world, octo_node_id id, struct text_line *line);
+    /* interrupted writes what a node had done in the step in which an assertion failed. */
+    void (*interrupted)(struct octo_world *world, octo_node_id id);
+    /* dump writes the state of a node with text_dump. */
+    void (*dump)(const struct octo_world *world, octo_node_id id, const struct octo_watch *watch);
+};
+
+struct octo_engine {
+    /* ---- Creation. A result of false means that the arena is full. ---- */
+
+    /* bytes returns the memory that the engine needs in addition to the world's own. */
+    size_t (*bytes)(const struct octo_sim_options *options);
+    /* configure sets world->engine_state and fills world->drawing. */
+    bool (*configure)(struct octo_world *world);
+    /* create runs when the hosts and their disks exist. It creates the checks and the clients, and
+     * queues the engine's first items. The world starts every node at time 0. */
+    bool (*create)(struct octo_world *world);
+    /* survives says whether the world may inject a kind of fault. It is optional; the default is
+     * every kind. A kind that is on has to occur, or the run is vacuous. */
+    bool (*survives)(const struct octo_world *world, enum octo_fault fault);
+
+    /* ---- Processes ---- */
+
+    /* start runs a process on a host that has just come up with a new incarnation. */
+    void (*start)(struct octo_world *world, octo_node_id id);
+    /* stop discards the process of a host that has just gone down. The cause is a kill, a power
+     * loss, or an orderly exit that the engine reported with host_end. It can be called from within
+     * host_crash_at_io. */
+    void (*stop)(struct octo_world *world, octo_node_id id, bool power_loss);
+    /* timer is called at the time that was last given to host_timer_set. */
+    void (*timer)(struct octo_host_node *host);
+    /* disk_done completes a host_disk_submit. The data of a read is valid during the call. */
+    void (*disk_done)(struct octo_host_node *host, struct octo_event *completion);
+
+    /* ---- Network and queue ---- */
+
+    /* receive delivers a datagram of network_carry. It is optional if the engine sends none. */
+    void (*receive)(struct octo_host_node *host, octo_node_id from, uint8_t channel,
+                    const uint8_t *bytes, uint32_t size);
+    /* link_changed is optional. It reports that a directed link was cut or restored; endpoint 0
+     * stands for the clients. It may queue items, but must not run a node. */
+    void (*link_changed)(struct octo_world *world, octo_node_id from, octo_node_id to, bool cut);
+    /* item handles a queue item of a kind that the world does not define. The world holds back the
+     * timers, disk completions and datagrams of a paused node. For its own items the engine does
+     * that with host_defers. */
+    void (*item)(struct octo_world *world, const struct octo_item *item);
+    /* item_identity is optional. It returns a stable name for an item of the engine, which orders
+     * the items of one instant. The default is queue_identity. */
+    uint64_t (*item_identity)(const struct octo_world *world, const struct octo_item *item);
+
+    /* ---- Clients. The engine counts their operations in world->clients. ---- */
+
+    /* clients_continue wakes idle clients after clients_allowed has risen. */
+    void (*clients_continue)(struct octo_world *world);
+    /* clients_waiting returns when the oldest unanswered operation began, or OCTO_NEVER. */
+    octo_time_ns (*clients_waiting)(const struct octo_world *world);
+
+    /* ---- The state of the cluster ---- */
+
+    /* leader is optional. It returns the node that leads now, or 0. Faults aim at that node. */
+    octo_node_id (*leader)(const struct octo_world *world);
+    /* epoch is optional. It returns a number that rises with each new leader, as this node knows
+     * it. Some crashed nodes stay down until a leader of a later epoch exists. */
+    uint64_t (*epoch)(const struct octo_world *world, octo_node_id id);
+    /* at_rest is asked when faults have stopped and all operations have ended. It returns true if
+     * nothing is left to do. Otherwise it writes the reason to `why`. */
+    bool (*at_rest)(const struct octo_world *world, char *why, size_t size);
+
+    /* ---- Scenarios. These members are optional. ---- */
+
+    /* upgrade makes the nodes of a set run the current release from their next start on. The step
+     * of a scenario waits until can_upgrade returns true. */
+    bool (*can_upgrade)(const struct octo_world *world, uint32_t nodes);
+    void (*upgrade)(struct octo_world *world, uint32_t nodes);
+    /* unmet names something that the scenario asks of the engine and that did not happen in this
+     * run, or returns NULL. */
+    const char *(*unmet)(const struct octo_world *world);
+
+    const struct octo_engine_checks *checks;
+    const struct octo_engine_storage *storage;
+    const struct octo_engine_text *text;
+};
+
+/* engine_of returns the engine that options->host selects, or NULL if there is none. */
+const struct octo_engine *engine_of(const struct octo_sim_options *options);
+
+#endif

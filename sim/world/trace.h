@@ -1,0 +1,68 @@
+/* The trace hash covers everything that happens in a run, and the trace text shows it line by line
+ * (docs/trace.md). This is private to sim/. */
+#ifndef OCTO_SIM_WORLD_TRACE_H
+#define OCTO_SIM_WORLD_TRACE_H
+
+#include "sim/sim.h"
+
+/* ---- The hash (trace_hash.c) ----------------------------------------------------------------- */
+
+/* The first word of a record says what it is. */
+#define RECORD_EVENT  (1ull << 56)
+#define RECORD_EFFECT (2ull << 56)
+#define RECORD_FAULT  (3ull << 56)
+#define RECORD_ANSWER (4ull << 56)
+
+/* record_chain adds two words to a hash. It is one-to-one in each argument, so two runs that differ
+ * in a single word never have the same hash. */
+static inline uint64_t record_chain(uint64_t hash, uint64_t a, uint64_t b)
+{
+    const uint64_t product = (hash ^ a) * 0x9ddfea08eb382d69ull;
+    return (product << 31 | product >> 33) + b;
+}
+
+/* record_fault counts a fault at node `a`, or between `a` and `b`, and adds it to hash and text. */
+__attribute__((cold)) void record_fault(struct octo_world *world, enum octo_fault fault,
+                                        octo_node_id a, octo_node_id b, uint64_t detail);
+/* record_answer adds bytes to the hash. */
+void record_answer(struct octo_world *world, const uint8_t *answer, uint32_t size);
+
+/* ---- The text (trace_text.c) ----------------------------------------------------------------- */
+
+#define TEXT_LINE_BYTES 512u
+
+struct text_line {
+    char text[TEXT_LINE_BYTES];
+    uint32_t size;
+};
+
+/* text_watched returns true if the world has a watcher. It is cheap. */
+bool text_watched(const struct octo_world *world);
+
+/* text_request writes a whole line about node `id`, or about the world if that is 0. It does
+ * nothing without a watcher. */
+__attribute__((format(printf, 4, 5))) void text_request(const struct octo_world *world,
+                                                        octo_node_id id, const char *what,
+                                                        const char *format, ...);
+
+/* These build a line in pieces, and need a watcher. text_begin writes the fixed columns. Text that
+ * does not fit is cut off. */
+void text_begin(const struct octo_world *world, octo_node_id id, const char *what,
+                struct text_line *line);
+__attribute__((format(printf, 2, 3))) void text_add(struct text_line *line, const char *format,
+                                                    ...);
+void text_add_disk(struct text_line *line, const struct octo_disk_op *op);
+void text_end(const struct octo_world *world, const struct text_line *line);
+
+/* text_dump writes one line of octo_world_dump, and empties it. */
+void text_dump(const struct octo_world *world, const struct octo_watch *watch,
+               struct text_line *line);
+
+/* These write the lines for a fault, for the end of faults, and for a step that an assertion
+ * interrupted. */
+void text_fault(struct octo_world *world, enum octo_fault fault, octo_node_id a, octo_node_id b,
+                uint64_t detail);
+void text_calm(const struct octo_world *world);
+void text_interrupted(struct octo_world *world, octo_node_id id);
+
+#endif
