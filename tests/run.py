@@ -5,7 +5,8 @@ usage: run.py SCRIPT [ARGUMENT]...
 
 unittest counts a skipped case as a success, and passes when it finds no case at all. Under this runner each skipped
 case prints a line, which tools/check counts, and a run without cases fails. An exception that ends a
-thread fails the run too; Python itself only prints it.
+thread fails the run too; Python itself only prints it. If a case fails and has a method explain(error), the runner
+calls it before the case cleans up.
 """
 import os
 import runpy
@@ -16,10 +17,27 @@ import unittest
 FAILED_THREADS = []
 
 
+def explain(test, failure):
+    if failure is not None and hasattr(test, "explain"):
+        test.explain(failure[1])
+
+
 class Result(unittest.TextTestResult):
     def addSkip(self, test, reason):
         super().addSkip(test, reason)
         print(f"\nskipped case {test.id().removeprefix('__main__.').replace(' ', '')}: {reason}", flush=True)
+
+    def addError(self, test, err):
+        super().addError(test, err)
+        explain(test, err)
+
+    def addFailure(self, test, err):
+        super().addFailure(test, err)
+        explain(test, err)
+
+    def addSubTest(self, test, subtest, err):
+        super().addSubTest(test, subtest, err)
+        explain(test, err)
 
     def wasSuccessful(self):
         return super().wasSuccessful() and (self.testsRun > 0 or bool(self.skipped))

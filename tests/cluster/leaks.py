@@ -16,7 +16,7 @@ import tempfile
 import typing
 
 import bounds
-from rig import Cluster, Programs
+from rig import Cluster, Programs, explain
 
 ROUNDS = 4  # after the first one the heap is as large as it has to be
 HOLES_BYTES = 1 << 19  # that the heap may get meanwhile
@@ -67,6 +67,9 @@ def main() -> int:
         cluster = Cluster(programs.path("octod"), programs.path("octoctl"), path, settings=bounds.SETTINGS)
         try:
             return measure(programs, cluster, arguments)
+        except Exception as error:
+            explain(cluster, error)
+            raise
         finally:
             cluster.stop()
 

@@ -8,10 +8,11 @@ import typing
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cli"))
 
+from diagnosis import explain  # noqa: E402
 from octo_cluster import Client, Cluster, Failure, free_ports  # noqa: E402
 from ways import End, Ways  # noqa: E402
 
-__all__ = ["CLIENT", "Client", "Cluster", "Failure", "Machine", "Programs", "Rig", "free_ports"]
+__all__ = ["CLIENT", "Client", "Cluster", "Failure", "Machine", "Programs", "Rig", "explain", "free_ports"]
 
 CLIENT = "client"
 
@@ -71,8 +72,10 @@ class Rig:
     def __enter__(self) -> "Rig":
         return self
 
-    def __exit__(self, *_: typing.Any) -> None:
+    def __exit__(self, _kind: typing.Any, error: BaseException | None, _traceback: typing.Any) -> None:
         try:
+            if isinstance(error, Exception):
+                explain(self.cluster, error)
             self.cluster.stop()
         finally:
             self.ways.__exit__()

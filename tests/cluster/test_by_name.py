@@ -24,7 +24,7 @@ import unittest
 import bounds
 from faults import FAULTS
 from judge import same_everywhere
-from rig import Client, Failure, Programs, Rig
+from rig import Client, Failure, Programs, Rig, explain
 
 PROGRAMS: Programs
 SESSIONS = 64  # clients that write at a time
@@ -102,6 +102,9 @@ class Named(unittest.TestCase):
     @classmethod
     def tearDownClass(cls) -> None:
         cls.stack.close()
+
+    def explain(self, error: BaseException) -> None:
+        explain(self.rig.cluster, error)
 
     def setUp(self) -> None:
         self.cluster = self.rig.cluster

@@ -7,7 +7,6 @@ usage: test_members.py BUILD [unittest arguments]
 With OCTO_PREVIOUS=BUILD the cluster that is upgraded begins with the programs of that build.
 """
 import contextlib
-import json
 import os
 import pathlib
 import re
@@ -19,13 +18,20 @@ import tempfile
 import unittest
 
 import bounds
+import delays
 from judge import judge, same_everywhere
-from rig import Cluster, Programs, free_ports
+from rig import Cluster, Programs, explain, free_ports
 
 PROGRAMS: Programs
 
 
 class Members(unittest.TestCase):
+    cluster = None
+
+    def explain(self, error):
+        if self.cluster is not None:
+            explain(self.cluster, error)
+
     def begin(self, count=3, programs=None):
         folder = tempfile.TemporaryDirectory(prefix="octo-members-")
         self.addCleanup(folder.cleanup)
@@ -96,7 +102,7 @@ class Members(unittest.TestCase):
         load = subprocess.Popen(
             [PROGRAMS.path("octo-load"), "--connect", places, "--at", "spread", "--clients", "16", "--rate", "2000",
              "--value-bytes", "40", "--keys", "40", "--mix", "get=50,set=40,cas=10", "--time", "120s", "--seed", "1",
-             "--history", str(history), "--json"],
+             *delays.flags(bounds.SERVED, history)],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         try:
             for _ in range(4):
@@ -108,10 +114,7 @@ class Members(unittest.TestCase):
             load.send_signal(signal.SIGINT)
             answer, errors = load.communicate(timeout=90)
         self.assertEqual(load.returncode, 0, errors)
-        told = json.loads(answer)
-        print(f"{told['ok']} operations, the slowest took {told['max_us'] / 1000:.0f} ms", file=sys.stderr)
-        self.assertGreater(told["ok"], 1000)
-        self.assertLess(told["max_us"] / 1e6, bounds.SERVED)
+        delays.check(answer, history, bounds.SERVED)
         self.assertEqual(judge(PROGRAMS, history), "")
         self.assertEqual(same_everywhere(self.cluster), "")
 

@@ -4,14 +4,15 @@ and no client waits for long; also with reads by lease and at followers.
 
 usage: test_transfer.py BUILD [unittest arguments]
 """
-import json
 import pathlib
+import signal
 import subprocess
 import sys
 import tempfile
 import unittest
 
 import bounds
+import delays
 from judge import judge, same_everywhere
 from rig import Programs, Rig
 
@@ -36,7 +37,7 @@ class Transfer(unittest.TestCase):
         return subprocess.Popen(
             [PROGRAMS.path("octo-load"), "--connect", nodes, "--at", "spread", "--clients", "24",
              "--rate", "600", "--value-bytes", "40", "--keys", "40", "--mix", "get=50,set=35,cas=8,append=4,del=3",
-             "--time", f"{TRANSFERS + 2}s", "--seed", "1", "--history", str(history), "--json"],
+             "--time", "120s", "--seed", "1", *delays.flags(bounds.TRANSFERRED, history)],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
     def hand_over(self, number: int) -> None:
@@ -69,13 +70,12 @@ class Transfer(unittest.TestCase):
                 for number in range(TRANSFERS):
                     self.await_writes(load)
                     self.hand_over(number)
+                self.await_writes(load)
             finally:
+                load.send_signal(signal.SIGINT)
                 answer, errors = load.communicate(timeout=60)
             self.assertEqual(load.returncode, 0, errors)
-            told = json.loads(answer)
-            print(f"{told['ok']} operations, the slowest took {told['max_us'] / 1000:.0f} ms", file=sys.stderr)
-            self.assertGreater(told["ok"], 1000)
-            self.assertLess(told["max_us"] / 1e6, bounds.TRANSFERRED)
+            delays.check(answer, history, bounds.TRANSFERRED)
             self.assertEqual(judge(PROGRAMS, history), "")
             self.assertEqual(same_everywhere(self.rig.cluster), "")
 
@@ -84,6 +84,16 @@ class Transfer(unittest.TestCase):
 
     def test_with_leases(self) -> None:
         self.under_load(LEASES)
+
+    def test_waits_are_measured(self) -> None:
+        """A late reply, a missing one, and a time of errors or silence all count."""
+        def history(*operations: tuple[int, int | None, str]) -> list[str]:
+            return [f"1 {sent * 10 ** 9} {'-' if ended is None else ended * 10 ** 9} set k v = {answer}"
+                    for sent, ended, answer in operations]
+        steady = [(second, second + 1, "ok") for second in range(1, 8)]
+        for operations, seconds in ((steady, 1), ([*steady, (2, 8, "ok")], 6), ([*steady, (3, None, "?")], 5),
+                                    ([*steady, (11, 12, "failed")], 4), ([*steady, (10, 11, "ok")], 3)):
+            self.assertEqual(delays.longest(history(*operations)).seconds, seconds, operations)
 
     def test_refused(self) -> None:
         with tempfile.TemporaryDirectory(prefix="octo-transfer-") as path, \
