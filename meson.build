@@ -14,6 +14,9 @@ if cc.get_id() == 'gcc'
 endif
 # Tests and examples link the archives' plain code: optimization over all files takes ten seconds for each.
 plain = {'override_options': ['b_lto=false'], 'link_args': cc.get_id() == 'gcc' ? ['-fno-lto'] : []}
+# For the programs that -Dlto_all=false leaves out. It has an effect with gcc only, whose archives also hold plain code.
+lto_all = get_option('lto_all') or cc.get_id() != 'gcc'
+optional_lto = lto_all ? {} : plain
 if cc.get_id() == 'gcc' and get_option('b_lto') and cc.get_linker_id() == 'ld.lld'
   warning('ld.lld links what gcc compiled without optimizing over all files: configure with CC_LD=bfd')
 endif

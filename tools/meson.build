@@ -6,19 +6,20 @@ fixed = []
 if get_option('b_lto') and not get_option('b_pie') and get_option('b_sanitize') == 'none' and cc.get_id() == 'gcc'
   fixed = cc.get_supported_link_arguments('-fno-pie', '-no-pie', '-fno-plt')
 endif
+optional_fixed = lto_all ? {'link_args': fixed} : plain
 
 octo_sim = executable('octo-sim', 'octo-sim.c', dependencies: sim, c_args: strict, link_args: fixed,
   install: true)
 
-octo_min = executable('octo-min', 'octo-min.c', dependencies: sim, c_args: strict, link_args: fixed,
+octo_min = executable('octo-min', 'octo-min.c', dependencies: sim, c_args: strict, kwargs: optional_fixed,
   install: true)
 
 octo_view = executable('octo-view', 'octo-view.c', dependencies: [view, command],
-  c_args: strict + ['-D_GNU_SOURCE'], install: true)
+  c_args: strict + ['-D_GNU_SOURCE'], kwargs: optional_lto, install: true)
 
 octo_check = executable('octo-check', 'octo-check.c', 'history/explain.c', dependencies: [sim, history],
   c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
-  install: true)
+  kwargs: optional_lto, install: true)
 
 wal_tool_sources = files(
   'wal/arguments.c',
@@ -41,7 +42,7 @@ wal_tool_lib = static_library('octo-wal-tool', wal_tool_sources, include_directo
   c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())])
 wal_tool = declare_dependency(link_with: wal_tool_lib, dependencies: [kernel, command, dependency('liblz4')])
 octo_wal = executable('octo-wal', 'octo-wal.c', dependencies: wal_tool,
-  c_args: strict + ['-D_GNU_SOURCE'], install: true)
+  c_args: strict + ['-D_GNU_SOURCE'], kwargs: optional_lto, install: true)
 
 sweep_sources = files(
   'octo-sweep.c',
@@ -91,7 +92,7 @@ farm_lib = static_library('octo-farm',
   dependencies: [sim, sqlite, xxhash], c_args: strict + ['-D_GNU_SOURCE'])
 farm = declare_dependency(link_with: farm_lib, dependencies: [sim, sqlite, xxhash,
   cc.find_library('m', required: false)])
-octo_farm = executable('octo-farm', 'octo-farm.c', dependencies: farm, c_args: strict, link_args: fixed,
+octo_farm = executable('octo-farm', 'octo-farm.c', dependencies: farm, c_args: strict, kwargs: optional_fixed,
   install: true)
 
 # A node of a real cluster, and what people do to it.
@@ -102,7 +103,7 @@ if shim_sources.length() > 0
   octoctl = executable('octoctl', 'octoctl.c', 'octoctl/backup.c', 'octoctl/members.c', 'octoctl/transfer.c', 'octod/settings.c',
     'octod/status.c', dependencies: [shim, command, wal_tool, dependency('jansson')],
     c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
-    install: true)
+    kwargs: optional_lto, install: true)
 
   load_sources = files(
     'load/answer.c',
@@ -121,7 +122,7 @@ if shim_sources.length() > 0
   octo_load = executable('octo-load', 'octo-load.c', load_sources, include_directories: root,
     dependencies: [shim, command, history],
     c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
-    install: true)
+    kwargs: optional_lto, install: true)
   # systemd looks in lib, whatever libdir is.
   systemd_dir = get_option('prefix') / 'lib'
   octod_unit = configure_file(input: 'octod/octod.service.in', output: 'octod.service',
