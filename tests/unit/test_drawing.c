@@ -3,11 +3,20 @@
 #include <criterion/criterion.h>
 #include <criterion/new/assert.h>
 
-#include "sim/world/world.h"
+#include "sim/octo/replicas.h"
 
 #define SEEDS 2000u
 
 static struct octo_world world;
+static alignas(64) uint8_t memory[2 * sizeof(struct octo_replicas)];
+
+/* Draws the swarm configuration for world.options. */
+static void configure(void)
+{
+    octo_arena_init(&world.arena, memory, sizeof memory);
+    world.engine = &octo_engine_kernel;
+    cr_assert(world.engine->configure(&world));
+}
 
 static void draw_prepare(uint64_t seed, uint32_t nodes, enum octo_sim_faults faults)
 {
@@ -16,13 +25,12 @@ static void draw_prepare(uint64_t seed, uint32_t nodes, enum octo_sim_faults fau
     world.options.seed = seed;
     world.options.node_count = nodes;
     world.options.faults = faults;
-    octo_config_small(&world.config, 1, 1, nodes, world.options.operations);
 }
 
 static const struct octo_drawing *draw(uint64_t seed, uint32_t nodes, enum octo_sim_faults faults)
 {
     draw_prepare(seed, nodes, faults);
-    drawing_make(&world);
+    configure();
     return &world.drawing;
 }
 
@@ -87,7 +95,7 @@ Test(drawing, what_is_asked_for_is_on_in_every_mix)
         draw_prepare(seed, 3, mixes[seed % 4]);
         world.options.io_error_ppm = 50000;
         world.options.crash_cycles = 2;
-        drawing_make(&world);
+        configure();
         cr_assert(drawing->on[OCTO_FAULT_POWER_LOSS]);
         cr_assert(drawing->on[OCTO_FAULT_DISK_SECTOR_TORN]);
         cr_assert(eq(u32, drawing->disk_ppm[OCTO_CHANCE_READ_ERROR], 50000));

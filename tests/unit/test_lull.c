@@ -2,7 +2,7 @@
 #include <criterion/criterion.h>
 #include <sys/mman.h>
 
-#include "sim/workload/clients.h"
+#include "sim/octo/kernel/engine.h"
 
 #define SEEDS 12u
 
@@ -59,8 +59,9 @@ Test(lull, nothing_strikes_or_begins_in_it_and_all_goes_on_behind_it)
         cr_assert_eq(world->clients->begun, begun);
         cr_assert_eq(clients_ended(world), begun);
         octo_world_run(world, UINT64_MAX);
-        cr_assert_eq(octo_oracles_verdict(world->oracles)->property, OCTO_PROPERTY_NONE,
-                     "seed %u: %s", (unsigned)seed, octo_oracles_verdict(world->oracles)->why);
+        cr_assert_eq(octo_oracles_verdict(replicas_of(world)->oracles)->property,
+                     OCTO_PROPERTY_NONE, "seed %u: %s", (unsigned)seed,
+                     octo_oracles_verdict(replicas_of(world)->oracles)->why);
         cr_assert_eq(clients_ended(world), 200);
         later += faults_of(world) - faults;
     }
@@ -81,7 +82,8 @@ Test(lull, a_cluster_that_does_not_come_to_rest_is_broken_there)
         if (world->lull.over)
             continue;
         broken++;
-        cr_assert_eq(octo_oracles_verdict(world->oracles)->property, OCTO_PROPERTY_LIVENESS);
+        cr_assert_eq(octo_oracles_verdict(replicas_of(world)->oracles)->property,
+                     OCTO_PROPERTY_LIVENESS);
     }
     cr_assert_gt(broken, 0);
 }
@@ -95,12 +97,12 @@ Test(lull, members_change_behind_it)
         cr_assert(run_to_lull(world));
         while (world->lull.on && octo_world_step(world)) {
         }
-        if (world->now - world->lull.began <= world->churn_ns)
+        if (world->now - world->lull.began <= kernel_of(world)->churn_ns)
             continue; /* no change need have been due in it */
         struct octo_members first, last;
-        octo_node_members(world->hosts[host_leader(world)].node, &first);
+        octo_node_members(replicas_of(world)->nodes[host_leader(world)].node, &first);
         octo_world_run(world, UINT64_MAX);
-        octo_node_members(world->hosts[host_leader(world)].node, &last);
+        octo_node_members(replicas_of(world)->nodes[host_leader(world)].node, &last);
         later += last.index > first.index;
     }
     cr_assert_gt(later, 0);

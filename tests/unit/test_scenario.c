@@ -6,9 +6,18 @@
 #include <criterion/new/assert.h>
 
 #include "sim/scenario.h"
-#include "sim/world/world.h"
+#include "sim/octo/replicas.h"
 
 static struct octo_world world;
+static alignas(64) uint8_t memory[2 * sizeof(struct octo_replicas)];
+
+/* Draws the swarm configuration for world.options. */
+static void configure(void)
+{
+    octo_arena_init(&world.arena, memory, sizeof memory);
+    world.engine = &octo_engine_kernel;
+    cr_assert(world.engine->configure(&world));
+}
 
 static const struct octo_drawing *draw(uint64_t seed, const struct octo_sim_tuning *tuning,
                                        enum octo_sim_faults faults)
@@ -18,8 +27,7 @@ static const struct octo_drawing *draw(uint64_t seed, const struct octo_sim_tuni
     world.options.seed = seed;
     world.options.faults = faults;
     world.options.tuning = *tuning;
-    octo_config_small(&world.config, 1, 1, world.options.node_count, world.options.operations);
-    drawing_make(&world);
+    configure();
     return &world.drawing;
 }
 
@@ -118,7 +126,7 @@ Test(scenario, numbers_go_over_what_is_drawn)
         cr_assert(eq(u32, drawing->client_count, 13));
         cr_assert(eq(u64, drawing->latency_jitter_ns, 0));
         cr_assert(eq(u64, drawing->faults_end_ns, 18 * OCTO_SECOND));
-        cr_assert(eq(u32, world.config.snapshot_entries, 33));
+        cr_assert(eq(u32, replicas_of(&world)->config.snapshot_entries, 33));
         victims |= 1u << drawing->victim;
     }
     cr_assert(eq(u32, victims, 0x3e), "every node is some seed's victim");
