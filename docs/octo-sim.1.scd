@@ -77,7 +77,7 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	print one object per line.
 
 *--nodes* _N_
-	Set the number of voters: 1 to 9. The default is 5.
+	Set the number of voters: 1 to 15. The default is 5.
 
 *--ops* _N_
 	Set the number of client operations: 1 to 100000. The default is 1000.

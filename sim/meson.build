@@ -35,6 +35,7 @@ sim_sources = files(
   'octo/checks.c',
   'octo/disk_budget.c',
   'octo/disk_rot.c',
+  'octo/host_choice.c',
   'octo/kernel/capacity.c',
   'octo/kernel/clients.c',
   'octo/kernel/engine.c',

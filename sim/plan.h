@@ -44,7 +44,7 @@ enum octo_plan_form {
 /* This is the key.purpose of an `op` line. If a plan has such lines, the clients perform exactly
  * those operations, and options.operations must be their number. */
 #define OCTO_PLAN_OP          255u
-#define OCTO_PLAN_LINE_VALUES 5u
+#define OCTO_PLAN_LINE_VALUES 6u
 #define OCTO_PLAN_DATA_MAX    (1u << 30)
 
 struct octo_plan_line {

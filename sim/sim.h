@@ -88,7 +88,7 @@ enum octo_fault {
 /* octo_fault_text returns the text of a fault from the table, as a static string. */
 const char *octo_fault_text(enum octo_fault fault);
 
-#define OCTO_SIM_NODES_MAX 9u
+#define OCTO_SIM_NODES_MAX 15u
 
 /* ---- Tuning: scenario settings beyond the basic options ---- */
 
@@ -150,7 +150,8 @@ const char *octo_fault_text(enum octo_fault fault);
     T(PRIORITIES, "consensus", "priorities", COUNT, 2, OCTO_SIM_NODES_MAX)                   \
     T(RELEASE, "consensus", "release", COUNT, 1, 1)                                          \
     T(SUCCESSORS, "consensus", "successors", PPM, 1, 1000000)                                \
-    T(READ_BACK_ROT, "disk", "read-back-rot", PPM, 0, 1000000)
+    T(READ_BACK_ROT, "disk", "read-back-rot", PPM, 0, 1000000)                               \
+    T(SESSIONS, "storage", "sessions", COUNT, 2, 10000)
 
 enum octo_tune {
 #define OCTO_TUNE_ENUM(name, section, key, unit, least, most) OCTO_TUNE_##name,
@@ -207,7 +208,10 @@ enum octo_sim_action {
     OCTO_SIM_ACTION_COUNT,
 };
 
-/* A set of targets has bit n set for node n (1 .. 9). It may also contain the following bits. */
+/* OCTO_SIM_NODE is the bit of node n in a set of targets. For nodes 1 .. 9, it is bit n. */
+#define OCTO_SIM_NODE(n) (1u << ((n) <= 9 ? (n) : (n) + 16))
+
+/* A set of targets may also contain the following bits. */
 enum octo_sim_who {
     OCTO_SIM_CLIENTS = 1u << 0,
     OCTO_SIM_LEADER = 1u << 10,   /* This selects the leader at the time of the step. */
@@ -223,7 +227,7 @@ struct octo_sim_step {
     /* These are virtual times. If `until` is 0, the step lasts until the healing phase. */
     octo_time_ns at, until;
     int64_t clock_ns;    /* CLOCK moves the clock forward by this much, or back if negative. */
-    uint16_t whom, from; /* These are sets of targets; see enum octo_sim_who. */
+    uint32_t whom, from; /* These are sets of targets; see enum octo_sim_who. */
     uint8_t action;      /* This is an enum octo_sim_action. */
 };
 
@@ -289,9 +293,7 @@ bool octo_sim_faults_parse(const char *word, enum octo_sim_faults *faults) OCTO_
 enum octo_sim_host {
     OCTO_SIM_HOST_KERNEL = 0, /* Each node is a bare kernel. */
     OCTO_SIM_HOST_SERVER = 1, /* Each node is a whole server, as in octod and libocto. */
-    /* octo_sim_options_seed replaces this by one of the above, a little more often by the server.
-     * A world cannot be created with this value. */
-    OCTO_SIM_HOST_DRAWN = 2,
+    OCTO_SIM_HOST_DRAWN = 2,  /* The seed decides. A little over half of the seeds run servers. */
 };
 
 struct octo_sim_options {
@@ -326,9 +328,12 @@ const struct octo_transport *octo_sim_transport(void);
 struct octo_sim_options octo_sim_options_default(void);
 
 /* octo_sim_options_seed sets the seed. If tuning.node_counts is nonzero, it also selects node_count
- * from that set, and it resolves OCTO_SIM_HOST_DRAWN. Call it on a copy of the options for each
- * seed, before creating a world, because a world uses its options unchanged. */
+ * from that set, and it replaces a DRAWN host by octo_sim_host_of. Call it on a copy of the options
+ * for each seed, before creating a world. */
 void octo_sim_options_seed(struct octo_sim_options *options, uint64_t seed);
+
+/* octo_sim_host_of returns the host that a world with these options runs. It is never DRAWN. */
+enum octo_sim_host octo_sim_host_of(const struct octo_sim_options *options);
 
 struct octo_world;
 

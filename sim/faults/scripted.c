@@ -77,12 +77,14 @@ static octo_node_id follower_of(const struct octo_world *world, octo_node_id lea
 }
 
 /* Those who are meant, as bits; false: one of them is not to be found now. */
-static bool resolve(const struct octo_world *world, uint16_t meant, uint16_t *found)
+static bool resolve(const struct octo_world *world, uint32_t meant, uint16_t *found)
 {
     const uint16_t all = all_nodes(world);
-    const uint16_t ids = meant & ((2u << OCTO_SIM_NODES_MAX) - 2);
+    uint16_t ids = 0;
 
-    *found = (meant & OCTO_SIM_ALL) != 0 ? all : ids | (meant & OCTO_SIM_CLIENTS);
+    for (octo_node_id id = 1; id <= OCTO_SIM_NODES_MAX; id++)
+        ids |= (uint16_t)((meant & OCTO_SIM_NODE(id)) != 0 ? 1u << id : 0);
+    *found = (meant & OCTO_SIM_ALL) != 0 ? all : (uint16_t)(ids | (meant & OCTO_SIM_CLIENTS));
     if ((ids & ~all) != 0)
         return false;
     if ((meant & (OCTO_SIM_LEADER | OCTO_SIM_FOLLOWER)) == 0)

@@ -15,7 +15,7 @@
     F(SCENARIO, "scenario", "NAME|FILE", 0,                                                        \
       "what to live through; other flags go over it. Without --seed and --seeds: its seeds")       \
     F(LIST_SCENARIOS, "list-scenarios", "", 0, "name the built-in scenarios, a line each")         \
-    F(NODES, "nodes", "N", 0, "voters in the cluster: 1 to 9 (default 5)")                         \
+    F(NODES, "nodes", "N", 0, "voters in the cluster: 1 to 15 (default 5)")                        \
     F(OPS, "ops", "N", 0, "client operations: 1 to 100000 (default 1000)")                         \
     F(FAULTS, "faults", "MIX", 0,                                                                  \
       "swarm: each seed draws its faults, a fifth draw none (default); none; all; disk: "          \

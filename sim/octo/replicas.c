@@ -15,11 +15,6 @@
 
 #define INDEXES_BASE 4096u /* This many entries are allowed for retries and no-ops. */
 
-const struct octo_engine *engine_of(const struct octo_sim_options *options)
-{
-    return options->host == OCTO_SIM_HOST_KERNEL ? &octo_engine_kernel : NULL;
-}
-
 /* ---- Creation -------------------------------------------------------------------------------- */
 
 static void config_make(const struct octo_sim_options *options, struct octo_config *config)

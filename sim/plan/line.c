@@ -228,7 +228,8 @@ static bool actor_parse(const char *word, uint8_t *actor)
     uint64_t value;
     const bool client = word[0] == 'c';
 
-    if ((!client && word[0] != 'n') || !plan_number(word + 1, 10, client ? 200 : 9, &value))
+    if ((!client && word[0] != 'n') ||
+        !plan_number(word + 1, 10, client ? 200 : OCTO_SIM_NODES_MAX, &value))
         return false;
     *actor = (uint8_t)(client ? OCTO_ACTOR_CLIENT + value : value);
     return true;

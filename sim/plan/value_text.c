@@ -161,7 +161,7 @@ void plan_values_put(struct plan_text *text, const struct octo_plan *plan,
 {
     for (enum plan_value name = VALUE_UNUSED + 1; name < VALUE_COUNT; name++) {
         const struct plan_value_info *info = plan_value_info(name);
-        if (!plan_line_has(line, name) || name == VALUE_CUT_MORE ||
+        if (!plan_line_has(line, name) || info->name[0] == '\0' ||
             (plan == NULL && info->type >= PLAN_TYPE_BYTES))
             continue;
         plan_put(text, " %s=", info->name);
@@ -198,19 +198,25 @@ bool plan_duration_parse(const char *text, uint64_t most, uint64_t *ns)
     return *ns <= most;
 }
 
+const char *plan_node_parse(const char *text, octo_node_id *id)
+{
+    if (text[0] != 'n' || text[1] < '1' || text[1] > '9')
+        return NULL;
+    *id = 0;
+    for (text++; *text >= '0' && *text <= '9' && *id <= OCTO_SIM_NODES_MAX; text++)
+        *id = 10 * *id + (octo_node_id)(*text - '0');
+    return *id <= OCTO_SIM_NODES_MAX ? text : NULL;
+}
+
 /* Reads "n1+n3+clients". Returns the rest of the text, or NULL if it does not begin with a set. */
 static const char *endpoints_parse(const char *text, uint32_t *set)
 {
     for (*set = 0;; text++) {
-        if (strncmp(text, "clients", 7) == 0) {
-            *set |= 1;
-            text += 7;
-        } else if (text[0] == 'n' && text[1] >= '1' && text[1] <= '9') {
-            *set |= 1u << (text[1] - '0');
-            text += 2;
-        } else {
+        octo_node_id id = 0;
+        text = strncmp(text, "clients", 7) == 0 ? text + 7 : plan_node_parse(text, &id);
+        if (text == NULL)
             return NULL;
-        }
+        *set |= 1u << id;
         if (*text != '+')
             return text;
     }
@@ -289,8 +295,8 @@ static bool scalar_parse(const char *text, const struct plan_value_info *info, c
     } else if (info->type == PLAN_TYPE_NODE || info->type == PLAN_TYPE_NODES) {
         const char *rest = endpoints_parse(text, &set);
         good = rest != NULL && *rest == '\0' && (set & 1) == 0 &&
-               (info->type == PLAN_TYPE_NODES || rest == text + 2);
-        *value = good && info->type == PLAN_TYPE_NODE ? (uint64_t)(text[1] - '0') : set;
+               (info->type == PLAN_TYPE_NODES || strchr(text, '+') == NULL);
+        *value = good && info->type == PLAN_TYPE_NODE ? (uint64_t)__builtin_ctz(set) : set;
     } else if (info->type == PLAN_TYPE_FLAG) {
         *value = strcmp(text, "yes") == 0 || strcmp(text, "true") == 0;
         good = *value != 0 || strcmp(text, "no") == 0 || strcmp(text, "false") == 0;
@@ -316,7 +322,7 @@ static bool value_refuse(const char *text, const struct plan_value_info *info, c
         [PLAN_TYPE_HEX] = "up to 16 lowercase hexadecimal digits",
         [PLAN_TYPE_FLAG] = "yes or no",
         [PLAN_TYPE_WORD] = "one of: ",
-        [PLAN_TYPE_NODE] = "a node, n1 to n9",
+        [PLAN_TYPE_NODE] = "a node, n1 to n15",
         [PLAN_TYPE_NODES] = "nodes such as n1+n3",
         [PLAN_TYPE_LINKS] = "links such as n1+n2/n3 or n1>n2,n1>clients",
         [PLAN_TYPE_BYTES] = "pairs of hexadecimal digits or a string in double quotes",

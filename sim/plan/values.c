@@ -3,8 +3,11 @@
 
 #include <stdlib.h>
 
-#define LINK_BITS      (OCTO_SIM_NODES_MAX + 1) /* of one endpoint's links */
-#define LINKS_PER_WORD 5u
+/* The links of a partition fill VALUE_CUT and the values after it, with 16 bits per endpoint. */
+#define LINK_BITS      16u
+#define LINKS_PER_WORD 4u
+#define LINK_WORDS     (VALUE_CUT_4 - VALUE_CUT + 1)
+_Static_assert(OCTO_SIM_NODES_MAX + 1 == LINK_WORDS * LINKS_PER_WORD, "every endpoint has a place");
 
 /* ---- Plans ----------------------------------------------------------------------------------- */
 
@@ -147,20 +150,19 @@ void plan_line_links(const struct octo_plan_line *line, uint16_t links[OCTO_SIM_
 {
     for (uint32_t from = 0; from <= OCTO_SIM_NODES_MAX; from++) {
         const uint64_t word =
-            plan_line_value(line, from < LINKS_PER_WORD ? VALUE_CUT : VALUE_CUT_MORE);
-        links[from] =
-            (uint16_t)(word >> from % LINKS_PER_WORD * LINK_BITS & ((1u << LINK_BITS) - 1));
+            plan_line_value(line, (enum plan_value)(VALUE_CUT + from / LINKS_PER_WORD));
+        links[from] = (uint16_t)(word >> from % LINKS_PER_WORD * LINK_BITS);
     }
 }
 
 void plan_line_set_links(struct octo_plan_line *line, const uint16_t links[OCTO_SIM_NODES_MAX + 1])
 {
-    uint64_t words[2] = {0, 0};
+    uint64_t words[LINK_WORDS] = {0};
 
     for (uint32_t from = 0; from <= OCTO_SIM_NODES_MAX; from++)
         words[from / LINKS_PER_WORD] |= (uint64_t)links[from] << from % LINKS_PER_WORD * LINK_BITS;
-    plan_line_set(line, VALUE_CUT, words[0]);
-    plan_line_set(line, VALUE_CUT_MORE, words[1]);
+    for (uint32_t i = 0; i < LINK_WORDS; i++)
+        plan_line_set(line, (enum plan_value)(VALUE_CUT + i), words[i]);
 }
 
 struct plan_bytes plan_line_bytes(const uint8_t *data, const struct octo_plan_line *line,

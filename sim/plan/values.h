@@ -34,7 +34,9 @@ enum plan_type {
 #define PLAN_VALUES(V)                                                  \
     V(HOW, "how", WORD, 0, 0)                                           \
     V(CUT, "cut", LINKS, 0, 0)                                          \
-    V(CUT_MORE, "", LINKS, 0, 0)                                        \
+    V(CUT_2, "", LINKS, 0, 0)                                           \
+    V(CUT_3, "", LINKS, 0, 0)                                           \
+    V(CUT_4, "", LINKS, 0, 0)                                           \
     V(NODE, "node", NODE, 0, 0)                                         \
     V(NODES, "nodes", NODES, 0, 0)                                      \
     V(OUTSIDE, "outside", NODES, 0, 0)                                  \
@@ -168,5 +170,9 @@ static inline uint64_t plan_usual_choice(uint64_t random)
 {
     return octo_mix(random ^ 0x5851f42d4c957f2dull);
 }
+
+/* plan_node_parse reads the name of a node, n1 to n15, at the start of `text`. It returns the rest
+ * of the text, or NULL if there is no such name. */
+const char *plan_node_parse(const char *text, octo_node_id *id);
 
 #endif

@@ -222,12 +222,12 @@ static bool set_fault(const struct apply *apply, enum octo_fault fault)
 static bool links_named(const struct apply *apply, octo_node_id *a, octo_node_id *b)
 {
     const char *key = apply->entry->key;
-    const size_t size = strlen(key);
+    const char *rest = plan_node_parse(key, a);
 
-    *a = size >= 2 && key[0] == 'n' ? (octo_node_id)(key[1] - '0') : 0;
-    *b = size == 5 && key[2] == '-' && key[3] == 'n' ? (octo_node_id)(key[4] - '0') : 0;
-    if ((size == 2 || (size == 5 && *b >= 1 && *b <= OCTO_SIM_NODES_MAX && *a != *b)) && *a >= 1 &&
-        *a <= OCTO_SIM_NODES_MAX)
+    *b = 0;
+    if (rest != NULL && *rest == '-')
+        rest = plan_node_parse(rest + 1, b);
+    if (rest != NULL && *rest == '\0' && *a != *b)
         return true;
     return entries_refuse(apply->entries, apply->entry->line,
                           "'%s' is no link: n2 is all of node 2, n1-n3 the one between two nodes",

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "sim/plan/values.h"
 #include "sim/scenario/apply.h"
 #include "sim/world/world.h"
 
@@ -38,7 +39,7 @@ static const struct {
 
 static const struct {
     const char *word;
-    uint16_t who;
+    uint32_t who;
 } names[] = {
     {"leader", OCTO_SIM_LEADER}, {"follower", OCTO_SIM_FOLLOWER}, {"all", OCTO_SIM_ALL},
     {"others", OCTO_SIM_OTHERS}, {"clients", OCTO_SIM_CLIENTS},
@@ -105,27 +106,28 @@ static bool take_time(struct sentence *sentence, octo_time_ns most, octo_time_ns
 /* ---- Whom --------------------------------------------------------------------------------------
  */
 
-static uint16_t who(const char *word)
+static uint32_t who(const char *word)
 {
     for (size_t i = 0; i < NAMES; i++) {
         if (strcmp(word, names[i].word) == 0)
             return names[i].who;
     }
-    const bool node = word[0] == 'n' && word[1] >= '1' && word[1] <= '9' && word[2] == '\0';
-    return (uint16_t)(node ? 1u << (word[1] - '0') : 0u);
+    octo_node_id id;
+    const char *rest = plan_node_parse(word, &id);
+    return rest != NULL && *rest == '\0' ? OCTO_SIM_NODE(id) : 0;
 }
 
 /* Those who are named, one after the other; false: nobody, or one that is not there. */
-static bool take_whom(struct sentence *sentence, uint16_t allowed, const char *wants,
-                      uint16_t *whom)
+static bool take_whom(struct sentence *sentence, uint32_t allowed, const char *wants,
+                      uint32_t *whom)
 {
-    const uint32_t ids = (2u << sentence->nodes) - 2;
-
+    for (octo_node_id id = 1; id <= sentence->nodes; id++)
+        allowed |= OCTO_SIM_NODE(id);
     for (*whom = 0; next(sentence) != NULL; sentence->at++) {
-        const uint16_t one = who(next(sentence));
+        const uint32_t one = who(next(sentence));
         if (one == 0)
             break;
-        if ((one & (ids | allowed)) == 0)
+        if ((one & allowed) == 0)
             return refuse(sentence, wants);
         *whom |= one;
     }

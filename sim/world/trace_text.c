@@ -48,9 +48,13 @@ void text_begin(const struct octo_world *world, octo_node_id id, const char *wha
         text_add(line, "n%u ", id);
     else
         text_add(line, "-- ");
+    const uint32_t label = line->size;
     if (id == 0 || world->engine->text->label == NULL ||
         !world->engine->text->label(world, id, line))
         text_add(line, "-     -");
+    /* A node with two digits takes a blank from its label, so that the later columns stay. */
+    if (id >= 10 && line->text[label + 1] == ' ' && line->text[label + 2] == ' ')
+        memmove(line->text + label + 1, line->text + label + 2, --line->size - label);
     text_add(line, " %-8s ", what);
 }
 

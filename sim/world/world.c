@@ -25,8 +25,6 @@
 #define OPERATIONS_MAX  100000u
 
 #define NODES_SALT 0x6e6f6465636f756eull /* "nodecoun" */
-#define HOST_SALT  0x686f73746b696e64ull /* "hostkind" */
-#define SERVER_PPM 550000u               /* This share of the drawn hosts are servers. */
 
 /* Address space: what every world may need, and what grows with the run (sectors, history). */
 #define WORLD_BYTES_BASE          (256ull << 20)
@@ -57,9 +55,7 @@ void octo_sim_options_seed(struct octo_sim_options *options, uint64_t seed)
     }
     if (count > 0)
         options->node_count = counts[octo_range(octo_mix(seed ^ NODES_SALT), count)];
-    if (options->host == OCTO_SIM_HOST_DRAWN)
-        options->host = octo_strikes(octo_mix(seed ^ HOST_SALT), SERVER_PPM) ? OCTO_SIM_HOST_SERVER
-                                                                             : OCTO_SIM_HOST_KERNEL;
+    options->host = octo_sim_host_of(options);
 }
 
 static bool options_ok(const struct octo_sim_options *options)
@@ -76,11 +72,6 @@ size_t world_bytes(const struct octo_engine *engine, const struct octo_sim_optio
     const size_t growing =
         options->operations * WORLD_BYTES_PER_OPERATION * (options->node_count + 1);
     return octo_align_up(WORLD_BYTES_BASE + growing + engine->bytes(options), WORLD_ALIGNMENT);
-}
-
-size_t octo_world_bytes(const struct octo_sim_options *options)
-{
-    return world_bytes(engine_of(options), options);
 }
 
 /* ---- Creation -------------------------------------------------------------------------------- */
@@ -120,6 +111,7 @@ struct octo_world *world_create(void *block, size_t size, const struct octo_engi
     memset(world, 0, sizeof *world);
     world->arena = arena;
     world->options = *options;
+    world->options.host = octo_sim_host_of(options);
     world->engine = engine;
     world->machine = machine;
     world->hash = octo_mix(options->seed);

@@ -19,7 +19,7 @@ BAD_USAGE = [
     (["--see", "1"], "never abbreviated"),
     (["--seed"], "--seed wants a value"),
     (["--seed", "x"], "--seed wants a whole number"),
-    (["--nodes", "10"], "from 1 to 9"),
+    (["--nodes", "16"], "from 1 to 15"),
     (["--jobs", "0"], "from 1 to 64"),
     (["--for", "1e3"], "--for wants"),
     (["--faults", "some"], "swarm, none, all or disk"),

@@ -42,12 +42,12 @@ BAD_USAGE = [
     (["--trace"], "--trace wants a value"),
     (["--json=1"], "--json takes no value"),
     (["--quiet=yes"], "--quiet takes no value"),
-    (["--nodes", "0"], "1 to 9"),
-    (["--nodes", "10"], "1 to 9"),
-    (["--nodes", "1000"], "1 to 9"),
-    (["--nodes", "-3"], "1 to 9"),
-    (["--nodes", "4294967299"], "1 to 9"),
-    (["--nodes", "three"], "1 to 9"),
+    (["--nodes", "0"], "1 to 15"),
+    (["--nodes", "16"], "1 to 15"),
+    (["--nodes", "1000"], "1 to 15"),
+    (["--nodes", "-3"], "1 to 15"),
+    (["--nodes", "4294967299"], "1 to 15"),
+    (["--nodes", "three"], "1 to 15"),
     (["--seed", ""], str(U64)),
     (["--seed", "x"], str(U64)),
     (["--seed", "-1"], str(U64)),
@@ -97,7 +97,7 @@ BAD_USAGE = [
     (["--unbounded=1"], "--unbounded takes no value"),
     (["--until", "0"], "1 to"),
     (["--until", "soon"], "1 to"),
-    (["--dump", "0"], "1 to 9"),
+    (["--dump", "0"], "1 to 15"),
     (["--dump", "4", "--nodes", "3"], "1 to 3"),
     (["42"], "42"),
     (["--seed", "1", "extra"], "extra"),
@@ -257,7 +257,7 @@ class Runs(unittest.TestCase):
         self.assertEqual(run["acked"], 60)
 
     def test_every_size_of_cluster(self):
-        for nodes in range(1, 10):
+        for nodes in range(1, 16):
             status, run = run_json("--seed", 11, "--nodes", nodes, "--ops", 20)
             self.assertIn(status, (0, 1, 4))
             self.assertEqual(run["nodes"], nodes)

@@ -215,7 +215,7 @@ Test(plan, bad_text_is_refused_with_its_line)
     } bad[] = {
         {"", "1: is empty"},
         {"octo-plan 3\n", "1: expected 'octo-plan 1' or 'octo-plan 2'"},
-        {"octo-plan 1\nnodes 10\n", "2: nodes wants a whole number from 1 to 9"},
+        {"octo-plan 1\nnodes 16\n", "2: nodes wants a whole number from 1 to 15"},
         {"octo-plan 1\nseed x\n", "2: seed wants"},
         {"octo-plan 1\nseed 18446744073709551616\n", "2: seed wants"},
         {"octo-plan 1\nbase wild\n", "2: base wants seeded, calm or steady"},

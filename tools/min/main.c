@@ -62,7 +62,7 @@ static uint64_t clock_ms(void)
     F(SCENARIO, "scenario", "NAME", 0,                                                             \
       "the scenario that it belongs to, as octo-sim has it: a name or a file; the flags below go " \
       "over what it says")                                                                         \
-    F(NODES, "nodes", "N", 0, "voters in the cluster: 1 to 9 (default 5)")                         \
+    F(NODES, "nodes", "N", 0, "voters in the cluster: 1 to 15 (default 5)")                        \
     F(OPS, "ops", "N", 0, "client operations: 1 to 100000 (default 1000)")                         \
     F(FAULTS, "faults", "MIX", 0, "swarm (default); none; all; disk: as octo-sim has it")          \
     F(IO_ERRORS, "io-errors", "PERCENT", 0, "as octo-sim has it: 1 to 50")                         \

@@ -125,7 +125,7 @@ static bool partition(struct view *view, struct text kind, const struct parts *p
 /* A stage cuts a node off from the others, one way or both. */
 static bool stays(struct view *view, struct text kind, const struct parts *parts, uint32_t line)
 {
-    const uint32_t self = 1u << parts->node, nodes = 0x3feu & ~self;
+    const uint32_t self = 1u << parts->node, nodes = ((1u << VIEW_NODES) - 2) & ~self;
     const bool mute = text_is(kind, "node-mute"), deaf = text_is(kind, "node-deaf");
     const uint32_t others = text_is(kind, "node-alone") ? nodes : nodes | 1;
     const uint32_t band = band_add(view, kind, parts->node, parts->time, 0, line);

@@ -77,8 +77,11 @@ uint64_t text_detail(struct text words)
 
 uint8_t text_node(struct text word)
 {
-    const bool is = word.size == 2 && word.at[0] == 'n' && word.at[1] >= '1' && word.at[1] <= '9';
-    return is ? (uint8_t)(word.at[1] - '0') : 0;
+    if (word.size < 2 || word.size > 3 || word.at[0] != 'n' || word.at[1] == '0')
+        return 0;
+    skip(&word, 1);
+    const uint64_t id = text_digits(&word);
+    return word.size == 0 && id < VIEW_NODES ? (uint8_t)id : 0;
 }
 
 /* ---- Lines of a run -------------------------------------------------------------------------- */

@@ -1,6 +1,7 @@
 /* The model: each line of the trace goes to whom it concerns. */
 #include "tools/view/model.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -174,7 +175,7 @@ static bool vote_take(struct view *view, const struct parts *parts, uint32_t lin
     const uint64_t term_before = node->term;
     const uint8_t vote_before = node->vote;
     uint64_t vote = 0;
-    char name[] = "votes for n0";
+    char name[sizeof "votes for n255"];
     (void)text_number(parts->detail, "vote", &vote);
     (void)text_number(parts->detail, "term", &node->term);
     node->vote = vote < VIEW_NODES ? (uint8_t)vote : 0;
@@ -185,7 +186,7 @@ static bool vote_take(struct view *view, const struct parts *parts, uint32_t lin
     if (node->vote == 0)
         return node->term != term_before ||
                mark_add(view, "forgets its vote", parts->node, parts->time, line);
-    name[sizeof name - 2] = (char)('0' + node->vote);
+    (void)snprintf(name, sizeof name, "votes for n%u", node->vote);
     return mark_add(view, name, parts->node, parts->time, line);
 }
 

@@ -9,7 +9,7 @@
 #include "tools/view/view.h"
 
 #define VIEW_NONE  UINT32_MAX
-#define VIEW_NODES 10u /* 0: clients, or nobody */
+#define VIEW_NODES 16u /* 0: clients, or nobody */
 
 /* ---- Tables ---------------------------------------------------------------------------------- */
 

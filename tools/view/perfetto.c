@@ -26,9 +26,9 @@ static void named(FILE *out, const char *what, uint32_t process, uint32_t track,
 
 static void names_write(const struct view *view, FILE *out)
 {
-    char name[] = "n0";
+    char name[16];
     for (uint32_t id = 1; id <= view->node_count; id++) {
-        name[1] = (char)('0' + id);
+        (void)snprintf(name, sizeof name, "n%u", id);
         named(out, "process_name", id, 0, name);
         named(out, "thread_name", id, TRACK_ROLE, "role");
         named(out, "thread_name", id, TRACK_SENT, "sends");

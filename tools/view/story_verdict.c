@@ -105,7 +105,8 @@ static void words_take(struct subject *subject, struct text rest)
 const char *story_verdict_summary(const char *why)
 {
     const char *at = strstr(why, "; n");
-    while (at != NULL && (at[3] < '1' || at[3] > '9' || at[4] != ' '))
+    while (at != NULL &&
+           (at[3] < '1' || at[3] > '9' || at[3 + strspn(at + 3, "0123456789")] != ' '))
         at = strstr(at + 1, "; n");
     return at;
 }

@@ -1,0 +1,32 @@
+/* This selects the engine that runs a world. */
+#include "sim/octo/replicas.h"
+
+#define HOST_SALT  0x686f73746b696e64ull /* "hostkind" */
+#define SERVER_PPM 550000u               /* This share of the drawn hosts are servers. */
+
+enum octo_sim_host octo_sim_host_of(const struct octo_sim_options *options)
+{
+    if (options->host != OCTO_SIM_HOST_DRAWN)
+        return options->host;
+    return octo_strikes(octo_mix(options->seed ^ HOST_SALT), SERVER_PPM) ? OCTO_SIM_HOST_SERVER
+                                                                         : OCTO_SIM_HOST_KERNEL;
+}
+
+static const struct octo_engine *engine_for(enum octo_sim_host host)
+{
+    return host == OCTO_SIM_HOST_KERNEL ? &octo_engine_kernel : NULL;
+}
+
+const struct octo_engine *engine_of(const struct octo_sim_options *options)
+{
+    return engine_for(octo_sim_host_of(options));
+}
+
+/* One block serves all seeds, so a drawn host needs the larger of the two sizes. */
+size_t octo_world_bytes(const struct octo_sim_options *options)
+{
+    if (options->host != OCTO_SIM_HOST_DRAWN)
+        return world_bytes(engine_for(options->host), options);
+    return octo_max_u64(world_bytes(engine_for(OCTO_SIM_HOST_KERNEL), options),
+                        world_bytes(engine_for(OCTO_SIM_HOST_SERVER), options));
+}
