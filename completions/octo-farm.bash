@@ -4,6 +4,10 @@ _octo_farm()
     local word=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]}
     COMPREPLY=()
     case $previous in
+    --host)
+        mapfile -t COMPREPLY < <(compgen -W 'kernel server any' -- "$word")
+        return
+        ;;
     --db | --baseline | --ndjson | --junit | --html | report | merge)
         mapfile -t COMPREPLY < <(compgen -f -- "$word")
         return
@@ -16,7 +20,7 @@ _octo_farm()
         return
         ;;
     esac
-    mapfile -t COMPREPLY < <(compgen -W 'report merge --scenario --seeds --for --shard --jobs
+    mapfile -t COMPREPLY < <(compgen -W 'report merge --host --scenario --seeds --for --shard --jobs
         --budget --memory --db --mended --ndjson --junit --html --pictures --baseline --require-complete
         --list-scenarios -q --quiet -h --help --version' -- "$word")
 }

@@ -2,6 +2,7 @@
 complete -c octo-farm -n __fish_use_subcommand -a report -d 'summary of a database'
 complete -c octo-farm -n __fish_use_subcommand -a merge -d 'join databases of shards'
 complete -c octo-farm -l scenario -x -d 'a scenario, or all'
+complete -c octo-farm -l host -x -a 'kernel server any' -d 'what runs on each node'
 complete -c octo-farm -l seeds -x -d 'seeds A..B of each'
 complete -c octo-farm -l for -x -d 'so long, as 10m'
 complete -c octo-farm -l shard -x -d 'every Nth seed, as 1/4'

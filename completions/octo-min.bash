@@ -4,6 +4,10 @@ _octo_min()
     local word=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]}
     COMPREPLY=()
     case $previous in
+    --host)
+        mapfile -t COMPREPLY < <(compgen -W 'kernel server any' -- "$word")
+        return
+        ;;
     --faults)
         mapfile -t COMPREPLY < <(compgen -W 'swarm none all disk' -- "$word")
         return
@@ -17,7 +21,7 @@ _octo_min()
         ;;
     esac
     if [[ $word == -* ]]; then
-        mapfile -t COMPREPLY < <(compgen -W '--seed --scenario --nodes --ops --faults --io-errors --crash-cycles --unbounded --html --same-seed --jobs --for --json --version
+        mapfile -t COMPREPLY < <(compgen -W '--seed --host --scenario --nodes --ops --faults --io-errors --crash-cycles --unbounded --html --same-seed --jobs --for --json --version
             -o --output -q --quiet -h --help' -- "$word")
     else
         mapfile -t COMPREPLY < <(compgen -f -- "$word")

@@ -4,6 +4,10 @@ _octo_sim()
     local word=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]}
     COMPREPLY=()
     case $previous in
+    --host)
+        mapfile -t COMPREPLY < <(compgen -W 'kernel server any' -- "$word")
+        return
+        ;;
     --faults)
         mapfile -t COMPREPLY < <(compgen -W 'swarm none all disk' -- "$word")
         return
@@ -25,7 +29,7 @@ _octo_sim()
         return
         ;;
     esac
-    mapfile -t COMPREPLY < <(compgen -W '--seed --seeds --keep-going --scenario --list-scenarios --nodes --ops --faults --io-errors
+    mapfile -t COMPREPLY < <(compgen -W '--seed --seeds --keep-going --host --scenario --list-scenarios --nodes --ops --faults --io-errors
         --crash-cycles --machine-memory --unbounded --trace --html --record --replay --strict --until --dump --check-determinism --json -q --quiet -h --help --version' -- "$word")
 }
 complete -F _octo_sim octo-sim

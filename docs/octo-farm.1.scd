@@ -55,6 +55,11 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	Run this built-in scenario or scenario file, or _all_ built-in scenarios. May be
 	repeated. Default: all.
 
+*--host* _HOST_
+	Run the scenarios under this host instead of their own: _kernel_, _server_, or _any_
+	to let each seed choose (see *octo-sim*(1)). A scenario that needs the other host is
+	an error if it was named, and is left out of _all_.
+
 *--seeds* _A..B_
 	Run the seeds A to B, inclusive, of each scenario. Default: from 1 to the
 	scenario's own seed count, or to *OCTO_SCENARIO_SEEDS*.
@@ -62,8 +67,8 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 *--for* _TIME_
 	Run seeds from 1 upwards for this long, for example 90s, 10m or 2h. The scenarios get
 	equal shares of the time, and each shard starts at a different one. For a user's own
-	state machine, _swarm_ gets three quarters of the time unless scenarios other than
-	_all_ are named. A scenario without a run is reported as skipped.
+	state machine, _swarm_ and _servers_ share three quarters of the time unless scenarios
+	other than _all_ are named. A scenario without a run is reported as skipped.
 
 *--shard* _I/N_
 	Run only every Nth seed, starting with the Ith. N farms with different values of I

@@ -76,6 +76,18 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	List the built-in scenarios with a one-line summary of each. With *--json*,
 	print one object per line.
 
+*--host* _HOST_
+	Select what runs on each node. _HOST_ is one of:
+
+	- *server*: the whole server of *octod*(1) and libocto, with its client
+	  connections, peers, administration commands and restarts.
+	- *kernel*: the bare replica, which the simulator drives directly.
+	- *any*: each seed chooses, and a little over half of the seeds choose *server*.
+
+	The default is *any*, or the host of the scenario. If only one host supports a
+	flag or a setting of the scenario, *any* selects that host, and naming the other
+	one is an error.
+
 *--nodes* _N_
 	Set the number of voters: 1 to 15. The default is 5.
 
@@ -109,7 +121,7 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	Disable the fault budget, so that any node, or even a majority, may lose any
 	data. The cluster is then not required to make progress or to keep data of
 	which every copy was lost. The oracles check only that no node gives a wrong
-	answer, crashes or diverges.
+	answer, crashes or diverges. This flag needs the host *kernel*.
 
 *--trace* _FILE_
 	Write a trace with one line per transition. The columns are fixed, so two
@@ -187,6 +199,10 @@ The object for a run has at least these members:
 _seed_, _nodes_, _scenario_, _ops_, _fault_mix_, _machine_, _build_
 	The parameters of the run, the name of the state machine and the build of the
 	program. Without *--scenario*, _scenario_ is "default".
+
+_host_
+	"server" or "kernel". The summary has "any" if the seeds choose, and counts the
+	runs of servers in _server_runs_.
 
 _verdict_
 	"ok", "broken", "undecided" or, with *--strict*, "stale".

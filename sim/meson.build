@@ -64,6 +64,7 @@ sim_sources = files(
   'plan/values.c',
   'plan/write.c',
   'scenario/apply.c',
+  'scenario/host.c',
   'scenario/require.c',
   'scenario/scenario.c',
   'scenario/sentence.c',

@@ -82,6 +82,21 @@ const char *octo_scenario_sum_text(const struct octo_scenario_sum *sum);
 bool octo_scenario_seeds(uint32_t default_count, uint32_t *count,
                          char error[OCTO_SCENARIO_ERROR_BYTES]) OCTO_MUST_USE;
 
+/* This is the host of a command line without a scenario, a plan or --host. */
+#define OCTO_SIM_HOST_USUAL OCTO_SIM_HOST_KERNEL
+
+/* octo_sim_host_text returns "kernel", "server" or "any", or "unknown" for an invalid value. */
+const char *octo_sim_host_text(enum octo_sim_host host);
+/* octo_sim_host_parse looks up a host by name. If there is none, it returns false and leaves *host
+ * unchanged. */
+bool octo_sim_host_parse(const char *word, enum octo_sim_host *host) OCTO_MUST_USE;
+
+/* octo_sim_host_narrow checks that options->host supports all other options. If the host is
+ * OCTO_SIM_HOST_DRAWN and only one host supports them, it selects that one. If it returns false,
+ * the options are unchanged and `error` names the setting that needs the other host. */
+bool octo_sim_host_narrow(struct octo_sim_options *options,
+                          char error[OCTO_SCENARIO_ERROR_BYTES]) OCTO_MUST_USE;
+
 /* octo_scenario_distance returns the Levenshtein distance between two strings, for "did you mean"
  * hints. Only the first 64 characters of `b` are used. */
 uint32_t octo_scenario_distance(const char *a, const char *b);

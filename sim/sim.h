@@ -151,7 +151,7 @@ const char *octo_fault_text(enum octo_fault fault);
     T(RELEASE, "consensus", "release", COUNT, 1, 1)                                          \
     T(SUCCESSORS, "consensus", "successors", PPM, 1, 1000000)                                \
     T(READ_BACK_ROT, "disk", "read-back-rot", PPM, 0, 1000000)                               \
-    T(SESSIONS, "storage", "sessions", COUNT, 2, 10000)
+    T(SESSIONS, "storage", "sessions", COUNT, 4, 1024)
 
 enum octo_tune {
 #define OCTO_TUNE_ENUM(name, section, key, unit, least, most) OCTO_TUNE_##name,

@@ -78,6 +78,14 @@ static bool fault_mix(struct sim_program *program, const char *value)
     return false;
 }
 
+static bool host(struct sim_program *program, const char *value)
+{
+    if (octo_sim_host_parse(value, &program->arguments.options.host))
+        return true;
+    sim_complain(program, "--host wants kernel, server or any, not '%s'", quote(value).text);
+    return false;
+}
+
 static bool machine_memory(struct sim_program *program, const char *value)
 {
     struct octo_sim_tuning *tuning = &program->arguments.options.tuning;
@@ -121,6 +129,9 @@ static bool flag_take(struct sim_program *program, const struct line *line, uint
         return true;
     case FLAG_LIST_SCENARIOS:
         return arguments->list_scenarios = true;
+    case FLAG_HOST:
+        *given |= GIVEN_RUN;
+        return host(program, line->value);
     case FLAG_NODES:
         *given |= GIVEN_RUN;
         arguments->options.tuning.node_counts = 0;
@@ -223,7 +234,7 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
     else if (arguments->replay != NULL &&
              (arguments->many || given != 0 || arguments->scenario_name != NULL))
         text = "--replay takes the run from the plan: it goes without --seed, --seeds, --scenario, "
-               "--nodes, --ops, --faults and the like";
+               "--host, --nodes, --ops, --faults and the like";
     else if (arguments->strict && arguments->replay == NULL)
         text = "--strict is for a replay: give --replay PLAN";
     else if (arguments->many && arguments->record != NULL)
@@ -311,14 +322,20 @@ static bool take_scenario(struct sim_program *program, int argc, char **argv, ui
 bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
 {
     struct sim_arguments *arguments = &program->arguments;
+    char error[OCTO_SCENARIO_ERROR_BYTES];
     uint32_t given = 0;
 
     *arguments = (struct sim_arguments){.options = octo_sim_options_default(), .until = UINT64_MAX};
+    arguments->options.host = OCTO_SIM_HOST_USUAL;
     if (!take_all(program, argc, argv, &given))
         return false;
     if (arguments->help || arguments->version || arguments->list_scenarios)
         return true;
     if (arguments->scenario_name != NULL && !take_scenario(program, argc, argv, &given))
         return false;
+    if (!octo_sim_host_narrow(&arguments->options, error)) {
+        sim_complain(program, "%s", error);
+        return false;
+    }
     return is_consistent(program, given);
 }

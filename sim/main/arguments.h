@@ -15,6 +15,9 @@
     F(SCENARIO, "scenario", "NAME|FILE", 0,                                                        \
       "what to live through; other flags go over it. Without --seed and --seeds: its seeds")       \
     F(LIST_SCENARIOS, "list-scenarios", "", 0, "name the built-in scenarios, a line each")         \
+    F(HOST, "host", "HOST", 0,                                                                     \
+      "what runs on each node: server, as in octod; kernel, the bare replica; any: the seed "      \
+      "chooses (default without a scenario)")                                                      \
     F(NODES, "nodes", "N", 0, "voters in the cluster: 1 to 15 (default 5)")                        \
     F(OPS, "ops", "N", 0, "client operations: 1 to 100000 (default 1000)")                         \
     F(FAULTS, "faults", "MIX", 0,                                                                  \

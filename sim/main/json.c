@@ -53,6 +53,7 @@ static void put_cluster(struct sim_object *object, const struct sim_program *pro
     sim_object_text(object, "scenario",
                     program->arguments.scenario_name != NULL ? program->arguments.scenario.name
                                                              : "default");
+    sim_object_text(object, "host", octo_sim_host_text(options->host));
     sim_object_text(object, "fault_mix", octo_sim_faults_text(options->faults));
     sim_object_number(object, "ops", options->operations);
     sim_object_text(object, "machine", program->machine->name);
@@ -136,6 +137,7 @@ void sim_json_sums(const struct sim_program *program, const struct sim_sums *sum
     sim_object_bool(&object, "complete", sums->last == arguments->last);
     put_cluster(&object, program, &arguments->options);
     sim_object_number(&object, "runs", sums->runs);
+    sim_object_number(&object, "server_runs", sums->server_runs);
     sim_object_number(&object, "ok", sums->ok);
     sim_object_number(&object, "broken", sums->broken);
     sim_object_number(&object, "undecided", sums->undecided);
@@ -169,6 +171,7 @@ void sim_json_scenario(const struct sim_program *program, const struct octo_scen
     sim_object_text(&object, "summary", scenario->summary);
     sim_object_number(&object, "nodes", scenario->options.node_count);
     sim_object_number(&object, "ops", scenario->options.operations);
+    sim_object_text(&object, "host", octo_sim_host_text(scenario->options.host));
     sim_object_number(&object, "seeds", scenario->seeds);
     sim_object_text(&object, "fault_mix", octo_sim_faults_text(scenario->options.faults));
     sim_object_number(&object, "excused_max_ppm", scenario->excused_max_ppm);

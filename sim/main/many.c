@@ -54,6 +54,7 @@ static void add(struct sim_sums *sums, const struct sim_outcome *outcome)
     const struct octo_sim_result *result = &outcome->result;
     const enum sim_exit status = sim_outcome_exit(outcome);
     sums->runs++;
+    sums->server_runs += outcome->options.host == OCTO_SIM_HOST_SERVER;
     sums->ok += status == SIM_EXIT_OK;
     sums->broken += status == SIM_EXIT_BROKEN;
     sums->undecided += status == SIM_EXIT_UNDECIDED;
@@ -145,8 +146,8 @@ static enum sim_exit status_of(const struct sim_sums *sums)
 static bool run_all(struct many *many)
 {
     const struct sim_arguments *arguments = &many->program->arguments;
-    struct octo_sim_options options = arguments->options;
     for (;; many->seed++) {
+        struct octo_sim_options options = arguments->options;
         octo_sim_options_seed(&options, many->seed);
         progress(many, options.seed);
         if (!run(many, &options))

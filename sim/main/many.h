@@ -5,6 +5,7 @@
 #include "sim/main/outcome.h"
 
 struct sim_sums {
+    uint64_t server_runs;
     uint64_t runs, ok, broken, undecided, different;
     uint64_t calm;                        /* runs in which no fault struck */
     uint64_t last;                        /* seed of the last run made */

@@ -122,8 +122,10 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
     const struct sim_arguments *arguments = &program->arguments;
     struct octo_sim_options usual = octo_sim_options_default();
     struct command_text line = {.out = out};
-    char word[SIM_REPLAY_BYTES / 2 - 100];
+    char word[156];
+    char error[OCTO_SCENARIO_ERROR_BYTES];
 
+    usual.host = OCTO_SIM_HOST_USUAL;
     shell_word(program->path, word, sizeof word);
     line_add(&line, "%s", word);
     if (arguments->replay != NULL) {
@@ -153,4 +155,10 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
         command_measure_text(COMMAND_BYTES, memory, word, sizeof word);
         line_add(&line, " --machine-memory %s", word);
     }
+    /* A server is always named, and named last: see SIM_REPLAY_SERVER. */
+    usual.unbounded = options->unbounded;
+    if (octo_sim_host_narrow(&usual, error))
+        octo_sim_options_seed(&usual, options->seed);
+    if (options->host != OCTO_SIM_HOST_KERNEL || usual.host != OCTO_SIM_HOST_KERNEL)
+        line_add(&line, " --host %s", octo_sim_host_text(options->host));
 }

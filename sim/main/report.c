@@ -92,7 +92,8 @@ static void verdict_line(const struct sim_program *program, const struct sim_out
         fprintf(program->out, " up to event %llu, where the run was stopped",
                 (unsigned long long)result->events);
     }
-    fprintf(program->out, " (%u nodes, %u operations", outcome->options.node_count,
+    fprintf(program->out, " (%u %s, %u operations", outcome->options.node_count,
+            outcome->options.host == OCTO_SIM_HOST_SERVER ? "servers" : "nodes",
             outcome->options.operations);
     if (program->arguments.scenario_name != NULL)
         fprintf(program->out, ", scenario %s", program->arguments.scenario.name);
@@ -253,6 +254,7 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
         fprintf(program->out,
                 "  stopped at the first failure, before seed %llu; --keep-going goes on\n", next);
     }
+    row(program, "runs of whole servers", sums->server_runs);
     row(program, "events", sums->events);
     row(program, "elections", sums->elections);
     row(program, "crashes", sums->crashes);

@@ -120,10 +120,11 @@ static bool write_page(const struct sim_program *program, const struct sim_watch
 {
     const struct sim_arguments *const arguments = &program->arguments;
     char title[160];
-    (void)snprintf(title, sizeof title, "%.60s%sseed %llu, %u nodes",
+    (void)snprintf(title, sizeof title, "%.60s%sseed %llu, %u %s",
                    arguments->scenario_name != NULL ? arguments->scenario.name : "",
                    arguments->scenario_name != NULL ? ", " : "",
-                   (unsigned long long)outcome->options.seed, outcome->options.node_count);
+                   (unsigned long long)outcome->options.seed, outcome->options.node_count,
+                   outcome->options.host == OCTO_SIM_HOST_SERVER ? "servers" : "nodes");
     const struct view_about about = {.title = title, .whole = arguments->replay != NULL};
     if (watching->view != NULL && view_page(watching->view, &about, watching->page))
         return true;

@@ -25,6 +25,8 @@ static void config_make(const struct octo_sim_options *options, struct octo_conf
     /* A short log, so that snapshots matter. */
     config->log_entries_max = LOG_ENTRIES_MAX;
     config->log_bytes_max = LOG_BYTES_MAX;
+    if (tuning_has(&options->tuning, OCTO_TUNE_SESSIONS))
+        config->sessions_max = (uint32_t)options->tuning.values[OCTO_TUNE_SESSIONS];
     if (tuning_has(&options->tuning, OCTO_TUNE_MACHINE_MEMORY)) /* half of it at first: limits.c */
         config->machine_memory_bytes =
             2 * (uint32_t)octo_align_up(options->tuning.values[OCTO_TUNE_MACHINE_MEMORY], 64);
@@ -37,6 +39,7 @@ static void config_make(const struct octo_sim_options *options, struct octo_conf
 static bool memory_given(const struct octo_sim_options *options)
 {
     return tuning_has(&options->tuning, OCTO_TUNE_MACHINE_MEMORY) ||
+           tuning_has(&options->tuning, OCTO_TUNE_SESSIONS) ||
            (octo_machine_tests() != NULL && octo_machine_tests()->memory_bytes != 0);
 }
 

@@ -101,6 +101,9 @@ static bool named_take(struct named *named, struct octo_plan *plan,
         return false;
     }
     plan->options = scenario.options;
+    /* The lines of a plan belong to one host, so the seed must not choose it. */
+    if (plan->options.host == OCTO_SIM_HOST_DRAWN)
+        plan->options.host = OCTO_SIM_HOST_KERNEL;
     return true;
 }
 
@@ -185,6 +188,10 @@ static int header_parse(const char *text, struct octo_plan *plan, char error[OCT
         return octo_sim_faults_parse(value, &options->faults)
                    ? 1
                    : (plan_refuse(error, value, "faults wants swarm, none, all or disk"), -1);
+    if (is_header(text, "host"))
+        return octo_sim_host_parse(value, &options->host) && options->host != OCTO_SIM_HOST_DRAWN
+                   ? 1
+                   : (plan_refuse(error, value, "host wants kernel or server"), -1);
     if (is_header(text, "unbounded")) {
         options->unbounded = strcmp(value, "1") == 0;
         return options->unbounded ? 1 : (plan_refuse(error, value, "unbounded wants 1"), -1);
@@ -447,6 +454,8 @@ static bool plan_read(struct octo_plan *plan, FILE *file, const char *folder,
     const char *wrong = why[0] == '\0' ? plan_complete(plan) : NULL;
     if (wrong != NULL)
         (void)snprintf(why, sizeof why, "%s", wrong);
+    if (why[0] == '\0' && !octo_sim_host_narrow(&plan->options, reason))
+        (void)snprintf(why, sizeof why, "%.*s", (int)sizeof why - 1, reason);
     if (why[0] == '\0')
         return true;
     (void)snprintf(error, OCTO_PLAN_ERROR_BYTES, "%u: %s", number == 0 ? 1 : number, why);

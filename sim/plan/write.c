@@ -91,6 +91,24 @@ static void scenario_write(const char *name, FILE *file)
     free(text);
 }
 
+/* Earlier releases know no such header, so a kernel's plan has it only to override its scenario. */
+static bool names_host(const struct octo_plan *plan)
+{
+    struct octo_scenario scenario;
+    char error[OCTO_SCENARIO_ERROR_BYTES];
+
+    if (plan->options.host != OCTO_SIM_HOST_KERNEL)
+        return true;
+    if (plan->scenario[0] == '\0')
+        return false;
+    char *text = octo_scenario_source(plan->scenario);
+    const bool known =
+        text != NULL ? octo_scenario_read(plan->scenario, text, strlen(text), &scenario, error)
+                     : octo_scenario_load(plan->scenario, &scenario, error);
+    free(text);
+    return known && scenario.options.host != OCTO_SIM_HOST_KERNEL;
+}
+
 bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build)
 {
     const struct octo_sim_options *options = &plan->options;
@@ -100,6 +118,8 @@ bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build
         fprintf(file, "machine %s\n", plan->machine);
     if (plan->scenario[0] != '\0')
         scenario_write(plan->scenario, file);
+    if (names_host(plan))
+        fprintf(file, "host %s\n", octo_sim_host_text(options->host));
     fprintf(file, "seed %" PRIu64 "\nnodes %u\nops %u\nfaults %s\n", options->seed,
             options->node_count, options->operations, octo_sim_faults_text(options->faults));
     if (options->io_error_ppm != 0)

@@ -75,6 +75,12 @@ static bool set_mix(const struct apply *apply)
            value_refuse(apply, "swarm, none, all or disk");
 }
 
+static bool set_host(const struct apply *apply)
+{
+    return octo_sim_host_parse(apply->entry->value, &apply->scenario->options.host) ||
+           value_refuse(apply, "kernel, server or any");
+}
+
 static bool set_crash_cycles(const struct apply *apply)
 {
     return value_small_number(apply, UNIT_COUNT, 1, 100, &apply->scenario->options.crash_cycles);
@@ -287,6 +293,7 @@ static const struct {
     {"", "operations", set_operations},
     {"", "seeds", set_seeds},
     {"", "mix", set_mix},
+    {"", "host", set_host},
     {"", "crash-cycles", set_crash_cycles},
     {"", "unbounded", set_unbounded},
     {"", "transport", set_transport},
@@ -497,6 +504,7 @@ static uint64_t entries_digest(const struct entries *entries)
 bool entries_apply(const struct entries *entries, struct octo_scenario *scenario)
 {
     struct apply apply = {.entries = entries, .scenario = scenario};
+    char why[OCTO_SCENARIO_ERROR_BYTES];
 
     *scenario = (struct octo_scenario){
         .options = octo_sim_options_default(),
@@ -509,5 +517,7 @@ bool entries_apply(const struct entries *entries, struct octo_scenario *scenario
         if (!apply_one(&apply))
             return false;
     }
-    return apply_steps(entries, scenario) && whole_ok(entries, scenario);
+    if (!apply_steps(entries, scenario) || !whole_ok(entries, scenario))
+        return false;
+    return octo_sim_host_narrow(&scenario->options, why) || entries_refuse(entries, 0, "%s", why);
 }

@@ -17,7 +17,7 @@ STORED = pathlib.Path(__file__).with_name("hashes.txt")
 def hashes(sim):
     lines = []
     for nodes in (3, 5, 7):
-        flags = f"--nodes {nodes} --ops 300"
+        flags = f"--nodes {nodes} --ops 300 --host kernel"
         done = subprocess.run([sim, "--seeds", "1..8", *flags.split(), "--json"], check=True, text=True,
                               stdout=subprocess.PIPE)
         runs = [run for run in map(json.loads, done.stdout.splitlines()) if not run.get("summary")]

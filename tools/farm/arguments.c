@@ -209,6 +209,11 @@ static bool flag_take(struct farm_arguments *arguments, const struct line *line)
     switch ((enum flag)line->flag) {
     case FLAG_SCENARIO:
         return scenario_take(arguments, line->value);
+    case FLAG_HOST:
+        arguments->host_given = octo_sim_host_parse(line->value, &arguments->host);
+        if (!arguments->host_given)
+            farm_complain("--host wants kernel, server or any, not '%.60s'", line->value);
+        return arguments->host_given;
     case FLAG_SEEDS:
         return seed_range(arguments, line->value);
     case FLAG_FOR:
@@ -271,6 +276,27 @@ static bool environment(struct farm_arguments *arguments)
             return false;
         }
     }
+    return true;
+}
+
+/* Applies --host. A scenario that needs the other host is dropped, unless it was named. */
+static bool hosts_override(struct farm_arguments *arguments)
+{
+    char error[OCTO_SCENARIO_ERROR_BYTES];
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < arguments->scenario_count; i++) {
+        struct octo_scenario *scenario = &arguments->scenarios[i];
+        scenario->options.host = arguments->host;
+        if (octo_sim_host_narrow(&scenario->options, error)) {
+            arguments->scenarios[kept] = *scenario;
+            arguments->given[kept++] = arguments->given[i];
+        } else if (arguments->given[i] != NULL) {
+            farm_complain("scenario %s: %s", scenario->name, error);
+            return false;
+        }
+    }
+    arguments->scenario_count = kept;
     return true;
 }
 
@@ -379,7 +405,7 @@ static bool finish(struct farm_arguments *arguments)
     }
     if (arguments->scenario_count == 0 && !scenario_add_all(arguments))
         return false;
-    return environment(arguments);
+    return (!arguments->host_given || hosts_override(arguments)) && environment(arguments);
 }
 
 /* Every flag, up to the first word: there the files begin. False: one was refused. */

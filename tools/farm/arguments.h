@@ -13,6 +13,8 @@
 /* Every flag, as tools/command/line.h has them. */
 #define FARM_FLAGS(F)                                                                              \
     F(SCENARIO, "scenario", "NAME", 0, "run this scenario, or all; may be repeated (default all)") \
+    F(HOST, "host", "HOST", 0,                                                                     \
+      "run the scenarios under this host, not their own: kernel, server or any")                   \
     F(SEEDS, "seeds", "A..B", 0,                                                                   \
       "run the seeds A to B of each scenario (default: 1 to its own count)")                       \
     F(FOR, "for", "TIME", 0,                                                                       \
@@ -61,6 +63,8 @@ struct farm_arguments {
     const char
         *given[FARM_SCENARIOS_MAX]; /* how each was named: a name or a path; NULL: by "all" */
     uint32_t scenario_count;
+    bool host_given; /* `host` overrides that of each scenario. */
+    enum octo_sim_host host;
     bool ranged; /* --seeds first .. last, both included */
     uint64_t first, last;
     uint64_t for_ns; /* 0: until all seeds have run */

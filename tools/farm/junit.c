@@ -92,6 +92,7 @@ static char *describe(const struct farm_run *run, const char *why)
         sqlite3_str_appendf(text, "minimized plan of its group: %s\n", run->notes.plan);
     if (run->notes.picture != NULL)
         sqlite3_str_appendf(text, "picture of its group: %s\n", run->notes.picture);
+    sqlite3_str_appendf(text, "host: %s\n", run->host);
     sqlite3_str_appendf(text, "repeat it:\n%s\n", run->replay);
     return sqlite3_str_finish(text);
 }

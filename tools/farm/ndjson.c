@@ -34,6 +34,7 @@ static void put_run(FILE *out, const struct farm_summary *summary, const struct 
     sim_object_number(&object, "seed", run->seed);
     sim_object_number(&object, "nodes", run->nodes);
     sim_object_text(&object, "scenario", run->scenario);
+    sim_object_text(&object, "host", run->host);
     sim_object_text(&object, "fault_mix", run->fault_mix);
     sim_object_number(&object, "ops", run->ops);
     sim_object_text(&object, "machine", summary->machine);

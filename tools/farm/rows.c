@@ -74,6 +74,16 @@ static const char *own_marks(const char *marks)
     return at == NULL ? "" : at + 1;
 }
 
+/* The replay command says which host ran, so databases of earlier releases need no new column. */
+static enum octo_sim_host host_of(const char *replay)
+{
+    const size_t size = strlen(replay), end = strlen(SIM_REPLAY_SERVER);
+
+    return size >= end && strcmp(replay + size - end, SIM_REPLAY_SERVER) == 0
+               ? OCTO_SIM_HOST_SERVER
+               : OCTO_SIM_HOST_KERNEL;
+}
+
 bool farm_rows_next(struct farm_rows *rows, struct farm_run *run)
 {
     sqlite3_stmt *row = rows->statement;
@@ -83,6 +93,7 @@ bool farm_rows_next(struct farm_rows *rows, struct farm_run *run)
     *run = (struct farm_run){
         .build = some_text(row, 0),
         .scenario = some_text(row, 1),
+        .host = octo_sim_host_text(host_of(some_text(row, 4))),
         .fault_mix = some_text(row, 2),
         .verdict = some_text(row, 3),
         .replay = some_text(row, 4),

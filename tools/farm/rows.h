@@ -29,7 +29,7 @@ struct farm_notes {
 
 /* One run. Strings live until the next row is asked for; those that may be NULL say so. */
 struct farm_run {
-    const char *build, *scenario, *fault_mix, *verdict, *replay;
+    const char *build, *scenario, *host, *fault_mix, *verdict, *replay;
     const char *property, *signature, *why; /* NULL: did not fail so */
     struct farm_notes notes;                /* of its group */
     uint64_t seed, nodes, ops, wall_ns;

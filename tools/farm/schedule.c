@@ -15,17 +15,19 @@ static uint32_t scenario_named(const struct farm_arguments *arguments, const cha
 }
 
 /* Most built-in scenarios aim at one mechanism of the kernel. A user's state machine is better
- * tested by the swarm, which draws from all faults. Scenarios that the user named are equals. */
-static uint32_t favoured_of(const struct farm_arguments *arguments)
+ * tested by the two swarms, which draw from all faults. Scenarios that the user named are equals.
+ */
+static bool is_favoured(const struct farm_arguments *arguments, uint32_t scenario)
 {
-    const uint32_t swarm = scenario_named(arguments, "swarm");
+    const char *const name = arguments->scenarios[scenario].name;
+
     if (arguments->for_ns == 0 || arguments->machine == &octo_machine_kv)
-        return NONE;
+        return false;
     for (uint32_t i = 0; i < arguments->scenario_count; i++) {
         if (arguments->given[i] != NULL)
-            return NONE;
+            return false;
     }
-    return swarm;
+    return strcmp(name, "swarm") == 0 || strcmp(name, "servers") == 0;
 }
 
 static void read_spent(struct farm_schedule *schedule)
@@ -82,11 +84,11 @@ void farm_schedule_init(struct farm_schedule *schedule, const struct farm_argume
                         struct farm_store *store)
 {
     const bool timed = arguments->for_ns != 0;
-    *schedule = (struct farm_schedule){
-        .arguments = arguments, .store = store, .favoured = favoured_of(arguments)};
+    *schedule = (struct farm_schedule){.arguments = arguments, .store = store};
     for (uint32_t i = 0; i < arguments->scenario_count; i++) {
         const uint64_t whole = timed ? FARM_SEED_MAX : farm_seeds_whole(arguments, i);
         schedule->lanes[i].seeds = farm_seeds_share(whole, arguments->shard, arguments->shards);
+        schedule->lanes[i].favoured = is_favoured(arguments, i);
         schedule->total += timed ? 0 : schedule->lanes[i].seeds;
     }
     if (timed)
@@ -111,21 +113,21 @@ static uint32_t choose(const struct farm_schedule *schedule)
     const struct farm_arguments *arguments = schedule->arguments;
     const uint32_t count = arguments->scenario_count;
     const uint32_t start = (arguments->shard - 1) * count / arguments->shards;
-    uint32_t best = NONE;
-    uint64_t others = 0;
+    /* The index says whether the scenarios are favoured. */
+    uint32_t best[2] = {NONE, NONE};
+    uint64_t usage[2] = {0, 0};
 
     for (uint32_t i = 0; i < count; i++) {
         const uint32_t scenario = (start + i) % count;
         const struct farm_lane *lane = &schedule->lanes[scenario];
-        if (scenario == schedule->favoured || lane->taken == lane->seeds)
+        uint32_t *const least = &best[lane->favoured];
+        if (lane->taken == lane->seeds)
             continue;
-        others += usage_of(schedule, scenario);
-        if (best == NONE || usage_of(schedule, scenario) < usage_of(schedule, best))
-            best = scenario;
+        usage[lane->favoured] += usage_of(schedule, scenario);
+        if (*least == NONE || usage_of(schedule, scenario) < usage_of(schedule, *least))
+            *least = scenario;
     }
-    if (schedule->favoured != NONE && usage_of(schedule, schedule->favoured) / FAVOUR <= others)
-        return schedule->favoured;
-    return best;
+    return best[best[true] != NONE && usage[true] / FAVOUR <= usage[false]];
 }
 
 static bool propose(struct farm_schedule *schedule, struct farm_task *task)

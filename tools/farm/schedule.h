@@ -14,6 +14,7 @@
 
 /* The progress of one scenario. */
 struct farm_lane {
+    bool favoured;  /* The favoured scenarios share most of the time. */
     uint64_t seeds; /* in this shard */
     uint64_t taken; /* of those */
     uint64_t in_flight, done;
@@ -23,9 +24,8 @@ struct farm_lane {
 struct farm_schedule {
     const struct farm_arguments *arguments;
     struct farm_store *store;
-    uint32_t favoured; /* the scenario that gets most of the time; UINT32_MAX: none */
-    uint64_t total;    /* runs of this shard; 0 with --for */
-    uint64_t kept;     /* runs that were passed over because the database has them */
+    uint64_t total; /* runs of this shard; 0 with --for */
+    uint64_t kept;  /* runs that were passed over because the database has them */
     struct farm_lane lanes[FARM_SCENARIOS_MAX];
     uint32_t retest_count, retests_taken;
     struct farm_task retests[FARM_RETESTS_MAX];

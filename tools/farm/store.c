@@ -416,7 +416,7 @@ static void bind_replay(sqlite3_stmt *put, const struct farm_arguments *argument
                         const struct farm_result *result, const struct octo_machine *machine)
 {
     const uint32_t number = result->task.scenario;
-    const struct sim_program program = {
+    struct sim_program program = {
         .path = arguments->simulator,
         .name = "octo-sim",
         .machine = machine,
@@ -426,6 +426,9 @@ static void bind_replay(sqlite3_stmt *put, const struct farm_arguments *argument
                       .scenario = arguments->scenarios[number]},
     };
     char replay[SIM_REPLAY_BYTES];
+    /* The scenario's own host is not known here, so the line names the host of the run. */
+    if (arguments->host_given)
+        program.arguments.scenario.options.host = OCTO_SIM_HOST_SERVER;
     sim_replay_text(&program, &result->outcome.options, replay);
     bind_text(put, 8, replay);
 }

@@ -62,6 +62,7 @@ static uint64_t clock_ms(void)
     F(SCENARIO, "scenario", "NAME", 0,                                                             \
       "the scenario that it belongs to, as octo-sim has it: a name or a file; the flags below go " \
       "over what it says")                                                                         \
+    F(HOST, "host", "HOST", 0, "kernel, server or any: as octo-sim has it")                        \
     F(NODES, "nodes", "N", 0, "voters in the cluster: 1 to 15 (default 5)")                        \
     F(OPS, "ops", "N", 0, "client operations: 1 to 100000 (default 1000)")                         \
     F(FAULTS, "faults", "MIX", 0, "swarm (default); none; all; disk: as octo-sim has it")          \
@@ -140,6 +141,10 @@ static void flag_take(struct arguments *arguments, const struct line *line, bool
         break;
     case FLAG_SCENARIO:
         arguments->scenario = line->value;
+        break;
+    case FLAG_HOST:
+        if (!octo_sim_host_parse(line->value, &options->host))
+            refuse("--host wants kernel, server or any, not '%.60s'", line->value);
         break;
     case FLAG_NODES:
         options->node_count = (uint32_t)number(line, 1, OCTO_SIM_NODES_MAX);
@@ -222,6 +227,7 @@ static void arguments_parse(struct arguments *arguments, int argc, char **argv)
         (struct arguments){.options = octo_sim_options_default(),
                            .jobs = cores < 1 ? 1 : (uint32_t)octo_min_u64(64, (uint64_t)cores),
                            .seconds = SECONDS_DEFAULT};
+    arguments->options.host = OCTO_SIM_HOST_USUAL;
     take_all(arguments, argc, argv, &run_given);
     if (arguments->plan != NULL && run_given)
         refuse("%s",
@@ -231,14 +237,17 @@ static void arguments_parse(struct arguments *arguments, int argc, char **argv)
         ((arguments->output != NULL && command_same_file(arguments->html, arguments->output)) ||
          (arguments->plan != NULL && command_same_file(arguments->html, arguments->plan))))
         refuse("--html wants a file of its own, not '%.60s'", arguments->html);
-    if (arguments->scenario == NULL)
-        return;
-    struct octo_scenario scenario;
     char error[OCTO_SCENARIO_ERROR_BYTES];
-    if (!octo_scenario_load(arguments->scenario, &scenario, error))
+    if (arguments->scenario != NULL) {
+        struct octo_scenario scenario;
+        if (!octo_scenario_load(arguments->scenario, &scenario, error))
+            refuse("%s", error);
+        arguments->options = scenario.options;
+        take_all(arguments, argc, argv, &run_given);
+    }
+    if (!octo_sim_host_narrow(&arguments->options, error))
         refuse("%s", error);
-    arguments->options = scenario.options;
-    take_all(arguments, argc, argv, &run_given);
+    /* This fixes the host, which then stays the same while the search tries other seeds. */
     octo_sim_options_seed(&arguments->options, arguments->options.seed);
 }
 
@@ -315,11 +324,13 @@ static void report(FILE *out, const struct arguments *arguments, const struct mi
 
     if (arguments->json) {
         fprintf(out,
-                "{\"signature\":\"%s\",\"nodes\":%u,\"ops\":%u,\"lines_before\":%u,\"lines\":%u,"
+                "{\"signature\":\"%s\",\"host\":\"%s\",\"nodes\":%u,\"ops\":%u,\"lines_before\":%u,"
+                "\"lines\":%u,"
                 "\"events_before\":%llu,\"events\":%llu,\"deliveries_before\":%llu,"
                 "\"deliveries\":%llu,\"replays\":%llu,\"cached\":%llu,\"seconds\":%.1f}\n",
-                search->signature, search->best.options.node_count, search->best.options.operations,
-                before->lines, lines, (unsigned long long)before->replay.cost.events,
+                search->signature, octo_sim_host_text(search->best.options.host),
+                search->best.options.node_count, search->best.options.operations, before->lines,
+                lines, (unsigned long long)before->replay.cost.events,
                 (unsigned long long)search->cost.events,
                 (unsigned long long)before->replay.cost.deliveries,
                 (unsigned long long)search->cost.deliveries,
