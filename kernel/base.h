@@ -84,7 +84,9 @@ static inline uint32_t octo_slot(octo_node_id id)
     E(LAST_VOTER, -31, "nobody would be left to vote")                            \
     E(CHANGING, -32, "another change of the members is under way")                \
     E(BEHIND, -33, "the learner has not caught up yet")                           \
-    E(OLD_RELEASE, -34, "a member may be too old to read it: upgrade it")
+    E(OLD_RELEASE, -34, "a member may be too old to read it: upgrade it")         \
+    E(NO_MAJORITY, -35, "too few of the resulting voters respond")                \
+    E(NO_CANDIDATE, -36, "none of the resulting voters could lead")
 
 enum octo_err {
 #define OCTO_ERR_ENUM(name, value, text) OCTO_ERR_##name = (value),

@@ -265,7 +265,10 @@ struct octo_effect {
              * errors, nothing has changed:
              * - NOT_LEADER, NOT_READY, FULL, NO_SPACE: retry on another node or later.
              * - CHANGING: another change is in progress.
-             * - BEHIND: a learner that would become a voter has not caught up.
+             * - BEHIND: a learner that would become a voter has not caught up, or does not
+             *   respond.
+             * - NO_MAJORITY: too few of the resulting voters respond and can store entries.
+             * - NO_CANDIDATE: none of the resulting voters that respond can lead.
              * - OLD_RELEASE: a member runs a release that could not read the entry.
              * - ID_USED, NOT_FOUND, LAST_VOTER, RANGE: see octo_members_change. RANGE also means
              *   that membership changes are disabled (config.members_max).
@@ -275,6 +278,9 @@ struct octo_effect {
             enum octo_err status;
             octo_node_id leader; /* With NOT_LEADER, this is a hint, or 0 if unknown. */
             octo_index index; /* With OK, the entry at this index established the new membership. */
+            /* With BEHIND, NO_MAJORITY and NO_CANDIDATE, this is the set of the members that are
+             * the cause (kernel/members.h). */
+            uint32_t nodes;
         } members;
     };
 };

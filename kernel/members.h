@@ -101,6 +101,19 @@ enum octo_members_change_kind {
     OCTO_MEMBERS_SET = 5,     /* This sets the voters and learners, and removes all others. */
 };
 
+/* A leader refuses a change of voters unless a majority of the resulting voters responds and one of
+ * them can lead. This selects the evidence that it requires. */
+enum octo_members_check {
+    /* A node counts if it has responded within an election timeout. The decision is immediate. */
+    OCTO_MEMBERS_CHECK_RECENT = 0,
+    /* A node counts if it responds after the request. The leader asks all members, and waits for up
+     * to an election timeout. This also detects a node that has only just failed. */
+    OCTO_MEMBERS_CHECK_PROBE = 1,
+    /* The change is forced, even if a promoted learner has not caught up. The cluster is then
+     * unavailable until enough of the resulting voters respond. */
+    OCTO_MEMBERS_CHECK_NONE = 2,
+};
+
 struct octo_members_change {
     enum octo_members_change_kind kind;
     /* This is the member to change. For ADD it is the result of octo_members_next or a higher ID.
@@ -113,6 +126,7 @@ struct octo_members_change {
     /* This is NULL, or an array with one element per slot, indexed by slot - 1. It supplies the
      * metadata for members that have no `about`, such as the initial members. */
     const struct octo_member *known;
+    enum octo_members_check check;
 };
 
 /* octo_members_next returns the lowest ID that is above all IDs assigned so far and maps to a free

@@ -154,15 +154,27 @@ void octo_step_abandoned(struct octo_step *step, octo_term term)
     effect_add(step, OCTO_EFFECT_ABANDONED)->abandoned.term = term;
 }
 
-void octo_step_members(struct octo_step *step, uint64_t token, enum octo_err status,
-                       octo_node_id leader, octo_index index)
+void octo_step_members(struct octo_step *step, uint64_t token, octo_index index)
+{
+    struct octo_effect *effect = effect_add(step, OCTO_EFFECT_MEMBERS);
+
+    effect->members.token = token;
+    effect->members.status = OCTO_ERR_OK;
+    effect->members.leader = 0;
+    effect->members.index = index;
+    effect->members.nodes = 0;
+}
+
+void octo_step_members_refuse(struct octo_step *step, uint64_t token, enum octo_err status,
+                              octo_node_id leader, uint32_t nodes)
 {
     struct octo_effect *effect = effect_add(step, OCTO_EFFECT_MEMBERS);
 
     effect->members.token = token;
     effect->members.status = status;
     effect->members.leader = leader;
-    effect->members.index = index;
+    effect->members.index = 0;
+    effect->members.nodes = nodes;
 }
 
 void octo_step_deadline(struct octo_step *step, octo_time_ns at)

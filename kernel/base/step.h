@@ -73,8 +73,9 @@ void octo_step_read(struct octo_step *step, uint64_t id, octo_index index, octo_
 void octo_step_read_refuse(struct octo_step *step, uint64_t id, enum octo_err status,
                            octo_node_id leader);
 void octo_step_lead(struct octo_step *step, uint64_t id, enum octo_err status, octo_node_id leader);
-void octo_step_members(struct octo_step *step, uint64_t token, enum octo_err status,
-                       octo_node_id leader, octo_index index);
+void octo_step_members(struct octo_step *step, uint64_t token, octo_index index);
+void octo_step_members_refuse(struct octo_step *step, uint64_t token, enum octo_err status,
+                              octo_node_id leader, uint32_t nodes);
 void octo_step_abandoned(struct octo_step *step, octo_term term);
 
 /* octo_step_deadline lowers the node's next deadline to at. */

@@ -6,6 +6,9 @@
  * answer
  *
  * Whoever leads finishes a joint state, whether it began it or not.
+ *
+ * A change takes effect when it is appended and cannot be taken back. If its voters lack a working
+ * majority, nothing commits and no leader is elected again, so the leader checks that first.
  */
 #include "kernel/node/state.h"
 
@@ -48,18 +51,44 @@ static enum octo_err turn_judge(const struct octo_node *node)
         return OCTO_ERR_NOT_READY;
     if (raft->members.outgoing != 0 || raft->members.index > raft->commit)
         return OCTO_ERR_CHANGING;
+    if (node->probe.token != 0)
+        return OCTO_ERR_CHANGING;
     return formats_judge(node);
 }
 
-/* Who comes to vote must not keep the others waiting (thesis 4.2.1). */
-static enum octo_err learners_judge(const struct octo_node *node, const struct octo_members *next)
+/* Returns the learners that would become voters too early, and delay commits (thesis 4.2.1). */
+static uint32_t learners_behind(const struct octo_node *node, const struct octo_members *next)
 {
     const uint32_t promoted = next->voters & ~node->raft.members.voters;
+    uint32_t behind = 0;
 
     for (uint32_t slot = 1; promoted >> slot != 0; slot++) {
         if ((promoted & octo_members_bit(slot)) != 0 &&
             !octo_raft_caught_up(&node->raft, slot, node->now))
-            return OCTO_ERR_BEHIND;
+            behind |= octo_members_bit(slot);
+    }
+    return behind;
+}
+
+/* Decides whether the cluster would work with the voters of `next`. After a refusal, *nodes is the
+ * set of members that cause it. `round` is as for octo_raft_responsive. */
+static enum octo_err voters_judge(const struct octo_node *node, const struct octo_members *next,
+                                  uint64_t round, uint32_t *nodes)
+{
+    const struct octo_raft *raft = &node->raft;
+    const uint32_t responsive = octo_raft_responsive(raft, node->now, round);
+    const uint32_t promoted = next->voters & ~raft->members.voters;
+
+    *nodes = learners_behind(node, next) | (promoted & ~responsive);
+    if (*nodes != 0)
+        return OCTO_ERR_BEHIND;
+    if (!octo_members_majority(next, responsive)) {
+        *nodes = octo_members_voting(next) & ~responsive;
+        return OCTO_ERR_NO_MAJORITY;
+    }
+    if ((next->voters & responsive & octo_raft_eligible(raft)) == 0) {
+        *nodes = next->voters;
+        return OCTO_ERR_NO_CANDIDATE;
     }
     return OCTO_ERR_OK;
 }
@@ -84,11 +113,73 @@ static enum octo_err members_propose(struct octo_node *node, struct octo_step *s
     return err;
 }
 
+static void change_refuse(const struct octo_node *node, struct octo_step *step, uint64_t token,
+                          enum octo_err err, uint32_t nodes)
+{
+    const octo_node_id leader = err == OCTO_ERR_NOT_LEADER ? node->raft.leader : 0;
+
+    octo_step_mark(step, OCTO_MARK_CHANGE_REFUSED);
+    if (err == OCTO_ERR_NO_MAJORITY || err == OCTO_ERR_NO_CANDIDATE)
+        octo_step_mark(step, OCTO_MARK_CHANGE_UNSAFE);
+    octo_step_members_refuse(step, token, err, leader, nodes);
+}
+
+static void change_begin(struct octo_node *node, struct octo_step *step, uint64_t token,
+                         const struct octo_members *next)
+{
+    const enum octo_err err = members_propose(node, step, next);
+
+    if (err == OCTO_ERR_OK)
+        node->change_token = token;
+    else
+        change_refuse(node, step, token, err, 0);
+}
+
+static void probe_begin(struct octo_node *node, uint64_t token, const struct octo_members *next)
+{
+    node->probe = (struct octo_change_probe){
+        .token = token,
+        .term = octo_wal_term(node->wal),
+        .round = octo_raft_confirm(&node->raft),
+        .asked_at = node->now,
+        .until = node->now + node->config.election_timeout_ns,
+        .next = *next,
+    };
+}
+
+/* Begins the waiting change once enough members have answered, or refuses it when time is up. */
+__attribute__((noinline)) static void probe_follow(struct octo_node *node, struct octo_step *step)
+{
+    struct octo_change_probe *probe = &node->probe;
+    const uint64_t token = probe->token;
+    const bool leads =
+        node->raft.role == OCTO_ROLE_LEADER && octo_wal_term(node->wal) == probe->term;
+    uint32_t nodes = 0;
+    const enum octo_err err =
+        leads ? voters_judge(node, &probe->next, probe->round, &nodes) : OCTO_ERR_NOT_LEADER;
+
+    if (err != OCTO_ERR_OK && leads && step->now < probe->until) {
+        if (step->now - probe->asked_at >= node->config.heartbeat_ns) { /* It may be lost. */
+            (void)octo_raft_confirm(&node->raft);
+            probe->asked_at = step->now;
+        }
+        octo_step_deadline(step, probe->until);
+        return;
+    }
+    probe->token = 0;
+    if (err == OCTO_ERR_OK)
+        change_begin(node, step, token, &probe->next);
+    else
+        change_refuse(node, step, token, err, nodes);
+}
+
 void octo_node_change(struct octo_node *node, struct octo_step *step,
                       const struct octo_event *event)
 {
     const uint64_t token = event->members.token;
+    const enum octo_members_check check = event->members.change->check;
     struct octo_members next;
+    uint32_t nodes = 0;
     enum octo_err err = turn_judge(node);
 
     if (err == OCTO_ERR_OK)
@@ -98,16 +189,19 @@ void octo_node_change(struct octo_node *node, struct octo_step *step,
         err = OCTO_ERR_CHANGING; /* it has removed itself, and has its slot until it hands over */
     if (err == OCTO_ERR_OK && (octo_node_outdated(node) & (next.voters | next.learners)) != 0)
         err = OCTO_ERR_OLD_RELEASE;
-    if (err == OCTO_ERR_OK)
-        err = learners_judge(node, &next);
-    if (err == OCTO_ERR_OK)
-        err = members_propose(node, step, &next);
-    if (err == OCTO_ERR_OK) {
-        node->change_token = token;
+    /* The result is joint exactly if the voters change. */
+    const bool checked =
+        err == OCTO_ERR_OK && next.outgoing != 0 && check != OCTO_MEMBERS_CHECK_NONE;
+    if (checked && check == OCTO_MEMBERS_CHECK_PROBE) {
+        probe_begin(node, token, &next);
         return;
     }
-    octo_step_mark(step, OCTO_MARK_CHANGE_REFUSED);
-    octo_step_members(step, token, err, err == OCTO_ERR_NOT_LEADER ? node->raft.leader : 0, 0);
+    if (checked)
+        err = voters_judge(node, &next, 0, &nodes);
+    if (err == OCTO_ERR_OK)
+        change_begin(node, step, token, &next);
+    else
+        change_refuse(node, step, token, err, nodes);
 }
 
 void octo_node_members_apply(struct octo_node *node, struct octo_step *step,
@@ -136,7 +230,7 @@ __attribute__((noinline)) static void change_go_on(struct octo_node *node, struc
         return;
     }
     if (node->change_token != 0)
-        octo_step_members(step, node->change_token, OCTO_ERR_OK, 0, raft->members.index);
+        octo_step_members(step, node->change_token, raft->members.index);
     node->change_token = 0;
     if ((raft->members.voters & octo_members_bit(raft->slot)) == 0)
         octo_raft_members_leave(&node->raft, step);
@@ -150,4 +244,6 @@ void octo_node_members_consider(struct octo_node *node, struct octo_step *step)
         node->change_token = 0;
     else if (raft->members.index != 0 && raft->settled.index == raft->members.index)
         change_go_on(node, step);
+    if (node->probe.token != 0)
+        probe_follow(node, step);
 }

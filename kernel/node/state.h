@@ -20,6 +20,15 @@ struct octo_handover {
     octo_time_ns until;
 };
 
+/* A membership change waits here while the leader probes the members. */
+struct octo_change_probe {
+    uint64_t token; /* This is 0 if no change waits. */
+    octo_term term;
+    uint64_t round; /* The members must answer this confirm round or a later one. */
+    octo_time_ns asked_at, until;
+    struct octo_members next;
+};
+
 struct octo_node {
     struct octo_config config;
     struct octo_limits limits;   /* in force before the first entry; later: octo_sessions_limits */
@@ -56,6 +65,7 @@ struct octo_node {
     octo_index snapshot_asked; /* a snapshot of at least this is wanted */
     octo_index snapshot_next;  /* octo_node_snapshot_next as last computed */
     struct octo_handover handover;
+    struct octo_change_probe probe;
 };
 
 /* node_time.c. octo_node_time_apply: log time is that of an entry which is about to be applied;

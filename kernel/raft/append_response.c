@@ -68,7 +68,7 @@ enum octo_err octo_raft_append_response(struct octo_raft *raft, struct octo_step
     struct octo_peer *peer = octo_raft_peer(raft, message->from);
 
     peer->heard = true;
-    raft->active |= octo_raft_bit(octo_slot(message->from));
+    octo_raft_peer_heard(raft, step, message->from);
     if (response->granted != 0)
         octo_raft_peer_granted(raft, peer, response);
     else

@@ -67,7 +67,7 @@ enum octo_err octo_raft_chunk_response(struct octo_raft *raft, struct octo_step 
     struct octo_peer_snapshot *snapshot = &peer->snapshot;
 
     peer->heard = true;
-    raft->active |= octo_raft_bit(octo_slot(message->from));
+    octo_raft_peer_heard(raft, step, message->from);
     if (peer->mode != OCTO_PEER_SNAPSHOT || snapshot->index == 0)
         return OCTO_ERR_OK;
     const bool here =

@@ -80,7 +80,7 @@ enum octo_err octo_raft_confirm_response(struct octo_raft *raft, struct octo_ste
         return OCTO_ERR_RANGE; /* an answer to a question that was not asked */
     struct octo_peer *peer = octo_raft_peer(raft, message->from);
 
-    raft->active |= octo_raft_bit(octo_slot(message->from));
+    octo_raft_peer_heard(raft, step, message->from);
     if (response->round <= peer->told.round)
         return OCTO_ERR_OK; /* late, delivered twice, or to a question of an older term */
     peer->told = *response;

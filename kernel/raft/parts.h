@@ -37,6 +37,14 @@ static inline uint32_t octo_raft_slot(const struct octo_raft *raft, const struct
     return (uint32_t)(peer - raft->peers) + 1;
 }
 
+/* octo_raft_peer_heard records at a leader that a peer has responded. */
+static inline void octo_raft_peer_heard(struct octo_raft *raft, const struct octo_step *step,
+                                        octo_node_id id)
+{
+    raft->active |= octo_raft_bit(octo_slot(id));
+    octo_raft_peer(raft, id)->heard_at = step->now;
+}
+
 /* octo_raft_id: the member in a slot, or who was until a change that is not applied; 0: nobody. */
 static inline octo_node_id octo_raft_id(const struct octo_raft *raft, uint32_t slot)
 {

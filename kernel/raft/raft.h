@@ -45,6 +45,7 @@ struct octo_peer {
     octo_index stored; /* equal to ours and stored there (octo_wal_stored), as last told */
     octo_index next;   /* first entry to send; above match, at most last + 1 */
     octo_time_ns sent_at;
+    octo_time_ns heard_at; /* This is the time of its last response in this term, or 0. */
     enum octo_peer_mode mode;
     uint32_t inflight_first; /* ring of the last indexes of messages under way */
     uint32_t inflight_count;
@@ -297,8 +298,15 @@ bool octo_raft_succeeded(const struct octo_raft *raft, const struct octo_members
 void octo_raft_members_leave(struct octo_raft *raft, struct octo_step *step);
 
 /* octo_raft_caught_up: whether a learner is near enough to this leader to vote: its last round took
- * no longer than an election time-out, nor does the present one. */
+ * no longer than an election time-out, nor does the present one, and it still responds. */
 bool octo_raft_caught_up(const struct octo_raft *raft, uint32_t slot, octo_time_ns now);
+
+/* octo_raft_responsive returns the set of this leader and of the members that have responded within
+ * an election timeout and have not reported a bad disk since then. If `round` is not 0, they must
+ * also have answered that confirm round or a later one. octo_raft_eligible returns the members
+ * that can lead, as far as this leader knows. */
+uint32_t octo_raft_responsive(const struct octo_raft *raft, octo_time_ns now, uint64_t round);
+uint32_t octo_raft_eligible(const struct octo_raft *raft);
 
 /* octo_raft_outdated: the members, as bits, that may be of the first release for all that this
  * leader knows. They read no entries but NOOP and COMMAND. */

@@ -72,7 +72,7 @@ enum octo_err octo_raft_snapshot_response(struct octo_raft *raft, struct octo_st
     struct octo_peer *peer = octo_raft_peer(raft, message->from);
 
     peer->heard = true;
-    raft->active |= octo_raft_bit(octo_slot(message->from));
+    octo_raft_peer_heard(raft, step, message->from);
     if (response->installed != 0) {
         if (peer->mode == OCTO_PEER_SNAPSHOT) {
             octo_raft_peer_mode_set(peer, OCTO_PEER_PROBE);
