@@ -51,6 +51,7 @@ kernel_sources = files(
   'raft/fetch_request.c',
   'raft/fetch_response.c',
   'raft/lease.c',
+  'raft/log_end.c',
   'raft/members.c',
   'raft/pre_vote.c',
   'raft/raft.c',

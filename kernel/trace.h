@@ -162,7 +162,8 @@ struct octo_trace {
       "slot-taken-over") /* a new member reused the slot of one that this leader removed */        \
     M(READ_BACK_OTHER_COPY, "read-back-other-copy") /* read-back used the other log copy */        \
     M(READ_BACK_FAILED, "read-back-failed")         /* neither log copy had the entry */           \
-    M(CHANGE_UNSAFE, "change-unsafe") /* the resulting voters lacked a majority or a leader */
+    M(CHANGE_UNSAFE, "change-unsafe") /* the resulting voters lacked a majority or a leader */     \
+    M(FLOOR_LEARNED, "floor-learned") /* the leader bounded a loss of unknown extent */
 
 enum octo_mark {
 #define OCTO_MARK_ENUM(name, text) OCTO_MARK_##name,

@@ -23,6 +23,10 @@ void octo_raft_fetch_request(struct octo_raft *raft, struct octo_step *step,
     const octo_index prev = message->fetch_request.index - 1;
     const octo_index last = octo_wal_last(raft->wal);
 
+    if (message->fetch_request.index == OCTO_FLOOR_UNKNOWN) {
+        octo_raft_log_end_answer(raft, step, message);
+        return;
+    }
     if (prev < log->base.index || prev >= last ||
         octo_log_chain(log, prev) != message->fetch_request.chain)
         return;

@@ -216,6 +216,13 @@ void octo_raft_fetch_request(struct octo_raft *raft, struct octo_step *step,
 enum octo_err octo_raft_fetch_response(struct octo_raft *raft, struct octo_step *step,
                                        const struct octo_message *message) OCTO_MUST_USE;
 
+/* log_end.c: a follower asks while it needs to, the leader answers, and the follower takes that. */
+void octo_raft_log_end_ask(struct octo_raft *raft, struct octo_step *step);
+void octo_raft_log_end_answer(struct octo_raft *raft, struct octo_step *step,
+                              const struct octo_message *request);
+enum octo_err octo_raft_log_end(struct octo_raft *raft, struct octo_step *step,
+                                const struct octo_message *message) OCTO_MUST_USE;
+
 /* confirm_request.c: octo_raft_confirm_begin begins a round if one is due; _heartbeat looks whether
  * the one under way was lost. */
 void octo_raft_confirm_reset(struct octo_raft *raft);

@@ -42,6 +42,7 @@ void octo_raft_start(struct octo_raft *raft, struct octo_step *step, uint64_t se
     if (raft->config->lease_drift_ppm != 0)
         raft->leader_heard = step->now; /* it may have promised a leader something before */
     octo_raft_read_start(raft);
+    raft->log_end_number = octo_mix(raft->random ^ step->now);
     octo_raft_follow(raft, step, 0);
 }
 
@@ -246,6 +247,8 @@ enum octo_err octo_raft_message(struct octo_raft *raft, struct octo_step *step,
         return octo_raft_chunk_request(raft, step, message);
     case OCTO_MESSAGE_CHUNK_RESPONSE:
         return octo_raft_chunk_response(raft, step, message);
+    case OCTO_MESSAGE_LOG_END:
+        return octo_raft_log_end(raft, step, message);
     case OCTO_MESSAGE_NONE:
         break;
     }
@@ -284,6 +287,8 @@ void octo_raft_advance(struct octo_raft *raft, struct octo_step *step)
     }
     if (raft->role != OCTO_ROLE_LEADER) {
         octo_raft_read_follow(raft, step);
+        if (octo_wal_has_lost(raft->wal))
+            octo_raft_log_end_ask(raft, step);
         return;
     }
     octo_raft_transfer_follow(raft, step);
@@ -343,9 +348,9 @@ void octo_raft_limits(const struct octo_config *config, uint64_t *items, uint64_
     const uint64_t sends = OCTO_RAFT_SENDS_MAX * peers; /* a heartbeat only if none of these */
     const uint64_t requests = 4 * peers; /* for votes, in two ways, or for a lease, and to confirm
                                             the lead; and read indexes */
-    const uint64_t answers = 8; /* a refusal, a grant, an acknowledgement, one of a snapshot, one to
+    const uint64_t answers = 9; /* a refusal, a grant, an acknowledgement, one of a snapshot, one to
                                    a confirm request; a standing, a TIMEOUT_NOW, a question for a
-                                   read index */
+                                   read index, and one for the end of the log */
     const uint64_t traces = 22; /* two each of TERM, ROLE, VOTE_RECEIVED, APPEND, CONFIRMED,
                                    MEMBERS; three of COMMIT; one each of TRUNCATE, DURABLE, READY;
                                    some to spare */

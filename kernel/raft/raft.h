@@ -180,7 +180,10 @@ struct octo_raft {
     uint64_t confirm_asked;   /* the confirm round that the leader awaits an answer to; 0: none */
     octo_time_ns standing_at; /* when to tell the leader again what this node would be as one */
     struct octo_asking asking;
-    bool told_unable; /* the leader has heard, or is to hear, that this node cannot lead */
+    bool told_unable;          /* the leader has heard, or is to hear, that this node cannot lead */
+    uint64_t log_end_number;   /* This identifies the incarnation in requests for LOG_END. */
+    octo_time_ns log_end_at;   /* The next such request is not sent before this time. */
+    octo_time_ns receiving_at; /* The same holds for the next report of a message in transit. */
 
     /* Leader. */
     octo_time_ns heartbeat_at;
@@ -196,6 +199,7 @@ struct octo_raft {
     bool silent;             /* sends neither entries nor heartbeats: others may do better */
     octo_time_ns serves_at;  /* when it last got on with what waits to be committed */
     uint64_t progress;       /* how far it had come then */
+    uint64_t in_transit;     /* This counts the signs of messages that arrive slowly. */
     struct octo_log_clock clock;
     uint32_t active_before; /* `active` of the interval before */
     struct octo_transfer transfer;

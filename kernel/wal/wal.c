@@ -365,6 +365,14 @@ bool octo_wal_floor(const struct octo_wal *wal, struct octo_position *floor)
     return octo_wal_ahead(&wal->floor, &end);
 }
 
+void octo_wal_floor_learn(struct octo_wal *wal, const struct octo_position *bound)
+{
+    octo_assert(wal->stage == OCTO_WAL_READY);
+    octo_assert(wal->floor.index == OCTO_FLOOR_UNKNOWN);
+    wal->floor = *bound;
+    wal->flush.marker_sent = false; /* Of two markers with one sequence, the later one counts. */
+}
+
 struct octo_position octo_wal_vote_position(const struct octo_wal *wal)
 {
     struct octo_position floor;

@@ -166,8 +166,13 @@ void octo_wal_fetched_drop(struct octo_wal *wal);
 octo_index octo_wal_last(const struct octo_wal *wal);
 
 /* OCTO_FLOOR_UNKNOWN: no marker could be read; the floor's index means nothing, and the node
- * does not vote until its log holds an entry of a later term than floor.term. */
+ * does not vote until its log holds an entry of a later term than floor.term, or until it learns a
+ * bound. */
 #define OCTO_FLOOR_UNKNOWN (UINT64_MAX / 8)
+
+/* octo_wal_floor_learn replaces an unknown floor with a position that is at least as far as all
+ * that this node has acknowledged. It has a marker written, so that a restart remembers it. */
+void octo_wal_floor_learn(struct octo_wal *wal, const struct octo_position *bound);
 
 /* octo_wal_ahead: whether who votes by position a would refuse a log that ends at b
  * (section 5.4.1). */

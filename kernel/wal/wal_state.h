@@ -239,7 +239,7 @@ struct wal_flush {
     octo_sequence submitted;      /* highest one ever given out */
     octo_index submitted_index;   /* last index of the log in memory that was put into a batch */
     struct wal_mark due;          /* durable in both topics */
-    bool marker_sent;             /* some marker was put into a batch since the boot */
+    bool marker_sent;             /* a batch has had a marker with the present floor */
     octo_sequence marker_last;    /* the newest of those */
     octo_sequence marked;         /* covered by a marker that is durable in both topics */
     uint32_t marked_in;           /* the segment of that marker: those before it may go */

@@ -57,7 +57,8 @@
     M(READ_INDEX_REQUEST, read_index_request, 18)       \
     M(READ_INDEX_RESPONSE, read_index_response, 19)     \
     M(CHUNK_REQUEST, chunk_request, 20)                 \
-    M(CHUNK_RESPONSE, chunk_response, 21)
+    M(CHUNK_RESPONSE, chunk_response, 21)               \
+    M(LOG_END, log_end, 22)
 
 /* In a PRE_VOTE_REQUEST, the header carries the term in which the sender would campaign. The
  * receiver must not adopt that term. */
@@ -157,7 +158,11 @@
 
 /* A node that has lost acknowledged entries and hears from no leader sends a FETCH_REQUEST to all
  * peers. `index` is the first missing entry, and `chain` is the chain hash of its log before that
- * entry. The header carries the sender's term, which the receiver ignores. */
+ * entry. The header carries the sender's term, which the receiver ignores.
+ *
+ * A follower that does not know how much it has lost sends the index OCTO_FLOOR_UNKNOWN to its
+ * leader, with a number in `chain` that is unique to its incarnation. The leader answers with
+ * LOG_END. Older releases ignore the request, because no log has that index. */
 #define OCTO_MESSAGE_FETCH_REQUEST_FIELDS(F) \
     F(u64, index, 1, OCTO_WIRE_NUMBER_MAX)   \
     F(u64, chain, 0, UINT64_MAX)
@@ -168,13 +173,22 @@
     F(u64, prev_term, 0, OCTO_WIRE_NUMBER_MAX)  \
     F(u32, entry_count, 1, 65536)
 
+/* LOG_END gives the position of the leader's last entry at the time when the FETCH_REQUEST with
+ * `number` arrived. */
+#define OCTO_MESSAGE_LOG_END_FIELDS(F)          \
+    F(u64, number, 0, UINT64_MAX)               \
+    F(u64, last_index, 1, OCTO_WIRE_NUMBER_MAX) \
+    F(u64, last_term, 1, OCTO_WIRE_NUMBER_MAX)  \
+    F(u64, chain, 0, UINT64_MAX)
+
 /* A leader sends a CONFIRM_REQUEST to every peer to confirm that it is still the leader. `round`
  * numbers these requests within a term, starting at 1, and is never reused. */
 #define OCTO_MESSAGE_CONFIRM_REQUEST_FIELDS(F) F(u64, round, 1, UINT64_MAX)
 
 /* A CONFIRM_RESPONSE confirms that the sender was following the leader of the header's term when it
- * received the request of this round. Round 0 means that the request had an older term and is not
- * confirmed. The other fields describe the sender:
+ * received the request of this round. Round 0 confirms nothing. It answers a request of an older
+ * term, or reports that a long message from the leader is still arriving (kernel/raft/receiving.c).
+ * The other fields describe the sender:
  * - `wall` is its wall clock in ns since 1970, or 0 if it has none.
  * - `formats` is the newest set of entry and snapshot formats that it can read. 1 is the base set,
  *   OCTO_FORMATS_CHUNKS adds CHUNK_REQUEST, and OCTO_FORMATS_MEMBERS also adds membership changes.

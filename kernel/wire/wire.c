@@ -230,6 +230,7 @@ static bool fields_ok(const struct octo_message *message)
     case OCTO_MESSAGE_LEASE_RESPONSE:
     case OCTO_MESSAGE_READ_INDEX_REQUEST:
     case OCTO_MESSAGE_READ_INDEX_RESPONSE:
+    case OCTO_MESSAGE_LOG_END:
         break;
     }
     return true;
@@ -471,6 +472,8 @@ static octo_index main_index(const struct octo_message *message)
         return message->read_index_request.number;
     case OCTO_MESSAGE_READ_INDEX_RESPONSE:
         return message->read_index_response.number;
+    case OCTO_MESSAGE_LOG_END:
+        return message->log_end.last_index;
     case OCTO_MESSAGE_STANDING:
     case OCTO_MESSAGE_NONE:
     case OCTO_MESSAGE_PRE_VOTE_RESPONSE:
@@ -556,6 +559,8 @@ const char *octo_message_type_text(enum octo_message_type type)
         return "read-index-request";
     case OCTO_MESSAGE_READ_INDEX_RESPONSE:
         return "read-index-response";
+    case OCTO_MESSAGE_LOG_END:
+        return "log-end";
     }
     return "unknown";
 }

@@ -58,6 +58,7 @@ static const struct form forms[] = {
     {"read-index-response", NULL, STEP_CONFIRMATION, NULL, NULL, "the read index {index} (term {term})"},
     {"fetch-request", NULL, STEP_MESSAGE, "index", "index", "a request for its lost entries from {index} on"},
     {"fetch-response", NULL, STEP_MESSAGE, NULL, NULL, "{entry_count} requested entries after entry {prev_index}"},
+    {"log-end", NULL, STEP_MESSAGE, NULL, NULL, "the end of its log, entry {last_index} of term {last_term}"},
     {"timeout-now", NULL, STEP_MESSAGE, NULL, NULL, "the order to take over as leader (term {term})"},
     {"damaged", NULL, STEP_MESSAGE, NULL, NULL, "a damaged message"},
     {"", NULL, STEP_MESSAGE, NULL, NULL, "the message{Rest}"},

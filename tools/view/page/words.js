@@ -84,6 +84,8 @@ function saying(kind, detail, entries) {
         return `who has ${number('index')}?`;
     case 'fetch-response':
         return `entry ${number('prev_index') + 1} on`;
+    case 'log-end':
+        return `my log ends at ${number('last_index')}`;
     case 'confirm-request':
         return 'still with me?';
     case 'confirm-response':
