@@ -215,6 +215,7 @@ static void handle(struct run *run, int node, const struct octo_transport_event 
     case OCTO_TRANSPORT_UP:
     case OCTO_TRANSPORT_DOWN:
     case OCTO_TRANSPORT_REFUSED:
+    case OCTO_TRANSPORT_RECEIVING:
         return;
     }
 }

@@ -146,6 +146,16 @@ struct octo_config {
      * or are waiting for earlier bytes or for the disk. 0 selects four chunks. Throughput is at
      * most one window per round trip, such as ten windows per second at 100 ms. */
     uint32_t snapshot_window_bytes;
+
+    /* Beside apply_max, the next three fields bound the work of one step, so that large or slow
+     * commands do not delay heartbeats. A step applies no further entry once it has reached one of
+     * them. 0 disables a limit. With `gathers`, a limit covers all steps up to the next TIMER that
+     * has a later time, so that the host gets to read its sockets in between. */
+    uint32_t apply_bytes_max; /* This counts the bytes of commands and results. */
+    uint32_t apply_keys_max;  /* This counts the keys that the state machine reports. */
+    /* This is measured by the stopwatch of struct octo_effects. An entry that takes this long by
+     * itself is reported with the trace record SLOW_APPLY. */
+    octo_time_ns apply_ns_max;
 };
 
 #define OCTO_LEASE_DRIFT_MAX  200000u

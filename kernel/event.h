@@ -105,6 +105,10 @@ enum octo_event_kind {
     OCTO_EVENT_TRANSFER = 9,  /* This node, the leader, is to transfer leadership. */
     OCTO_EVENT_CAMPAIGN = 10, /* This node is to start an election immediately. */
     OCTO_EVENT_MEMBERS = 11,  /* The membership is to change. A MEMBERS effect answers. */
+    /* Bytes of a peer keep arriving, but its messages are incomplete or queued behind others. A
+     * host on whose links a message can take longer than a heartbeat interval should report this
+     * at about that interval. Otherwise large entries cause elections. */
+    OCTO_EVENT_RECEIVING = 12,
 };
 
 struct octo_event {
@@ -162,6 +166,9 @@ struct octo_event {
             /* The change (kernel/members.h) must be valid during the step. */
             const struct octo_members_change *change;
         } members;
+        struct {
+            octo_node_id from;
+        } receiving;
     };
     /* This is the host's wall clock in ns since 1970, or 0 if it has none. It may be wrong and may
      * jump. */
@@ -300,6 +307,11 @@ struct octo_effects {
     octo_time_ns deadline;
     /* The host sets this to the state machine that config.machine selects in its registry. */
     const struct octo_machine *machine;
+    /* If config.apply_ns_max is not 0, the host sets this to a function that reads a monotonic
+     * clock, which may be coarse. The node calls it before and after it applies an entry. The
+     * readings decide only when a step stops applying, and which entries are traced as slow. */
+    octo_time_ns (*stopwatch)(void *context);
+    void *stopwatch_context;
 };
 
 struct octo_config;

@@ -43,6 +43,9 @@ struct octo_machine_context {
      * again before the next entry.
      */
     octo_time_ns due;
+    /* apply may add the number of keys or other items that it has visited. The node uses this only
+     * to bound the work of one step (apply_keys_max in kernel/config.h). */
+    uint64_t keys;
 };
 
 /* This is an output buffer for a result or a snapshot. The callee writes at most `capacity` bytes

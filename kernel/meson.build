@@ -56,6 +56,7 @@ kernel_sources = files(
   'raft/pre_vote.c',
   'raft/raft.c',
   'raft/read_index.c',
+  'raft/receiving.c',
   'raft/replicate.c',
   'raft/snapshot_request.c',
   'raft/snapshot_response.c',

@@ -37,7 +37,8 @@ OCTO_C_BEGIN
     T(SNAPSHOT_INSTALLED, "snapshot-installed", "index", "term", "number", "bytes") \
     T(CONFIRMED, "confirmed", "round", "term", "", "")                              \
     T(LIMITS, "limits", "sessions", "result-bytes", "machine-bytes", "idle")        \
-    T(MEMBERS, "members", "index", "voters", "outgoing", "learners")
+    T(MEMBERS, "members", "index", "voters", "outgoing", "learners")                \
+    T(SLOW_APPLY, "slow-apply", "index", "nanoseconds", "bytes", "")
 
 enum octo_trace_kind {
     OCTO_TRACE_NONE = 0,
@@ -56,7 +57,8 @@ enum octo_trace_kind {
  * - SNAPSHOT_SAVED: the snapshot is durable and verified, and is now the current one.
  * - SNAPSHOT_INSTALLED: the same holds for a snapshot from a leader, which has also replaced the
  *   state.
- * - MEMBERS: each set of nodes is a bit set, with the bit 1 << slot for each node. */
+ * - MEMBERS: each set of nodes is a bit set, with the bit 1 << slot for each node.
+ * - SLOW_APPLY: the entry, whose command has `bytes` bytes, took at least config.apply_ns_max. */
 
 struct octo_trace {
     uint32_t kind; /* This is an enum octo_trace_kind. */
@@ -163,7 +165,10 @@ struct octo_trace {
     M(READ_BACK_OTHER_COPY, "read-back-other-copy") /* read-back used the other log copy */        \
     M(READ_BACK_FAILED, "read-back-failed")         /* neither log copy had the entry */           \
     M(CHANGE_UNSAFE, "change-unsafe") /* the resulting voters lacked a majority or a leader */     \
-    M(FLOOR_LEARNED, "floor-learned") /* the leader bounded a loss of unknown extent */
+    M(FLOOR_LEARNED, "floor-learned") /* the leader bounded a loss of unknown extent */            \
+    M(RECEIVING, "receiving")         /* a partly received message counted as a sign of life */    \
+    M(APPLY_LIMITED, "apply-limited") /* bytes, keys or time ended the applying in a step */       \
+    M(APPLY_SLOW, "apply-slow")       /* one entry took longer than apply_ns_max */
 
 enum octo_mark {
 #define OCTO_MARK_ENUM(name, text) OCTO_MARK_##name,

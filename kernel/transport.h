@@ -126,6 +126,8 @@ struct octo_transport_config {
     /* `allow` may later add these nodes, given as bits 1u << id. The block reserves memory for
      * them, which is not touched until then. */
     uint32_t later;
+    /* If this is not 0, the endpoint reports RECEIVING at this interval. */
+    octo_time_ns receiving_ns;
 };
 
 /* Streams are numbered 0 .. streams() - 1. A number is reused after its stream has closed. */
@@ -150,6 +152,9 @@ enum octo_transport_event_kind {
     OCTO_TRANSPORT_MESSAGE = 6,
     /* One message was rejected and dropped. The connection stays open. */
     OCTO_TRANSPORT_REFUSED = 7,
+    /* Bytes of kernel messages or requests from `node` keep arriving, and the connection has had an
+     * incomplete message for receiving_ns. Pass this on as OCTO_EVENT_RECEIVING. */
+    OCTO_TRANSPORT_RECEIVING = 8,
 };
 
 struct octo_transport_event {

@@ -383,6 +383,8 @@ static void handle(struct octo_peers *peers, const struct octo_transport_event *
     case OCTO_TRANSPORT_MESSAGE:
         message(peers, event);
         break;
+    case OCTO_TRANSPORT_RECEIVING:
+        break;
     case OCTO_TRANSPORT_REFUSED:
         log_refusal(peers, event);
         break;

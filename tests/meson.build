@@ -27,6 +27,7 @@ hook = declare_dependency(link_whole: static_library('assert-hook', hook_source,
   override_options: ['b_lto=false']))
 unit_tests = {
   'adopt': [hook, vfs],
+  'availability': [hook, vfs],
   'command': command,
   'calls_history': [hook, oracle],
   'config': [hook, kernel],

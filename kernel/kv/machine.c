@@ -108,7 +108,9 @@ static void kv_follow(struct octo_machine_context *context)
     struct kv *kv = context->state;
     octo_kv_pool_follow(&kv->store.pool, context->allocator);
     kv->store.now = octo_max_u64(kv->store.now, context->time / OCTO_MS);
+    const uint32_t count = kv->store.count;
     octo_kv_store_sweep(context->allocator, &kv->store);
+    context->keys += count - kv->store.count;
 }
 
 /* No room for even a status is the host's choice: the command still takes effect. */
@@ -125,7 +127,7 @@ static void kv_apply(struct octo_machine_context *context, const uint8_t *comman
     out->bytes[0] = OCTO_KV_MALFORMED;
     kv_follow(context);
     if (size > 0 && command[0] == OCTO_KV_CALLS)
-        octo_kv_run(context, command, size, true, out);
+        context->keys += octo_kv_run(context, command, size, true, out);
     else if (octo_kv_decode(command, size, &read) == OCTO_ERR_OK)
         out->bytes[0] = (uint8_t)kv_execute(context, &read, out);
     octo_kv_due(context);
@@ -142,7 +144,7 @@ static void kv_query(const struct octo_machine_context *context, const uint8_t *
     result->size = 1;
     result->bytes[0] = OCTO_KV_MALFORMED;
     if (size > 0 && command[0] == OCTO_KV_CALLS) {
-        octo_kv_run(context, command, size, false, result);
+        (void)octo_kv_run(context, command, size, false, result);
     } else if (octo_kv_decode(command, size, &read) == OCTO_ERR_OK && read.op == OCTO_KV_GET) {
         const struct kv_key key = octo_kv_key(read.key, read.key_size);
         result->bytes[0] = (uint8_t)kv_get(context, &key, result);

@@ -32,6 +32,7 @@ enum kv_outcome octo_kv_refuse_name(struct kv_run *run, const char *text)
 struct kv_key octo_kv_run_key(struct kv_run *run)
 {
     const struct octo_kv_argument argument = octo_kv_argument_next(&run->calls);
+    run->keys++;
     return octo_kv_key(argument.bytes, argument.size);
 }
 
@@ -246,8 +247,8 @@ static bool calls_read(struct octo_kv_calls calls)
     return true;
 }
 
-void octo_kv_run(const struct octo_machine_context *context, const uint8_t *command, uint32_t size,
-                 bool writes, struct octo_buffer *result)
+uint32_t octo_kv_run(const struct octo_machine_context *context, const uint8_t *command,
+                     uint32_t size, bool writes, struct octo_buffer *result)
 {
     struct kv *kv = context->state;
     struct kv_run run = {
@@ -260,16 +261,17 @@ void octo_kv_run(const struct octo_machine_context *context, const uint8_t *comm
     result->size = 1;
     result->bytes[0] = OCTO_KV_MALFORMED;
     if (octo_kv_calls_open(command, size, &run.calls) != OCTO_ERR_OK)
-        return;
+        return 0;
     const bool all = (run.calls.flags & OCTO_KV_CALLS_ALL) != 0;
     const bool reads_only = (all || !writes) && calls_read(run.calls);
     if (!writes && !reads_only)
-        return;
+        return 0;
     result->bytes[0] = OCTO_KV_TOO_LARGE;
     if (result->capacity < OCTO_KV_RESULT_MIN)
-        return;
+        return 0;
     result->size = OCTO_KV_REPLIES_AT;
     const uint32_t done = all ? calls_run_all(&run, !reads_only) : calls_run(&run);
     result->bytes[0] = OCTO_KV_OK;
     octo_put_u16(result->bytes + 1, (uint16_t)done);
+    return run.keys;
 }

@@ -18,6 +18,7 @@ struct kv_run {
     struct octo_kv_calls calls; /* the arguments that are left */
     struct octo_buffer *out;
     uint32_t reply_at; /* where the reply begins */
+    uint32_t keys;     /* This counts the keys that the calls have visited. */
 };
 
 /* Errors of more than one call, as Redis words them. */
@@ -34,9 +35,10 @@ enum kv_outcome {
 };
 
 /* octo_kv_run runs a command of calls, whose bytes begin with OCTO_KV_CALLS, and writes its result.
- * time is the context's; writes: calls that change something are allowed. */
-void octo_kv_run(const struct octo_machine_context *context, const uint8_t *command, uint32_t size,
-                 bool writes, struct octo_buffer *result);
+ * time is the context's; writes: calls that change something are allowed. It returns the number of
+ * keys visited. */
+uint32_t octo_kv_run(const struct octo_machine_context *context, const uint8_t *command,
+                     uint32_t size, bool writes, struct octo_buffer *result);
 
 /* ---- For calls ------------------------------------------------------------------------------- */
 

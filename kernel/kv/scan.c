@@ -133,7 +133,7 @@ static bool key_return(const struct kv_run *run, const struct scan *scan, kv_at 
 
 /* Returns keys from the cursor on, and moves it: to 0 after the last. False if not even the keys of
  * the first hash fit. */
-static bool keys_return(const struct kv_run *run, struct scan *scan, uint32_t *returned)
+static bool keys_return(struct kv_run *run, struct scan *scan, uint32_t *returned)
 {
     struct walk walk = {.allocator = run->allocator};
     const uint64_t count = octo_min_u64((uint64_t)scan->count, COUNT_MAX);
@@ -154,6 +154,7 @@ static bool keys_return(const struct kv_run *run, struct scan *scan, uint32_t *r
             out_before = run->out->size;
             hashes++;
         }
+        run->keys++;
         steps += (uint64_t)scan->pattern.size * (key.bytes.size + 1u);
         if (!key_return(run, scan, at, key.bytes, returned)) {
             *returned = returned_before;

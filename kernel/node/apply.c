@@ -142,6 +142,7 @@ static void entry_apply(struct octo_node *node, struct octo_step *step,
     case OCTO_ENTRY_TIMED:
     case OCTO_ENTRY_CALL: {
         const struct octo_outcome outcome = command_apply(node, step, entry);
+        node->work.bytes += (uint64_t)entry->size + outcome.size;
         if (awaited)
             octo_step_reply(step, entry->client, entry->sequence, outcome.status, 0, outcome.result,
                             outcome.size);
@@ -160,6 +161,38 @@ static void entry_apply(struct octo_node *node, struct octo_step *step,
     }
 }
 
+static octo_time_ns stopwatch_read(const struct octo_node *node, const struct octo_step *step)
+{
+    const struct octo_effects *effects = step->effects;
+
+    return node->config.apply_ns_max != 0 ? effects->stopwatch(effects->stopwatch_context) : 0;
+}
+
+static bool reached(uint64_t used, uint64_t limit)
+{
+    return limit != 0 && used >= limit;
+}
+
+/* Adds an entry that has just been applied to the work of this step. */
+static void work_add(struct octo_node *node, struct octo_step *step, const struct octo_entry *entry,
+                     octo_time_ns took_ns)
+{
+    const struct octo_config *config = &node->config;
+    struct octo_apply_work *work = &node->work;
+
+    if (reached(took_ns, config->apply_ns_max)) {
+        octo_step_mark(step, OCTO_MARK_APPLY_SLOW);
+        octo_step_trace(step, OCTO_TRACE_SLOW_APPLY, entry->index, took_ns, entry->size, 0);
+    }
+    work->took_ns += took_ns;
+    work->keys += node->machine.keys;
+    work->spent = reached(work->bytes, config->apply_bytes_max) ||
+                  reached(work->keys, config->apply_keys_max) ||
+                  reached(work->took_ns, config->apply_ns_max);
+    if (work->spent)
+        octo_step_mark(step, OCTO_MARK_APPLY_LIMITED);
+}
+
 enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step)
 {
     const struct octo_log *log = octo_wal_log(node->wal);
@@ -168,7 +201,8 @@ enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step)
     if (octo_snapshots_freezes(node->snapshots))
         return OCTO_ERR_OK; /* until its bytes are out, or in */
     const octo_index end = octo_min_u64(node->raft.commit, octo_node_snapshot_next(node));
-    while (node->applied < end && count < node->config.apply_max) {
+    octo_time_ns clock = stopwatch_read(node, step);
+    while (node->applied < end && count < node->config.apply_max && !node->work.spent) {
         struct octo_entry entry;
         const bool found = octo_log_entry(log, node->applied + 1, &entry);
         octo_assert(found);
@@ -176,13 +210,17 @@ enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step)
             entry.kind == OCTO_ENTRY_LIMITS ? limits_judge(node, &entry) : OCTO_ERR_OK;
         if (err != OCTO_ERR_OK)
             return err;
+        const octo_time_ns before = clock;
+        node->machine.keys = 0;
         entry_apply(node, step, &entry);
+        clock = octo_max_u64(stopwatch_read(node, step), before);
+        work_add(node, step, &entry, clock - before);
         node->applied++;
         count++;
     }
     if (node->applied < node->raft.commit) {
         octo_step_mark(step, OCTO_MARK_APPLY_PAGED);
-        octo_step_deadline(step, step->now);
+        octo_step_deadline(step, octo_node_apply_at(node));
     }
     return OCTO_ERR_OK;
 }

@@ -17,8 +17,8 @@
 #define WAL_ITEMS 48u
 
 /* Of the node itself: REFUSE, READY, HALT, the HALT effect, one reply to a request, one to who
- * asked for another leader before, and two about a change of members. */
-#define NODE_ITEMS 8u
+ * asked for another leader before, three about a change of members, and SLOW_APPLY. */
+#define NODE_ITEMS 10u
 
 /* ---- Memory and limits --------------------------------------------------------------------- */
 
@@ -108,7 +108,7 @@ static void node_disk(struct octo_node *node, struct octo_step *step)
     octo_wal_flush(node->wal, step);
     octo_snapshots_drive(node->snapshots, step);
     if (node->applied < node->raft.commit && !octo_snapshots_freezes(node->snapshots))
-        octo_step_deadline(step, step->now);
+        octo_step_deadline(step, octo_node_apply_at(node));
 }
 
 /* ---- Events -------------------------------------------------------------------------------- */
@@ -180,6 +180,9 @@ static void node_event(struct octo_node *node, struct octo_step *step,
         break;
     case OCTO_EVENT_MEMBERS:
         octo_node_change(node, step, event);
+        break;
+    case OCTO_EVENT_RECEIVING:
+        octo_raft_receiving(&node->raft, step, event->receiving.from);
         break;
     }
 }
@@ -287,6 +290,8 @@ void octo_node_step(struct octo_node *node, const struct octo_event *event,
     }
     if (!node_running(node, &step))
         return;
+    if (!node->config.gathers || (event->kind == OCTO_EVENT_TIMER && step.now > node->work.began))
+        node->work = (struct octo_apply_work){.began = step.now};
     octo_node_snapshot_follow(node, &step);
     octo_raft_advance(&node->raft, &step);
     const enum octo_err err =

@@ -29,6 +29,14 @@ struct octo_change_probe {
     struct octo_members next;
 };
 
+/* This is the work of applying since the host last had a chance to do something else. */
+struct octo_apply_work {
+    octo_time_ns began; /* This is the time of the step in which the count began. */
+    uint64_t bytes, keys;
+    octo_time_ns took_ns;
+    bool spent; /* A limit is reached. */
+};
+
 struct octo_node {
     struct octo_config config;
     struct octo_limits limits;   /* in force before the first entry; later: octo_sessions_limits */
@@ -43,6 +51,7 @@ struct octo_node {
     uint8_t *machine_memory;
     struct octo_machine_context machine;
     octo_index applied;
+    struct octo_apply_work work;
     uint64_t seed;
     octo_time_ns now;      /* of the last event */
     octo_time_ns deadline; /* of the last whole step; 0: the next one has to be whole */
@@ -89,6 +98,12 @@ struct octo_outcome {
  * came (B26). ROOM_SESSIONS, ROOM_RESULTS, ROOM_MEMORY: the limits rise above what this node has
  * room for; it must halt. */
 enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step) OCTO_MUST_USE;
+
+/* octo_node_apply_at returns the time at which the node wants to go on applying. */
+static inline octo_time_ns octo_node_apply_at(const struct octo_node *node)
+{
+    return node->now + node->work.spent;
+}
 
 /* octo_node_kept turns the verdict on a command that is not to be applied into its outcome. A kept
  * result is copied. */

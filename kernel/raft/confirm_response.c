@@ -81,6 +81,7 @@ enum octo_err octo_raft_confirm_response(struct octo_raft *raft, struct octo_ste
     struct octo_peer *peer = octo_raft_peer(raft, message->from);
 
     octo_raft_peer_heard(raft, step, message->from);
+    raft->in_transit += response->round == 0;
     if (response->round <= peer->told.round)
         return OCTO_ERR_OK; /* late, delivered twice, or to a question of an older term */
     peer->told = *response;

@@ -233,6 +233,9 @@ void octo_raft_timer(struct octo_raft *raft, struct octo_step *step);
 enum octo_err octo_raft_message(struct octo_raft *raft, struct octo_step *step,
                                 const struct octo_message *message) OCTO_MUST_USE;
 
+/* octo_raft_receiving takes a RECEIVING event. */
+void octo_raft_receiving(struct octo_raft *raft, struct octo_step *step, octo_node_id from);
+
 /* octo_raft_propose appends an entry: index, term and log time are filled in, and a COMMAND becomes
  * TIMED where there is a log time. One that `frees` space finds room on a disk that is full for
  * others. NOT_LEADER, FULL or NO_SPACE if it was not appended; NOT_READY: this leader does not know

@@ -31,7 +31,7 @@ static uint64_t progress_of(const struct octo_raft *raft)
 
     for (uint32_t i = 0; i < octo_config_slots(raft->config); i++)
         progress += octo_min_u64(raft->peers[i].match, next);
-    return progress + raft->commit;
+    return progress + raft->commit + raft->in_transit;
 }
 
 /* A snapshot on its way to somebody who answers may take any time. */

@@ -250,6 +250,7 @@ enum octo_err endpoint_init(const struct noise_suite *suite, void *block, size_t
     made->unproven_max = full.unproven_max;
     made->handshake_ns = full.handshake_ns;
     made->silence_ns = full.silence_ns;
+    made->receiving_ns = full.receiving_ns;
     made->redial_ns = full.redial_ns;
     made->lanes = full.lanes;
     for (octo_stream i = made->dialed_count; i < made->link_count; i++) {
@@ -336,6 +337,8 @@ static uint32_t noise_receive(struct octo_endpoint *endpoint, octo_time_ns now, 
         else if (found == RECORD_WHOLE)
             handshake_record(endpoint, link, now, &record);
     }
+    if (used == size && link->state == LINK_UP)
+        lanes_progress(endpoint, link, now);
     return used;
 }
 
@@ -464,6 +467,9 @@ static bool link_next(struct octo_endpoint *endpoint, struct link *link,
     } else if ((link->tell & TELL_WRITE) != 0) {
         event->kind = OCTO_TRANSPORT_WRITE;
         link->tell &= (uint8_t)~TELL_WRITE;
+    } else if ((link->tell & TELL_RECEIVING) != 0) {
+        event->kind = OCTO_TRANSPORT_RECEIVING;
+        link->tell &= (uint8_t)~TELL_RECEIVING;
     }
     return event->kind != 0;
 }

@@ -66,9 +66,10 @@ enum link_state {
 };
 
 /* What `next` has to tell of a link. */
-#define TELL_REFUSED (1u << 0)
-#define TELL_CONNECT (1u << 1)
-#define TELL_WRITE   (1u << 2)
+#define TELL_REFUSED   (1u << 0)
+#define TELL_CONNECT   (1u << 1)
+#define TELL_WRITE     (1u << 2)
+#define TELL_RECEIVING (1u << 3)
 
 struct link {
     enum link_state state;
@@ -85,6 +86,7 @@ struct link {
     octo_time_ns since; /* it was begun, then: it has been up */
     octo_time_ns heard; /* up: when the last bytes came */
     octo_time_ns ping_at;
+    octo_time_ns receiving_at; /* It reports progress then; 0 if no message is incomplete. */
     uint64_t source;
 
     enum octo_refusal refusal;
@@ -132,7 +134,7 @@ struct octo_endpoint {
     uint32_t message_bytes_max;
     uint32_t record_bytes_max; /* header included */
     uint32_t unproven_max;
-    octo_time_ns handshake_ns, silence_ns, redial_ns;
+    octo_time_ns handshake_ns, silence_ns, redial_ns, receiving_ns;
     uint32_t lanes;  /* those that this node has, as bits */
     uint16_t placed; /* nodes that have memory and links, in the list or not */
 
@@ -214,6 +216,8 @@ void handshake_record(struct octo_endpoint *endpoint, struct link *link, octo_ti
  * that already stand at lanes_text; false if the nonces are used up. */
 void lanes_record(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
                   const struct record *record);
+/* lanes_progress is called when a link has consumed all bytes that have arrived. */
+void lanes_progress(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now);
 void lanes_fill(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now);
 uint8_t *lanes_text(const struct link *link);
 bool lanes_seal(struct link *link, uint8_t kind, uint32_t size) OCTO_MUST_USE;

@@ -126,6 +126,36 @@ void lanes_record(struct octo_endpoint *endpoint, struct link *link, octo_time_n
     }
 }
 
+static bool incomplete(const struct octo_endpoint *endpoint, const struct link *link)
+{
+    const struct assembly *const assemblies = endpoint->peers[link->node].assemblies;
+
+    return link->in.used != 0 || assemblies[kind_lane(link->kind) - 1].used != 0 ||
+           (link->kind == LINK_MESSAGES && assemblies[OCTO_LANE_REQUEST - 1].used != 0);
+}
+
+/* A backlog on a slow link holds up the sender's heartbeats and PINGs. Its bytes stand in for both.
+ * Occasional small messages must not count, because a leader that wants to be replaced sends no
+ * heartbeats but still answers requests. */
+void lanes_progress(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now)
+{
+    if (endpoint->receiving_ns == 0 || link->dialed)
+        return;
+    if (!incomplete(endpoint, link)) {
+        link->receiving_at = 0;
+        return;
+    }
+    if (link->receiving_at != 0 && now < link->receiving_at)
+        return;
+    if (link->receiving_at != 0) {
+        link->pong = true;
+        link_write(endpoint, link);
+        if (link->kind == LINK_MESSAGES || link->kind == LINK_BULK)
+            link_tell(endpoint, link, TELL_RECEIVING);
+    }
+    link->receiving_at = now + endpoint->receiving_ns;
+}
+
 /* ---- What goes
  * -------------------------------------------------------------------------------
  */

@@ -84,6 +84,7 @@ static void link_begin(struct octo_endpoint *endpoint, struct link *link, octo_t
     link->out_used = link->out_sent = 0;
     link->refusal = OCTO_REFUSAL_NONE;
     link->detail = 0;
+    link->receiving_at = 0;
     link->ping = link->pong = link->writing = false;
     pool_due(endpoint, now + endpoint->handshake_ns);
 }

@@ -40,6 +40,8 @@ static uint64_t event_chain(uint64_t hash, const struct octo_event *event)
     case OCTO_EVENT_TRANSFER:
     case OCTO_EVENT_CAMPAIGN:
         return record_chain(hash, event->lead.id, event->lead.to);
+    case OCTO_EVENT_RECEIVING:
+        return record_chain(hash, event->receiving.from, 0);
     case OCTO_EVENT_MEMBERS:
         hash = record_chain(hash, event->members.token, event->members.change->id);
         return record_chain(hash, event->members.change->kind,

@@ -155,6 +155,11 @@ static void line_event(const struct octo_world *world, octo_node_id id,
     case OCTO_EVENT_CAMPAIGN:
         text_begin(world, id, "campaign", &line);
         break;
+    case OCTO_EVENT_RECEIVING:
+        text_begin(world, id, "receiving", &line);
+        text_add(&line, "n%u",
+                 octo_oracles_node(replicas_of(world)->oracles, event->receiving.from));
+        break;
     case OCTO_EVENT_MEMBERS:
         text_begin(world, id, "members", &line);
         text_add(&line, "token=%" PRIu64 " change=%u id=%u voters=%u learners=%u",

@@ -150,6 +150,8 @@ static void handle(struct octo_endpoint *endpoint, const struct octo_transport_e
     case OCTO_TRANSPORT_REFUSED:
         fprintf(stderr, "refused %s\n", octo_refusal_word(event->refusal));
         return;
+    case OCTO_TRANSPORT_RECEIVING:
+        return;
     }
 }
 

@@ -201,7 +201,7 @@ static void leader_await(struct world *world)
     cr_assert_neq(leader_of(world), 0);
 }
 
-static void caught_up_await(struct world *world)
+static inline void caught_up_await(struct world *world)
 {
     for (uint32_t turn = 0; turn < TURNS; turn++) {
         const octo_node_id leader = leader_of(world);

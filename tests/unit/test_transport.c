@@ -32,6 +32,57 @@ Test(transport, every_node_reaches_every_other)
     rig_free(rig);
 }
 
+/* These are the bytes that node 1 has written to a slow connection, the first that it uses. */
+struct backlog {
+    struct rig_wire *wire;
+    uint8_t bytes[2 * MESSAGE_MAX];
+    uint32_t size;
+};
+
+static bool hold_back(struct rig *rig, struct rig_wire *wire, int side, uint8_t *bytes,
+                      uint32_t *size)
+{
+    struct backlog *const backlog = rig->context;
+
+    if (backlog->wire == NULL)
+        backlog->wire = wire;
+    if (wire == backlog->wire && side == 0) {
+        memcpy(backlog->bytes + backlog->size, bytes, *size);
+        backlog->size += *size;
+        *size = 0;
+    }
+    return true;
+}
+
+/* The message takes 10 s, which is more than the idle timeout, and PINGs wait behind it. */
+Test(transport, a_slow_message_is_reported_and_keeps_its_connection)
+{
+    static const uint8_t message[MESSAGE_MAX];
+    struct rig *const rig = rig_make(2, MESSAGE_MAX);
+    struct backlog backlog = {.wire = NULL};
+
+    for (octo_node_id id = 1; id <= 2; id++) {
+        rig->configs[id].receiving_ns = 100 * OCTO_MS;
+        rig_start(rig, id);
+    }
+    rig->piece = 7;
+    rig_pass(rig, 2500 * OCTO_MS);
+    cr_assert_eq(rig->receiving[2], 0, "short records are no backlog, even if they are split");
+    rig->context = &backlog;
+    rig->meddle = hold_back;
+    cr_assert_eq(noise->send(rig->endpoints[1], rig->now, 2, OCTO_LANE_REQUEST, message, 3000),
+                 OCTO_ERR_OK);
+    rig_settle(rig);
+    for (uint32_t at = 0; rig->received[2] == 0; at += 30) {
+        cr_assert_lt(at, backlog.size);
+        rig_arrive(rig, backlog.wire, 1, backlog.bytes + at, 30);
+        rig_pass(rig, 100 * OCTO_MS);
+    }
+    cr_assert_geq(rig->receiving[2], 99);
+    cr_assert_eq(rig->down[1] + rig->down[2], 0);
+    rig_free(rig);
+}
+
 /* ---- Lanes ----------------------------------------------------------------------------------- */
 
 struct lanes {

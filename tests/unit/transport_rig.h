@@ -48,7 +48,7 @@ struct rig {
 
     /* What was told. */
     uint32_t received[RIG_NODES + 1], refused[RIG_NODES + 1], up[RIG_NODES + 1],
-        down[RIG_NODES + 1];
+        down[RIG_NODES + 1], receiving[RIG_NODES + 1];
     struct octo_transport_event last_refusal[RIG_NODES + 1];
     void (*message)(struct rig *rig, octo_node_id at, const struct octo_transport_event *event);
     void *context;
@@ -252,6 +252,9 @@ static void rig_event(struct rig *rig, octo_node_id id, const struct octo_transp
     case OCTO_TRANSPORT_REFUSED:
         rig->refused[id]++;
         rig->last_refusal[id] = *event;
+        return;
+    case OCTO_TRANSPORT_RECEIVING:
+        rig->receiving[id]++;
         return;
     }
     cr_assert(false, "an event of no kind");

@@ -438,6 +438,7 @@ static void handle(struct octo_world *world, octo_node_id id,
             rpc_connected(world, id, event->node, event->kind == OCTO_TRANSPORT_UP);
         return;
     case OCTO_TRANSPORT_REFUSED:
+    case OCTO_TRANSPORT_RECEIVING:
         return;
     }
 }
