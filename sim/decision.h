@@ -62,10 +62,10 @@ OCTO_C_BEGIN
     D(SERVER, "server")                   /* a setting of a world of whole servers */          \
     D(STREAM, "stream")                   /* where a byte stream is split */                   \
     D(CONNECTION_RESET, "connection-reset")                                                    \
-    D(ALLOCATION, "allocation") /* whether an allocation fails */                              \
-    D(LOOK_UP, "look-up")       /* how a name look-up ends */                                  \
-    D(OPEN, "open")             /* whether a data directory fails to open */                   \
-    D(OPERATOR, "operator")     /* a procedure or a mistake of the operator */                 \
+    D(ALLOCATION, "allocation")               /* whether an allocation fails */                \
+    D(LOOK_UP, "look-up")                     /* how a name look-up ends */                    \
+    D(OPEN, "open")                           /* whether a data directory fails to open */     \
+    D(OPERATOR, "operator")                   /* a procedure or a mistake of the operator */   \
     D(CLIENT_CONNECTION, "client-connection") /* how a client of a server uses its connection */
 
 enum octo_decision {
@@ -97,11 +97,18 @@ struct octo_key {
 /* These details of a CRASH key select a critical moment for the node in `actor`. A scheduled crash
  * has detail 0. */
 enum octo_crash_detail {
-    OCTO_CRASH_AGAIN = 3,      /* The node is recovering from a crash. */
-    OCTO_CRASH_FORMAT = 8,     /* The node is formatting its directory. */
-    OCTO_CRASH_ELECTED = 16,   /* The node has just become leader. */
-    OCTO_CRASH_TRUNCATED = 17, /* The node is overwriting truncated entries. */
-    OCTO_CRASH_OUTLASTS = 18,  /* The crashed node stays down until the next term has begun. */
+    OCTO_CRASH_AGAIN = 3,       /* The node is recovering from a crash. */
+    OCTO_CRASH_FORMAT = 8,      /* The node is formatting its directory. */
+    OCTO_CRASH_ELECTED = 16,    /* The node has just become leader. */
+    OCTO_CRASH_TRUNCATED = 17,  /* The node is overwriting truncated entries. */
+    OCTO_CRASH_OUTLASTS = 18,   /* The crashed node stays down until the next term has begun. */
+    OCTO_CRASH_TERMINATED = 19, /* The process of a server gets SIGTERM. */
+};
+
+/* These details identify the bytes on a connection of a server, by the end that writes them. */
+enum octo_stream_detail {
+    OCTO_STREAM_DIALED = 96,
+    OCTO_STREAM_ACCEPTED = 97,
 };
 
 /* These details identify messages between a client and a node. For messages between nodes, the

@@ -77,7 +77,24 @@ OCTO_C_BEGIN
     F(DISK_CRAWLS, "disk-crawls")         /* operations take hundreds of milliseconds */       \
     F(NODE_LATE, "node-late")             /* outgoing messages are up to seconds late */       \
     F(PARTITION_STAYS, "partition-stays") /* only some links of the node work */               \
-    F(CLOCK_RUNS_AWAY, "clock-runs-away") /* the clock is many times too fast or slow */
+    F(CLOCK_RUNS_AWAY, "clock-runs-away") /* the clock is many times too fast or slow */       \
+    /* The following exist only in worlds of whole servers. */                                 \
+    F(CONNECTION_RESET, "connection-reset")                                                    \
+    F(ALLOCATION_FAILED, "allocation-failed")                                                  \
+    F(LOOK_UP_FAILED, "look-up-failed") /* it fails, is slow, or has an obsolete address */    \
+    F(OPEN_FAILED, "open-failed")       /* the data directory cannot be opened */              \
+    F(TERMINATE, "terminate")           /* a process gets SIGTERM, and is restarted */         \
+    F(OPERATOR_GROW, "operator-grow")                                                          \
+    F(OPERATOR_SHRINK, "operator-shrink")                                                      \
+    F(OPERATOR_REPLACE, "operator-replace")                                                    \
+    F(OPERATOR_TRANSFER, "operator-transfer")                                                  \
+    F(OPERATOR_RESTART, "operator-restart")                                                    \
+    F(OPERATOR_SNAPSHOT, "operator-snapshot")                                                  \
+    F(OPERATOR_STATUS, "operator-status")                                                      \
+    F(OPERATOR_BACKUP, "operator-backup")                                                      \
+    F(OPERATOR_RESTORE, "operator-restore")                                                    \
+    F(OPERATOR_RECOVER, "operator-recover")                                                    \
+    F(OPERATOR_MISTAKE, "operator-mistake")
 
 enum octo_fault {
 #define OCTO_FAULT_ENUM(name, text) OCTO_FAULT_##name,

@@ -118,6 +118,7 @@ static bool kind_possible(enum octo_fault fault, uint32_t nodes)
     case OCTO_FAULT_PARTITION_ONE_WAY:
     case OCTO_FAULT_PARTITION_LEADER:
     case OCTO_FAULT_PARTITION_FLAPPING:
+    case OCTO_FAULT_LOOK_UP_FAILED:
     case OCTO_FAULT_MESSAGE_CORRUPTED: /* clients speak through a checked connection */
         return nodes >= 2;
     case OCTO_FAULT_PARTITION_MINORITY:
@@ -170,6 +171,21 @@ static bool kind_possible(enum octo_fault fault, uint32_t nodes)
     case OCTO_FAULT_DISK_UNREADABLE:
     case OCTO_FAULT_CLIENT_CRASH:
     case OCTO_FAULT_CLIENT_DUPLICATE:
+    case OCTO_FAULT_CONNECTION_RESET:
+    case OCTO_FAULT_ALLOCATION_FAILED:
+    case OCTO_FAULT_OPEN_FAILED:
+    case OCTO_FAULT_TERMINATE:
+    case OCTO_FAULT_OPERATOR_GROW:
+    case OCTO_FAULT_OPERATOR_SHRINK:
+    case OCTO_FAULT_OPERATOR_REPLACE:
+    case OCTO_FAULT_OPERATOR_TRANSFER:
+    case OCTO_FAULT_OPERATOR_RESTART:
+    case OCTO_FAULT_OPERATOR_SNAPSHOT:
+    case OCTO_FAULT_OPERATOR_STATUS:
+    case OCTO_FAULT_OPERATOR_BACKUP:
+    case OCTO_FAULT_OPERATOR_RESTORE:
+    case OCTO_FAULT_OPERATOR_RECOVER:
+    case OCTO_FAULT_OPERATOR_MISTAKE:
         return true;
     case OCTO_FAULT_COUNT:
         break;

@@ -21,6 +21,9 @@ struct octo_drawing {
     octo_time_ns disk_latency_ns, disk_jitter_ns, disk_stall_ns;
     uint32_t crash_at_io_ppm;
 
+    /* An engine that survives these faults draws their rates and injects them. */
+    uint32_t reset_ppm, allocation_ppm, look_up_ppm, open_ppm, terminate_ppm;
+
     /* The schedule makes one decision per family of faults and window. */
     octo_time_ns window_ns;
     uint32_t crash_ppm, partition_ppm, pause_ppm, damage_ppm;

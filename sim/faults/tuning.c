@@ -114,7 +114,7 @@ const char *tuning_idle(const struct octo_sim_options *options, const bool on[OC
 
     if (options->faults != OCTO_SIM_FAULTS_NONE) /* each seed draws what is on */
         return NULL;
-    for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++)
+    for (uint32_t i = 0; i < 64; i++) /* No key concerns a later kind. */
         kinds |= (uint64_t)on[i] << i;
     for (uint32_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         if (tuning_has(&options->tuning, keys[i].tune) && (kinds & keys[i].kinds) == 0)
@@ -165,6 +165,11 @@ static uint32_t rates_of(struct octo_drawing *drawing, struct rate rates[OCTO_FA
         {OCTO_FAULT_CLOCK_DRIFT, &drawing->clock_drift_ppm},
         {OCTO_FAULT_CLIENT_CRASH, &drawing->client_crash_ppm},
         {OCTO_FAULT_CLIENT_DUPLICATE, &drawing->client_duplicate_ppm},
+        {OCTO_FAULT_CONNECTION_RESET, &drawing->reset_ppm},
+        {OCTO_FAULT_ALLOCATION_FAILED, &drawing->allocation_ppm},
+        {OCTO_FAULT_LOOK_UP_FAILED, &drawing->look_up_ppm},
+        {OCTO_FAULT_OPEN_FAILED, &drawing->open_ppm},
+        {OCTO_FAULT_TERMINATE, &drawing->terminate_ppm},
     };
 
     memcpy(rates, all, sizeof all);

@@ -74,6 +74,8 @@ static const char *crash_word(uint8_t detail)
         return "truncated";
     case OCTO_CRASH_OUTLASTS:
         return "outlasts";
+    case OCTO_CRASH_TERMINATED:
+        return "terminated";
     default:
         return NULL;
     }

@@ -262,6 +262,7 @@ static struct plan_form crash_form(uint8_t detail)
     case OCTO_CRASH_FORMAT:
     case OCTO_CRASH_ELECTED:
     case OCTO_CRASH_TRUNCATED:
+    case OCTO_CRASH_TERMINATED:
         return form(V(AFTER) | V(DOWN), NULL);
     default:
         return (struct plan_form){.random = detail != OCTO_CRASH_OUTLASTS};
@@ -300,6 +301,8 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
         return crash_form(line->key.detail);
     case OCTO_DECIDE_CRASH_AT_IO:
         return form(V(HOW) | V(DOWN), "before after");
+    case OCTO_DECIDE_LOOK_UP:
+        return form(V(HOW) | V(DELAY), "fails slow obsolete");
     case OCTO_DECIDE_STAGE:
         return (struct plan_form){V(OPERATIONS) | V(OUTSIDE) | V(NODES), 0, NULL, true};
     case OCTO_DECIDE_MESSAGE_LOST: /* These happen or do not, and have no parameters. */
@@ -315,6 +318,7 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
     case OCTO_DECIDE_NO_CHECK_QUORUM:
     case OCTO_DECIDE_LEASES:
     case OCTO_DECIDE_NEAR_READS:
+    case OCTO_DECIDE_OPEN:
         return form(0, NULL);
     default:
         octo_assert(line->key.purpose < OCTO_DECISION_COUNT);

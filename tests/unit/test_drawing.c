@@ -5,7 +5,8 @@
 
 #include "sim/octo/replicas.h"
 
-#define SEEDS 2000u
+#define KERNEL_FAULTS OCTO_FAULT_CONNECTION_RESET /* The later kinds concern servers. */
+#define SEEDS         2000u
 
 static struct octo_world world;
 static alignas(64) uint8_t memory[2 * sizeof(struct octo_replicas)];
@@ -59,7 +60,7 @@ Test(drawing, every_kind_is_on_in_some_seeds_and_off_in_others)
         for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++)
             on[i] += drawing->on[i];
     }
-    for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++) {
+    for (uint32_t i = 0; i < KERNEL_FAULTS; i++) {
         cr_assert(lt(u32, SEEDS / 4, on[i]), "%s", octo_fault_text((enum octo_fault)i));
         cr_assert(lt(u32, on[i], SEEDS * 4 / 5), "%s", octo_fault_text((enum octo_fault)i));
     }
@@ -81,7 +82,7 @@ Test(drawing, equal_seeds_draw_alike_and_others_do_not)
 Test(drawing, none_turns_nothing_on_and_all_turns_everything_on)
 {
     cr_assert(zero(u32, kinds_on(draw(3, 5, OCTO_SIM_FAULTS_NONE))));
-    cr_assert(eq(u32, kinds_on(draw(3, 7, OCTO_SIM_FAULTS_ALL)), OCTO_FAULT_COUNT));
+    cr_assert(eq(u32, kinds_on(draw(3, 7, OCTO_SIM_FAULTS_ALL)), KERNEL_FAULTS));
 }
 
 /* Options that name a fault are heeded in seeds that draw none, too. */

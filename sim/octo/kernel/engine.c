@@ -18,6 +18,12 @@ static size_t engine_bytes(const struct octo_sim_options *options)
     return replicas_bytes(options) + streams_bytes(options, &config) + rpc_bytes(options);
 }
 
+static bool engine_survives(const struct octo_world *world, enum octo_fault fault)
+{
+    (void)world;
+    return fault < OCTO_FAULT_CONNECTION_RESET; /* The later kinds concern servers. */
+}
+
 static bool block_create(struct octo_world *world, octo_node_id id)
 {
     struct kernel_host *const host = &kernel_of(world)->hosts[id];
@@ -303,6 +309,7 @@ const struct octo_engine octo_engine_kernel = {
     .bytes = engine_bytes,
     .configure = replicas_configure,
     .create = engine_create,
+    .survives = engine_survives,
     .start = engine_start,
     .stop = engine_stop,
     .timer = engine_timer,
