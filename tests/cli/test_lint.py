@@ -41,6 +41,18 @@ class Lint(unittest.TestCase):
                 self.assertEqual(self.purity(*flags), (1, ["impure.o: defines counter, data that can change",
                                                            "impure.o: needs malloc, which is not on the allow-list"]))
 
+    def test_the_server_may_call_the_kernel_and_string_functions(self):
+        sources = {"kernel": "int step(void) { return 1; }",
+                   "server": "#include <stdlib.h>\n#include <string.h>\nint step(void);\n"
+                             "void *serve(const char *text) { return malloc(strlen(text) + step()); }"}
+        for name, source in sources.items():
+            (self.path / f"{name}.c").write_text(source)
+            subprocess.run(["gcc", "-c", f"{name}.c"], cwd=self.path, check=True)
+            subprocess.run(["ar", "rc", f"{name}.a", f"{name}.o"], cwd=self.path, check=True)
+        self.assertEqual(self.lint("kernel_purity.py", "server.a", "--server", "kernel.a"),
+                         (1, ["server.o: needs malloc, which is not on the allow-list"]))
+        self.assertEqual(len(self.lint("kernel_purity.py", "server.a")[1]), 3)
+
     def test_an_archive_without_machine_code_does_not_pass(self):
         self.assertEqual(self.purity("-flto", "-fno-fat-lto-objects"), (77, []))
 
