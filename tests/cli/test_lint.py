@@ -58,7 +58,7 @@ class Lint(unittest.TestCase):
 
     def test_layers_hold_for_both_forms_of_include(self):
         self.assertEqual(self.lint("headers.py", ".", "gcc"), (1, []), "an empty tree")
-        for folder in ("kernel", "vfs", "oracle", "sim", "shim", "tools", "examples", "bench", "fuzz"):
+        for folder in ("kernel", "server", "vfs", "oracle", "sim", "shim", "tools", "examples", "bench", "fuzz"):
             (self.path / folder).mkdir()
         (self.path / "sim/sim.h").write_text("int simulate(void);\n")
         for name in ('"sim/sim.h"', "<sim/sim.h>"):
