@@ -86,6 +86,7 @@ static inline struct octo_replicas *replicas_of(const struct octo_world *world)
 }
 
 extern const struct octo_engine octo_engine_kernel;
+extern const struct octo_engine octo_engine_server;
 
 extern const struct octo_engine_checks replicas_checks;
 extern const struct octo_engine_storage replicas_storage;

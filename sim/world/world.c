@@ -1,25 +1,11 @@
 /* The world: made in one block, stepped item by item, copied whole. */
 #include "sim/machine/guard.h"
 #include "sim/world/network.h"
+#include "sim/world/poison.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <time.h>
-
-#if defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define WORLD_POISONS 1
-#endif
-#endif
-#if defined(__SANITIZE_ADDRESS__)
-#define WORLD_POISONS 1
-#endif
-#if defined(WORLD_POISONS)
-#include <sanitizer/asan_interface.h>
-#define UNPOISON(at, size) ASAN_UNPOISON_MEMORY_REGION((at), (size))
-#else
-#define UNPOISON(at, size) ((void)(at), (void)(size))
-#endif
 
 #define WORLD_ALIGNMENT 4096u
 #define OPERATIONS_MAX  100000u

@@ -62,6 +62,15 @@ void socket_shutdown(struct octo_world *world, struct socket *socket);
  * full. */
 void socket_pause(struct octo_world *world, struct socket *socket, bool paused);
 
+/* socket_idle_since returns when the latest bytes arrived at either end, or OCTO_NEVER while any
+ * are in transit. */
+octo_time_ns socket_idle_since(const struct socket *socket);
+
+/* cluster_connection_context returns the context of the client's end of a server's connection, even
+ * if the client has closed it. It returns NULL if the server has no such connection. */
+void *cluster_connection_context(const struct octo_world *world, octo_node_id machine,
+                                 octo_connection number);
+
 enum socket_ending {
     SOCKET_CLOSE = 1, /* Written bytes are delivered, followed by the end of the stream. */
     SOCKET_RESET,     /* Bytes in transit are lost, and the other end sees a reset. */
@@ -83,9 +92,12 @@ typedef void call_handler(struct octo_world *world, void *context,
                           const struct octo_server_effect *answer);
 
 /* cluster_call makes a call from a thread of the machine's process, with a copy of the command. It
- * returns false if no process runs there. Otherwise the handler is called exactly once. */
+ * returns false if no server has started there. Otherwise the handler is called exactly once. */
 bool cluster_call(struct octo_world *world, octo_node_id machine, enum octo_call_kind kind,
                   const uint8_t *command, uint32_t size, call_handler *handler, void *context);
+
+/* cluster_call_context returns the context of the call in flight that has this token. */
+void *cluster_call_context(const void *token);
 
 /* ---- Machines -------------------------------------------------------------------------------- */
 
@@ -125,6 +137,9 @@ bool cluster_enabled(const struct octo_world *world, octo_node_id machine);
 
 /* cluster_server returns the server that runs on a machine, or NULL. It is for queries only. */
 const struct octo_server *cluster_server(const struct octo_world *world, octo_node_id machine);
+
+/* cluster_stopping returns true from the effect STOPPING until the process has ended. */
+bool cluster_stopping(const struct octo_world *world, octo_node_id machine);
 
 /* cluster_sizes returns the sizes that all servers of the world have. */
 const struct octo_server_sizes *cluster_sizes(const struct octo_world *world);

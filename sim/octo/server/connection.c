@@ -1,0 +1,324 @@
+/* The connections of a process: what the system does for the effects ADOPT .. CLOSE. */
+#include "sim/octo/server/state.h"
+
+#include <stdio.h>
+
+#define LOOK_UP_NS      (OCTO_MS / 2)
+#define LOOK_UP_SLOW_NS (2 * OCTO_SECOND)
+#define WRITE_SLOW_NS   (2 * OCTO_MS)
+
+static void on_timer(struct octo_world *world, void *context);
+
+/* ---- The table ------------------------------------------------------------------------------- */
+
+static struct connection *connection_find(const struct machine *machine, octo_connection number)
+{
+    return number < machine->connection_capacity ? machine->connections[number] : NULL;
+}
+
+static void table_grow(struct machine *machine, octo_connection number)
+{
+    const size_t before = machine->connection_capacity * sizeof(struct connection *);
+    const size_t size = 2 * (number + (size_t)1) * sizeof(struct connection *);
+    uint8_t *const table = pool_take(&servers_of(machine->world)->pool, size);
+
+    if (before > 0)
+        memcpy(table, machine->connections, before);
+    memset(table + before, 0, size - before);
+    machine->connections = (struct connection **)(void *)table;
+    machine->connection_capacity = 2 * (number + 1);
+}
+
+/* A connection keeps its memory for the next one with that number, because it has a timer. */
+static struct connection *connection_open(struct machine *machine, octo_connection number)
+{
+    if (number >= machine->connection_capacity)
+        table_grow(machine, number);
+    struct connection *connection = machine->connections[number];
+    if (connection == NULL) {
+        connection = pool_take(&servers_of(machine->world)->pool, sizeof *connection);
+        *connection = (struct connection){.machine = machine};
+        timer_init(&connection->timer, on_timer, connection, (uint64_t)number << 8 | machine->id);
+        machine->connections[number] = connection;
+    }
+    const bool number_is_unused = connection->socket == NULL && connection->timer.due == OCTO_NEVER;
+    octo_assert(number_is_unused);
+    connection->number = number;
+    return connection;
+}
+
+static void connection_forget(struct connection *connection)
+{
+    connection->socket = NULL;
+    connection->size = 0;
+    connection->blocked = false;
+    timer_set(connection->machine->world, &connection->timer, OCTO_NEVER);
+}
+
+static void connection_close(struct connection *connection, enum socket_ending ending)
+{
+    if (connection->socket != NULL)
+        socket_close(connection->machine->world, connection->socket, ending);
+    connection_forget(connection);
+}
+
+void connections_end(struct machine *machine, bool power_loss)
+{
+    if (machine->process.accepted != NULL)
+        socket_close(machine->world, machine->process.accepted, SOCKET_RESET);
+    machine->process.accepted = NULL;
+    for (uint32_t i = 0; i < machine->connection_capacity; i++) {
+        if (machine->connections[i] == NULL)
+            continue;
+        connection_close(machine->connections[i], power_loss ? SOCKET_VANISH : SOCKET_CLOSE);
+        machine->connections[i]->listed = false;
+    }
+}
+
+void *cluster_connection_context(const struct octo_world *world, octo_node_id machine,
+                                 octo_connection number)
+{
+    const struct connection *const connection = connection_find(machine_of(world, machine), number);
+    const struct socket *const socket = connection != NULL ? connection->socket : NULL;
+
+    return socket != NULL ? socket->other->context : NULL;
+}
+
+/* ---- Writes ---------------------------------------------------------------------------------- */
+
+static void write_list(struct connection *connection)
+{
+    struct process *const process = &connection->machine->process;
+
+    if (connection->listed)
+        return;
+    if (process->writes == NULL)
+        process->writes_end = &process->writes;
+    connection->listed = true;
+    connection->next = NULL;
+    *process->writes_end = connection;
+    process->writes_end = &connection->next;
+}
+
+/* Now and then the system takes only a part of the bytes, or takes them later. */
+static void write_begin(struct connection *connection, const struct octo_server_effect *effect)
+{
+    struct octo_world *const world = connection->machine->world;
+    const uint32_t ppm = servers_of(world)->partial_ppm;
+    struct octo_key key = socket_key(connection->socket, OCTO_DECIDE_STREAM);
+    const bool no_write_is_in_flight = connection->size == 0;
+    uint64_t bits;
+
+    octo_assert(no_write_is_in_flight);
+    octo_assert(effect->write.size > 0);
+    connection->bytes = effect->write.bytes;
+    connection->size = connection->size_most = effect->write.size;
+    key.attempt = 1;
+    if (ppm > 0 && !connection->socket->shut && world_chance(world, &key, ppm, false, &bits)) {
+        if ((bits & 1) != 0)
+            connection->size_most = 1 + (uint32_t)octo_range(octo_mix(bits), connection->size);
+        if ((bits & 2) != 0) {
+            timer_set(world, &connection->timer,
+                      world->now + octo_range(octo_mix(~bits), WRITE_SLOW_NS));
+            return;
+        }
+    }
+    write_list(connection);
+}
+
+static void on_writable(struct octo_world *world, void *context)
+{
+    struct connection *const connection = context;
+
+    if (connection->blocked)
+        timer_set(world, &connection->timer, world->now);
+    connection->blocked = false;
+}
+
+bool connections_write(struct machine *machine)
+{
+    struct process *const process = &machine->process;
+
+    while (process->writes != NULL) {
+        struct connection *const connection = process->writes;
+        process->writes = connection->next;
+        connection->listed = false;
+        if (connection->size == 0 || connection->timer.due != OCTO_NEVER)
+            continue; /* It was closed meanwhile. */
+        const uint32_t size = (uint32_t)octo_min_u64(
+            connection->size_most, socket_space(machine->world, connection->socket));
+        connection->blocked = size == 0;
+        if (connection->blocked)
+            continue;
+        socket_write(machine->world, connection->socket, connection->bytes, size);
+        connection->size = 0;
+        struct octo_server_event event = {
+            .kind = OCTO_SERVER_WRITTEN, .connection = connection->number, .written = {size}};
+        if (!process_step(machine, &event))
+            return false;
+    }
+    return true;
+}
+
+/* ---- What the sockets report ----------------------------------------------------------------- */
+
+static void on_connected(struct octo_world *world, void *context)
+{
+    const struct connection *const connection = context;
+    struct octo_server_event event = {.kind = OCTO_SERVER_CONNECTED,
+                                      .connection = connection->number};
+
+    (void)world;
+    process_deliver(connection->machine, &event);
+}
+
+static void on_received(struct octo_world *world, void *context, const uint8_t *bytes,
+                        uint32_t size)
+{
+    const struct connection *const connection = context;
+    struct octo_server_event event = {
+        .kind = OCTO_SERVER_RECEIVED, .connection = connection->number, .received = {bytes, size}};
+
+    (void)world;
+    process_deliver(connection->machine, &event);
+}
+
+static void on_closed(struct octo_world *world, void *context)
+{
+    struct connection *const connection = context;
+    struct octo_server_event event = {.kind = OCTO_SERVER_CLOSED, .connection = connection->number};
+
+    (void)world;
+    connection_forget(connection);
+    process_deliver(connection->machine, &event);
+}
+
+static const struct socket_handler handler = {on_connected, on_received, on_closed};
+
+static void connection_attach(struct connection *connection, struct socket *socket)
+{
+    connection->socket = socket;
+    socket->context = connection;
+    socket->writable = on_writable;
+}
+
+void connection_accept(struct machine *machine, struct socket *socket)
+{
+    static const char *const local[] = {[OCTO_PORT_CLIENT] = "0.0.0.0:7001",
+                                        [OCTO_PORT_PEER] = "0.0.0.0:7000",
+                                        [OCTO_PORT_ADMIN] = "local:0"};
+    const enum octo_port port = socket->stream->port;
+    char remote[32];
+    struct octo_server_event event = {.kind = OCTO_SERVER_ACCEPTED,
+                                      .accepted = {port, remote, local[port]}};
+
+    (void)snprintf(remote, sizeof remote, "10.0.0.%u:%u", socket->other->actor,
+                   32768 + socket->stream->number % 32768);
+    socket->handler = &handler;
+    machine->process.accepted = socket;
+    if (!contract_waited(machine) || !process_step(machine, &event))
+        return;
+    if (machine->process.accepted != NULL)
+        socket_close(machine->world, socket, SOCKET_CLOSE);
+    machine->process.accepted = NULL;
+    process_continue(machine);
+}
+
+/* ---- Name look-ups --------------------------------------------------------------------------- */
+
+/* In the order of the words of `how=` in a plan. */
+enum look_up_fault { LOOK_UP_FAILS, LOOK_UP_SLOW, LOOK_UP_STALE, LOOK_UP_FAULTS };
+
+static void look_up_begin(struct connection *connection, const struct octo_address *address)
+{
+    struct machine *const machine = connection->machine;
+    struct octo_world *const world = machine->world;
+    const uint32_t ppm = world->drawing.look_up_ppm;
+    struct octo_key key = {.purpose = OCTO_DECIDE_LOOK_UP,
+                           .actor = (uint8_t)machine->id,
+                           .incarnation = machine->host->incarnation,
+                           .identity = {address_number(address)}};
+    octo_time_ns due = world->now + LOOK_UP_NS;
+    uint64_t bits;
+
+    connection->address = (uint8_t)key.identity[0];
+    connection->stale = false;
+    key.attempt = world_attempt(world, &key);
+    if (ppm > 0 && !world_calm(world) && world_chance(world, &key, ppm, false, &bits)) {
+        const uint64_t how =
+            world_value(world, VALUE_HOW, octo_range(octo_mix(bits), LOOK_UP_FAULTS));
+        if (how == LOOK_UP_FAILS)
+            connection->address = 0;
+        else if (how == LOOK_UP_SLOW)
+            due += world_value(world, VALUE_DELAY, octo_range(octo_mix(~bits), LOOK_UP_SLOW_NS));
+        else
+            connection->stale = true;
+        record_fault(world, OCTO_FAULT_LOOK_UP_FAILED, machine->id, 0, how);
+    }
+    timer_set(world, &connection->timer, due);
+}
+
+static void look_up_end(const struct connection *connection)
+{
+    struct octo_address found[2];
+    struct octo_server_event event = {.kind = OCTO_SERVER_LOOKED_UP,
+                                      .connection = connection->number,
+                                      .looked_up = {.found = found, .why = "no such host"}};
+
+    if (connection->stale)
+        address_numeric(connection->address, true, &found[event.looked_up.count++]);
+    if (connection->address != 0)
+        address_numeric(connection->address, false, &found[event.looked_up.count++]);
+    process_deliver(connection->machine, &event);
+}
+
+static void on_timer(struct octo_world *world, void *context)
+{
+    struct connection *const connection = context;
+
+    (void)world;
+    if (machine_defers(connection->machine, &connection->timer))
+        return;
+    if (connection->socket == NULL) {
+        look_up_end(connection);
+        return;
+    }
+    write_list(connection);
+    process_continue(connection->machine);
+}
+
+/* ---- Effects --------------------------------------------------------------------------------- */
+
+static void connection_use(struct connection *connection, const struct octo_server_effect *effect)
+{
+    const bool connection_is_open = connection != NULL && connection->socket != NULL;
+
+    octo_assert(connection_is_open);
+    if (effect->kind == OCTO_SERVER_WRITE)
+        write_begin(connection, effect);
+    else
+        socket_pause(connection->machine->world, connection->socket,
+                     effect->kind == OCTO_SERVER_READ_PAUSE);
+}
+
+void connection_execute(struct machine *machine, const struct octo_server_effect *effect)
+{
+    struct connection *connection = connection_find(machine, effect->connection);
+
+    if (effect->kind == OCTO_SERVER_ADOPT) {
+        octo_assert(machine->process.accepted != NULL);
+        connection_attach(connection_open(machine, effect->connection), machine->process.accepted);
+        machine->process.accepted = NULL;
+    } else if (effect->kind == OCTO_SERVER_LOOK_UP) {
+        look_up_begin(connection_open(machine, effect->connection), effect->dial.address);
+    } else if (effect->kind == OCTO_SERVER_CONNECT) {
+        connection = connection_open(machine, effect->connection);
+        connection_attach(connection,
+                          socket_dial(machine->world, machine->id,
+                                      address_number(effect->dial.address), &handler, connection));
+    } else if (effect->kind != OCTO_SERVER_CLOSE) {
+        connection_use(connection, effect);
+    } else if (connection != NULL) {
+        connection_close(connection, SOCKET_CLOSE);
+    }
+}

@@ -1,0 +1,95 @@
+/* This is the engine of whole servers: each node is a process that runs server/server.h. */
+#include "sim/octo/server/state.h"
+#include "sim/workload/clients.h"
+
+/* A process has this much address space for its transport, its gateway and its clients. */
+#define PROCESS_BYTES (32u << 20)
+
+static size_t engine_bytes(const struct octo_sim_options *options)
+{
+    return replicas_bytes(options) + options->node_count * (size_t)PROCESS_BYTES;
+}
+
+/* A stream neither repeats nor alters bytes, and the server retries for its clients. */
+static bool engine_survives(const struct octo_world *world, enum octo_fault fault)
+{
+    (void)world;
+    return fault != OCTO_FAULT_MESSAGE_DUPLICATED && fault != OCTO_FAULT_MESSAGE_CORRUPTED &&
+           fault != OCTO_FAULT_CLIENT_DUPLICATE;
+}
+
+static bool engine_configure(struct octo_world *world)
+{
+    struct server_engine *const servers = octo_arena_alloc(&world->arena, sizeof *servers);
+
+    if (servers == NULL || !replicas_configure(world))
+        return false;
+    memset(servers, 0, sizeof *servers);
+    servers->pool.arena = &world->arena;
+    replicas_of(world)->server = servers;
+    settings_draw(world);
+    return true;
+}
+
+static bool engine_create(struct octo_world *world)
+{
+    if (!replicas_create(world))
+        return false;
+    sockets_init(world, &servers_of(world)->sockets);
+    contract_create(world);
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        struct machine *const machine = machine_of(world, id);
+        machine->world = world;
+        machine->host = &world->hosts[id];
+        machine->id = id;
+        supervisor_create(machine);
+        process_create(machine);
+    }
+    settings_create(world);
+    return true;
+}
+
+void cluster_observe(struct octo_world *world, const struct cluster_observer *observer)
+{
+    struct server_engine *const servers = servers_of(world);
+
+    octo_assert(servers->observer_count < OBSERVERS_MAX);
+    servers->observers[servers->observer_count++] = observer;
+}
+
+static void engine_link_changed(struct octo_world *world, octo_node_id from, octo_node_id to,
+                                bool cut)
+{
+    (void)from;
+    (void)to;
+    if (!cut)
+        sockets_retry(world);
+}
+
+static uint64_t engine_item_identity(const struct octo_world *world, const struct octo_item *item)
+{
+    (void)world;
+    return octo_mix(item->name);
+}
+
+static bool engine_at_rest(const struct octo_world *world, char *why, size_t size)
+{
+    return replicas_at_rest(world, why, size) && contract_at_rest(world, why, size);
+}
+
+const struct octo_engine octo_engine_server = {
+    REPLICAS_ENGINE_MEMBERS,
+    .bytes = engine_bytes,
+    .configure = engine_configure,
+    .create = engine_create,
+    .survives = engine_survives,
+    .start = supervisor_start,
+    .stop = supervisor_stop,
+    .timer = process_timer,
+    .disk_done = process_disk_done,
+    .link_changed = engine_link_changed,
+    .item = timer_item,
+    .item_identity = engine_item_identity,
+    .clients_waiting = clients_waiting,
+    .at_rest = engine_at_rest,
+};

@@ -1,0 +1,387 @@
+/* The event loop of a simulated process (server/server.h), its directory and its library calls. */
+#include "sim/machine/guard.h"
+#include "sim/octo/server/state.h"
+
+#define SYSTEM_CALL_NS 50000u /* Opening a directory or a port takes this long. */
+
+/* A process can lose power in the middle of a step, and a violation ends the run there. The step is
+ * then left through this, as nothing more of it happens. */
+static _Thread_local jmp_buf *step_exit;
+
+static void step_leave_if_ended(const struct machine *machine)
+{
+    if (machine->process.server == NULL || machine->world->over)
+        longjmp(*step_exit, 1);
+}
+
+/* ---- The directory and the ports ------------------------------------------------------------- */
+
+static void open_begin(struct machine *machine)
+{
+    struct octo_world *const world = machine->world;
+    const uint32_t ppm = world->drawing.open_ppm;
+    uint64_t bits;
+
+    contract_opens(machine);
+    replica_reopen(world, machine->id);
+    struct octo_key key = {.purpose = OCTO_DECIDE_OPEN,
+                           .actor = (uint8_t)machine->id,
+                           .incarnation = machine->host->incarnation};
+    key.attempt = world_attempt(world, &key);
+    machine->process.open_failed =
+        ppm > 0 && !world_calm(world) && world_chance(world, &key, ppm, false, &bits);
+    if (machine->process.open_failed)
+        record_fault(world, OCTO_FAULT_OPEN_FAILED, machine->id, 0, key.attempt);
+    timer_set(world, &machine->opened, world->now + SYSTEM_CALL_NS);
+}
+
+static void on_opened(struct octo_world *world, void *context)
+{
+    struct machine *const machine = context;
+    struct process *const process = &machine->process;
+    struct octo_server_event event = {
+        .kind = OCTO_SERVER_OPENED,
+        .opened = {.status = process->open_failed ? OCTO_ERR_IO : OCTO_ERR_OK,
+                   .why = process->open_failed ? "the directory cannot be opened" : "",
+                   .identified = true,
+                   .founders = process->settings.founders},
+    };
+
+    if (machine_defers(machine, &machine->opened))
+        return;
+    if (process->ports == 0 && !process->stopping)
+        process->ports =
+            1u << OCTO_PORT_ADMIN | (cluster_speaks_redis(world) ? 1u << OCTO_PORT_CLIENT : 0);
+    process_deliver(machine, &event);
+}
+
+static void on_listened(struct octo_world *world, void *context)
+{
+    struct machine *const machine = context;
+    uint8_t secret[OCTO_SHIM_KEY_BYTES];
+    struct octo_server_event event = {.kind = OCTO_SERVER_LISTENING, .listening = {secret, ""}};
+
+    if (machine_defers(machine, &machine->listened))
+        return;
+    settings_secret(world, machine->process.settings.key_of, secret);
+    machine->process.ports |= 1u << OCTO_PORT_PEER;
+    process_deliver(machine, &event);
+}
+
+/* ---- Library calls --------------------------------------------------------------------------- */
+
+static size_t call_bytes(uint32_t size)
+{
+    return sizeof(struct call) + OCTO_CALL_HEADROOM_BYTES + size;
+}
+
+bool cluster_call(struct octo_world *world, octo_node_id id, enum octo_call_kind kind,
+                  const uint8_t *command, uint32_t size, call_handler *handler, void *context)
+{
+    struct machine *const machine = machine_of(world, id);
+    struct call **end = &machine->process.calls;
+
+    if (machine->process.server == NULL ||
+        (machine->process.ports == 0 && !machine->process.stopping))
+        return false;
+    struct call *const call = pool_take(&servers_of(world)->pool, call_bytes(size));
+    *call = (struct call){.handler = handler, .context = context, .kind = kind, .size = size};
+    memcpy(call->bytes + OCTO_CALL_HEADROOM_BYTES, command, size);
+    while (*end != NULL)
+        end = &(*end)->next;
+    *end = call;
+    timer_set(world, &machine->called, world->now);
+    return true;
+}
+
+void *cluster_call_context(const void *token)
+{
+    return ((const struct call *)token)->context;
+}
+
+static void on_called(struct octo_world *world, void *context)
+{
+    struct machine *const machine = context;
+    struct call *call = machine->process.calls;
+
+    while (call != NULL && call->delivered)
+        call = call->next;
+    if (call == NULL || machine_defers(machine, &machine->called))
+        return;
+    if (call->next != NULL)
+        timer_set(world, &machine->called, world->now);
+    call->delivered = true;
+    struct octo_server_event event = {
+        .kind = OCTO_SERVER_CALL,
+        .call = {call, call->kind, call->bytes + OCTO_CALL_HEADROOM_BYTES, call->size}};
+    process_deliver(machine, &event);
+}
+
+/* The program reuses the memory of the command as soon as it has the answer. */
+static void call_end(struct machine *machine, const void *token,
+                     const struct octo_server_effect *answer)
+{
+    struct call **link = &machine->process.calls;
+
+    while (*link != NULL && *link != token)
+        link = &(*link)->next;
+    struct call *const call = *link;
+    const bool call_is_in_flight = call != NULL;
+    octo_assert(call_is_in_flight);
+    *link = call->next;
+    call->handler(machine->world, call->context, answer);
+    memset(call->bytes, 0xdd, OCTO_CALL_HEADROOM_BYTES + call->size);
+    pool_give(&servers_of(machine->world)->pool, call, call_bytes(call->size));
+}
+
+/* ---- Steps ----------------------------------------------------------------------------------- */
+
+static void execute(struct machine *machine, const struct octo_server_effect *effect)
+{
+    struct process *const process = &machine->process;
+
+    switch (effect->kind) {
+    case OCTO_SERVER_OPEN:
+        open_begin(machine);
+        return;
+    case OCTO_SERVER_DISK:
+        process->disk_busy++;
+        (void)replica_disk_submit(machine->host, effect->disk);
+        return;
+    case OCTO_SERVER_LISTEN:
+        timer_set(machine->world, &machine->listened, machine->world->now + SYSTEM_CALL_NS);
+        return;
+    case OCTO_SERVER_UNLISTEN:
+        process->ports &= ~(1u << effect->port);
+        return;
+    case OCTO_SERVER_ADOPT:
+    case OCTO_SERVER_LOOK_UP:
+    case OCTO_SERVER_CONNECT:
+    case OCTO_SERVER_WRITE:
+    case OCTO_SERVER_READ_PAUSE:
+    case OCTO_SERVER_READ_RESUME:
+    case OCTO_SERVER_CLOSE:
+        connection_execute(machine, effect);
+        return;
+    case OCTO_SERVER_ANSWER:
+        call_end(machine, effect->answer.token, effect);
+        return;
+    case OCTO_SERVER_STOPPING:
+        process->stopping = true;
+        return;
+    case OCTO_SERVER_EXIT:
+        process->exit = *effect;
+        process->exit.exit.why = "";
+        return;
+    case OCTO_SERVER_LEADER:
+    case OCTO_SERVER_PEERS:
+    case OCTO_SERVER_LANE_MESSAGE:
+    case OCTO_SERVER_LANE_STATE:
+    case OCTO_SERVER_LOG:
+        return;
+    }
+}
+
+static void emit(void *context, const struct octo_server_effect *effect)
+{
+    struct machine *const machine = context;
+    const bool server_has_not_exited = machine->process.exit.kind == 0;
+
+    octo_assert(server_has_not_exited);
+    machine->process.effects += effect->kind != OCTO_SERVER_LOG;
+    trace_server_effect(machine, effect);
+    OBSERVERS_NOTIFY(machine->world, emitted, machine->id, effect);
+    execute(machine, effect);
+    step_leave_if_ended(machine);
+}
+
+static void kernel_step(void *context, struct octo_node *node, struct octo_event *event,
+                        struct octo_effects *effects)
+{
+    struct machine *const machine = context;
+
+    if (event->kind == OCTO_EVENT_BOOT)
+        event->boot.format = !machine->host->formatted;
+    replica_kernel_step(machine->host, node, event, effects);
+    step_leave_if_ended(machine);
+    contract_kernel_stepped(machine, effects);
+    OBSERVERS_NOTIFY(machine->world, kernel_stepped, machine->id, event, effects);
+    step_leave_if_ended(machine);
+}
+
+/* This is not inlined, because a function that calls setjmp keeps little in registers. */
+__attribute__((noinline)) static void step_until_ended(struct octo_server *server,
+                                                       const struct octo_server_event *event,
+                                                       struct octo_server_effects *effects)
+{
+    jmp_buf jump;
+
+    step_exit = &jump;
+    if (setjmp(jump) == 0)
+        octo_server_step(server, event, effects);
+    step_exit = NULL;
+}
+
+bool process_step(struct machine *machine, struct octo_server_event *event)
+{
+    struct octo_world *const world = machine->world;
+    struct server_engine *const servers = servers_of(world);
+    struct process *const process = &machine->process;
+    struct octo_server_effects effects = {.context = machine, .emit = emit};
+
+    octo_assert(servers->stepping == NULL);
+    event->now = host_clock(world, machine->id);
+    event->wall = host_wall(world, machine->host, event->now);
+    trace_server_event(machine, event);
+    servers->stepping = machine;
+    step_until_ended(process->server, event, &effects);
+    servers->stepping = NULL;
+    if (process->server == NULL || world->over)
+        return false;
+    if (process->exit.kind != 0) {
+        supervisor_exited(machine);
+        return false;
+    }
+    process->turn_due = event->kind != OCTO_SERVER_TURN;
+    process->deadline = effects.deadline;
+    return true;
+}
+
+/* ---- The loop -------------------------------------------------------------------------------- */
+
+static void turn(struct machine *machine)
+{
+    struct process *const process = &machine->process;
+    struct octo_server_event event = {.kind = OCTO_SERVER_TURN};
+    const uint64_t before = process->effects + machine->world->events;
+
+    do {
+        if (!process_step(machine, &event) || !connections_write(machine))
+            return;
+    } while (process->turn_due);
+    contract_turned(machine, event.now, process->effects + machine->world->events == before);
+    host_timer_set(machine->host, host_virtual_time(machine->host, event.now, process->deadline));
+}
+
+void process_continue(struct machine *machine)
+{
+    struct octo_world *const world = machine->world;
+    const octo_time_ns turn_ns = servers_of(world)->turn_ns;
+
+    if (!connections_write(machine))
+        return;
+    if (turn_ns == 0)
+        turn(machine);
+    else if (world->now + turn_ns < machine->host->wanted)
+        host_timer_set(machine->host, world->now + turn_ns);
+}
+
+void process_deliver(struct machine *machine, struct octo_server_event *event)
+{
+    if (contract_waited(machine) && process_step(machine, event))
+        process_continue(machine);
+}
+
+void process_timer(struct octo_host_node *host)
+{
+    turn(machine_of(host->world, host->id));
+}
+
+void process_disk_done(struct octo_host_node *host, struct octo_event *completion)
+{
+    struct machine *const machine = machine_of(host->world, host->id);
+    struct octo_server_event event = {.kind = OCTO_SERVER_DISK_DONE, .disk = completion};
+
+    machine->process.disk_busy--;
+    process_deliver(machine, &event);
+}
+
+/* ---- Beginning and end ----------------------------------------------------------------------- */
+
+void process_create(struct machine *machine)
+{
+    heap_init(&machine->heap, machine->host);
+    timer_init(&machine->opened, on_opened, machine, 0x100u + machine->id);
+    timer_init(&machine->listened, on_listened, machine, 0x200u + machine->id);
+    timer_init(&machine->called, on_called, machine, 0x300u + machine->id);
+}
+
+static struct octo_server *server_create(struct machine *machine)
+{
+    struct server_engine *const servers = servers_of(machine->world);
+    const struct octo_shim_options *const options = &machine->process.settings.options;
+    const struct octo_key key = {.purpose = OCTO_DECIDE_JITTER,
+                                 .actor = (uint8_t)machine->id,
+                                 .incarnation = machine->host->incarnation};
+    const uint64_t bits = world_decide(machine->world, &key);
+    struct octo_server_setup setup = {
+        .options = options,
+        .sizes = &servers->sizes,
+        .allocator = heap_interface(&machine->heap),
+        .transport = &servers->watched,
+        .process_id = 1000 + machine->host->incarnation,
+        .redis = servers->redis,
+        .callers_max = options->clients_max,
+        .kernel_step = kernel_step,
+        .kernel_context = machine,
+    };
+
+    for (uint32_t at = 0; at < sizeof setup.random; at += 8)
+        octo_put_u64(setup.random + at, octo_mix(bits + at));
+    return octo_server_create(&setup);
+}
+
+void process_begin(struct machine *machine)
+{
+    struct process *const process = &machine->process;
+    struct octo_server_event event = {.kind = OCTO_SERVER_START};
+
+    *process = (struct process){.settings = machine->settings};
+    process->settings.options.nodes = process->settings.nodes;
+    process->server = server_create(machine);
+    if (process->server != NULL) {
+        process_deliver(machine, &event);
+        return;
+    }
+    process->exit = (struct octo_server_effect){.kind = OCTO_SERVER_EXIT,
+                                                .exit = {OCTO_EXIT_NOT_STARTED, OCTO_ERR_FULL, ""}};
+    supervisor_exited(machine);
+}
+
+/* A server that is not in a step is freed even after a crash, which checks every state for leaks.
+ */
+void process_end(struct machine *machine, bool power_loss)
+{
+    struct octo_world *const world = machine->world;
+    struct process *const process = &machine->process;
+    struct octo_server *const server = process->server;
+
+    replica_end(world, machine->id);
+    process->server = NULL;
+    process->ports = 0;
+    timer_set(world, &machine->opened, OCTO_NEVER);
+    timer_set(world, &machine->listened, OCTO_NEVER);
+    connections_end(machine, power_loss);
+    if (servers_of(world)->stepping == machine) {
+        (void)heap_discard(&machine->heap);
+    } else {
+        octo_server_free(server);
+        contract_freed(machine, heap_discard(&machine->heap));
+    }
+    while (process->calls != NULL)
+        call_end(machine, process->calls, NULL);
+    OBSERVERS_NOTIFY(world, process_ended, machine->id,
+                     process->exit.kind != 0 ? &process->exit : NULL);
+}
+
+const struct octo_server *cluster_server(const struct octo_world *world, octo_node_id machine)
+{
+    return machine_of(world, machine)->process.server;
+}
+
+bool cluster_stopping(const struct octo_world *world, octo_node_id machine)
+{
+    const struct process *const process = &machine_of(world, machine)->process;
+
+    return process->server != NULL && process->stopping;
+}

@@ -1,0 +1,341 @@
+/* The settings of the servers of a world. They are the production settings with smaller sizes, and
+ * with the options that a user can set selected by the seed. */
+#include "server/transport/plain.h"
+#include "server/transport/transport.h"
+#include "sim/machine/guard.h"
+#include "sim/octo/server/state.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define KIB 1024u
+
+#define REQUEST_BYTES PLAN_COMMAND_BYTES
+#define COMMAND_EXTRA 512u /* The server adds at most this to a request. */
+#define PASSWORD      "sesame"
+#define ADDRESS_BYTES 24u
+#define KEY_SALT      0x6b6579ull
+
+/* These are details of DRAWING decisions, beside those of sim/octo/swarm.c. */
+enum {
+    ITEM_RESET = 96,
+    ITEM_ALLOCATION,
+    ITEM_LOOK_UP,
+    ITEM_OPEN,
+    ITEM_TERMINATE,
+    ITEM_SPLIT,
+    ITEM_PARTIAL,
+    ITEM_WHOLE_WRITES,
+    ITEM_PEER_BUFFER,
+    ITEM_CLIENT_BUFFER,
+    ITEM_REQUEST_TIMEOUT,
+    ITEM_STOP_TIMEOUT,
+    ITEM_SPARE_SESSION,
+    ITEM_RESTART_PAUSE,
+    ITEM_SNAPSHOT_WINDOW,
+    ITEM_LIBRARY,
+};
+
+/* These are details of SERVER decisions. Each selects something unusual, so that a plan names it
+ * only if it matters. */
+enum unusual {
+    UNUSUAL_NOISE = 1,
+    UNUSUAL_BATCHING,
+    UNUSUAL_NAMES,
+    UNUSUAL_PASSWORD,
+    UNUSUAL_FOLLOWER_READS,
+    UNUSUAL_PRIORITIES,
+    UNUSUAL_IDLE_TIMEOUT,
+    UNUSUAL_FEW_CLIENTS,
+    UNUSUAL_FEW_FORWARDS,
+    UNUSUAL_FEW_SESSIONS,
+    UNUSUAL_LITTLE_MEMORY,
+    UNUSUAL_SHORT_QUEUES,
+};
+
+struct addresses {
+    char peer[ADDRESS_BYTES], client[ADDRESS_BYTES];
+    uint8_t key[OCTO_SHIM_KEY_BYTES];
+};
+
+static bool unusual(struct octo_world *world, enum unusual what, uint32_t one_in, uint64_t *bits)
+{
+    const struct octo_key key = {.purpose = OCTO_DECIDE_SERVER, .detail = (uint8_t)what};
+
+    if (!world_chance(world, &key, 1000000 / one_in, false, bits))
+        return false;
+    *bits = octo_mix(*bits);
+    return true;
+}
+
+/* Limits that refuse clients, and options that move the leader, are for the default mix only. A
+ * scenario that counts answers or elections can then rely on their absence. */
+static bool in_swarm(struct octo_world *world, enum unusual what, uint32_t one_in, uint64_t *bits)
+{
+    return world->options.faults == OCTO_SIM_FAULTS_SWARM && unusual(world, what, one_in, bits);
+}
+
+/* ---- Faults and connections ------------------------------------------------------------------ */
+
+static uint32_t rate(struct octo_world *world, enum octo_fault fault, uint8_t item, uint32_t low,
+                     uint32_t high)
+{
+    const uint32_t given = world->options.tuning.rates_ppm[fault];
+
+    if (!world->drawing.on[fault])
+        return 0;
+    return given != 0 ? given : (uint32_t)swarm_scaled(world, item, low, high);
+}
+
+static void rates_draw(struct octo_world *world)
+{
+    struct octo_drawing *const drawing = &world->drawing;
+    const uint32_t *const given = world->options.tuning.rates_ppm;
+
+    drawing->reset_ppm = rate(world, OCTO_FAULT_CONNECTION_RESET, ITEM_RESET, 200, 10000);
+    drawing->allocation_ppm =
+        rate(world, OCTO_FAULT_ALLOCATION_FAILED, ITEM_ALLOCATION, 500, 30000);
+    drawing->look_up_ppm = rate(world, OCTO_FAULT_LOOK_UP_FAILED, ITEM_LOOK_UP, 20000, 300000);
+    drawing->open_ppm = rate(world, OCTO_FAULT_OPEN_FAILED, ITEM_OPEN, 30000, 300000);
+    drawing->terminate_ppm = rate(world, OCTO_FAULT_TERMINATE, ITEM_TERMINATE, 100000, 600000);
+    /* A late segment holds up all that follow it, which a late datagram does not. */
+    if (given[OCTO_FAULT_MESSAGE_DELAYED] == 0)
+        drawing->delay_ppm /= 8;
+    if (given[OCTO_FAULT_MESSAGE_LOST] == 0)
+        drawing->loss_ppm /= 2;
+}
+
+static void connections_draw(struct octo_world *world)
+{
+    struct server_engine *const servers = servers_of(world);
+    uint64_t bits;
+
+    servers->plain = octo_transport_plain();
+    servers->transport = &servers->plain;
+    if (world->options.transport || unusual(world, UNUSUAL_NOISE, 64, &bits))
+        servers->transport = &octo_transport_noise;
+    if (unusual(world, UNUSUAL_BATCHING, 2, &bits))
+        servers->turn_ns = 1 + octo_range(bits, 200000);
+    servers->names = world->drawing.look_up_ppm > 0 || unusual(world, UNUSUAL_NAMES, 8, &bits);
+    if (!swarm_chance(world, ITEM_WHOLE_WRITES, 250000)) {
+        servers->split_ppm = (uint32_t)swarm_scaled(world, ITEM_SPLIT, 2000, 200000);
+        servers->partial_ppm = (uint32_t)swarm_scaled(world, ITEM_PARTIAL, 2000, 200000);
+    }
+    servers->peer_buffer_bytes =
+        (uint32_t)swarm_scaled(world, ITEM_PEER_BUFFER, 8 * KIB, 256 * KIB);
+    servers->client_buffer_bytes = (uint32_t)swarm_scaled(world, ITEM_CLIENT_BUFFER, 512, 64 * KIB);
+}
+
+/* ---- Options and sizes ----------------------------------------------------------------------- */
+
+static void options_draw(struct octo_world *world, struct octo_shim_options *options)
+{
+    const struct octo_replicas *const replicas = replicas_of(world);
+    const struct octo_config *const config = &replicas->config;
+    const uint32_t election_ms = (uint32_t)(config->election_timeout_ns / OCTO_MS);
+    const uint32_t clients = world->drawing.client_count;
+    uint64_t bits;
+
+    octo_shim_defaults(options);
+    options->directory = "/data";
+    options->cluster_id = config->cluster_id;
+    options->machine = world->machine;
+    options->memory_bytes = config->machine_memory_bytes;
+    options->sessions_max = config->sessions_max;
+    options->clients_max = 4 * clients + 16;
+    options->request_bytes_max = REQUEST_BYTES;
+    options->output_bytes_max = 16 * REQUEST_BYTES;
+    options->election_timeout_ms = election_ms;
+    options->request_timeout_ms =
+        (uint32_t)swarm_scaled(world, ITEM_REQUEST_TIMEOUT, 2 * election_ms, 20 * election_ms);
+    options->stop_timeout_ms =
+        (uint32_t)swarm_scaled(world, ITEM_STOP_TIMEOUT, election_ms, 10 * election_ms);
+    options->lease_drift_ppm = config->lease_drift_ppm;
+    options->follower_reads =
+        replicas->near_reads_ppm > 0 || in_swarm(world, UNUSUAL_FOLLOWER_READS, 6, &bits);
+    if (unusual(world, UNUSUAL_PASSWORD, 4, &bits))
+        options->password = PASSWORD;
+    if (in_swarm(world, UNUSUAL_IDLE_TIMEOUT, 8, &bits))
+        options->idle_timeout_ms = election_ms + (uint32_t)octo_range(bits, 10ull * election_ms);
+    if (in_swarm(world, UNUSUAL_FEW_CLIENTS, 12, &bits))
+        options->clients_max = 2 + (uint32_t)octo_range(bits, clients);
+    if (!tuning_has(&world->options.tuning, OCTO_TUNE_SESSIONS) &&
+        in_swarm(world, UNUSUAL_FEW_SESSIONS, 8, &bits))
+        options->sessions_max = 4 + (uint32_t)octo_range(bits, clients + 12);
+}
+
+/* The sizes that follow from the options stay. The others are those of the swarm configuration. */
+static struct octo_config kernel_sizes(struct octo_world *world, const struct octo_config *derived)
+{
+    struct octo_config sizes = replicas_of(world)->config;
+
+    sizes.command_bytes_max = sizes.result_bytes_max = REQUEST_BYTES + COMMAND_EXTRA;
+    sizes.sessions_max = derived->sessions_max;
+    sizes.session_idle_ns = derived->session_idle_ns;
+    sizes.machine_memory_first =
+        derived->machine_memory_first != 0 ? sizes.machine_memory_bytes / 2 : 0;
+    sizes.snapshot_write_bytes = 32 * KIB;
+    sizes.snapshot_window_bytes =
+        (uint32_t)swarm_between(world, ITEM_SNAPSHOT_WINDOW, 2, 16) * sizes.snapshot_chunk_bytes;
+    return sizes;
+}
+
+static void sizes_draw(struct octo_world *world, struct octo_shim_options *options,
+                       struct octo_server_sizes *sizes)
+{
+    const octo_time_ns election_ns = replicas_of(world)->config.election_timeout_ns;
+    uint64_t bits;
+
+    *sizes = octo_server_sizes(options);
+    sizes->kernel = kernel_sizes(world, &sizes->kernel);
+    sizes->forwarded_max = 4 * world->drawing.client_count + 64;
+    sizes->client_memory_bytes = 64 * options->output_bytes_max;
+    sizes->spare_session_ns = swarm_scaled(world, ITEM_SPARE_SESSION, 20 * OCTO_MS, OCTO_SECOND);
+    sizes->restart_pause_ns = swarm_scaled(world, ITEM_RESTART_PAUSE, 20 * OCTO_MS, 200 * OCTO_MS);
+    sizes->restart_pause_max_ns = 4 * sizes->restart_pause_ns;
+    /* These have the same proportions as in production. */
+    sizes->handshake_ns = 10 * election_ns;
+    sizes->silence_ns = 8 * election_ns;
+    sizes->redial_ns = 2 * election_ns;
+    sizes->unproven_max = 2 * world->options.node_count + 2;
+    if (in_swarm(world, UNUSUAL_FEW_FORWARDS, 8, &bits)) {
+        sizes->forwarded_max = 2 + (uint32_t)octo_range(bits, world->drawing.client_count);
+        sizes->forwarded_bytes_max = 4ull * sizes->kernel.command_bytes_max;
+    }
+    if (in_swarm(world, UNUSUAL_LITTLE_MEMORY, 8, &bits)) {
+        options->output_bytes_max = 2 * REQUEST_BYTES;
+        sizes->client_memory_bytes = (4 + octo_range(bits, 28)) * options->output_bytes_max;
+    }
+    if (in_swarm(world, UNUSUAL_SHORT_QUEUES, 8, &bits))
+        sizes->queue_bytes = sizes->kernel.message_bytes_max + 64;
+}
+
+void settings_draw(struct octo_world *world)
+{
+    struct octo_replicas *const replicas = replicas_of(world);
+    struct server_engine *const servers = replicas->server;
+    struct octo_shim_options *const options = &servers->options;
+
+    rates_draw(world);
+    connections_draw(world);
+    servers->redis =
+        world->machine == &octo_machine_kv && !swarm_chance(world, ITEM_LIBRARY, 200000);
+    options_draw(world, options);
+    sizes_draw(world, options, &servers->sizes);
+
+    options->node_id = 1;
+    options->node_count = world->options.node_count;
+    octo_server_config(options, &servers->sizes, &replicas->config);
+    replicas->limits = octo_limits_first(&replicas->config);
+    world->drawing.heal_ns += 3ull * options->request_timeout_ms * OCTO_MS;
+}
+
+/* ---- Addresses and keys ---------------------------------------------------------------------- */
+
+void settings_secret(const struct octo_world *world, uint8_t key_of,
+                     uint8_t secret[OCTO_SHIM_KEY_BYTES])
+{
+    for (uint32_t at = 0; at < OCTO_SHIM_KEY_BYTES; at += 8)
+        octo_put_u64(secret + at,
+                     octo_mix(octo_mix(world->options.seed ^ KEY_SALT) + 256ull * key_of + at));
+}
+
+static const struct addresses *addresses_of(struct octo_world *world, uint8_t number)
+{
+    struct server_engine *const servers = servers_of(world);
+    struct addresses *addresses = servers->addresses[number];
+    uint8_t secret[OCTO_SHIM_KEY_BYTES];
+
+    if (addresses != NULL)
+        return addresses;
+    addresses = servers->addresses[number] = pool_take(&servers->pool, sizeof *addresses);
+    (void)snprintf(addresses->peer, ADDRESS_BYTES, servers->names ? "node.%u:%u" : "10.0.0.%u:%u",
+                   number, PEER_PORT);
+    (void)snprintf(addresses->client, ADDRESS_BYTES, "10.0.0.%u:%u", number, PEER_PORT + 1);
+    settings_secret(world, number, secret);
+    servers->transport->key_make(secret, secret, addresses->key);
+    return addresses;
+}
+
+struct octo_shim_node cluster_node(struct octo_world *world, octo_node_id id, uint8_t address_of,
+                                   uint8_t key_of)
+{
+    const struct addresses *const addresses = addresses_of(world, address_of);
+    struct octo_shim_node node = {
+        .id = id, .address = addresses->peer, .client_address = addresses->client};
+
+    memcpy(node.public_key, addresses_of(world, key_of)->key, sizeof node.public_key);
+    return node;
+}
+
+uint8_t address_number(const struct octo_address *address)
+{
+    const bool known =
+        strncmp(address->host, "node.", 5) == 0 || strncmp(address->host, "10.0.0.", 7) == 0;
+
+    if (!known || address->port != PEER_PORT)
+        return 0;
+    return (uint8_t)strtoul(strrchr(address->host, '.') + 1, NULL, 10);
+}
+
+void address_numeric(uint8_t number, bool obsolete, struct octo_address *address)
+{
+    (void)snprintf(address->host, sizeof address->host, "10.0.%d.%u", obsolete, number);
+    address->port = PEER_PORT;
+}
+
+/* ---- Machines -------------------------------------------------------------------------------- */
+
+/* Some nodes are preferred as leaders. */
+static void priorities_draw(struct octo_world *world)
+{
+    const uint64_t levels = world->options.tuning.values[OCTO_TUNE_PRIORITIES];
+    uint64_t bits = 0;
+
+    if (levels == 0 && !in_swarm(world, UNUSUAL_PRIORITIES, 8, &bits))
+        return;
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        cluster_settings(world, id)->options.priority =
+            (uint32_t)(levels != 0 ? (id - 1) % levels : octo_range(octo_mix(bits + id), 3));
+}
+
+void settings_create(struct octo_world *world)
+{
+    const uint32_t founders = cluster_founders(world);
+
+    servers_of(world)->options.machine = guard_machine(world);
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        struct machine_settings *const settings = cluster_settings(world, id);
+        settings->options = servers_of(world)->options;
+        settings->options.node_id = id;
+        settings->options.nodes = settings->nodes;
+        settings->options.node_count = founders;
+        settings->options.joins = id > founders;
+        settings->address_of = settings->key_of = (uint8_t)id;
+        settings->founders = id > founders ? 0 : founders;
+        for (uint8_t other = 1; other <= founders; other++)
+            settings->nodes[other - 1] = cluster_node(world, other, other, other);
+        world->hosts[id].held = id > founders;
+    }
+    priorities_draw(world);
+}
+
+struct machine_settings *cluster_settings(struct octo_world *world, octo_node_id machine)
+{
+    return &machine_of(world, machine)->settings;
+}
+
+uint32_t cluster_founders(const struct octo_world *world)
+{
+    return churn_voters(world);
+}
+
+bool cluster_speaks_redis(const struct octo_world *world)
+{
+    return servers_of(world)->redis;
+}
+
+const struct octo_server_sizes *cluster_sizes(const struct octo_world *world)
+{
+    return &servers_of(world)->sizes;
+}

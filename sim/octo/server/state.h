@@ -1,0 +1,218 @@
+/* The state of the server engine, and the calls between its files.
+ *
+ *     engine.c       the engine's table, and the check that the servers are at rest
+ *     settings.c     what a seed selects: sizes, options, addresses and keys
+ *     supervisor.c   when processes start and end
+ *     process.c      the event loop of a process, its directory and its library calls
+ *     connection.c   the connections of a process, and name look-ups
+ *     socket.c       byte streams
+ *     heap.c         the memory of a process
+ *     contract.c     checks of what a server and its transport promise their host
+ *     trace.c        the trace hash and the trace text
+ */
+#ifndef OCTO_SIM_OCTO_SERVER_STATE_H
+#define OCTO_SIM_OCTO_SERVER_STATE_H
+
+#include "sim/octo/replicas.h"
+#include "sim/octo/server/heap.h"
+#include "sim/octo/server/socket.h"
+
+#define ITEM_TIMER    OCTO_ITEM_ENGINE /* The token is the offset of a timer in the world. */
+#define OBSERVERS_MAX 4u
+#define PEER_PORT     7000u
+
+/* This is a connection of a process, from ADOPT, LOOK_UP or CONNECT until CLOSE or CLOSED. */
+struct connection {
+    struct machine *machine;
+    octo_connection number;
+    struct socket *socket; /* This is NULL during a look-up. */
+    struct timer timer;    /* This ends a look-up or a slow write. */
+    uint8_t address;       /* A look-up finds this address, or none if it is 0. */
+    bool stale;            /* The look-up finds an obsolete address first. */
+    const uint8_t *bytes;  /* These belong to the write in flight. */
+    uint32_t size;
+    uint32_t size_most; /* The system takes at most this many of them. */
+    bool blocked;       /* The write waits for space in the buffers. */
+    bool listed;        /* The connection is in the list `writes`. */
+    struct connection *next;
+};
+
+struct call {
+    struct call *next;
+    call_handler *handler;
+    void *context;
+    enum octo_call_kind kind;
+    uint32_t size;
+    bool delivered;
+    uint8_t bytes[]; /* These are the headroom and the command. */
+};
+
+/* All of this is zeroed when a process starts. */
+struct process {
+    struct octo_server *server; /* This is NULL while no process runs. */
+    struct machine_settings settings;
+    uint32_t ports;          /* Bit n is set while the process listens at port n. */
+    bool stopping;           /* The server has emitted STOPPING. */
+    bool signalled;          /* The server was sent a SIGTERM. */
+    bool open_failed;        /* The latest attempt to open the directory fails. */
+    bool turn_due;           /* An event was delivered since the last TURN. */
+    uint32_t disk_busy;      /* This many disk operations are in flight. */
+    octo_time_ns deadline;   /* The last TURN returned this, on the machine's clock. */
+    uint64_t effects;        /* This counts the effects so far, except for LOG. */
+    struct socket *accepted; /* This is set during the step of an ACCEPTED, until ADOPT. */
+    struct connection *writes, **writes_end; /* These have a write that can complete at once. */
+    struct call *calls;
+    struct octo_server_effect exit; /* Its kind is 0 until the server emits EXIT. */
+
+    /* contract.c */
+    struct octo_endpoint *endpoint;
+    enum octo_err halt;     /* The latest kernel has halted for this reason. */
+    octo_time_ns halted_at; /* This is on the machine's clock. */
+    uint32_t wakes;         /* This counts the times that the process has stopped waiting. */
+    uint32_t idle_turns;    /* This many TURNs in a row had no effect and did not wait. */
+};
+
+enum order { ORDER_NONE = 0, ORDER_START, ORDER_STOP, ORDER_KILL };
+
+struct machine {
+    struct octo_world *world;
+    struct octo_host_node *host;
+    octo_node_id id;
+    bool powerless; /* The machine has lost power, and has not started since. */
+    struct machine_settings settings;
+    struct heap heap;
+    struct process process;
+    struct connection **connections; /* The index is the number of a connection. */
+    uint32_t connection_capacity;
+    enum order order;     /* The operator's latest order takes effect when `ordered` fires. */
+    octo_time_ns down_ns; /* The supervisor waits this long after a fault's SIGTERM. */
+    struct timer ordered, terminated, opened, listened, called;
+};
+
+struct server_engine {
+    struct octo_server_sizes sizes;
+    const struct octo_transport *transport; /* This is Noise, or `plain`. */
+    struct octo_transport plain;
+    struct octo_transport watched; /* The servers use this, which passes on to `transport`. */
+    bool redis;
+    bool names; /* The addresses of peers are host names. */
+    uint32_t peer_buffer_bytes, client_buffer_bytes;
+    octo_time_ns turn_ns; /* A TURN follows the first event of an iteration after this time. */
+    uint32_t split_ppm;   /* This share of the writes arrives in several parts. */
+    uint32_t partial_ppm; /* The system takes this share of the writes partly or late. */
+    struct octo_shim_options options; /* All machines begin with these. */
+
+    struct pool pool;
+    struct sockets sockets;
+    struct machine *stepping; /* This machine's server is in a step. */
+    struct addresses *addresses[UINT8_MAX + 1];
+    const struct cluster_observer *observers[OBSERVERS_MAX];
+    uint32_t observer_count;
+    struct machine machines[OCTO_SIM_NODES_MAX + 1]; /* Index 0 is unused. */
+};
+
+static inline struct server_engine *servers_of(const struct octo_world *world)
+{
+    return replicas_of(world)->server;
+}
+
+static inline struct machine *machine_of(const struct octo_world *world, octo_node_id id)
+{
+    return &servers_of(world)->machines[id];
+}
+
+/* OBSERVERS_NOTIFY calls a member of every observer that has it. */
+#define OBSERVERS_NOTIFY(world, member, ...)                            \
+    do {                                                                \
+        const struct server_engine *const observed = servers_of(world); \
+        for (uint32_t nth = 0; nth < observed->observer_count; nth++) { \
+            if (observed->observers[nth]->member != NULL)               \
+                observed->observers[nth]->member((world), __VA_ARGS__); \
+        }                                                               \
+    } while (0)
+
+/* machine_defers returns true if the process is paused. The timer then fires again afterwards. */
+static inline bool machine_defers(const struct machine *machine, struct timer *timer)
+{
+    if (!host_is_paused(machine->world, machine->id))
+        return false;
+    timer_set(machine->world, timer, machine->host->paused_until);
+    return true;
+}
+
+/* ---- timer.c --------------------------------------------------------------------------------- */
+
+void timer_item(struct octo_world *world, const struct octo_item *item);
+
+/* ---- settings.c ------------------------------------------------------------------------------ */
+
+/* settings_draw completes the swarm configuration. settings_create configures the machines. */
+void settings_draw(struct octo_world *world);
+void settings_create(struct octo_world *world);
+void settings_secret(const struct octo_world *world, uint8_t key_of,
+                     uint8_t secret[OCTO_SHIM_KEY_BYTES]);
+
+/* address_number returns the number of a peer's address, or 0 if the world has no such address.
+ * address_numeric writes the numeric form of an address. Nothing listens at an obsolete one. */
+uint8_t address_number(const struct octo_address *address);
+void address_numeric(uint8_t number, bool obsolete, struct octo_address *address);
+
+/* ---- supervisor.c ---------------------------------------------------------------------------- */
+
+void supervisor_create(struct machine *machine);
+/* These are `start` and `stop` of the engine. */
+void supervisor_start(struct octo_world *world, octo_node_id id);
+void supervisor_stop(struct octo_world *world, octo_node_id id, bool power_loss);
+/* supervisor_exited ends a process whose server has emitted EXIT, or could not be created. */
+void supervisor_exited(struct machine *machine);
+
+/* machine_at returns the machine that has an address, or 0. */
+octo_node_id machine_at(const struct octo_world *world, uint8_t address);
+bool machine_listens(const struct octo_world *world, octo_node_id id, enum octo_port port,
+                     uint8_t address);
+
+/* ---- process.c ------------------------------------------------------------------------------- */
+
+void process_create(struct machine *machine);
+void process_begin(struct machine *machine);
+void process_end(struct machine *machine, bool power_loss);
+
+/* process_step steps the server, and returns false if the process or the run has ended.
+ * process_deliver does the same for an event from outside, and then continues the loop. */
+bool process_step(struct machine *machine, struct octo_server_event *event);
+void process_deliver(struct machine *machine, struct octo_server_event *event);
+/* process_continue completes writes, and makes sure that a TURN follows. */
+void process_continue(struct machine *machine);
+
+/* These are `timer` and `disk_done` of the engine. */
+void process_timer(struct octo_host_node *host);
+void process_disk_done(struct octo_host_node *host, struct octo_event *completion);
+
+/* ---- connection.c ---------------------------------------------------------------------------- */
+
+/* connection_execute executes the effects ADOPT .. CLOSE. */
+void connection_execute(struct machine *machine, const struct octo_server_effect *effect);
+void connection_accept(struct machine *machine, struct socket *socket);
+/* connections_write completes the writes that can complete at once. It returns false if the process
+ * or the run has ended. */
+bool connections_write(struct machine *machine);
+void connections_end(struct machine *machine, bool power_loss);
+
+/* ---- contract.c ------------------------------------------------------------------------------ */
+
+void contract_create(struct octo_world *world);
+void contract_kernel_stepped(struct machine *machine, const struct octo_effects *effects);
+void contract_opens(struct machine *machine);
+void contract_turned(struct machine *machine, octo_time_ns now, bool idle);
+/* contract_waited may step the server, and returns false if the process or the run has ended. */
+bool contract_waited(struct machine *machine);
+void contract_exited(struct machine *machine);
+void contract_freed(struct machine *machine, size_t leaked_bytes);
+bool contract_at_rest(const struct octo_world *world, char *why, size_t size);
+
+/* ---- trace.c --------------------------------------------------------------------------------- */
+
+void trace_server_event(const struct machine *machine, const struct octo_server_event *event);
+void trace_server_effect(const struct machine *machine, const struct octo_server_effect *effect);
+
+#endif

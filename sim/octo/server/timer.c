@@ -1,0 +1,34 @@
+/* Timers. One item of the queue serves a timer at a time. An earlier time replaces that item, and a
+ * later one waits for it, which spares the queue the timeouts that never expire. */
+#include "sim/octo/server/state.h"
+
+void timer_init(struct timer *timer, void (*fire)(struct octo_world *world, void *context),
+                void *context, uint64_t name)
+{
+    *timer = (struct timer){fire, context, name, OCTO_NEVER, OCTO_NEVER};
+}
+
+void timer_set(struct octo_world *world, struct timer *timer, octo_time_ns due)
+{
+    timer->due = octo_max_u64(due, world->now);
+    if (timer->due >= timer->queued)
+        return;
+    timer->queued = timer->due;
+    world_at_named(world, timer->due, ITEM_TIMER, 0,
+                   (uint64_t)((uint8_t *)timer - (uint8_t *)world), timer->name);
+}
+
+void timer_item(struct octo_world *world, const struct octo_item *item)
+{
+    struct timer *const timer = (struct timer *)(void *)((uint8_t *)world + item->token);
+
+    if (item->time != timer->queued)
+        return;
+    timer->queued = OCTO_NEVER;
+    if (timer->due > world->now) {
+        timer_set(world, timer, timer->due);
+        return;
+    }
+    timer->due = OCTO_NEVER;
+    timer->fire(world, timer->context);
+}
