@@ -21,8 +21,12 @@
 
 #include "server/base/address.h"
 #include "server/base/allocator.h"
-#include "server/options.h"
+#include "server/base/text.h"
 #include "server/outcome.h"
+#include "server/peers/table.h"
+#include "server/process/halt.h"
+#include "server/process/meter.h"
+#include "server/process/options.h"
 
 struct octo_server;
 
@@ -33,6 +37,9 @@ enum octo_port {
     OCTO_PORT_PEER = 2,   /* Other nodes connect here. */
     OCTO_PORT_ADMIN = 3,  /* A connection carries one command line and its JSON answer. */
 };
+
+#define OCTO_ADMIN_REQUEST_BYTES 256u /* This limits a command line, with its end. */
+#define OCTO_ADMIN_ANSWER_BYTES  65536u
 
 #define OCTO_PORT_COUNT 4u /* The count includes 0, which is not a port. */
 
@@ -220,9 +227,8 @@ struct octo_server_effect {
 struct octo_server_effects {
     void *context;
     void (*emit)(void *context, const struct octo_server_effect *effect);
-    /* Each step sets this to the latest time for the next TURN. After a TURN, a time that is not
-     * later than `now` means that more work is ready. Any other event needs a TURN before the host
-     * waits, whatever the deadline is. */
+    /* Each step sets this to the latest time for the next TURN. A time that is not later than `now`
+     * means that work is ready, which is always so after an event other than TURN. */
     octo_time_ns deadline;
 };
 
@@ -238,6 +244,8 @@ struct octo_server_sizes {
     uint64_t client_memory_bytes;  /* This limits the buffers of all client connections. */
     octo_time_ns spare_session_ns; /* An unused session waits this long for a new connection. */
     octo_time_ns restart_pause_ns, restart_pause_max_ns; /* The pause doubles with each halt. */
+    /* These are calls_max and waiting_bytes of struct octo_resp_limits. */
+    uint32_t pipeline_max, client_input_bytes;
     /* These are as in struct octo_transport_config. */
     uint32_t queue_bytes, unproven_max;
     octo_time_ns handshake_ns, silence_ns, redial_ns;
@@ -295,6 +303,16 @@ const struct octo_node *octo_server_kernel(const struct octo_server *server);
 
 /* octo_server_peer returns the node, possibly this one, that the server knows in a slot, or 0. */
 octo_node_id octo_server_peer(const struct octo_server *server, uint32_t slot);
+
+struct octo_server_view {
+    struct octo_node_view kernel; /* This is the view after the kernel's last step. */
+    const struct octo_meter *meter;
+    uint32_t connected;           /* Bit n stands for the peer in slot n. */
+    uint32_t calls, disk_pending; /* These count what is in flight. */
+    uint32_t restarts;
+};
+
+void octo_server_look(const struct octo_server *server, struct octo_server_view *view);
 
 /* octo_server_metrics_page appends the server's metrics in the text format of Prometheus. */
 void octo_server_metrics_page(const struct octo_server *server, struct octo_buffer *out);

@@ -35,6 +35,8 @@ unit_tests = {
   'drawing': sim,
   'lull': sim,
   'gateway': [hook, server],
+  'server_peer_table': [hook, server],
+  'server_snapshots': [hook, server],
   'history': [hook, history],
   'identity': [hook, vfs],
   'image': [hook, oracle],
@@ -116,11 +118,9 @@ if posixdisk_sources.length() > 0
     'service': [hook, shim],
     'service_members': [hook, shim],
     'ships': [hook, shim],
-    'shim_keeper': [hook, shim],
     'shim_log': [hook, shim],
     'shim_meter': [hook, shim],
     'shim_options': [hook, shim],
-    'shim_roster': [hook, shim],
   }
 endif
 

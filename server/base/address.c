@@ -60,6 +60,13 @@ enum octo_err octo_address_listen(const char *text, struct octo_address *address
     return OCTO_ERR_OK;
 }
 
+bool octo_address_numeric(const struct octo_address *address)
+{
+    struct in_addr four;
+
+    return strchr(address->host, ':') != NULL || inet_pton(AF_INET, address->host, &four) == 1;
+}
+
 bool octo_address_loopback(const struct octo_address *address)
 {
     struct in_addr four;

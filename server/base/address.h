@@ -6,6 +6,8 @@
 
 #define OCTO_HOST_BYTES 256u /* of a host's name, its end included */
 
+#define OCTO_END_BYTES 80u /* This holds a numeric address, its port and the terminator. */
+
 struct octo_address {
     char host[OCTO_HOST_BYTES]; /* without brackets */
     uint16_t port;              /* 0: any that is free, for listening */
@@ -17,6 +19,9 @@ enum octo_err octo_address_parse(const char *text, struct octo_address *address)
 /* octo_address_listen reads where to listen: as octo_address_parse, or a port by itself, which is
  * on loopback. */
 enum octo_err octo_address_listen(const char *text, struct octo_address *address) OCTO_MUST_USE;
+
+/* octo_address_numeric returns true if the host is an IP address, which needs no look-up. */
+bool octo_address_numeric(const struct octo_address *address);
 
 /* octo_address_loopback: whether only this machine can reach it. False for names that would have to
  * be looked up, but for "localhost". */

@@ -15,10 +15,16 @@ struct octo_heap {
     void (*release)(void *context, void *block, size_t size);
 };
 
+/* octo_allocate_raw returns `size` bytes with any contents, or NULL. */
+static inline void *octo_allocate_raw(const struct octo_heap *allocator, size_t size)
+{
+    return allocator->resize(allocator->context, NULL, 0, size);
+}
+
 /* octo_allocate returns `size` zeroed bytes, or NULL. */
 static inline void *octo_allocate(const struct octo_heap *allocator, size_t size)
 {
-    void *block = allocator->resize(allocator->context, NULL, 0, size);
+    void *block = octo_allocate_raw(allocator, size);
 
     return block == NULL ? NULL : memset(block, 0, size);
 }

@@ -14,6 +14,17 @@ static uint64_t id_of(const struct octo_gateway *gateway, const struct caller *c
     return (uint64_t)caller->generation << 32 | (uint64_t)(caller - gateway->callers);
 }
 
+/* Returns a free caller, or 0. One that was used before keeps its generation. */
+static uint32_t caller_take(struct octo_gateway *gateway, enum caller_list list)
+{
+    const uint32_t touched = gateway->callers_in.touched;
+    const uint32_t number = lists_take(&gateway->callers_in, list);
+
+    if (number > touched)
+        gateway->callers[number] = (struct caller){.phase = PHASE_NONE};
+    return number;
+}
+
 static struct ask ask_of(const struct octo_gateway *gateway, const struct caller *caller,
                          octo_time_ns now)
 {
@@ -225,7 +236,7 @@ static void refused(struct octo_gateway *gateway, octo_time_ns now, struct calle
  * kept for the next connection: what was done with it is not known here. */
 static void unused_close(struct octo_gateway *gateway, octo_time_ns now, octo_client_id session)
 {
-    const uint32_t number = lists_take(&gateway->callers_in, CALLERS_BUSY);
+    const uint32_t number = caller_take(gateway, CALLERS_BUSY);
     struct caller *caller = &gateway->callers[number];
 
     if (number == 0)
@@ -268,7 +279,7 @@ octo_caller octo_gateway_attach(struct octo_gateway *gateway, void *connection)
         lists_move(&gateway->callers_in, number, CALLERS_QUIET);
         gateway->counts.sessions_reused++;
     } else {
-        number = lists_take(&gateway->callers_in, CALLERS_QUIET);
+        number = caller_take(gateway, CALLERS_QUIET);
     }
     if (number == 0)
         return 0; /* too many sessions wait to be closed */

@@ -6,8 +6,6 @@
  * what it has of those is waited for, and a session that nobody waits for any more is closed. */
 #include "server/gateway/state.h"
 
-#include <stdlib.h>
-
 #define SWEEP_NS          (100 * OCTO_MS)
 #define CLOSE_PATIENCE_MS 1000u
 
@@ -46,7 +44,7 @@ static void command_free(struct octo_gateway *gateway, struct desk_ask *ask)
 {
     if (ask->owned != NULL)
         gateway->owned_bytes -= ask->ask.size;
-    free(ask->owned);
+    octo_deallocate(&gateway->host.heap, ask->owned, ask->ask.size);
     ask->owned = NULL;
     ask->ask.command = NULL;
 }
@@ -117,7 +115,7 @@ static bool command_keep(struct octo_gateway *gateway, struct desk_ask *kept)
         return true;
     if (gateway->owned_bytes + size > gateway->options.asks_bytes_max)
         return false;
-    kept->owned = malloc(size);
+    kept->owned = octo_allocate_raw(&gateway->host.heap, size);
     if (kept->owned == NULL)
         return false;
     memcpy(kept->owned, kept->ask.command, size);
@@ -225,6 +223,7 @@ static bool round_begin(struct octo_gateway *gateway, struct octo_event *event)
 static void command_give(struct octo_gateway *gateway, struct desk_ask *ask)
 {
     gateway->given = ask->owned;
+    gateway->given_bytes = ask->ask.size;
     if (ask->owned != NULL)
         gateway->owned_bytes -= ask->ask.size;
     ask->owned = NULL;
@@ -235,7 +234,7 @@ bool octo_gateway_event(struct octo_gateway *gateway, struct octo_event *event)
 {
     const uint32_t number = gateway->asks_in.heads[DESK_READY].first;
 
-    free(gateway->given);
+    octo_deallocate(&gateway->host.heap, gateway->given, gateway->given_bytes);
     gateway->given = NULL;
     if (number == 0)
         return round_begin(gateway, event);

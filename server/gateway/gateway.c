@@ -1,7 +1,5 @@
 #include "server/gateway/state.h"
 
-#include <stdlib.h>
-
 const char *octo_fate_text(enum octo_fate fate)
 {
     switch (fate) {
@@ -16,17 +14,27 @@ const char *octo_fate_text(enum octo_fate fate)
     return "";
 }
 
-static bool lists_make(struct lists *lists, uint32_t capacity)
+/* The tables are large, so an element is initialized only when it is first used. */
+static bool tables_make(struct octo_gateway *gateway)
 {
-    lists->capacity = capacity;
-    lists->links = calloc((size_t)capacity + 1, sizeof *lists->links);
-    return lists->links != NULL;
+    const struct octo_heap *heap = &gateway->host.heap;
+    const size_t callers = (size_t)gateway->callers_in.capacity + 1;
+    const size_t asks = (size_t)gateway->asks_in.capacity + 1;
+
+    gateway->callers = octo_allocate_raw(heap, callers * sizeof(struct caller));
+    gateway->callers_in.links = octo_allocate_raw(heap, callers * sizeof(struct link));
+    gateway->asks = octo_allocate_raw(heap, asks * sizeof(struct desk_ask));
+    gateway->asks_in.links = octo_allocate_raw(heap, asks * sizeof(struct link));
+    gateway->buckets = octo_allocate(heap, ((size_t)gateway->buckets_mask + 1) * sizeof(uint32_t));
+    gateway->frame = octo_allocate_raw(heap, gateway->frame_bytes);
+    return gateway->callers != NULL && gateway->callers_in.links != NULL && gateway->asks != NULL &&
+           gateway->asks_in.links != NULL && gateway->buckets != NULL && gateway->frame != NULL;
 }
 
 struct octo_gateway *octo_gateway_create(const struct octo_gateway_options *options,
                                          const struct octo_gateway_host *host)
 {
-    struct octo_gateway *gateway = calloc(1, sizeof *gateway);
+    struct octo_gateway *gateway = octo_allocate(&host->heap, sizeof *gateway);
     uint32_t buckets = 64;
 
     if (gateway == NULL)
@@ -39,18 +47,13 @@ struct octo_gateway *octo_gateway_create(const struct octo_gateway_options *opti
     gateway->frame_bytes = ASK_HEADER_BYTES + (uint32_t)octo_max_u64(options->command_bytes_max,
                                                                      options->result_bytes_max);
     /* As many sessions again may wait for a connection, or to be closed. */
-    const uint32_t callers = 2 * options->callers_max;
-    gateway->callers = calloc((size_t)callers + 1, sizeof *gateway->callers);
-    gateway->asks = calloc((size_t)options->asks_max + 1, sizeof *gateway->asks);
-    gateway->buckets = calloc(buckets, sizeof *gateway->buckets);
-    gateway->frame = malloc(gateway->frame_bytes);
-    const bool listed = lists_make(&gateway->callers_in, callers) &&
-                        lists_make(&gateway->asks_in, options->asks_max);
-    if (!listed || gateway->callers == NULL || gateway->asks == NULL || gateway->buckets == NULL ||
-        gateway->frame == NULL) {
+    gateway->callers_in.capacity = 2 * options->callers_max;
+    gateway->asks_in.capacity = options->asks_max;
+    if (!tables_make(gateway)) {
         octo_gateway_free(gateway);
         return NULL;
     }
+    gateway->callers[0] = (struct caller){.phase = PHASE_NONE};
     return gateway;
 }
 
@@ -58,16 +61,21 @@ void octo_gateway_free(struct octo_gateway *gateway)
 {
     if (gateway == NULL)
         return;
-    for (uint32_t i = 1; i <= gateway->asks_in.touched && gateway->asks != NULL; i++)
-        free(gateway->asks[i].owned);
-    free(gateway->given);
-    free(gateway->callers);
-    free(gateway->callers_in.links);
-    free(gateway->asks);
-    free(gateway->asks_in.links);
-    free(gateway->buckets);
-    free(gateway->frame);
-    free(gateway);
+    const struct octo_heap heap = gateway->host.heap;
+    const size_t callers = (size_t)gateway->callers_in.capacity + 1;
+    const size_t asks = (size_t)gateway->asks_in.capacity + 1;
+
+    for (uint32_t i = 1; i <= gateway->asks_in.touched; i++)
+        octo_deallocate(&heap, gateway->asks[i].owned, gateway->asks[i].ask.size);
+    octo_deallocate(&heap, gateway->given, gateway->given_bytes);
+    octo_deallocate(&heap, gateway->callers, callers * sizeof(struct caller));
+    octo_deallocate(&heap, gateway->callers_in.links, callers * sizeof(struct link));
+    octo_deallocate(&heap, gateway->asks, asks * sizeof(struct desk_ask));
+    octo_deallocate(&heap, gateway->asks_in.links, asks * sizeof(struct link));
+    octo_deallocate(&heap, gateway->buckets,
+                    ((size_t)gateway->buckets_mask + 1) * sizeof(uint32_t));
+    octo_deallocate(&heap, gateway->frame, gateway->frame_bytes);
+    octo_deallocate(&heap, gateway, sizeof *gateway);
 }
 
 void octo_gateway_received(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,

@@ -16,7 +16,7 @@
 #ifndef OCTO_SERVER_GATEWAY_GATEWAY_H
 #define OCTO_SERVER_GATEWAY_GATEWAY_H
 
-#include "kernel/kernel.h"
+#include "server/base/allocator.h"
 #include "server/outcome.h"
 
 struct octo_gateway;
@@ -24,6 +24,7 @@ typedef uint32_t octo_caller; /* a connection of a client; 0 is none */
 
 struct octo_gateway_host {
     void *context;
+    struct octo_heap heap;
     /* Sends a frame to another node's gateway, which gets it by octo_gateway_received, or not at
      * all. False: there is no connection, or no room; it was not sent. The bytes are copied. */
     bool (*send)(void *context, octo_node_id to, const uint8_t *bytes, uint32_t size);

@@ -15,7 +15,7 @@ struct link {
 };
 
 struct lists {
-    struct link *links; /* capacity + 1 of them, zeroed */
+    struct link *links; /* capacity + 1 of them */
     uint32_t capacity;
     uint32_t touched; /* numbers above it were never taken */
     struct {

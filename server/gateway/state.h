@@ -73,7 +73,8 @@ struct octo_gateway {
     uint32_t *buckets;
     uint32_t buckets_mask;
     uint64_t owned_bytes;
-    uint8_t *given;              /* a command's bytes that the present event shows */
+    uint8_t *given; /* a command's bytes that the present event shows */
+    uint32_t given_bytes;
     uint64_t rounds[ROUNDS_MAX]; /* ids of READ events; 0: none under way */
     uint64_t last_round;
     octo_time_ns swept; /* when the desk was last looked through for what expired */

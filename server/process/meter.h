@@ -5,7 +5,7 @@
 #ifndef OCTO_SERVER_PROCESS_METER_H
 #define OCTO_SERVER_PROCESS_METER_H
 
-#include "server/gateway/gateway.h"
+#include "server/outcome.h"
 
 /* Upper bounds of a histogram's buckets; one more takes what is above. */
 #define OCTO_METER_BOUNDS 16u

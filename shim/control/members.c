@@ -1,7 +1,7 @@
 /* The other end of shim/members.h: for octoctl, and programs that look after nodes. */
-#include "shim/admin.h"
+#include "shim/control/socket.h"
 #include "shim/system/error_text.h"
-#include "server/peers/table.h"
+#include "server/server.h"
 #include "shim/transport/transport.h"
 
 #include <stdio.h>

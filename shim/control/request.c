@@ -1,5 +1,5 @@
 /* The other end of the control socket: for octoctl. */
-#include "shim/admin.h"
+#include "shim/control/socket.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,214 +1,203 @@
-/* A node with all its parts: made and taken down. */
-#include "shim/system/clock.h"
-#include "shim/host/host.h"
-#include "shim/system/log.h"
-#include "server/process/options.h"
-#include "shim/system/pid.h"
 #include "shim/backup/restore.h"
+#include "shim/host/host.h"
+#include "shim/system/clock.h"
+#include "shim/system/log.h"
+#include "shim/system/pages.h"
+#include "shim/system/pid.h"
 #include "shim/transport/transport.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#define ASKS_MAX      65536u
-#define SESSION_IDLE  OCTO_SECOND
-#define ATTEMPT_TIMES 2u /* the least election time-out: who does not answer is asked again */
-#define RESTART_PAUSE OCTO_SECOND
-#define DRAIN_TIME    OCTO_SECOND /* for what the disk has begun, when all else has ended */
-#define CLOSE_TURNS   100 /* of the loop, a millisecond each, until all handles are closed */
+#define TURNS_MAX   16u /* After this many turns in a row, the loop polls its sockets. */
+#define CLOSE_TURNS 100 /* The loop gets this many milliseconds to close its handles. */
 
-/* ---- What the parts say to each other -------------------------------------------------------- */
+/* ---- Effects --------------------------------------------------------------------------------- */
 
-static bool send_request(void *context, octo_node_id to, const uint8_t *bytes, uint32_t size)
+static void peers_publish(struct octo_host *host)
 {
-    const struct octo_host *host = context;
-
-    return host->peers != NULL &&
-           octo_peers_try(host->peers, to, OCTO_LANE_REQUEST, bytes, size) == OCTO_ERR_OK;
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++)
+        host->peers[slot - 1] = octo_server_peer(host->server, slot);
 }
 
-static void on_done(void *context, void *connection, enum octo_fate fate, const uint8_t *result,
-                    uint32_t size)
+bool octo_host_knows(const struct octo_host *host, octo_node_id id)
+{
+    return id != 0 && host->peers[octo_slot(id) - 1] == id;
+}
+
+static void exited(struct octo_host *host, const struct octo_server_effect *effect)
+{
+    host->ended = true;
+    host->status = effect->exit.status;
+    host->reason = effect->exit.reason;
+    (void)snprintf(host->why, sizeof host->why, "%s", effect->exit.why);
+    uv_stop(&host->loop);
+}
+
+static void disk_submit(struct octo_host *host, const struct octo_disk_op *op)
+{
+    const enum octo_err err = octo_posixdisk_submit(host->disk, op);
+
+    octo_assert(err == OCTO_ERR_OK); /* The queue holds more than a kernel can submit. */
+    host->disk_pending++;
+}
+
+static void execute(void *context, const struct octo_server_effect *effect)
 {
     struct octo_host *host = context;
 
-    if (octo_keeper_owns(host->keeper, connection)) {
-        octo_keeper_told(host->keeper, connection, fate, result, size);
-        return;
+    switch (effect->kind) {
+    case OCTO_SERVER_OPEN:
+        host->open_wanted = true;
+        break;
+    case OCTO_SERVER_DISK:
+        disk_submit(host, effect->disk);
+        break;
+    case OCTO_SERVER_LISTEN:
+        host->listen_wanted = true;
+        break;
+    case OCTO_SERVER_UNLISTEN:
+    case OCTO_SERVER_ADOPT:
+    case OCTO_SERVER_LOOK_UP:
+    case OCTO_SERVER_CONNECT:
+    case OCTO_SERVER_WRITE:
+    case OCTO_SERVER_READ_PAUSE:
+    case OCTO_SERVER_READ_RESUME:
+    case OCTO_SERVER_CLOSE:
+        octo_sockets_execute(host, effect);
+        break;
+    case OCTO_SERVER_ANSWER:
+    case OCTO_SERVER_LEADER:
+    case OCTO_SERVER_STOPPING:
+        if (host->program.effect != NULL)
+            host->program.effect(host->program.context, effect);
+        break;
+    case OCTO_SERVER_PEERS:
+        peers_publish(host);
+        break;
+    case OCTO_SERVER_LANE_MESSAGE:
+    case OCTO_SERVER_LANE_STATE:
+        octo_tenants_effect(host, effect);
+        break;
+    case OCTO_SERVER_LOG:
+        octo_log(effect->log.level, effect->log.event, "%s", effect->log.fields);
+        break;
+    case OCTO_SERVER_EXIT:
+        exited(host, effect);
+        break;
     }
-    host->core.meter.fates[fate]++;
-    host->front.done(host->front.context, connection, fate, result, size);
 }
 
-static void query(void *context, const uint8_t *command, uint32_t size, struct octo_buffer *result)
-{
-    const struct octo_host *host = context;
+/* ---- Events ---------------------------------------------------------------------------------- */
 
-    if (octo_keeper_answers(command, size, host->core.view.applied, result))
-        return;
-    result->size = 0; /* of a node with another machine, or none that makes sense */
-    if (size >= host->read_mark_bytes && host->core.machine->query != NULL)
-        octo_node_query(host->core.node, host->core.machine, command + host->read_mark_bytes,
-                        size - host->read_mark_bytes, result);
+static void step(struct octo_host *host, struct octo_server_event *event)
+{
+    event->now = octo_clock();
+    event->wall = octo_clock_wall();
+    octo_server_step(host->server, event, &host->effects);
 }
 
-bool octo_host_query(struct octo_host *host, const uint8_t *command, uint32_t size,
-                     struct octo_buffer *result)
+static void open_complete(struct octo_host *host)
 {
-    if (host->core.halted != OCTO_ERR_OK || !octo_node_readable(host->core.node))
-        return false;
-    query(host, command, size, result);
-    return true;
+    struct octo_server_event event = {.kind = OCTO_SERVER_OPENED};
+    char why[OCTO_SHIM_WHY_BYTES] = "";
+
+    host->open_wanted = false;
+    octo_host_disk_open(host, &event, why);
+    step(host, &event);
 }
 
-static void take_snapshot(void *context)
+static void listen_complete(struct octo_host *host)
 {
-    struct octo_event event = {.kind = OCTO_EVENT_SNAPSHOT};
+    uint8_t secret[OCTO_TRANSPORT_KEY_BYTES];
+    char why[OCTO_KEY_ERROR_BYTES] = "";
+    char path[4096];
+    struct octo_server_event event = {.kind = OCTO_SERVER_LISTENING, .listening = {.why = why}};
 
-    octo_host_step(context, &event);
+    host->listen_wanted = false;
+    (void)snprintf(path, sizeof path, "%s/key", host->options.directory);
+    const char *key_file = host->options.key_file != NULL ? host->options.key_file : path;
+    if (octo_key_read(OCTO_KEY_PRIVATE, key_file, secret, why) &&
+        octo_sockets_listen(host, OCTO_PORT_PEER, why, sizeof why))
+        event.listening.secret = secret;
+    step(host, &event);
+    explicit_bzero(secret, sizeof secret);
 }
 
-static void on_snapshot(void *context, void *asker, octo_index index, const char *why)
+bool octo_host_step(struct octo_host *host, struct octo_server_event *event)
 {
-    (void)context;
-    octo_admin_snapshot(asker, index, why);
+    struct octo_server_event completion;
+    bool any = false;
+
+    step(host, event);
+    for (; !host->ended; any = true) {
+        if (octo_sockets_completion(host, &completion))
+            step(host, &completion);
+        else if (host->open_wanted)
+            open_complete(host);
+        else if (host->listen_wanted)
+            listen_complete(host);
+        else
+            break;
+    }
+    return any;
+}
+
+void octo_host_stop(struct octo_host *host, const char *why)
+{
+    struct octo_server_event event = {.kind = OCTO_SERVER_STOP, .stop = {.why = why}};
+
+    (void)octo_host_step(host, &event);
 }
 
 /* ---- The loop -------------------------------------------------------------------------------- */
 
-void octo_host_round(struct octo_host *host)
+static void on_due(uv_timer_t *timer)
 {
-    if (host->ended)
-        return;
-    octo_keeper_turn(host->keeper, octo_clock(), &host->core.view);
-    octo_host_turn(host);
-    octo_host_live(host);
+    (void)timer; /* The turn follows. */
+}
+
+/* The timers of libuv count milliseconds. The loop wakes up to one late, and never early. */
+static void timer_arm(struct octo_host *host)
+{
+    const octo_time_ns due = octo_min_u64(host->effects.deadline, octo_tenants_deadline(host));
+    const octo_time_ns now = octo_clock();
+
+    uv_update_time(&host->loop);
+    if (due == OCTO_NEVER)
+        (void)uv_timer_stop(&host->due);
+    else
+        (void)uv_timer_start(&host->due, on_due,
+                             due <= now ? 0 : (due - now + OCTO_MS - 1) / OCTO_MS, 0);
+}
+
+void octo_host_turn(struct octo_host *host)
+{
+    bool again = true;
+
+    for (uint32_t turns = 0; again && turns < TURNS_MAX && !host->ended; turns++) {
+        struct octo_server_event event = {.kind = OCTO_SERVER_TURN};
+        if (host->program.turn != NULL)
+            event.turn.host_busy = host->program.turn(host->program.context);
+        again = octo_host_step(host, &event) || host->effects.deadline <= event.now;
+        /* An operation may finish at once, such as a sync of data that is already durable. */
+        again = octo_host_disk_poll(host) || again;
+    }
+    timer_arm(host);
 }
 
 static void on_turn(uv_prepare_t *handle)
 {
-    octo_host_round(handle->data);
+    octo_host_turn(handle->data);
 }
 
 static void on_second(uv_timer_t *timer)
 {
-    const struct octo_host *host = timer->data;
-
-    if (host->clients != NULL)
-        octo_clients_tick(host->clients);
-    if (host->metrics != NULL)
-        octo_metrics_tick(host->metrics);
-}
-
-static void on_stop(void *host)
-{
-    octo_host_stop(host, "asked by octoctl");
-}
-
-static void on_status(void *host, struct octo_buffer *out)
-{
-    octo_host_status(host, out);
-}
-
-static void on_page(void *host, struct octo_buffer *out)
-{
-    octo_host_metrics(host, out);
-}
-
-static bool on_ask_snapshot(void *context, void *asker)
-{
-    const struct octo_host *host = context;
-
-    return !host->stopping && octo_keeper_ask(host->keeper, octo_clock(), asker);
-}
-
-static bool on_lead(void *context, void *asker, enum octo_event_kind kind, octo_node_id to)
-{
-    return octo_host_lead(context, asker, kind, to);
-}
-
-static bool on_change(void *context, void *asker, const struct octo_admin_change *change)
-{
-    return octo_host_change(context, asker, change);
-}
-
-static void on_forget(void *context, void *asker)
-{
-    struct octo_host *host = context;
-
-    octo_keeper_forget(host->keeper, octo_clock(), asker);
-    octo_askers_forget(&host->leader_askers, asker);
-    octo_askers_forget(&host->member_askers, asker);
-}
-
-static void loop_fill(struct octo_host *host)
-{
-    (void)uv_prepare_init(&host->loop, &host->turn);
-    (void)uv_timer_init(&host->loop, &host->due);
-    (void)uv_timer_init(&host->loop, &host->second);
-    host->turn.data = host;
-    host->second.data = host;
-    (void)uv_prepare_start(&host->turn, on_turn);
-    (void)uv_timer_start(&host->second, on_second, 1000, 1000);
+    octo_metrics_tick(timer->data);
 }
 
 /* ---- Start ----------------------------------------------------------------------------------- */
-
-static bool gateway_make(struct octo_host *host, char *why, size_t why_bytes)
-{
-    const struct octo_config *config = &host->core.config;
-    struct octo_gateway_options options = {
-        .node_id = config->node_id,
-        .callers_max = host->callers_max + OCTO_KEEPER_REQUESTS,
-        .asks_max = ASKS_MAX,
-        .asks_bytes_max =
-            octo_max_u64(host->options.memory_bytes, 4ull * config->command_bytes_max),
-        .command_bytes_max = config->command_bytes_max,
-        .result_bytes_max = config->result_bytes_max,
-        .timeout_ns = host->options.request_timeout_ms * OCTO_MS,
-        .attempt_ns = ATTEMPT_TIMES * config->election_timeout_ns,
-        .session_idle_ns = SESSION_IDLE,
-        .reads_here = host->options.follower_reads,
-    };
-    const struct octo_gateway_host callbacks = {
-        .context = host, .send = send_request, .done = on_done, .query = query};
-
-    octo_key_random(&options.seed, sizeof options.seed);
-    const struct octo_keeper_host keeper = {
-        .context = host, .take = take_snapshot, .done = on_snapshot};
-    host->gateway = octo_gateway_create(&options, &callbacks);
-    if (host->gateway != NULL)
-        host->keeper = octo_keeper_create(host->gateway, &keeper);
-    if (host->keeper == NULL)
-        (void)snprintf(why, why_bytes, "no memory for clients' requests");
-    return host->keeper != NULL;
-}
-
-static bool admin_make(struct octo_host *host, char *why, size_t why_bytes)
-{
-    const struct octo_admin_host callbacks = {.context = host,
-                                              .status = on_status,
-                                              .stop = on_stop,
-                                              .snapshot = on_ask_snapshot,
-                                              .lead = on_lead,
-                                              .change = on_change,
-                                              .forget = on_forget};
-
-    host->admin = octo_admin_open(&host->loop, host->options.directory, &callbacks, why, why_bytes);
-    return host->admin != NULL && octo_pid_write(host->options.directory, why, why_bytes);
-}
-
-static bool metrics_make(struct octo_host *host, char *why, size_t why_bytes)
-{
-    const struct octo_metrics_host callbacks = {.context = host, .page = on_page};
-
-    if (host->options.metrics_listen == NULL)
-        return true;
-    host->metrics =
-        octo_metrics_open(&host->loop, host->options.metrics_listen, &callbacks, why, why_bytes);
-    return host->metrics != NULL;
-}
 
 struct octo_host *octo_host_create(const struct octo_shim_options *options, char *why,
                                    size_t why_bytes)
@@ -221,60 +210,104 @@ struct octo_host *octo_host_create(const struct octo_shim_options *options, char
         free(host);
         return NULL;
     }
+    host->loop.data = host;
     host->options = octo_shim_filled(options);
     host->options.cluster_id = octo_cluster_of(host->options.directory, host->options.cluster_id);
-    octo_contacts_init(host);
+    host->effects = (struct octo_server_effects){.context = host, .emit = execute};
+    host->sockets.directory = -1;
+    host->started = octo_clock();
     octo_log_level(host->options.log_level);
     octo_log_json(host->options.log_json);
-    octo_shim_config(&host->options, &host->core.config);
-    host->core.directory = host->options.directory;
-    host->core.machine = octo_shim_machine(&host->options);
-    host->core.context = host;
-    host->core.effect = octo_host_effect;
-    host->started = octo_clock();
-    host->gateway_due = OCTO_NEVER;
-    host->restart_pause = RESTART_PAUSE;
     return host;
 }
 
-/* The directory before all that others can see: another process may have it. */
-enum octo_err octo_host_open(struct octo_host *host, char *why, size_t why_bytes)
+static enum octo_err server_start(struct octo_host *host, bool redis, uint32_t callers_max,
+                                  char *why, size_t why_bytes)
 {
-    if (!octo_restore_ended(host->options.directory, why, why_bytes))
-        return OCTO_ERR_UNFORMATTED;
-    if (!gateway_make(host, why, why_bytes))
+    struct octo_server_setup setup = {.options = &host->options,
+                                      .allocator = octo_system_heap,
+                                      .process_id = (uint64_t)getpid(),
+                                      .redis = redis,
+                                      .callers_max = callers_max,
+                                      .lanes = octo_tenants_lanes(host)};
+    struct octo_server_event event = {.kind = OCTO_SERVER_START};
+
+    octo_key_random(setup.random, sizeof setup.random);
+    host->server = octo_server_create(&setup);
+    explicit_bzero(setup.random, sizeof setup.random);
+    if (host->server == NULL) {
+        (void)snprintf(why, why_bytes, "no memory for clients' requests");
         return OCTO_ERR_FULL;
-    const enum octo_err err = octo_host_start(host, why, why_bytes);
-    if (err != OCTO_ERR_OK)
-        return err;
-    return host->options.node_count == 1 || octo_contacts_open(host, why, why_bytes)
-               ? OCTO_ERR_OK
-               : OCTO_ERR_RANGE;
+    }
+    peers_publish(host);
+    (void)octo_host_step(host, &event);
+    if (host->ended)
+        (void)snprintf(why, why_bytes, "%s", host->why);
+    return host->reason;
 }
 
-/* What the file system under the directory cannot promise. */
-static void place_tell(const struct octo_posixdisk *disk)
+static void on_page(void *context, struct octo_buffer *out)
 {
-    const struct octo_posixdisk_place place = octo_posixdisk_place(disk);
+    const struct octo_host *host = context;
 
+    octo_server_metrics_page(host->server, out);
+    octo_host_system_metrics(host, out);
+}
+
+static bool metrics_open(struct octo_host *host, char *why, size_t why_bytes)
+{
+    const struct octo_metrics_host callbacks = {.context = host, .page = on_page};
+
+    if (host->options.metrics_listen == NULL)
+        return true;
+    host->metrics =
+        octo_metrics_open(&host->loop, host->options.metrics_listen, &callbacks, why, why_bytes);
+    if (host->metrics == NULL)
+        return false;
+    (void)uv_timer_init(&host->loop, &host->second);
+    host->second.data = host->metrics;
+    (void)uv_timer_start(&host->second, on_second, 1000, 1000);
+    return true;
+}
+
+static void started_log(const struct octo_host *host, bool redis)
+{
+    const struct octo_shim_options *options = &host->options;
+    const struct octo_posixdisk_place place = octo_posixdisk_place(host->disk);
+    char quoted[OCTO_LOG_QUOTE_BYTES];
+
+    octo_log(OCTO_SHIM_INFO, "started", "node=%u pid=%ld clients=%s nodes=%s directory=%s",
+             options->node_id, (long)getpid(),
+             redis ? options->client_listen : octo_shim_machine(options)->name,
+             options->node_listen,
+             octo_log_quote(options->directory, strlen(options->directory), quoted));
     if (place.advice[0] != '\0')
         octo_log(OCTO_SHIM_WARNING, "file-system", "type=%s advice=\"%s\"", place.system,
                  place.advice);
 }
 
-enum octo_err octo_host_serve(struct octo_host *host, char *why, size_t why_bytes)
+/* The directory is locked before anything that others can see, because another process may have it.
+ */
+enum octo_err octo_host_open(struct octo_host *host, bool redis, uint32_t callers_max, char *why,
+                             size_t why_bytes)
 {
-    const char *directory = host->options.directory;
-    char quoted[OCTO_LOG_QUOTE_BYTES];
-
-    if (!metrics_make(host, why, why_bytes) || !admin_make(host, why, why_bytes))
+    if (!octo_restore_ended(host->options.directory, why, why_bytes))
+        return OCTO_ERR_UNFORMATTED;
+    const enum octo_err err = server_start(host, redis, callers_max, why, why_bytes);
+    if (err != OCTO_ERR_OK)
+        return err;
+    if ((redis && !octo_sockets_listen(host, OCTO_PORT_CLIENT, why, why_bytes)) ||
+        !metrics_open(host, why, why_bytes) ||
+        !octo_sockets_listen(host, OCTO_PORT_ADMIN, why, why_bytes))
         return OCTO_ERR_RANGE;
-    loop_fill(host);
-    octo_log(OCTO_SHIM_INFO, "started", "node=%u pid=%ld clients=%s nodes=%s directory=%s",
-             host->options.node_id, (long)getpid(),
-             host->clients != NULL ? host->options.client_listen : host->core.machine->name,
-             host->options.node_listen, octo_log_quote(directory, strlen(directory), quoted));
-    place_tell(host->core.disk);
+    host->pid_written = true;
+    if (!octo_pid_write(host->options.directory, why, why_bytes))
+        return OCTO_ERR_RANGE;
+    (void)uv_prepare_init(&host->loop, &host->turn);
+    (void)uv_timer_init(&host->loop, &host->due);
+    host->turn.data = host;
+    (void)uv_prepare_start(&host->turn, on_turn);
+    started_log(host, redis);
     return OCTO_ERR_OK;
 }
 
@@ -287,31 +320,18 @@ static void handle_close(uv_handle_t *handle, void *context)
         uv_close(handle, NULL);
 }
 
-static void close_all(struct octo_host *host)
-{
-    if (host->clients != NULL)
-        octo_clients_close(host->clients);
-    if (host->peers != NULL)
-        octo_peers_close(host->peers);
-    if (host->metrics != NULL)
-        octo_metrics_close(host->metrics);
-    if (host->admin != NULL)
-        octo_admin_close(host->admin);
-    if (host->core.disk == NULL || octo_core_drain(&host->core, DRAIN_TIME))
-        octo_host_leave(host);
-    else /* its threads end with the process */
-        octo_log(OCTO_SHIM_WARNING, "disk-hangs", "operations=%u", host->core.disk_busy);
-    if (host->admin != NULL) /* whoever waits for that may have the directory */
-        octo_pid_remove(host->options.directory);
-    uv_walk(&host->loop, handle_close, NULL);
-}
-
 void octo_host_close(struct octo_host *host)
 {
     uint32_t turns = 0;
 
     host->ended = true;
-    close_all(host);
+    octo_sockets_close(host);
+    if (host->metrics != NULL)
+        octo_metrics_close(host->metrics);
+    octo_host_disk_close(host);
+    if (host->pid_written) /* This is last: a script that waits for it may take the directory. */
+        octo_pid_remove(host->options.directory);
+    uv_walk(&host->loop, handle_close, NULL);
     do
         (void)uv_run(&host->loop, UV_RUN_NOWAIT);
     while (uv_loop_alive(&host->loop) && turns++ < CLOSE_TURNS && usleep(1000) == 0);
@@ -319,14 +339,11 @@ void octo_host_close(struct octo_host *host)
 
 void octo_host_free(struct octo_host *host)
 {
-    /* Or a thread has not ended, and will look for what it was given. */
-    if (uv_loop_close(&host->loop) != 0 || host->core.disk != NULL)
+    /* A thread that hangs in a look-up or in the disk may still use this memory. */
+    if (uv_loop_close(&host->loop) != 0 || host->disk != NULL)
         return;
-    octo_clients_free(host->clients);
-    octo_peers_free(host->peers);
+    octo_sockets_free(host);
     octo_metrics_free(host->metrics);
-    octo_admin_free(host->admin);
-    octo_keeper_free(host->keeper);
-    octo_gateway_free(host->gateway);
+    octo_server_free(host->server);
     free(host);
 }

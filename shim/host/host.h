@@ -1,135 +1,87 @@
-/* One running node, all of it: what the loop, the kernel, clients and other nodes share. Private to
- * shim/. */
+/* The real host of a server: it executes the server's effects with libuv and the POSIX disk, and
+ * turns what happens into events. Private to shim/. */
 #ifndef OCTO_SHIM_HOST_HOST_H
 #define OCTO_SHIM_HOST_HOST_H
 
-#include "shim/admin.h"
-#include "shim/clients.h"
-#include "shim/contacts.h"
-#include "shim/backup/core.h"
-#include "server/gateway/gateway.h"
-#include "server/process/halt.h"
-#include "shim/keeper.h"
-#include "shim/askers.h"
-#include "shim/leader.h"
-#include "shim/members.h"
-#include "shim/host/metrics_http.h"
-#include "shim/peers.h"
 #include "shim/host/lanes.h"
+#include "shim/host/metrics_http.h"
+#include "shim/host/sockets.h"
+#include "shim/shim.h"
+#include "vfs/vfs.h"
 
-/* Who asks for things here: Redis clients, or the program that the node is a part of. */
-struct octo_front {
+/* These callbacks connect a program that embeds the server. All are NULL in octod. */
+struct octo_host_program {
     void *context;
-    void (*turn)(void *context);        /* begins what has come, takes away what was answered */
-    void (*stop)(void *context);        /* refuses what comes from now on */
-    bool (*quiet)(const void *context); /* all that had come was answered */
-    /* The gateway's. */
-    void (*done)(void *context, void *connection, enum octo_fate fate, const uint8_t *result,
-                 uint32_t size);
+    /* This delivers the program's calls. It returns true while a shutdown has to wait. */
+    bool (*turn)(void *context);
+    /* This takes the effects ANSWER, LEADER and STOPPING. */
+    void (*effect)(void *context, const struct octo_server_effect *effect);
 };
 
 struct octo_host {
-    struct octo_shim_options options; /* filled */
+    struct octo_shim_options options; /* The defaults are filled in. */
     uv_loop_t loop;
-    struct octo_core core;
-    struct octo_gateway *gateway;
-    struct octo_contacts contacts;
-    struct octo_peers *peers; /* NULL: the cluster has one node */
-    struct octo_front front;
-    struct octo_tenant tenants[OCTO_LANE_COUNT]; /* set before octo_host_open */
-    struct octo_clients *clients;                /* Redis's; NULL: the front is another one */
-    uint32_t callers_max;                        /* of the front, at the gateway */
-    uint32_t read_mark_bytes; /* before its reads, so that none is taken for the keeper's */
-    struct octo_admin *admin;
-    struct octo_keeper *keeper;
-    struct octo_askers leader_askers; /* for another leader */
-    struct octo_askers member_askers; /* for a change of the members */
-    struct octo_metrics *metrics;     /* NULL: nobody is told */
+    /* Set these two before octo_host_open. */
+    struct octo_host_program program;
+    struct octo_tenant tenants[OCTO_LANE_COUNT];
 
-    uv_poll_t *disk; /* of the present incarnation; frees itself when closed */
+    struct octo_server *server;
+    struct octo_server_effects effects;
+    bool open_wanted, listen_wanted; /* These effects are executed after the step. */
+    /* This copy of octo_server_peer is for other threads. The index is slot - 1. */
+    _Atomic octo_node_id peers[OCTO_NODES_MAX];
+
+    struct octo_posixdisk *disk;
+    uv_poll_t *disk_poll; /* It frees itself when it is closed. */
+    uint32_t disk_pending;
+    struct octo_sockets sockets;
+    struct octo_metrics *metrics; /* This is NULL if metrics are not served. */
+    bool pid_written;
+
     uv_prepare_t turn;
-    uv_timer_t due;
-    uv_timer_t second;
+    uv_timer_t due, second;
+    octo_time_ns started;
 
-    octo_time_ns started; /* on octo_clock, as all times here */
-    octo_time_ns gateway_due;
-    uint32_t guess; /* the slot to ask who leads, as long as this node cannot know */
+    /* EXIT sets these. */
     bool ended;
-    bool halted_for_good; /* a restart would not help */
-
-    /* A stop. */
-    bool stopping;
-    octo_time_ns stop_by;
-
-    /* A halt: of this incarnation, or the last one that had one. */
-    enum octo_err halt_reason; /* OK: never */
-    octo_time_ns halt_wall;
-    octo_time_ns restart_at; /* 0: it runs */
-    octo_time_ns restart_pause;
-    uint32_t restarts;
+    enum octo_exit status;
+    enum octo_err reason;
+    char why[OCTO_SHIM_WHY_BYTES];
 };
 
-/* octo_host_create makes a host of options, whose strings stay the caller's. NULL: `why` says what
- * is wrong. octo_host_open takes the directory, with callers_max set, boots the node and listens
- * for the others; RANGE: the key or an address; else as octo_host_start. octo_host_serve, with the
- * front set, lets octoctl and Prometheus in: then the loop may run, until `ended`. */
+/* octo_host_create returns NULL after an error. The caller keeps the strings of the options. */
 struct octo_host *octo_host_create(const struct octo_shim_options *options, char *why,
                                    size_t why_bytes) OCTO_MUST_USE;
-enum octo_err octo_host_open(struct octo_host *host, char *why, size_t why_bytes) OCTO_MUST_USE;
-enum octo_err octo_host_serve(struct octo_host *host, char *why, size_t why_bytes) OCTO_MUST_USE;
 
-/* octo_host_close takes down what there is, and lets go of the directory; octo_host_free follows.
- */
+/* octo_host_open starts the server and opens its ports. The loop may then run until `ended` is set.
+ * The errors are those of octo_service_start. */
+enum octo_err octo_host_open(struct octo_host *host, bool redis, uint32_t callers_max, char *why,
+                             size_t why_bytes) OCTO_MUST_USE;
+
+/* octo_host_close closes all sockets and the directory. octo_host_free follows it. */
 void octo_host_close(struct octo_host *host);
 void octo_host_free(struct octo_host *host);
 
-/* octo_host_round is what happens before the loop waits. */
-void octo_host_round(struct octo_host *host);
-
-/* octo_host_query answers a read from whatever this node has applied; false: it has nothing now. */
-bool octo_host_query(struct octo_host *host, const uint8_t *command, uint32_t size,
-                     struct octo_buffer *result);
-
-/* octo_host_effect executes an effect that is not the disk's: octo_core's `effect`. */
-void octo_host_effect(void *context, octo_time_ns now, const struct octo_effect *effect);
-
-/* octo_host_turn brings to the node what has come for it, and takes away what it answers: before
- * the loop waits again. */
-void octo_host_turn(struct octo_host *host);
-
-/* octo_host_step steps the node, if it runs. */
-void octo_host_step(struct octo_host *host, struct octo_event *event);
-
-/* octo_host_disk steps the node with what its disk has done. False: there was nothing. */
-bool octo_host_disk(struct octo_host *host);
-
-/* octo_host_start opens the directory and boots the node; `why` as for octo_core_open. */
-enum octo_err octo_host_start(struct octo_host *host, char *why, size_t why_bytes) OCTO_MUST_USE;
-
-/* octo_host_leave lets go of the directory, for good or for a restart. */
-void octo_host_leave(struct octo_host *host);
-
-/* octo_host_stop begins a stop; a second one does not wait for anything. */
+/* octo_host_step reads the clocks and steps the server. It then delivers the completions of the
+ * effects that finished at once, and returns true if there were any. */
+bool octo_host_step(struct octo_host *host, struct octo_server_event *event);
 void octo_host_stop(struct octo_host *host, const char *why);
 
-/* octo_host_end ends the loop. */
-void octo_host_end(struct octo_host *host);
+/* octo_host_turn does the work that precedes each wait of the loop. */
+void octo_host_turn(struct octo_host *host);
 
-/* octo_host_live goes on with a stop or a halt, if there is one: after each turn. */
-void octo_host_live(struct octo_host *host);
+/* octo_host_knows returns true if `id` is this node or a peer. Any thread may call it. */
+bool octo_host_knows(const struct octo_host *host, octo_node_id id);
 
-/* octo_host_facts fills in what clients are told and changes only with the members. */
-void octo_host_facts(struct octo_host *host);
+/* disk.c. octo_host_disk_open executes OPEN and fills the event OPENED. octo_host_disk_poll
+ * delivers completions and returns false if there were none. octo_host_disk_close waits briefly for
+ * the operations in flight, and leaves the disk open if some hang. */
+void octo_host_disk_open(struct octo_host *host, struct octo_server_event *opened,
+                         char why[OCTO_SHIM_WHY_BYTES]);
+bool octo_host_disk_poll(struct octo_host *host);
+void octo_host_disk_close(struct octo_host *host);
 
-/* octo_host_measure fills in all but the leader, the requests that wait, and times. */
-void octo_host_measure(const struct octo_host *host, struct octo_service_metrics *metrics);
-
-/* octo_host_status writes a JSON object that says how the node is; octo_host_metrics a page for
- * Prometheus. */
-void octo_host_status(struct octo_host *host, struct octo_buffer *out);
-void octo_host_metrics(struct octo_host *host, struct octo_buffer *out);
-
-/* octo_host_disk_text: "unknown", "good", "full", "failed". */
-const char *octo_host_disk_text(uint8_t disk);
+/* octo_host_system_metrics appends the metrics of the process and its file system. */
+void octo_host_system_metrics(const struct octo_host *host, struct octo_buffer *out);
 
 #endif

@@ -1,6 +1,7 @@
 #include "shim/host/lanes.h"
 
 #include "shim/host/host.h"
+#include "shim/system/clock.h"
 
 /* The tenants that there are, by lane: begin with the first one. NULL: no more. */
 static const struct octo_tenant *next(const struct octo_host *host, const struct octo_tenant *last)
@@ -13,19 +14,15 @@ static const struct octo_tenant *next(const struct octo_host *host, const struct
     return tenant < end ? tenant : NULL;
 }
 
-void octo_tenants_message(void *host, octo_time_ns now, enum octo_lane lane, octo_node_id from,
-                          const uint8_t *bytes, uint32_t size)
+void octo_tenants_effect(const struct octo_host *host, const struct octo_server_effect *effect)
 {
-    const struct octo_tenant *tenant = &((struct octo_host *)host)->tenants[lane];
+    const struct octo_tenant *tenant = &host->tenants[effect->lane.lane];
 
-    tenant->message(tenant->context, now, from, bytes, size);
-}
-
-void octo_tenants_up(void *host, octo_time_ns now, enum octo_lane lane, octo_node_id node, bool up)
-{
-    const struct octo_tenant *tenant = &((struct octo_host *)host)->tenants[lane];
-
-    tenant->up(tenant->context, now, node, up);
+    if (effect->kind == OCTO_SERVER_LANE_MESSAGE)
+        tenant->message(tenant->context, octo_clock(), effect->lane.node, effect->lane.bytes,
+                        effect->lane.size);
+    else
+        tenant->up(tenant->context, octo_clock(), effect->lane.node, effect->lane.up);
 }
 
 uint32_t octo_tenants_lanes(const struct octo_host *host)

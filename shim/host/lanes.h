@@ -3,7 +3,7 @@
 #ifndef OCTO_SHIM_HOST_LANES_H
 #define OCTO_SHIM_HOST_LANES_H
 
-#include "kernel/kernel.h"
+#include "server/server.h"
 
 struct octo_host;
 struct octo_service;
@@ -14,7 +14,7 @@ struct octo_tenant {
     /* A message of another node's tenant; valid during the call. */
     void (*message)(void *context, octo_time_ns now, octo_node_id from, const uint8_t *bytes,
                     uint32_t size);
-    /* Messages to the node go out from now on (octo_peers_try), or no more. */
+    /* Messages to the node go out from now on (octo_server_send), or no more. */
     void (*up)(void *context, octo_time_ns now, octo_node_id node, bool up);
     void (*turn)(void *context, octo_time_ns now); /* once a turn of the loop, or more often */
     octo_time_ns (*deadline)(const void *context); /* when it wants a turn at the latest */
@@ -24,11 +24,9 @@ struct octo_tenant {
     void (*free)(void *context);                   /* after the loop */
 };
 
-/* What happens to all tenants of a host: octo_peers's callbacks, whose context is the host, and the
- * calls above. octo_tenants_lanes: the lanes that have one, as bits. */
-void octo_tenants_message(void *host, octo_time_ns now, enum octo_lane lane, octo_node_id from,
-                          const uint8_t *bytes, uint32_t size);
-void octo_tenants_up(void *host, octo_time_ns now, enum octo_lane lane, octo_node_id node, bool up);
+/* These functions apply to all tenants of a host. octo_tenants_effect takes LANE_MESSAGE and
+ * LANE_STATE. octo_tenants_lanes returns the lanes that have a tenant, as bits. */
+void octo_tenants_effect(const struct octo_host *host, const struct octo_server_effect *effect);
 uint32_t octo_tenants_lanes(const struct octo_host *host);
 void octo_tenants_turn(const struct octo_host *host, octo_time_ns now);
 octo_time_ns octo_tenants_deadline(const struct octo_host *host);

@@ -214,8 +214,10 @@ struct octo_metrics *octo_metrics_open(uv_loop_t *loop, const char *address,
         return NULL;
     }
     metrics->host = *host;
+    const int error = uv_tcp_init(loop, &metrics->listener);
+    octo_assert(error == 0);
     metrics->listener.data = metrics;
-    if (octo_listen(loop, &metrics->listener, address, on_connection, why, why_bytes))
+    if (octo_listen(&metrics->listener, address, on_connection, why, why_bytes))
         return metrics;
     octo_metrics_close(metrics);
     (void)uv_run(loop, UV_RUN_NOWAIT);

@@ -1,7 +1,6 @@
 /* octod: a node as a process, for Redis clients. */
 #include "shim/host/host.h"
 #include "shim/system/log.h"
-#include "server/process/options.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -12,27 +11,6 @@
 #define DESCRIPTORS_LEAST 16u
 
 /* ---- Clients --------------------------------------------------------------------------------- */
-
-static void on_turn(void *clients)
-{
-    octo_clients_turn(clients);
-}
-
-static void on_stop(void *clients)
-{
-    octo_clients_stop(clients);
-}
-
-static bool on_quiet(const void *clients)
-{
-    return octo_clients_quiet(clients);
-}
-
-/* A read that may be old. */
-static bool on_query(void *host, const uint8_t *command, uint32_t size, struct octo_buffer *result)
-{
-    return octo_host_query(host, command, size, result);
-}
 
 /* How many clients there are descriptors for; 0: too few for a node. */
 static uint32_t clients_fit(const struct octo_host *host, char *why, size_t why_bytes)
@@ -58,23 +36,6 @@ static uint32_t clients_fit(const struct octo_host *host, char *why, size_t why_
     return fit;
 }
 
-static bool clients_make(struct octo_host *host, char *why, size_t why_bytes)
-{
-    const struct octo_clients_host callbacks = {.context = host, .query = on_query};
-
-    host->clients = octo_clients_open(&host->loop, &host->options, &host->core.config,
-                                      host->callers_max, host->gateway, &callbacks, why, why_bytes);
-    if (host->clients == NULL)
-        return false;
-    host->front = (struct octo_front){.context = host->clients,
-                                      .turn = on_turn,
-                                      .done = octo_clients_done,
-                                      .stop = on_stop,
-                                      .quiet = on_quiet};
-    octo_host_facts(host);
-    return true;
-}
-
 /* ---- The process ----------------------------------------------------------------------------- */
 
 static void on_signal(uv_signal_t *handle, int number)
@@ -95,10 +56,10 @@ static void signals_take(struct octo_host *host, uv_signal_t signals[2])
 
 static bool start(struct octo_host *host, char *why, size_t why_bytes)
 {
-    host->callers_max = clients_fit(host, why, why_bytes);
-    return host->callers_max > 0 && octo_host_open(host, why, why_bytes) == OCTO_ERR_OK &&
-           clients_make(host, why, why_bytes) &&
-           octo_host_serve(host, why, why_bytes) == OCTO_ERR_OK;
+    const uint32_t clients_max = clients_fit(host, why, why_bytes);
+
+    return clients_max > 0 &&
+           octo_host_open(host, true, clients_max, why, why_bytes) == OCTO_ERR_OK;
 }
 
 int octo_shim_run(const struct octo_shim_options *options)
@@ -119,7 +80,7 @@ int octo_shim_run(const struct octo_shim_options *options)
     if (host != NULL && start(host, why, sizeof why)) {
         signals_take(host, signals);
         (void)uv_run(&host->loop, UV_RUN_DEFAULT);
-        status = host->halted_for_good ? 1 : 0;
+        status = (int)host->status;
         octo_log(OCTO_SHIM_INFO, "stopped", "status=%d", status);
     } else {
         octo_log(OCTO_SHIM_ERROR, "not-started", "why=%s",

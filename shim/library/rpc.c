@@ -99,7 +99,7 @@ static enum octo_err post_send(struct octo_rpc_desk *desk, const struct post *li
 static bool can_be(const struct octo_rpc_desk *desk, octo_node_id to, uint32_t handler,
                    uint32_t size)
 {
-    return octo_contacts_has(desk->host, to) && handler < OCTO_RPC_HANDLERS_MAX &&
+    return octo_host_knows(desk->host, to) && handler < OCTO_RPC_HANDLERS_MAX &&
            size <= desk->host->options.request_bytes_max;
 }
 
@@ -149,7 +149,7 @@ bool octo_service_reaches(struct octo_service *service, octo_node_id node)
 {
     struct octo_rpc_desk *desk = desk_of(service);
 
-    if (desk == NULL || !octo_contacts_has(desk->host, node))
+    if (desk == NULL || !octo_host_knows(desk->host, node))
         return false;
     pthread_mutex_lock(&desk->lock);
     const bool reached = (desk->reached >> octo_slot(node) & 1) != 0;

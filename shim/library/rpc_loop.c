@@ -1,5 +1,6 @@
 /* Requests between nodes, as the loop carries them. */
 #include "shim/library/rpc_loop.h"
+#include "shim/system/clock.h"
 
 #include <stdlib.h>
 
@@ -13,9 +14,7 @@ static enum octo_err frame_send(void *context, octo_node_id to, const uint8_t *b
     const struct post frame = {.kind = POST_FRAME};
 
     if (to != desk->host->options.node_id)
-        return desk->host->peers == NULL
-                   ? OCTO_ERR_NOT_READY
-                   : octo_peers_try(desk->host->peers, to, OCTO_LANE_RPC, bytes, size);
+        return octo_server_send(desk->host->server, octo_clock(), to, OCTO_LANE_RPC, bytes, size);
     struct post *post =
         desk->to_self.count < 2 * (desk->options.requests_max + desk->options.tasks_max)
             ? post_make(&frame, bytes, size)
@@ -191,7 +190,7 @@ static void tell_counts(struct octo_rpc_desk *desk)
     uint32_t reached = 0;
 
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
-        const octo_node_id node = octo_roster_at(&desk->host->contacts.roster, slot);
+        const octo_node_id node = octo_server_peer(desk->host->server, slot);
         reached |= (uint32_t)octo_rpc_reached(desk->rpc, node) << slot;
     }
     pthread_mutex_lock(&desk->lock);

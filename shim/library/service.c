@@ -1,10 +1,6 @@
-/* A node as a part of a program: requests from any thread to the loop, and their fates back.
- *
- * A request has a place of its own from octo_service_ask until its fate is known, with a caller of
- * the gateway, whose session the next request in that place goes on with. Places that were free
- * last are taken first, so that there are no more sessions than there were requests at a time. */
+/* A node inside a program. Requests pass from any thread to the loop, which gives them to the
+ * server as calls, and their outcomes pass back. */
 #include "shim/system/clock.h"
-#include "server/process/halt.h"
 #include "shim/host/host.h"
 #include "shim/system/log.h"
 #include "shim/library/rpc_loop.h"
@@ -23,10 +19,8 @@
 
 struct request {
     struct request *next; /* free, or waiting for the loop */
-    octo_caller caller;   /* 0: none yet */
     enum octo_ask how;
-    bool carried; /* by the gateway */
-    uint8_t *bytes;
+    uint8_t *bytes; /* The command follows OCTO_CALL_HEADROOM_BYTES. */
     uint32_t size, capacity;
     octo_service_done *done;
     void *context;
@@ -40,10 +34,8 @@ struct octo_service {
     uv_async_t wake;
 
     /* The loop's alone. */
-    uint8_t *result; /* of stale reads */
     octo_node_id leader;
-    octo_term term;
-    uint32_t carried;
+    bool stopping;
     octo_time_ns measured; /* when `metrics` was filled */
     bool over;             /* `ended` was called */
 
@@ -102,11 +94,6 @@ static bool room_make(struct request *request, uint32_t size)
     return request->bytes != NULL;
 }
 
-static bool only_reads(enum octo_ask how)
-{
-    return how == OCTO_QUERY || how == OCTO_QUERY_STALE;
-}
-
 enum octo_err octo_service_ask(struct octo_service *service, enum octo_ask how,
                                const uint8_t *command, uint32_t size, octo_service_done *done,
                                void *context)
@@ -116,16 +103,12 @@ enum octo_err octo_service_ask(struct octo_service *service, enum octo_ask how,
 
     if (!known || size == 0 || size > service->host->options.request_bytes_max)
         return OCTO_ERR_RANGE;
-    if (only_reads(how) && service->host->core.machine->query == NULL)
-        how = OCTO_PROPOSE;
-    const uint32_t mark = only_reads(how) ? service->host->read_mark_bytes : 0;
     enum octo_err err = place_take(service, &request);
     if (err != OCTO_ERR_OK)
         return err;
-    if (room_make(request, mark + size)) {
-        memset(request->bytes, 0, mark);
-        memcpy(request->bytes + mark, command, size);
-        request->size = mark + size;
+    if (room_make(request, OCTO_CALL_HEADROOM_BYTES + size)) {
+        memcpy(request->bytes + OCTO_CALL_HEADROOM_BYTES, command, size);
+        request->size = size;
         request->how = how;
         request->done = done;
         request->context = context;
@@ -250,80 +233,62 @@ static void settle(struct octo_service *service, struct request *request, enum o
         done(context, fate, result, size);
 }
 
-/* The same for a request that the gateway had no part in. */
-static void answer(struct octo_service *service, struct request *request, enum octo_fate fate,
-                   const struct octo_buffer *result)
-{
-    service->host->core.meter.fates[fate]++;
-    settle(service, request, fate, result == NULL ? NULL : result->bytes,
-           result == NULL ? 0 : result->size);
-}
-
-static void on_done(void *context, void *connection, enum octo_fate fate, const uint8_t *result,
-                    uint32_t size)
-{
-    struct octo_service *service = context;
-    struct request *request = connection;
-
-    request->carried = false;
-    service->carried--;
-    settle(service, request, fate, result, size);
-}
-
 static void begin(struct octo_service *service, struct request *request)
 {
-    struct octo_host *host = service->host;
-    struct octo_buffer result = {.bytes = service->result,
-                                 .capacity = host->core.config.result_bytes_max};
+    static const enum octo_call_kind kinds[] = {[OCTO_PROPOSE] = OCTO_CALL_WRITE,
+                                                [OCTO_PROPOSE_FREES] = OCTO_CALL_WRITE_FREES,
+                                                [OCTO_QUERY] = OCTO_CALL_READ,
+                                                [OCTO_QUERY_STALE] = OCTO_CALL_READ_STALE};
+    struct octo_server_event event = {.kind = OCTO_SERVER_CALL,
+                                      .call = {.token = request,
+                                               .kind = kinds[request->how],
+                                               .command = request->bytes + OCTO_CALL_HEADROOM_BYTES,
+                                               .size = request->size}};
 
-    if (request->how == OCTO_QUERY_STALE) {
-        if (octo_host_query(host, request->bytes, request->size, &result))
-            answer(service, request, OCTO_FATE_DONE, &result);
-        else
-            answer(service, request, OCTO_FATE_NOT_READY, NULL);
-        return;
-    }
-    if (request->caller == 0)
-        request->caller = octo_gateway_attach(host->gateway, request);
-    if (request->caller == 0) { /* many sessions wait to be closed */
-        answer(service, request, OCTO_FATE_BUSY, NULL);
-        return;
-    }
-    request->carried = true;
-    service->carried++;
-    octo_gateway_begin(host->gateway, request->caller, octo_clock(),
-                       &(struct octo_gateway_request){.command = request->bytes,
-                                                      .size = request->size,
-                                                      .reads = request->how == OCTO_QUERY,
-                                                      .frees = request->how == OCTO_PROPOSE_FREES});
-}
-
-static void leader_tell(struct octo_service *service)
-{
-    const struct octo_node_view *view = &service->host->core.view;
-    const bool knows = view->role != OCTO_ROLE_STARTING && view->role != OCTO_ROLE_HALTED;
-    const octo_node_id leader = knows ? view->leader : 0;
-
-    if (leader == service->leader && (leader == 0 || view->term == service->term))
-        return;
-    service->leader = leader;
-    service->term = view->term;
-    if (service->options.leader != NULL)
-        service->options.leader(service->options.context, leader, view->term);
+    if (service->host->ended)
+        settle(service, request, OCTO_FATE_NOT_READY, NULL, 0);
+    else
+        (void)octo_host_step(service->host, &event);
 }
 
 static void measure(struct octo_service *service)
 {
-    const struct octo_host *host = service->host;
-    struct octo_service_metrics metrics;
+    const struct octo_node *node = octo_server_kernel(service->host->server);
+    struct octo_node_report report = {.things = 0};
+    struct octo_members members = {.index = 0};
+    struct octo_server_view view;
 
-    octo_host_measure(host, &metrics);
-    metrics.leader = service->leader;
-    metrics.requests_waiting = service->carried;
+    octo_server_look(service->host->server, &view);
+    if (node != NULL) {
+        octo_node_tell(node, octo_shim_machine(&service->host->options), &report);
+        octo_node_members(node, &members);
+    }
+    struct octo_service_metrics metrics = {.role = view.kernel.role,
+                                           .leader = service->leader,
+                                           .term = view.kernel.term,
+                                           .last = view.kernel.last,
+                                           .commit = view.kernel.commit,
+                                           .applied = view.kernel.applied,
+                                           .snapshot = view.kernel.snapshot,
+                                           .nodes_connected = octo_members_count(view.connected),
+                                           .requests_waiting = view.calls,
+                                           .things = report.things,
+                                           .things_bytes = report.things_bytes,
+                                           .disk_errors = view.meter->disk_errors,
+                                           .restarts = view.restarts,
+                                           .voters = octo_members_voting(&members),
+                                           .learners = members.learners,
+                                           .disk_waiting = view.disk_pending};
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++) {
+        metrics.members[i] = members.items[i].id;
+        metrics.match[i] = report.nodes[i].match;
+    }
+    memcpy(metrics.fates, view.meter->fates, sizeof metrics.fates);
+    memcpy(metrics.elections, view.meter->elections, sizeof metrics.elections);
     pthread_mutex_lock(&service->lock);
     service->metrics = metrics;
-    service->syncs = host->core.meter.syncs;
-    service->commits = host->core.meter.commits;
+    service->syncs = view.meter->syncs;
+    service->commits = view.meter->commits;
     pthread_mutex_unlock(&service->lock);
 }
 
@@ -338,45 +303,55 @@ static struct request *waiting_take(struct octo_service *service)
     return first;
 }
 
-static void on_turn(void *context)
+static void begin_all(struct octo_service *service, struct request *request)
 {
-    struct octo_service *service = context;
-    const octo_time_ns now = octo_clock();
-
-    leader_tell(service);
-    if (now >= service->measured + METRICS_NS) {
-        service->measured = now;
-        measure(service);
-    }
-    pthread_mutex_lock(&service->lock);
-    struct request *request = waiting_take(service);
-    const bool to_stop = service->to_stop && !service->host->stopping;
-    pthread_mutex_unlock(&service->lock);
     while (request != NULL) {
         struct request *next = request->next;
         begin(service, request);
         request = next;
     }
-    if (to_stop)
-        octo_host_stop(service->host, "asked by the program");
 }
 
-static void on_stop(void *context)
+static bool on_turn(void *context)
+{
+    struct octo_service *service = context;
+    const octo_time_ns now = octo_clock();
+
+    if (now >= service->measured + METRICS_NS) {
+        service->measured = now;
+        measure(service);
+    }
+    pthread_mutex_lock(&service->lock);
+    struct request *waiting = waiting_take(service);
+    const bool to_stop = service->to_stop && !service->stopping;
+    pthread_mutex_unlock(&service->lock);
+    begin_all(service, waiting);
+    if (to_stop)
+        octo_host_stop(service->host, "asked by the program");
+    octo_tenants_turn(service->host, octo_clock());
+    return service->stopping && !octo_tenants_quiet(service->host);
+}
+
+static void on_effect(void *context, const struct octo_server_effect *effect)
 {
     struct octo_service *service = context;
 
-    pthread_mutex_lock(&service->lock);
-    service->closed = true;
-    pthread_mutex_unlock(&service->lock);
-    octo_tenants_stop(service->host);
-}
-
-static bool on_quiet(const void *context)
-{
-    const struct octo_service *service = context;
-
-    return service->carried == 0 && service->first == NULL && /* closed: nothing is added */
-           octo_tenants_quiet(service->host);
+    if (effect->kind == OCTO_SERVER_ANSWER) {
+        settle(service, effect->answer.token, effect->answer.fate, effect->answer.result,
+               effect->answer.size);
+    } else if (effect->kind == OCTO_SERVER_LEADER) {
+        service->leader = effect->leader.node;
+        if (service->options.leader != NULL)
+            service->options.leader(service->options.context, effect->leader.node,
+                                    effect->leader.term);
+    } else {
+        octo_assert(effect->kind == OCTO_SERVER_STOPPING);
+        service->stopping = true;
+        pthread_mutex_lock(&service->lock);
+        service->closed = true;
+        pthread_mutex_unlock(&service->lock);
+        octo_tenants_stop(service->host);
+    }
 }
 
 /* The loop only has to look: on_turn follows. */
@@ -387,48 +362,22 @@ static void on_wake(uv_async_t *handle)
 
 /* ---- The end --------------------------------------------------------------------------------- */
 
-/* What was not answered in time. A command may have reached a leader. */
-static void rest_tell(struct octo_service *service)
-{
-    pthread_mutex_lock(&service->lock);
-    service->closed = service->gone = true;
-    struct request *request = waiting_take(service);
-    pthread_mutex_unlock(&service->lock);
-    while (request != NULL) {
-        struct request *next = request->next;
-        answer(service, request, OCTO_FATE_NOT_READY, NULL);
-        request = next;
-    }
-    for (uint32_t i = 0; i < service->options.requests_max && service->carried > 0; i++) {
-        request = &service->requests[i];
-        if (!request->carried)
-            continue;
-        octo_gateway_detach(service->host->gateway, request->caller, octo_clock());
-        request->carried = false;
-        service->carried--;
-        answer(service, request,
-               request->how == OCTO_QUERY ? OCTO_FATE_NOT_READY : OCTO_FATE_UNKNOWN, NULL);
-    }
-    octo_tenants_end(service->host);
-}
-
 static void end(struct octo_service *service)
 {
-    const struct octo_host *host = service->host;
-    const bool asked = !host->halted_for_good;
-    const struct octo_halt halt = octo_halt_explain(host->halt_reason);
-    char why[OCTO_SHIM_WHY_BYTES];
+    struct octo_host *host = service->host;
 
-    rest_tell(service);
+    pthread_mutex_lock(&service->lock);
+    service->closed = service->gone = true;
+    struct request *waiting = waiting_take(service);
+    pthread_mutex_unlock(&service->lock);
+    begin_all(service, waiting); /* The server has exited, so they are refused. */
+    octo_tenants_end(host);
     measure(service);
-    octo_host_close(service->host);
+    octo_host_close(host);
     service->over = true;
-    (void)snprintf(why, sizeof why, "%s: %s. %s", host->options.directory, halt.happened,
-                   halt.todo);
     octo_log(OCTO_SHIM_INFO, "stopped", "node=%u", host->options.node_id);
     if (service->options.ended != NULL)
-        service->options.ended(service->options.context, asked ? OCTO_ERR_OK : host->halt_reason,
-                               asked ? "stopped as asked" : why);
+        service->options.ended(service->options.context, host->reason, host->why);
 }
 
 static void *run(void *context)
@@ -449,7 +398,6 @@ static void destroy(struct octo_service *service)
     for (uint32_t i = 0; service->requests != NULL && i < service->options.requests_max; i++)
         free(service->requests[i].bytes);
     free(service->requests);
-    free(service->result);
     pthread_mutex_destroy(&service->lock);
     free(service);
 }
@@ -486,7 +434,7 @@ void octo_service_turn(struct octo_service *service)
     if (service->over)
         return;
     (void)uv_run(&service->host->loop, UV_RUN_NOWAIT);
-    octo_host_round(service->host);
+    octo_host_turn(service->host);
     uv_update_time(&service->host->loop);
     if (service->host->ended)
         end(service);
@@ -497,21 +445,18 @@ void octo_service_turn(struct octo_service *service)
 static bool memory_take(struct octo_service *service)
 {
     service->requests = calloc(service->options.requests_max, sizeof *service->requests);
-    service->result = malloc(service->host->core.config.result_bytes_max);
     service->last = &service->first;
     for (uint32_t i = service->options.requests_max; service->requests != NULL && i > 0; i--)
         give_back(service, &service->requests[i - 1]);
-    return service->requests != NULL && service->result != NULL;
+    return service->requests != NULL;
 }
 
 static enum octo_err start(struct octo_service *service, char *why, size_t why_bytes)
 {
     struct octo_host *host = service->host;
 
-    host->callers_max = service->options.requests_max;
-    host->read_mark_bytes = host->core.machine == &octo_machine_kv ? 0 : 1;
-    host->front = (struct octo_front){
-        .context = service, .turn = on_turn, .stop = on_stop, .quiet = on_quiet, .done = on_done};
+    host->program =
+        (struct octo_host_program){.context = service, .turn = on_turn, .effect = on_effect};
     (void)snprintf(why, why_bytes, "no memory");
     if (!memory_take(service) || uv_async_init(&host->loop, &service->wake, on_wake) != 0)
         return OCTO_ERR_FULL;
@@ -521,9 +466,7 @@ static enum octo_err start(struct octo_service *service, char *why, size_t why_b
     if (err == OCTO_ERR_OK && service->options.ships != NULL)
         err = octo_ships_open(service, host, service->options.ships, why, why_bytes);
     if (err == OCTO_ERR_OK)
-        err = octo_host_open(host, why, why_bytes);
-    if (err == OCTO_ERR_OK)
-        err = octo_host_serve(host, why, why_bytes);
+        err = octo_host_open(host, false, service->options.requests_max, why, why_bytes);
     if (err != OCTO_ERR_OK || service->options.own_loop)
         return err;
     if (pthread_create(&service->thread, NULL, run, service) == 0)

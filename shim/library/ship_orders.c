@@ -67,7 +67,7 @@ static enum octo_err source_open(const struct octo_ships *ships,
     struct ship_file file = {.descriptor = -1};
     const bool is_file = source->path != NULL || source->descriptor != 0;
 
-    if (!octo_contacts_has(ships->host, source->to) || source->to == ships->host->options.node_id ||
+    if (!octo_host_knows(ships->host, source->to) || source->to == ships->host->options.node_id ||
         strlen(name) > OCTO_SHIP_NAME_MAX || source->size > OCTO_SHIP_SIZE_MAX)
         return OCTO_ERR_RANGE;
     offer.name_bytes = (uint32_t)strlen(name);

@@ -198,8 +198,8 @@ static void handle(struct octo_ships *ships, octo_time_ns now, const struct octo
     switch (event->kind) {
     case OCTO_SHIP_SEND:
         octo_ship_sent(ships->ship, now,
-                       octo_peers_try(ships->host->peers, event->node, OCTO_LANE_SHIP, event->bytes,
-                                      event->size) == OCTO_ERR_OK);
+                       octo_server_send(ships->host->server, octo_clock(), event->node,
+                                        OCTO_LANE_SHIP, event->bytes, event->size) == OCTO_ERR_OK);
         break;
     case OCTO_SHIP_READ:
     case OCTO_SHIP_WRITE:

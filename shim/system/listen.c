@@ -26,18 +26,17 @@ static int look_up(uv_loop_t *loop, const struct octo_address *address,
     return 0;
 }
 
-bool octo_listen(uv_loop_t *loop, uv_tcp_t *tcp, const char *text, uv_connection_cb connected,
-                 char *why, size_t why_bytes)
+bool octo_listen(uv_tcp_t *tcp, const char *text, uv_connection_cb connected, char *why,
+                 size_t why_bytes)
 {
     struct octo_address address;
     struct sockaddr_storage socket = {0};
-    int error = uv_tcp_init(loop, tcp);
+    int error = 0;
 
-    octo_assert(error == 0);
     if (octo_address_listen(text, &address) != OCTO_ERR_OK)
         error = UV_EINVAL;
     else if (!octo_numeric(&address, &socket))
-        error = look_up(loop, &address, &socket);
+        error = look_up(tcp->loop, &address, &socket);
     if (error == 0)
         error = uv_tcp_bind(tcp, (const struct sockaddr *)&socket, 0);
     if (error == 0)

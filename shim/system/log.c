@@ -202,25 +202,3 @@ void octo_log(enum octo_shim_level level, const char *what, const char *format, 
     }
     (json_now ? put_json : put_text)(time, level, what, words);
 }
-
-const char *octo_log_quote(const char *text, size_t size, char out[OCTO_LOG_QUOTE_BYTES])
-{
-    static const char digits[] = "0123456789abcdef";
-    size_t at = 0;
-
-    out[at++] = '"';
-    for (size_t i = 0; i < size && at + 6 < OCTO_LOG_QUOTE_BYTES; i++) {
-        const uint8_t byte = (uint8_t)text[i];
-        if (byte >= ' ' && byte <= '~' && byte != '"' && byte != '\\') {
-            out[at++] = (char)byte;
-            continue;
-        }
-        out[at++] = '\\';
-        out[at++] = 'x';
-        out[at++] = digits[byte >> 4];
-        out[at++] = digits[byte & 15];
-    }
-    out[at++] = '"';
-    out[at] = 0;
-    return out;
-}

@@ -6,7 +6,7 @@
 #ifndef OCTO_SHIM_SYSTEM_LOG_H
 #define OCTO_SHIM_SYSTEM_LOG_H
 
-#include "shim/shim.h"
+#include "server/server.h"
 
 /* octo_log writes a line unless its level is above the one that is set. `what` is a literal; of the
  * same one at most 10 lines go out in 10 seconds: the next one says how many were left out
@@ -20,10 +20,5 @@ bool octo_logged(enum octo_shim_level level);
 
 /* octo_log_json has lines written as JSON objects: time, level, event, and what the words say. */
 void octo_log_json(bool json);
-
-#define OCTO_LOG_QUOTE_BYTES 1024u
-
-/* octo_log_quote writes text in quotes, what cannot be printed as \xHH, cut to fit; returns out. */
-const char *octo_log_quote(const char *text, size_t size, char out[OCTO_LOG_QUOTE_BYTES]);
 
 #endif

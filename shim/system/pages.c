@@ -1,5 +1,6 @@
 #include "shim/system/pages.h"
 
+#include <stdlib.h>
 #include <sys/mman.h>
 
 /* What is free in a block is poisoned under AddressSanitizer (kernel/memory.h), and the
@@ -37,3 +38,28 @@ void octo_pages_free(void *block, size_t size)
     UNPOISON(block, size);
     munmap(block, size);
 }
+
+static void *heap_resize(void *context, void *block, size_t old_size, size_t size)
+{
+    (void)context;
+    (void)old_size;
+    if (size > 0)
+        return realloc(block, size);
+    free(block);
+    return NULL;
+}
+
+static void *heap_reserve(void *context, size_t size, bool dense)
+{
+    (void)context;
+    return octo_pages_take(size, dense);
+}
+
+static void heap_release(void *context, void *block, size_t size)
+{
+    (void)context;
+    octo_pages_free(block, size);
+}
+
+const struct octo_heap octo_system_heap = {
+    .resize = heap_resize, .reserve = heap_reserve, .release = heap_release};

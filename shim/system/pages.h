@@ -2,8 +2,10 @@
 #ifndef OCTO_SHIM_SYSTEM_PAGES_H
 #define OCTO_SHIM_SYSTEM_PAGES_H
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "server/server.h"
+
+/* This heap allocates with malloc, and reserves large blocks with octo_pages_take. */
+extern const struct octo_heap octo_system_heap;
 
 /* octo_pages_take: `size` bytes of zeros; NULL: the system has none. `dense`: much of it will be
  * used, so that huge pages pay. */

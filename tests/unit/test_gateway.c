@@ -1,5 +1,6 @@
 /* The gateways of three nodes over a mock of their cluster: frames are lost, late and doubled,
  * leaders change and forget, and every request's fate has to be true. */
+#include "heap.h"
 #include "server/gateway/gateway.h"
 
 #include <criterion/criterion.h>
@@ -359,8 +360,11 @@ static void world_make(uint64_t seed)
                                                      .attempt_ns = 100 * OCTO_MS,
                                                      .session_idle_ns = 50 * OCTO_MS,
                                                      .reads_here = i == NEAR};
-        const struct octo_gateway_host host = {
-            .context = &world.nodes[i], .send = send_frame, .done = done, .query = query};
+        const struct octo_gateway_host host = {.context = &world.nodes[i],
+                                               .heap = TEST_HEAP,
+                                               .send = send_frame,
+                                               .done = done,
+                                               .query = query};
         world.nodes[i].gateway = octo_gateway_create(&options, &host);
         for (uint32_t k = 0; k < CONNECTIONS; k++)
             world.nodes[i].connections[k].node = i;

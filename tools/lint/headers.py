@@ -31,6 +31,7 @@ LAYERS = {
 # The benchmarks of the kernel use the cluster of the tests.
 # octo-load reads addresses as octod does. A journal is the durable log with another host around it.
 PRIVATE = {"bench": {"server/resp/resp.h", "tests/memory_cluster.h"},
+           "shim": {"server/options.h", "server/outcome.h"},
            "shim/journal": {"kernel/wal/wal.h", "kernel/snapshot/codec.h"},
            "bench/wal": {"kernel/wal/wal.h", "kernel/wal/record.h"},
            "tools/farm": {"sim/main/outcome.h", "sim/main/object.h", "sim/main/scenarios.h"},

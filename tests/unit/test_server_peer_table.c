@@ -33,7 +33,7 @@ static struct octo_members with(struct octo_members members, octo_node_id id, bo
     return members;
 }
 
-Test(shim_roster, settings_go_before_the_log)
+Test(server_peer_table, settings_go_before_the_log)
 {
     const struct octo_members members =
         with(with(begin(), 2, true, "far:2", 2), 3, true, "three:3", 3);
@@ -48,7 +48,7 @@ Test(shim_roster, settings_go_before_the_log)
     cr_assert_eq(roster.present, BIT(1) | BIT(3));
 }
 
-Test(shim_roster, a_learner_whose_entry_is_lost_makes_way)
+Test(server_peer_table, a_learner_whose_entry_is_lost_makes_way)
 {
     const struct octo_members first = begin();
     const struct octo_members lost = with(first, 4, false, "lost:4", 40);
@@ -67,7 +67,7 @@ Test(shim_roster, a_learner_whose_entry_is_lost_makes_way)
     cr_assert_str_eq(roster.nodes[3].address, "kept:4");
 }
 
-Test(shim_roster, a_key_stands_for_its_newest_number_or_for_this_node)
+Test(server_peer_table, a_key_stands_for_its_newest_number_or_for_this_node)
 {
     const struct octo_members members =
         with(with(begin(), 4, true, "two:2", 2), 5, true, "one:1", 1);
@@ -76,7 +76,7 @@ Test(shim_roster, a_key_stands_for_its_newest_number_or_for_this_node)
     cr_assert_eq(roster.present, BIT(1) | BIT(4));
 }
 
-Test(shim_roster, of_two_with_one_slot_the_later_one_counts)
+Test(server_peer_table, of_two_with_one_slot_the_later_one_counts)
 {
     const struct octo_members first = with(begin(), 3, true, "three:3", 3);
     const struct octo_members later =
@@ -97,7 +97,7 @@ Test(shim_roster, of_two_with_one_slot_the_later_one_counts)
     cr_assert(octo_roster_has(&roster, 1), "this node keeps its own slot");
 }
 
-Test(shim_roster, whatever_is_read_is_written_alike)
+Test(server_peer_table, whatever_is_read_is_written_alike)
 {
     const struct octo_shim_node whole = {
         .address = "[::1]:7101", .client_address = "db.example:7001", .public_key = {9}};

@@ -1,6 +1,7 @@
 /* A snapshot on request: the leader is asked how far the cluster is, then the node has to be there.
  */
-#include "shim/keeper.h"
+#include "heap.h"
+#include "server/admin/snapshots.h"
 
 #include <criterion/criterion.h>
 
@@ -8,7 +9,7 @@
 
 static struct rig {
     struct octo_gateway *gateway;
-    struct octo_keeper *keeper;
+    struct admin_snapshots snapshots;
     octo_time_ns now;
     octo_index leader_applied;
     uint32_t taken;
@@ -28,15 +29,15 @@ static void on_fate(void *context, void *caller, enum octo_fate fate, const uint
                     uint32_t size)
 {
     (void)context;
-    cr_assert(octo_keeper_owns(rig.keeper, caller));
-    octo_keeper_told(rig.keeper, caller, fate, result, size);
+    cr_assert(admin_snapshots_own(&rig.snapshots, caller));
+    admin_snapshot_located(caller, fate, result, size);
 }
 
 static void on_query(void *context, const uint8_t *command, uint32_t size,
                      struct octo_buffer *result)
 {
     (void)context;
-    cr_assert(octo_keeper_answers(command, size, rig.leader_applied, result));
+    cr_assert(admin_snapshot_query(command, size, rig.leader_applied, result));
 }
 
 static void on_take(void *context)
@@ -58,7 +59,7 @@ static void setup(void)
 {
     const struct octo_gateway_options options = {.node_id = SELF,
                                                  .seed = 1,
-                                                 .callers_max = OCTO_KEEPER_REQUESTS,
+                                                 .callers_max = ADMIN_SNAPSHOTS_MAX,
                                                  .asks_max = 16,
                                                  .asks_bytes_max = 65536,
                                                  .command_bytes_max = 1024,
@@ -66,22 +67,22 @@ static void setup(void)
                                                  .timeout_ns = OCTO_SECOND,
                                                  .attempt_ns = 100 * OCTO_MS,
                                                  .session_idle_ns = OCTO_SECOND};
-    const struct octo_gateway_host host = {.send = on_send, .done = on_fate, .query = on_query};
-    const struct octo_keeper_host keeper = {.take = on_take, .done = on_done};
+    const struct octo_gateway_host host = {
+        .heap = TEST_HEAP, .send = on_send, .done = on_fate, .query = on_query};
 
     rig = (struct rig){.now = OCTO_SECOND};
     rig.gateway = octo_gateway_create(&options, &host);
-    rig.keeper = octo_keeper_create(rig.gateway, &keeper);
-    cr_assert_not_null(rig.keeper);
+    cr_assert_not_null(rig.gateway);
+    rig.snapshots =
+        (struct admin_snapshots){.gateway = rig.gateway, .take = on_take, .done = on_done};
 }
 
 static void teardown(void)
 {
-    octo_keeper_free(rig.keeper);
     octo_gateway_free(rig.gateway);
 }
 
-TestSuite(shim_keeper, .init = setup, .fini = teardown);
+TestSuite(server_snapshots, .init = setup, .fini = teardown);
 
 /* The node leads, and has confirmed that. */
 static void lead(octo_index applied)
@@ -102,14 +103,14 @@ static void turn(enum octo_role role, octo_index applied, octo_index snapshot)
 {
     const struct octo_node_view view = {.role = role, .applied = applied, .snapshot = snapshot};
 
-    octo_keeper_turn(rig.keeper, rig.now, &view);
+    admin_snapshots_turn(&rig.snapshots, rig.now, &view);
 }
 
-Test(shim_keeper, waits_for_what_the_leader_has_applied_and_for_the_disk)
+Test(server_snapshots, waits_for_what_the_leader_has_applied_and_for_the_disk)
 {
     int asker;
 
-    cr_assert(octo_keeper_ask(rig.keeper, rig.now, &asker));
+    cr_assert(admin_snapshots_begin(&rig.snapshots, rig.now, &asker));
     turn(OCTO_ROLE_FOLLOWER, 90, 80);
     cr_assert_eq(rig.taken, 0, "nobody knows yet how far the cluster is");
     lead(100);
@@ -129,11 +130,11 @@ Test(shim_keeper, waits_for_what_the_leader_has_applied_and_for_the_disk)
     cr_assert_eq(rig.asker, (void *)&asker);
 }
 
-Test(shim_keeper, says_why_there_is_none)
+Test(server_snapshots, says_why_there_is_none)
 {
     int asker;
 
-    cr_assert(octo_keeper_ask(rig.keeper, rig.now, &asker));
+    cr_assert(admin_snapshots_begin(&rig.snapshots, rig.now, &asker));
     for (uint32_t i = 0; i < 200 && rig.answers == 0; i++) {
         rig.now += 10 * OCTO_MS;
         octo_gateway_tick(rig.gateway, rig.now);
@@ -142,23 +143,23 @@ Test(shim_keeper, says_why_there_is_none)
     cr_assert_eq(rig.answers, 1);
     cr_assert_eq(rig.index, 0);
     cr_assert_not_null(strstr(rig.why, "no leader"));
-    cr_assert(octo_keeper_ask(rig.keeper, rig.now, &asker));
+    cr_assert(admin_snapshots_begin(&rig.snapshots, rig.now, &asker));
     lead(100);
     turn(OCTO_ROLE_HALTED, 100, 80);
     cr_assert_eq(rig.answers, 2);
     cr_assert_not_null(strstr(rig.why, "halted"));
 }
 
-Test(shim_keeper, has_room_for_some_and_forgets_who_is_gone)
+Test(server_snapshots, has_room_for_some_and_forgets_who_is_gone)
 {
-    int askers[OCTO_KEEPER_REQUESTS + 1];
+    int askers[ADMIN_SNAPSHOTS_MAX + 1];
 
-    for (uint32_t i = 0; i < OCTO_KEEPER_REQUESTS; i++)
-        cr_assert(octo_keeper_ask(rig.keeper, rig.now, &askers[i]));
-    cr_assert_not(octo_keeper_ask(rig.keeper, rig.now, &askers[OCTO_KEEPER_REQUESTS]));
-    octo_keeper_forget(rig.keeper, rig.now, &askers[3]);
-    cr_assert(octo_keeper_ask(rig.keeper, rig.now, &askers[OCTO_KEEPER_REQUESTS]));
+    for (uint32_t i = 0; i < ADMIN_SNAPSHOTS_MAX; i++)
+        cr_assert(admin_snapshots_begin(&rig.snapshots, rig.now, &askers[i]));
+    cr_assert_not(admin_snapshots_begin(&rig.snapshots, rig.now, &askers[ADMIN_SNAPSHOTS_MAX]));
+    admin_snapshots_cancel(&rig.snapshots, rig.now, &askers[3]);
+    cr_assert(admin_snapshots_begin(&rig.snapshots, rig.now, &askers[ADMIN_SNAPSHOTS_MAX]));
     lead(100);
     turn(OCTO_ROLE_LEADER, 100, 100);
-    cr_assert_eq(rig.answers, OCTO_KEEPER_REQUESTS);
+    cr_assert_eq(rig.answers, ADMIN_SNAPSHOTS_MAX);
 }

@@ -1,0 +1,67 @@
+/* Administration commands. A connection carries one line and its answer, which is one JSON object.
+ * Private to server/. */
+#ifndef OCTO_SERVER_ADMIN_COMMANDS_H
+#define OCTO_SERVER_ADMIN_COMMANDS_H
+
+#include "server/admin/snapshots.h"
+#include "server/server.h"
+
+#define ADMIN_CONNECTIONS_MAX 8u
+
+enum admin_state {
+    ADMIN_FREE = 0,
+    ADMIN_READING,
+    ADMIN_AWAITS_SNAPSHOT,
+    ADMIN_AWAITS_LEADER,
+    ADMIN_AWAITS_PORT, /* A node that was alone must listen for peers before it adds one. */
+    ADMIN_AWAITS_MEMBERS,
+    ADMIN_WRITING,
+};
+
+struct admin_change {
+    enum octo_members_change_kind kind;
+    struct octo_shim_node node; /* ADD uses all but the ID. The other kinds use only the ID. */
+};
+
+struct admin_connection {
+    enum admin_state state;
+    uint64_t token; /* This identifies the kernel's answer. */
+    char line[OCTO_ADMIN_REQUEST_BYTES];
+    uint32_t line_size;
+    struct admin_change change; /* Its strings point into `line`. */
+    struct octo_buffer answer;
+    uint32_t written;
+};
+
+struct server_admin {
+    struct admin_connection connections[ADMIN_CONNECTIONS_MAX];
+    uint32_t count;
+    uint64_t last_token;
+    struct admin_snapshots snapshots;
+};
+
+void server_admin_init(struct octo_server *server);
+void server_admin_free(struct octo_server *server);
+
+void server_admin_event(struct octo_server *server, const struct octo_server_event *event);
+/* server_admin_effect takes the kernel's LEAD and MEMBERS effects. */
+void server_admin_effect(struct octo_server *server, const struct octo_effect *effect);
+/* server_admin_listening continues the commands that waited for the port for peers. */
+void server_admin_listening(struct octo_server *server, enum octo_err status, const char *why);
+void server_admin_turn(struct octo_server *server);
+
+/* admin_refuse answers with an error. `leader` is a hint, or 0. */
+void admin_refuse(struct octo_server *server, struct admin_connection *connection,
+                  enum octo_err status, octo_node_id leader, const char *why);
+
+/* members.c. admin_change_parse parses the connection's line, and returns false if it is no
+ * membership change. admin_change_begin executes the change. */
+bool admin_change_parse(struct admin_connection *connection) OCTO_MUST_USE;
+void admin_change_begin(struct octo_server *server, struct admin_connection *connection);
+
+/* status.c. admin_status appends the node's status as a JSON object. admin_disk_text names the
+ * state of a disk, such as "full". */
+void admin_status(const struct octo_server *server, struct octo_buffer *out);
+const char *admin_disk_text(uint8_t disk);
+
+#endif

@@ -1,0 +1,131 @@
+/* The commands that change the members: add, promote, demote and remove. */
+#include "server/base/text.h"
+#include "server/process/state.h"
+#include "server/transport/transport.h"
+
+#include <stdio.h>
+
+/* Ends the first word of *rest and returns it. *rest becomes NULL after the last word. */
+static char *word_take(char **rest)
+{
+    char *word = *rest;
+
+    *rest = word == NULL ? NULL : strchr(word, ' ');
+    if (*rest != NULL)
+        *(*rest)++ = '\0';
+    return word;
+}
+
+/* Parses "KEY ADDRESS" or "KEY ADDRESS CLIENT-ADDRESS". */
+static bool node_parse(char *words, struct octo_shim_node *node)
+{
+    const char *key = word_take(&words);
+    const char *error;
+
+    node->address = word_take(&words);
+    node->client_address = words;
+    return octo_key_parse(OCTO_KEY_PUBLIC, key, strlen(key), node->public_key, &error);
+}
+
+bool admin_change_parse(struct admin_connection *connection)
+{
+    static const struct {
+        const char *word;
+        enum octo_members_change_kind kind;
+    } commands[] = {{"promote", OCTO_MEMBERS_PROMOTE},
+                    {"demote", OCTO_MEMBERS_DEMOTE},
+                    {"remove", OCTO_MEMBERS_REMOVE}};
+    struct admin_change *change = &connection->change;
+
+    *change = (struct admin_change){.kind = OCTO_MEMBERS_ADD};
+    if (strncmp(connection->line, "add ", 4) == 0)
+        return node_parse(connection->line + 4, &change->node);
+    for (uint32_t i = 0; i < sizeof commands / sizeof *commands; i++) {
+        change->kind = commands[i].kind;
+        if (octo_command_number(connection->line, commands[i].word, &change->node.id))
+            return true;
+    }
+    return false;
+}
+
+/* Checks that the leader can add the node, and describes it in `member`. Returns false if the
+ * command has been refused or has to wait. */
+static bool newcomer_admit(struct octo_server *server, struct admin_connection *connection,
+                           const struct octo_members *members, struct octo_member *member)
+{
+    const struct octo_shim_node *node = &connection->change.node;
+    char why[OCTO_SHIM_WHY_BYTES];
+
+    if (!octo_about_encode(node, member)) {
+        admin_refuse(server, connection, OCTO_ERR_RANGE, 0,
+                     "the new node lacks a key or an address");
+        return false;
+    }
+    if (octo_members_next(members, OCTO_NODES_MAX) == 0) {
+        (void)snprintf(why, sizeof why, "a cluster has at most %u members: remove one first",
+                       OCTO_NODES_MAX);
+        admin_refuse(server, connection, OCTO_ERR_FULL, 0, why);
+        return false;
+    }
+    if (server->peers.endpoint == NULL) {
+        connection->state = ADMIN_AWAITS_PORT;
+        server_membership_listen(server);
+        return false;
+    }
+    const octo_node_id twin =
+        octo_roster_twin(&server->membership.table, octo_members_all(members), node);
+    if (twin == 0)
+        return true;
+    (void)snprintf(
+        why, sizeof why,
+        "node %u has that key or that address: if the new one takes its place, remove it first",
+        twin);
+    admin_refuse(server, connection, OCTO_ERR_IDENTITY, 0, why);
+    return false;
+}
+
+/* The log does not describe the initial members until the first change. A member whose address is
+ * too long for the log stays known through the settings alone. */
+static void known_fill(const struct octo_roster *table, const struct octo_members *members,
+                       struct octo_member known[OCTO_NODES_MAX])
+{
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++) {
+        struct octo_shim_node node = table->nodes[i];
+        known[i].about_size = 0;
+        if (!octo_roster_has(table, members->items[i].id) || octo_about_encode(&node, &known[i]))
+            continue;
+        node.client_address = NULL;
+        (void)octo_about_encode(&node, &known[i]);
+    }
+}
+
+void admin_change_begin(struct octo_server *server, struct admin_connection *connection)
+{
+    const struct admin_change *wanted = &connection->change;
+    const bool adds = wanted->kind == OCTO_MEMBERS_ADD;
+    struct octo_member known[OCTO_NODES_MAX];
+    struct octo_member member = {.id = 0};
+    struct octo_members members;
+
+    if (!server_kernel_runs(server) || server->life.stopping) {
+        admin_refuse(server, connection, OCTO_ERR_NOT_READY, 0, "the node does not run, or stops");
+        return;
+    }
+    octo_node_members(server->kernel.node, &members);
+    /* A kernel that does not lead refuses the change by itself. */
+    if (adds && server->kernel.view.role == OCTO_ROLE_LEADER &&
+        !newcomer_admit(server, connection, &members, &member))
+        return;
+    known_fill(&server->membership.table, &members, known);
+    const struct octo_members_change change = {
+        .kind = wanted->kind,
+        .id = adds ? octo_members_next(&members, OCTO_NODES_MAX) : wanted->node.id,
+        .about = member.about,
+        .about_size = member.about_size,
+        .known = known};
+    connection->state = ADMIN_AWAITS_MEMBERS;
+    connection->token = ++server->admin.last_token;
+    struct octo_event event = {.kind = OCTO_EVENT_MEMBERS,
+                               .members = {.token = connection->token, .change = &change}};
+    server_kernel_step(server, &event);
+}

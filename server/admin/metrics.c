@@ -1,0 +1,244 @@
+/* The metrics for Prometheus. docs/running.md explains them. */
+#include "server/process/state.h"
+
+#include <inttypes.h>
+
+/* ---- Lines ----------------------------------------------------------------------------------- */
+
+static void counter(struct octo_buffer *out, const char *name, uint64_t value, const char *help)
+{
+    octo_put_metric_header(out, name, "counter", help);
+    octo_put(out, "%s %" PRIu64 "\n", name, value);
+}
+
+static void labelled(struct octo_buffer *out, const char *name, const char *label, const char *text,
+                     uint64_t value)
+{
+    octo_put(out, "%s{%s=\"%s\"} %" PRIu64 "\n", name, label, text, value);
+}
+
+static void of_peer(struct octo_buffer *out, const char *name, octo_node_id peer, uint64_t value)
+{
+    octo_put(out, "%s{peer=\"%u\"} %" PRIu64 "\n", name, peer, value);
+}
+
+/* Appends seconds without trailing zeros. */
+static void put_bound(struct octo_buffer *out, octo_time_ns bound)
+{
+    octo_put_seconds(out, bound);
+    while (out->bytes[out->size - 1] == '0')
+        out->size--;
+    if (out->bytes[out->size - 1] == '.')
+        out->size--;
+}
+
+static void histogram(struct octo_buffer *out, const char *name,
+                      const struct octo_histogram *histogram, const char *help)
+{
+    uint64_t count = 0;
+
+    octo_put_metric_header(out, name, "histogram", help);
+    for (uint32_t i = 0; i < OCTO_METER_BOUNDS; i++) {
+        count += histogram->buckets[i];
+        octo_put(out, "%s_bucket{le=\"", name);
+        put_bound(out, octo_meter_bounds[i]);
+        octo_put(out, "\"} %" PRIu64 "\n", count);
+    }
+    count += histogram->buckets[OCTO_METER_BOUNDS];
+    octo_put(out, "%s_bucket{le=\"+Inf\"} %" PRIu64 "\n%s_sum ", name, count, name);
+    octo_put_seconds(out, histogram->sum);
+    octo_put(out, "\n%s_count %" PRIu64 "\n", name, count);
+}
+
+/* ---- The cluster ----------------------------------------------------------------------------- */
+
+static void put_role(struct octo_buffer *out, const struct octo_node_view *view)
+{
+    octo_put_metric_header(out, "octo_role", "gauge",
+                           "1 for the role that the node has in the cluster, else 0.");
+    for (uint32_t role = OCTO_ROLE_STARTING; role <= OCTO_ROLE_HALTED; role++)
+        labelled(out, "octo_role", "role", octo_role_text((enum octo_role)role),
+                 view->role == (enum octo_role)role);
+    octo_put_gauge(out, "octo_leader_node", view->leader,
+                   "The node that leads, as this one knows; 0: none.");
+    octo_put_gauge(out, "octo_term", view->term, "The term: it rises with each election.");
+    octo_put_gauge(out, "octo_log_last_index", view->last, "The last entry in the node's log.");
+    octo_put_gauge(out, "octo_log_durable_index", view->durable,
+                   "The last entry that is safe on the node's disk.");
+    octo_put_gauge(out, "octo_commit_index", view->commit,
+                   "The last entry that the node knows to be safe on a majority's disks.");
+    octo_put_gauge(out, "octo_applied_index", view->applied,
+                   "The last entry that the node's data hold.");
+    octo_put_gauge(out, "octo_snapshot_index", view->snapshot,
+                   "The last entry in the newest snapshot.");
+    octo_put_gauge(out, "octo_recovering", view->floor_index != 0,
+                   "1 while the node fetches entries from others that its disk has lost.");
+}
+
+static void put_elections(struct octo_buffer *out, const struct octo_server *server,
+                          const uint32_t *marks)
+{
+    static const struct {
+        enum octo_mark mark;
+        const char *why;
+    } ends[] = {{OCTO_MARK_STEPPED_DOWN_TERM, "newer-term"},
+                {OCTO_MARK_STEPPED_DOWN_QUORUM, "no-majority"},
+                {OCTO_MARK_STEPPED_DOWN_DISK, "disk"},
+                {OCTO_MARK_STEPPED_DOWN_MEMBER, "no-voter"}};
+    const struct octo_meter *meter = &server->meter;
+
+    counter(out, "octo_elections_started_total",
+            octo_meter_mark(meter, marks, OCTO_MARK_ELECTION_STARTED),
+            "Elections that this node began.");
+    octo_put_metric_header(out, "octo_election_causes_total", "counter", "Why it began them.");
+    for (uint32_t cause = 0; cause < OCTO_CAUSE_COUNT; cause++)
+        labelled(out, "octo_election_causes_total", "cause",
+                 octo_cause_text((enum octo_cause)cause), meter->elections[cause]);
+    counter(out, "octo_elections_won_total", octo_meter_mark(meter, marks, OCTO_MARK_ELECTION_WON),
+            "Elections that it won.");
+    octo_put_metric_header(out, "octo_leads_lost_total", "counter",
+                           "How often this node stopped leading, by reason.");
+    for (uint32_t i = 0; i < sizeof ends / sizeof *ends; i++)
+        labelled(out, "octo_leads_lost_total", "reason", ends[i].why,
+                 octo_meter_mark(meter, marks, ends[i].mark));
+}
+
+static void put_peers(struct octo_buffer *out, const struct octo_server *server,
+                      const struct octo_node_report *report)
+{
+    octo_node_id ids[OCTO_NODES_MAX];
+
+    if (server->peers.endpoint == NULL)
+        return;
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++)
+        ids[slot - 1] = octo_server_peer(server, slot);
+    ids[octo_slot(server->options.node_id) - 1] = 0;
+    octo_put_metric_header(out, "octo_peer_connected", "gauge",
+                           "1 for nodes that this one is connected to.");
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++)
+        if (ids[i] != 0)
+            of_peer(out, "octo_peer_connected", ids[i], server_peers_up(server, ids[i]));
+    if (server->kernel.view.role != OCTO_ROLE_LEADER)
+        return;
+    octo_put_metric_header(out, "octo_peer_match_index", "gauge",
+                           "The last entry that is safe on a follower's disk; the leader knows.");
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++)
+        if (ids[i] != 0)
+            of_peer(out, "octo_peer_match_index", ids[i], report->nodes[i].match);
+    octo_put_metric_header(
+        out, "octo_peer_inflight", "gauge",
+        "Messages with entries that a follower has not acknowledged; the leader knows.");
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++)
+        if (ids[i] != 0)
+            of_peer(out, "octo_peer_inflight", ids[i], report->nodes[i].inflight);
+}
+
+static void put_transport(struct octo_buffer *out, const struct octo_server *server)
+{
+    if (server->peers.endpoint == NULL)
+        return;
+    const struct octo_transport_counts *counts = server_peers_counts(server);
+    counter(out, "octo_peer_messages_sent_total", counts->messages_sent,
+            "Messages to other nodes.");
+    counter(out, "octo_peer_messages_received_total", counts->messages_received,
+            "Messages from other nodes.");
+    counter(out, "octo_peer_messages_dropped_total", counts->messages_dropped,
+            "Messages to other nodes for which there was no room; they are sent again.");
+    counter(out, "octo_peer_sent_bytes_total", counts->bytes_sent, "Bytes to other nodes.");
+    counter(out, "octo_peer_received_bytes_total", counts->bytes_received,
+            "Bytes from other nodes.");
+    octo_put_metric_header(out, "octo_peer_refusals_total", "counter",
+                           "Connections between nodes that one of them refused, by reason.");
+    for (uint32_t i = 1; i < OCTO_REFUSAL_COUNT; i++)
+        labelled(out, "octo_peer_refusals_total", "reason", octo_refusal_word((enum octo_refusal)i),
+                 counts->refusals[i]);
+}
+
+/* ---- Clients --------------------------------------------------------------------------------- */
+
+static void put_connections(struct octo_buffer *out, const struct octo_resp_facts *facts,
+                            uint32_t connections)
+{
+    octo_put_gauge(out, "octo_client_connections", connections, "Connections of clients.");
+    octo_put_gauge(out, "octo_client_connections_max", facts->clients_max,
+                   "How many connections of clients the node takes.");
+    counter(out, "octo_client_connections_accepted_total", facts->connections_total,
+            "Connections of clients since the start.");
+    counter(out, "octo_client_connections_refused_total", facts->connections_refused,
+            "Clients that were turned away because there were too many.");
+}
+
+static void put_clients(struct octo_buffer *out, const struct octo_server *server)
+{
+    const struct octo_gateway_counts *counts = octo_gateway_counts(server->gateway);
+
+    if (server->setup.redis)
+        put_connections(out, &server->redis.protocol.facts, counts->callers);
+    octo_put_gauge(out, "octo_requests_waiting", counts->busy, "Requests of clients on their way.");
+    octo_put_metric_header(
+        out, "octo_requests_total", "counter",
+        "Requests for the cluster that this node's clients made, by what became of them; one may "
+        "hold many commands.");
+    for (uint32_t fate = OCTO_FATE_DONE; fate < OCTO_FATE_COUNT; fate++)
+        labelled(out, "octo_requests_total", "outcome", octo_fate_word((enum octo_fate)fate),
+                 server->meter.fates[fate]);
+}
+
+/* ---- Memory and disk ------------------------------------------------------------------------- */
+
+static void put_state(struct octo_buffer *out, const struct octo_server *server,
+                      const struct octo_node_report *report)
+{
+    struct octo_limits limits = octo_limits_of(&server->kernel.config);
+
+    if (server->kernel.node != NULL)
+        octo_node_limits(server->kernel.node, &limits); /* those in force, which may be lower */
+    octo_put_gauge(out, "octo_keys", report->things, "Keys.");
+    octo_put_gauge(out, "octo_memory_used_bytes", report->things_bytes,
+                   "Memory that keys and values take.");
+    octo_put_gauge(out, "octo_memory_max_bytes", limits.machine_memory_bytes,
+                   "Memory that they may take: the least memory-bytes of all nodes.");
+    octo_put_gauge(out, "octo_sessions", report->sessions,
+                   "Connections that write, in the whole cluster.");
+    octo_put_gauge(out, "octo_sessions_max", limits.sessions_max,
+                   "How many of them there may be: the least sessions-max of all nodes.");
+}
+
+static void put_disk(struct octo_buffer *out, const struct octo_server *server,
+                     const struct octo_node_report *report)
+{
+    octo_put_metric_header(out, "octo_disk_state", "gauge",
+                           "1 for the state that the node's disk is in, else 0.");
+    for (uint8_t state = 0; state < 4; state++)
+        labelled(out, "octo_disk_state", "state", admin_disk_text(state), report->disk == state);
+    octo_put_gauge(out, "octo_disk_operations_waiting", server->kernel.disk_pending,
+                   "Operations of the disk on their way.");
+    counter(out, "octo_disk_errors_total", server->meter.disk_errors,
+            "Operations of the disk that failed.");
+    histogram(out, "octo_disk_sync_seconds", &server->meter.syncs,
+              "How long the disk takes to write something and make it durable.");
+    histogram(out, "octo_commit_seconds", &server->meter.commits,
+              "How long an entry takes from the leader's log to a majority's disks; leaders know.");
+}
+
+void octo_server_metrics_page(const struct octo_server *server, struct octo_buffer *out)
+{
+    const uint32_t *marks =
+        server->kernel.node == NULL ? NULL : octo_node_marks(server->kernel.node);
+    struct octo_node_report report;
+
+    server_kernel_report(server, &report);
+    octo_put_metric_header(out, "octo_build_info", "gauge",
+                           "1; the version and the cluster are in the labels.");
+    octo_put(out, "octo_build_info{version=\"%s\",cluster=\"%" PRIu64 "\",node=\"%u\"} 1\n",
+             OCTO_VERSION, server->options.cluster_id, server->options.node_id);
+    put_role(out, &server->kernel.view);
+    put_elections(out, server, marks);
+    counter(out, "octo_restarts_total", server->life.restarts,
+            "How often the node began anew within the process, after its disk had failed.");
+    put_peers(out, server, &report);
+    put_transport(out, server);
+    put_clients(out, server);
+    put_state(out, server, &report);
+    put_disk(out, server, &report);
+}

@@ -1,0 +1,120 @@
+#include "server/admin/snapshots.h"
+
+#define RETRY_NS OCTO_SECOND /* The kernel may have restarted since it was asked. */
+
+/* This read asks for the applied index. No read of a state machine begins with this byte. */
+static const uint8_t locate[1] = {0xff};
+
+bool admin_snapshots_begin(struct admin_snapshots *all, octo_time_ns now, void *asker)
+{
+    const struct octo_gateway_request read = {
+        .command = locate, .size = sizeof locate, .reads = true};
+
+    for (uint32_t i = 0; i < ADMIN_SNAPSHOTS_MAX; i++) {
+        struct admin_snapshot *request = &all->requests[i];
+        if (request->stage != ADMIN_SNAPSHOT_FREE)
+            continue;
+        const octo_caller caller = octo_gateway_attach(all->gateway, request);
+        if (caller == 0)
+            return false;
+        *request = (struct admin_snapshot){
+            .stage = ADMIN_SNAPSHOT_LOCATING, .caller = caller, .asker = asker};
+        all->count++;
+        octo_gateway_begin(all->gateway, caller, now, &read);
+        return true;
+    }
+    return false;
+}
+
+bool admin_snapshots_own(const struct admin_snapshots *all, const void *caller)
+{
+    for (uint32_t i = 0; all->count > 0 && i < ADMIN_SNAPSHOTS_MAX; i++) {
+        if (caller == &all->requests[i])
+            return true;
+    }
+    return false;
+}
+
+void admin_snapshot_located(struct admin_snapshot *request, enum octo_fate fate,
+                            const uint8_t *result, uint32_t size)
+{
+    octo_assert(request->stage == ADMIN_SNAPSHOT_LOCATING);
+    if (fate == OCTO_FATE_DONE && size == 8) {
+        request->stage = ADMIN_SNAPSHOT_SAVING;
+        request->index = octo_get_u64(result);
+        return;
+    }
+    request->stage = ADMIN_SNAPSHOT_FAILED;
+    request->why = fate != OCTO_FATE_DONE ? octo_fate_text(fate)
+                                          : "the leader runs a version that cannot be asked";
+}
+
+bool admin_snapshot_query(const uint8_t *command, uint32_t size, octo_index applied,
+                          struct octo_buffer *result)
+{
+    if (size != sizeof locate || command[0] != locate[0])
+        return false;
+    octo_assert(result->capacity >= 8);
+    octo_put_u64(result->bytes, applied);
+    result->size = 8;
+    return true;
+}
+
+static void release(struct admin_snapshots *all, struct admin_snapshot *request, octo_time_ns now)
+{
+    octo_gateway_detach(all->gateway, request->caller, now);
+    request->stage = ADMIN_SNAPSHOT_FREE;
+    all->count--;
+}
+
+void admin_snapshots_cancel(struct admin_snapshots *all, octo_time_ns now, const void *asker)
+{
+    for (uint32_t i = 0; i < ADMIN_SNAPSHOTS_MAX; i++) {
+        struct admin_snapshot *request = &all->requests[i];
+        if (request->stage != ADMIN_SNAPSHOT_FREE && request->asker == asker)
+            release(all, request, now);
+    }
+}
+
+static void advance(struct admin_snapshots *all, struct admin_snapshot *request, octo_time_ns now,
+                    const struct octo_node_view *view)
+{
+    if (request->stage == ADMIN_SNAPSHOT_SAVING && view->role == OCTO_ROLE_HALTED) {
+        request->stage = ADMIN_SNAPSHOT_FAILED;
+        request->why = "the node has halted: octoctl status says why";
+    }
+    if (request->stage == ADMIN_SNAPSHOT_FAILED) {
+        release(all, request, now);
+        all->done(all->context, request->asker, 0, request->why);
+    }
+    if (request->stage != ADMIN_SNAPSHOT_SAVING)
+        return;
+    if (view->snapshot >= request->index && view->snapshot > 0) {
+        release(all, request, now);
+        all->done(all->context, request->asker, view->snapshot, NULL);
+    } else if (view->applied < request->index) {
+        request->retry_at = 0;
+    } else if (now >= request->retry_at) {
+        request->retry_at = now + RETRY_NS;
+        all->take(all->context);
+    }
+}
+
+void admin_snapshots_turn(struct admin_snapshots *all, octo_time_ns now,
+                          const struct octo_node_view *view)
+{
+    for (uint32_t i = 0; all->count > 0 && i < ADMIN_SNAPSHOTS_MAX; i++)
+        advance(all, &all->requests[i], now, view);
+}
+
+octo_time_ns admin_snapshots_deadline(const struct admin_snapshots *all)
+{
+    octo_time_ns due = OCTO_NEVER;
+
+    for (uint32_t i = 0; all->count > 0 && i < ADMIN_SNAPSHOTS_MAX; i++) {
+        const struct admin_snapshot *request = &all->requests[i];
+        if (request->stage == ADMIN_SNAPSHOT_SAVING && request->retry_at != 0)
+            due = octo_min_u64(due, request->retry_at);
+    }
+    return due;
+}

@@ -1,0 +1,62 @@
+/* Snapshots on request, which contain every command that any node has acknowledged. Private to
+ * server/.
+ *
+ * A linearizable read asks the leader how far it has applied. When this node has applied as much,
+ * its kernel takes a snapshot. When that is durable, the request is answered.
+ */
+#ifndef OCTO_SERVER_ADMIN_SNAPSHOTS_H
+#define OCTO_SERVER_ADMIN_SNAPSHOTS_H
+
+#include "server/gateway/gateway.h"
+
+#define ADMIN_SNAPSHOTS_MAX 8u
+
+struct admin_snapshot {
+    enum {
+        ADMIN_SNAPSHOT_FREE = 0,
+        ADMIN_SNAPSHOT_LOCATING, /* The read is in flight. */
+        ADMIN_SNAPSHOT_SAVING,
+        ADMIN_SNAPSHOT_FAILED, /* The next turn reports `why`. */
+    } stage;
+    octo_caller caller;
+    void *asker;
+    octo_index index;      /* The snapshot must contain this entry. */
+    octo_time_ns retry_at; /* This is 0 until the kernel has been asked. */
+    const char *why;
+};
+
+/* Zero this and set the first four members. */
+struct admin_snapshots {
+    struct octo_gateway *gateway; /* It needs a caller for each request. */
+    void *context;
+    /* This asks the kernel for a snapshot of what it has applied. */
+    void (*take)(void *context);
+    /* The snapshot of `index` is durable. If `index` is 0, `why` says why there is none. */
+    void (*done)(void *context, void *asker, octo_index index, const char *why);
+
+    uint32_t count;
+    struct admin_snapshot requests[ADMIN_SNAPSHOTS_MAX];
+};
+
+/* admin_snapshots_begin returns false if there are too many. `done` returns `asker`. */
+bool admin_snapshots_begin(struct admin_snapshots *all, octo_time_ns now,
+                           void *asker) OCTO_MUST_USE;
+void admin_snapshots_cancel(struct admin_snapshots *all, octo_time_ns now, const void *asker);
+
+/* admin_snapshots_turn calls `take` and `done`. */
+void admin_snapshots_turn(struct admin_snapshots *all, octo_time_ns now,
+                          const struct octo_node_view *view);
+octo_time_ns admin_snapshots_deadline(const struct admin_snapshots *all);
+
+/* admin_snapshots_own returns true if a caller of the gateway is one of these requests. Its
+ * outcome then goes to admin_snapshot_located. */
+bool admin_snapshots_own(const struct admin_snapshots *all, const void *caller);
+void admin_snapshot_located(struct admin_snapshot *request, enum octo_fate fate,
+                            const uint8_t *result, uint32_t size);
+
+/* admin_snapshot_query answers the read in place of the state machine. It returns false if
+ * the command is any other read. */
+bool admin_snapshot_query(const uint8_t *command, uint32_t size, octo_index applied,
+                          struct octo_buffer *result);
+
+#endif

@@ -1,0 +1,52 @@
+/* The facts that INFO and CLIENT report to Redis clients. */
+#include "server/process/state.h"
+
+void server_info_peers(struct octo_server *server)
+{
+    struct octo_resp_facts *facts = &server->redis.protocol.facts;
+    struct octo_address address;
+
+    facts->process_id = server->setup.process_id;
+    facts->node = server->options.node_id;
+    facts->memory_bytes_max = server->options.memory_bytes;
+    facts->clients_max = server->setup.callers_max;
+    if (octo_address_listen(server->options.client_listen, &address) == OCTO_ERR_OK)
+        facts->port = address.port;
+    facts->node_count = 0;
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const octo_node_id id = octo_server_peer(server, slot);
+        if (id == 0 || id == server->options.node_id)
+            continue;
+        const char *client_address = server->membership.table.nodes[slot - 1].client_address;
+        struct octo_resp_node *node = &facts->nodes[facts->node_count++];
+        *node = (struct octo_resp_node){.id = id};
+        if (client_address != NULL && octo_address_parse(client_address, &address) == OCTO_ERR_OK) {
+            memcpy(node->host, address.host, sizeof node->host);
+            node->port = address.port;
+        }
+    }
+}
+
+void server_info_refresh(struct octo_server *server)
+{
+    struct octo_resp_facts *facts = &server->redis.protocol.facts;
+    const struct octo_node_view *view = &server->kernel.view;
+    struct octo_node_report report;
+
+    if (server->redis.count == 0)
+        return;
+    server_kernel_report(server, &report);
+    facts->now = server->now;
+    facts->started = server->life.began;
+    facts->leader = server_kernel_runs(server) ? view->leader : 0;
+    facts->term = view->term;
+    facts->committed = view->commit;
+    facts->applied = view->applied;
+    facts->keys = report.things;
+    facts->memory_bytes = report.things_bytes;
+    for (uint32_t i = 0; i < facts->node_count; i++) {
+        struct octo_resp_node *node = &facts->nodes[i];
+        node->connected = server_peers_up(server, node->id);
+        node->match = report.nodes[octo_slot(node->id) - 1].match;
+    }
+}

@@ -1,0 +1,364 @@
+#include "server/process/state.h"
+
+#define SWEEP_NS        OCTO_SECOND
+#define LINGER_NS       (5 * OCTO_SECOND) /* A closing client has this long to read its replies. */
+#define WRITE_BYTES_MAX (1u << 30)
+
+struct redis_client {
+    struct octo_resp *resp; /* This is NULL if the slot is free. */
+    struct redis_client *next_free, *next_dirty;
+    octo_caller caller;
+    octo_time_ns heard;
+    octo_time_ns linger_until; /* This is OCTO_NEVER unless the connection is closing. */
+    bool waiting;              /* A request is in flight. */
+    bool writing, paused;
+    bool ended; /* The client has closed its side, but may still wait for replies. */
+    bool dirty; /* The slot is in the list, where it stays even if the connection closes. */
+};
+
+static octo_connection connection_of(const struct octo_server *server,
+                                     const struct redis_client *client)
+{
+    return octo_connection_of(OCTO_PORT_CLIENT, (uint32_t)(client - server->redis.slots));
+}
+
+static void mark_dirty(struct octo_server *server, struct redis_client *client)
+{
+    if (client->dirty)
+        return;
+    client->dirty = true;
+    client->next_dirty = server->redis.dirty;
+    server->redis.dirty = client;
+}
+
+static void sweep_schedule(struct octo_server *server)
+{
+    server->redis.sweep_at = octo_min_u64(server->redis.sweep_at, server->now + SWEEP_NS);
+}
+
+static void client_release(struct octo_server *server, struct redis_client *client)
+{
+    octo_gateway_detach(server->gateway, client->caller, server->now);
+    octo_resp_release(client->resp);
+    client->resp = NULL;
+    client->next_free = server->redis.free;
+    server->redis.free = client;
+    server->redis.count--;
+}
+
+static void client_close(struct octo_server *server, struct redis_client *client)
+{
+    server_command(server, OCTO_SERVER_CLOSE, connection_of(server, client));
+    client_release(server, client);
+}
+
+/* ---- Requests -------------------------------------------------------------------------------- */
+
+static enum octo_resp_fate resp_outcome(enum octo_fate fate)
+{
+    switch (fate) {
+    case OCTO_FATE_DONE:
+        return OCTO_RESP_DONE;
+    case OCTO_FATE_FORGOTTEN:
+        return OCTO_RESP_FORGOTTEN;
+    case OCTO_FATE_NONE:
+    case OCTO_FATE_UNKNOWN:
+        return OCTO_RESP_UNKNOWN;
+    case OCTO_FATE_NO_LEADER:
+        return OCTO_RESP_NO_LEADER;
+    case OCTO_FATE_BUSY:
+        return OCTO_RESP_BUSY;
+    case OCTO_FATE_SESSIONS_FULL:
+        return OCTO_RESP_SESSIONS_FULL;
+    case OCTO_FATE_TOO_LARGE:
+        return OCTO_RESP_TOO_LARGE;
+    case OCTO_FATE_NO_SPACE:
+        return OCTO_RESP_DISK_FULL;
+    case OCTO_FATE_NOT_READY:
+        return OCTO_RESP_NOT_READY;
+    }
+    return OCTO_RESP_UNKNOWN;
+}
+
+/* Starts the client's next request. Returns false if there is none. */
+static bool requests_begin(struct octo_server *server, struct redis_client *client)
+{
+    struct octo_resp_request request;
+    struct octo_buffer result;
+    bool any = false;
+
+    while (!client->waiting && octo_resp_take(client->resp, &request)) {
+        const bool stale = request.reads && request.stale;
+        any = true;
+        if (server->life.stopping ||
+            (stale && !server_read_stale(server, request.command, request.size, &result))) {
+            octo_resp_answer(client->resp, OCTO_RESP_NOT_READY, NULL, 0);
+        } else if (stale) {
+            octo_resp_answer(client->resp, OCTO_RESP_DONE, result.bytes, result.size);
+        } else {
+            client->waiting = true;
+            octo_gateway_begin(server->gateway, client->caller, server->now,
+                               &(struct octo_gateway_request){.command = request.command,
+                                                              .size = request.size,
+                                                              .reads = request.reads,
+                                                              .frees = request.frees});
+        }
+    }
+    return any;
+}
+
+void server_redis_done(struct octo_server *server, struct redis_client *client, enum octo_fate fate,
+                       const uint8_t *result, uint32_t size)
+{
+    octo_assert(client->waiting);
+    client->waiting = false;
+    octo_resp_answer(client->resp, resp_outcome(fate), result, size);
+    (void)requests_begin(server, client);
+    mark_dirty(server, client);
+}
+
+/* ---- Replies and back-pressure --------------------------------------------------------------- */
+
+static void replies_write(const struct octo_server *server, struct redis_client *client)
+{
+    const uint8_t *bytes;
+
+    if (client->writing)
+        return;
+    const size_t size = octo_resp_output(client->resp, &bytes);
+    if (size == 0)
+        return;
+    client->writing = true;
+    server_write(server, connection_of(server, client), bytes,
+                 (uint32_t)octo_min_u64(size, WRITE_BYTES_MAX));
+}
+
+static void reading_adjust(const struct octo_server *server, struct redis_client *client)
+{
+    const bool pause = client->linger_until != OCTO_NEVER || !octo_resp_reading(client->resp);
+
+    if (client->ended || pause == client->paused)
+        return;
+    client->paused = pause;
+    server_command(server, pause ? OCTO_SERVER_READ_PAUSE : OCTO_SERVER_READ_RESUME,
+                   connection_of(server, client));
+}
+
+static void client_advance(struct octo_server *server, struct redis_client *client)
+{
+    const enum octo_resp_closing closing = octo_resp_closing(client->resp);
+
+    if (closing == OCTO_RESP_CLOSING_MEMORY || closing == OCTO_RESP_CLOSING_SLOW) {
+        server_log(server, OCTO_SHIM_WARNING, "client-closed", "why=\"%s\"",
+                   octo_resp_closing_text(closing));
+        client_close(server, client);
+        return;
+    }
+    replies_write(server, client);
+    if (requests_begin(server, client)) { /* Unread replies may have held a request back. */
+        mark_dirty(server, client);
+        return;
+    }
+    const bool over = closing != OCTO_RESP_OPEN || (client->ended && !client->waiting);
+    if (over && !client->writing) {
+        client_close(server, client);
+        return;
+    }
+    if (over && client->linger_until == OCTO_NEVER) {
+        client->linger_until = server->now + LINGER_NS;
+        sweep_schedule(server);
+    }
+    reading_adjust(server, client);
+}
+
+static void sweep(struct octo_server *server)
+{
+    const octo_time_ns idle = server->options.idle_timeout_ms * OCTO_MS;
+
+    server->redis.sweep_at = OCTO_NEVER;
+    for (uint32_t i = 0; i < server->redis.used; i++) {
+        struct redis_client *client = &server->redis.slots[i];
+        if (client->resp == NULL)
+            continue;
+        const bool silent = idle != 0 && !client->waiting && server->now - client->heard > idle;
+        if (silent || server->now > client->linger_until)
+            client_close(server, client);
+        else if (idle != 0 || client->linger_until != OCTO_NEVER)
+            sweep_schedule(server);
+    }
+}
+
+void server_redis_turn(struct octo_server *server)
+{
+    struct server_redis *redis = &server->redis;
+
+    server_info_refresh(server);
+    while (redis->dirty != NULL) {
+        struct redis_client *client = redis->dirty;
+        redis->dirty = client->next_dirty;
+        client->dirty = false;
+        if (client->resp != NULL)
+            client_advance(server, client);
+    }
+    if (server->now >= redis->sweep_at)
+        sweep(server);
+}
+
+bool server_redis_idle(const struct octo_server *server)
+{
+    for (uint32_t i = 0; i < server->redis.used; i++) {
+        const struct redis_client *client = &server->redis.slots[i];
+        if (client->resp != NULL && (client->waiting || client->writing || client->dirty))
+            return false;
+    }
+    return true;
+}
+
+/* ---- Connections ----------------------------------------------------------------------------- */
+
+/* Tells the client why, as Redis does, if the socket takes the text at once. */
+static void refuse(struct octo_server *server)
+{
+    static const uint8_t text[] = "-ERR max number of clients reached\r\n";
+    const octo_connection spare = octo_connection_of(OCTO_PORT_CLIENT, server->setup.callers_max);
+
+    server->redis.protocol.facts.connections_refused++;
+    server_log(server, OCTO_SHIM_WARNING, "client-refused", "why=\"there are %u connections\"",
+               server->redis.count);
+    server_command(server, OCTO_SERVER_ADOPT, spare);
+    server_write(server, spare, text, sizeof text - 1);
+    server_command(server, OCTO_SERVER_CLOSE, spare);
+}
+
+static bool client_open(struct octo_server *server, const struct octo_server_event *event)
+{
+    struct server_redis *redis = &server->redis;
+
+    if (server->life.stopping || redis->count == server->setup.callers_max)
+        return false;
+    if (redis->free == NULL) {
+        redis->free = &redis->slots[redis->used++];
+        *redis->free = (struct redis_client){.resp = NULL};
+    }
+    struct redis_client *client = redis->free;
+    const octo_caller caller = octo_gateway_attach(server->gateway, client);
+    if (caller == 0)
+        return false;
+    struct octo_resp *resp =
+        octo_resp_open(&redis->protocol, event->accepted.remote, event->accepted.local);
+    if (resp == NULL) {
+        octo_gateway_detach(server->gateway, caller, server->now);
+        return false;
+    }
+    redis->free = client->next_free;
+    redis->count++;
+    *client = (struct redis_client){.resp = resp,
+                                    .next_dirty = client->next_dirty,
+                                    .caller = caller,
+                                    .heard = server->now,
+                                    .linger_until = OCTO_NEVER,
+                                    .dirty = client->dirty};
+    if (server->options.idle_timeout_ms != 0)
+        sweep_schedule(server);
+    server_info_refresh(server);
+    server_command(server, OCTO_SERVER_ADOPT, connection_of(server, client));
+    return true;
+}
+
+static void received(struct octo_server *server, struct redis_client *client,
+                     const struct octo_server_event *event)
+{
+    if (event->received.size == 0) {
+        client->ended = true;
+    } else {
+        client->heard = server->now;
+        octo_resp_receive(client->resp, event->received.bytes, event->received.size);
+        (void)requests_begin(server, client);
+    }
+    mark_dirty(server, client);
+}
+
+void server_redis_event(struct octo_server *server, const struct octo_server_event *event)
+{
+    octo_assert(server->setup.redis);
+    server->redis.protocol.facts.now = server->now;
+    if (event->kind == OCTO_SERVER_ACCEPTED) {
+        server->redis.protocol.facts.connections_total++;
+        if (!client_open(server, event))
+            refuse(server);
+        return;
+    }
+    const uint32_t index = server_connection_index(event->connection);
+    octo_assert(index < server->redis.used);
+    struct redis_client *client = &server->redis.slots[index];
+    octo_assert(client->resp != NULL);
+    if (event->kind == OCTO_SERVER_RECEIVED) {
+        received(server, client, event);
+    } else if (event->kind == OCTO_SERVER_WRITTEN) {
+        octo_assert(client->writing);
+        client->writing = false;
+        octo_resp_written(client->resp, event->written.size);
+        client_advance(server, client);
+    } else {
+        octo_assert(event->kind == OCTO_SERVER_CLOSED);
+        client_release(server, client);
+    }
+}
+
+/* ---- Creation -------------------------------------------------------------------------------- */
+
+/* All connections share one budget. One that needs more than is left gets disconnected. */
+static void *buffer_resize(void *context, void *block, size_t old_size, size_t size)
+{
+    struct octo_server *server = context;
+    const struct octo_heap *heap = &server->setup.allocator;
+    const uint64_t total = server->redis.buffer_bytes - old_size + size;
+
+    if (size > old_size && total > server->sizes.client_memory_bytes)
+        return NULL;
+    if (size == 0) {
+        octo_deallocate(heap, block, old_size);
+        server->redis.buffer_bytes = total;
+        return NULL;
+    }
+    void *moved = heap->resize(heap->context, block, old_size, size);
+    if (moved != NULL)
+        server->redis.buffer_bytes = total;
+    return moved;
+}
+
+bool server_redis_create(struct octo_server *server)
+{
+    struct server_redis *redis = &server->redis;
+    const char *password = server->options.password;
+    uint8_t salt[OCTO_RESP_SALT_BYTES];
+
+    redis->sweep_at = OCTO_NEVER;
+    redis->protocol.memory = (struct octo_resp_memory){.context = server, .resize = buffer_resize};
+    redis->protocol.limits =
+        (struct octo_resp_limits){.command_bytes_max = server->kernel.config.command_bytes_max,
+                                  .calls_max = server->sizes.pipeline_max,
+                                  .waiting_bytes = server->sizes.client_input_bytes,
+                                  .output_bytes_max = server->options.output_bytes_max};
+    if (password != NULL) {
+        server_random(server, salt, sizeof salt);
+        octo_resp_server_password(&redis->protocol, salt, password, strlen(password));
+    }
+    server_info_peers(server);
+    redis->slots = octo_allocate_raw(&server->setup.allocator,
+                                     server->setup.callers_max * sizeof *redis->slots);
+    return redis->slots != NULL;
+}
+
+void server_redis_free(struct octo_server *server)
+{
+    struct server_redis *redis = &server->redis;
+
+    for (uint32_t i = 0; i < redis->used; i++) {
+        if (redis->slots[i].resp != NULL)
+            octo_resp_release(redis->slots[i].resp);
+    }
+    octo_assert(redis->buffer_bytes == 0);
+    octo_deallocate(&server->setup.allocator, redis->slots,
+                    server->setup.callers_max * sizeof *redis->slots);
+}

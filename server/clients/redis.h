@@ -1,0 +1,39 @@
+/* The connections of Redis clients, between the protocol (server/resp/) and the gateway. Private to
+ * server/. */
+#ifndef OCTO_SERVER_CLIENTS_REDIS_H
+#define OCTO_SERVER_CLIENTS_REDIS_H
+
+#include "server/gateway/gateway.h"
+#include "server/resp/resp.h"
+#include "server/server.h"
+
+struct redis_client;
+
+struct server_redis {
+    struct octo_resp_server protocol;
+    struct redis_client *slots; /* There are setup.callers_max, of which `used` are initialized. */
+    uint32_t used;
+    uint32_t count; /* This counts the open connections. */
+    struct redis_client *free;
+    struct redis_client *dirty; /* These may have something to write, or may have to close. */
+    uint64_t buffer_bytes;
+    octo_time_ns sweep_at; /* The next search for connections that have timed out is due then. */
+};
+
+bool server_redis_create(struct octo_server *server) OCTO_MUST_USE;
+void server_redis_free(struct octo_server *server);
+
+void server_redis_event(struct octo_server *server, const struct octo_server_event *event);
+/* server_redis_done takes the gateway's outcome. */
+void server_redis_done(struct octo_server *server, struct redis_client *client, enum octo_fate fate,
+                       const uint8_t *result, uint32_t size);
+void server_redis_turn(struct octo_server *server);
+/* server_redis_idle returns true if all requests have been answered and the replies written. */
+bool server_redis_idle(const struct octo_server *server);
+
+/* info.c keeps what INFO reports up to date. server_info_peers follows the peer table, and
+ * server_info_refresh follows the kernel. */
+void server_info_peers(struct octo_server *server);
+void server_info_refresh(struct octo_server *server);
+
+#endif

@@ -1,0 +1,487 @@
+#include "server/base/text.h"
+#include "server/process/state.h"
+#include "server/transport/transport.h"
+
+#include <sodium.h>
+#include <stdio.h>
+
+#define FRAME_EXTRA_BYTES 64u /* This covers the header of a gateway's frame. */
+
+enum peer_state { PEER_CLOSED = 0, PEER_LOOKING_UP, PEER_CONNECTING, PEER_OPEN };
+
+struct peer_connection {
+    enum peer_state state;
+    uint32_t generation; /* This rises with each close, because the number is reused at once. */
+    octo_node_id node;   /* This peer was dialled. It is 0 for an accepted connection. */
+    uint32_t address;    /* This is the position of the dialled address among those of its name. */
+    bool writing;
+    bool dirty; /* The connection is in the list, where it stays even if it closes. */
+    struct peer_connection *next_dirty;
+    char remote[OCTO_END_BYTES]; /* This is for the log. */
+};
+
+static octo_stream stream_of(const struct octo_server *server,
+                             const struct peer_connection *connection)
+{
+    return (octo_stream)(connection - server->peers.connections);
+}
+
+static octo_connection number_of(const struct octo_server *server,
+                                 const struct peer_connection *connection)
+{
+    return octo_connection_of(OCTO_PORT_PEER, stream_of(server, connection));
+}
+
+static const char *address_of(const struct octo_server *server, octo_node_id node)
+{
+    const struct octo_roster *table = &server->membership.table;
+
+    return octo_roster_has(table, node) ? table->nodes[octo_slot(node) - 1].address : "";
+}
+
+/* ---- Closing --------------------------------------------------------------------------------- */
+
+static void connection_release(struct octo_server *server, struct peer_connection *connection)
+{
+    if (connection->state == PEER_CONNECTING)
+        server->peers.next_address[octo_slot(connection->node)] = connection->address + 1;
+    connection->state = PEER_CLOSED;
+    connection->writing = false;
+    connection->generation++;
+}
+
+static void connection_close(struct octo_server *server, struct peer_connection *connection)
+{
+    if (connection->state == PEER_CLOSED)
+        return;
+    server_command(server, OCTO_SERVER_CLOSE, number_of(server, connection));
+    connection_release(server, connection);
+}
+
+/* Closes a connection that the transport still believes to be open. */
+static void connection_fail(struct octo_server *server, struct peer_connection *connection)
+{
+    connection_close(server, connection);
+    server->setup.transport->closed(server->peers.endpoint, server->now,
+                                    stream_of(server, connection));
+}
+
+/* ---- Dialling -------------------------------------------------------------------------------- */
+
+static void dial(struct octo_server *server, struct peer_connection *connection,
+                 const struct octo_address *address, bool numeric)
+{
+    const bool bracketed = strchr(address->host, ':') != NULL;
+
+    connection->state = numeric ? PEER_CONNECTING : PEER_LOOKING_UP;
+    (void)snprintf(connection->remote, sizeof connection->remote, "%s%.64s%s:%u",
+                   bracketed ? "[" : "", address->host, bracketed ? "]" : "", address->port);
+    server_emit(server, &(struct octo_server_effect){
+                            .kind = numeric ? OCTO_SERVER_CONNECT : OCTO_SERVER_LOOK_UP,
+                            .connection = number_of(server, connection),
+                            .dial = {.address = address, .node = connection->node}});
+}
+
+/* A name is looked up for each connection, because the peer may have moved. */
+static void dial_begin(struct octo_server *server, struct peer_connection *connection,
+                       octo_node_id node)
+{
+    struct octo_address address;
+
+    octo_assert(connection->state == PEER_CLOSED);
+    connection->node = node;
+    connection->address = 0;
+    if (octo_address_parse(address_of(server, node), &address) == OCTO_ERR_OK)
+        dial(server, connection, &address, octo_address_numeric(&address));
+    else
+        connection_fail(server, connection);
+}
+
+static void looked_up(struct octo_server *server, struct peer_connection *connection,
+                      const struct octo_server_event *event)
+{
+    char why[OCTO_LOG_QUOTE_BYTES];
+
+    octo_assert(connection->state == PEER_LOOKING_UP);
+    if (event->looked_up.count == 0) {
+        server_log(server, OCTO_SHIM_WARNING, "name-not-resolved", "node=%u address=%s why=%s",
+                   connection->node, address_of(server, connection->node),
+                   octo_log_quote(event->looked_up.why, strlen(event->looked_up.why), why));
+        connection_fail(server, connection);
+        return;
+    }
+    connection->address =
+        server->peers.next_address[octo_slot(connection->node)] % event->looked_up.count;
+    dial(server, connection, &event->looked_up.found[connection->address], true);
+}
+
+/* ---- The transport's events ------------------------------------------------------------------ */
+
+static void refusal_log(const struct octo_server *server, const struct octo_transport_event *event)
+{
+    const struct peer_connection *connection = &server->peers.connections[event->stream];
+    const bool gone = connection->state == PEER_CLOSED && event->node != 0;
+    char key[OCTO_KEY_TEXT_BYTES];
+    char detail[OCTO_KEY_TEXT_BYTES + 8] = "";
+
+    if (event->refusal == OCTO_REFUSAL_STRANGER || event->refusal == OCTO_REFUSAL_WRONG_KEY) {
+        octo_key_text(OCTO_KEY_PUBLIC, event->key, key);
+        (void)snprintf(detail, sizeof detail, " key=%s", key);
+    } else if (event->detail != 0) {
+        (void)snprintf(detail, sizeof detail, " says=%llu", (unsigned long long)event->detail);
+    }
+    server_log(server, OCTO_SHIM_WARNING, "node-refused",
+               "reason=%s address=%s node=%u%s why=\"%s\"", octo_refusal_word(event->refusal),
+               gone ? address_of(server, event->node) : connection->remote, event->node, detail,
+               octo_refusal_text(event->refusal));
+}
+
+static void lane_changed(struct octo_server *server, const struct octo_transport_event *event)
+{
+    const bool up = event->kind == OCTO_TRANSPORT_UP;
+
+    if (event->lane != OCTO_LANE_KERNEL) {
+        server_emit(server, &(struct octo_server_effect){
+                                .kind = OCTO_SERVER_LANE_STATE,
+                                .lane = {.lane = event->lane, .node = event->node, .up = up}});
+        return;
+    }
+    server_log(server, up ? OCTO_SHIM_INFO : OCTO_SHIM_WARNING, up ? "node-up" : "node-down",
+               "node=%u", event->node);
+    if (up)
+        server_membership_connected(server, event->node);
+    else
+        octo_gateway_lost(server->gateway, server->now, event->node);
+}
+
+static void deliver(struct octo_server *server, const struct octo_transport_event *event)
+{
+    struct octo_event message = {.kind = OCTO_EVENT_MESSAGE,
+                                 .message = {.bytes = event->bytes, .size = event->size}};
+
+    if (event->lane == OCTO_LANE_KERNEL || event->lane == OCTO_LANE_BULK)
+        server_kernel_step(server, &message);
+    else if (event->lane != OCTO_LANE_REQUEST)
+        server_emit(server, &(struct octo_server_effect){.kind = OCTO_SERVER_LANE_MESSAGE,
+                                                         .lane = {.lane = event->lane,
+                                                                  .node = event->node,
+                                                                  .bytes = event->bytes,
+                                                                  .size = event->size}});
+    else if (!server_membership_frame(server, event->node, event->bytes, event->size))
+        octo_gateway_received(server->gateway, server->now, event->node, event->bytes, event->size);
+}
+
+static void mark_dirty(struct server_peers *peers, struct peer_connection *connection)
+{
+    if (connection->dirty)
+        return;
+    connection->dirty = true;
+    connection->next_dirty = peers->dirty;
+    peers->dirty = connection;
+}
+
+static void transport_events(struct octo_server *server)
+{
+    struct server_peers *peers = &server->peers;
+    struct octo_transport_event event;
+
+    while (server->setup.transport->next(peers->endpoint, server->now, &event)) {
+        event.node = peers->ids[event.node];
+        switch (event.kind) {
+        case OCTO_TRANSPORT_CONNECT:
+            dial_begin(server, &peers->connections[event.stream], event.node);
+            break;
+        case OCTO_TRANSPORT_CLOSE:
+            if (event.refusal != OCTO_REFUSAL_NONE)
+                refusal_log(server, &event);
+            connection_close(server, &peers->connections[event.stream]);
+            break;
+        case OCTO_TRANSPORT_WRITE:
+            mark_dirty(peers, &peers->connections[event.stream]);
+            break;
+        case OCTO_TRANSPORT_UP:
+        case OCTO_TRANSPORT_DOWN:
+            lane_changed(server, &event);
+            break;
+        case OCTO_TRANSPORT_MESSAGE:
+            deliver(server, &event);
+            break;
+        case OCTO_TRANSPORT_REFUSED:
+            refusal_log(server, &event);
+            break;
+        case OCTO_TRANSPORT_RECEIVING:
+            break;
+        }
+    }
+}
+
+/* ---- The host's events ----------------------------------------------------------------------- */
+
+static void connection_write(struct octo_server *server, struct peer_connection *connection)
+{
+    const uint8_t *bytes;
+
+    if (connection->state != PEER_OPEN || connection->writing)
+        return;
+    const uint32_t size = server->setup.transport->output(server->peers.endpoint, server->now,
+                                                          stream_of(server, connection), &bytes);
+    if (size == 0)
+        return;
+    connection->writing = true;
+    server_write(server, number_of(server, connection), bytes, size);
+}
+
+static void received(struct octo_server *server, struct peer_connection *connection,
+                     const uint8_t *bytes, uint32_t size)
+{
+    const uint32_t generation = connection->generation;
+
+    if (size == 0)
+        connection_fail(server, connection);
+    while (size > 0 && connection->generation == generation) {
+        const uint32_t used = server->setup.transport->receive(
+            server->peers.endpoint, server->now, stream_of(server, connection), bytes, size);
+        bytes += used;
+        size -= used;
+        transport_events(server);
+    }
+}
+
+static void accepted(struct octo_server *server, const char *remote)
+{
+    const char *port = strrchr(remote, ':');
+    /* The transport limits the connections of each source address. */
+    const uint64_t source =
+        octo_hash(remote, port == NULL ? strlen(remote) : (size_t)(port - remote), 0) | 1;
+
+    transport_events(server); /* They may free a stream. */
+    const octo_stream stream =
+        server->setup.transport->accept(server->peers.endpoint, server->now, source);
+    if (stream == OCTO_STREAM_NONE)
+        return;
+    struct peer_connection *connection = &server->peers.connections[stream];
+    octo_assert(connection->state == PEER_CLOSED);
+    connection->state = PEER_OPEN;
+    connection->node = 0;
+    (void)snprintf(connection->remote, sizeof connection->remote, "%s", remote);
+    server_command(server, OCTO_SERVER_ADOPT, number_of(server, connection));
+}
+
+static void connection_event(struct octo_server *server, const struct octo_server_event *event)
+{
+    const struct octo_transport *transport = server->setup.transport;
+    const octo_stream stream = server_connection_index(event->connection);
+
+    octo_assert(stream < server->peers.count);
+    struct peer_connection *connection = &server->peers.connections[stream];
+    octo_assert(connection->state != PEER_CLOSED);
+    if (event->kind == OCTO_SERVER_RECEIVED) {
+        received(server, connection, event->received.bytes, event->received.size);
+    } else if (event->kind == OCTO_SERVER_WRITTEN) {
+        octo_assert(connection->writing);
+        connection->writing = false;
+        transport->sent(server->peers.endpoint, server->now, stream, event->written.size);
+        connection_write(server, connection);
+    } else if (event->kind == OCTO_SERVER_LOOKED_UP) {
+        looked_up(server, connection, event);
+    } else if (event->kind == OCTO_SERVER_CONNECTED) {
+        connection->state = PEER_OPEN;
+        transport->connected(server->peers.endpoint, server->now, stream);
+    } else {
+        connection_release(server, connection);
+        transport->closed(server->peers.endpoint, server->now, stream);
+    }
+}
+
+void server_peers_event(struct octo_server *server, const struct octo_server_event *event)
+{
+    if (server->peers.endpoint == NULL)
+        return;
+    if (event->kind == OCTO_SERVER_ACCEPTED)
+        accepted(server, event->accepted.remote);
+    else
+        connection_event(server, event);
+    transport_events(server);
+}
+
+void server_peers_turn(struct octo_server *server)
+{
+    struct server_peers *peers = &server->peers;
+
+    if (peers->endpoint == NULL)
+        return;
+    transport_events(server);
+    while (peers->dirty != NULL) {
+        while (peers->dirty != NULL) {
+            struct peer_connection *connection = peers->dirty;
+            peers->dirty = connection->next_dirty;
+            connection->dirty = false;
+            connection_write(server, connection);
+        }
+        transport_events(server);
+    }
+}
+
+/* ---- For the other parts --------------------------------------------------------------------- */
+
+static bool knows(const struct server_peers *peers, octo_node_id node)
+{
+    return peers->endpoint != NULL && node != 0 && peers->ids[octo_slot(node)] == node;
+}
+
+void server_peers_send(struct octo_server *server, octo_node_id to, const uint8_t *message,
+                       uint32_t size)
+{
+    if (knows(&server->peers, to))
+        (void)octo_transport_send(server->setup.transport, server->peers.endpoint, server->now,
+                                  octo_slot(to), message, size);
+}
+
+enum octo_err octo_server_send(struct octo_server *server, octo_time_ns now, octo_node_id to,
+                               enum octo_lane lane, const uint8_t *bytes, uint32_t size)
+{
+    if (server->peers.endpoint == NULL)
+        return OCTO_ERR_NOT_READY;
+    if (!knows(&server->peers, to))
+        return OCTO_ERR_RANGE;
+    /* The transport's time must not run backwards in the rest of a step. */
+    if (server->effects == NULL)
+        server->now = octo_max_u64(server->now, now);
+    return server->setup.transport->send(server->peers.endpoint, server->now, octo_slot(to), lane,
+                                         bytes, size);
+}
+
+bool server_peers_up(const struct octo_server *server, octo_node_id node)
+{
+    return knows(&server->peers, node) &&
+           server->setup.transport->up(server->peers.endpoint, octo_slot(node), OCTO_LANE_KERNEL);
+}
+
+octo_time_ns server_peers_deadline(const struct octo_server *server)
+{
+    const struct octo_endpoint *endpoint = server->peers.endpoint;
+
+    return endpoint == NULL ? OCTO_NEVER : server->setup.transport->deadline(endpoint);
+}
+
+const struct octo_transport_counts *server_peers_counts(const struct octo_server *server)
+{
+    const struct octo_endpoint *endpoint = server->peers.endpoint;
+
+    return endpoint == NULL ? NULL : server->setup.transport->counts(endpoint);
+}
+
+/* ---- The allow-list, and the transport's lifetime -------------------------------------------- */
+
+/* Lists the peers. Without `newcomers`, it omits those that are new in their slot. */
+static uint32_t allow_list(struct octo_server *server, bool newcomers,
+                           struct octo_transport_peer allowed[OCTO_NODES_MAX])
+{
+    uint32_t count = 0;
+
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const octo_node_id id = octo_server_peer(server, slot);
+        if (id == 0 || (!newcomers && id != server->peers.ids[slot]))
+            continue;
+        server->peers.ids[slot] = id;
+        allowed[count].node_id = slot;
+        memcpy(allowed[count++].key, server->membership.table.nodes[slot - 1].public_key,
+               OCTO_TRANSPORT_KEY_BYTES);
+    }
+    return count;
+}
+
+static void allow(struct octo_server *server, bool newcomers)
+{
+    struct octo_transport_peer allowed[OCTO_NODES_MAX];
+    const uint32_t count = allow_list(server, newcomers, allowed);
+    const enum octo_err err =
+        server->setup.transport->allow(server->peers.endpoint, server->now, allowed, count);
+
+    octo_assert(err == OCTO_ERR_OK); /* The peer table has no key twice. */
+}
+
+/* Two steps close the connections of a slot's former node, even if its successor has the same key.
+ */
+void server_peers_renew(struct octo_server *server)
+{
+    if (server->peers.endpoint == NULL)
+        return;
+    allow(server, false);
+    allow(server, true);
+}
+
+static enum octo_err endpoint_create(struct octo_server *server,
+                                     const struct octo_transport_config *config)
+{
+    const struct octo_heap *heap = &server->setup.allocator;
+    const struct octo_transport *transport = server->setup.transport;
+    struct server_peers *peers = &server->peers;
+
+    peers->block_bytes = transport->bytes(config);
+    if (peers->block_bytes == 0)
+        return OCTO_ERR_RANGE;
+    peers->block = heap->reserve(heap->context, peers->block_bytes, false);
+    if (peers->block == NULL)
+        return OCTO_ERR_FULL;
+    const enum octo_err err =
+        transport->init(peers->block, peers->block_bytes, config, server->now, &peers->endpoint);
+    if (err != OCTO_ERR_OK)
+        return err;
+    peers->count = transport->streams(peers->endpoint);
+    peers->connections = octo_allocate(heap, peers->count * sizeof *peers->connections);
+    return peers->connections == NULL ? OCTO_ERR_FULL : OCTO_ERR_OK;
+}
+
+enum octo_err server_peers_create(struct octo_server *server,
+                                  const uint8_t secret[OCTO_TRANSPORT_KEY_BYTES])
+{
+    const struct octo_config *kernel = &server->kernel.config;
+    const uint64_t frame =
+        FRAME_EXTRA_BYTES + octo_max_u64(kernel->command_bytes_max, kernel->result_bytes_max);
+    struct octo_transport_peer allowed[OCTO_NODES_MAX] = {{0}};
+    struct octo_transport_config config = {
+        .cluster_id = server->options.cluster_id,
+        .node_id = octo_slot(server->options.node_id),
+        .peers = allowed,
+        .peer_count = allow_list(server, true, allowed),
+        .message_bytes_max = (uint32_t)octo_max_u64(frame, kernel->message_bytes_max),
+        .queue_bytes = server->sizes.queue_bytes,
+        .unproven_max = server->sizes.unproven_max,
+        .handshake_ns = server->sizes.handshake_ns,
+        .silence_ns = server->sizes.silence_ns,
+        .redial_ns = server->sizes.redial_ns,
+        .lanes = server->setup.lanes,
+        .later = (2u << OCTO_NODES_MAX) - 2};
+
+    memcpy(config.secret, secret, sizeof config.secret);
+    server_random(server, config.random, sizeof config.random);
+    const enum octo_err err = endpoint_create(server, &config);
+    sodium_memzero(&config, sizeof config);
+    if (err != OCTO_ERR_OK)
+        server_peers_free(server);
+    return err;
+}
+
+void server_peers_close(struct octo_server *server)
+{
+    struct server_peers *peers = &server->peers;
+
+    if (peers->endpoint == NULL)
+        return;
+    server_emit(server,
+                &(struct octo_server_effect){.kind = OCTO_SERVER_UNLISTEN, .port = OCTO_PORT_PEER});
+    for (uint32_t i = 0; i < peers->count; i++)
+        connection_close(server, &peers->connections[i]);
+    server_peers_free(server);
+}
+
+void server_peers_free(struct octo_server *server)
+{
+    struct server_peers *peers = &server->peers;
+
+    octo_release_block(&server->setup.allocator, peers->block, peers->block_bytes);
+    octo_deallocate(&server->setup.allocator, peers->connections,
+                    peers->count * sizeof *peers->connections);
+    *peers = (struct server_peers){.endpoint = NULL};
+}

@@ -1,0 +1,43 @@
+/* The connections to peers: they carry the byte streams of the transport. Private to server/. */
+#ifndef OCTO_SERVER_PEERS_CONNECTIONS_H
+#define OCTO_SERVER_PEERS_CONNECTIONS_H
+
+#include "server/server.h"
+
+struct peer_connection;
+
+struct server_peers {
+    /* This is NULL until the server listens for peers, and after it has closed the port. */
+    struct octo_endpoint *endpoint;
+    void *block;
+    size_t block_bytes;
+    struct peer_connection *connections; /* The index is the transport's stream. */
+    uint32_t count;
+    struct peer_connection *dirty; /* These have bytes to write. */
+    /* The transport knows nodes by their slots. These arrays are indexed by slot. */
+    octo_node_id ids[OCTO_NODES_MAX + 1];
+    uint32_t next_address[OCTO_NODES_MAX + 1]; /* A name may have several addresses. */
+};
+
+/* server_peers_create starts the transport, which then dials the peers. The errors are IDENTITY, if
+ * the key is not this node's, FULL and RANGE. */
+enum octo_err server_peers_create(struct octo_server *server,
+                                  const uint8_t secret[OCTO_TRANSPORT_KEY_BYTES]) OCTO_MUST_USE;
+/* server_peers_close closes the port and all connections for good. */
+void server_peers_close(struct octo_server *server);
+void server_peers_free(struct octo_server *server);
+
+/* server_peers_renew follows a change of the peer table. */
+void server_peers_renew(struct octo_server *server);
+void server_peers_event(struct octo_server *server, const struct octo_server_event *event);
+void server_peers_turn(struct octo_server *server);
+octo_time_ns server_peers_deadline(const struct octo_server *server);
+
+/* server_peers_send queues a message of the kernel, or loses it. */
+void server_peers_send(struct octo_server *server, octo_node_id to, const uint8_t *message,
+                       uint32_t size);
+bool server_peers_up(const struct octo_server *server, octo_node_id node);
+/* server_peers_counts returns NULL if there is no transport. */
+const struct octo_transport_counts *server_peers_counts(const struct octo_server *server);
+
+#endif

@@ -1,0 +1,196 @@
+/* The lifecycle of a server: its start, restarts of a kernel that has halted, and its shutdown. */
+#include "server/base/text.h"
+#include "server/process/halt.h"
+#include "server/process/state.h"
+
+#include <stdio.h>
+
+static void server_exit(struct octo_server *server, enum octo_exit status, enum octo_err reason,
+                        const char *why)
+{
+    server_calls_abort(server);
+    server->life.exited = true;
+    server_emit(server, &(struct octo_server_effect){.kind = OCTO_SERVER_EXIT,
+                                                     .exit = {status, reason, why}});
+}
+
+/* ---- Start ----------------------------------------------------------------------------------- */
+
+static void directory_open(struct octo_server *server)
+{
+    octo_assert(server->kernel.disk_pending == 0);
+    server_kernel_release(server);
+    server->life.opening = true;
+    server_emit(server, &(struct octo_server_effect){.kind = OCTO_SERVER_OPEN});
+}
+
+void server_start(struct octo_server *server)
+{
+    server->life.began = server->now;
+    server->life.restart_at = OCTO_NEVER;
+    server->life.restart_pause = server->sizes.restart_pause_ns;
+    directory_open(server);
+}
+
+static enum octo_err boot(struct octo_server *server, const struct octo_server_event *event,
+                          char why[OCTO_SHIM_WHY_BYTES])
+{
+    struct octo_config *config = &server->kernel.config;
+    const uint32_t founders = event->opened.founders;
+
+    if (event->opened.status != OCTO_ERR_OK) {
+        (void)snprintf(why, OCTO_SHIM_WHY_BYTES, "%s", event->opened.why);
+        return event->opened.status;
+    }
+    /* The list of nodes in the settings may have changed since the cluster began. If the identity
+     * makes no sense, the kernel finds that out. */
+    if (event->opened.identified && founders <= OCTO_NODES_MAX &&
+        (founders == 0 || config->node_id <= founders))
+        config->node_count = founders;
+    if (octo_config_check(config) != OCTO_ERR_OK) {
+        (void)snprintf(why, OCTO_SHIM_WHY_BYTES, "the kernel does not take this configuration");
+        return OCTO_ERR_RANGE;
+    }
+    if (server_kernel_boot(server))
+        return OCTO_ERR_OK;
+    (void)snprintf(why, OCTO_SHIM_WHY_BYTES, "the system has no %zu MiB of memory for the node",
+                   octo_node_bytes(config) >> 20);
+    return OCTO_ERR_FULL;
+}
+
+void server_opened(struct octo_server *server, const struct octo_server_event *event)
+{
+    struct server_lifecycle *life = &server->life;
+    char why[OCTO_SHIM_WHY_BYTES];
+
+    octo_assert(life->opening);
+    life->opening = false;
+    if (life->stopping)
+        return;
+    const enum octo_err err = boot(server, event, why);
+    if (!life->started && err != OCTO_ERR_OK) {
+        server_exit(server, OCTO_EXIT_NOT_STARTED, err, why);
+    } else if (!life->started) {
+        /* A node that is alone needs neither a key nor a port for peers. */
+        life->started = server->options.node_count == 1;
+        if (!life->started)
+            server_membership_listen(server);
+    } else if (err != OCTO_ERR_OK) {
+        server_log_why(server, OCTO_SHIM_ERROR, "not-restarted", why);
+    } else {
+        life->restart_at = OCTO_NEVER;
+        server_log(server, OCTO_SHIM_INFO, "restarted", "count=%u", ++life->restarts);
+    }
+}
+
+void server_peers_started(struct octo_server *server, enum octo_err status, const char *why)
+{
+    if (status == OCTO_ERR_OK)
+        server->life.started = true;
+    else
+        server_exit(server, OCTO_EXIT_NOT_STARTED, status, why);
+}
+
+/* ---- Restarts -------------------------------------------------------------------------------- */
+
+static void restart_schedule(struct octo_server *server)
+{
+    struct server_lifecycle *life = &server->life;
+
+    life->restart_at = server->now + life->restart_pause;
+    life->restart_pause = octo_min_u64(2 * life->restart_pause, server->sizes.restart_pause_max_ns);
+}
+
+static void halted(struct octo_server *server)
+{
+    struct server_lifecycle *life = &server->life;
+    const struct octo_halt halt = octo_halt_explain(server->kernel.halted);
+    const char *directory = server->options.directory;
+    char text[OCTO_LOG_QUOTE_BYTES];
+
+    life->halt_reason = server->kernel.halted;
+    life->halt_wall = server->wall;
+    server_log(server, OCTO_SHIM_ERROR, "halted", "directory=%s reason=\"%s\" do=\"%s\" restart=%s",
+               octo_log_quote(directory, strlen(directory), text), halt.happened, halt.todo,
+               halt.again ? "\"by itself\"" : "no");
+    if (!halt.again) {
+        (void)snprintf(text, sizeof text, "%s: %s. %s", directory, halt.happened, halt.todo);
+        server_exit(server, OCTO_EXIT_HALTED, life->halt_reason, text);
+        return;
+    }
+    /* A kernel that ran for long has met a new problem, which starts with the shortest pause. */
+    if (server->now - server->kernel.booted > server->sizes.restart_pause_max_ns)
+        life->restart_pause = server->sizes.restart_pause_ns;
+    restart_schedule(server);
+}
+
+static void restart(struct octo_server *server)
+{
+    restart_schedule(server); /* This attempt may fail. */
+    if (server->kernel.disk_pending > 0)
+        server_log(server, OCTO_SHIM_WARNING, "disk-hangs", "operations=%u",
+                   server->kernel.disk_pending);
+    else
+        directory_open(server);
+}
+
+/* ---- Shutdown -------------------------------------------------------------------------------- */
+
+void server_stop(struct octo_server *server, const char *why)
+{
+    struct server_lifecycle *life = &server->life;
+
+    if (life->stopping) {
+        life->stop_by = server->now;
+        return;
+    }
+    server_log(server, OCTO_SHIM_INFO, "stopping", "why=\"%s\"", why);
+    life->stopping = true;
+    life->stop_by = server->now + server->options.stop_timeout_ms * OCTO_MS;
+    if (server->setup.redis)
+        server_emit(server, &(struct octo_server_effect){.kind = OCTO_SERVER_UNLISTEN,
+                                                         .port = OCTO_PORT_CLIENT});
+    server_emit(server, &(struct octo_server_effect){.kind = OCTO_SERVER_STOPPING});
+}
+
+/* A shutdown waits for the requests, then closes the connections to peers, and then waits for the
+ * disk, because each of these brings work to the next. */
+static void stop_continue(struct octo_server *server, bool host_busy)
+{
+    if (server->now >= server->life.stop_by) {
+        server_log(server, OCTO_SHIM_WARNING, "stopped-early",
+                   "disk-operations=%u why=\"not all was answered in time; nothing acknowledged is "
+                   "lost\"",
+                   server->kernel.disk_pending);
+    } else {
+        if (host_busy || server->calls.pending > 0 || !server_redis_idle(server))
+            return;
+        server_peers_close(server);
+        if (server->kernel.disk_pending > 0)
+            return;
+    }
+    server_exit(server, OCTO_EXIT_STOPPED, OCTO_ERR_OK, "stopped as asked");
+}
+
+void server_lifecycle_turn(struct octo_server *server, bool host_busy)
+{
+    const struct server_lifecycle *life = &server->life;
+
+    if (life->stopping)
+        stop_continue(server, host_busy);
+    else if (life->opening || !life->started)
+        return;
+    else if (server->kernel.halted != OCTO_ERR_OK && life->restart_at == OCTO_NEVER)
+        halted(server);
+    else if (server->now >= life->restart_at)
+        restart(server);
+}
+
+octo_time_ns server_lifecycle_deadline(const struct octo_server *server)
+{
+    const struct server_lifecycle *life = &server->life;
+
+    if (life->stopping)
+        return life->stop_by;
+    return life->opening ? OCTO_NEVER : life->restart_at;
+}

@@ -1,0 +1,248 @@
+/* Creates a server, connects its parts to the gateway, and dispatches its events. */
+#include "server/process/options.h"
+#include "server/process/state.h"
+#include "server/transport/transport.h"
+
+#include <sodium.h>
+
+/* A request that has had no answer for this many election timeouts is sent again. */
+#define ATTEMPT_TIMEOUTS 2u
+
+void server_random(struct octo_server *server, void *bytes, size_t size)
+{
+    uint8_t counter[8];
+    uint8_t hash[crypto_generichash_BYTES_MAX];
+
+    octo_assert(size <= sizeof hash);
+    octo_put_u64(counter, ++server->random_draws);
+    (void)crypto_generichash(hash, sizeof hash, counter, sizeof counter, server->setup.random,
+                             sizeof server->setup.random);
+    memcpy(bytes, hash, size);
+    sodium_memzero(hash, sizeof hash);
+}
+
+/* ---- The gateway's callbacks ----------------------------------------------------------------- */
+
+static bool on_send(void *context, octo_node_id to, const uint8_t *bytes, uint32_t size)
+{
+    struct octo_server *server = context;
+
+    return octo_server_send(server, server->now, to, OCTO_LANE_REQUEST, bytes, size) == OCTO_ERR_OK;
+}
+
+static void on_done(void *context, void *caller, enum octo_fate fate, const uint8_t *result,
+                    uint32_t size)
+{
+    struct octo_server *server = context;
+
+    if (admin_snapshots_own(&server->admin.snapshots, caller)) {
+        admin_snapshot_located(caller, fate, result, size);
+        return;
+    }
+    server->meter.fates[fate]++;
+    if (server->setup.redis)
+        server_redis_done(server, caller, fate, result, size);
+    else
+        server_calls_done(server, caller, fate, result, size);
+}
+
+static void on_query(void *context, const uint8_t *command, uint32_t size,
+                     struct octo_buffer *result)
+{
+    const struct octo_server *server = context;
+    const uint32_t prefix = server_read_prefix_bytes(server);
+
+    if (admin_snapshot_query(command, size, server->kernel.view.applied, result))
+        return;
+    result->size = 0; /* This answers a node that runs another state machine. */
+    if (size >= prefix && server->machine->query != NULL)
+        octo_node_query(server->kernel.node, server->machine, command + prefix, size - prefix,
+                        result);
+}
+
+bool server_read_stale(struct octo_server *server, const uint8_t *command, uint32_t size,
+                       struct octo_buffer *result)
+{
+    if (!server_kernel_runs(server) || !octo_node_readable(server->kernel.node))
+        return false;
+    *result = (struct octo_buffer){.bytes = server->stale_result,
+                                   .capacity = server->kernel.config.result_bytes_max};
+    on_query(server, command, size, result);
+    return true;
+}
+
+/* ---- Creation -------------------------------------------------------------------------------- */
+
+static bool gateway_create(struct octo_server *server)
+{
+    const struct octo_config *config = &server->kernel.config;
+    struct octo_gateway_options options = {
+        .node_id = config->node_id,
+        .callers_max = server->setup.callers_max + ADMIN_SNAPSHOTS_MAX,
+        .asks_max = server->sizes.forwarded_max,
+        .asks_bytes_max = server->sizes.forwarded_bytes_max,
+        .command_bytes_max = config->command_bytes_max,
+        .result_bytes_max = config->result_bytes_max,
+        .timeout_ns = server->options.request_timeout_ms * OCTO_MS,
+        .attempt_ns = ATTEMPT_TIMEOUTS * config->election_timeout_ns,
+        .session_idle_ns = server->sizes.spare_session_ns,
+        .reads_here = server->options.follower_reads,
+    };
+    const struct octo_gateway_host host = {.context = server,
+                                           .heap = server->setup.allocator,
+                                           .send = on_send,
+                                           .done = on_done,
+                                           .query = on_query};
+    uint8_t seed[8];
+
+    server_random(server, seed, sizeof seed);
+    options.seed = octo_get_u64(seed);
+    server->gateway = octo_gateway_create(&options, &host);
+    server->gateway_due = OCTO_NEVER;
+    return server->gateway != NULL;
+}
+
+struct octo_server *octo_server_create(const struct octo_server_setup *setup)
+{
+    struct octo_server *server = octo_allocate(&setup->allocator, sizeof *server);
+
+    if (server == NULL)
+        return NULL;
+    server->setup = *setup;
+    if (setup->transport == NULL)
+        server->setup.transport = &octo_transport_noise;
+    server->options = octo_shim_filled(setup->options);
+    server->sizes = setup->sizes != NULL ? *setup->sizes : octo_server_sizes(&server->options);
+    server->setup.options = &server->options;
+    server->setup.sizes = &server->sizes;
+    server->machine = octo_shim_machine(&server->options);
+    octo_server_config(&server->options, &server->sizes, &server->kernel.config);
+    server_membership_init(server);
+    server->stale_result =
+        octo_allocate_raw(&setup->allocator, server->kernel.config.result_bytes_max);
+    if (server->stale_result == NULL || !gateway_create(server) ||
+        !(setup->redis ? server_redis_create(server) : server_calls_create(server))) {
+        octo_server_free(server);
+        return NULL;
+    }
+    server_admin_init(server);
+    return server;
+}
+
+void octo_server_free(struct octo_server *server)
+{
+    if (server == NULL)
+        return;
+    const struct octo_heap heap = server->setup.allocator;
+
+    server_admin_free(server);
+    server_redis_free(server);
+    server_calls_free(server);
+    server_peers_free(server);
+    server_kernel_release(server);
+    octo_gateway_free(server->gateway);
+    octo_deallocate(&heap, server->stale_result, server->kernel.config.result_bytes_max);
+    sodium_memzero(server->setup.random, sizeof server->setup.random);
+    octo_deallocate(&heap, server, sizeof *server);
+}
+
+/* ---- Events ---------------------------------------------------------------------------------- */
+
+static void connection_event(struct octo_server *server, enum octo_port port,
+                             const struct octo_server_event *event)
+{
+    switch (port) {
+    case OCTO_PORT_CLIENT:
+        server_redis_event(server, event);
+        return;
+    case OCTO_PORT_PEER:
+        server_peers_event(server, event);
+        return;
+    case OCTO_PORT_ADMIN:
+        server_admin_event(server, event);
+        return;
+    }
+    octo_assert(false);
+}
+
+/* Returns true if a TURN has left work that is ready. */
+static bool dispatch(struct octo_server *server, const struct octo_server_event *event)
+{
+    switch (event->kind) {
+    case OCTO_SERVER_START:
+        server_start(server);
+        break;
+    case OCTO_SERVER_TURN:
+        return server_turn(server, event->turn.host_busy);
+    case OCTO_SERVER_STOP:
+        server_stop(server, event->stop.why);
+        break;
+    case OCTO_SERVER_OPENED:
+        server_opened(server, event);
+        break;
+    case OCTO_SERVER_DISK_DONE:
+        server_disk_done(server, event->disk);
+        break;
+    case OCTO_SERVER_LISTENING:
+        server_membership_listening(server, event);
+        break;
+    case OCTO_SERVER_ACCEPTED:
+        connection_event(server, event->accepted.port, event);
+        break;
+    case OCTO_SERVER_LOOKED_UP:
+    case OCTO_SERVER_CONNECTED:
+    case OCTO_SERVER_RECEIVED:
+    case OCTO_SERVER_WRITTEN:
+    case OCTO_SERVER_CLOSED:
+        connection_event(server, octo_connection_port(event->connection), event);
+        break;
+    case OCTO_SERVER_CALL:
+        server_calls_begin(server, event);
+        break;
+    }
+    return false;
+}
+
+void octo_server_step(struct octo_server *server, const struct octo_server_event *event,
+                      struct octo_server_effects *effects)
+{
+    octo_assert(server->effects == NULL); /* An effect must not step the server. */
+    octo_assert(event->now >= server->now);
+    effects->deadline = OCTO_NEVER;
+    if (server->life.exited)
+        return;
+    server->now = event->now;
+    server->wall = event->wall;
+    server->effects = effects;
+    const bool again = dispatch(server, event);
+    server->effects = NULL;
+    /* Every other event needs a TURN anyway, which computes the real deadline. */
+    if (!server->life.exited)
+        effects->deadline =
+            again || event->kind != OCTO_SERVER_TURN ? server->now : server_deadline(server);
+}
+
+/* ---- Queries --------------------------------------------------------------------------------- */
+
+const struct octo_node *octo_server_kernel(const struct octo_server *server)
+{
+    return server->kernel.node;
+}
+
+octo_node_id octo_server_peer(const struct octo_server *server, uint32_t slot)
+{
+    return octo_roster_at(&server->membership.table, slot);
+}
+
+void octo_server_look(const struct octo_server *server, struct octo_server_view *view)
+{
+    *view = (struct octo_server_view){.kernel = server->kernel.view,
+                                      .meter = &server->meter,
+                                      .calls = server->calls.pending,
+                                      .disk_pending = server->kernel.disk_pending,
+                                      .restarts = server->life.restarts};
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        if (server_peers_up(server, octo_server_peer(server, slot)))
+            view->connected |= octo_members_bit(slot);
+    }
+}

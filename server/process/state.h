@@ -1,0 +1,154 @@
+/* The state of a server, and the functions that its parts share. Private to server/. */
+#ifndef OCTO_SERVER_PROCESS_STATE_H
+#define OCTO_SERVER_PROCESS_STATE_H
+
+#include "server/admin/commands.h"
+#include "server/clients/calls.h"
+#include "server/clients/redis.h"
+#include "server/peers/connections.h"
+#include "server/peers/membership.h"
+#include "server/server.h"
+
+/* This is the kernel's present incarnation. */
+struct server_kernel {
+    struct octo_config config;
+    struct octo_node *node;     /* This is NULL while the directory is closed. */
+    struct octo_node_view view; /* This is the view after the last step. */
+    enum octo_err halted;       /* This is OK while the kernel runs. */
+    octo_time_ns deadline;
+    octo_time_ns booted;
+    uint32_t disk_pending;
+    void *block;
+    size_t block_bytes;
+    struct octo_effects effects;
+};
+
+struct server_lifecycle {
+    bool started; /* The directory and the port for peers have been opened once. */
+    bool opening; /* An OPEN is in flight. */
+    bool stopping, exited;
+    octo_time_ns began;
+    octo_time_ns stop_by;
+    enum octo_err halt_reason; /* This describes the last halt. It is OK if there was none. */
+    octo_time_ns halt_wall;
+    octo_time_ns restart_at; /* This is OCTO_NEVER unless a restart is due. */
+    octo_time_ns restart_pause;
+    uint32_t restarts;
+};
+
+struct octo_server {
+    struct octo_server_setup setup;
+    struct octo_shim_options options; /* The defaults are filled in. */
+    struct octo_server_sizes sizes;
+    const struct octo_machine *machine;
+    uint64_t random_draws;
+
+    /* These belong to the present step. */
+    octo_time_ns now, wall;
+    struct octo_server_effects *effects;
+
+    struct server_lifecycle life;
+    struct server_kernel kernel;
+    struct octo_gateway *gateway;
+    octo_time_ns gateway_due;
+    uint32_t leader_guess; /* This slot is asked for the leader while the kernel cannot know it. */
+    uint8_t *stale_result; /* This has kernel.config.result_bytes_max bytes. */
+    struct server_redis redis;
+    struct server_calls calls;
+    struct server_peers peers;
+    struct server_membership membership;
+    struct server_admin admin;
+    struct octo_meter meter;
+};
+
+static inline void server_emit(const struct octo_server *server,
+                               const struct octo_server_effect *effect)
+{
+    server->effects->emit(server->effects->context, effect);
+}
+
+/* server_command emits an effect that consists of its kind and a connection. */
+static inline void server_command(const struct octo_server *server,
+                                  enum octo_server_effect_kind kind, octo_connection connection)
+{
+    server_emit(server, &(struct octo_server_effect){.kind = kind, .connection = connection});
+}
+
+static inline void server_write(const struct octo_server *server, octo_connection connection,
+                                const uint8_t *bytes, uint32_t size)
+{
+    server_emit(server, &(struct octo_server_effect){.kind = OCTO_SERVER_WRITE,
+                                                     .connection = connection,
+                                                     .write = {.bytes = bytes, .size = size}});
+}
+
+static inline uint32_t server_connection_index(octo_connection connection)
+{
+    return connection / OCTO_PORT_COUNT;
+}
+
+/* ---- server.c -------------------------------------------------------------------------------- */
+
+/* server_random fills at most 64 bytes with values that derive from the setup's. */
+void server_random(struct octo_server *server, void *bytes, size_t size);
+
+/* A read of a user's state machine begins with this many zero bytes, so that it cannot be mistaken
+ * for the server's own read (server/admin/snapshots.h). */
+static inline uint32_t server_read_prefix_bytes(const struct octo_server *server)
+{
+    return server->machine == &octo_machine_kv ? 0 : OCTO_CALL_HEADROOM_BYTES;
+}
+
+/* server_read_stale answers a read from the state that this node has, and returns false if it has
+ * none. The result is valid until the next stale read. */
+bool server_read_stale(struct octo_server *server, const uint8_t *command, uint32_t size,
+                       struct octo_buffer *result) OCTO_MUST_USE;
+
+/* ---- kernel.c -------------------------------------------------------------------------------- */
+
+static inline bool server_kernel_runs(const struct octo_server *server)
+{
+    return server->kernel.node != NULL && server->kernel.halted == OCTO_ERR_OK;
+}
+
+/* server_kernel_boot starts an incarnation. It returns false if memory is exhausted. */
+bool server_kernel_boot(struct octo_server *server) OCTO_MUST_USE;
+/* server_kernel_release ends the incarnation, if there is one. No disk operation may use its
+ * memory any more. */
+void server_kernel_release(struct octo_server *server);
+/* server_kernel_step delivers an event if the kernel runs, and executes the effects. */
+void server_kernel_step(struct octo_server *server, struct octo_event *event);
+void server_disk_done(struct octo_server *server, const struct octo_event *completion);
+/* These two give empty results while the directory is closed. */
+void server_kernel_report(const struct octo_server *server, struct octo_node_report *report);
+void server_kernel_members(const struct octo_server *server, struct octo_members *members);
+
+/* ---- turn.c ---------------------------------------------------------------------------------- */
+
+/* server_turn returns true if it should be called again at once. */
+bool server_turn(struct octo_server *server, bool host_busy);
+octo_time_ns server_deadline(const struct octo_server *server);
+
+/* ---- lifecycle.c ----------------------------------------------------------------------------- */
+
+void server_start(struct octo_server *server);
+void server_opened(struct octo_server *server, const struct octo_server_event *event);
+/* server_peers_started reports the result of the first attempt to listen for peers. */
+void server_peers_started(struct octo_server *server, enum octo_err status, const char *why);
+void server_stop(struct octo_server *server, const char *why);
+/* server_lifecycle_turn continues a shutdown or a restart. */
+void server_lifecycle_turn(struct octo_server *server, bool host_busy);
+octo_time_ns server_lifecycle_deadline(const struct octo_server *server);
+
+/* ---- log.c ----------------------------------------------------------------------------------- */
+
+/* Text from outside must go through octo_log_quote. No key, password or value is ever logged. */
+__attribute__((format(printf, 4, 5))) void server_log(const struct octo_server *server,
+                                                      enum octo_shim_level level, const char *event,
+                                                      const char *format, ...);
+/* server_log_why logs an event whose only field is the quoted text `why`. */
+void server_log_why(const struct octo_server *server, enum octo_shim_level level, const char *event,
+                    const char *why);
+void server_log_trace(const struct octo_server *server, const struct octo_trace *trace);
+
+#endif

@@ -1,0 +1,18 @@
+/* The path of a node's control socket. Private to shim/. */
+#ifndef OCTO_SHIM_CONTROL_SOCKET_H
+#define OCTO_SHIM_CONTROL_SOCKET_H
+
+#include "server/server.h"
+#include "shim/shim.h"
+
+#include <stdio.h>
+
+#define OCTO_ADMIN_PATH_BYTES 64u
+
+/* The path goes through an open directory, because that of a UNIX socket has at most 107 bytes. */
+static inline void octo_admin_path(int directory, char path[OCTO_ADMIN_PATH_BYTES])
+{
+    (void)snprintf(path, OCTO_ADMIN_PATH_BYTES, "/proc/self/fd/%d/" OCTO_SHIM_SOCKET, directory);
+}
+
+#endif

@@ -1,0 +1,100 @@
+/* The data directory of a running server. */
+#include "shim/host/host.h"
+#include "shim/system/clock.h"
+#include "shim/system/log.h"
+#include "shim/system/machine_file.h"
+#include "shim/system/node_files.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define PENDING_MAX     1024u
+#define THREADS         12u  /* This covers all batches of both log copies, and the other files. */
+#define COMPLETIONS_MAX 256u /* After this many in a row, the loop polls its sockets. */
+#define DRAIN_NS        OCTO_SECOND
+
+bool octo_host_disk_poll(struct octo_host *host)
+{
+    struct octo_event completion = {.kind = OCTO_EVENT_DISK};
+    uint32_t count = 0;
+
+    while (count < COMPLETIONS_MAX && host->disk != NULL && !host->ended &&
+           octo_posixdisk_wait(host->disk, 0, &completion)) {
+        struct octo_server_event event = {.kind = OCTO_SERVER_DISK_DONE, .disk = &completion};
+        host->disk_pending--;
+        (void)octo_host_step(host, &event);
+        count++;
+    }
+    return count > 0;
+}
+
+static void on_readable(uv_poll_t *poll, int status, int events)
+{
+    (void)status;
+    (void)events;
+    (void)octo_host_disk_poll(poll->loop->data);
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    free(handle);
+}
+
+static void disk_release(struct octo_host *host)
+{
+    if (host->disk_poll != NULL)
+        uv_close((uv_handle_t *)host->disk_poll, on_closed);
+    octo_posixdisk_close(host->disk);
+    host->disk_poll = NULL;
+    host->disk = NULL;
+}
+
+void octo_host_disk_open(struct octo_host *host, struct octo_server_event *opened,
+                         char why[OCTO_SHIM_WHY_BYTES])
+{
+    const struct octo_posixdisk_options options = {
+        .direct = true, .threads = THREADS, .pending_max = PENDING_MAX, .log_synced = true};
+    const char *directory = host->options.directory;
+    struct octo_owner owner = {.nodes = 0};
+
+    disk_release(host);
+    enum octo_err err =
+        octo_posixdisk_open(directory, &options, &host->disk, why, OCTO_SHIM_WHY_BYTES);
+    if (err == OCTO_ERR_OK)
+        err = octo_claim_check(directory, octo_shim_machine(&host->options), why,
+                               OCTO_SHIM_WHY_BYTES);
+    opened->opened.status = err;
+    opened->opened.why = why;
+    if (err != OCTO_ERR_OK) {
+        disk_release(host);
+        return;
+    }
+    const int folder = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    opened->opened.identified = folder >= 0 && octo_node_owner(folder, &owner);
+    if (folder >= 0)
+        close(folder);
+    opened->opened.founders = owner.nodes;
+    host->disk_poll = calloc(1, sizeof *host->disk_poll);
+    octo_assert(host->disk_poll != NULL);
+    const int error =
+        uv_poll_init(&host->loop, host->disk_poll, octo_posixdisk_descriptor(host->disk));
+    octo_assert(error == 0);
+    (void)uv_poll_start(host->disk_poll, UV_READABLE, on_readable);
+}
+
+void octo_host_disk_close(struct octo_host *host)
+{
+    const octo_time_ns end = octo_clock() + DRAIN_NS;
+    struct octo_event completion;
+
+    for (; host->disk_pending > 0; host->disk_pending--) {
+        const octo_time_ns now = octo_clock();
+        if (now >= end || !octo_posixdisk_wait(host->disk, end - now, &completion)) {
+            /* The disk's threads end with the process. */
+            octo_log(OCTO_SHIM_WARNING, "disk-hangs", "operations=%u", host->disk_pending);
+            return;
+        }
+    }
+    disk_release(host);
+}

@@ -1,0 +1,39 @@
+/* The sockets of a server: its ports and its connections. Private to shim/. */
+#ifndef OCTO_SHIM_HOST_SOCKETS_H
+#define OCTO_SHIM_HOST_SOCKETS_H
+
+#include "server/server.h"
+
+#include <uv.h>
+
+#define OCTO_SOCKET_READ_BYTES (256u * 1024u)
+
+struct octo_host;
+struct octo_socket;
+
+struct octo_sockets {
+    struct octo_socket *listeners[OCTO_PORT_COUNT];
+    struct octo_socket **table; /* The index is the connection's number. */
+    uint32_t table_count;
+    struct octo_socket *accepted; /* This waits for ADOPT during an ACCEPTED. */
+    /* These have a completion that the server has not seen yet, oldest first. */
+    struct octo_socket *first, *last;
+    int directory; /* The control socket is in this open directory. It is -1 if there is none. */
+    uint8_t bytes[OCTO_SOCKET_READ_BYTES];
+};
+
+/* octo_sockets_listen opens a port at the address that the options give. */
+bool octo_sockets_listen(struct octo_host *host, enum octo_port port, char *why,
+                         size_t why_bytes) OCTO_MUST_USE;
+
+/* octo_sockets_execute executes one of the effects UNLISTEN .. CLOSE. */
+void octo_sockets_execute(struct octo_host *host, const struct octo_server_effect *effect);
+
+/* octo_sockets_completion returns the event for the next effect that finished at once. */
+bool octo_sockets_completion(struct octo_host *host, struct octo_server_event *event);
+
+/* octo_sockets_close closes everything. The loop must run before octo_sockets_free. */
+void octo_sockets_close(struct octo_host *host);
+void octo_sockets_free(struct octo_host *host);
+
+#endif
