@@ -239,6 +239,26 @@ static bool trace(struct view *view, const struct parts *parts, uint32_t line)
     return true;
 }
 
+/* Marks a server's exit, and each administration command that it receives. */
+static bool server_mark(struct view *view, const struct parts *parts, uint32_t line)
+{
+    const char *const quote = memchr(parts->detail.at, '"', parts->detail.size);
+    char name[WORD_BYTES];
+
+    if (parts->node != 0 && text_is(parts->word, "exit")) {
+        view->nodes[parts->node].crash = line;
+        return faults_down(view, parts->node, parts->time) && crashed(view, parts, line) &&
+               mark_add(view, "exit", parts->node, parts->time, line);
+    }
+    if (!text_is(parts->word, "received") || quote == NULL || parts->detail.at[0] != 'a')
+        return true;
+    const char *end = quote + 1;
+    while (end < parts->detail.at + parts->detail.size && *end >= 'a' && *end <= 'z')
+        end++;
+    (void)snprintf(name, sizeof name, "admin: %.*s", (int)(end - quote - 1), quote + 1);
+    return mark_add(view, name, parts->node, parts->time, line);
+}
+
 static void text_keep(struct text text, char *out, size_t bytes)
 {
     (void)snprintf(out, bytes, "%.*s", (int)text.size, text.at);
@@ -282,12 +302,13 @@ static bool deal(struct view *view, const struct parts *parts, uint32_t line)
         (void)text_number(parts->detail, "event", &view->verdict_event);
         return true;
     case WHAT_OTHER:
+    case WHAT_OTHER_DONE:
+        return server_mark(view, parts, line);
     case WHAT_TIMER:
     case WHAT_SESSION:
     case WHAT_SNAPSHOT:
     case WHAT_LEAVES:
     case WHAT_SESSION_DONE:
-    case WHAT_OTHER_DONE:
     case WHAT_COUNT:
         break;
     }

@@ -75,6 +75,12 @@ enum step_kind {
     STEP_ANSWER,
     STEP_RPC,
     STEP_TIMER,
+    /* Servers */
+    STEP_CLIENT_IO, /* bytes from or to a client, a call of the library, or its outcome */
+    STEP_ADMIN_IO,
+    STEP_PEER_CLOSED,
+    STEP_LOG,
+    STEP_OPERATOR,
     /* Injected faults */
     STEP_CRASH,
     STEP_FAULT,
@@ -135,7 +141,9 @@ enum topic {
     TOPIC_TIME = 1u << 5,
     TOPIC_MEMBERS = 1u << 6,
     TOPIC_SNAPSHOT = 1u << 7,
-    TOPIC_STALL = 1u << 8, /* something did not happen, so that no single event is at fault */
+    TOPIC_STALL = 1u << 8,   /* something did not happen, so that no single event is at fault */
+    TOPIC_CLIENTS = 1u << 9, /* what a server told its clients */
+    TOPIC_ADMIN = 1u << 10,  /* what a server told its operator */
 };
 
 #define NAMED_MAX 4u

@@ -38,6 +38,8 @@ static bool is_meant(const struct story *story, const struct step *step)
 {
     const enum step_kind kind = (enum step_kind)step->kind;
 
+    if (kind == STEP_CLIENT_IO || kind == STEP_ADMIN_IO)
+        return story_about(story, kind == STEP_CLIENT_IO ? TOPIC_CLIENTS : TOPIC_ADMIN);
     if (kind == STEP_REQUEST || kind == STEP_REPLY)
         return story->subject.client == 0 && story_about(story, TOPIC_STATE) &&
                !story_about(story, TOPIC_READ | TOPIC_MACHINE);
@@ -369,6 +371,11 @@ static const struct context {
     {STEP_CLOCK, 2, 2, TOPIC_TIME},
     {STEP_RPC, 2, 2, TOPIC_MACHINE},
     {STEP_DRIFT, 1, 2, TOPIC_TIME | TOPIC_READ},
+    {STEP_CLIENT_IO, 6, 0, TOPIC_CLIENTS},
+    {STEP_ADMIN_IO, 4, 0, TOPIC_ADMIN},
+    {STEP_ADMIN_IO, 2, 3, 0},
+    {STEP_PEER_CLOSED, 1, 3, TOPIC_CLIENTS},
+    {STEP_LOG, 2, 2, TOPIC_CLIENTS | TOPIC_ADMIN},
     {STEP_MEMBERS, 1, 0, TOPIC_STALL},
     {STEP_COMMIT, 1, 5, TOPIC_STALL},
 };
@@ -477,6 +484,8 @@ bool story_roots(struct story *story)
         first = first == 0 ? node : first;
     }
     recent_add(story, (struct query){.kind = STEP_PARTITION}, 4, 2);
+    recent_add(story, (struct query){.kind = STEP_OPERATOR}, 2,
+               story_about(story, TOPIC_ADMIN) ? 0 : 2);
     losses_add(story);
     if (subject->request != 0)
         request_add(story);

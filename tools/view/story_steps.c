@@ -7,7 +7,7 @@
 /* One form of line. The first row that matches counts. */
 struct form {
     const char *name; /* of the message, record, fault or disk operation; else the `what` column */
-    const char *with; /* a word that the line must contain, or NULL */
+    const char *with; /* a word of the line, or NULL; one that ends with a dot is a prefix */
     enum step_kind kind;
     const char *first, *last; /* the fields with the entries; without `first`, they start at 1 */
     const char *text; /* {name} is a field of the line; {Name} is a phrase (story_words.h) */
@@ -142,6 +142,19 @@ static const struct form forms[] = {
     {"message-duplicated", NULL, STEP_MESSAGE_FAULT, NULL, NULL, "sends {Receiver} a message that is duplicated"},
     {"message-delayed", NULL, STEP_MESSAGE_FAULT, NULL, NULL, "sends {Receiver} a message that is delayed"},
     {"message-corrupted", NULL, STEP_MESSAGE_FAULT, NULL, NULL, "sends {Receiver} a message that is corrupted"},
+    {"connection-reset", NULL, STEP_FAULT, NULL, NULL, "has a connection reset"},
+    {"allocation-failed", NULL, STEP_FAULT, NULL, NULL, "fails to allocate memory"},
+    {"look-up-failed", NULL, STEP_FAULT, NULL, NULL, "has a name look-up fail, take long or return an old address"},
+    {"open-failed", NULL, STEP_FAULT, NULL, NULL, "cannot open its directory"},
+    {"operator-grow", NULL, STEP_OPERATOR, NULL, NULL, "the operator adds a node"},
+    {"operator-shrink", NULL, STEP_OPERATOR, NULL, NULL, "the operator removes a node"},
+    {"operator-replace", NULL, STEP_OPERATOR, NULL, NULL, "the operator replaces a node"},
+    {"operator-transfer", NULL, STEP_OPERATOR, NULL, NULL, "the operator transfers the leadership"},
+    {"operator-restart", NULL, STEP_OPERATOR, NULL, NULL, "the operator restarts the nodes one by one"},
+    {"operator-backup", NULL, STEP_OPERATOR, NULL, NULL, "the operator takes a backup"},
+    {"operator-restore", NULL, STEP_OPERATOR, NULL, NULL, "the operator restores a backup"},
+    {"operator-recover", NULL, STEP_OPERATOR, NULL, NULL, "the operator recovers from the remaining nodes"},
+    {"operator-mistake", NULL, STEP_OPERATOR, NULL, NULL, "the operator makes a mistake"},
     {"partition-flapping", NULL, STEP_PARTITION, NULL, NULL, "{Cut}, on and off{Until}"},
     {"partition-", NULL, STEP_PARTITION, NULL, NULL, "{Cut}{Until}"},
 
@@ -161,12 +174,26 @@ static const struct form forms[] = {
     {"tells", NULL, STEP_RPC, "request", "request", "sends one-way request {request} to {Receiver}"},
     {"runs", NULL, STEP_RPC, "request", "request", "runs handler {handler} for request {request} of {Receiver}"},
     {"ended", NULL, STEP_RPC, "request", "request", "sees request {request} to {Receiver} end:{End}"},
+    {"received", "size=0", STEP_NONE, NULL, NULL, ""},
+    {"received", "client.", STEP_CLIENT_IO, NULL, NULL, "receives on {Connection}{Bytes}"},
+    {"received", "admin.", STEP_ADMIN_IO, NULL, NULL, "receives the administration command{Bytes}"},
+    {"call", NULL, STEP_CLIENT_IO, NULL, NULL, "is called by its program{Bytes}"},
+    {"closed", "client.", STEP_CLIENT_IO, NULL, NULL, "loses {Connection}"},
+    {"closed", "peer.", STEP_PEER_CLOSED, NULL, NULL, "loses {Connection}"},
+    {"sigterm", NULL, STEP_FAULT, NULL, NULL, "is asked to stop"},
     {"calm", NULL, STEP_CALM, NULL, NULL, "all faults end"},
 
     {"=effect", NULL, STEP_NONE, NULL, NULL, ""},
     {"reply", NULL, STEP_REPLY, "client", "client", "answers command {sequence} of {Client}{Reply}"},
     {"read", NULL, STEP_READ_REPLY, "client", "client", "answers the read of {Client}{Reply}"},
     {"answer", NULL, STEP_ANSWER, "client", "client", "answers a read of {Client}{Own}"},
+    {"write", "client.", STEP_CLIENT_IO, NULL, NULL, "writes to {Connection}{Bytes}"},
+    {"write", "admin.", STEP_ADMIN_IO, NULL, NULL, "answers the administration command{Bytes}"},
+    {"return", NULL, STEP_CLIENT_IO, NULL, NULL, "ends a call with {Detail}"},
+    {"close", "client.", STEP_CLIENT_IO, NULL, NULL, "closes {Connection}"},
+    {"close", "peer.", STEP_PEER_CLOSED, NULL, NULL, "closes {Connection}"},
+    {"log", NULL, STEP_LOG, NULL, NULL, "logs: {Detail}"},
+    {"exit", NULL, STEP_CRASH, NULL, NULL, "exits with {Detail}"},
     {"halt", NULL, STEP_HALT, NULL, NULL, "halts: {Detail}"},
     {"=", NULL, STEP_NONE, NULL, NULL, ""},
 };
@@ -186,7 +213,11 @@ const char *story_template(const struct step *step)
 
 static bool has_word(struct text text, const char *wanted)
 {
+    const size_t size = strlen(wanted);
+
     for (struct text word = text_word(&text); word.size > 0; word = text_word(&text)) {
+        if (wanted[size - 1] == '.' && word.size > size)
+            word.size = size;
         if (text_is(word, wanted))
             return true;
     }
@@ -478,7 +509,8 @@ bool story_alike(const struct story *story, uint32_t one, uint32_t other)
     const bool election =
         a->kind == STEP_TERM || a->kind == STEP_PRE_VOTE_REQUEST || a->kind == STEP_VOTE_REQUEST;
     /* The sentences of these say more than a step records. */
-    if (a->kind == STEP_PARTITION || a->kind == STEP_DISK_WRITE || a->kind == STEP_DISK_NAME)
+    if (a->kind == STEP_PARTITION || a->kind == STEP_DISK_WRITE || a->kind == STEP_DISK_NAME ||
+        a->kind == STEP_CLIENT_IO || a->kind == STEP_ADMIN_IO || a->kind == STEP_LOG)
         return false;
     return a->form == b->form && a->peer == b->peer && a->received == b->received &&
            a->outcome == b->outcome && (election || (a->first == b->first && a->last == b->last)) &&

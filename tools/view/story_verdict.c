@@ -15,6 +15,8 @@ static const struct {
         {"outcome backup", TOPIC_STATE},
         {"log-time lock", TOPIC_TIME},
         {"config-safety administration", TOPIC_MEMBERS},
+        {"outcome replies linearizable exactly-once liveness availability assert", TOPIC_CLIENTS},
+        {"administration backup config-safety", TOPIC_ADMIN},
         {"liveness availability", TOPIC_STALL},
 },
   keywords[] = {

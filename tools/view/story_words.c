@@ -155,7 +155,8 @@ static const struct phrase phrases[] = {
 
 static void placeholder_write(struct writer *out, struct text name)
 {
-    const struct phrase *const lists[] = {phrases, story_raft_phrases, story_storage_phrases};
+    const struct phrase *const lists[] = {phrases, story_raft_phrases, story_server_phrases,
+                                          story_storage_phrases};
     char key[32];
 
     for (uint32_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
@@ -191,7 +192,7 @@ void story_sentence(struct story *story, uint32_t line, uint32_t peers, char tex
     uint32_t since;
 
     text[0] = '\0';
-    if (step->kind != STEP_PARTITION && step->kind != STEP_CALM)
+    if (step->kind != STEP_PARTITION && step->kind != STEP_CALM && step->kind != STEP_OPERATOR)
         put(&out, out.node == 0 ? "a client " : "n%u ", out.node);
     if (step->received) {
         put(&out, step->peer != 0 ? "receives from n%u " : "receives ", step->peer);

@@ -106,6 +106,6 @@ struct phrase {
     void (*write)(struct writer *out);
 };
 
-extern const struct phrase story_raft_phrases[], story_storage_phrases[];
+extern const struct phrase story_raft_phrases[], story_server_phrases[], story_storage_phrases[];
 
 #endif

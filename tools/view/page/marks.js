@@ -5,11 +5,11 @@
 const USUAL = /^(clock-offset|clock-drift)$/;
 
 /** Marks that have a shape; the others are a small diamond. */
-const CRASHES = /^(crash|power-loss|kill|crash-.*|majority-crash|halt)$/;
+const CRASHES = /^(crash|power-loss|kill|crash-.*|majority-crash|halt|exit)$/;
 const VOTES = /^votes for /;
 
 /** What a node does by itself, and nothing is wrong with it. */
-const FINE = /^(boot|elected|recovered|snapshot-saved|snapshot-installed|truncate|votes for .*)$/;
+const FINE = /^(boot|elected|recovered|snapshot-saved|snapshot-installed|truncate|votes for .*|admin: .*)$/;
 
 const LESSER_APART = 120; // pixels between lesser marks, where a lane has many
 
