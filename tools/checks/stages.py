@@ -139,7 +139,7 @@ def seeds(scope: Scope) -> None:
                          advice="If it no longer fails, explain why and move it to seeds/corpus.txt.")
                    for seed, nodes, ops, flags, cause in seed_list("open.txt", 5)]
         checks += [Check(f"seed {seed}, {nodes} nodes, once {cause.split(':')[0]}",
-                         [sim, "--seed", seed, "--nodes", nodes, "--ops", ops,
+                         [sim, "--seed", seed, "--nodes", nodes, "--ops", ops, "--host", "kernel",
                           *([] if flags == "-" else flags.split(","))])
                    for _, seed, nodes, ops, flags, cause in seed_list("corpus.txt", 6)]
     scope.simulations += checks
