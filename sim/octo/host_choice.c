@@ -14,7 +14,7 @@ enum octo_sim_host octo_sim_host_of(const struct octo_sim_options *options)
 
 static const struct octo_engine *engine_for(enum octo_sim_host host)
 {
-    return host == OCTO_SIM_HOST_KERNEL ? &octo_engine_kernel : NULL;
+    return host == OCTO_SIM_HOST_KERNEL ? &octo_engine_kernel : &octo_engine_server;
 }
 
 const struct octo_engine *engine_of(const struct octo_sim_options *options)

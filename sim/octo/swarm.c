@@ -25,6 +25,12 @@ enum {
     ITEM_KEEP = 52,
 };
 
+/* Servers have the production switches and sector size, so only their sizes are drawn here. */
+static bool runs_servers(const struct octo_world *world)
+{
+    return world->engine == &octo_engine_server;
+}
+
 /* Small segments roll over and are recycled within a run; snapshots are taken again and again. Real
  * hosts have sectors of 4096 bytes; small ones make more of everything. */
 static void draw_storage(struct octo_world *world)
@@ -39,7 +45,7 @@ static void draw_storage(struct octo_world *world)
     /* A strike, and no part of the drawing: a plan over the calm base has small sectors. */
     const struct octo_key key = {.purpose = OCTO_DECIDE_SECTOR};
     uint64_t bits;
-    if (world_chance(world, &key, 125000, false, &bits))
+    if (!runs_servers(world) && world_chance(world, &key, 125000, false, &bits))
         replicas_of(world)->sector_bytes = 4096;
     const struct octo_key chunk = {.purpose = OCTO_DECIDE_CHUNK};
     if (world_chance(world, &chunk, 250000, false, &bits))
@@ -242,8 +248,11 @@ void replicas_draw(struct octo_world *world)
         draw_limits(world);
         draw_storage(world);
         draw_small_log(world);
-        draw_turn(world);
+        if (!runs_servers(world))
+            draw_turn(world);
     }
+    if (runs_servers(world))
+        replicas->sector_bytes = 4096;
     swarm_draw_load(world);
     tune_replicas(replicas, &world->options.tuning);
     limits_grow(world);
@@ -252,8 +261,10 @@ void replicas_draw(struct octo_world *world)
         drawing->on[OCTO_FAULT_CLIENT_CRASH] = false;
         drawing->client_crash_ppm = 0;
     }
-    room_draw(world);
+    if (!runs_servers(world))
+        room_draw(world);
     swarm_draw_phases(world);
-    draw_guards(world);
+    if (!runs_servers(world))
+        draw_guards(world);
     draw_leadership(world);
 }
