@@ -9,13 +9,15 @@ test_variables = {
 }
 test_env = environment(test_variables)
 # Unit tests allocate and free large blocks again and again. Page faults take most of their time if malloc returns
-# those to the system.
-unit_env = environment(test_variables + {'GLIBC_TUNABLES': 'glibc.malloc.mmap_max=0:glibc.malloc.trim_threshold=4000000000'})
+# those to the system, or uses small pages.
+unit_env = environment(test_variables + {'GLIBC_TUNABLES':
+  'glibc.malloc.mmap_max=0:glibc.malloc.trim_threshold=4000000000:glibc.malloc.hugetlb=1'})
 
 # Besides its kind (unit, cli ...), a test may be in these suites:
-#   short   tools/check runs it by default
-#   timed   it starts real processes or threads and has time bounds; tools/check runs such tests last
-#   sources it reads only the sources, so tools/check runs it in one build
+#   short       tools/check runs it by default
+#   timed       it starts real processes or threads and has time bounds; tools/check runs such tests last
+#   unsanitized it checks something else without sanitizers, so tools/check --full runs it with and without them
+#   sources     it reads only the sources, so tools/check runs it in one build
 # Long tests have a priority, so that they start first.
 # A test that runs a compiler has is_parallel: false, so that it never runs beside a timed one.
 
@@ -179,7 +181,8 @@ test('log-time', lease, args: ['--seeds', '1..60', '--ops', '300', '-q'], suite:
 own_machine = executable('octo-own-machine', 'cli/own_machine.c', dependencies: farm, kwargs: plain,
   c_args: strict + ['-D_GNU_SOURCE'])
 test('own-machine', python, args: [runner, files('cli/test_own_machine.py'), own_machine,
-  shim_sources.length() > 0 ? lease_example : 'none', octo_sim], suite: 'cli', timeout: 300, env: test_env, priority: 1)
+  shim_sources.length() > 0 ? lease_example : 'none', octo_sim], suite: ['cli', 'unsanitized'], timeout: 300,
+  env: test_env, priority: 1)
 
 # Programs and files of earlier releases. The programs are frozen, so their warnings could not be fixed.
 if shim_sources.length() > 0
@@ -222,7 +225,7 @@ if_installed = 'command -v "$0" >/dev/null || { echo "$0 is not installed"; exit
 test('page-types', find_program('sh'), args: ['-c', if_installed, 'tsc',
   '--noEmit', '--allowJs', '--checkJs', '--strict', '--target',
   'es2022', '--lib', 'es2022,dom,dom.iterable', view_scripts], suite: ['lint', 'short', 'sources'], timeout: 300)
-test('octo-check', python, args: [runner, files('cli/test_octo_check.py'), octo_check], suite: 'cli',
+test('octo-check', python, args: [runner, files('cli/test_octo_check.py'), octo_check], suite: ['cli', 'unsanitized'],
   env: test_env)
 test('octo-view', python, args: [runner, files('cli/test_octo_view.py'), octo_view, octo_sim, octo_check, octo_farm],
   suite: 'cli', timeout: 300, env: test_env)
@@ -284,7 +287,7 @@ endif
 # What is installed, and programs outside of the tree that use it.
 as_built = get_option('b_sanitize') == 'none' ? [] : ['-fsanitize=' + get_option('b_sanitize')]
 test('installed', python, args: [runner, files('cli/test_installed.py'), meson.project_build_root(), get_option('prefix'),
-  find_program('meson').full_path(), files('lease.c'), cc.cmd_array(), as_built], suite: 'cli',
+  find_program('meson').full_path(), files('lease.c'), cc.cmd_array(), as_built], suite: ['cli', 'unsanitized'],
   depends: sdk_archives, env: test_env, timeout: 900, is_parallel: false)
 wal_directory = executable('octo-wal-directory', 'cli/wal_directory.c', wal_host, kwargs: plain,
   dependencies: [kernel, dependency('liblz4')], c_args: ['-D_GNU_SOURCE'])
@@ -317,6 +320,9 @@ endif
 
 test('kernel-purity', python, args: [files('../tools/lint/kernel_purity.py'), kernel_lib],
   suite: 'lint', depends: kernel_lib)
+# The one exception: octo_transport_init has always initialized libsodium for its callers. No result depends on that.
+test('server-purity', python, args: [files('../tools/lint/kernel_purity.py'), server_lib, '--server', kernel_lib,
+  '--allow', 'sodium_init'], suite: 'lint', depends: [server_lib, kernel_lib])
 test('lints', python, args: [runner, files('cli/test_lint.py')], suite: ['lint', 'sources'], is_parallel: false)
 test('headers', python, args: [files('../tools/lint/headers.py'), meson.project_source_root(),
   cc.cmd_array()], suite: ['lint', 'sources'], timeout: 120, is_parallel: false)

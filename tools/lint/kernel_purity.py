@@ -24,7 +24,7 @@ BLAKE2B = {"crypto_generichash_init", "crypto_generichash_update", "crypto_gener
 ALLOWED = LZ4 | BLAKE2B | {"memcpy", "memmove", "memset", "memcmp", "bcmp", "octo_assert_failed",
                  "_GLOBAL_OFFSET_TABLE_", "__stack_chk_fail"}
 # For server/: functions whose results depend on their arguments alone. That leaves out strtol (errno), isdigit and
-# strcasecmp (the locale), and sodium_init and randombytes (the system). Compilers turn some of these into others.
+# strcasecmp (the locale), and randombytes (the system). Compilers turn some of these into others.
 STRINGS = {"memchr", "memrchr", "memmem", "mempcpy", "stpcpy", "strchr", "strcmp", "strcpy", "strcspn", "strlen",
            "strncmp", "strncpy", "strnlen", "strpbrk", "strrchr", "strspn", "strstr", "snprintf", "vsnprintf",
            "inet_ntop", "inet_pton"}
