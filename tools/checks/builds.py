@@ -1,4 +1,4 @@
-"""The four builds, and the Meson tests that run in each."""
+"""The builds, and the Meson tests that run in each."""
 import dataclasses
 import json
 import pathlib
@@ -9,7 +9,8 @@ from report import CORES, ROOT, Check, Report, run
 
 # tests/run.py prints this line for each test case that is skipped.
 SKIPPED_CASE = re.compile(r"^skipped case (\S+): (.*)$", re.M)
-# The only skip that --fail-on-skip accepts starts with these words, and only in the build with sanitizers.
+# The only skip that --fail-on-skip accepts starts with these words. It must be in the build with sanitizers, and of a
+# test that the release build runs too.
 SANITIZER_SKIP = "a sanitizer "
 
 
@@ -26,6 +27,7 @@ class Build:
     compiler: str
     options: list[str]
     suites: set[str]  # the tests that the full suite runs in this build
+    long_suites: set[str] = dataclasses.field(default_factory=set)  # the tests that --long adds
     target: str = "all"  # what the full suite builds besides those tests
     made: set[str] = dataclasses.field(default_factory=set)  # targets that this process brought up to date
 
@@ -73,6 +75,7 @@ class Build:
         names = [test.name for test in tests]
         if not names:
             return
+        also_in_release = {test.name for test in tests if test.suites & RELEASE.suites}
         log = self.folder / "meson-logs" / f"{group}.json"
         log.unlink(missing_ok=True)
         done = run(["meson", "test", "-C", self.folder, "--no-rebuild", "--logbase", group, "--num-processes",
@@ -89,21 +92,28 @@ class Build:
             report.result(f"{name} ({test['duration']:.0f} s)", test["result"] == "OK",
                           f"{output}{test['result']}, exit status {test['returncode']}")
             for case, reason in SKIPPED_CASE.findall(output):
-                report.skip(f"{name}: {case}", reason, self is SANITIZE and reason.startswith(SANITIZER_SKIP))
+                report.skip(f"{name}: {case}", reason, self is SANITIZE and reason.startswith(SANITIZER_SKIP) and
+                            test["name"].split(" / ")[-1] in also_in_release)
 
 
 class BuildFailed(Exception):
     """The failure has been reported. Later stages would only repeat it."""
 
 
+# A test of the suite "cli" runs with sanitizers, which check more. The release build repeats it only if it is also in
+# the suite "short" or "unsanitized". Likewise, unit tests run in two builds, and in a third only with --long.
+#
 # -march=native shows that trace hashes do not depend on vector instructions either.
 RELEASE = Build("release", "gcc",
-                ["--buildtype=release", "-Db_lto=true", "-Db_lto_threads=2", "-Dc_args=-march=native"],
-                {"unit", "golden", "cli", "view", "lint", "fuzz", "bench", "cluster"})
+                ["--buildtype=release", "-Db_lto=true", "-Db_lto_threads=2", "-Dlto_all=false",
+                 "-Dc_args=-march=native"],
+                {"short", "unsanitized", "unit", "golden", "view", "lint", "fuzz", "bench", "cluster"}, {"cli"})
 SANITIZE = Build("sanitize", "gcc",
                  ["--buildtype=plain", "-Doptimization=1", "-Dc_args=-g1 -finline-small-functions",
                   "-Db_sanitize=address,undefined", "-Db_lundef=false"],
                  {"unit", "golden", "cli", "lint", "fuzz"})
-PLAIN = Build("plain", "gcc", ["--buildtype=plain", "-Doptimization=0"], {"golden"}, "programs")
-CLANG = Build("clang", "clang-14", ["--buildtype=plain", "-Doptimization=2"], {"unit", "golden", "tidy"})
+PLAIN = Build("plain", "gcc", ["--buildtype=plain", "-Doptimization=0"], {"golden"}, target="programs")
+CLANG = Build("clang", "clang-14", ["--buildtype=plain", "-Doptimization=2"], {"golden", "tidy"}, {"unit"})
 BUILDS = (RELEASE, SANITIZE, PLAIN, CLANG)
+# Only for --long: every program with link-time optimization.
+LTO = Build("lto", "gcc", ["--buildtype=release", "-Db_lto=true", "-Db_lto_threads=2", "-Dtests=false"], set())

@@ -58,7 +58,8 @@ def main() -> int:
     chosen = [STAGES[name] for name in options.only or []] or stages.FULL + stages.LONG * options.long
     scope = stages.Scope(Report(options.fail_on_skip), short=not options.remaining, quick=options.quick,
                          remaining=options.full or options.remaining or options.long or bool(options.only))
-    packages = "--long" if set(chosen) & set(stages.LONG) else "--full" if scope.remaining else "--check"
+    packages = ("--long" if {stages.recipes, stages.aarch64} & set(chosen) else
+                "--full" if scope.remaining else "--check")
     if subprocess.run([ROOT / "tools/install", packages]).returncode != 0:
         return 1
     try:
@@ -67,7 +68,8 @@ def main() -> int:
             stage_began, before = clocks(), scope.report.count()
             stage(scope)
             if scope.report.count() > before:
-                print(f"== {stage.__name__.replace('run_postponed', 'timed tests and simulations')} took {duration(stage_began)}", flush=True)
+                name = "timed tests and simulations" if stage is stages.run_postponed else stage.__name__
+                print(f"== {name} took {duration(stage_began)}", flush=True)
     except BuildFailed as failure:
         print(f"stopped, because the build '{failure}' failed")
     print(f"== all stages took {duration(began)}")

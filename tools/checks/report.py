@@ -1,8 +1,10 @@
 """Runs commands as checks, and counts their results."""
 import concurrent.futures
+import contextlib
 import dataclasses
 import os
 import pathlib
+import signal
 import subprocess
 import threading
 import time
@@ -10,8 +12,13 @@ from collections.abc import Iterable, Mapping, Sequence
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 CORES = len(os.sched_getaffinity(0))
-OUTPUT_MAX = 6000  # characters shown of a failed check
+OUTPUT_MAX = 20000  # characters shown of a failed check
 STATUS_SKIPPED = 77
+
+# Runs a command with the CPU time that nothing else wants. It needs a session of its own: Linux first divides the time
+# among sessions (see "autogroup" in sched(7)), and Meson gives each test one.
+AT_IDLE_PRIORITY = ["sh", "-c", 'echo 19 2>/dev/null >/proc/self/autogroup; exec chrt --idle 0 "$@"', "sh"]
+IDLE_SESSIONS: set[int] = set()
 
 Command = Sequence[str | pathlib.Path]
 
@@ -28,14 +35,27 @@ class Check:
     advice: str = ""  # printed if it fails
 
 
-def run(command: Command, environment: Mapping[str, str] | None = None) -> subprocess.CompletedProcess[str]:
+def run(command: Command, environment: Mapping[str, str] | None = None,
+        idle: bool = False) -> subprocess.CompletedProcess[str]:
     """Runs a command at the top of the checkout. Its output is captured, and a missing program is status 127."""
     try:
-        return subprocess.run(command, cwd=ROOT, text=True, errors="replace", stdin=subprocess.DEVNULL,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              env={**os.environ, **(environment or {})})
+        process = subprocess.Popen([*AT_IDLE_PRIORITY * idle, *command], cwd=ROOT, text=True, errors="replace",
+                                   stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                   env={**os.environ, **(environment or {})}, start_new_session=idle)
     except FileNotFoundError as error:
         return subprocess.CompletedProcess(command, 127, str(error))
+    if idle:
+        IDLE_SESSIONS.add(process.pid)
+    output, _ = process.communicate()
+    IDLE_SESSIONS.discard(process.pid)
+    return subprocess.CompletedProcess(command, process.returncode, output)
+
+
+def end_idle_commands() -> None:
+    """Ends the commands that run at idle priority, which an interrupt from the terminal does not reach."""
+    for session in list(IDLE_SESSIONS):
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(session, signal.SIGKILL)
 
 
 class Report:
@@ -68,9 +88,9 @@ class Report:
             self.skipped.append(f"{name}: {reason}")
             print(f"skipped {name}: {reason}", flush=True)
 
-    def check(self, check: Check) -> bool:
+    def check(self, check: Check, idle: bool = False) -> bool:
         began = time.monotonic()
-        done = run(check.command)
+        done = run(check.command, idle=idle)
         if check.may_skip and done.returncode == STATUS_SKIPPED:
             self.skip(check.name, done.stdout.strip())
             return False

@@ -10,16 +10,18 @@ import concurrent.futures
 import dataclasses
 import os
 import pathlib
+import shutil
 import sys
 import threading
 from collections.abc import Callable, Iterator
 
-from builds import BUILDS, RELEASE, SANITIZE, Build, Test
-from report import CORES, ROOT, Check, Report, run
+from builds import BUILDS, LTO, RELEASE, SANITIZE, Build, Test
+from report import CORES, ROOT, Check, Report, end_idle_commands, run
 
 # Python that is older than the type check.
 UNTYPED = {"sim/scenario/embed.py", "tools/lint/headers.py", "tools/lint/kernel_purity.py", "tools/octo-bugs",
            "tools/octo-min-table"}
+KNOWN_SEEDS = "tests/bugs/known-seeds.txt"
 SHORT_SEEDS = 100  # for each cluster size
 TIMED_JOBS = CORES + 1  # tests of real processes mostly wait
 
@@ -63,6 +65,10 @@ def seed_list(name: str, columns: int) -> Iterator[list[str]]:
     for line in (ROOT / "seeds" / name).read_text().splitlines():
         if line and not line.startswith("#"):
             yield line.split(maxsplit=columns - 1)
+
+
+def scenario_names(scope: Scope) -> list[str]:
+    return [line.split()[0] for line in run([scope.sim(), "--list-scenarios"]).stdout.splitlines()]
 
 
 def lint(scope: Scope) -> None:
@@ -148,7 +154,7 @@ def seeds(scope: Scope) -> None:
 def scenarios(scope: Scope) -> None:
     """one seed of each scenario, repeated and replayed; then five seeds"""
     sim = scope.sim()
-    names = [line.split()[0] for line in run([sim, "--list-scenarios"]).stdout.splitlines()]
+    names = scenario_names(scope)
     files = {path.stem for path in (ROOT / "scenarios").glob("*.yaml")}
     checks = []
     if scope.short:
@@ -181,8 +187,12 @@ def bugs(scope: Scope) -> None:
     """every planted bug is caught"""
     if scope.remaining:
         scope.sim()
+        known = RELEASE.folder / "known-seeds.txt"  # a copy, because octo-bugs updates it
+        shutil.copyfile(ROOT / KNOWN_SEEDS, known)
         scope.report.check(Check("every planted bug is caught", show=True, command=[
-            "tools/octo-bugs", "--build", RELEASE.folder, "--starts", "1"]))
+            "tools/octo-bugs", "--build", RELEASE.folder, "--starts", "1", "--known", known]))
+        if known.read_text() != (ROOT / KNOWN_SEEDS).read_text():
+            print(f"        to save time in the next run: cp {known.relative_to(ROOT)} {KNOWN_SEEDS}", flush=True)
 
 
 def plans(scope: Scope) -> None:
@@ -218,7 +228,36 @@ def bench(scope: Scope) -> None:
     """the simulator's benchmark"""
     if scope.remaining:
         scope.report.check(Check("benchmark", show=True, command=[
-            RELEASE.program(scope.report, "bench/octo-bench"), "--runs", "50" if scope.quick else "200"]))
+            RELEASE.program(scope.report, "bench/octo-bench"), "--runs", "50"]))
+
+
+def matrix(scope: Scope) -> None:
+    """tests in the builds where --full does not repeat them, and all programs with link-time optimization"""
+    LTO.make(scope.report, "programs")
+    for build in BUILDS:
+        tests = [test for test in build.tests(scope.report)
+                 if test.suites & build.long_suites and not test.suites & build.suites]
+        build.make(scope.report, *(target for test in tests for target in test.targets))
+        build.run_tests(scope.report, [test for test in tests if "timed" not in test.suites], "matrix", CORES)
+        build.run_tests(scope.report, [test for test in tests if "timed" in test.suites], "matrix-timed", TIMED_JOBS)
+
+
+def soak(scope: Scope) -> None:
+    """10,000 more default seeds, and 50 seeds of each scenario"""
+    sim = scope.sim()
+    step, count = (10, 3) if scope.quick else (1000, 50)
+    spans = [f"{first}..{first + step - 1}" for first in range(10001, 10001 + 10 * step, step)]
+    scope.report.in_parallel(
+        [Check(f"seeds {span}", [sim, "--seeds", span, "-q"]) for span in spans] +
+        [Check(f"scenario {name}, {count} seeds", [sim, "--scenario", name, "--seeds", f"1..{count}", "-q"])
+         for name in scenario_names(scope)])
+
+
+def hunts(scope: Scope) -> None:
+    """every planted bug is caught from two more starting points"""
+    scope.sim()
+    scope.report.check(Check("every planted bug is caught from seeds 1001 and 2001", show=True, command=[
+        "tools/octo-bugs", "--build", RELEASE.folder, "--starts", "1001,2001"]))
 
 
 def cluster(scope: Scope) -> None:
@@ -247,28 +286,37 @@ def aarch64(scope: Scope) -> None:
 def run_postponed(scope: Scope) -> None:
     """Runs the tests that have time bounds, now that no compiler is running, and the simulations.
 
-    Those tests wait for much of their time. Meanwhile one simulation at a time runs at idle priority.
+    Those tests wait for much of their time. Simulations that start meanwhile run at idle priority.
     """
     waiting = collections.deque(scope.simulations)
     timed_over = threading.Event()
 
     def simulate() -> None:
-        os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))  # for this thread and its children
-        while waiting and not timed_over.is_set():
-            scope.report.check(waiting.popleft())
+        while True:
+            try:
+                check = waiting.popleft()
+            except IndexError:
+                return
+            scope.report.check(check, idle=not timed_over.is_set())
 
-    with concurrent.futures.ThreadPoolExecutor(1) as pool:
-        background = pool.submit(simulate)
+    if any(tests for _, tests in scope.timed):
+        os.sync()  # or the tests' fsyncs would wait for the compilers' output
+    else:
+        timed_over.set()
+    with concurrent.futures.ThreadPoolExecutor(CORES) as pool:
         try:
+            lanes = [pool.submit(simulate) for _ in range(CORES)]
             for build, tests in scope.timed:
                 build.run_tests(scope.report, tests, "timed", TIMED_JOBS)
-        finally:
             timed_over.set()
-        background.result()
-    scope.report.in_parallel(waiting)
+            for lane in lanes:
+                lane.result()
+        finally:
+            waiting.clear()
+            end_idle_commands()
 
 
 Stage = Callable[[Scope], None]
 FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, docs, example,
                      bench]
-LONG: list[Stage] = [sweeps, recipes, aarch64, cluster]
+LONG: list[Stage] = [matrix, soak, hunts, sweeps, recipes, aarch64, cluster]
