@@ -26,7 +26,7 @@ partitions, message delays, lost or torn sectors and failed fsyncs. Checkers cal
 _oracles_ verify the properties of the protocol throughout the run. The run ends
 when all client operations have finished and the cluster has healed.
 
-The same seed produces the same run and the same trace hash on every host and with
+The same seed produces the same run and the same trace hash on every computer and with
 every compiler.
 
 The first line of the report is the verdict:

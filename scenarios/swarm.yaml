@@ -1,5 +1,5 @@
-# What octo-sim runs by default: each seed draws which kinds of fault are on, and how hard they
-# strike; a fifth of the seeds draws none, so that the calm cluster is looked at as well.
+# The default seeds of octo-sim that run bare kernels. Each seed chooses the kinds of fault and their
+# rates, and a fifth of the seeds have none. The scenario servers is the same for whole servers.
 name: swarm
 summary: Each seed draws its faults, a fifth of the seeds draws none
 mix: swarm
