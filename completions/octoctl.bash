@@ -10,7 +10,9 @@ _octoctl()
     case ${COMP_WORDS[1]} in
     init | restore)
         if [[ $word == -* ]]; then
-            mapfile -t COMPREPLY < <(compgen -W '--config --help' -- "$word")
+            local flags='--config --help'
+            [[ ${COMP_WORDS[1]} == restore ]] && flags+=' --founders'
+            mapfile -t COMPREPLY < <(compgen -W "$flags" -- "$word")
         else
             mapfile -t COMPREPLY < <(compgen -f -- "$word")
         fi

@@ -24,7 +24,7 @@ octoctl - set up, inspect and administer the nodes of an Octo cluster
 
 *octoctl backup* _DIR_ *-o* _FILE_
 
-*octoctl restore* *--config* _FILE_ _BACKUP_ [_FLAG_]...
+*octoctl restore* *--config* _FILE_ _BACKUP_ [*--founders* _ID_,_ID_...] [_FLAG_]...
 
 *octoctl recover* _PLACE_... *-o* _FILE_
 
@@ -107,6 +107,12 @@ directory, _DIR_.
 	new cluster with the keys, values and expiry times of the backup. That cluster
 	rejects nodes of the old cluster, nodes created with a plain *init*, and nodes
 	restored from other backups.
+
+	The founding members of the new cluster are the nodes in the configuration.
+	If the old cluster's members had ever changed and _cluster-id_ is unchanged,
+	that list may be stale. The founding members are then the members in the
+	backup, and the command prints them. *--founders* names the voters explicitly.
+	Give the same list on every host.
 
 	To restore the same backup a second time, change _cluster-id_ first.
 	Otherwise a node left over from the first restore would be accepted as a

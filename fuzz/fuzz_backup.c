@@ -4,14 +4,10 @@
  * The first byte of an input says what is made right first: 1 the head's magic, size, hash and
  * checksum; 2 the header's checksum of the snapshot in it.
  */
-#define _GNU_SOURCE /* memfd_create */
 #include "fuzz/replay.h"
-#include "shim/backup/backup.h"
+#include "shim/backup/storage.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <sys/mman.h>
-#include <unistd.h>
 
 #define HEAD_BYTES 96u
 #define INPUT_MAX  (1u << 18)
@@ -36,30 +32,24 @@ static void seal(uint8_t *at, size_t size, uint32_t flags)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static uint8_t bytes[INPUT_MAX];
-    static int file = -1;
-    static char path[64];
-    struct octo_backup backup;
+    struct octo_system_storage system;
+    struct octo_shim_backup told;
     char why[OCTO_SHIM_WHY_BYTES] = "";
 
     if (size < 1 || size > INPUT_MAX)
         return 0;
-    if (file < 0) {
-        file = memfd_create("backup", MFD_CLOEXEC);
-        octo_assert(file >= 0);
-        (void)snprintf(path, sizeof path, "/proc/self/fd/%d", file);
-    }
-    memcpy(bytes, data + 1, size - 1);
-    seal(bytes, size - 1, data[0]);
-    octo_assert(ftruncate(file, 0) == 0);
-    octo_assert(pwrite(file, bytes, size - 1, 0) == (ssize_t)(size - 1));
-    const enum octo_err err = octo_backup_open(path, &backup, why, sizeof why);
+    uint8_t *bytes = malloc(size); /* A sanitizer sees reads beyond the end of this copy. */
+    octo_assert(bytes != NULL);
+    memcpy(bytes, data, size);
+    seal(bytes + 1, size - 1, data[0]);
+    const enum octo_err err = octo_backup_verify(octo_system_storage(&system, why, sizeof why),
+                                                 "backup", bytes + 1, size - 1, &told);
+    free(bytes);
     octo_assert((err == OCTO_ERR_OK) == (why[0] == '\0'));
     if (err != OCTO_ERR_OK)
         return 0;
-    octo_assert(backup.told.bytes == size - 1 - HEAD_BYTES);
-    octo_assert(backup.told.index > 0);
-    octo_backup_close(&backup);
+    octo_assert(told.bytes == size - 1 - HEAD_BYTES);
+    octo_assert(told.index > 0);
     return 0;
 }
 

@@ -5,6 +5,7 @@
 #define OCTO_KERNEL_ADOPT_H
 
 #include "kernel/limits.h"
+#include "kernel/members.h"
 
 OCTO_C_BEGIN
 
@@ -18,6 +19,8 @@ struct octo_snapshot_facts {
     /* These limits applied at that entry. A node of the new cluster needs at least this
      * capacity. */
     struct octo_limits limits;
+    /* These are the members at that entry. All fields are 0 if the members had never changed. */
+    struct octo_members members;
 };
 
 /* octo_adopt_bytes returns the size of the scratch buffer `room` that the two functions below need.
@@ -37,6 +40,9 @@ struct octo_adoption {
     void *context;
     /* write receives the next bytes of the new file. It returns false to abort. */
     bool (*write)(void *context, const uint8_t *bytes, uint32_t size);
+    /* These are the members of the new cluster, whose nodes are then formatted with a node_count of
+     * 0. With NULL, the members are the nodes 1 .. node_count. `index` is ignored. */
+    const struct octo_members *members;
 };
 
 /* octo_snapshot_adopt writes a copy of the snapshot that belongs to the new cluster. The copy keeps

@@ -3,12 +3,8 @@ shim_sources = []
 if posixdisk_sources.length() > 0
   libuv = dependency('libuv')
   shim_sources = files(
-    'backup/backup.c',
-    'backup/core.c',
-    'backup/format.c',
-    'backup/offline.c',
-    'backup/recover.c',
-    'backup/restore.c',
+    'backup/commands.c',
+    'backup/storage.c',
     'control/members.c',
     'control/request.c',
     'control/snapshot.c',
@@ -37,8 +33,6 @@ if posixdisk_sources.length() > 0
     'system/keys.c',
     'system/listen.c',
     'system/log.c',
-    'system/machine_file.c',
-    'system/node_files.c',
     'system/pages.c',
     'system/pid.c',
     'system/worker.c',

@@ -16,6 +16,7 @@
 #ifndef OCTO_SHIM_SHIM_H
 #define OCTO_SHIM_SHIM_H
 
+#include "server/backup/metadata.h"
 #include "shim/journal/journal.h"
 #include "shim/local.h"
 #include "shim/node.h"
@@ -95,21 +96,6 @@ enum octo_err octo_shim_add(const char *directory, const struct octo_shim_node *
 enum octo_err octo_shim_change(const char *directory, enum octo_members_change_kind kind,
                                octo_node_id id, char *why, size_t why_bytes) OCTO_MUST_USE;
 
-/* This is the metadata of a backup. Times are in ns since 1970. */
-struct octo_shim_backup {
-    uint64_t cluster;  /* The state belongs to this cluster. */
-    octo_node_id node; /* The backup was taken from this node. */
-    octo_index index;  /* `index` and `term` identify the last entry in the backup. */
-    octo_term term;
-    octo_time_ns time;  /* This is the log time at that entry, or 0 if there was none. */
-    octo_time_ns taken; /* The backup was made at this time. */
-    uint64_t bytes;     /* This is the size of the snapshot in the backup. */
-    uint64_t restored;  /* octo_shim_restore sets this to the identity of the new cluster. */
-    /* For octo_shim_backup of a stopped node, element slot - 1 is the ID of the voter in that slot,
-     * or 0. All elements are 0 if the voters are unknown or were changing. */
-    octo_node_id voters[OCTO_NODES_MAX];
-};
-
 /* octo_shim_backup writes the state of the node in `directory` to `file`, replacing any existing
  * file, and fills *told. If the node is running, the backup contains all commands that were
  * acknowledged before the call. If it is stopped, the backup contains everything in its log. The
@@ -139,8 +125,12 @@ enum octo_err octo_shim_recover(const char *const *places, uint32_t count, const
  * file with the same cluster_id form a new cluster. They do not communicate with nodes of any other
  * cluster, including the old cluster and newly formatted nodes.
  *
+ * The founding members are the nodes that the options list, with one exception. If the old
+ * cluster's members had ever changed and cluster_id is still that of the old cluster, the list may
+ * be stale. The founding members are then the members in the backup, and `joins` is ignored.
+ *
  * After an error, the directory is unchanged. The errors are:
- * - RANGE: the options are invalid, or `joins` is set.
+ * - RANGE: the options are invalid, `joins` is set, or this node is not a founding member.
  * - MALFORMED, CHECKSUM, TRUNCATED, TRAILING: the file is damaged or is not a backup.
  * - VERSION: a newer release made the backup.
  * - ROOM_SESSIONS, ROOM_RESULTS, ROOM_MEMORY: the options give less capacity than the old cluster
@@ -153,6 +143,14 @@ enum octo_err octo_shim_recover(const char *const *places, uint32_t count, const
 enum octo_err octo_shim_restore(const struct octo_shim_options *options, const char *file,
                                 struct octo_shim_backup *told, char *why,
                                 size_t why_bytes) OCTO_MUST_USE;
+
+/* octo_shim_restore_founders works like octo_shim_restore, but the founding members are the `count`
+ * voters in `founders`, unless `count` is 0. All nodes must be restored with the same founders. It
+ * also returns RANGE if neither the options nor the backup have the address of a founder. */
+enum octo_err octo_shim_restore_founders(const struct octo_shim_options *options, const char *file,
+                                         const octo_node_id *founders, uint32_t count,
+                                         struct octo_shim_backup *told, char *why,
+                                         size_t why_bytes) OCTO_MUST_USE;
 
 /* octo_shim_run runs the node until it receives SIGTERM, SIGINT or a `stop` request, and returns
  * the exit status for the process:

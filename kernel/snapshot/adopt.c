@@ -1,15 +1,18 @@
 #include "kernel/adopt.h"
 #include "kernel/base/hash.h"
-#include "kernel/snapshot/codec.h"
+#include "kernel/snapshot/state.h"
 
 #define SIZE_BYTES     8u  /* the size of the kernel's part begins the content */
 #define SESSIONS_BYTES 32u /* the head of a session table; all zeros: an empty one */
-#define HEAD_BYTES     (SIZE_BYTES + OCTO_LIMITS_BYTES + SESSIONS_BYTES)
+#define MEMBERS_AT     (SIZE_BYTES + OCTO_LIMITS_BYTES)
+#define HEAD_BYTES_MIN (MEMBERS_AT + SESSIONS_BYTES)
+#define HEAD_BYTES     (HEAD_BYTES_MIN + OCTO_SNAPSHOT_MEMBERS_BYTES_MAX)
 
 struct adopt {
     /* What is read. */
     struct octo_hash_stream read;
     uint64_t read_bytes;
+    bool has_members;
     uint8_t head[HEAD_BYTES]; /* as it was read */
     uint64_t sessions;        /* bytes of the content in front of the machine's; 0: not known yet */
     uint8_t raw[OCTO_BLOCK_RAW_MAX];
@@ -70,7 +73,7 @@ static bool header_give(struct adopt *adopt, const struct octo_snapshot_header *
     uint8_t bytes[OCTO_SNAPSHOT_HEADER_BYTES];
 
     header.first = false;
-    header.members = false; /* the new cluster has those that it is formatted with */
+    header.members = adopt->adoption->members != NULL;
     header.position.chain = octo_mix(old->position.chain ^ octo_mix(adopt->adoption->cluster));
     octo_snapshot_header_encode(bytes, adopt->adoption->cluster, &header);
     adopt->seed = octo_snapshot_seed(bytes);
@@ -89,21 +92,56 @@ static bool end_give(struct adopt *adopt)
 
 /* ---- In ------------------------------------------------------------------------------------ */
 
-/* The kernel's part is there as far as it is of interest: its size, the limits, no sessions. */
+static enum octo_err members_take(const struct adopt *adopt, struct octo_snapshot_facts *facts)
+{
+    const uint8_t *at = adopt->head + MEMBERS_AT;
+    const uint64_t index = octo_get_u64(at);
+    const uint64_t size = octo_get_u64(at + 8);
+
+    if (index == 0 || index > facts->index || size > OCTO_MEMBERS_BYTES_MAX ||
+        HEAD_BYTES_MIN + OCTO_SNAPSHOT_MEMBERS_HEAD + size > adopt->sessions)
+        return OCTO_ERR_MALFORMED;
+    const enum octo_err err =
+        octo_members_decode(at + OCTO_SNAPSHOT_MEMBERS_HEAD, (uint32_t)size, &facts->members);
+    facts->members.index = index;
+    return err;
+}
+
+/* The new kernel's part has the old limits, the new members and no sessions. */
+static bool head_give(struct adopt *adopt, octo_index index)
+{
+    const struct octo_members *members = adopt->adoption->members;
+    uint8_t head[HEAD_BYTES] = {0};
+    uint32_t size = HEAD_BYTES_MIN;
+
+    memcpy(head + SIZE_BYTES, adopt->head + SIZE_BYTES, OCTO_LIMITS_BYTES);
+    if (members != NULL) {
+        uint8_t *at = head + MEMBERS_AT;
+        const uint32_t bytes = octo_members_encode(members, at + OCTO_SNAPSHOT_MEMBERS_HEAD);
+        octo_put_u64(at, index);
+        octo_put_u64(at + 8, bytes);
+        size += OCTO_SNAPSHOT_MEMBERS_HEAD + bytes;
+    }
+    octo_put_u64(head, size - SIZE_BYTES);
+    return content_give(adopt, head, size);
+}
+
+/* This runs after each block, until enough of the kernel's part has been read. */
 static enum octo_err head_take(struct adopt *adopt, struct octo_snapshot_facts *facts)
 {
     const uint64_t kernel = octo_get_u64(adopt->head);
-    uint8_t head[HEAD_BYTES] = {0};
 
-    if (kernel < HEAD_BYTES - SIZE_BYTES || kernel > OCTO_FORMAT_NUMBER_MAX)
+    if (kernel < HEAD_BYTES_MIN - SIZE_BYTES || kernel > OCTO_FORMAT_NUMBER_MAX)
         return OCTO_ERR_MALFORMED;
+    if (adopt->read_bytes < octo_min_u64(SIZE_BYTES + kernel, HEAD_BYTES))
+        return OCTO_ERR_OK;
     adopt->sessions = SIZE_BYTES + kernel;
-    octo_put_u64(head, HEAD_BYTES - SIZE_BYTES);
-    memcpy(head + SIZE_BYTES, adopt->head + SIZE_BYTES, OCTO_LIMITS_BYTES);
-    const enum octo_err err = octo_limits_decode(head + SIZE_BYTES, &facts->limits);
-    if (err != OCTO_ERR_OK)
+    enum octo_err err = octo_limits_decode(adopt->head + SIZE_BYTES, &facts->limits);
+    if (err == OCTO_ERR_OK && adopt->has_members)
+        err = members_take(adopt, facts);
+    if (err != OCTO_ERR_OK || adopt->adoption == NULL)
         return err;
-    return content_give(adopt, head, sizeof head) ? OCTO_ERR_OK : OCTO_ERR_IO;
+    return head_give(adopt, facts->index) ? OCTO_ERR_OK : OCTO_ERR_IO;
 }
 
 static enum octo_err content_take(struct adopt *adopt, uint32_t size,
@@ -116,7 +154,7 @@ static enum octo_err content_take(struct adopt *adopt, uint32_t size,
     adopt->read_bytes = to;
     if (from < HEAD_BYTES)
         memcpy(adopt->head + from, adopt->raw, octo_min_u64(size, HEAD_BYTES - from));
-    if (adopt->sessions == 0 && to >= HEAD_BYTES) {
+    if (adopt->sessions == 0 && to >= HEAD_BYTES_MIN) {
         const enum octo_err err = head_take(adopt, facts);
         if (err != OCTO_ERR_OK)
             return err;
@@ -176,6 +214,7 @@ static enum octo_err walk(const uint8_t *file, uint64_t size, void *room,
     facts->time = header.position.time;
     memset(adopt, 0, offsetof(struct adopt, raw));
     octo_hash_begin(&adopt->read);
+    adopt->has_members = header.members;
     adopt->adoption = adoption;
     adopt->written_bytes = 0;
     adopt->number = 0;

@@ -255,27 +255,6 @@ enum octo_err octo_shim_check(const struct octo_shim_options *options, char *why
     return err;
 }
 
-enum octo_err octo_shim_check_new(const struct octo_shim_options *options, bool restored, char *why,
-                                  size_t why_bytes)
-{
-    const struct complaint complaint = {why, why_bytes};
-    const enum octo_err err = octo_shim_check(options, why, why_bytes);
-
-    if (err != OCTO_ERR_OK)
-        return err;
-    if (options->joins && restored)
-        return complain(&complaint, "joins: a node that is restored begins a new cluster");
-    if (options->joins && options->node_count == 1)
-        return complain(&complaint, "nodes: a node that joins has to know a member");
-    for (octo_node_id id = 1; !options->joins && id <= options->node_count; id++)
-        if (!named(options, id))
-            return complain(
-                &complaint,
-                "nodes: there are %u, but no node %u: those that begin a cluster count from 1",
-                options->node_count, id);
-    return OCTO_ERR_OK;
-}
-
 struct octo_shim_options octo_shim_room(const struct octo_limits *limits)
 {
     struct octo_shim_options options;

@@ -19,8 +19,4 @@ struct octo_shim_options octo_shim_room(const struct octo_limits *limits);
 /* octo_shim_machine: what the node replicates. */
 const struct octo_machine *octo_shim_machine(const struct octo_shim_options *options);
 
-/* octo_shim_check_new is octo_shim_check for a directory that is to be formatted, or restored. */
-enum octo_err octo_shim_check_new(const struct octo_shim_options *options, bool restored, char *why,
-                                  size_t why_bytes) OCTO_MUST_USE;
-
 #endif

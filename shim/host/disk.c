@@ -1,13 +1,10 @@
 /* The data directory of a running server. */
+#include "shim/backup/storage.h"
 #include "shim/host/host.h"
 #include "shim/system/clock.h"
 #include "shim/system/log.h"
-#include "shim/system/machine_file.h"
-#include "shim/system/node_files.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #define PENDING_MAX     1024u
 #define THREADS         12u  /* This covers all batches of both log copies, and the other files. */
@@ -70,10 +67,7 @@ void octo_host_disk_open(struct octo_host *host, struct octo_server_event *opene
         disk_release(host);
         return;
     }
-    const int folder = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    opened->opened.identified = folder >= 0 && octo_node_owner(folder, &owner);
-    if (folder >= 0)
-        close(folder);
+    opened->opened.identified = octo_owner_of(directory, &owner);
     opened->opened.founders = owner.nodes;
     host->disk_poll = calloc(1, sizeof *host->disk_poll);
     octo_assert(host->disk_poll != NULL);

@@ -1,4 +1,4 @@
-#include "shim/backup/restore.h"
+#include "shim/backup/storage.h"
 #include "shim/host/host.h"
 #include "shim/system/clock.h"
 #include "shim/system/log.h"

@@ -1,5 +1,5 @@
 /* The journal's calls, and the log's host: its disk operations are done on a real directory. */
-#include "shim/system/machine_file.h"
+#include "shim/backup/storage.h"
 #include "shim/system/clock.h"
 #include "shim/journal/state.h"
 

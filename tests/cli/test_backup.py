@@ -6,6 +6,8 @@ usage: test_backup.py octod octoctl octo-wal [unittest arguments]
 import contextlib
 import os
 import pathlib
+import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -55,6 +57,45 @@ class Again(Cluster):
             self.path = path
 
 
+class Grown(Cluster):
+    """Node 1 founds a cluster and keeps the settings that list only itself. The others list all nodes."""
+
+    def make(self):
+        (self.path / "keys").mkdir()
+        for node in self.nodes():
+            self.control("keygen", self.path / "keys" / str(node))
+        self.list_nodes(1, [1])
+        self.control("init", "--config", self.config(1))
+
+    def list_nodes(self, node, listed):
+        head = self.config(node).read_text().split("nodes:\n")[0]
+        self.config(node).write_text(head + "nodes:\n" + "".join(f"  {n}: 127.0.0.1:{self.node_ports[n]}\n" for n in listed))
+
+    def leader(self, seconds=20):
+        return self.wait(lambda: next((node for node in self.processes if self.status(node)["role"] == "leader"), 0),
+                         "a leader", seconds)
+
+    def members(self, *words):
+        self.wait(lambda: self.control("members", self.path / f"n{self.leader()}", *words), f"members {words}")
+
+    def add(self, node):
+        self.members("add", f"127.0.0.1:{self.node_ports[node]}", self.path / "keys" / f"{node}.pub")
+
+    def join(self, node, *flags):
+        self.add(node)
+        self.control("init", "--config", self.config(node), "--joins", *flags)
+        self.start(node)
+
+    def restore(self, node, *words):
+        """Restores within the node's directory, as the manual does."""
+        directory = self.path / f"n{node}"
+        if directory.exists():
+            old = tempfile.mkdtemp(dir=directory)
+            for file in filter(pathlib.Path.is_file, list(directory.iterdir())):
+                shutil.move(file, old)
+        return self.control("restore", "--config", self.config(node), *words)
+
+
 def octoctl(*words):
     return subprocess.run([OCTOCTL, *map(str, words)], text=True, capture_output=True,
                           stdin=subprocess.DEVNULL, timeout=120)
@@ -66,10 +107,10 @@ class Backup(unittest.TestCase):
         self.addCleanup(self.stack.close)
         self.path = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
 
-    def cluster(self, count=3, settings="", start=True):
+    def cluster(self, count=3, settings="", start=True, kind=Cluster):
         path = self.path / f"cluster{len(list(self.path.iterdir()))}"
         path.mkdir()
-        cluster = Cluster(OCTOD, OCTOCTL, path, count, settings)
+        cluster = kind(OCTOD, OCTOCTL, path, count, settings)
         self.stack.callback(cluster.stop)
         if start:
             cluster.start()
@@ -319,6 +360,66 @@ class Backup(unittest.TestCase):
         again.leader()
         with again.client(1) as client:
             self.assertEqual(client("GET", "a"), b"1")
+
+    def grown(self, count):
+        cluster = self.cluster(count, "election-timeout: 200ms\n", start=False, kind=Grown)
+        cluster.start(1)
+        cluster.leader()
+        with cluster.client(1) as client:
+            client("SET", "a", "1")
+        return cluster
+
+    def assert_one_cluster(self, cluster, nodes, lock):
+        """Starts the nodes. All have the backup's key, and only one of them grants a lock."""
+        cluster.start(*nodes)
+        cluster.wait(lambda: len({cluster.status(node)["leader"] for node in nodes} | {0}) == 2 and
+                     all(cluster.status(node)["leader"] for node in nodes), "one leader for all")
+        granted = []
+        for node in nodes:
+            with cluster.client(node) as client:
+                self.assertEqual(client("GET", "a"), b"1")
+                granted.append(client("SET", lock, node, "NX"))
+        self.assertEqual(granted.count(b"OK"), 1)
+
+    def test_founders_after_membership_changes(self):
+        cluster = self.grown(4)
+        file = cluster.path / "backup"
+        for node in (2, 3):
+            cluster.join(node)
+            cluster.members("promote", node)
+        cluster.control("backup", cluster.path / "n2", "-o", file)
+        cluster.stop()
+        self.refused("restore", "--config", cluster.config(4), file, why="whose members are 1,2,3")
+        self.assertFalse((cluster.path / "n4").exists())
+        self.assertIn("taken from the backup: voters 1,2,3.", cluster.restore(1, file))
+        cluster.restore(2, file, "--joins")
+        cluster.restore(3, file, "--founders", "3,1,2")
+        self.assert_one_cluster(cluster, (1, 2, 3), "first")
+
+        cluster.join(4, "--cluster-id", int(cluster.status(1)["cluster"], 16))
+        cluster.members("remove", 1)
+        cluster.end(1)
+        last = cluster.status(cluster.leader())["last"]
+        cluster.wait(lambda: cluster.status(4)["durable"] >= last, "the learner has the log")
+        cluster.stop()
+        cluster.control("backup", cluster.path / "n4", "-o", file)
+        for node in (2, 3, 4):
+            self.assertIn("voters 2,3 and learners 4.", cluster.restore(node, file))
+        self.assert_one_cluster(cluster, (2, 3, 4), "second")
+        cluster.stop()
+
+        said = {founders: cluster.restore(4, file, "--founders", founders) for founders in ("3,4", "4")}
+        self.assertEqual(len({re.search(r"new cluster (\d+)", text)[1] for text in said.values()}), 2)
+        self.assertIn("taken from --founders: voters 4\n", said["4"])
+        self.assert_one_cluster(cluster, (4,), "third")
+        cluster.stop()
+        restore = ("restore", "--config", cluster.config(4), "--directory", cluster.path / "new", file, "--founders")
+        for founders, why in {"2": "not one of them", "4,4": "twice", "4,19": "multiple of 15",
+                              "4,9": "address of node 9"}.items():
+            self.refused(*restore, founders, why=why)
+        for founders in ("4,", "0", "x", ",".join(["4"] * 16)):
+            self.assertEqual(octoctl(*restore, founders).returncode, 2)
+        self.assertNotIn("founding", cluster.restore(1, file, "--cluster-id", "4712"))
 
     def test_snapshot_and_wal(self):
         cluster = self.cluster()

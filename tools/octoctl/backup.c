@@ -107,41 +107,114 @@ int octoctl_backup(int argc, char **argv)
 
 /* ---- restore --------------------------------------------------------------------------------- */
 
+/* The settings come first, because the rows of settings_flags hold offsets into them. */
+struct restore {
+    struct settings settings;
+    const char *founders;
+};
+
+static const struct command_flag founders_flag = {
+    .name = "founders",
+    .value = "ID,ID...",
+    .help = "the voters of the new cluster; give the same list on every machine",
+    .kind = COMMAND_LINE_ONLY,
+    .member = offsetof(struct restore, founders)};
+
+/* This returns the number of IDs, or 0 if the text is not a list of them. */
+static uint32_t founders_parse(const char *text, octo_node_id ids[OCTO_NODES_MAX])
+{
+    for (uint32_t count = 0; count < OCTO_NODES_MAX; text++) {
+        const size_t size = strcspn(text, ",");
+        char word[16];
+        uint64_t id;
+        if (size >= sizeof word)
+            return 0;
+        (void)snprintf(word, sizeof word, "%.*s", (int)size, text);
+        if (!command_number(word, 1, OCTO_NODE_ID_MAX, &id))
+            return 0;
+        ids[count++] = (octo_node_id)id;
+        text += size;
+        if (*text == '\0')
+            return count;
+    }
+    return 0;
+}
+
+/* This prints nothing if all slots are empty. */
+static void ids_print(const char *label, const octo_node_id ids[OCTO_NODES_MAX])
+{
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++) {
+        if (ids[i] == 0)
+            continue;
+        printf("%s%u", label, ids[i]);
+        label = ",";
+    }
+}
+
+static void restore_report(const struct octo_shim_options *options,
+                           const struct octo_shim_backup *told)
+{
+    printf("%s: node %u of the new cluster %" PRIu64 ", with all up to entry %" PRIu64
+           " of cluster %" PRIu64 ", backed up at %s\n",
+           options->directory, options->node_id, told->restored, told->index, told->cluster,
+           date_of(told->taken).text);
+    if (told->founders_source == OCTO_FOUNDERS_OPTIONS)
+        return;
+    printf("%s: the founding members are taken from %s", options->directory,
+           told->founders_source == OCTO_FOUNDERS_BACKUP ? "the backup" : "--founders");
+    ids_print(": voters ", told->founding_voters);
+    ids_print(" and learners ", told->founding_learners);
+    if (told->founders_source == OCTO_FOUNDERS_BACKUP)
+        printf(". The members had changed, so 'nodes' in the settings may be stale. To choose "
+               "others, restore all nodes with --founders");
+    printf("\n");
+}
+
 int octoctl_restore(int argc, char **argv)
 {
-    static struct settings settings;
+    static struct restore restore;
+    struct command_flag flags[COMMAND_FLAGS_MAX];
     const struct command command = {
         .name = "octoctl restore",
         .usage = "octoctl restore --config FILE BACKUP [FLAG]...",
         .about =
-            "Makes the directory of a new node of a backup, as 'octoctl init' does of nothing.\n"
-            "Once on each machine, from the same file: the nodes are a new cluster, with the keys\n"
-            "and values of the backup. Nodes of the old cluster are refused, and so are nodes\n"
-            "that were made by 'octoctl init' or from another backup.\n",
-        .flags = settings_flags,
-        .flag_count = settings_flag_count,
+            "Creates the directory of a new node from a backup. Run it once on each machine, with\n"
+            "the same file. The nodes form a new cluster with the keys and values of the backup.\n"
+            "They reject nodes of the old cluster, and nodes that were made by 'octoctl init' or\n"
+            "from another backup.\n"
+            "The founding members are the nodes in the settings. If the old cluster's members had\n"
+            "changed and cluster-id is unchanged, they are the members in the backup instead.\n",
+        .flags = flags,
+        .flag_count = settings_flag_count + 1,
         .words_max = 1,
     };
     const char *file = NULL;
     struct command_given given = {.words = &file};
+    octo_node_id founders[OCTO_NODES_MAX];
     struct octo_shim_backup told;
     char why[OCTO_SHIM_WHY_BYTES];
 
-    const enum command_verdict verdict = settings_read(&command, argc, argv, &settings, &given);
+    octo_assert(command.flag_count <= COMMAND_FLAGS_MAX);
+    memcpy(flags, settings_flags, settings_flag_count * sizeof *flags);
+    flags[settings_flag_count] = founders_flag;
+    const enum command_verdict verdict =
+        settings_read(&command, argc, argv, &restore.settings, &given);
     if (verdict != COMMAND_RUN)
         return verdict == COMMAND_SHOWN ? EXIT_DONE : EXIT_USAGE;
-    if (file == NULL) {
-        command_complain(&command, "wants the file of a backup; see --help");
+    const uint32_t count =
+        restore.founders != NULL ? founders_parse(restore.founders, founders) : 0;
+    if (file == NULL || (restore.founders != NULL && count == 0)) {
+        command_complain(&command, "%s; see --help",
+                         file == NULL ? "wants the file of a backup"
+                                      : "--founders wants 1 to 15 node IDs, such as 1,2,3");
         return EXIT_USAGE;
     }
-    if (octo_shim_restore(&settings.options, file, &told, why, sizeof why) != OCTO_ERR_OK) {
+    if (octo_shim_restore_founders(&restore.settings.options, file, founders, count, &told, why,
+                                   sizeof why) != OCTO_ERR_OK) {
         command_complain(&command, "%s", why);
         return EXIT_FAILED;
     }
-    printf("%s: node %u of the new cluster %" PRIu64 ", with all up to entry %" PRIu64
-           " of cluster %" PRIu64 ", backed up at %s\n",
-           settings.options.directory, settings.options.node_id, told.restored, told.index,
-           told.cluster, date_of(told.taken).text);
+    restore_report(&restore.settings.options, &told);
     return EXIT_DONE;
 }
 

@@ -6,7 +6,7 @@ public_headers = [
   'kernel/adopt.h', 'kernel/base.h', 'kernel/config.h', 'kernel/event.h', 'kernel/format.h', 'kernel/kernel.h',
   'kernel/kv_calls.h', 'kernel/limits.h', 'kernel/machine.h', 'kernel/members.h', 'kernel/memory.h', 'kernel/node.h',
   'kernel/trace.h', 'kernel/rpc/rpc.h', 'kernel/ship/ship.h', 'kernel/transport.h', 'kernel/wire/messages.h', 'kernel/wire/wire.h',
-  'server/options.h', 'server/outcome.h', 'server/transport/transport.h',
+  'server/backup/metadata.h', 'server/options.h', 'server/outcome.h', 'server/transport/transport.h',
   'oracle/oracle.h', 'sim/decision.h', 'sim/machine_tests.h', 'sim/plan.h', 'sim/rpc_tests.h', 'sim/scenario.h', 'sim/sim.h',
   'tools/farm/farm.h', 'vfs/vfs.h',
 ]

@@ -1,0 +1,254 @@
+/* The backup of a running or stopped node.
+ *
+ * A running node takes a snapshot on request. The log of a stopped node may hold acknowledged
+ * entries that are not in its snapshot, and only a leader knows how far it is committed. So a copy
+ * of the node is started, and receives a forged append from a leader of the next term, which says
+ * that the whole log is committed. No other node ever hears of that term.
+ */
+#include "server/backup/backup_file.h"
+#include "server/backup/runner.h"
+#include "server/process/options.h"
+
+#define COPY_MARK     "copy"              /* The directory is a scratch copy, and may be removed. */
+#define TIMEOUT_NS    (600 * OCTO_SECOND) /* A log of a million entries is applied in seconds. */
+#define HEARTBEAT_NS  (50 * OCTO_MS)
+#define ATTEMPTS      4u /* Sessions, results and memory may each turn out to be too small. */
+#define MESSAGE_BYTES 256u
+
+struct stopped {
+    const struct octo_storage *storage;
+    const char *directory; /* This is the node's own directory, which stays unchanged. */
+    const char *copy;
+    struct octo_owner owner;
+
+    /* These results are as of the last entry in the log. */
+    octo_index index;
+    octo_node_id voters[OCTO_NODES_MAX];
+};
+
+/* ---- The copy of the node -------------------------------------------------------------------- */
+
+/* This returns 0 if the node is the only voter, and therefore elects itself. */
+static octo_node_id forged_leader(const struct octo_runner *runner)
+{
+    const uint32_t own = octo_slot(runner->config.node_id);
+    struct octo_members members;
+
+    octo_node_members(runner->node, &members);
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        if (slot != own && (octo_members_voting(&members) & octo_members_bit(slot)) != 0)
+            return members.items[slot - 1].id;
+    }
+    if (octo_members_find(&members, runner->config.node_id) != 0)
+        return 0;
+    /* A node that joined, and whose log ends before it was added, follows any leader. */
+    return own % OCTO_NODES_MAX + 1;
+}
+
+static void commit_log(struct octo_runner *runner, octo_node_id leader)
+{
+    const struct octo_node_view *view = &runner->view;
+    struct octo_entry last;
+
+    if (!octo_node_entry(runner->node, view->last, &last))
+        last.term = view->base_term;
+    const bool follows = view->role == OCTO_ROLE_FOLLOWER && view->leader != 0;
+    const struct octo_message message = {
+        .type = OCTO_MESSAGE_APPEND_REQUEST,
+        .from = leader,
+        .to = runner->config.node_id,
+        .term = follows ? view->term : view->term + 1,
+        .append_request = {.prev_index = view->last,
+                           .prev_term = last.term,
+                           .commit = view->last,
+                           .round = 1},
+    };
+    uint8_t bytes[MESSAGE_BYTES];
+    const uint32_t size =
+        octo_message_encode(&message, runner->config.cluster_id, bytes, sizeof bytes);
+    struct octo_event event = {.kind = OCTO_EVENT_MESSAGE,
+                               .message = {.bytes = bytes, .size = size}};
+
+    octo_assert(size > 0);
+    octo_runner_step(runner, &event);
+}
+
+/* This has the node commit its log, and take a snapshot once it has applied all of it. */
+static void urge(struct octo_runner *runner)
+{
+    struct octo_event snapshot = {.kind = OCTO_EVENT_SNAPSHOT};
+    const octo_node_id leader = forged_leader(runner);
+
+    if (leader != 0 && runner->view.commit < runner->view.last)
+        commit_log(runner, leader);
+    if (runner->view.applied == runner->view.last)
+        octo_runner_step(runner, &snapshot);
+}
+
+/* This steps the node until its snapshot covers its whole log. */
+static enum octo_err snapshot_log(struct stopped *stopped, struct octo_runner *runner)
+{
+    const struct octo_storage *storage = stopped->storage;
+    const struct octo_node_view *view = &runner->view;
+    const octo_time_ns end = storage->calls->now(storage->context) + TIMEOUT_NS;
+    octo_time_ns urge_at = 0;
+
+    octo_runner_boot(runner, false);
+    while (runner->halted == OCTO_ERR_OK) {
+        const octo_time_ns now = storage->calls->now(storage->context);
+        if (now >= end)
+            return octo_storage_fail(storage, OCTO_ERR_IO,
+                                     "%s: it takes too long: does the disk answer?",
+                                     stopped->directory);
+        if (view->role == OCTO_ROLE_STARTING) {
+            octo_runner_advance(runner, end);
+        } else if (view->floor_index != 0) {
+            return octo_storage_fail(storage, OCTO_ERR_DAMAGED,
+                                     "%s: the node has lost acknowledged entries, which others may "
+                                     "have: back up another node of the cluster",
+                                     stopped->directory);
+        } else if (view->applied == view->last && view->snapshot == view->last) {
+            stopped->index = view->last;
+            return OCTO_ERR_OK;
+        } else if (now >= urge_at) {
+            urge_at = now + HEARTBEAT_NS;
+            urge(runner);
+        } else {
+            octo_runner_advance(runner, urge_at);
+        }
+    }
+    runner->directory = stopped->directory; /* The copy is gone when the operator reads this. */
+    return octo_runner_explain(runner, runner->halted);
+}
+
+/* This runs the copy with the capacity for *limits, and stores the limits that it finds there. */
+static enum octo_err attempt(struct stopped *stopped, struct octo_limits *limits)
+{
+    struct octo_shim_options options = octo_shim_room(limits);
+    struct octo_runner runner;
+    struct octo_members members;
+
+    options.directory = stopped->copy;
+    options.cluster_id = stopped->owner.cluster;
+    options.node_id = stopped->owner.node;
+    octo_runner_init(&runner, stopped->storage, &options);
+    runner.config.node_count = stopped->owner.nodes;
+    enum octo_err err = octo_runner_open(&runner, false);
+    if (err != OCTO_ERR_OK)
+        return err;
+    err = snapshot_log(stopped, &runner);
+    octo_node_limits(runner.node, limits);
+    octo_node_members(runner.node, &members);
+    octo_runner_close(&runner);
+    const uint32_t voters = members.outgoing != 0 ? 0 : members.voters;
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++)
+        stopped->voters[slot - 1] =
+            (voters & octo_members_bit(slot)) != 0 ? members.items[slot - 1].id : 0;
+    return err;
+}
+
+static bool lacks_capacity(enum octo_err err)
+{
+    return err == OCTO_ERR_ROOM_SESSIONS || err == OCTO_ERR_ROOM_RESULTS ||
+           err == OCTO_ERR_ROOM_MEMORY;
+}
+
+static enum octo_err copy_run(struct stopped *stopped)
+{
+    const struct octo_storage *storage = stopped->storage;
+
+    if (!octo_directory_owner(storage, stopped->copy, &stopped->owner))
+        return octo_storage_fail(storage, OCTO_ERR_UNFORMATTED,
+                                 "%s: the directory holds no data of a node, or its identity is "
+                                 "damaged: octoctl wal explain says more",
+                                 stopped->directory);
+    struct octo_limits limits = stopped->owner.limits;
+    enum octo_err err = attempt(stopped, &limits);
+    for (uint32_t i = 1; i < ATTEMPTS && lacks_capacity(err); i++)
+        err = attempt(stopped, &limits);
+    if (err == OCTO_ERR_OK && stopped->index == 0)
+        return octo_storage_fail(storage, OCTO_ERR_NOT_FOUND,
+                                 "%s: the node was never part of a cluster that ran: there is "
+                                 "nothing to back up",
+                                 stopped->directory);
+    return err;
+}
+
+/* ---- The scratch directory ------------------------------------------------------------------- */
+
+/* A directory without the mark belongs to somebody else, and stays. */
+static void copy_remove(const struct octo_storage *storage, const char *copy)
+{
+    struct octo_path mark;
+    struct octo_path lock;
+
+    if (!octo_path_exists(storage, octo_path_in(&mark, copy, COPY_MARK)) ||
+        octo_node_files_remove(storage, copy) != OCTO_ERR_OK)
+        return;
+    (void)storage->calls->remove(storage->context, octo_path_in(&lock, copy, OCTO_NAME_LOCK));
+    (void)storage->calls->remove(storage->context, mark.text);
+    (void)storage->calls->remove(storage->context, copy);
+}
+
+static enum octo_err copy_make(const struct stopped *stopped)
+{
+    const struct octo_storage *storage = stopped->storage;
+    struct octo_path mark;
+
+    if (octo_directory_machine(storage, stopped->directory, &octo_machine_kv, false) != OCTO_ERR_OK)
+        return octo_storage_fail(storage, OCTO_ERR_IDENTITY,
+                                 "%s: it holds data of a machine that only its own program knows: "
+                                 "start that, and back the node up while it runs",
+                                 stopped->directory);
+    enum octo_err err = storage->calls->make_directory(storage->context, stopped->copy);
+    if (err == OCTO_ERR_OK)
+        err = storage->calls->resize(storage->context,
+                                     octo_path_in(&mark, stopped->copy, COPY_MARK), 0);
+    if (err != OCTO_ERR_OK)
+        return octo_storage_check(storage, stopped->copy, err);
+    return octo_node_files_copy(storage, stopped->directory, stopped->copy);
+}
+
+/* The copy is beside the backup, where the operator has provided space. */
+static enum octo_err stopped_take(const struct octo_storage *storage, const char *directory,
+                                  const char *file, struct octo_shim_backup *told)
+{
+    struct octo_path copy;
+    struct stopped stopped = {
+        .storage = storage, .directory = directory, .copy = octo_path_beside(&copy, file, ".node")};
+    enum octo_err err = storage->calls->lock(storage->context, directory);
+
+    if (err == OCTO_ERR_LOCKED)
+        return octo_storage_fail(storage, err, "%s: a process uses it, and does not answer",
+                                 directory);
+    if (err != OCTO_ERR_OK)
+        return octo_storage_check(storage, directory, err);
+    copy_remove(storage, copy.text); /* A command that was killed may have left one. */
+    err = octo_directory_complete(storage, directory);
+    if (err == OCTO_ERR_OK)
+        err = copy_make(&stopped);
+    if (err == OCTO_ERR_OK)
+        err = copy_run(&stopped);
+    storage->calls->unlock(storage->context);
+    if (err == OCTO_ERR_OK)
+        err = octo_backup_file_write(storage, copy.text, stopped.index, file, told);
+    memcpy(told->voters, stopped.voters, sizeof told->voters);
+    copy_remove(storage, copy.text);
+    return err;
+}
+
+enum octo_err octo_backup_take(const struct octo_storage *storage, const char *directory,
+                               const char *file, struct octo_shim_backup *told)
+{
+    octo_index index = 0;
+    const enum octo_err err = storage->calls->snapshot(storage->context, directory, &index);
+
+    if (err == OCTO_ERR_OK)
+        return octo_backup_file_write(storage, directory, index, file, told);
+    if (err == OCTO_ERR_NOT_FOUND)
+        return stopped_take(storage, directory, file, told);
+    return octo_storage_fail(storage, err, "%s%s", storage->calls->error(storage->context),
+                             err == OCTO_ERR_NOT_READY
+                                 ? ". Once it is stopped, the node gives all that its log holds"
+                                 : "");
+}

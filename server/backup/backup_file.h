@@ -1,0 +1,32 @@
+/* The file of a backup: a header and a snapshot (docs/formats.md, "Backup"). Private to
+ * server/backup/. All functions describe their errors. */
+#ifndef OCTO_SERVER_BACKUP_BACKUP_FILE_H
+#define OCTO_SERVER_BACKUP_BACKUP_FILE_H
+
+#include "server/backup/files.h"
+
+/* This is a verified backup, which is in memory while it is open. */
+struct octo_backup_file {
+    struct octo_shim_backup told;
+    struct octo_snapshot_facts facts;
+    uint64_t name;           /* This random number distinguishes the backup from all others. */
+    const uint8_t *snapshot; /* The snapshot has told.bytes bytes. */
+    void *work;              /* This is the scratch buffer for kernel/adopt.h. */
+
+    const uint8_t *bytes;
+    uint64_t size;
+};
+
+/* octo_backup_file_open returns the errors of a damaged file that shim/shim.h lists for a restore.
+ * After an error, nothing needs to be closed. */
+enum octo_err octo_backup_file_open(const struct octo_storage *storage, const char *file,
+                                    struct octo_backup_file *backup) OCTO_MUST_USE;
+void octo_backup_file_close(const struct octo_storage *storage, struct octo_backup_file *backup);
+
+/* octo_backup_file_write makes `file` from the newest snapshot in a directory, whose node may be
+ * running. It returns NOT_FOUND if no snapshot reaches the index `least`. */
+enum octo_err octo_backup_file_write(const struct octo_storage *storage, const char *directory,
+                                     octo_index least, const char *file,
+                                     struct octo_shim_backup *told) OCTO_MUST_USE;
+
+#endif

@@ -1,0 +1,38 @@
+/* This header defines the metadata of a backup. Programs include it through shim/shim.h. */
+#ifndef OCTO_SERVER_BACKUP_METADATA_H
+#define OCTO_SERVER_BACKUP_METADATA_H
+
+#include "kernel/kernel.h"
+
+OCTO_C_BEGIN
+
+/* A restore takes the founding members of the new cluster from one of these sources. */
+enum octo_founders_source {
+    OCTO_FOUNDERS_OPTIONS = 0, /* They are the nodes that the options list. */
+    OCTO_FOUNDERS_BACKUP = 1,  /* They are the members at the backup's last entry. */
+    OCTO_FOUNDERS_NAMED = 2,   /* The caller has named them. */
+};
+
+/* This is the metadata of a backup. Times are in ns since 1970. */
+struct octo_shim_backup {
+    uint64_t cluster;  /* The state belongs to this cluster. */
+    octo_node_id node; /* The backup was taken from this node. */
+    octo_index index;  /* `index` and `term` identify the last entry in the backup. */
+    octo_term term;
+    octo_time_ns time;  /* This is the log time at that entry, or 0 if there was none. */
+    octo_time_ns taken; /* The backup was made at this time. */
+    uint64_t bytes;     /* This is the size of the snapshot in the backup. */
+    uint64_t restored;  /* octo_shim_restore sets this to the identity of the new cluster. */
+    /* For octo_shim_backup of a stopped node, element slot - 1 is the ID of the voter in that slot,
+     * or 0. All elements are 0 if the voters are unknown or were changing. */
+    octo_node_id voters[OCTO_NODES_MAX];
+    /* octo_shim_restore sets the remaining members. In both arrays, element slot - 1 is the ID of
+     * the new cluster's member in that slot, or 0. */
+    enum octo_founders_source founders_source;
+    octo_node_id founding_voters[OCTO_NODES_MAX];
+    octo_node_id founding_learners[OCTO_NODES_MAX];
+};
+
+OCTO_C_END
+
+#endif

@@ -1,0 +1,166 @@
+#include "server/backup/runner.h"
+#include "server/process/halt.h"
+#include "server/process/options.h"
+
+#define FORMAT_TIMEOUT_NS (30 * OCTO_SECOND)
+
+/* ---- Memory and directory -------------------------------------------------------------------- */
+
+void octo_runner_init(struct octo_runner *runner, const struct octo_storage *storage,
+                      const struct octo_shim_options *options)
+{
+    const struct octo_server_sizes sizes =
+        storage->sizes != NULL ? *storage->sizes : octo_server_sizes(options);
+
+    *runner = (struct octo_runner){.storage = storage,
+                                   .directory = options->directory,
+                                   .effects = {.machine = octo_shim_machine(options)}};
+    octo_server_config(options, &sizes, &runner->config);
+}
+
+static enum octo_err memory_take(struct octo_runner *runner)
+{
+    const struct octo_heap *heap = &runner->storage->heap;
+    struct octo_effects *effects = &runner->effects;
+    const size_t size = octo_node_bytes(&runner->config);
+
+    octo_effects_limits(&runner->config, &effects->capacity, &effects->bytes_capacity);
+    runner->block = heap->reserve(heap->context, size, true);
+    effects->bytes = heap->reserve(heap->context, effects->bytes_capacity, true);
+    effects->items = octo_allocate(heap, effects->capacity * sizeof *effects->items);
+    if (runner->block != NULL && effects->bytes != NULL && effects->items != NULL)
+        return OCTO_ERR_OK;
+    return octo_storage_fail(runner->storage, OCTO_ERR_FULL,
+                             "the system has no %zu MiB of memory for the node", size >> 20);
+}
+
+enum octo_err octo_runner_open(struct octo_runner *runner, bool create)
+{
+    const struct octo_storage *storage = runner->storage;
+
+    if (octo_config_check(&runner->config) != OCTO_ERR_OK)
+        return octo_storage_fail(storage, OCTO_ERR_RANGE,
+                                 "the kernel does not take this configuration");
+    enum octo_err err = storage->calls->disk_open(storage->context, runner->directory, create);
+    if (err != OCTO_ERR_OK)
+        return octo_storage_fail(storage, err, "%s", storage->calls->error(storage->context));
+    err = memory_take(runner);
+    if (err == OCTO_ERR_OK)
+        err = octo_directory_machine(storage, runner->directory, runner->effects.machine, create);
+    if (err != OCTO_ERR_OK)
+        octo_runner_close(runner);
+    return err;
+}
+
+void octo_runner_close(struct octo_runner *runner)
+{
+    const struct octo_heap *heap = &runner->storage->heap;
+    const struct octo_effects *effects = &runner->effects;
+
+    runner->storage->calls->disk_close(runner->storage->context); /* Writes refer to the block. */
+    octo_release_block(heap, runner->block, octo_node_bytes(&runner->config));
+    octo_release_block(heap, effects->bytes, effects->bytes_capacity);
+    octo_deallocate(heap, effects->items, effects->capacity * sizeof *effects->items);
+    runner->node = NULL;
+}
+
+/* ---- Steps ----------------------------------------------------------------------------------- */
+
+void octo_runner_step(struct octo_runner *runner, struct octo_event *event)
+{
+    const struct octo_storage *storage = runner->storage;
+
+    event->now = storage->calls->now(storage->context);
+    event->wall = storage->calls->wall(storage->context);
+    octo_node_step(runner->node, event, &runner->effects);
+    octo_node_look(runner->node, &runner->view);
+    for (uint32_t i = 0; i < runner->effects.count; i++) {
+        const struct octo_effect *effect = &runner->effects.items[i];
+        if (effect->kind == OCTO_EFFECT_HALT)
+            runner->halted = effect->halt.reason;
+        if (effect->kind != OCTO_EFFECT_DISK)
+            continue;
+        storage->calls->disk_submit(storage->context, &effect->disk);
+        runner->disk_busy++;
+    }
+}
+
+void octo_runner_boot(struct octo_runner *runner, bool format)
+{
+    const struct octo_storage *storage = runner->storage;
+    struct octo_event event = {
+        .kind = OCTO_EVENT_BOOT,
+        .boot = {.seed = storage->calls->random(storage->context), .format = format}};
+    const enum octo_err err = octo_node_init(runner->block, octo_node_bytes(&runner->config),
+                                             &runner->config, &runner->node);
+
+    octo_assert(err == OCTO_ERR_OK);
+    octo_assert(runner->disk_busy == 0);
+    runner->halted = OCTO_ERR_OK;
+    octo_runner_step(runner, &event);
+}
+
+/* This returns false if `until` has passed. */
+static bool disk_deliver(struct octo_runner *runner, octo_time_ns until)
+{
+    const struct octo_storage *storage = runner->storage;
+    const octo_time_ns now = storage->calls->now(storage->context);
+    struct octo_event event = {.kind = OCTO_EVENT_DISK};
+
+    if (storage->calls->disk_wait(storage->context, until > now ? until - now : 0, &event)) {
+        octo_assert(runner->disk_busy > 0);
+        runner->disk_busy--;
+        octo_runner_step(runner, &event);
+    }
+    return now < until;
+}
+
+void octo_runner_advance(struct octo_runner *runner, octo_time_ns until)
+{
+    struct octo_event timer = {.kind = OCTO_EVENT_TIMER};
+
+    if (runner->storage->calls->now(runner->storage->context) >= runner->effects.deadline)
+        octo_runner_step(runner, &timer);
+    else
+        (void)disk_deliver(runner, octo_min_u64(runner->effects.deadline, until));
+}
+
+enum octo_err octo_runner_explain(const struct octo_runner *runner, enum octo_err reason)
+{
+    const struct octo_halt halt = octo_halt_explain(reason);
+
+    return octo_storage_fail(runner->storage, reason, "%s: %s. %s", runner->directory,
+                             halt.happened, halt.todo);
+}
+
+/* ---- Formatting ------------------------------------------------------------------------------ */
+
+/* This runs an incarnation until it is ready or has halted, and its disk is idle. */
+static enum octo_err start(struct octo_runner *runner, bool format)
+{
+    const struct octo_storage *storage = runner->storage;
+    const octo_time_ns end = storage->calls->now(storage->context) + FORMAT_TIMEOUT_NS;
+
+    octo_runner_boot(runner, format);
+    while (runner->halted == OCTO_ERR_OK && runner->view.role == OCTO_ROLE_STARTING) {
+        if (storage->calls->now(storage->context) >= end)
+            return OCTO_ERR_IO;
+        octo_runner_advance(runner, end);
+    }
+    while (runner->disk_busy > 0 && disk_deliver(runner, end))
+        continue;
+    return runner->disk_busy == 0 ? runner->halted : OCTO_ERR_IO;
+}
+
+/* Only a kernel can tell whether the directory belongs to a node, so one is started first. */
+enum octo_err octo_runner_format(struct octo_runner *runner)
+{
+    enum octo_err err = start(runner, false);
+
+    if (err == OCTO_ERR_OK)
+        return octo_storage_fail(runner->storage, OCTO_ERR_IDENTITY,
+                                 "%s: it is this node's already", runner->directory);
+    if (err == OCTO_ERR_UNFORMATTED)
+        err = start(runner, true);
+    return err == OCTO_ERR_OK ? err : octo_runner_explain(runner, err);
+}

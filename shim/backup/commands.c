@@ -1,0 +1,90 @@
+/* The library's functions for a node's directory. server/backup/ has their logic. */
+#include "shim/backup/storage.h"
+#include "shim/shim.h"
+
+enum octo_err octo_shim_format(const struct octo_shim_options *options, char *why, size_t why_bytes)
+{
+    struct octo_system_storage system;
+    const enum octo_err err = octo_shim_check(options, why, why_bytes);
+
+    if (err != OCTO_ERR_OK)
+        return err;
+    return octo_backup_init(octo_system_storage(&system, why, why_bytes), options);
+}
+
+enum octo_err octo_shim_backup(const char *directory, const char *file,
+                               struct octo_shim_backup *told, char *why, size_t why_bytes)
+{
+    struct octo_system_storage system;
+
+    return octo_backup_take(octo_system_storage(&system, why, why_bytes), directory, file, told);
+}
+
+enum octo_err octo_shim_recover(const char *const *places, uint32_t count, const char *file,
+                                struct octo_shim_backup *told, uint32_t *best, char *why,
+                                size_t why_bytes)
+{
+    struct octo_system_storage system;
+
+    return octo_backup_recover(octo_system_storage(&system, why, why_bytes), places, count, file,
+                               told, best);
+}
+
+enum octo_err octo_shim_restore_founders(const struct octo_shim_options *options, const char *file,
+                                         const octo_node_id *founders, uint32_t count,
+                                         struct octo_shim_backup *told, char *why, size_t why_bytes)
+{
+    const struct octo_restore_request request = {options, file, founders, count};
+    struct octo_system_storage system;
+    const enum octo_err err = octo_shim_check(options, why, why_bytes);
+
+    if (err != OCTO_ERR_OK)
+        return err;
+    return octo_backup_restore(octo_system_storage(&system, why, why_bytes), &request, told);
+}
+
+enum octo_err octo_shim_restore(const struct octo_shim_options *options, const char *file,
+                                struct octo_shim_backup *told, char *why, size_t why_bytes)
+{
+    return octo_shim_restore_founders(options, file, NULL, 0, told, why, why_bytes);
+}
+
+bool octo_owner_of(const char *directory, struct octo_owner *owner)
+{
+    struct octo_system_storage system;
+
+    return octo_directory_owner(octo_system_storage(&system, NULL, 0), directory, owner);
+}
+
+uint64_t octo_cluster_of(const char *directory, uint64_t cluster_id)
+{
+    struct octo_system_storage system;
+
+    return octo_directory_cluster(octo_system_storage(&system, NULL, 0), directory, cluster_id);
+}
+
+bool octo_restore_ended(const char *directory, char *why, size_t why_bytes)
+{
+    struct octo_system_storage system;
+
+    return octo_directory_complete(octo_system_storage(&system, why, why_bytes), directory) ==
+           OCTO_ERR_OK;
+}
+
+enum octo_err octo_claim_make(const char *directory, const struct octo_machine *machine, char *why,
+                              size_t why_bytes)
+{
+    struct octo_system_storage system;
+
+    return octo_directory_machine(octo_system_storage(&system, why, why_bytes), directory, machine,
+                                  true);
+}
+
+enum octo_err octo_claim_check(const char *directory, const struct octo_machine *machine, char *why,
+                               size_t why_bytes)
+{
+    struct octo_system_storage system;
+
+    return octo_directory_machine(octo_system_storage(&system, why, why_bytes), directory, machine,
+                                  false);
+}
