@@ -1,5 +1,6 @@
 /* These are the checks that the world asks of Octo's engines. Most of them call the oracles. */
 #include "sim/octo/replicas.h"
+#include "sim/octo/server/operator.h"
 #include "sim/workload/clients.h"
 
 #include <stdio.h>
@@ -121,6 +122,8 @@ static void healing_began(struct octo_world *world)
 {
     replicas_of(world)->catch_up_to = 0;
     replicas_of(world)->unreadable_before = sectors_given_up(world);
+    if (replicas_of(world)->operator_state != NULL)
+        operator_healing_began(world);
 }
 
 /* The goal is what was committed when the clients had finished, so that progress has an end. */

@@ -10,18 +10,17 @@
 
 #define CHURN_PPM     125000u /* of the seeds */
 #define SUCCESSOR_PPM 500000u /* of those that join there */
+#define SPARES_PPM    450000u /* This share of the server worlds has spare machines. */
 #define JOINING_MOST  2u      /* of their nodes */
 
-/* Runs that were asked for by their seed alone: what a scenario wants, it wants of fixed members.
- */
-static bool usual(const struct octo_sim_options *options)
+bool churn_usual(const struct octo_sim_options *options)
 {
     for (uint32_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
         if (options->tuning.kinds[fault] != OCTO_SIM_KIND_DRAWN)
             return false;
     }
-    return options->faults == OCTO_SIM_FAULTS_SWARM && options->node_count > JOINING_MOST &&
-           !options->unbounded && options->tuning.set == 0 && options->tuning.step_count == 0 &&
+    return options->faults == OCTO_SIM_FAULTS_SWARM && !options->unbounded &&
+           options->tuning.set == 0 && options->tuning.step_count == 0 &&
            options->tuning.unjudged == 0 && options->io_error_ppm == 0 &&
            options->crash_cycles == 0;
 }
@@ -45,25 +44,37 @@ static void ids_draw(struct octo_world *world, uint32_t ppm)
     }
 }
 
+/* Most clusters of servers have two spare machines, and some grow from one or two nodes. */
+static uint32_t joining_draw(const struct octo_sim_options *options, bool servers, uint64_t bits)
+{
+    if (!servers)
+        return 1 + (uint32_t)octo_range(bits, JOINING_MOST);
+    if (bits % 2 == 0)
+        return JOINING_MOST;
+    return 1 + (uint32_t)octo_range(bits, options->node_count - 1);
+}
+
 /* A strike, and no part of the drawing: in a plan over the calm base members stay. */
 void churn_draw(struct octo_world *world)
 {
     const struct octo_sim_options *options = &world->options;
     const struct octo_key key = {.purpose = OCTO_DECIDE_CHURN};
+    const bool servers = world->engine != &octo_engine_kernel;
+    const bool usual = churn_usual(options) && options->node_count > JOINING_MOST;
     uint64_t bits;
 
     if (tuning_has(&options->tuning, OCTO_TUNE_VOTERS))
         replicas_of(world)->voters =
             (uint32_t)octo_min_u64(options->tuning.values[OCTO_TUNE_VOTERS], options->node_count);
-    else if (usual(options) && world_chance(world, &key, CHURN_PPM, false, &bits))
+    else if (usual && world_chance(world, &key, servers ? SPARES_PPM : CHURN_PPM, false, &bits))
         replicas_of(world)->voters = (uint32_t)world_value_in(
             world, VALUE_VOTERS,
-            options->node_count - 1 - (uint32_t)octo_range(octo_mix(bits), JOINING_MOST), 1,
+            options->node_count - joining_draw(options, servers, octo_mix(bits)), 1,
             options->node_count);
-    /* The transport's keys are those of the slots. */
-    ids_draw(world, options->transport ? 0
-                    : usual(options)   ? SUCCESSOR_PPM
-                                       : (uint32_t)options->tuning.values[OCTO_TUNE_SUCCESSORS]);
+    /* The transport's keys are those of the slots, and servers assign their IDs themselves. */
+    ids_draw(world, options->transport || servers ? 0
+                    : usual                       ? SUCCESSOR_PPM
+                            : (uint32_t)options->tuning.values[OCTO_TUNE_SUCCESSORS]);
 }
 
 bool churn_on(const struct octo_world *world)

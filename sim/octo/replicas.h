@@ -52,8 +52,9 @@ struct octo_replicas {
     struct octo_effects effects; /* This has space for the effects of any one step. */
     const struct octo_effects *stepping; /* A kernel is writing to this, or it is NULL. */
 
-    struct kernel_engine *kernel; /* This is the state of sim/octo/kernel/, or NULL. */
-    struct server_engine *server; /* This is the state of sim/octo/server/, or NULL. */
+    struct kernel_engine *kernel;          /* This is the state of sim/octo/kernel/, or NULL. */
+    struct server_engine *server;          /* This is the state of sim/octo/server/, or NULL. */
+    struct operator_state *operator_state; /* This exists beside `server`. */
     /* If this is set, it returns the command of a READ event for the trace text. */
     struct octo_buffer (*read_command)(const struct octo_world *world, uint64_t id);
 
@@ -161,6 +162,8 @@ bool replicas_at_rest(const struct octo_world *world, char *why, size_t size);
 bool churn_on(const struct octo_world *world);
 uint32_t churn_voters(const struct octo_world *world);
 bool churn_outside(const struct octo_world *world, octo_node_id id);
+/* churn_usual returns true if no option or scenario relies on a fixed membership. */
+bool churn_usual(const struct octo_sim_options *options);
 
 /* ---- Clients --------------------------------------------------------------------------------- */
 

@@ -135,6 +135,9 @@ void cluster_stop(struct octo_world *world, octo_node_id machine);
 void cluster_kill(struct octo_world *world, octo_node_id machine);
 bool cluster_enabled(const struct octo_world *world, octo_node_id machine);
 
+/* cluster_expect_stop reports that the process has accepted the command "stop". */
+void cluster_expect_stop(struct octo_world *world, octo_node_id machine);
+
 /* cluster_server returns the server that runs on a machine, or NULL. It is for queries only. */
 const struct octo_server *cluster_server(const struct octo_world *world, octo_node_id machine);
 

@@ -1,4 +1,5 @@
 /* This is the engine of whole servers: each node is a process that runs server/server.h. */
+#include "sim/octo/server/operator.h"
 #include "sim/octo/server/state.h"
 #include "sim/workload/clients.h"
 
@@ -27,6 +28,7 @@ static bool engine_configure(struct octo_world *world)
     memset(servers, 0, sizeof *servers);
     servers->pool.arena = &world->arena;
     replicas_of(world)->server = servers;
+    operator_configure(world);
     settings_draw(world);
     return true;
 }
@@ -46,7 +48,7 @@ static bool engine_create(struct octo_world *world)
         process_create(machine);
     }
     settings_create(world);
-    return true;
+    return operator_create(world);
 }
 
 void cluster_observe(struct octo_world *world, const struct cluster_observer *observer)
@@ -74,7 +76,8 @@ static uint64_t engine_item_identity(const struct octo_world *world, const struc
 
 static bool engine_at_rest(const struct octo_world *world, char *why, size_t size)
 {
-    return replicas_at_rest(world, why, size) && contract_at_rest(world, why, size);
+    return replicas_at_rest(world, why, size) && operator_at_rest(world, why, size) &&
+           contract_at_rest(world, why, size);
 }
 
 const struct octo_engine octo_engine_server = {
@@ -92,4 +95,5 @@ const struct octo_engine octo_engine_server = {
     .item_identity = engine_item_identity,
     .clients_waiting = clients_waiting,
     .at_rest = engine_at_rest,
+    .unmet = operator_unmet,
 };

@@ -110,6 +110,11 @@ void cluster_kill(struct octo_world *world, octo_node_id machine)
     order(world, machine, ORDER_KILL);
 }
 
+void cluster_expect_stop(struct octo_world *world, octo_node_id machine)
+{
+    machine_of(world, machine)->process.signalled = true;
+}
+
 bool cluster_enabled(const struct octo_world *world, octo_node_id machine)
 {
     return !world->hosts[machine].held;

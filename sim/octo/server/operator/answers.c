@@ -1,0 +1,372 @@
+/* The property "administration": an answer is true, and it comes in time.
+ *
+ * An answer is compared with what the oracles know of the whole cluster, and with the result that
+ * the node's kernel gave. A server may also refuse a command by itself, if it has a reason.
+ */
+#include "sim/octo/server/operator/state.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* This covers the delays of the machine itself: its event loop and its local sockets. */
+#define LOCAL_NS (100 * OCTO_MS)
+
+void request_fail(struct octo_world *world, const struct request *request, const char *format, ...)
+{
+    char what[OCTO_WHY_BYTES / 2];
+    va_list values;
+
+    va_start(values, format);
+    (void)vsnprintf(what, sizeof what, format, values);
+    va_end(values);
+    /* The key of "add" differs from seed to seed, and would split the signature of a failure. */
+    const int shown = (int)strcspn(request->line, request->command.newcomer.key_of != 0 ? " " : "");
+    world_break(world, OCTO_PROPERTY_ADMINISTRATION, "asked \"%.*s\", n%u %s",
+                shown < 40 ? shown : 40, request->line, request->command.machine, what);
+    world->over = true;
+}
+
+int64_t answer_number(const char *text, const char *key, int64_t missing)
+{
+    const size_t length = strlen(key);
+
+    for (const char *at = text; (at = strstr(at + 1, key)) != NULL;) {
+        if (at[-1] == '"' && at[length] == '"' && at[length + 1] == ':')
+            return strtoll(at + length + 2, NULL, 10);
+    }
+    return missing;
+}
+
+static bool stopping(const struct octo_world *world, octo_node_id machine)
+{
+    return operator_of(world)->processes[machine].stopping_since != OCTO_NEVER;
+}
+
+/* Returns true if the machine has a kernel that takes commands. */
+static bool serves(const struct octo_world *world, octo_node_id machine)
+{
+    const struct octo_node *kernel = machine_kernel(world, machine);
+    struct octo_node_view view = {.role = OCTO_ROLE_HALTED};
+
+    if (kernel != NULL)
+        octo_node_look(kernel, &view);
+    return view.role != OCTO_ROLE_HALTED && !stopping(world, machine);
+}
+
+/* Returns true if the answer passes on the result of the kernel. */
+static bool relayed(struct octo_world *world, const struct request *request)
+{
+    const struct answer *answer = &request->answer;
+
+    if (!request->decided)
+        request_fail(world, request, "answers \"%s\" without a result from its kernel",
+                     answer->ok || answer->code != OCTO_ERR_OK ? octo_err_text(answer->code)
+                                                               : "an error");
+    else if (answer->code != request->status || answer->ok != (request->status == OCTO_ERR_OK))
+        request_fail(world, request, "answers \"%s\", but its kernel says \"%s\"",
+                     octo_err_text(answer->code), octo_err_text(request->status));
+    else if (answer->leader != request->leader)
+        request_fail(world, request, "names node %u as the leader, but its kernel names node %u",
+                     answer->leader, request->leader);
+    return !world->over;
+}
+
+/* ---- Membership changes ---------------------------------------------------------------------- */
+
+bool change_shown(struct octo_world *world, const struct command *command,
+                  const struct octo_members *members)
+{
+    const uint32_t slot = octo_members_find(members, command->id);
+
+    if (command->verb == VERB_ADD)
+        return newcomer_find(world, &command->newcomer, members) != 0;
+    if (command->verb == VERB_PROMOTE)
+        return (slot & members->voters) != 0;
+    if (command->verb == VERB_DEMOTE)
+        return (slot & members->learners) != 0 ||
+               (slot & members->outgoing & ~members->voters) != 0;
+    return (slot & (members->voters | members->learners)) == 0;
+}
+
+/* After the first change, the log holds the addresses and keys of all members, and no two of them
+ * are equal. */
+static void metadata_judge(struct octo_world *world, const struct request *request,
+                           const struct octo_members *members, octo_node_id added)
+{
+    struct octo_members others = *members;
+
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++) {
+        const struct octo_member *member = &members->items[i];
+        const octo_node_id machine = octo_oracles_node(operator_oracles(world), member->id);
+        if (machine != 0 && !member_is(world, member, machine))
+            request_fail(world, request, "commits a membership without the key and address of n%u",
+                         machine);
+    }
+    if (added == 0)
+        return;
+    others.items[octo_slot(added) - 1].id = 0;
+    const octo_node_id twin = newcomer_conflict(world, &request->command.newcomer, &others);
+    if (twin != 0)
+        request_fail(world, request, "adds node %u with the key or the address of node %u", added,
+                     twin);
+}
+
+static void change_done_judge(struct octo_world *world, const struct request *request)
+{
+    const struct command *command = &request->command;
+    const struct octo_oracles *oracles = operator_oracles(world);
+    struct octo_members members;
+
+    if (request->index > octo_oracles_committed(oracles) ||
+        request->index <= request->answer.committed) {
+        request_fail(world, request, "reports success for entry %" PRIu64 ", which is %s",
+                     request->index,
+                     request->index <= request->answer.committed ? "older" : "not committed");
+        return;
+    }
+    octo_oracles_membership(oracles, request->index, &members);
+    const octo_node_id added =
+        command->verb == VERB_ADD ? newcomer_find(world, &command->newcomer, &members) : 0;
+    if (members.outgoing != 0 || !change_shown(world, command, &members))
+        request_fail(world, request, "reports success, but entry %" PRIu64 " lacks the change",
+                     request->index);
+    else if (added != 0 && request->answer.value != added)
+        request_fail(world, request, "reports the ID %" PRIu64 ", but the new member is node %u",
+                     request->answer.value, added);
+    else if (command->verb == VERB_PROMOTE && octo_oracles_node(oracles, command->id) == 0)
+        request_fail(world, request, "promotes a learner that has never run");
+    else
+        metadata_judge(world, request, &members, added);
+}
+
+/* Returns true if the server has a reason to refuse a change without asking its kernel. */
+static bool refusal_founded(struct octo_world *world, const struct request *request)
+{
+    const struct command *command = &request->command;
+    struct octo_node_view view;
+    struct octo_members members;
+
+    if (!serves(world, command->machine))
+        return request->answer.code == OCTO_ERR_NOT_READY;
+    if (command->verb != VERB_ADD)
+        return false;
+    octo_node_look(machine_kernel(world, command->machine), &view);
+    octo_node_members(machine_kernel(world, command->machine), &members);
+    if (view.role == OCTO_ROLE_STARTING)
+        return request->answer.code == OCTO_ERR_NOT_READY;
+    if (view.role != OCTO_ROLE_LEADER)
+        return request->answer.code == OCTO_ERR_NOT_LEADER && request->answer.leader == view.leader;
+    if (request->answer.code == OCTO_ERR_FULL)
+        return octo_members_count(octo_members_all(&members)) == OCTO_NODES_MAX ||
+               request->may_close;
+    if (request->answer.code == OCTO_ERR_IDENTITY)
+        return newcomer_conflict(world, &command->newcomer, &members) != 0;
+    /* A single node opens its peer port only now, which may fail. */
+    return request->answer.code == OCTO_ERR_RANGE && operator_of(world)->faults_on &&
+           octo_members_count(octo_members_all(&members)) == 1;
+}
+
+static void change_judge(struct octo_world *world, const struct request *request)
+{
+    const struct answer *answer = &request->answer;
+    const bool unknown = answer->code == OCTO_ERR_TIMED_OUT;
+
+    if (request->command.unsafe && request->appended)
+        request_fail(world, request, "begins a change that leaves no running majority");
+    else if (!request->taken && !answer->ok && !refusal_founded(world, request))
+        request_fail(world, request, "refuses without a reason: %s", octo_err_text(answer->code));
+    else if (!answer->ok && !unknown && request->appended)
+        request_fail(world, request, "refuses (%s), but has appended the change",
+                     octo_err_text(answer->code));
+    else if (unknown && !request->decided && !request->deposed)
+        request_fail(world, request, "reports an unknown outcome, but has not stopped leading");
+    else if (!answer->ok && (!request->taken || (unknown && !request->decided)))
+        return;
+    else if (relayed(world, request) && answer->ok)
+        change_done_judge(world, request);
+}
+
+/* ---- Leadership and snapshots ---------------------------------------------------------------- */
+
+static void lead_judge(struct octo_world *world, const struct request *request)
+{
+    const struct command *command = &request->command;
+    const struct answer *answer = &request->answer;
+    const struct octo_oracles *oracles = operator_oracles(world);
+
+    if (!answer->ok && !request->decided && !serves(world, command->machine))
+        return;
+    if (!relayed(world, request) || !answer->ok || command->verb != VERB_TRANSFER)
+        return;
+    const octo_node_id leader = octo_oracles_node(oracles, answer->leader);
+    if (leader == 0 || octo_oracles_led(oracles, leader) <= request->term)
+        request_fail(world, request, "reports that node %u has taken over, but it has not",
+                     answer->leader);
+    else if (command->id != 0 && answer->leader != command->id)
+        request_fail(world, request, "reports success, but node %u has taken over", answer->leader);
+}
+
+static void snapshot_judge(struct octo_world *world, const struct request *request)
+{
+    const octo_node_id machine = request->command.machine;
+    const struct answer *answer = &request->answer;
+
+    if (!answer->ok) {
+        if (request->disturbance != 0 && !request->may_close &&
+            request->disturbance == operator_disturbance(world, machine))
+            request_fail(world, request, "reports an error, although nothing has failed");
+    } else if (answer->value > octo_oracles_saved(operator_oracles(world), machine)) {
+        request_fail(world, request,
+                     "reports a snapshot at index %" PRIu64 ", which is not durable",
+                     answer->value);
+    } else if (answer->value == 0 ||
+               (answer->value < answer->committed && operator_reads_judged(world))) {
+        request_fail(world, request,
+                     "reports a snapshot at index %" PRIu64 ", but %" PRIu64
+                     " entries were committed before the command",
+                     answer->value, answer->committed);
+    }
+}
+
+/* ---- Any answer ------------------------------------------------------------------------------ */
+
+static void stop_note(struct octo_world *world, octo_node_id machine)
+{
+    struct process_watch *process = &operator_of(world)->processes[machine];
+
+    process->stop_promised = octo_min_u64(process->stop_promised, world->now);
+    cluster_expect_stop(world, machine);
+}
+
+/* Checks the nesting, the strings and the commas of a JSON object. */
+static bool well_formed(const char *text)
+{
+    bool quoted = false;
+    int depth = 0;
+
+    for (const char *at = text; *at != '\0'; at++) {
+        if ((uint8_t)*at < ' ' || (depth == 0) != (at == text))
+            return false;
+        if (quoted && *at == '\\' && at[1] != '\0')
+            at++;
+        else if (*at == '"')
+            quoted = !quoted;
+        else if (!quoted && (*at == '{' || *at == '['))
+            depth++;
+        else if (!quoted && (*at == '}' || *at == ']'))
+            depth--;
+        if (!quoted && (*at == ',' || *at == ':') && strchr(",}]", at[1]) != NULL)
+            return false;
+    }
+    return text[0] == '{' && depth == 0 && !quoted;
+}
+
+void answer_judge(struct octo_world *world, struct request *request, const char *text)
+{
+    static const char *const results[] = {
+        [VERB_MALFORMED] = "error", [VERB_STATUS] = "applied",  [VERB_SNAPSHOT] = "snapshot",
+        [VERB_STOP] = "stopping",   [VERB_TRANSFER] = "leader", [VERB_CAMPAIGN] = "leader",
+        [VERB_ADD] = "last",        [VERB_PROMOTE] = "last",    [VERB_DEMOTE] = "last",
+        [VERB_REMOVE] = "last"};
+    const enum verb verb = request->command.verb;
+    struct answer *answer = &request->answer;
+    const int64_t value = answer_number(text, results[verb], -1);
+
+    answer->ok = strstr(text, "\"error\":") == NULL;
+    answer->code = (enum octo_err)answer_number(text, "code", OCTO_ERR_OK);
+    answer->leader = (octo_node_id)answer_number(text, "leader", 0);
+    answer->value = (uint64_t)value;
+    if (!well_formed(text))
+        request_fail(world, request, "answers with invalid JSON");
+    else if (answer->ok ? value < 0 : verb == VERB_STATUS || verb == VERB_STOP)
+        request_fail(world, request, "gives the answer to another command: %.60s", text);
+    else if (verb == VERB_STATUS)
+        status_judge(world, request, text);
+    else if (verb == VERB_SNAPSHOT)
+        snapshot_judge(world, request);
+    else if (verb == VERB_STOP)
+        stop_note(world, request->command.machine);
+    else if (verb_changes_members(verb))
+        change_judge(world, request);
+    else if (verb != VERB_MALFORMED)
+        lead_judge(world, request);
+}
+
+/* ---- Time ------------------------------------------------------------------------------------ */
+
+/* Returns true if more than `allowed` has passed on the machine's clock since a virtual time. A
+ * pause starts the count again. */
+static bool overdue(const struct octo_world *world, octo_node_id machine, octo_time_ns since,
+                    octo_time_ns allowed)
+{
+    const struct octo_host_node *host = &world->hosts[machine];
+    const uint64_t slowest = 1000000 - world->drawing.clock_drift_ppm;
+
+    if (since == OCTO_NEVER || stage_strikes(world, machine, OCTO_FAULT_CLOCK_RUNS_AWAY) ||
+        host->clock_away_since > since)
+        return false;
+    return world->now >
+           octo_max_u64(since, host->paused_until) + allowed / slowest * 1000000 + LOCAL_NS;
+}
+
+static void request_deadline_judge(struct octo_world *world, const struct request *request)
+{
+    const octo_node_id machine = request->command.machine;
+    const bool hands_over = request->command.verb == VERB_TRANSFER && !request->decided;
+    const octo_time_ns election_ns = replicas_of(world)->config.election_timeout_ns;
+
+    if (stopping(world, machine))
+        return;
+    if (overdue(world, machine, request->owed, hands_over ? 2 * election_ns : 0)) {
+        request_fail(world, request, "has not %s after %" PRIu64 " ms, although it could",
+                     request->answer_bytes == 0 ? "answered" : "closed the connection",
+                     (uint64_t)((world->now - request->owed) / OCTO_MS));
+    }
+}
+
+static void stop_fail(struct octo_world *world, octo_node_id machine, const char *what)
+{
+    world_break(world, OCTO_PROPERTY_ADMINISTRATION, "asked to stop, n%u %s", machine, what);
+    world->over = true;
+}
+
+static bool stop_deadline_judge(struct octo_world *world, octo_node_id machine)
+{
+    const struct process_watch *process = &operator_of(world)->processes[machine];
+
+    if (stopping(world, machine)) {
+        const uint32_t timeout_ms = cluster_settings(world, machine)->options.stop_timeout_ms;
+        if (overdue(world, machine, process->stopping_since, timeout_ms * OCTO_MS))
+            stop_fail(world, machine, "has not exited within its stop timeout");
+        return true;
+    }
+    if (overdue(world, machine, process->stop_promised, 0))
+        stop_fail(world, machine, "has not begun to shut down");
+    return process->stop_promised != OCTO_NEVER;
+}
+
+void exit_judge(struct octo_world *world, octo_node_id machine,
+                const struct octo_server_effect *exit)
+{
+    const struct process_watch *process = &operator_of(world)->processes[machine];
+
+    (void)stop_deadline_judge(world, machine);
+    /* A node that cannot start says so even if it was asked to stop. */
+    if (process->stopping_since != OCTO_NEVER && exit->exit.status == OCTO_EXIT_HALTED)
+        stop_fail(world, machine, "exits with a status other than 0");
+}
+
+bool deadlines_judge(struct octo_world *world)
+{
+    bool pending = false;
+
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        const struct request *request = operator_of(world)->processes[machine].requests;
+        pending = stop_deadline_judge(world, machine) || request != NULL || pending;
+        for (; request != NULL; request = request->next)
+            request_deadline_judge(world, request);
+    }
+    return pending;
+}

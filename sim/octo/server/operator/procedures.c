@@ -1,0 +1,263 @@
+/* The procedures of docs/running.md, as lists of steps. */
+#include "sim/octo/server/operator/state.h"
+
+enum {
+    CHOICE_MACHINE = 100,
+    CHOICE_LEADER,
+    CHOICE_SPARE,
+    CHOICE_AWAY,
+    CHOICE_AWAY_MACHINE,
+    CHOICE_VARIANT,
+    CHOICE_SAME_ADDRESS,
+    CHOICE_SAME_KEY,
+    CHOICE_CLIENT_ADDRESS,
+    CHOICE_NEW_IDS,
+    CHOICE_TAKES_OVER,
+    CHOICE_KEEPS_RUNNING,
+    CHOICE_EACH, /* This and the following ones are for the machines of a set. */
+};
+
+static void step(struct procedure *procedure, enum step_kind kind, octo_node_id machine)
+{
+    octo_assert(procedure->step_count < OPERATOR_STEPS_MAX);
+    procedure->steps[procedure->step_count++] = (struct step){kind, machine};
+}
+
+static bool one_in(const struct procedure *procedure, uint32_t choice, uint32_t count)
+{
+    return octo_range(operator_bits(procedure->bits, choice), count) == 0;
+}
+
+static octo_node_id pick(const struct procedure *procedure, uint32_t choice, uint32_t machines)
+{
+    return machines_pick(machines, operator_bits(procedure->bits, choice));
+}
+
+/* Picks one of the machines, and prefers the leader. */
+static octo_node_id pick_or_leader(struct octo_world *world, const struct procedure *procedure,
+                                   uint32_t machines)
+{
+    const octo_node_id leader = replicas_leader(world);
+
+    if ((machines >> leader & 1) != 0 && one_in(procedure, CHOICE_LEADER, 3))
+        return leader;
+    return pick(procedure, CHOICE_MACHINE, machines);
+}
+
+static uint32_t reliable(const struct octo_world *world, uint32_t machines)
+{
+    return machines & ~world->ledger.impaired;
+}
+
+/* ---- Membership ------------------------------------------------------------------------------ */
+
+/* Sometimes a follower is down for maintenance meanwhile. It returns to members and to a leader
+ * that it does not know. `leaving` is the machine that the procedure removes, or 0. */
+static octo_node_id away_plan(struct octo_world *world, struct procedure *procedure,
+                              octo_node_id leaving)
+{
+    const uint32_t gone = (1u << leaving) & ~1u;
+    const octo_node_id away = pick(procedure, CHOICE_AWAY_MACHINE, machines_members(world) & ~gone);
+
+    if (away == 0 || !one_in(procedure, CHOICE_AWAY, 2) ||
+        !machines_survive(world, 0, 0, gone | 1u << away))
+        return 0;
+    step(procedure, STEP_STOP, away);
+    return away;
+}
+
+static void join_plan(struct octo_world *world, struct procedure *procedure, octo_node_id spare,
+                      octo_node_id away)
+{
+    procedure->newcomer.without_client_address = one_in(procedure, CHOICE_CLIENT_ADDRESS, 4);
+    step(procedure, STEP_ADD, spare);
+    step(procedure, STEP_PROMOTE, spare);
+    if (!ledger_impaired(world, spare) && (away != 0 || one_in(procedure, CHOICE_TAKES_OVER, 3)))
+        step(procedure, STEP_TRANSFER, spare);
+}
+
+static void grow_plan(struct octo_world *world, struct procedure *procedure)
+{
+    const octo_node_id spare = pick(procedure, CHOICE_SPARE, machines_spare(world));
+    const octo_node_id learner =
+        pick(procedure, CHOICE_MACHINE, machines_members(world) & ~machines_voters(world));
+
+    if (learner != 0 && machines_survive(world, 0, 1u << learner, 0)) {
+        step(procedure, STEP_PROMOTE, learner);
+    } else if (spare != 0) {
+        procedure->newcomer = newcomer_of(world, spare);
+        join_plan(world, procedure, spare, away_plan(world, procedure, 0));
+    } else if (one_in(procedure, CHOICE_VARIANT, 8)) {
+        step(procedure, STEP_FILL, 0);
+        step(procedure, STEP_CLEAR, 0);
+    }
+}
+
+/* A removed node that keeps running has to do no harm. The operator stops it later. */
+static void retire_plan(const struct octo_world *world, struct procedure *procedure,
+                        octo_node_id machine)
+{
+    if (!world->drawing.on[OCTO_FAULT_OPERATOR_MISTAKE] ||
+        !one_in(procedure, CHOICE_KEEPS_RUNNING, 2))
+        step(procedure, STEP_STOP, machine);
+}
+
+static void shrink_plan(struct octo_world *world, struct procedure *procedure)
+{
+    const uint32_t voters = machines_voters(world);
+    const octo_node_id machine = pick_or_leader(world, procedure, machines_members(world));
+    const octo_node_id other = pick(procedure, CHOICE_AWAY_MACHINE, voters & ~(1u << machine));
+    const bool votes = (voters >> machine & 1) != 0;
+
+    if (member_absent(world) != 0)
+        step(procedure, STEP_CLEAR, 0);
+    /* Smaller clusters meet fewer kinds of fault, so most runs keep three voters. */
+    if (!machines_survive(world, 1u << machine, 0, 0) ||
+        (octo_members_count(voters) <= 3 && votes && !one_in(procedure, CHOICE_SPARE, 3)))
+        return;
+    if (votes && octo_members_count(voters) == 3 &&
+        world->drawing.on[OCTO_FAULT_OPERATOR_MISTAKE] && one_in(procedure, CHOICE_AWAY, 2)) {
+        step(procedure, STEP_STOP, other);
+        step(procedure, STEP_REMOVE_UNSAFELY, machine);
+        step(procedure, STEP_START, other);
+    } else if (votes && one_in(procedure, CHOICE_VARIANT, 2)) {
+        step(procedure, STEP_DEMOTE, machine);
+        if (one_in(procedure, CHOICE_TAKES_OVER, 2))
+            return;
+    }
+    step(procedure, STEP_REMOVE, machine);
+    retire_plan(world, procedure, machine);
+}
+
+/* A machine that has lost its data is the first to be replaced. */
+static octo_node_id replaced_pick(struct octo_world *world, const struct procedure *procedure)
+{
+    const uint32_t members = machines_members(world);
+
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        if ((members >> machine & 1) != 0 && host_excused(world, machine))
+            return machine;
+    }
+    return pick_or_leader(world, procedure, members);
+}
+
+static void replace_plan(struct octo_world *world, struct procedure *procedure)
+{
+    const octo_node_id spare = pick(procedure, CHOICE_SPARE, machines_spare(world));
+    const octo_node_id old = replaced_pick(world, procedure);
+
+    if (spare == 0)
+        return;
+    procedure->newcomer = newcomer_of(world, spare);
+    if (!machines_survive(world, 0, 0, 1u << old)) { /* The new machine has to come first. */
+        join_plan(world, procedure, spare, 0);
+        step(procedure, STEP_REMOVE, old);
+        retire_plan(world, procedure, old);
+        return;
+    }
+    if (one_in(procedure, CHOICE_SAME_ADDRESS, 2))
+        procedure->newcomer.address_of = newcomer_of(world, old).address_of;
+    if (one_in(procedure, CHOICE_SAME_KEY, 2))
+        procedure->newcomer.key_of = newcomer_of(world, old).key_of;
+    step(procedure, STEP_KILL, old);
+    const octo_node_id away = away_plan(world, procedure, old);
+    step(procedure, STEP_REMOVE, old);
+    if (one_in(procedure, CHOICE_NEW_IDS, 3))
+        step(procedure, STEP_USE_UP_IDS, 0);
+    join_plan(world, procedure, spare, away);
+}
+
+/* ---- Leadership and restarts ----------------------------------------------------------------- */
+
+static void transfer_plan(struct octo_world *world, struct procedure *procedure)
+{
+    const uint32_t followers = machines_voters(world) & ~(1u << replicas_leader(world));
+    const octo_node_id to =
+        pick(procedure, CHOICE_MACHINE, reliable(world, followers) & machines_may_lead(world));
+
+    if (to != 0 && one_in(procedure, CHOICE_VARIANT, 4))
+        step(procedure, STEP_CAMPAIGN, to);
+    else if (to != 0)
+        step(procedure, STEP_TRANSFER, one_in(procedure, CHOICE_LEADER, 3) ? 0 : to);
+}
+
+/* This is the rolling restart of an upgrade. Half of the time it is cut down to one machine. */
+static void restart_plan(struct octo_world *world, struct procedure *procedure)
+{
+    uint32_t machines = machines_members(world);
+
+    if (one_in(procedure, CHOICE_VARIANT, 2))
+        machines = 1u << pick_or_leader(world, procedure, machines);
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        const uint64_t bits = operator_bits(procedure->bits, CHOICE_EACH + machine);
+        if ((machines >> machine & 1) == 0)
+            continue;
+        if (bits % 4 != 0)
+            step(procedure, STEP_HAND_OVER, machine);
+        step(procedure, bits / 4 % 2 == 0 ? STEP_STOP : STEP_STOP_COMMAND, machine);
+        step(procedure, STEP_START, machine);
+        step(procedure, STEP_CATCH_UP, machine);
+    }
+}
+
+/* ---- Backups --------------------------------------------------------------------------------- */
+
+static void backup_plan(struct octo_world *world, struct procedure *procedure)
+{
+    step(procedure, STEP_BACKUP,
+         pick(procedure, CHOICE_MACHINE, reliable(world, machines_members(world))));
+}
+
+static void stop_plan(const struct octo_world *world, struct procedure *procedure,
+                      enum step_kind kind, uint32_t machines)
+{
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        if ((machines >> machine & 1) != 0)
+            step(procedure, kind, machine);
+    }
+}
+
+/* The cluster goes on for a while after the backup, and those writes are lost. */
+static void restore_plan(struct octo_world *world, struct procedure *procedure)
+{
+    backup_plan(world, procedure);
+    if (one_in(procedure, CHOICE_VARIANT, 2))
+        step(procedure, STEP_PAUSE, 0);
+    step(procedure, STEP_STOP_ALL, 0);
+    step(procedure, STEP_RESTORE, 0);
+}
+
+/* At least half of the voters are lost at once. */
+static void recover_plan(struct octo_world *world, struct procedure *procedure)
+{
+    const uint32_t voters = machines_voters(world);
+    uint32_t candidates = reliable(world, voters);
+
+    for (uint32_t i = 0; i < octo_members_count(voters) / 2 && candidates != 0; i++) {
+        const octo_node_id survivor = pick(procedure, CHOICE_EACH + i, candidates);
+        procedure->survivors |= 1u << survivor;
+        candidates &= ~(1u << survivor);
+    }
+    if (procedure->survivors == 0 || octo_oracles_committed(operator_oracles(world)) == 0)
+        return;
+    stop_plan(world, procedure, STEP_KILL, voters & ~procedure->survivors);
+    step(procedure, STEP_STOP_ALL, 0);
+    step(procedure, STEP_RECOVER, 0);
+    step(procedure, STEP_RESTORE, 0);
+}
+
+void procedure_plan(struct octo_world *world, struct procedure *procedure)
+{
+    static void (*const plans[])(struct octo_world *, struct procedure *) = {
+        [OCTO_FAULT_OPERATOR_GROW] = grow_plan,
+        [OCTO_FAULT_OPERATOR_SHRINK] = shrink_plan,
+        [OCTO_FAULT_OPERATOR_REPLACE] = replace_plan,
+        [OCTO_FAULT_OPERATOR_TRANSFER] = transfer_plan,
+        [OCTO_FAULT_OPERATOR_RESTART] = restart_plan,
+        [OCTO_FAULT_OPERATOR_BACKUP] = backup_plan,
+        [OCTO_FAULT_OPERATOR_RESTORE] = restore_plan,
+        [OCTO_FAULT_OPERATOR_RECOVER] = recover_plan,
+    };
+
+    plans[procedure->kind](world, procedure);
+}

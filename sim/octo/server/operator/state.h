@@ -1,0 +1,347 @@
+/* This is the operator's state, and what its files know of each other.
+ *
+ *     operator.c     decides when something happens, and when the operator is at rest
+ *     procedures.c   turns a procedure of docs/running.md into a list of steps
+ *     steps.c        repeats each step until it has succeeded
+ *     mistakes.c     sends commands beside the procedure, at a bad moment or in a bad form
+ *     machines.c     knows which machine is which member, and edits the machines' settings
+ *     requests.c     carries a command to a server, and follows it through the kernel
+ *     answers.c      judges the answers to commands, and orderly stops
+ *     status.c       judges the answers to "status"
+ *
+ * A "machine" is a host of the world, and has one node ID for life. Sets of machines have bit n set
+ * for machine n. An "absent" member is a learner that was added but has no machine.
+ */
+#ifndef OCTO_SIM_OCTO_SERVER_OPERATOR_STATE_H
+#define OCTO_SIM_OCTO_SERVER_OPERATOR_STATE_H
+
+#include "sim/octo/replicas.h"
+#include "sim/octo/server/cluster.h"
+
+#define OPERATOR_POLL_NS    (20 * OCTO_MS) /* The operator looks this often while it waits. */
+#define OPERATOR_STEPS_MAX  (4u * OCTO_SIM_NODES_MAX + 8u)
+#define OPERATOR_LINE_BYTES 320u /* This is more than a server accepts. */
+
+/* These are the details of OPERATOR decisions. */
+enum operator_decision {
+    DECIDE_PROCEDURE = 0, /* A procedure begins in this window. */
+    DECIDE_QUERY = 1,     /* The operator asks for a status or a snapshot in this window. */
+    DECIDE_MISTAKE = 2,   /* It makes a mistake in this window, or with this command. */
+    DECIDE_FAULTLESS = 3, /* A run without faults has an operator. */
+};
+
+/* ---- Commands -------------------------------------------------------------------------------- */
+
+enum verb {
+    VERB_MALFORMED = 1,
+    VERB_STATUS,
+    VERB_SNAPSHOT,
+    VERB_STOP,
+    VERB_TRANSFER,
+    VERB_CAMPAIGN,
+    VERB_ADD,
+    VERB_PROMOTE,
+    VERB_DEMOTE,
+    VERB_REMOVE,
+};
+
+/* A new member has the addresses and the key with these numbers; see cluster_node. */
+struct newcomer {
+    uint8_t address_of, key_of;
+    bool without_client_address;
+};
+
+struct command {
+    enum verb verb;
+    octo_node_id machine; /* The command goes to this machine. */
+    octo_node_id id;      /* This is the argument of TRANSFER, PROMOTE, DEMOTE and REMOVE. */
+    struct newcomer newcomer;
+    const char *text; /* This is the line of MALFORMED, in which "@" stands for a public key. */
+    bool force;
+    bool of_step;  /* The current step of the procedure waits for the answer. */
+    bool inspects; /* This status is asked of a cluster at rest. */
+    bool unsafe;   /* The resulting voters lack a running majority. */
+    /* If this is not 0, the operator hangs up after so many steps of the machine's kernel. */
+    uint32_t patience;
+    enum socket_ending ending;
+};
+
+struct answer {
+    bool ok;
+    enum octo_err code; /* This is OK if an error has no code. */
+    octo_node_id leader;
+    uint64_t value; /* This is the new ID, the snapshot's index, or the applied index. */
+    /* This much was committed when the command was sent, so it includes all acknowledged writes. */
+    octo_index committed;
+};
+
+/* A request is a command in flight. Its memory is never reused, because a server may still write to
+ * a connection that the operator has closed. */
+struct request {
+    struct request *next;  /* This is the next older one at the same machine. */
+    struct socket *socket; /* This is NULL once the request has ended. */
+    struct command command;
+    char line[OPERATOR_LINE_BYTES];
+    octo_time_ns sent;
+    octo_time_ns owed;    /* From this time on, the answer depends on no other node. */
+    uint64_t disturbance; /* This is operator_disturbance at the time of sending. */
+    bool connected;
+    bool may_close; /* The server has a reason to close the connection without an answer. */
+
+    /* The kernel has received the command as an event, and has given its result as an effect. */
+    bool taken, decided;
+    uint64_t token;
+    octo_term term; /* This is the kernel's term when it received the command. */
+    enum octo_err status;
+    octo_node_id leader;
+    octo_index index;
+    bool deposed;  /* The node was not the leader at some time after it received the command. */
+    bool followed; /* `shown` is known. */
+    bool shown;    /* The node's membership has the requested change. */
+    bool appended; /* The node appended that change as the leader, before it gave its result. */
+
+    uint32_t answer_bytes, received_bytes; /* These count what was written and what has arrived. */
+    struct answer answer;
+};
+
+/* ---- Procedures ------------------------------------------------------------------------------ */
+
+/* The table lists the steps as (name, text). Most of them concern one machine. */
+#define OPERATOR_STEPS(S)                                                                        \
+    S(ADD, "add") /* add a learner, initialize it with --joins, and start it */                  \
+    S(PROMOTE, "promote")                                                                        \
+    S(DEMOTE, "demote")                                                                          \
+    S(REMOVE, "remove")                                                                          \
+    S(REMOVE_UNSAFELY, "remove unsafely") /* try to remove a voter that the majority needs */    \
+    S(FILL, "fill")                       /* add absent members until the cluster refuses one */ \
+    S(USE_UP_IDS, "use up IDs")           /* add and remove them until IDs exceed the slots */   \
+    S(CLEAR, "clear")                     /* remove all absent members */                        \
+    S(TRANSFER, "transfer")               /* make the machine lead; with 0, any follower */      \
+    S(HAND_OVER, "hand over")             /* send "transfer" to the machine once */              \
+    S(CAMPAIGN, "campaign")                                                                      \
+    S(STOP, "stop") /* send SIGTERM, and keep the machine down */                                \
+    S(STOP_ALL, "stop all")                                                                      \
+    S(STOP_COMMAND, "stop by command") /* its supervisor starts it again */                      \
+    S(KILL, "kill")                                                                              \
+    S(START, "start")                                                                            \
+    S(CATCH_UP, "catch up") /* ask for the status until all is applied */                        \
+    S(PAUSE, "pause")                                                                            \
+    S(BACKUP, "backup")                                                                          \
+    S(RECOVER, "recover") /* make a backup from the disks of the survivors */                    \
+    S(RESTORE, "restore")
+
+enum step_kind {
+#define STEP_ENUM(name, text) STEP_##name,
+    OPERATOR_STEPS(STEP_ENUM)
+#undef STEP_ENUM
+        STEP_COUNT,
+};
+
+struct step {
+    enum step_kind kind;
+    octo_node_id machine;
+};
+
+struct procedure {
+    enum octo_fault kind;
+    uint64_t window; /* The procedure began in this window, which keys its decisions. */
+    uint64_t bits;   /* All of its choices derive from these. */
+    struct step steps[OPERATOR_STEPS_MAX];
+    uint32_t step_count, step;
+    struct newcomer newcomer; /* This is for STEP_ADD. */
+    uint32_t survivors;       /* This is for STEP_RECOVER. */
+    uint32_t held;            /* The procedure keeps these machines down. */
+    uint32_t commands;        /* This counts the commands so far. */
+
+    /* The rest describes the current step. */
+    octo_time_ns began, resumes;
+    octo_index committed;     /* This much was committed when the step began. */
+    uint32_t tries, failures; /* These count its commands, and the latest that failed in a row. */
+    bool waits, answered;
+    struct answer answer;
+};
+
+/* This is what the operator has observed of a machine's process. */
+struct process_watch {
+    struct request *requests;
+    uint32_t abandoned; /* The operator has recently hung up on this many connections. */
+    octo_time_ns abandoned_at;
+    /* A shutdown has begun at the first time, and the process has answered "stop" or has been sent
+     * SIGTERM at the second. Both are OCTO_NEVER until then. */
+    octo_time_ns stopping_since, stop_promised;
+};
+
+struct operator_state {
+    struct timer window_timer, work_timer;
+    struct procedure procedure;
+    struct process_watch processes[OCTO_SIM_NODES_MAX + 1];
+    struct octo_members members; /* This is the committed membership; see operator_members. */
+    octo_index members_as_of;
+    uint32_t may_vote;     /* The outcome of these machines' promotion is unknown. */
+    uint32_t absent_count; /* This counts the absent members that were invented. */
+    uint64_t disruptions;  /* This counts what the operator did that may delay an answer. */
+    bool active;           /* Some of the operator's kinds are on. */
+    bool faults_on;        /* Some other kinds are on. */
+    bool tidy;             /* This is the latest result of machines_tidy. */
+    uint32_t inspected;    /* The status of these machines has shown that they are at rest. */
+    char inspection[128];  /* This says what was wrong with the latest other status. */
+};
+
+static inline struct operator_state *operator_of(const struct octo_world *world)
+{
+    return replicas_of(world)->operator_state;
+}
+
+static inline struct octo_oracles *operator_oracles(const struct octo_world *world)
+{
+    return replicas_of(world)->oracles;
+}
+
+/* operator_bits derives independent bits for one choice from the bits of a decision. */
+static inline uint64_t operator_bits(uint64_t bits, uint32_t choice)
+{
+    return octo_mix(bits ^ octo_mix(choice + 1));
+}
+
+static inline bool procedure_runs(const struct procedure *procedure)
+{
+    return procedure->step < procedure->step_count;
+}
+
+static inline bool verb_changes_members(enum verb verb)
+{
+    return verb >= VERB_ADD;
+}
+
+static inline bool verb_reaches_kernel(enum verb verb)
+{
+    return verb >= VERB_TRANSFER;
+}
+
+/* ---- operator.c ------------------------------------------------------------------------------ */
+
+/* operator_wake makes the operator continue its work at `time`, or earlier. */
+void operator_wake(struct octo_world *world, octo_time_ns time);
+
+/* operator_on_duty returns true while the operator may begin something. operator_may_disrupt
+ * returns true if that may be a change of the members, or stop a node. */
+bool operator_on_duty(const struct octo_world *world);
+bool operator_may_disrupt(const struct octo_world *world);
+
+/* operator_reads_judged returns false if the run does not promise linearizable reads. A snapshot on
+ * request relies on such a read. */
+bool operator_reads_judged(const struct octo_world *world);
+
+/* operator_disturbance returns a number that changes whenever something happens that may make a
+ * machine's request to the leader fail. It returns 0 if such a request may fail anyway. */
+uint64_t operator_disturbance(const struct octo_world *world, octo_node_id machine);
+
+/* ---- procedures.c, steps.c, mistakes.c ------------------------------------------------------- */
+
+/* procedure_plan lists the steps of procedure->kind. It lists none if the cluster does not allow
+ * the procedure. */
+void procedure_plan(struct octo_world *world, struct procedure *procedure);
+
+/* procedure_begin begins a procedure, if the cluster allows it. */
+void procedure_begin(struct octo_world *world, enum octo_fault kind, uint64_t window,
+                     uint64_t bits);
+
+/* procedure_continue runs the procedure until it has to wait. procedure_answered gives it the
+ * answer to its command, which is not `ok` if none came. */
+void procedure_continue(struct octo_world *world);
+void procedure_answered(struct octo_world *world, const struct answer *answer);
+
+/* procedure_step_text names the current step. */
+const char *procedure_step_text(const struct procedure *procedure);
+
+/* mistake_decide may make a mistake. `command` is the procedure's command that is about to be sent,
+ * or NULL at the start of a window. */
+void mistake_decide(struct octo_world *world, uint64_t window, uint64_t number,
+                    struct command *command);
+
+/* ---- machines.c ------------------------------------------------------------------------------ */
+
+/* operator_members returns the committed membership, which is valid until the next call. */
+const struct octo_members *operator_members(const struct octo_world *world);
+
+/* machine_kernel returns the machine's running or halted kernel, or NULL. */
+const struct octo_node *machine_kernel(const struct octo_world *world, octo_node_id machine);
+
+/* machines_of returns the machines in a set of slots of the committed membership. */
+uint32_t machines_of(const struct octo_world *world, uint32_t slots);
+uint32_t machines_members(const struct octo_world *world);
+uint32_t machines_voters(const struct octo_world *world);
+uint32_t machines_spare(const struct octo_world *world);
+/* machines_may_lead returns the machines whose settings allow them to lead. */
+uint32_t machines_may_lead(struct octo_world *world);
+/* machines_pick returns one machine of a set, or 0 if the set is empty. */
+octo_node_id machines_pick(uint32_t machines, uint64_t bits);
+
+/* machines_survive returns true if the cluster stays within the fault budget when the voters
+ * `leaving` go, the voters `joining` come, and the machines `down` are stopped. */
+bool machines_survive(struct octo_world *world, uint32_t leaving, uint32_t joining, uint32_t down);
+
+/* machine_stop sends SIGTERM to a machine's process, and keeps the machine down. */
+void machine_stop(struct octo_world *world, octo_node_id machine);
+
+/* machine_join gives a spare machine its ID and its settings, and starts it. */
+void machine_join(struct octo_world *world, octo_node_id machine, octo_node_id id,
+                  const struct newcomer *newcomer, uint64_t bits);
+
+/* machines_tidy stops the machines that were removed, starts those that are members, and updates
+ * settings that name no reachable member. It returns true if there was nothing to do. */
+bool machines_tidy(struct octo_world *world);
+
+/* newcomer_absent invents a member that will have no machine. */
+struct newcomer newcomer_absent(struct octo_world *world);
+
+/* newcomer_find returns the member that has the newcomer's addresses and key, or 0.
+ * newcomer_conflict returns a member that has its peer address or its key, or 0. */
+octo_node_id newcomer_find(struct octo_world *world, const struct newcomer *newcomer,
+                           const struct octo_members *members);
+octo_node_id newcomer_conflict(struct octo_world *world, const struct newcomer *newcomer,
+                               const struct octo_members *members);
+
+/* newcomer_of describes a machine, and member_is returns true if a member's metadata has that
+ * machine's key and peer address. */
+struct newcomer newcomer_of(struct octo_world *world, octo_node_id machine);
+bool member_is(struct octo_world *world, const struct octo_member *member, octo_node_id machine);
+
+/* member_absent returns an absent member of the committed membership, or 0. */
+octo_node_id member_absent(const struct octo_world *world);
+
+/* ---- requests.c ------------------------------------------------------------------------------ */
+
+extern const struct cluster_observer requests_observer;
+
+/* request_send sends a command. It returns false if the machine runs no process, or if the command
+ * could not be told from another one that is in flight. */
+bool request_send(struct octo_world *world, const struct command *command);
+
+/* ---- answers.c, status.c --------------------------------------------------------------------- */
+
+/* request_fail records a violation of "administration" about a request. */
+__attribute__((format(printf, 3, 4))) void request_fail(struct octo_world *world,
+                                                        const struct request *request,
+                                                        const char *format, ...);
+
+/* change_shown returns true if a membership has the change that a command asks for. */
+bool change_shown(struct octo_world *world, const struct command *command,
+                  const struct octo_members *members);
+
+/* answer_number returns the number that follows "key": in a JSON text, or `missing`. */
+int64_t answer_number(const char *text, const char *key, int64_t missing);
+
+/* answer_judge fills request->answer from the text that the server is writing, and judges it. */
+void answer_judge(struct octo_world *world, struct request *request, const char *text);
+void status_judge(struct octo_world *world, struct request *request, const char *text);
+
+/* exit_judge judges the end of a process that was not killed. */
+void exit_judge(struct octo_world *world, octo_node_id machine,
+                const struct octo_server_effect *exit);
+
+/* deadlines_judge judges how long the open requests and the shutdowns have taken. It returns false
+ * if there are none. */
+bool deadlines_judge(struct octo_world *world);
+
+#endif

@@ -1,0 +1,350 @@
+/* The steps of a procedure. Each step names a goal, and the operator repeats its command until the
+ * committed membership or an answer shows that the goal is reached. The operator never gives up, so
+ * a procedure that does not succeed once the faults have stopped violates liveness. */
+#include "sim/octo/server/operator/state.h"
+#include "sim/workload/clients.h"
+
+#include <inttypes.h>
+
+#define RETRY_NS            (10 * OCTO_MS) /* This doubles with each failure, */
+#define RETRY_DOUBLINGS_MAX 5u             /* at most this often. */
+#define FORCE_ONE_IN        6u
+
+enum { CHOICE_FORCE = 200, CHOICE_SETTINGS, CHOICE_PAUSE };
+
+enum progress {
+    PROGRESS_WAITS = 1,
+    PROGRESS_DONE,
+    PROGRESS_ABANDONED, /* The rest of the procedure would exceed the fault budget. */
+};
+
+static octo_node_id id_of(const struct octo_world *world, octo_node_id machine)
+{
+    return replicas_of(world)->ids[machine];
+}
+
+static bool succeeded(const struct procedure *procedure)
+{
+    return procedure->answered && procedure->answer.ok;
+}
+
+/* Sends a command to its machine, or to the leader if it names none. */
+static enum progress ask(struct octo_world *world, struct procedure *procedure,
+                         struct command command)
+{
+    if (command.machine == 0)
+        command.machine = replicas_leader(world);
+    if (command.machine == 0 || cluster_server(world, command.machine) == NULL)
+        return PROGRESS_WAITS;
+    command.of_step = true;
+    procedure->answered = false;
+    procedure->tries++;
+    mistake_decide(world, procedure->window, ++procedure->commands, &command);
+    procedure->waits = request_send(world, &command);
+    return PROGRESS_WAITS;
+}
+
+/* This is for commands whose answer does not matter to the procedure. */
+static enum progress ask_once(struct octo_world *world, struct procedure *procedure,
+                              struct command command)
+{
+    if (procedure->tries == 0)
+        (void)ask(world, procedure, command);
+    return procedure->waits ? PROGRESS_WAITS : PROGRESS_DONE;
+}
+
+/* ---- Membership ------------------------------------------------------------------------------ */
+
+static enum progress absent_remove(struct octo_world *world, struct procedure *procedure)
+{
+    const octo_node_id absent = member_absent(world);
+
+    if (absent == 0)
+        return PROGRESS_DONE;
+    return ask(world, procedure, (struct command){.verb = VERB_REMOVE, .id = absent});
+}
+
+static enum progress absent_add(struct octo_world *world, struct procedure *procedure)
+{
+    return ask(world, procedure,
+               (struct command){.verb = VERB_ADD, .newcomer = newcomer_absent(world)});
+}
+
+static bool members_full(const struct octo_members *members)
+{
+    return octo_members_count(octo_members_all(members)) == OCTO_NODES_MAX;
+}
+
+static enum progress add(struct octo_world *world, struct procedure *procedure,
+                         octo_node_id machine)
+{
+    const struct octo_members *members = operator_members(world);
+    const octo_node_id id = newcomer_find(world, &procedure->newcomer, members);
+
+    if (id != 0) {
+        machine_join(world, machine, id, &procedure->newcomer,
+                     operator_bits(procedure->bits, CHOICE_SETTINGS));
+        return PROGRESS_DONE;
+    }
+    if (members_full(members) || newcomer_conflict(world, &procedure->newcomer, members) != 0)
+        return absent_remove(world, procedure) == PROGRESS_DONE ? PROGRESS_ABANDONED
+                                                                : PROGRESS_WAITS;
+    return ask(world, procedure,
+               (struct command){.verb = VERB_ADD, .newcomer = procedure->newcomer});
+}
+
+/* This is the step for PROMOTE, DEMOTE and REMOVE. */
+static enum progress change(struct octo_world *world, struct procedure *procedure, enum verb verb,
+                            octo_node_id machine)
+{
+    struct operator_state *state = operator_of(world);
+    const struct octo_members *members = operator_members(world);
+    const uint32_t bit = 1u << machine;
+    const bool promotes = verb == VERB_PROMOTE;
+    const uint64_t bits = operator_bits(procedure->bits + procedure->step, CHOICE_FORCE);
+    const struct command command = {.verb = verb,
+                                    .id = id_of(world, machine),
+                                    .force = octo_range(bits, FORCE_ONE_IN) == 99 && !promotes};
+
+    if (members->outgoing != 0)
+        return PROGRESS_WAITS;
+    if (change_shown(world, &command, members)) {
+        state->may_vote &= ~bit;
+        return PROGRESS_DONE;
+    }
+    if (procedure->tries == 0 &&
+        !machines_survive(world, promotes ? 0 : bit, promotes ? bit : 0, 0))
+        return PROGRESS_ABANDONED;
+    if (promotes && host_excused(world, machine))
+        return PROGRESS_ABANDONED;
+    state->may_vote |= promotes ? bit : 0;
+    return ask(world, procedure, command);
+}
+
+static enum progress fill(struct octo_world *world, struct procedure *procedure)
+{
+    if (procedure->answered && procedure->answer.code == OCTO_ERR_FULL &&
+        members_full(operator_members(world)))
+        return PROGRESS_DONE;
+    return absent_add(world, procedure);
+}
+
+static enum progress ids_use_up(struct octo_world *world, struct procedure *procedure)
+{
+    if (operator_members(world)->id_last < OCTO_NODES_MAX && member_absent(world) == 0)
+        return absent_add(world, procedure);
+    return absent_remove(world, procedure);
+}
+
+/* ---- Leadership and processes ---------------------------------------------------------------- */
+
+static enum progress transfer(struct octo_world *world, struct procedure *procedure,
+                              octo_node_id machine)
+{
+    const uint32_t able = machines_voters(world) & machines_may_lead(world) &
+                          ~world->ledger.impaired & ~procedure->held;
+    const octo_node_id leader = replicas_leader(world);
+
+    if (succeeded(procedure) || (machine != 0 && machine == leader))
+        return PROGRESS_DONE;
+    if ((able & (machine == 0 ? ~(1u << leader) : 1u << machine)) == 0)
+        return PROGRESS_DONE;
+    return ask(world, procedure,
+               (struct command){.verb = VERB_TRANSFER, .id = id_of(world, machine)});
+}
+
+/* This is the step for a set of machines that are to stay down. */
+static enum progress stop(struct octo_world *world, struct procedure *procedure, uint32_t machines)
+{
+    enum progress progress = PROGRESS_DONE;
+
+    procedure->held |= machines;
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        if ((machines >> machine & 1) == 0)
+            continue;
+        machine_stop(world, machine);
+        if (world->hosts[machine].up)
+            progress = PROGRESS_WAITS;
+    }
+    return progress;
+}
+
+static enum progress kill_machine(struct octo_world *world, struct procedure *procedure,
+                                  octo_node_id machine)
+{
+    if ((procedure->held >> machine & 1) == 0) {
+        text_request(world, machine, "operator", "takes the machine out of service");
+        cluster_kill(world, machine);
+    }
+    procedure->held |= 1u << machine;
+    return world->hosts[machine].up ? PROGRESS_WAITS : PROGRESS_DONE;
+}
+
+static enum progress stop_by_command(struct octo_world *world, struct procedure *procedure,
+                                     octo_node_id machine)
+{
+    const struct command command = {.verb = VERB_STOP, .machine = machine};
+
+    if (ask_once(world, procedure, command) == PROGRESS_WAITS ||
+        operator_of(world)->processes[machine].stop_promised != OCTO_NEVER)
+        return PROGRESS_WAITS;
+    return PROGRESS_DONE;
+}
+
+static void start(struct octo_world *world, struct procedure *procedure, uint32_t machines)
+{
+    procedure->held &= ~machines;
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        if ((machines >> machine & 1) == 0 || cluster_enabled(world, machine))
+            continue;
+        text_request(world, machine, "operator", "starts the node");
+        cluster_start(world, machine);
+    }
+}
+
+static enum progress catch_up(struct octo_world *world, struct procedure *procedure,
+                              octo_node_id machine)
+{
+    if (host_excused(world, machine) || (succeeded(procedure) && procedure->answer.leader != 0 &&
+                                         procedure->answer.value >= procedure->committed))
+        return PROGRESS_DONE;
+    return ask(world, procedure, (struct command){.verb = VERB_STATUS, .machine = machine});
+}
+
+static enum progress pause_for_elections(const struct octo_world *world,
+                                         const struct procedure *procedure)
+{
+    const octo_time_ns length = octo_range(operator_bits(procedure->bits, CHOICE_PAUSE),
+                                           3 * replicas_of(world)->config.election_timeout_ns);
+
+    return world->now < procedure->began + length ? PROGRESS_WAITS : PROGRESS_DONE;
+}
+
+/* ---- The procedure --------------------------------------------------------------------------- */
+
+static enum progress step_run(struct octo_world *world, struct procedure *procedure,
+                              enum step_kind kind, octo_node_id machine)
+{
+    switch (kind) {
+    case STEP_ADD:
+        return add(world, procedure, machine);
+    case STEP_PROMOTE:
+        return change(world, procedure, VERB_PROMOTE, machine);
+    case STEP_DEMOTE:
+        return change(world, procedure, VERB_DEMOTE, machine);
+    case STEP_REMOVE:
+        return change(world, procedure, VERB_REMOVE, machine);
+    case STEP_REMOVE_UNSAFELY:
+        return ask_once(
+            world, procedure,
+            (struct command){.verb = VERB_REMOVE, .id = id_of(world, machine), .unsafe = true});
+    case STEP_FILL:
+        return fill(world, procedure);
+    case STEP_USE_UP_IDS:
+        return ids_use_up(world, procedure);
+    case STEP_CLEAR:
+        return absent_remove(world, procedure);
+    case STEP_TRANSFER:
+        return transfer(world, procedure, machine);
+    case STEP_HAND_OVER:
+    case STEP_CAMPAIGN:
+        return ask_once(
+            world, procedure,
+            (struct command){.verb = kind == STEP_CAMPAIGN ? VERB_CAMPAIGN : VERB_TRANSFER,
+                             .machine = machine});
+    case STEP_STOP:
+        return stop(world, procedure, 1u << machine);
+    case STEP_STOP_ALL:
+        return stop(world, procedure, (2u << world->options.node_count) - 2);
+    case STEP_STOP_COMMAND:
+        return stop_by_command(world, procedure, machine);
+    case STEP_KILL:
+        return kill_machine(world, procedure, machine);
+    case STEP_START:
+        start(world, procedure, 1u << machine);
+        return PROGRESS_DONE;
+    case STEP_CATCH_UP:
+        return catch_up(world, procedure, machine);
+    case STEP_PAUSE:
+        return pause_for_elections(world, procedure);
+    case STEP_BACKUP:
+    case STEP_RECOVER:
+    case STEP_RESTORE:
+    case STEP_COUNT:
+        break;
+    }
+    return PROGRESS_ABANDONED;
+}
+
+const char *procedure_step_text(const struct procedure *procedure)
+{
+#define STEP_TEXT(name, text) text,
+    static const char *const texts[] = {OPERATOR_STEPS(STEP_TEXT)};
+#undef STEP_TEXT
+
+    return texts[procedure->steps[procedure->step].kind];
+}
+
+void procedure_answered(struct octo_world *world, const struct answer *answer)
+{
+    struct procedure *procedure = &operator_of(world)->procedure;
+    const enum step_kind kind = procedure->steps[procedure->step].kind;
+
+    procedure->waits = false;
+    procedure->answered = true;
+    procedure->answer = *answer;
+    procedure->failures = answer->ok && kind != STEP_CATCH_UP ? 0 : procedure->failures + 1;
+    procedure->resumes = world->now;
+    if (procedure->failures > 0)
+        procedure->resumes += RETRY_NS
+                              << octo_min_u64(procedure->failures - 1, RETRY_DOUBLINGS_MAX);
+    operator_wake(world, procedure->resumes);
+}
+
+static void step_begin(struct octo_world *world, struct procedure *procedure)
+{
+    procedure->began = world->now;
+    procedure->committed = octo_oracles_committed(operator_oracles(world));
+    procedure->tries = procedure->failures = 0;
+    procedure->answered = false;
+    if (world_rests(world)) /* The time that the cluster may take to come to rest begins anew. */
+        world->clients->progress = world->now;
+}
+
+void procedure_begin(struct octo_world *world, enum octo_fault kind, uint64_t window, uint64_t bits)
+{
+    struct procedure *procedure = &operator_of(world)->procedure;
+
+    *procedure = (struct procedure){.kind = kind, .window = window, .bits = bits};
+    procedure_plan(world, procedure);
+    if (procedure->step_count == 0)
+        return;
+    text_request(world, 0, "operator", "begins %s", octo_fault_text(kind));
+    step_begin(world, procedure);
+    operator_wake(world, world->now);
+}
+
+void procedure_continue(struct octo_world *world)
+{
+    struct procedure *procedure = &operator_of(world)->procedure;
+
+    while (procedure_runs(procedure) && !procedure->waits && world->now >= procedure->resumes &&
+           !world->over) {
+        const struct step step = procedure->steps[procedure->step];
+        const enum progress progress = step_run(world, procedure, step.kind, step.machine);
+        if (progress == PROGRESS_WAITS)
+            return;
+        procedure->step = progress == PROGRESS_DONE ? procedure->step + 1 : procedure->step_count;
+        operator_of(world)->disruptions++;
+        operator_of(world)->inspected = 0;
+        step_begin(world, procedure);
+        if (procedure_runs(procedure))
+            continue;
+        if (progress == PROGRESS_DONE)
+            record_fault(world, procedure->kind, 0, 0, procedure->window);
+        else
+            text_request(world, 0, "operator", "abandons %s", octo_fault_text(procedure->kind));
+        start(world, procedure, procedure->held & machines_members(world));
+        procedure->held = 0;
+    }
+}
