@@ -116,7 +116,11 @@ octo_index octo_oracles_committed(const struct octo_oracles *oracles)
 
 octo_term octo_oracles_led(const struct octo_oracles *oracles, octo_node_id node)
 {
-    return oracles->nodes[node].led;
+    for (uint32_t i = oracles->terms.count; i-- > 0;) {
+        if (oracles->terms.items[i].leader == node)
+            return oracles->terms.items[i].term;
+    }
+    return 0;
 }
 
 octo_index octo_oracles_saved(const struct octo_oracles *oracles, octo_node_id node)

@@ -307,8 +307,7 @@ static void answer_written(struct octo_world *world, struct request *request, co
     char text[ANSWER_BYTES_MAX];
 
     request->answer_bytes = size;
-    if (request->owed == OCTO_NEVER)
-        request->owed = world->now;
+    request->owed = world->now;
     if (size < 3 || size > sizeof text || memchr(bytes, '\n', size) != bytes + size - 1) {
         request_fail(world, request, "answers with something other than one line");
         return;
