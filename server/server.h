@@ -258,6 +258,18 @@ struct octo_server_sizes octo_server_sizes(const struct octo_shim_options *optio
 void octo_server_config(const struct octo_shim_options *options,
                         const struct octo_server_sizes *sizes, struct octo_config *config);
 
+/* This describes an attempt to get a client's request to the leader. */
+struct octo_server_attempt {
+    octo_connection connection; /* This is 0 for a CALL, which `token` identifies. */
+    void *token;
+    /* This counts the connection's Redis commands before the request, or before its EXEC. */
+    uint32_t position;
+    const uint8_t *command; /* This is NULL while a session is opened for the request. */
+    uint32_t size;
+    octo_client_id session; /* This is 0 for a read. */
+    uint64_t sequence;
+};
+
 struct octo_server_setup {
     /* The strings and arrays of the options must outlive the server. The server does not check the
      * ranges of octo_shim_check, so that a simulation can go below them. */
@@ -276,7 +288,13 @@ struct octo_server_setup {
      * the simulator's oracles see every event and effect of the kernel. */
     void (*kernel_step)(void *context, struct octo_node *node, struct octo_event *event,
                         struct octo_effects *effects);
-    void *kernel_context;
+    /* Likewise, this takes the place of octo_node_query for the reads of clients. */
+    void (*kernel_query)(void *context, const struct octo_node *node, const uint8_t *command,
+                         uint32_t size, struct octo_buffer *result);
+    /* If this is set, it is told of each attempt. This lets the oracles find the client's commands
+     * in the log. */
+    void (*attempted)(void *context, const struct octo_server_attempt *attempt);
+    void *kernel_context; /* All three functions get this. */
 };
 
 /* octo_server_create copies the setup. It returns NULL if memory is exhausted. */

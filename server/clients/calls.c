@@ -55,6 +55,11 @@ void server_calls_done(struct octo_server *server, struct server_call *call, enu
     answer(server, call->token, fate, result, size);
 }
 
+void *server_calls_token(const struct server_call *call)
+{
+    return call->token;
+}
+
 static void read_stale(struct octo_server *server, void *token,
                        const struct octo_gateway_request *request)
 {

@@ -22,6 +22,7 @@ void server_calls_begin(struct octo_server *server, const struct octo_server_eve
 /* server_calls_done takes the gateway's outcome. */
 void server_calls_done(struct octo_server *server, struct server_call *call, enum octo_fate fate,
                        const uint8_t *result, uint32_t size);
+void *server_calls_token(const struct server_call *call);
 void server_calls_turn(struct octo_server *server);
 /* server_calls_abort answers all calls in flight, because the server exits. */
 void server_calls_abort(struct octo_server *server);

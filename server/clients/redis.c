@@ -8,6 +8,7 @@ struct redis_client {
     struct octo_resp *resp; /* This is NULL if the slot is free. */
     struct redis_client *next_free, *next_dirty;
     octo_caller caller;
+    uint32_t position; /* This is that of the request in flight. */
     octo_time_ns heard;
     octo_time_ns linger_until; /* This is OCTO_NEVER unless the connection is closing. */
     bool waiting;              /* A request is in flight. */
@@ -97,6 +98,7 @@ static bool requests_begin(struct octo_server *server, struct redis_client *clie
             octo_resp_answer(client->resp, OCTO_RESP_DONE, result.bytes, result.size);
         } else {
             client->waiting = true;
+            client->position = request.position;
             octo_gateway_begin(server->gateway, client->caller, server->now,
                                &(struct octo_gateway_request){.command = request.command,
                                                               .size = request.size,
@@ -115,6 +117,13 @@ void server_redis_done(struct octo_server *server, struct redis_client *client, 
     octo_resp_answer(client->resp, resp_outcome(fate), result, size);
     (void)requests_begin(server, client);
     mark_dirty(server, client);
+}
+
+void server_redis_identify(const struct octo_server *server, const struct redis_client *client,
+                           struct octo_server_attempt *attempt)
+{
+    attempt->connection = connection_of(server, client);
+    attempt->position = client->position;
 }
 
 /* ---- Replies and back-pressure --------------------------------------------------------------- */

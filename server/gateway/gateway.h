@@ -22,6 +22,13 @@
 struct octo_gateway;
 typedef uint32_t octo_caller; /* a connection of a client; 0 is none */
 
+struct octo_gateway_attempt {
+    const uint8_t *command; /* This is NULL while a session is opened for the request. */
+    uint32_t size;
+    octo_client_id session; /* This is 0 for a read. */
+    uint64_t sequence;
+};
+
 struct octo_gateway_host {
     void *context;
     struct octo_heap heap;
@@ -34,6 +41,8 @@ struct octo_gateway_host {
                  uint32_t size);
     /* octo_node_query, on the state as it is now. */
     void (*query)(void *context, const uint8_t *command, uint32_t size, struct octo_buffer *result);
+    /* This optional callback observes each attempt for a caller. It must not call the gateway. */
+    void (*attempted)(void *context, void *caller, const struct octo_gateway_attempt *attempt);
 };
 
 struct octo_gateway_options {

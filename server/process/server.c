@@ -46,6 +46,23 @@ static void on_done(void *context, void *caller, enum octo_fate fate, const uint
         server_calls_done(server, caller, fate, result, size);
 }
 
+static void on_attempted(void *context, void *caller, const struct octo_gateway_attempt *made)
+{
+    const struct octo_server *server = context;
+    struct octo_server_attempt attempt = {.command = made->command,
+                                          .size = made->size,
+                                          .session = made->session,
+                                          .sequence = made->sequence};
+
+    if (admin_snapshots_own(&server->admin.snapshots, caller))
+        return;
+    if (server->setup.redis)
+        server_redis_identify(server, caller, &attempt);
+    else
+        attempt.token = server_calls_token(caller);
+    server->setup.attempted(server->setup.kernel_context, &attempt);
+}
+
 static void on_query(void *context, const uint8_t *command, uint32_t size,
                      struct octo_buffer *result)
 {
@@ -55,7 +72,12 @@ static void on_query(void *context, const uint8_t *command, uint32_t size,
     if (admin_snapshot_query(command, size, server->kernel.view.applied, result))
         return;
     result->size = 0; /* This answers a node that runs another state machine. */
-    if (size >= prefix && server->machine->query != NULL)
+    if (size < prefix || server->machine->query == NULL)
+        return;
+    if (server->setup.kernel_query != NULL)
+        server->setup.kernel_query(server->setup.kernel_context, server->kernel.node,
+                                   command + prefix, size - prefix, result);
+    else
         octo_node_query(server->kernel.node, server->machine, command + prefix, size - prefix,
                         result);
 }
@@ -88,11 +110,14 @@ static bool gateway_create(struct octo_server *server)
         .session_idle_ns = server->sizes.spare_session_ns,
         .reads_here = server->options.follower_reads,
     };
-    const struct octo_gateway_host host = {.context = server,
-                                           .heap = server->setup.allocator,
-                                           .send = on_send,
-                                           .done = on_done,
-                                           .query = on_query};
+    const struct octo_gateway_host host = {
+        .context = server,
+        .heap = server->setup.allocator,
+        .send = on_send,
+        .done = on_done,
+        .query = on_query,
+        .attempted = server->setup.attempted != NULL ? on_attempted : NULL,
+    };
     uint8_t seed[8];
 
     server_random(server, seed, sizeof seed);

@@ -68,6 +68,7 @@ struct octo_resp {
     const char *last; /* command, for CLIENT LIST; a name of a table */
 
     struct resp_parser parser;
+    uint32_t commands; /* that have been read */
     struct resp_block command;
     struct resp_batch gathered; /* calls that are complete; `to` is where the next one begins */
     struct resp_batch sent;     /* the part of them that is on its way */

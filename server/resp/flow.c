@@ -71,6 +71,7 @@ bool octo_resp_take(struct octo_resp *client, struct octo_resp_request *request)
     *request = (struct octo_resp_request){
         .command = client->command.bytes + sent->from - HEADER,
         .size = (uint32_t)(sent->to - sent->from + HEADER),
+        .position = client->commands - (client->multi.executing ? 1 : client->gathered.calls),
         .reads = sent->reads,
         .frees = sent->spares && !sent->reads,
         .stale = sent->reads && client->stale,
@@ -149,6 +150,7 @@ static bool command_do(struct octo_resp *client)
 static void command_over(struct octo_resp *client)
 {
     client->server->commands_total++;
+    client->commands++;
     client->command.size = client->gathered.to;
     resp_parser_next(&client->parser);
     if (client->mute == RESP_MUTE_THIS && !is_behind(client))

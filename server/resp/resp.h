@@ -125,6 +125,7 @@ void octo_resp_receive(struct octo_resp *client, const uint8_t *bytes, size_t si
 struct octo_resp_request {
     const uint8_t *command; /* unchanged until octo_resp_answer or octo_resp_release */
     uint32_t size;          /* at most limits.command_bytes_max */
+    uint32_t position;      /* commands of the connection before it, or before its EXEC */
     bool reads;             /* it only reads: octo_node_query will do */
     bool frees;             /* it writes only to free space: for a full disk's reserve */
     bool stale; /* with reads: the connection asked for stale reads (READONLY): any node's state
