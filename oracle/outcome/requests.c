@@ -198,7 +198,8 @@ static void read_attempted(struct octo_oracles *oracles, uint32_t number, uint32
     for (; count > 0; count--) {
         struct outcome_command *command = outcome_command_at(oracles, number);
         if (!command->sent.reads)
-            outcome_broken(oracles, OCTO_PROPERTY_OUTCOME, number, "is a write, but sent as a read");
+            outcome_broken(oracles, OCTO_PROPERTY_OUTCOME, number,
+                           "is a write, but sent as a read");
         /* The earlier commands of the connection have ended, so the read must see them. The answer
          * may come from any attempt, so later attempts do not raise the index. */
         if (command->route != ROUTE_QUERY)

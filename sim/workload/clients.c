@@ -1,5 +1,8 @@
-/* This creates the clients and counts their operations. The engine makes them act. */
+/* This creates the clients, paces them and counts their operations. The engine makes them act. */
 #include "sim/workload/user_commands.h"
+
+#define BURST_SPREAD_NS (OCTO_MS / 2)
+#define QUIET_THINK_NS  (OCTO_MS / 2)
 
 bool clients_create(struct octo_world *world, uint32_t command_bytes, uint32_t result_bytes)
 {
@@ -26,6 +29,69 @@ uint32_t clients_force_from(const struct octo_world *world)
 {
     const uint32_t operations = world->options.operations;
     return operations < 8 ? operations : operations / 2;
+}
+
+octo_time_ns client_delay(struct octo_world *world, const struct octo_key *key, octo_time_ns bound)
+{
+    return world_value(world, VALUE_DELAY, octo_range(world_decide(world, key), bound));
+}
+
+octo_time_ns client_first_start(struct octo_world *world, uint32_t number)
+{
+    const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_THINK);
+    const octo_time_ns bound =
+        world->drawing.burst_ns != 0 ? BURST_SPREAD_NS : 2 * world->drawing.think_ns;
+
+    if (world->clients->script != NULL)
+        return script_start(world, number);
+    return CLIENT_BEGIN_NS + client_delay(world, &key, bound);
+}
+
+octo_time_ns client_next_start(struct octo_world *world, uint32_t number)
+{
+    const struct octo_drawing *drawing = &world->drawing;
+    struct client *client = &world->clients->clients[number];
+    const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_THINK);
+    octo_time_ns wake = world->now + 1;
+    octo_time_ns bound = 2 * drawing->think_ns;
+
+    if (world->clients->script != NULL)
+        return script_start(world, number);
+    client->in_burst++;
+    if (world->quiet || client->in_burst < drawing->burst_operations) {
+        bound = QUIET_THINK_NS;
+    } else if (drawing->burst_ns != 0) {
+        client->in_burst = 0;
+        wake = (world->now / drawing->burst_ns + 1) * drawing->burst_ns;
+        bound = BURST_SPREAD_NS;
+    }
+    return wake + client_delay(world, &key, bound);
+}
+
+bool client_strikes(struct octo_world *world, uint32_t number, enum octo_fault fault,
+                    const struct octo_key *key, uint32_t ppm, uint64_t *bits)
+{
+    if (world_calm(world) || !world->drawing.on[fault])
+        return false;
+    const uint32_t operation = world->clients->clients[number].operation;
+    const bool due = operation >= clients_force_from(world) && world->faults[fault] == 0;
+    return world_chance(world, key, ppm, due, bits);
+}
+
+octo_time_ns client_crash_time(struct octo_world *world, uint32_t number)
+{
+    const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_CRASH);
+    const uint32_t ppm = world->drawing.client_crash_ppm;
+    uint64_t bits;
+
+    if (!client_strikes(world, number, OCTO_FAULT_CLIENT_CRASH, &key, ppm, &bits))
+        return OCTO_NEVER;
+    const uint64_t delay = octo_mix(bits);
+    octo_time_ns after = 0;
+    /* Half of the crashes happen at once, and so does a forced one. */
+    if (octo_strikes(delay, 500000) && octo_strikes(bits, ppm))
+        after = octo_range(octo_mix(delay), 4 * world->drawing.latency_base_ns);
+    return world->now + world_value(world, VALUE_AFTER, after);
 }
 
 uint32_t clients_ended(const struct octo_world *world)

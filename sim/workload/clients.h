@@ -124,6 +124,19 @@ octo_time_ns clients_waiting(const struct octo_world *world);
 /* From this operation on, a client fault that is on and has not occurred is forced. */
 uint32_t clients_force_from(const struct octo_world *world);
 
+/* client_first_start and client_next_start return when a client begins its first and its next
+ * operation. OCTO_NEVER has the same meaning as for script_start. client_delay decides a delay that
+ * is shorter than `bound`. */
+octo_time_ns client_first_start(struct octo_world *world, uint32_t number);
+octo_time_ns client_next_start(struct octo_world *world, uint32_t number);
+octo_time_ns client_delay(struct octo_world *world, const struct octo_key *key, octo_time_ns bound);
+
+/* client_strikes decides whether a fault hits the client's current operation. client_crash_time
+ * returns when the client crashes in that operation, or OCTO_NEVER. */
+bool client_strikes(struct octo_world *world, uint32_t number, enum octo_fault fault,
+                    const struct octo_key *key, uint32_t ppm, uint64_t *bits);
+octo_time_ns client_crash_time(struct octo_world *world, uint32_t number);
+
 /* clients_command makes the command of an operation, which random and choice stand for; valid until
  * the next call. */
 struct octo_buffer clients_command(const struct octo_world *world, uint32_t operation,

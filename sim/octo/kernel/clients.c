@@ -3,13 +3,11 @@
 #include "sim/workload/user_commands.h"
 #include "sim/octo/kernel/engine.h"
 
-#define REDIRECTS_MAX   3u             /* hints in a row before a pause */
-#define PAUSE_NS        (20 * OCTO_MS) /* before another try, and as much again by chance */
-#define READ_ASIDE_PPM  500000u        /* reads that also go to who led before */
-#define BURST_SPREAD_NS (OCTO_MS / 2)
-#define QUIET_THINK_NS  (OCTO_MS / 2)
-#define SESSIONS_SPARE  8u /* for crashes: give-ups leave them alone */
-#define CLOSES_PPM      400000u
+#define REDIRECTS_MAX  3u             /* hints in a row before a pause */
+#define PAUSE_NS       (20 * OCTO_MS) /* before another try, and as much again by chance */
+#define READ_ASIDE_PPM 500000u        /* reads that also go to who led before */
+#define SESSIONS_SPARE 8u             /* for crashes: give-ups leave them alone */
+#define CLOSES_PPM     400000u
 
 /* Sets the client's timer, instead of the one before. A crash comes first. */
 static void client_timer(struct octo_world *world, uint32_t number, octo_time_ns time)
@@ -31,18 +29,10 @@ static void client_timer(struct octo_world *world, uint32_t number, octo_time_ns
 /* ---- Between operations ------------------------------------------------------------------------
  */
 
-/* Draws a delay below `bound`. */
-static octo_time_ns delay_decide(struct octo_world *world, const struct octo_key *key,
-                                 octo_time_ns bound)
-{
-    return world_value(world, VALUE_DELAY, octo_range(world_decide(world, key), bound));
-}
-
-/* Sets the timer of an idle client for its next `op` line, or cancels it. */
-static void script_wait(struct octo_world *world, uint32_t number)
+/* Sets the timer of an idle client for its next operation, or cancels it. */
+static void client_wait(struct octo_world *world, uint32_t number, octo_time_ns start)
 {
     struct client *client = &world->clients->clients[number];
-    const octo_time_ns start = script_start(world, number);
 
     if (start != OCTO_NEVER) {
         client_timer(world, number, start);
@@ -54,26 +44,8 @@ static void script_wait(struct octo_world *world, uint32_t number)
 
 static void client_rest(struct octo_world *world, uint32_t number)
 {
-    const struct octo_drawing *drawing = &world->drawing;
-    struct client *client = &world->clients->clients[number];
-    const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_THINK);
-    octo_time_ns wake = world->now + 1;
-    octo_time_ns bound = 2 * drawing->think_ns;
-
-    client->state = CLIENT_IDLE;
-    if (world->clients->script != NULL) {
-        script_wait(world, number);
-        return;
-    }
-    client->in_burst++;
-    if (world->quiet || client->in_burst < drawing->burst_operations) {
-        bound = QUIET_THINK_NS;
-    } else if (drawing->burst_ns != 0) {
-        client->in_burst = 0;
-        wake = (world->now / drawing->burst_ns + 1) * drawing->burst_ns;
-        bound = BURST_SPREAD_NS;
-    }
-    client_timer(world, number, wake + delay_decide(world, &key, bound));
+    world->clients->clients[number].state = CLIENT_IDLE;
+    client_wait(world, number, client_next_start(world, number));
 }
 
 /* Leaves the session, if it has one, for another. */
@@ -105,7 +77,7 @@ static void operation_end(struct octo_world *world, uint32_t number, uint32_t *c
     clients_progressed(world, client);
     const uint32_t waiting = world->clients->script != NULL ? script_ended(world, number) : number;
     if (waiting != number)
-        script_wait(world, waiting);
+        client_wait(world, waiting, script_start(world, waiting));
     client_rest(world, number);
 }
 
@@ -150,17 +122,6 @@ static octo_node_id target_choose(struct octo_world *world, uint32_t number)
     return (octo_node_id)world_value_in(world, VALUE_NODE, 1 + (int64_t)drawn, 1, nodes);
 }
 
-/* Half way, a kind that never struck is forced once: every run that has it on shows it. */
-static bool client_strikes(struct octo_world *world, uint32_t number, enum octo_fault fault,
-                           const struct octo_key *key, uint32_t ppm, uint64_t *bits)
-{
-    if (world_calm(world) || !world->drawing.on[fault])
-        return false;
-    const uint32_t operation = world->clients->clients[number].operation;
-    const bool due = operation >= clients_force_from(world) && world->faults[fault] == 0;
-    return world_chance(world, key, ppm, due, bits);
-}
-
 /* A read has no effect, and may be asked anywhere. Who led before may not know yet that it leads no
  * more: what it answers is judged like any other answer. */
 static void read_aside(struct octo_world *world, uint32_t number)
@@ -198,27 +159,6 @@ static void attempt_send(struct octo_world *world, uint32_t number)
         packets_request(world, number, true, late);
     }
     client_timer(world, number, world->now + world->drawing.timeout_ns);
-}
-
-/* Decides whether, and how soon after its request, the client crashes in this operation. */
-static void crash_decide(struct octo_world *world, uint32_t number)
-{
-    struct client *client = &world->clients->clients[number];
-
-    client->crash_at = OCTO_NEVER;
-    if (world->clients->sessions >= replicas_of(world)->config.sessions_max)
-        return;
-    const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_CRASH);
-    uint64_t bits;
-    if (!client_strikes(world, number, OCTO_FAULT_CLIENT_CRASH, &key,
-                        world->drawing.client_crash_ppm, &bits))
-        return;
-    const uint64_t delay = octo_mix(bits);
-    octo_time_ns after = 0;
-    /* At once, in half of the cases; the forced one too. */
-    if (octo_strikes(delay, 500000) && octo_strikes(bits, world->drawing.client_crash_ppm))
-        after = octo_range(octo_mix(delay), 4 * world->drawing.latency_base_ns);
-    client->crash_at = world->now + world_value(world, VALUE_AFTER, after);
 }
 
 /* Asks for a session: like an operation, but that nothing is lost with it. */
@@ -259,7 +199,8 @@ static void operation_begin(struct octo_world *world, uint32_t number)
         world->over = true;
     if (!world_calm(world))
         clients->begun_loud = clients->begun;
-    crash_decide(world, number);
+    const bool may_crash = clients->sessions < replicas_of(world)->config.sessions_max;
+    client->crash_at = may_crash ? client_crash_time(world, number) : OCTO_NEVER;
     attempt_send(world, number);
     if (client->crash_at <= world->now)
         client_crash(world, number);
@@ -308,7 +249,7 @@ static void client_pause(struct octo_world *world, uint32_t number)
     key.attempt = client->attempt;
     client->state = CLIENT_PAUSING;
     client->redirects = 0;
-    client_timer(world, number, world->now + PAUSE_NS + delay_decide(world, &key, PAUSE_NS));
+    client_timer(world, number, world->now + PAUSE_NS + client_delay(world, &key, PAUSE_NS));
 }
 
 static void hears_not_leader(struct octo_world *world, uint32_t number, octo_node_id leader)
@@ -478,19 +419,12 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
 
 void clients_begin(struct octo_world *world)
 {
-    const octo_time_ns most =
-        world->drawing.burst_ns != 0 ? BURST_SPREAD_NS : 2 * world->drawing.think_ns;
-
     for (uint32_t number = 0; number < world->clients->count; number++) {
         struct client *client = &world->clients->clients[number];
         session_begin(world, number);
         client->state = CLIENT_IDLE;
         client->crash_at = OCTO_NEVER;
-        const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_THINK);
-        if (world->clients->script != NULL)
-            script_wait(world, number);
-        else
-            client_timer(world, number, CLIENT_BEGIN_NS + delay_decide(world, &key, most));
+        client_wait(world, number, client_first_start(world, number));
     }
 }
 

@@ -1,4 +1,5 @@
 /* This is the engine of whole servers: each node is a process that runs server/server.h. */
+#include "sim/octo/server/clients.h"
 #include "sim/octo/server/operator.h"
 #include "sim/octo/server/state.h"
 #include "sim/workload/clients.h"
@@ -48,7 +49,7 @@ static bool engine_create(struct octo_world *world)
         process_create(machine);
     }
     settings_create(world);
-    return operator_create(world);
+    return server_clients_create(world) && operator_create(world);
 }
 
 void cluster_observe(struct octo_world *world, const struct cluster_observer *observer)
@@ -93,6 +94,7 @@ const struct octo_engine octo_engine_server = {
     .link_changed = engine_link_changed,
     .item = timer_item,
     .item_identity = engine_item_identity,
+    .clients_continue = server_clients_continue,
     .clients_waiting = clients_waiting,
     .at_rest = engine_at_rest,
     .unmet = operator_unmet,

@@ -1,5 +1,6 @@
 /* The event loop of a simulated process (server/server.h), its directory and its library calls. */
 #include "sim/machine/guard.h"
+#include "sim/octo/server/clients.h"
 #include "sim/octo/server/state.h"
 
 #define SYSTEM_CALL_NS 50000u /* Opening a directory or a port takes this long. */
@@ -306,6 +307,23 @@ void process_create(struct machine *machine)
     timer_init(&machine->called, on_called, machine, 0x300u + machine->id);
 }
 
+static void kernel_query(void *context, const struct octo_node *node, const uint8_t *command,
+                         uint32_t size, struct octo_buffer *result)
+{
+    struct machine *const machine = context;
+
+    server_clients_query(machine->world, machine->id, node, command, size, result);
+    step_leave_if_ended(machine);
+}
+
+static void attempted(void *context, const struct octo_server_attempt *attempt)
+{
+    struct machine *const machine = context;
+
+    server_clients_attempted(machine->world, machine->id, attempt);
+    step_leave_if_ended(machine);
+}
+
 static struct octo_server *server_create(struct machine *machine)
 {
     struct server_engine *const servers = servers_of(machine->world);
@@ -323,6 +341,8 @@ static struct octo_server *server_create(struct machine *machine)
         .redis = servers->redis,
         .callers_max = options->clients_max,
         .kernel_step = kernel_step,
+        .kernel_query = kernel_query,
+        .attempted = attempted,
         .kernel_context = machine,
     };
 

@@ -51,6 +51,7 @@ enum unusual {
     UNUSUAL_FEW_SESSIONS,
     UNUSUAL_LITTLE_MEMORY,
     UNUSUAL_SHORT_QUEUES,
+    UNUSUAL_SHORT_PIPELINES,
 };
 
 struct addresses {
@@ -205,6 +206,10 @@ static void sizes_draw(struct octo_world *world, struct octo_shim_options *optio
     if (in_swarm(world, UNUSUAL_LITTLE_MEMORY, 8, &bits)) {
         options->output_bytes_max = 2 * REQUEST_BYTES;
         sizes->client_memory_bytes = (4 + octo_range(bits, 28)) * options->output_bytes_max;
+    }
+    if (unusual(world, UNUSUAL_SHORT_PIPELINES, 4, &bits)) {
+        sizes->pipeline_max = 1 + (uint32_t)octo_range(bits, 6);
+        sizes->client_input_bytes = 32u << octo_range(octo_mix(bits), 6);
     }
     if (in_swarm(world, UNUSUAL_SHORT_QUEUES, 8, &bits))
         sizes->queue_bytes = sizes->kernel.message_bytes_max + 64;

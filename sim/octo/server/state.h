@@ -104,7 +104,8 @@ struct server_engine {
 
     struct pool pool;
     struct sockets sockets;
-    struct machine *stepping; /* This machine's server is in a step. */
+    struct server_clients *clients; /* See client_state.h. */
+    struct machine *stepping;       /* This machine's server is in a step. */
     struct addresses *addresses[UINT8_MAX + 1];
     const struct cluster_observer *observers[OBSERVERS_MAX];
     uint32_t observer_count;

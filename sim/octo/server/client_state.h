@@ -1,0 +1,199 @@
+/* The state of the simulated clients, and the calls between their files.
+ *
+ *     clients.c            when a client sends an operation, to which node, and when it crashes
+ *     library_calls.c      clients that use the library's calls
+ *     redis_connection.c   the connections of Redis clients, and the replies that they expect
+ *     redis_commands.c     what Redis clients send
+ *     outcomes.c           what the oracles are told, and whether a refusal has a cause
+ *
+ * A client has one operation at a time, and never sends a write again. Several clients share a
+ * Redis connection, like the threads of a program, so that their commands form a pipeline.
+ */
+#ifndef OCTO_SIM_OCTO_SERVER_CLIENT_STATE_H
+#define OCTO_SIM_OCTO_SERVER_CLIENT_STATE_H
+
+#include "oracle/outcome/outcome.h"
+#include "sim/octo/server/clients.h"
+#include "sim/octo/server/state.h"
+#include "sim/workload/clients.h"
+
+#define NO_CLIENT UINT32_MAX
+
+/* These are the details of CLIENT_CONNECTION decisions. Plans contain the numbers. */
+enum connection_detail {
+    CONNECTION_HABITS = 1, /* This selects the rates of the others for a whole run. */
+    CONNECTION_GREETING = 2,
+    CONNECTION_EXTRA = 3,  /* Other commands precede an operation. */
+    CONNECTION_ENDING = 4, /* The client leaves the node after an operation. */
+    CONNECTION_STALE = 5,  /* A read of the library is a stale one. */
+    CONNECTION_STAYS = 6,  /* The client stays with a node that has failed it. */
+};
+
+/* This is a command whose outcome a client is waiting for. */
+struct sent {
+    uint32_t number; /* The oracles have given it this number. */
+    uint32_t client; /* This is NO_CLIENT if the command is not part of a current operation. */
+    uint32_t operation;
+    octo_node_id machine;
+    octo_time_ns at;
+    bool reads, frees, too_large;
+    bool turned_away; /* The server has refused its connection. */
+};
+
+struct server_client {
+    struct timer timer;
+    uint32_t number;
+    bool moves; /* It does not use client->target again. */
+    /* The current operation consists of this many commands, of which some have ended. */
+    uint32_t commands, ended, answered, refused;
+    struct redis_connection *connection; /* The operation uses this, or waits until it is open. */
+    struct library_call *call;
+};
+
+/* These are the latest times at which something happened that can explain a refusal. */
+struct machine_troubles {
+    octo_time_ns ended, allocation_failed;
+    octo_time_ns calls_exceeded; /* More calls were pending than the server takes. */
+    uint32_t calls;
+    octo_time_ns leader_since;   /* This is OCTO_NEVER while the library reports no leader. */
+    octo_time_ns readable_since; /* This is OCTO_NEVER while the kernel cannot answer a query. */
+};
+struct kernel_refusals {
+    octo_time_ns sessions_full, session_gone, result_lost, no_space;
+    octo_time_ns
+        no_reserve; /* There was no space for a session or for a command that frees some. */
+};
+
+struct server_clients {
+    struct server_client *clients;
+    struct pool pool;
+    uint32_t sharing; /* This many clients share a connection. */
+    uint32_t extra_ppm, ending_ppm, stale_ppm;
+    struct redis_connection **current; /* Each group of clients sends on this connection. */
+    struct redis_connection *open;     /* This lists all connections, including those that end. */
+    struct library_call *free_calls;
+    struct octo_buffer output; /* This collects the bytes of one write to a socket. */
+    struct octo_buffer command, calls, result; /* These are scratch buffers. */
+    struct machine_troubles troubles[OCTO_SIM_NODES_MAX + 1];
+    struct kernel_refusals refusals;
+};
+
+static inline struct server_clients *server_clients_of(const struct octo_world *world)
+{
+    return servers_of(world)->clients;
+}
+
+/* ---- clients.c ------------------------------------------------------------------------------- */
+
+/* client_decides makes a decision about the client's current operation. */
+bool client_decides(struct octo_world *world, uint32_t number, enum connection_detail detail,
+                    uint32_t ppm, uint64_t *bits);
+
+/* client_machine_choose sets client->target to a machine with a process, and returns false if there
+ * is none. */
+bool client_machine_choose(struct octo_world *world, uint32_t number);
+
+/* client_postpone makes the client try again later to send an operation that it has not sent. */
+void client_postpone(struct octo_world *world, uint32_t number);
+
+/* client_command_ended ends one of the commands of the operation, and the last one ends the
+ * operation. The outcome is OCTO_FATE_NONE if the client gets no reply. client_refused ends an
+ * operation that is not sent. */
+void client_command_ended(struct octo_world *world, uint32_t number, enum octo_fate outcome,
+                          const uint8_t *result, uint32_t size);
+void client_refused(struct octo_world *world, uint32_t number, enum octo_fate reason);
+
+/* ---- outcomes.c ------------------------------------------------------------------------------ */
+
+bool outcomes_create(struct octo_world *world) OCTO_MUST_USE;
+
+/* outcome_sent tells the oracles of a command of the client's current operation. It completes
+ * `command`. */
+struct sent outcome_sent(struct octo_world *world, uint32_t number,
+                         struct octo_outcome_command *command);
+
+/* outcome_told judges the outcome of a command, and passes it on to its client. */
+void outcome_told(struct octo_world *world, const struct sent *sent, enum octo_fate outcome,
+                  const uint8_t *result, uint32_t size);
+
+/* outcome_limit_ns returns the virtual time within which an undisturbed server reports an outcome.
+ * outcome_undisturbed_since returns when a pause or a wrong clock last delayed the machine's
+ * process, or OCTO_NEVER if that may still be so. */
+octo_time_ns outcome_limit_ns(struct octo_world *world, octo_node_id machine);
+octo_time_ns outcome_undisturbed_since(const struct octo_world *world, octo_node_id machine);
+
+/* outcome_interrupted returns true if the machine's process is stopping, or has ended since then.
+ */
+bool outcome_interrupted(const struct octo_world *world, octo_node_id machine, octo_time_ns since);
+
+/* ---- library_calls.c ------------------------------------------------------------------------- */
+
+/* library_send makes the call for the client's operation. library_abandon stops waiting for it. */
+void library_send(struct octo_world *world, uint32_t number);
+void library_abandon(struct octo_world *world, uint32_t number);
+/* library_attempted notes an attempt for a call, and returns the number of its command. */
+uint32_t library_attempted(struct octo_world *world, const struct octo_server_attempt *attempt);
+/* library_reader returns a client that waits for this read, or NO_CLIENT. */
+uint32_t library_reader(const struct octo_world *world, const uint8_t *command, uint32_t size);
+
+/* ---- redis_connection.c ---------------------------------------------------------------------- */
+
+/* This is a reply that a connection is waiting for. */
+struct expected {
+    struct expected *next;
+    enum { EXPECT_TEXT = 1, EXPECT_COMMAND, EXPECT_EXEC, EXPECT_END } kind;
+    uint8_t protocol;
+    uint8_t muted;    /* This many commands without a reply precede it. */
+    uint32_t echo_at; /* The reply of EXEC has `text` at this position, unless `text` is empty. */
+    char text[24];    /* The reply begins with this. */
+    struct sent sent; /* This is set for COMMAND and EXEC. */
+};
+
+/* A connection stays in the arena after it is closed, because the server may still execute it. */
+struct redis_connection {
+    struct redis_connection *next, *previous;
+    struct socket *socket; /* This is NULL once it is closed. */
+    struct timer timer;
+    uint32_t number; /* The oracles have given it this number. */
+    uint32_t opener; /* This client has opened it. */
+    octo_node_id machine;
+    octo_time_ns opened_at;
+    octo_time_ns waits_since; /* The first expected reply has been awaited since then. */
+    bool connected, paused, replied;
+    bool ends;  /* It takes no further operation. */
+    bool bulky; /* Its replies may exceed the server's limit for unread output. */
+
+    /* The server has this state once it has read all that was sent. */
+    uint32_t position;
+    uint8_t protocol, muted;
+    bool stale, inlined;
+
+    struct expected *first, *last;
+    struct octo_buffer input; /* This holds an incomplete reply. */
+};
+
+/* redis_send sends the client's operation, as soon as its group has a connection. */
+void redis_send(struct octo_world *world, uint32_t number);
+/* redis_close closes a connection. Its pending commands have an unknown outcome. */
+void redis_close(struct octo_world *world, struct redis_connection *connection,
+                 enum socket_ending ending);
+/* redis_retire makes later operations use another connection. This one is closed once it has all of
+ * its replies. */
+void redis_retire(struct octo_world *world, struct redis_connection *connection);
+/* redis_pause stops reading replies for a while. */
+void redis_pause(struct octo_world *world, struct redis_connection *connection, octo_time_ns span);
+/* redis_written judges the effect WRITE, in case it refuses a new connection. */
+void redis_written(struct octo_world *world, octo_node_id machine,
+                   const struct octo_server_effect *effect);
+/* redis_expect appends an expected reply, which the caller may complete. */
+struct expected *redis_expect(struct octo_world *world, struct redis_connection *connection,
+                              const char *text);
+
+/* ---- redis_commands.c ------------------------------------------------------------------------ */
+
+/* redis_greet writes the first commands of a connection. redis_write writes the client's operation,
+ * and may end the connection after it. */
+void redis_greet(struct octo_world *world, struct redis_connection *connection);
+void redis_write(struct octo_world *world, struct redis_connection *connection, uint32_t number);
+
+#endif
