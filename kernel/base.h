@@ -86,7 +86,8 @@ static inline uint32_t octo_slot(octo_node_id id)
     E(BEHIND, -33, "the learner has not caught up yet")                           \
     E(OLD_RELEASE, -34, "a member may be too old to read it: upgrade it")         \
     E(NO_MAJORITY, -35, "too few of the resulting voters respond")                \
-    E(NO_CANDIDATE, -36, "none of the resulting voters could lead")
+    E(NO_CANDIDATE, -36, "none of the resulting voters could lead")               \
+    E(FOUNDERS, -37, "the node was formatted as a founder, but was added later")
 
 enum octo_err {
 #define OCTO_ERR_ENUM(name, value, text) OCTO_ERR_##name = (value),

@@ -128,6 +128,8 @@ struct octo_transport_config {
     uint32_t later;
     /* If this is not 0, the endpoint reports RECEIVING at this interval. */
     octo_time_ns receiving_ns;
+    /* Peers receive this byte with each message of this node. Its meaning is up to the host. */
+    uint8_t tag;
 };
 
 /* Streams are numbered 0 .. streams() - 1. A number is reused after its stream has closed. */
@@ -172,6 +174,9 @@ struct octo_transport_event {
     uint64_t detail;
     /* For STRANGER and WRONG_KEY, this is the key that the peer presented. */
     uint8_t key[OCTO_TRANSPORT_KEY_BYTES];
+    /* For MESSAGE, this is the `tag` of the sender. It is 0 if the sender is too old to have one.
+     */
+    uint8_t tag;
 };
 
 /* These counters start at init. */

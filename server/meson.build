@@ -25,6 +25,7 @@ server_sources = files(
   'gateway/gateway.c',
   'gateway/lists.c',
   'peers/connections.c',
+  'peers/founders.c',
   'peers/membership.c',
   'peers/table.c',
   'process/config.c',

@@ -204,7 +204,8 @@ static void transport_events(struct octo_server *server)
             lane_changed(server, &event);
             break;
         case OCTO_TRANSPORT_MESSAGE:
-            deliver(server, &event);
+            if (server_founders_admit(server, &event))
+                deliver(server, &event);
             break;
         case OCTO_TRANSPORT_REFUSED:
             refusal_log(server, &event);
@@ -452,6 +453,7 @@ enum octo_err server_peers_create(struct octo_server *server,
         .silence_ns = server->sizes.silence_ns,
         .redial_ns = server->sizes.redial_ns,
         .lanes = server->setup.lanes,
+        .tag = server_founders_tag(server),
         .later = (2u << OCTO_NODES_MAX) - 2};
 
     memcpy(config.secret, secret, sizeof config.secret);

@@ -99,14 +99,19 @@ void server_membership_connected(struct octo_server *server, octo_node_id node)
     server->membership.to_introduce |= octo_members_bit(octo_slot(node));
 }
 
+bool server_introduction_decode(const uint8_t *bytes, uint32_t size, struct octo_members *members)
+{
+    return size != 0 && bytes[0] == FRAME_INTRODUCTION &&
+           octo_members_decode(bytes + 1, size - 1, members) == OCTO_ERR_OK;
+}
+
 bool server_membership_frame(struct octo_server *server, octo_node_id from, const uint8_t *bytes,
                              uint32_t size)
 {
     struct octo_members members;
 
     (void)from;
-    if (size == 0 || bytes[0] != FRAME_INTRODUCTION ||
-        octo_members_decode(bytes + 1, size - 1, &members) != OCTO_ERR_OK)
+    if (!server_introduction_decode(bytes, size, &members))
         return false;
     octo_roster_introduce(&server->membership.table, &members);
     server->membership.table_changed = true;
@@ -175,6 +180,7 @@ void server_membership_turn(struct octo_server *server)
 
     if (server->kernel.node == NULL || server->life.stopping)
         return;
+    server_founders_turn(server);
     if (membership->log_changed)
         log_follow(server);
     removals_follow(server);

@@ -22,6 +22,11 @@ static const struct {
      {"the directory belongs to another node of this cluster",
       "Check directory and node-id of this node's configuration: one of them is another's.",
       false}},
+    {OCTO_ERR_FOUNDERS,
+     {"the node was initialized as a founder, but the cluster added it later",
+      "It was initialized without --joins, and has none of the cluster's data. Move its directory "
+      "away, run octoctl init with --joins, and start it again.",
+      false}},
     {OCTO_ERR_VERSION,
      {"the data were written by a newer version of octod",
       "Start that version, or a newer one, on this directory.", false}},

@@ -242,6 +242,7 @@ enum octo_err endpoint_init(const struct noise_suite *suite, void *block, size_t
     made->suite = suite;
     memcpy(made->key, key, sizeof key);
     made->cluster_id = full.cluster_id;
+    made->tag = full.tag;
     made->node_id = full.node_id;
     memcpy(made->secret, full.secret, sizeof made->secret);
     memcpy(made->random, full.random, sizeof made->random);

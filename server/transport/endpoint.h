@@ -88,6 +88,7 @@ struct link {
     octo_time_ns ping_at;
     octo_time_ns receiving_at; /* It reports progress then; 0 if no message is incomplete. */
     uint64_t source;
+    uint8_t tag; /* On an accepted link, this is what HELLO said. */
 
     enum octo_refusal refusal;
     uint64_t detail;
@@ -127,6 +128,7 @@ struct octo_endpoint {
     uint8_t key[NOISE_KEY_BYTES]; /* This is the public key of `secret`. */
     uint64_t cluster_id;
     octo_node_id node_id;
+    uint8_t tag;
     uint8_t secret[NOISE_KEY_BYTES];
     uint8_t random[32];
     struct octo_transport_peer keys[OCTO_TRANSPORT_PEERS_MAX];

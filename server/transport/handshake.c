@@ -10,7 +10,7 @@
 
 #define GREETING_BYTES 8u
 #define FIRST_BYTES    (GREETING_BYTES + NOISE_FIRST_BYTES)
-#define HELLO_BYTES    24u /* cluster u64, from u32, to u32, kind u8, zero u8 x 7 */
+#define HELLO_BYTES    24u /* cluster u64, from u32, to u32, kind u8, tag u8, zero u8 x 6 */
 #define WELCOME_BYTES  24u /* verdict u32, longest message u32, cluster u64, node u32, lanes u32 */
 #define VERSION        1u
 #define VERSION_AT     7u
@@ -158,6 +158,7 @@ static void third(struct octo_endpoint *endpoint, struct link *link, octo_time_n
         return;
     }
     link->kind = (enum link_kind)hello[16];
+    link->tag = hello[17];
     noise_split(&link->handshake, &link->sending, &link->receiving);
 
     const uint64_t cluster = octo_get_u64(hello);
@@ -192,6 +193,7 @@ static void second(struct octo_endpoint *endpoint, struct link *link, octo_time_
     octo_put_u32(hello + 8, endpoint->node_id);
     octo_put_u32(hello + 12, link->node);
     hello[16] = (uint8_t)link->kind;
+    hello[17] = endpoint->tag;
     if (!put(endpoint, link, NULL, 0, hello, sizeof hello)) {
         link_refuse(endpoint, link, now, OCTO_REFUSAL_ALTERED, 0);
         return;

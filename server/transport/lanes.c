@@ -71,6 +71,7 @@ static void deliver(struct octo_endpoint *endpoint, const struct link *link, enu
         .lane = lane,
         .bytes = bytes,
         .size = size,
+        .tag = link->tag,
     };
     if (vouched(endpoint, event)) {
         endpoint->counts.messages_received++;

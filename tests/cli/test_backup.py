@@ -421,6 +421,35 @@ class Backup(unittest.TestCase):
             self.assertEqual(octoctl(*restore, founders).returncode, 2)
         self.assertNotIn("founding", cluster.restore(1, file, "--cluster-id", "4712"))
 
+    def test_nodes_that_disagree_about_their_founders(self):
+        """Nodes 2 and 3 are initialized without --joins, so they elect a leader of their own."""
+        cluster = self.grown(3)
+        for node in (2, 3):
+            cluster.control("init", "--config", cluster.config(node))
+        cluster.start(2, 3)
+        cluster.wait(lambda: cluster.status(2)["leader"] in (2, 3), "a second leader")
+        strays = {node: cluster.processes.pop(node) for node in (2, 3)}
+        for node, process in strays.items():
+            self.stack.callback(process.kill)
+        for node, process in strays.items():
+            cluster.add(node)
+            self.assertEqual(process.wait(30), 1)
+            self.assertRegex(cluster.log(node), r"halted .* without --joins")
+        shutil.rmtree(cluster.path / "n2")
+        cluster.control("init", "--config", cluster.config(2), "--joins")
+        cluster.start(2)
+        cluster.members("promote", 2)
+        with cluster.client(2) as client:
+            self.assertEqual(client("GET", "a"), b"1")
+        cluster.stop()
+
+        # Without a membership change, neither side can tell which of them is wrong.
+        cluster.list_nodes(1, [1, 2])
+        again = self.again(cluster, {}, start=(1, 2))
+        for node, says in ((1, "node=2 says=3 own=2"), (2, "node=1 says=2 own=3")):
+            again.wait(lambda: f"reason=founders {says}" in again.log(node), "a refusal")
+        self.assertEqual([again.status(node)["term"] for node in (1, 2)], [0, 0])
+
     def test_snapshot_and_wal(self):
         cluster = self.cluster()
         with cluster.client(1) as client:

@@ -1,0 +1,90 @@
+#include "server/process/state.h"
+
+#define TAG_PRESENT  0x80u /* The other bits of a tag count the founders. */
+#define LOG_PAUSE_NS (10 * OCTO_SECOND)
+
+uint8_t server_founders_tag(const struct octo_server *server)
+{
+    return (uint8_t)(TAG_PRESENT | server->kernel.config.node_count);
+}
+
+/* A node that has joined does not know the founders, but it knows that it is not one of them. */
+static bool disagrees(const struct octo_server *server, octo_node_id node, uint32_t founders)
+{
+    const uint32_t own = server->kernel.config.node_count;
+
+    if (own == 0)
+        return server->options.node_id <= founders;
+    return founders == 0 ? node <= own : founders != own;
+}
+
+static uint64_t members_hash(const struct octo_members *members)
+{
+    uint8_t bytes[OCTO_MEMBERS_BYTES_MAX];
+
+    return octo_hash(bytes, octo_members_encode(members, bytes), 0) | 1;
+}
+
+/* Only a node whose log has changed the members sends introductions. Until the kernel is ready,
+ * this node does not know whether its own log has. */
+static void decide(struct octo_server *server, struct server_dissenter *peer)
+{
+    const struct octo_config *config = &server->kernel.config;
+    struct octo_members members;
+
+    octo_node_members(server->kernel.node, &members);
+    if (members.index != 0) {
+        /* Earlier releases let a node without `joins` receive the log. Its founders ceased to
+         * matter with the entry that added it, so it stays a member after the upgrade. */
+        peer->accepted = peer->accepted || members_hash(&members) == peer->members_hash;
+    } else if (config->node_count != 0 && peer->lists_self && config->node_id > peer->founders) {
+        server->kernel.halted = OCTO_ERR_FOUNDERS;
+    }
+}
+
+void server_founders_turn(struct octo_server *server)
+{
+    struct server_founders *founders = &server->membership.founders;
+
+    if (founders->undecided == 0 || !server_kernel_runs(server) ||
+        server->kernel.view.role == OCTO_ROLE_STARTING)
+        return;
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++)
+        if ((founders->undecided & octo_members_bit(slot)) != 0)
+            decide(server, &founders->peers[slot - 1]);
+    founders->undecided = 0;
+}
+
+static void refusal_log(const struct octo_server *server, struct server_dissenter *peer)
+{
+    if (server->now < peer->log_at)
+        return;
+    peer->log_at = server->now + LOG_PAUSE_NS;
+    server_log(server, OCTO_SHIM_WARNING, "node-refused",
+               "reason=founders node=%u says=%u own=%u why=\"it was initialized with another "
+               "number of founding nodes; 0 stands for --joins\"",
+               peer->node, peer->founders, server->kernel.config.node_count);
+}
+
+bool server_founders_admit(struct octo_server *server, const struct octo_transport_event *message)
+{
+    const uint32_t founders = message->tag & ~TAG_PRESENT;
+    struct octo_members members;
+
+    if (message->tag == 0 || message->node == 0 || !disagrees(server, message->node, founders))
+        return true;
+    const uint32_t slot = octo_slot(message->node);
+    struct server_dissenter *peer = &server->membership.founders.peers[slot - 1];
+    if (peer->node != message->node || peer->founders != founders)
+        *peer = (struct server_dissenter){.node = message->node, .founders = founders};
+    if (message->lane == OCTO_LANE_REQUEST &&
+        server_introduction_decode(message->bytes, message->size, &members)) {
+        peer->members_hash = members_hash(&members);
+        peer->lists_self = octo_members_find(&members, server->options.node_id) != 0;
+        server->membership.founders.undecided |= octo_members_bit(slot);
+        server_founders_turn(server);
+    } else if (!peer->accepted) {
+        refusal_log(server, peer);
+    }
+    return peer->accepted;
+}
