@@ -24,7 +24,8 @@ octo_time_ns octo_service_bound(const struct octo_service *service)
     const octo_time_ns election =
         2 * service->election_ns + service->disk_ns + ROUND_TRIPS * service->message_ns;
 
-    return boot + step_down + ELECTIONS * election + service->node_count * service->timeout_ns;
+    return service->reconnect_ns + boot + step_down + ELECTIONS * election +
+           service->node_count * service->timeout_ns;
 }
 
 void octo_oracles_sound(struct octo_oracles *oracles, const struct octo_service *service,
@@ -77,21 +78,50 @@ void octo_nodes_say(const struct octo_oracles *oracles, const struct octo_node *
         used += (size_t)node_say(oracles, id, nodes[id - 1], text + used, size - used);
 }
 
-bool octo_oracles_waits(struct octo_oracles *oracles, uint64_t event, octo_time_ns asked,
-                        octo_time_ns now, const struct octo_node *const *nodes)
+bool octo_oracles_waited(struct octo_oracles *oracles, uint64_t event, octo_time_ns waited,
+                         octo_time_ns bound, const struct octo_node *const *nodes)
 {
-    const octo_time_ns since = octo_max_u64(asked, oracles->sound_since);
     char detail[OCTO_WHY_BYTES - 128];
 
-    octo_assert(oracles->service_bound != 0);
-    if (now <= since + oracles->service_bound ||
-        !oracle_judges(oracles, OCTO_PROPERTY_AVAILABILITY))
+    if (waited <= bound || !oracle_judges(oracles, OCTO_PROPERTY_AVAILABILITY))
         return true;
     octo_nodes_say(oracles, nodes, detail, sizeof detail);
     octo_oracles_break(oracles, OCTO_PROPERTY_AVAILABILITY, event,
                        "an operation has waited for %" PRIu64 " ms beside a sound majority, and "
                        "%" PRIu64 " ms are enough%s",
-                       (uint64_t)((now - since) / OCTO_MS),
-                       (uint64_t)(oracles->service_bound / OCTO_MS), detail);
+                       (uint64_t)(waited / OCTO_MS), (uint64_t)(bound / OCTO_MS), detail);
     return false;
+}
+
+bool octo_oracles_waits(struct octo_oracles *oracles, uint64_t event, octo_time_ns asked,
+                        octo_time_ns now, const struct octo_node *const *nodes)
+{
+    const octo_time_ns since = octo_max_u64(asked, oracles->sound_since);
+
+    octo_assert(oracles->service_bound != 0);
+    return now <= since ||
+           octo_oracles_waited(oracles, event, now - since, oracles->service_bound, nodes);
+}
+
+/* Once such a change is appended, there is no sound majority for which a wait could be judged. */
+void oracle_change_available(struct octo_oracles *oracles, const struct oracle_step *step,
+                             const struct oracle_members *members)
+{
+    const struct octo_event *event = step->seen->input;
+    const struct oracle_node *node = step->node;
+    uint32_t heard = 1u << node->id;
+
+    if (oracles->config.election_ns == 0 || !oracle_judges(oracles, OCTO_PROPERTY_AVAILABILITY) ||
+        (event->kind == OCTO_EVENT_MEMBERS &&
+         event->members.change->check == OCTO_MEMBERS_CHECK_NONE))
+        return;
+    for (octo_node_id id = 1; id <= oracles->config.node_count; id++) {
+        const octo_time_ns at = node->answered[id];
+        heard |= at != 0 && event->now - at <= oracles->config.election_ns ? 1u << id : 0;
+    }
+    if (!oracle_majority(members, heard))
+        oracle_break(oracles, OCTO_PROPERTY_AVAILABILITY,
+                     "n%u changes the voters at index %" PRIu64
+                     ", although no majority of them has answered it within an election timeout",
+                     node->id, members->index);
 }

@@ -299,6 +299,7 @@ bool octo_oracles_overheard(struct octo_oracles *oracles, uint32_t operation, ui
  *     step-down   4 * election
  *     elections   12 * (2 * election + disk + 4 * message)
  *     client      nodes * timeout
+ *     reconnect   reconnect
  *
  * The boot term lets a node read its log or receive a snapshot. The step-down term lets a leader
  * that cannot serve give up leadership. The client term lets a client try every node.
@@ -312,6 +313,8 @@ struct octo_service {
     octo_time_ns retry_ns;
     octo_time_ns timeout_ns; /* A client tries another node after this time. */
     uint32_t clocks_away; /* This counts the nodes outside the majority that have runaway clocks. */
+    /* Processes need this long to replace a connection that an earlier fault has broken. */
+    octo_time_ns reconnect_ns;
 };
 /* octo_service_bound returns the bound in nanoseconds. */
 octo_time_ns octo_service_bound(const struct octo_service *service);
@@ -324,6 +327,16 @@ void octo_oracles_sound(struct octo_oracles *oracles, const struct octo_service 
  * same as for octo_nodes_say. */
 bool octo_oracles_waits(struct octo_oracles *oracles, uint64_t event, octo_time_ns asked,
                         octo_time_ns now, const struct octo_node *const *nodes);
+/* octo_oracles_waited does the same for a caller that tracks sound majorities itself. */
+bool octo_oracles_waited(struct octo_oracles *oracles, uint64_t event, octo_time_ns waited,
+                         octo_time_ns bound, const struct octo_node *const *nodes);
+
+/* octo_oracles_quorums lists the sets of voters of every configuration that may be in force: the
+ * committed one, and each later one that some log ends with. A set has bit n for node n. The list
+ * ends with 0 unless it is full. The result is the set of the nodes that are members of all. */
+#define OCTO_QUORUMS_MAX (2 * (OCTO_NODES_MAX + 1))
+uint32_t octo_oracles_quorums(const struct octo_oracles *oracles,
+                              uint16_t voters[OCTO_QUORUMS_MAX]);
 
 /* octo_nodes_say writes a readable summary of each node to `text`: its term, the end of its log,
  * and the nodes that it is waiting for. nodes[0] is node 1, and a node that is down is NULL. The

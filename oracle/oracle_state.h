@@ -362,6 +362,9 @@ const struct oracle_members *oracle_members_at(const struct octo_oracles *oracle
 bool oracle_majority(const struct oracle_members *members, uint32_t set);
 uint32_t oracle_voters(const struct oracle_members *members);
 uint32_t oracle_count(uint32_t set); /* how many nodes it holds */
+/* oracle_change_available judges a change of voters that a leader has just appended. */
+void oracle_change_available(struct octo_oracles *oracles, const struct oracle_step *step,
+                             const struct oracle_members *members);
 void oracle_members_read(struct octo_oracles *oracles, const struct octo_entry *entry);
 void oracle_members_followed(struct octo_oracles *oracles, const struct oracle_step *step);
 
@@ -396,6 +399,7 @@ void oracle_time_committed(struct octo_oracles *oracles, octo_index index,
 /* oracle_lead_message: the node took a message. oracle_lead_follow: what it is now, before the
  * state takes it over. oracle_lead_helped: it says that it would vote for candidate.
  * oracle_lead_begins: a term has a leader. */
+void oracle_lead_receiving(const struct octo_oracles *oracles, const struct oracle_step *step);
 void oracle_lead_message(const struct octo_oracles *oracles, const struct oracle_step *step,
                          const uint8_t *bytes);
 void oracle_lead_follow(struct octo_oracles *oracles, const struct oracle_step *step);

@@ -459,6 +459,8 @@ static void node_follow(struct octo_oracles *oracles, const struct oracle_step *
         oracle_verified(node, step->view.term, found->installed->words[0]);
     if (step->seen->input->kind == OCTO_EVENT_MESSAGE)
         message_follow(oracles, step);
+    if (step->seen->input->kind == OCTO_EVENT_RECEIVING)
+        oracle_lead_receiving(oracles, step);
     role_follow(oracles, step);
     if (oracles->stopped)
         return;

@@ -1,8 +1,10 @@
 sim_sources = files(
+  'faults/availability.c',
   'faults/budget.c',
   'faults/crashes.c',
   'faults/disk_damage.c',
   'faults/fault_free.c',
+  'faults/health.c',
   'faults/partitions.c',
   'faults/permanent.c',
   'faults/schedule.c',
@@ -32,6 +34,7 @@ sim_sources = files(
   'main/single.c',
   'main/site.c',
   'main/watching.c',
+  'octo/availability.c',
   'octo/checks.c',
   'octo/disk_budget.c',
   'octo/disk_rot.c',

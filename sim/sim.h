@@ -409,6 +409,15 @@ enum octo_sim_share {
     OCTO_SHARE_COUNT
 };
 
+/* These show how much of a run the property `availability` has judged. Times are virtual. */
+struct octo_sim_availability {
+    octo_time_ns sound_ns;    /* A sound majority existed for this long. */
+    octo_time_ns degraded_ns; /* For this part of that time, another member had a fault. */
+    uint64_t requests;        /* This many requests were answered during that time. */
+    octo_time_ns longest_ns;  /* This is the longest wait beside a sound majority. */
+    octo_time_ns bound_ns;    /* A longer wait than this is a violation. */
+};
+
 struct octo_sim_result {
     struct octo_verdict verdict;
     uint64_t hash;   /* The trace hash covers every event and every effect. */
@@ -436,6 +445,7 @@ struct octo_sim_result {
     /* In a replay with a symptom, this identifies the failing operation: by the random bits of its
      * command or, if the plan gives the command, by its bytes. Otherwise it is 0. */
     uint64_t culprit;
+    struct octo_sim_availability availability;
 };
 
 /* octo_world_result fills *result with the verdict and the statistics so far. */

@@ -112,6 +112,40 @@ const struct oracle_members *oracle_members_of(const struct octo_oracles *oracle
     return oracle_members_at(oracles, log, log->last);
 }
 
+static uint32_t quorum_add(const struct oracle_members *members, uint16_t *voters, uint32_t *count)
+{
+    voters[(*count)++] = (uint16_t)members->voters;
+    if (members->outgoing != 0)
+        voters[(*count)++] = (uint16_t)members->outgoing;
+    return oracle_voters(members) | members->learners;
+}
+
+uint32_t octo_oracles_quorums(const struct octo_oracles *oracles, uint16_t voters[OCTO_QUORUMS_MAX])
+{
+    const struct oracle_changes *changes = &oracles->members;
+    const struct oracle_members *committed = &changes->first;
+    uint32_t count = 0;
+    bool pending = false;
+
+    for (uint32_t i = 0; i < changes->count; i++) {
+        const struct oracle_members *change = &changes->items[i];
+        if (change->index > oracles->committed_count)
+            pending = true;
+        else if (change->index > committed->index &&
+                 oracle_committed_at(oracles, change->index)->term == change->term)
+            committed = change;
+    }
+    uint32_t members = quorum_add(committed, voters, &count);
+    for (octo_node_id id = 1; pending && id <= oracles->config.node_count; id++) {
+        const struct oracle_members *own = oracle_members_of(oracles, &oracles->nodes[id].log);
+        if (own->index > oracles->committed_count)
+            members &= quorum_add(own, voters, &count);
+    }
+    if (count < OCTO_QUORUMS_MAX)
+        voters[count] = 0;
+    return members;
+}
+
 /* ---- What a leader appends ----------------------------------------------------------------- */
 
 /* Whether one half of `nodes` can be a majority by the one, and the rest by the other. */
@@ -150,6 +184,8 @@ static void change_judge(struct octo_oracles *oracles, const struct oracle_step 
                      "n%u changes the members at index %" PRIu64
                      ", and a majority of those before and one of those after need not meet",
                      step->node->id, members->index);
+    else if (members->outgoing != 0)
+        oracle_change_available(oracles, step, members);
 }
 
 static bool known(const struct octo_oracles *oracles, const struct octo_entry *entry)

@@ -50,6 +50,19 @@ void oracle_lead_message(const struct octo_oracles *oracles, const struct oracle
     }
 }
 
+/* A message that is still arriving counts like one that has arrived. */
+void oracle_lead_receiving(const struct octo_oracles *oracles, const struct oracle_step *step)
+{
+    const octo_node_id from = octo_oracles_node(oracles, step->seen->input->receiving.from);
+
+    if (from == 0)
+        return;
+    if (step->view.role == OCTO_ROLE_LEADER)
+        step->node->answered[from] = step->seen->input->now;
+    else if (step->view.leader == from)
+        step->node->heard = step->seen->input->now;
+}
+
 /* It was a leader, and is none in the same term: its own decision. */
 static void lead_given_up(struct octo_oracles *oracles, const struct oracle_step *step)
 {

@@ -104,8 +104,6 @@ struct octo_stage {
     uint32_t core, struck; /* These are the healthy majority and the failed nodes. */
     octo_time_ns began;
     octo_time_ns sound_since; /* The core has been free of faults since then. */
-    octo_time_ns bound;       /* An operation must be answered within this time. */
-    bool overdue; /* An operation took longer and that is not checked, so the phase ends. */
 };
 
 void stage_draw(struct octo_world *world);
@@ -113,8 +111,9 @@ void stage_begin(struct octo_world *world);
 /* stage_late and stage_crawl return the extra delay of a node's messages and disk operations. */
 octo_time_ns stage_late(const struct octo_world *world, octo_node_id id);
 octo_time_ns stage_crawl(const struct octo_world *world, octo_node_id id, uint64_t bits);
-/* stage_judge checks that no client has waited too long. */
-void stage_judge(struct octo_world *world);
+/* stage_overdue returns true if an operation takes too long without a violation, so that the phase
+ * has to end. */
+bool stage_overdue(const struct octo_world *world);
 /* stage_has returns true if the kind is a permanent fault. */
 bool stage_has(enum octo_fault fault);
 /* stage_vacuous returns true if the run was to have the phase, and no operation ended in it. */

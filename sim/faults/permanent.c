@@ -266,7 +266,7 @@ void stage_begin(struct octo_world *world)
     stage->core = ((2u << world->options.node_count) - 2) & ~outside;
     schedule_heal(world, stage->core);
     stage->sound_since = sound_since(world);
-    stage->bound = world->engine->checks->stage_began(world, broken);
+    world->engine->checks->stage_began(world, broken);
 
     stage->ragged = octo_strikes(part(stage->bits, PART_RAGGED), RAGGED_PPM);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
@@ -293,16 +293,14 @@ octo_time_ns stage_crawl(const struct octo_world *world, octo_node_id id, uint64
     return CRAWL_NS * (1 + (octo_mix(~bits) & 7));
 }
 
-void stage_judge(struct octo_world *world)
+/* Where availability is judged, its verdict comes first, although only part of a wait may count. */
+bool stage_overdue(const struct octo_world *world)
 {
+    const bool exempt = (world->options.tuning.unjudged >> OCTO_PROPERTY_AVAILABILITY & 1) != 0;
     const octo_time_ns asked = world->engine->clients_waiting(world);
 
-    if (asked == OCTO_NEVER)
-        return;
-    if (!world->engine->checks->check_waiting(world, asked))
-        world->over = true;
-    else if (world->now > octo_max_u64(asked, world->stage.sound_since) + world->stage.bound)
-        world->stage.overdue = true;
+    return asked != OCTO_NEVER && world->now > octo_max_u64(asked, world->stage.sound_since) +
+                                                   (exempt ? 1 : 3) * availability_bound(world);
 }
 
 bool stage_vacuous(const struct octo_world *world)

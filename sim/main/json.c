@@ -34,6 +34,18 @@ static void put_maps(struct sim_object *object, const uint64_t *faults, const ui
     put_map(object, "excuses", OCTO_EXCUSE_COUNT, excuse_text, excuses);
 }
 
+static void put_availability(struct sim_object *object, const struct octo_sim_availability *counts)
+{
+    struct sim_object inner = sim_object_open(object, "availability");
+
+    sim_object_number(&inner, "sound_ns", counts->sound_ns);
+    sim_object_number(&inner, "degraded_ns", counts->degraded_ns);
+    sim_object_number(&inner, "requests", counts->requests);
+    sim_object_number(&inner, "longest_ns", counts->longest_ns);
+    sim_object_number(&inner, "bound_ns", counts->bound_ns);
+    sim_object_close(&inner);
+}
+
 static void put_own_marks(struct sim_object *object, const uint64_t *counts)
 {
     const struct octo_machine_tests *tests = octo_machine_tests();
@@ -121,6 +133,7 @@ void sim_json_run(const struct sim_program *program, const struct sim_outcome *o
     sim_object_number(&object, "lies_ended", result->lies_ended);
     put_maps(&object, result->faults, result->marks, outcome->excuses);
     put_own_marks(&object, result->own_marks);
+    put_availability(&object, &result->availability);
     if (difference != NULL)
         put_difference(&object, difference);
     sim_object_line(&object);
@@ -157,6 +170,7 @@ void sim_json_sums(const struct sim_program *program, const struct sim_sums *sum
     sim_object_number(&object, "lies_ended", sums->lies_ended);
     put_maps(&object, sums->faults, sums->marks, sums->excuses);
     put_own_marks(&object, sums->own_marks);
+    put_availability(&object, &sums->availability);
     sim_object_text(&object, "unmet", sums->unmet[0] != '\0' ? sums->unmet : NULL);
     if (arguments->check_determinism)
         sim_object_number(&object, "different", sums->different);

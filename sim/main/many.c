@@ -43,6 +43,16 @@ static void progress_clear(struct many *many)
     many->shown_ns = 0;
 }
 
+static void add_availability(struct octo_sim_availability *sums,
+                             const struct octo_sim_availability *counts)
+{
+    sums->sound_ns += counts->sound_ns;
+    sums->degraded_ns += counts->degraded_ns;
+    sums->requests += counts->requests;
+    sums->longest_ns = octo_max_u64(sums->longest_ns, counts->longest_ns);
+    sums->bound_ns = octo_max_u64(sums->bound_ns, counts->bound_ns);
+}
+
 static void add_all(uint64_t *sums, const uint64_t *values, size_t count)
 {
     for (size_t i = 0; i < count; i++)
@@ -71,6 +81,7 @@ static void add(struct sim_sums *sums, const struct sim_outcome *outcome)
     sums->impaired += result->impaired;
     sums->lies_told += result->lies_told;
     sums->lies_ended += result->lies_ended;
+    add_availability(&sums->availability, &result->availability);
     add_all(sums->faults, result->faults, OCTO_FAULT_COUNT);
     add_all(sums->marks, result->marks, OCTO_MARK_COUNT);
     add_all(sums->own_marks, result->own_marks, OCTO_OWN_MARKS_MAX);

@@ -16,7 +16,8 @@ struct sim_sums {
     uint64_t marks[OCTO_MARK_COUNT];
     uint64_t own_marks[OCTO_OWN_MARKS_MAX];
     uint64_t excuses[OCTO_EXCUSE_COUNT];
-    size_t used_bytes;                     /* the most that any run used */
+    struct octo_sim_availability availability; /* The wait and the bound are maxima. */
+    size_t used_bytes;                         /* the most that any run used */
     char unmet[OCTO_SCENARIO_ERROR_BYTES]; /* what the runs together should have shown; "": nothing
                                             */
 };

@@ -153,42 +153,6 @@ static octo_time_ns grace_ns(const struct octo_world *world)
     return (sectors_given_up(world) - replicas->unreadable_before) * SECTOR_TRIES * try_ns;
 }
 
-/* ---- The permanent-fault phase --------------------------------------------------------------- */
-
-static struct octo_service service_of(const struct octo_world *world, uint32_t struck)
-{
-    const struct octo_drawing *drawing = &world->drawing;
-    const uint64_t slowest = 1000000 - drawing->clock_drift_ppm;
-
-    return (struct octo_service){
-        .node_count = world->options.node_count,
-        .election_ns = replicas_of(world)->config.election_timeout_ns * 1000000 / slowest,
-        .message_ns = drawing->latency_base_ns + drawing->latency_jitter_ns,
-        .disk_ns = drawing->disk_latency_ns + drawing->disk_jitter_ns,
-        .retry_ns = replicas_of(world)->config.disk_retry_ns,
-        .timeout_ns = drawing->timeout_ns,
-        .clocks_away = world->stage.fault == OCTO_FAULT_CLOCK_RUNS_AWAY ? struck : 0,
-    };
-}
-
-static octo_time_ns stage_began(struct octo_world *world, uint32_t broken)
-{
-    const struct octo_service service = service_of(world, host_count(broken));
-
-    octo_oracles_sound(replicas_of(world)->oracles, &service, world->stage.sound_since);
-    if (service.clocks_away != 0)
-        octo_oracles_drift(replicas_of(world)->oracles, STAGE_DRIFT_MAX_PPM);
-    return octo_service_bound(&service);
-}
-
-static bool check_waiting(struct octo_world *world, octo_time_ns asked)
-{
-    const struct octo_node *nodes[OCTO_SIM_NODES_MAX];
-
-    replicas_running(world, nodes);
-    return octo_oracles_waits(replicas_of(world)->oracles, world->events, asked, world->now, nodes);
-}
-
 /* ---- Coverage -------------------------------------------------------------------------------- */
 
 /* Where nothing fails, a leader leads until it is restarted, or is to hand over. */
@@ -235,6 +199,8 @@ const struct octo_engine_checks replicas_checks = {
     .healing_began = healing_began,
     .progress = progress,
     .grace_ns = grace_ns,
-    .stage_began = stage_began,
-    .check_waiting = check_waiting,
+    .survey = replicas_survey,
+    .answer_bound = replicas_answer_bound,
+    .check_waited = replicas_check_waited,
+    .stage_began = replicas_stage_began,
 };

@@ -31,6 +31,14 @@ struct replica {
         uint32_t incarnation;
         uint64_t once[2], twice[2];
     } misreads;
+
+    /* A recovering node has followed the leader of `term` since that time (availability.c). */
+    struct replica_contact {
+        uint32_t incarnation;
+        bool healed;
+        octo_term term;
+        octo_time_ns since;
+    } contact;
 };
 
 /* These are the latest locks that clients were granted (locks.c). */
@@ -156,6 +164,12 @@ void replicas_running(const struct octo_world *world,
 octo_node_id replicas_leader(const struct octo_world *world);
 /* replicas_at_rest returns true if every member is ready and has applied the leader's whole log. */
 bool replicas_at_rest(const struct octo_world *world, char *why, size_t size);
+
+/* These are the members of struct octo_engine_checks with the same names (availability.c). */
+void replicas_survey(struct octo_world *world, struct octo_quorums *quorums);
+octo_time_ns replicas_answer_bound(const struct octo_world *world);
+bool replicas_check_waited(struct octo_world *world, octo_time_ns waited);
+void replicas_stage_began(struct octo_world *world, uint32_t broken);
 
 /* churn_on returns true if the membership changes in this run. churn_voters returns how many nodes
  * vote at first. churn_outside returns true if the leader does not count the node as a member. */

@@ -15,6 +15,7 @@
 #include "sim/world/queue.h"
 
 struct octo_host_node;
+struct octo_quorums;
 struct text_line;
 
 /* In all of these tables, a member may be NULL only if a comment calls it optional. */
@@ -46,11 +47,15 @@ struct octo_engine_checks {
     uint64_t (*progress)(struct octo_world *world);
     octo_time_ns (*grace_ns)(const struct octo_world *world);
 
-    /* stage_began reports that the nodes in the set `broken` are about to fail permanently, and
-     * returns the time within which clients must still be answered. check_waiting judges the oldest
-     * operation, which began at `asked`. Without these two, runs have no permanent-fault phase. */
-    octo_time_ns (*stage_began)(struct octo_world *world, uint32_t broken);
-    bool (*check_waiting)(struct octo_world *world, octo_time_ns asked);
+    /* Without the next four, availability is not checked and runs have no permanent-fault phase.
+     * survey fills a zeroed *quorums, and reports the faults that only the engine sees to
+     * sim/faults/availability.h. answer_bound returns how long a client may wait beside a sound
+     * majority, and check_waited judges such a wait. stage_began reports that the nodes in the set
+     * `broken` are about to fail permanently. */
+    void (*survey)(struct octo_world *world, struct octo_quorums *quorums);
+    octo_time_ns (*answer_bound)(const struct octo_world *world);
+    bool (*check_waited)(struct octo_world *world, octo_time_ns waited);
+    void (*stage_began)(struct octo_world *world, uint32_t broken);
 };
 
 /* This describes what the engine keeps on its disks. Every member is optional. */

@@ -58,23 +58,24 @@ static void judge_restless(struct octo_world *world)
 
 /* An election takes two rounds of messages and some writes within the time-out. Where there is no
  * time for them, that is why the cluster does not come to rest. */
-static const char *too_slow(const struct octo_world *world)
+const char *finish_too_slow(const struct octo_world *world)
 {
     const struct octo_drawing *drawing = &world->drawing;
     const octo_time_ns message_ns = drawing->latency_base_ns + drawing->latency_jitter_ns;
     const octo_time_ns disk_ns = drawing->disk_latency_ns + drawing->disk_jitter_ns;
 
     if (drawing->election_ns == 0)
-        return "";
+        return NULL;
     if (4 * message_ns >= drawing->election_ns)
         return " (messages take too long for 'election-timeout': raise that)";
     return 4 * disk_ns >= drawing->election_ns
                ? " (disks are too slow for 'election-timeout': raise that)"
-               : "";
+               : NULL;
 }
 
 static void restless(struct octo_world *world, const char *why, octo_time_ns since)
 {
+    const char *const slow = finish_too_slow(world);
     const octo_time_ns calm_since = world->quiet ? world->quiet_since : world->lull.began;
     char detail[OCTO_WHY_BYTES / 2] = "";
 
@@ -84,7 +85,8 @@ static void restless(struct octo_world *world, const char *why, octo_time_ns sin
         world_break(world, OCTO_PROPERTY_LIVENESS,
                     "%s%s, %llu ms after faults stopped and %llu ms after the last "
                     "progress%s",
-                    why, too_slow(world), (unsigned long long)((world->now - calm_since) / OCTO_MS),
+                    why, slow != NULL ? slow : "",
+                    (unsigned long long)((world->now - calm_since) / OCTO_MS),
                     (unsigned long long)((world->now - since) / OCTO_MS), detail);
     else
         judge_restless(world);
@@ -219,7 +221,7 @@ static bool quiet_due(const struct octo_world *world)
     if (plan_calm(world))
         return world->now >= plan_quiet_ns(world);
     if (world->stage.begun)
-        return clients_done(world) || world->stage.overdue;
+        return clients_done(world) || stage_overdue(world);
     return !world->stage.drawn && faults_over(world);
 }
 
@@ -232,10 +234,6 @@ static bool stage_due(const struct octo_world *world)
 
 static void look_loud(struct octo_world *world)
 {
-    if (world->stage.begun)
-        stage_judge(world);
-    if (world->over)
-        return;
     if (lull_due(world)) {
         lull_begin(world);
         return;
@@ -253,6 +251,9 @@ static void look_loud(struct octo_world *world)
 
 void finish_look(struct octo_world *world)
 {
+    availability_look(world);
+    if (world->over)
+        return;
     if (world->quiet)
         look_quiet(world);
     else if (world->lull.on)

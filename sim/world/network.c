@@ -67,6 +67,11 @@ bool network_is_cut(const struct octo_world *world, octo_node_id from, octo_node
     return (world->network->cuts[from] >> to & 1) != 0;
 }
 
+uint32_t network_cuts(const struct octo_world *world, octo_node_id from)
+{
+    return world->network->cuts[from];
+}
+
 void network_cut(struct octo_world *world, octo_node_id from, octo_node_id to, bool cut)
 {
     octo_assert(from <= world->options.node_count);
@@ -74,6 +79,7 @@ void network_cut(struct octo_world *world, octo_node_id from, octo_node_id to, b
     if (network_is_cut(world, from, to) == cut)
         return;
     world->network->cuts[from] ^= (uint16_t)(1u << to);
+    health_link_fault(world, from, to, world->now);
     if (world->engine->link_changed != NULL)
         world->engine->link_changed(world, from, to, cut);
 }

@@ -18,6 +18,8 @@ const struct octo_key *network_key(const struct octo_world *world, uint32_t slot
 struct octo_network *network_create(struct octo_arena *arena);
 bool network_is_cut(const struct octo_world *world, octo_node_id from, octo_node_id to);
 void network_cut(struct octo_world *world, octo_node_id from, octo_node_id to, bool cut);
+/* network_cuts returns the set of endpoints that do not hear `from`. */
+uint32_t network_cuts(const struct octo_world *world, octo_node_id from);
 void network_heal(struct octo_world *world); /* removes every cut */
 /* Which of the messages of which event a message is. network_name: of the one that arrives, or that
  * is being sent; of none, and over byte streams, the number is 0. */

@@ -24,6 +24,7 @@ void octo_world_result(const struct octo_world *world, struct octo_sim_result *r
         .used_bytes = octo_world_used(world),
         .symptom = world_symptom(world),
         .culprit = world_culprit(world),
+        .availability = world->availability.counts,
     };
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const struct octo_simdisk_stats *stats = octo_simdisk_stats(world->hosts[id].disk);

@@ -11,6 +11,7 @@
 
 #include <setjmp.h>
 
+#include "sim/faults/availability.h"
 #include "sim/faults/faults.h"
 #include "sim/faults/swarm.h"
 #include "sim/plan/decide.h"
@@ -74,6 +75,8 @@ struct octo_world {
 
     struct guard *guard;       /* This is NULL unless a user's state machine is being checked. */
     struct plan_bytes culprit; /* The state machine failed at this command. */
+
+    struct octo_availability availability;
 };
 
 /* world_bytes and world_create are octo_world_bytes and octo_world_create for a given engine.
@@ -192,6 +195,8 @@ void finish_calm_begins(struct octo_world *world);
  * many items; the result is undecided if the retries of its clients are the cause. */
 void finish_stuck(struct octo_world *world, const char *why);
 void finish_endless(struct octo_world *world);
+/* finish_too_slow returns advice if messages or disks leave no time for an election, or NULL. */
+const char *finish_too_slow(const struct octo_world *world);
 
 /* These return the members of struct octo_sim_result with the same names. */
 void world_marks(const struct octo_world *world, uint64_t marks[OCTO_MARK_COUNT]);

@@ -73,6 +73,7 @@ static void operation_end(struct octo_world *world, uint32_t number, uint32_t *c
 {
     struct client *client = &world->clients->clients[number];
     (*count)++;
+    availability_answered(world, number);
     client->crash_at = OCTO_NEVER;
     clients_progressed(world, client);
     const uint32_t waiting = world->clients->script != NULL ? script_ended(world, number) : number;
@@ -85,6 +86,10 @@ static void operation_end(struct octo_world *world, uint32_t number, uint32_t *c
  * read there is nothing to fear, unless it has forgotten where it was. */
 static void operation_abandon(struct octo_world *world, uint32_t number, bool forgets)
 {
+    if (forgets)
+        availability_excused(world, number);
+    else
+        availability_unanswered(world, number);
     if (forgets || !world->clients->clients[number].reads)
         session_begin(world, number);
     operation_end(world, number, &world->clients->unknown);
@@ -144,6 +149,8 @@ static void attempt_send(struct octo_world *world, uint32_t number)
     struct client *client = &world->clients->clients[number];
 
     client->attempt++;
+    if (!availability_waits(world, number))
+        availability_asks(world, number, 0);
     client->target = target_choose(world, number);
     client->state = CLIENT_WAITING;
     packets_request(world, number, false, 0);
@@ -214,6 +221,7 @@ static void opening_end(struct octo_world *world, uint32_t number)
     client->opens = false;
     client->opening = false;
     world->clients->sessions++;
+    availability_unanswered(world, number);
     operation_begin(world, number);
 }
 
@@ -360,6 +368,7 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
         client->hint = packet->node;
         client->opened = packet->opened;
         client->opening = false;
+        availability_answered(world, number);
         operation_begin(world, number);
         return;
     }
@@ -387,6 +396,7 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
     case OCTO_ERR_SESSIONS_FULL:
         /* Another attempt may come when a place is free. If none ever is, then no attempt has taken
          * effect, or the session would be known. */
+        availability_answered(world, number);
         if (client->opening)
             opening_end(world, number);
         else if (!room_rises(world) && !waits_for_place(world, client)) /* else it asks again */

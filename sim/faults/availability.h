@@ -1,0 +1,94 @@
+/* This checks the property `availability`, in every phase of every run. It is private to sim/.
+ *
+ * health.c records until when each node and each link was affected by a fault. A *sound majority*
+ * is a set of nodes that contains a majority of every configuration that may be in force and a node
+ * that can lead, and whose nodes and links are all free of faults. availability.c measures how long
+ * each client waits beside such a majority, and compares that with the engine's bound. Both only
+ * observe, so they do not change a run. docs/simulator.md has the definition for users.
+ */
+#ifndef OCTO_SIM_FAULTS_AVAILABILITY_H
+#define OCTO_SIM_FAULTS_AVAILABILITY_H
+
+#include "sim/sim.h"
+
+/* The engine describes its membership with this. Each member is a set of nodes. */
+struct octo_quorums {
+    uint16_t voters[OCTO_QUORUMS_MAX]; /* A majority of each set is needed. 0 ends the list. */
+    uint16_t members;                  /* Clients may use these nodes. */
+    uint16_t candidates;               /* These may lead. */
+};
+
+/* The times are virtual, and may lie in the future. Endpoint 0 of a link stands for the clients. */
+struct octo_health {
+    octo_time_ns node_until[OCTO_SIM_NODES_MAX + 1];
+    octo_time_ns link_until[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
+    /* The endpoint had a faulty link to a leader that others kept in office. */
+    octo_time_ns detached_until[OCTO_SIM_NODES_MAX + 1];
+    octo_time_ns quorums_since; /* Earlier configurations had no sound majority before this time. */
+    octo_time_ns looked;        /* Faults that last were recorded up to this time. */
+    struct octo_quorums quorums;
+    uint32_t disks; /* These nodes have had a fault since the last look at their disks. */
+};
+
+/* Each client is the waiter with its own number. */
+#define OCTO_WAITER_OPERATOR 255u
+
+struct octo_waiter {
+    octo_time_ns asked;  /* The current attempt began then. It is 0 between attempts. */
+    octo_time_ns first;  /* The first attempt since the last answer began then, or this is 0. */
+    octo_time_ns waited; /* The earlier attempts took this long beside a sound majority. */
+    octo_node_id node;
+};
+
+struct octo_availability {
+    struct octo_health health;
+    struct octo_waiter waiters[OCTO_WAITER_OPERATOR + 1];
+    octo_time_ns sampled;    /* The statistics cover the time up to here. */
+    bool sound;              /* There was a sound majority at that time. */
+    octo_time_ns overdue_at; /* A wait exceeded the bound at this time; the verdict is pending. */
+    struct octo_sim_availability counts;
+};
+
+/* ---- Faults (health.c) ----------------------------------------------------------------------- */
+
+/* record_fault calls health_fault, which covers every fault that is over at once. The other two
+ * report that a node, or the link between two endpoints, is affected now and until the given time.
+ * Nodes that are down, paused or halted, and links that are cut, need no report. */
+void health_fault(struct octo_world *world, enum octo_fault fault, octo_node_id a, octo_node_id b,
+                  uint64_t detail);
+void health_node_fault(struct octo_world *world, octo_node_id id, octo_time_ns until);
+void health_link_fault(struct octo_world *world, octo_node_id a, octo_node_id b,
+                       octo_time_ns until);
+
+/* health_look records the faults that last, and asks the engine for its membership. */
+void health_look(struct octo_world *world);
+
+/* health_since returns the time since which one majority that includes the given endpoints has been
+ * sound, or OCTO_NEVER if there is none now. The search ends at the first time up to `enough`. */
+octo_time_ns health_since(const struct octo_world *world, uint32_t endpoints, octo_time_ns enough);
+
+/* ---- Waits (availability.c) ------------------------------------------------------------------ */
+
+/* availability_asks begins an attempt at a node. Node 0 means that the waiter tries one node after
+ * the other and follows hints. An attempt that is still open counts as unanswered. */
+void availability_asks(struct octo_world *world, uint32_t waiter, octo_node_id node);
+/* availability_answered ends the wait with a result or a documented refusal. */
+void availability_answered(struct octo_world *world, uint32_t waiter);
+/* availability_unanswered ends an attempt that failed. The wait goes on with the next one. */
+void availability_unanswered(struct octo_world *world, uint32_t waiter);
+/* availability_excused forgets the wait, because the waiter itself has failed. */
+void availability_excused(struct octo_world *world, uint32_t waiter);
+
+/* availability_waits returns true while an attempt is open. */
+bool availability_waits(const struct octo_world *world, uint32_t waiter);
+
+/* availability_since returns the time since which a node has belonged to a sound majority or been
+ * soundly connected to one, or OCTO_NEVER. availability_bound returns the time within which such a
+ * node must answer. */
+octo_time_ns availability_since(const struct octo_world *world, octo_node_id node);
+octo_time_ns availability_bound(const struct octo_world *world);
+
+/* availability_look runs at short intervals. It ends the run if a wait is too long. */
+void availability_look(struct octo_world *world);
+
+#endif

@@ -1,0 +1,134 @@
+/* This tells sim/faults/availability.h about Octo: its configurations, the faults that only the
+ * nodes' state shows, and the bound. */
+#include "sim/octo/server/state.h"
+
+#define BULK_SILENCES 4u /* A connection for snapshots has this many times the idle timeout. */
+
+/* ---- The bound ------------------------------------------------------------------------------- */
+
+static octo_time_ns slowest_link(const struct octo_world *world)
+{
+    octo_time_ns slowest = 0;
+
+    for (octo_node_id a = 0; a <= world->options.node_count; a++) {
+        for (octo_node_id b = a + 1; b <= world->options.node_count; b++)
+            slowest = octo_max_u64(slowest, world->options.tuning.links[a][b].latency_ns);
+    }
+    return slowest;
+}
+
+/* Returns the virtual time in which the slowest clock advances by `time`. */
+static octo_time_ns at_slowest(const struct octo_world *world, octo_time_ns time)
+{
+    return time * 1000000 / (1000000 - world->drawing.clock_drift_ppm);
+}
+
+static struct octo_service service_of(const struct octo_world *world)
+{
+    const struct octo_drawing *drawing = &world->drawing;
+    const struct octo_replicas *replicas = replicas_of(world);
+    struct octo_service service = {
+        .node_count = world->options.node_count,
+        .election_ns = at_slowest(world, replicas->config.election_timeout_ns),
+        .message_ns = drawing->latency_base_ns + drawing->latency_jitter_ns + slowest_link(world),
+        .disk_ns = drawing->disk_latency_ns + drawing->disk_jitter_ns,
+        .retry_ns = replicas->config.disk_retry_ns,
+        .timeout_ns = drawing->timeout_ns,
+    };
+
+    if (replicas->server == NULL)
+        return service;
+    /* A server finds the leader for its client. One request may time out before the cluster has
+     * recovered, and so may the next one, which began just too early. */
+    const struct octo_server_sizes *sizes = cluster_sizes(world);
+    service.node_count = 2;
+    service.timeout_ns = at_slowest(world, replicas->server->options.request_timeout_ms * OCTO_MS);
+    service.reconnect_ns = at_slowest(world, BULK_SILENCES * sizes->silence_ns +
+                                                 sizes->handshake_ns + sizes->redial_ns);
+    return service;
+}
+
+octo_time_ns replicas_answer_bound(const struct octo_world *world)
+{
+    const struct octo_service service = service_of(world);
+
+    return octo_service_bound(&service);
+}
+
+bool replicas_check_waited(struct octo_world *world, octo_time_ns waited)
+{
+    const struct octo_node *nodes[OCTO_SIM_NODES_MAX];
+
+    replicas_running(world, nodes);
+    return octo_oracles_waited(replicas_of(world)->oracles, world->events, waited,
+                               replicas_answer_bound(world), nodes);
+}
+
+void replicas_stage_began(struct octo_world *world, uint32_t broken)
+{
+    struct octo_service service = service_of(world);
+
+    if (world->stage.fault == OCTO_FAULT_CLOCK_RUNS_AWAY)
+        service.clocks_away = host_count(broken);
+    octo_oracles_sound(replicas_of(world)->oracles, &service, world->stage.sound_since);
+    if (service.clocks_away != 0)
+        octo_oracles_drift(replicas_of(world)->oracles, STAGE_DRIFT_MAX_PPM);
+}
+
+/* ---- Lost data ------------------------------------------------------------------------------- */
+
+/* Returns true if the node has the whole log of a leader with which it has been in undisturbed
+ * contact for two election timeouts. It then lacks nothing, whatever it reports. */
+static bool healed(struct octo_world *world, octo_node_id id, const struct octo_node_view *view)
+{
+    const struct octo_health *health = &world->availability.health;
+    struct octo_replicas *const replicas = replicas_of(world);
+    struct replica_contact *const contact = &replicas->nodes[id].contact;
+    const octo_node_id leader = octo_oracles_node(replicas->oracles, view->leader);
+    const octo_time_ns patience = 2 * at_slowest(world, replicas->config.election_timeout_ns);
+    struct octo_node_view leading;
+
+    if (contact->incarnation != world->hosts[id].incarnation)
+        *contact = (struct replica_contact){.incarnation = world->hosts[id].incarnation};
+    if (contact->healed)
+        return true;
+    const bool undisturbed =
+        leader != 0 && view->term == contact->term && replica_look(world, leader, &leading) &&
+        replicas->outdated == 0 && health->node_until[leader] < contact->since &&
+        health->link_until[leader][id] < contact->since && !host_is_paused(world, id);
+    if (!undisturbed) {
+        contact->term = view->term;
+        contact->since = world->now;
+        return false;
+    }
+    contact->healed = world->now >= contact->since + patience && leading.term == view->term &&
+                      leading.last == view->durable;
+    return contact->healed;
+}
+
+/* ---- The survey ------------------------------------------------------------------------------ */
+
+static void servers_survey(struct octo_world *world, struct octo_quorums *quorums)
+{
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (cluster_stopping(world, id))
+            health_node_fault(world, id, world->now);
+        if (cluster_settings(world, id)->options.never_leads)
+            quorums->candidates &= (uint16_t) ~(1u << id);
+    }
+}
+
+void replicas_survey(struct octo_world *world, struct octo_quorums *quorums)
+{
+    quorums->members = (uint16_t)octo_oracles_quorums(replicas_of(world)->oracles, quorums->voters);
+    quorums->candidates = quorums->voters[0];
+    /* Only a node that the fault budget allows to lose data can be recovering. */
+    for (uint32_t set = world->ledger.impaired; set != 0; set &= set - 1) {
+        const octo_node_id id = (octo_node_id)__builtin_ctz(set);
+        struct octo_node_view view;
+        if (replica_look(world, id, &view) && view.floor_index != 0 && !healed(world, id, &view))
+            health_node_fault(world, id, world->now);
+    }
+    if (replicas_of(world)->server != NULL)
+        servers_survey(world, quorums);
+}
