@@ -76,6 +76,7 @@ enum step_kind {
     STEP_RPC,
     STEP_TIMER,
     /* Servers */
+    STEP_OPERATION, /* a client sends one or learns its outcome; `first` is its number plus 1 */
     STEP_CLIENT_IO, /* bytes from or to a client, a call of the library, or its outcome */
     STEP_ADMIN_IO,
     STEP_PEER_CLOSED,
@@ -159,6 +160,8 @@ struct subject {
     uint32_t topics;
     uint32_t nodes; /* bit n stands for node n */
     struct named entries, events;
+    struct named
+        operations; /* These are the numbers of the servers' clients' operations, plus 1. */
     uint64_t client, command, request; /* 0 if the verdict names none */
     enum step_kind call; /* the kind of step in which a state machine failed, or STEP_NONE */
     bool at_event;       /* the verdict is about the last event */

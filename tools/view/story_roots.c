@@ -371,11 +371,12 @@ static const struct context {
     {STEP_CLOCK, 2, 2, TOPIC_TIME},
     {STEP_RPC, 2, 2, TOPIC_MACHINE},
     {STEP_DRIFT, 1, 2, TOPIC_TIME | TOPIC_READ},
-    {STEP_CLIENT_IO, 6, 0, TOPIC_CLIENTS},
+    {STEP_CLIENT_IO, 3, 1, TOPIC_CLIENTS},
+    {STEP_OPERATION, 2, 2, TOPIC_CLIENTS},
     {STEP_ADMIN_IO, 4, 0, TOPIC_ADMIN},
     {STEP_ADMIN_IO, 2, 3, 0},
     {STEP_PEER_CLOSED, 1, 3, TOPIC_CLIENTS},
-    {STEP_LOG, 2, 2, TOPIC_CLIENTS | TOPIC_ADMIN},
+    {STEP_LOG, 2, 2, 0},
     {STEP_MEMBERS, 1, 0, TOPIC_STALL},
     {STEP_COMMIT, 1, 5, TOPIC_STALL},
 };
@@ -487,6 +488,9 @@ bool story_roots(struct story *story)
     recent_add(story, (struct query){.kind = STEP_OPERATOR}, 2,
                story_about(story, TOPIC_ADMIN) ? 0 : 2);
     losses_add(story);
+    for (uint32_t i = 0; i < subject->operations.count; i++)
+        recent_add(story, (struct query){STEP_OPERATION, .index = subject->operations.items[i]}, 3,
+                   0);
     if (subject->request != 0)
         request_add(story);
     if (story_about(story, TOPIC_STALL)) {

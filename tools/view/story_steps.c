@@ -7,7 +7,7 @@
 /* One form of line. The first row that matches counts. */
 struct form {
     const char *name; /* of the message, record, fault or disk operation; else the `what` column */
-    const char *with; /* a word of the line, or NULL; one that ends with a dot is a prefix */
+    const char *with; /* a word of the line, or NULL; one that ends with * is a prefix */
     enum step_kind kind;
     const char *first, *last; /* the fields with the entries; without `first`, they start at 1 */
     const char *text; /* {name} is a field of the line; {Name} is a phrase (story_words.h) */
@@ -174,12 +174,15 @@ static const struct form forms[] = {
     {"tells", NULL, STEP_RPC, "request", "request", "sends one-way request {request} to {Receiver}"},
     {"runs", NULL, STEP_RPC, "request", "request", "runs handler {handler} for request {request} of {Receiver}"},
     {"ended", NULL, STEP_RPC, "request", "request", "sees request {request} to {Receiver} end:{End}"},
+    {"sends", NULL, STEP_OPERATION, NULL, NULL, "is sent operation {operation} on connection {connection}{Own}"},
+    {"outcome", NULL, STEP_OPERATION, NULL, NULL, "reports on operation {operation}:{Rest}"},
     {"received", "size=0", STEP_NONE, NULL, NULL, ""},
-    {"received", "client.", STEP_CLIENT_IO, NULL, NULL, "receives on {Connection}{Bytes}"},
-    {"received", "admin.", STEP_ADMIN_IO, NULL, NULL, "receives the administration command{Bytes}"},
+    {"received", "size=1", STEP_NONE, NULL, NULL, ""},
+    {"received", "client.*", STEP_CLIENT_IO, NULL, NULL, "receives on {Connection}{Bytes}"},
+    {"received", "admin.*", STEP_ADMIN_IO, NULL, NULL, "receives the administration command{Bytes}"},
     {"call", NULL, STEP_CLIENT_IO, NULL, NULL, "is called by its program{Bytes}"},
-    {"closed", "client.", STEP_CLIENT_IO, NULL, NULL, "loses {Connection}"},
-    {"closed", "peer.", STEP_PEER_CLOSED, NULL, NULL, "loses {Connection}"},
+    {"closed", "client.*", STEP_CLIENT_IO, NULL, NULL, "loses {Connection}"},
+    {"closed", "peer.*", STEP_PEER_CLOSED, NULL, NULL, "loses {Connection}"},
     {"sigterm", NULL, STEP_FAULT, NULL, NULL, "is asked to stop"},
     {"calm", NULL, STEP_CALM, NULL, NULL, "all faults end"},
 
@@ -187,12 +190,13 @@ static const struct form forms[] = {
     {"reply", NULL, STEP_REPLY, "client", "client", "answers command {sequence} of {Client}{Reply}"},
     {"read", NULL, STEP_READ_REPLY, "client", "client", "answers the read of {Client}{Reply}"},
     {"answer", NULL, STEP_ANSWER, "client", "client", "answers a read of {Client}{Own}"},
-    {"write", "client.", STEP_CLIENT_IO, NULL, NULL, "writes to {Connection}{Bytes}"},
-    {"write", "admin.", STEP_ADMIN_IO, NULL, NULL, "answers the administration command{Bytes}"},
+    {"write", "client.*", STEP_CLIENT_IO, NULL, NULL, "writes to {Connection}{Bytes}"},
+    {"write", "\"{\"*", STEP_ADMIN_IO, NULL, NULL, "answers the administration command{Bytes}"},
     {"return", NULL, STEP_CLIENT_IO, NULL, NULL, "ends a call with {Detail}"},
-    {"close", "client.", STEP_CLIENT_IO, NULL, NULL, "closes {Connection}"},
-    {"close", "peer.", STEP_PEER_CLOSED, NULL, NULL, "closes {Connection}"},
-    {"log", NULL, STEP_LOG, NULL, NULL, "logs: {Detail}"},
+    {"close", "client.*", STEP_CLIENT_IO, NULL, NULL, "closes {Connection}"},
+    {"close", "peer.*", STEP_PEER_CLOSED, NULL, NULL, "closes {Connection}"},
+    {"log", "error", STEP_LOG, NULL, NULL, "logs an error:{Rest}"},
+    {"log", "warning", STEP_LOG, NULL, NULL, "logs a warning:{Rest}"},
     {"exit", NULL, STEP_CRASH, NULL, NULL, "exits with {Detail}"},
     {"halt", NULL, STEP_HALT, NULL, NULL, "halts: {Detail}"},
     {"=", NULL, STEP_NONE, NULL, NULL, ""},
@@ -216,9 +220,8 @@ static bool has_word(struct text text, const char *wanted)
     const size_t size = strlen(wanted);
 
     for (struct text word = text_word(&text); word.size > 0; word = text_word(&text)) {
-        if (wanted[size - 1] == '.' && word.size > size)
-            word.size = size;
-        if (text_is(word, wanted))
+        if (wanted[size - 1] == '*' ? word.size >= size && memcmp(word.at, wanted, size - 1) == 0
+                                    : text_is(word, wanted))
             return true;
     }
     return false;
@@ -300,6 +303,8 @@ static void details_take(struct story *story, uint32_t line, const struct parts 
     if (step->kind == STEP_ENTRIES) {
         step->first = field(parts, "prev_index") + 1;
         step->last = step->first + field(parts, "entry_count") - 1;
+    } else if (step->kind == STEP_OPERATION) {
+        step->first = step->last = field(parts, "operation") + 1;
     } else if (step->kind == STEP_COMMIT) {
         step->first++;
     } else if (step->kind == STEP_APPEND && !step->leads && cause != VIEW_NONE) {

@@ -73,6 +73,8 @@ static void number_take(struct subject *subject, struct text noun, uint64_t valu
         subject->client = subject->client != 0 ? subject->client : value;
     } else if (text_is(noun, "command")) {
         subject->command = subject->command != 0 ? subject->command : value;
+    } else if (is_among(noun, "operation operations")) {
+        named_add(&subject->operations, value + 1);
     } else if (text_is(noun, "request")) {
         subject->request = value;
     } else if (is_among(noun, "index entry entries") ||
@@ -162,5 +164,7 @@ bool story_verdict_read(struct story *story)
     }
     if (subject->at_event)
         subject->topics &= ~(uint32_t)TOPIC_STALL;
+    else if (!story_about(story, TOPIC_STALL)) /* The last bytes of the run explain nothing. */
+        subject->topics &= ~(uint32_t)TOPIC_CLIENTS;
     return true;
 }

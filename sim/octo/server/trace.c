@@ -98,6 +98,8 @@ void trace_server_event(const struct machine *machine, const struct octo_server_
 
 /* ---- Effects --------------------------------------------------------------------------------- */
 
+static const char *const level_words[] = {"", "error", "warning", "info", "debug"};
+
 static const char *const effect_words[] = {
     [OCTO_SERVER_OPEN] = "  open",       [OCTO_SERVER_UNLISTEN] = "  unbind",
     [OCTO_SERVER_ADOPT] = "  adopt",     [OCTO_SERVER_LOOK_UP] = "  lookup",
@@ -126,7 +128,8 @@ __attribute__((cold)) static void effect_write(const struct machine *machine,
     else if (effect->kind == OCTO_SERVER_WRITE)
         bytes_add(&line, effect->connection, effect->write.bytes, effect->write.size);
     else if (effect->kind == OCTO_SERVER_LOG)
-        text_add(&line, "%s %s", effect->log.event, effect->log.fields);
+        text_add(&line, "%s %s %s", level_words[effect->log.level], effect->log.event,
+                 effect->log.fields);
     else if (effect->kind == OCTO_SERVER_EXIT)
         text_add(&line, "status=%d: %s", effect->exit.status, octo_err_text(effect->exit.reason));
     else if (effect->kind == OCTO_SERVER_ANSWER) {
