@@ -177,7 +177,8 @@ static bool refuse(struct octo_resp *client, const struct resp_here *here, struc
         resp_put_errorf(client, "ERR wrong number of arguments for '%s' command", here->name);
     else if (!client->known && (here->flags & RESP_HERE_STRANGER) == 0)
         resp_put_error(client, RESP_NOAUTH);
-    else if (parser->too_large)
+    /* A transaction may leave no space at all, and EXEC or DISCARD must still end it. */
+    else if (parser->too_large && parser->arguments > 0)
         resp_put_errorf(client, "TOOLARGE the command is longer than %u bytes",
                         client->limits.command_bytes_max);
     else
