@@ -112,6 +112,8 @@ void outcome_read_explain(struct octo_oracles *oracles, uint32_t number, const u
         query_of(oracles->outcomes, sent->bytes, sent->size, result, size);
     const struct outcome_query *query = query_find(oracles->outcomes, command, &wanted, least);
 
+    if (query == NULL && command->route == ROUTE_LOG)
+        return;
     if (query == NULL) {
         outcome_broken(oracles, OCTO_PROPERTY_OUTCOME, number,
                        "is a read, and no node has given it the result that it was told");

@@ -124,7 +124,8 @@ void octo_outcome_told(struct octo_oracles *oracles, uint64_t event, uint32_t nu
     switch (kind) {
     case OCTO_OUTCOME_ANSWERED:
         (void)octo_oracles_returned(oracles, number, event, result, size);
-        if (command->sent.reads && command->route != ROUTE_LOG)
+        /* The rest of a request that was executed in part may be read stale, without an attempt. */
+        if (command->sent.reads && (command->route != ROUTE_LOG || command->sent.stale))
             outcome_read_explain(oracles, number, result, size);
         break;
     case OCTO_OUTCOME_FORGOTTEN:

@@ -76,6 +76,12 @@ struct server_clients {
     struct octo_buffer command, calls, result; /* These are scratch buffers. */
     struct machine_troubles troubles[OCTO_SIM_NODES_MAX + 1];
     struct kernel_refusals refusals;
+    /* A server answers its calls just before it exits. This outcome is judged after the step. */
+    struct unexplained {
+        struct timer timer;
+        struct sent sent;
+        enum octo_fate outcome;
+    } unexplained;
 };
 
 static inline struct server_clients *server_clients_of(const struct octo_world *world)

@@ -150,6 +150,21 @@ static void process_ended(struct octo_world *world, octo_node_id machine,
     troubles->readable_since = troubles->leader_since = OCTO_NEVER;
 }
 
+static void unexplained_judge(struct octo_world *world, void *context)
+{
+    const struct unexplained *unexplained = context;
+    const struct sent *sent = &unexplained->sent;
+
+    if (unexplained->outcome == (sent->reads ? OCTO_FATE_NOT_READY : OCTO_FATE_UNKNOWN) &&
+        outcome_interrupted(world, sent->machine, sent->at))
+        return;
+    world_break(world, OCTO_PROPERTY_OUTCOME,
+                "n%u reports '%s' for operation %u after %llu ms, and nothing has caused that",
+                sent->machine, octo_fate_word(unexplained->outcome), sent->operation,
+                (unsigned long long)((world->now - sent->at) / OCTO_MS));
+    world->over = true;
+}
+
 bool outcomes_create(struct octo_world *world)
 {
     static const struct cluster_observer observer = {
@@ -162,6 +177,8 @@ bool outcomes_create(struct octo_world *world)
     for (octo_node_id machine = 1; machine <= world->options.node_count; machine++)
         server_clients_of(world)->troubles[machine] =
             (struct machine_troubles){.readable_since = OCTO_NEVER, .leader_since = OCTO_NEVER};
+    struct unexplained *unexplained = &server_clients_of(world)->unexplained;
+    timer_init(&unexplained->timer, unexplained_judge, unexplained, 0);
     cluster_observe(world, &observer);
     return octo_outcome_enable(oracles_of(world), cluster_speaks_redis(world));
 }
@@ -241,7 +258,7 @@ static bool has_cause(struct octo_world *world, const struct sent *sent, enum oc
     case OCTO_FATE_FORGOTTEN:
         return refusals->result_lost >= sent->at;
     case OCTO_FATE_UNKNOWN:
-        return may_be_unknown(world, sent) || outcome_interrupted(world, sent->machine, sent->at);
+        return may_be_unknown(world, sent);
     case OCTO_FATE_NO_LEADER:
         return timed_out(world, sent);
     case OCTO_FATE_BUSY:
@@ -309,11 +326,12 @@ void outcome_told(struct octo_world *world, const struct sent *sent, enum octo_f
 
     text_request(world, sent->machine, "outcome", "operation=%u %s", sent->operation,
                  outcome == OCTO_FATE_NONE ? "no-reply" : octo_fate_word(outcome));
-    if (!has_cause(world, sent, outcome))
-        world_break(world, OCTO_PROPERTY_OUTCOME,
-                    "n%u reports '%s' for operation %u after %llu ms, and nothing has caused that",
-                    sent->machine, octo_fate_word(outcome), sent->operation,
-                    (unsigned long long)((world->now - sent->at) / OCTO_MS));
+    if (!has_cause(world, sent, outcome)) {
+        struct unexplained *unexplained = &server_clients_of(world)->unexplained;
+        unexplained->sent = *sent;
+        unexplained->outcome = outcome;
+        timer_set(world, &unexplained->timer, world->now);
+    }
     if (outcome != OCTO_FATE_NONE && outcome != OCTO_FATE_UNKNOWN)
         octo_outcome_told(oracles_of(world), world->events, sent->number, kind, result, size);
     verdict_follow(world);
