@@ -71,7 +71,7 @@ static void split_one_way(const struct octo_world *world, uint64_t bits, octo_no
 }
 
 /* The leader is cut off by itself or, where that leaves a majority, together with followers, who go
- * on to take its entries; the clients still reach it, or do not. */
+ * on to follow it; the clients still reach it, or do not. */
 static void isolate(const struct octo_world *world, uint64_t bits, octo_node_id leader,
                     uint16_t *links)
 {

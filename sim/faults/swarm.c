@@ -1,9 +1,8 @@
-/* The drawing: which fault kinds a seed turns on, how hard they strike, how fast the network, the
- * disks and the clients are.
+/* This draws the swarm configuration: which kinds of fault a seed turns on, how often they occur,
+ * and how fast the network, the disks and the clients are.
  *
- * The scale to keep in mind: elections take 150 .. 300 ms, heartbeats 30 ms. What makes a run long
- * is virtual time (heartbeats) and the number of group commits, so clients that wake together are
- * cheap.
+ * The scales suit a system that replaces a leader within 150 to 300 ms. Virtual time and the number
+ * of batched disk writes make a run expensive, so clients that wake together are cheap.
  */
 #include "sim/world/world.h"
 

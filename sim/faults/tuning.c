@@ -1,8 +1,6 @@
 /* A tuning: its limits, and how it goes over what was drawn. */
 #include "sim/world/world.h"
 
-#define USUAL_ELECTION_NS (150 * OCTO_MS) /* This applies unless a scenario sets it. */
-
 /* ---- Limits ------------------------------------------------------------------------------------
  */
 
@@ -48,21 +46,13 @@ bool tuning_ok(const struct octo_sim_tuning *tuning)
     if ((uint32_t)tuning->crash_target > OCTO_SIM_TARGET_TURN ||
         (uint32_t)tuning->disk_target > OCTO_SIM_TARGET_TURN ||
         (uint32_t)tuning->partition_target > OCTO_SIM_TARGET_TURN ||
-        tuning->pre_vote > OCTO_SIM_KIND_OFF || tuning->check_quorum > OCTO_SIM_KIND_OFF ||
         (tuning->node_counts & ~((2u << OCTO_SIM_NODES_MAX) - 2)) != 0 ||
-        (uint32_t)tuning->rot_target > OCTO_SIM_ROT_SNAPSHOT ||
         (tuning->unjudged & ~OCTO_PROPERTIES_OPTIONAL) != 0)
         return false;
-    if (!steps_ok(tuning))
+    if (!steps_ok(tuning) || !engine_tuning_ok(tuning))
         return false;
     const bool both =
         tuning_has(tuning, OCTO_TUNE_FAULTS_FROM) && tuning_has(tuning, OCTO_TUNE_FAULTS_TO);
-    const octo_time_ns election_ns = tuning_has(tuning, OCTO_TUNE_ELECTION_TIMEOUT)
-                                         ? tuning->values[OCTO_TUNE_ELECTION_TIMEOUT]
-                                         : USUAL_ELECTION_NS;
-    if (tuning_has(tuning, OCTO_TUNE_HEARTBEAT) &&
-        3 * tuning->values[OCTO_TUNE_HEARTBEAT] >= election_ns)
-        return false;
     return values_ok(tuning) &&
            !(both && tuning->values[OCTO_TUNE_FAULTS_FROM] >= tuning->values[OCTO_TUNE_FAULTS_TO]);
 }
@@ -255,7 +245,6 @@ static void tune_times(struct octo_drawing *drawing, const struct octo_sim_tunin
     tune_wide(tuning, OCTO_TUNE_GIVE_UP, &drawing->give_up_ns);
     tune_small(tuning, OCTO_TUNE_CLIENTS, &drawing->client_count);
     tune_small(tuning, OCTO_TUNE_BURST, &drawing->burst_operations);
-    tune_small(tuning, OCTO_TUNE_READ_INDEX, &drawing->read_ppm);
     tune_small(tuning, OCTO_TUNE_REDIS, &drawing->calls_ppm);
 }
 

@@ -68,7 +68,7 @@ void churn_draw(struct octo_world *world)
             (uint32_t)octo_min_u64(options->tuning.values[OCTO_TUNE_VOTERS], options->node_count);
     else if (usual && world_chance(world, &key, servers ? SPARES_PPM : CHURN_PPM, false, &bits))
         replicas_of(world)->voters = (uint32_t)world_value_in(
-            world, VALUE_VOTERS,
+            world, VALUE_FOUNDERS,
             options->node_count - joining_draw(options, servers, octo_mix(bits)), 1,
             options->node_count);
     /* The transport's keys are those of the slots, and servers assign their IDs themselves. */

@@ -2,10 +2,13 @@
  * kernels, leadership transfers, and the ways in which reads are served. */
 #include "sim/octo/replicas.h"
 
-#define TURN_MAX_NS       200000u
-#define GUARD_OFF_PPM     62500u
-#define SECTORS_PER_ENTRY 3u /* An entry needs its own, its marker's, and some for long commands. \
-                              */
+#define TURN_MAX_NS   200000u
+#define GUARD_OFF_PPM 62500u
+#define SECTORS_PER_ENTRY                                                   \
+    3u /* An entry needs its own, its marker's, and some for long commands. \
+        */
+
+#define USUAL_ELECTION_NS (150 * OCTO_MS) /* This is the timeout of octo_config_small. */
 
 #define EIGHTH_PPM      125000u
 #define EACH_LEAST_NS   (200 * OCTO_MS)
@@ -185,6 +188,18 @@ static void draw_leadership(struct octo_world *world)
 
 /* ---- Scenario settings ----------------------------------------------------------------------- */
 
+bool engine_tuning_ok(const struct octo_sim_tuning *tuning)
+{
+    octo_time_ns election_ns = USUAL_ELECTION_NS;
+
+    tune_wide(tuning, OCTO_TUNE_ELECTION_TIMEOUT, &election_ns);
+    if (tuning_has(tuning, OCTO_TUNE_HEARTBEAT) &&
+        3 * tuning->values[OCTO_TUNE_HEARTBEAT] >= election_ns)
+        return false;
+    return tuning->pre_vote <= OCTO_SIM_KIND_OFF && tuning->check_quorum <= OCTO_SIM_KIND_OFF &&
+           (uint32_t)tuning->rot_target <= OCTO_SIM_ROT_SNAPSHOT;
+}
+
 /* Sectors are larger, and the segments with them: they hold as many batches as ever. */
 static void sectors_grow(struct octo_config *config, uint32_t sector_bytes)
 {
@@ -255,6 +270,7 @@ void replicas_draw(struct octo_world *world)
         replicas->sector_bytes = 4096;
     swarm_draw_load(world);
     tune_replicas(replicas, &world->options.tuning);
+    tune_small(&world->options.tuning, OCTO_TUNE_READ_INDEX, &drawing->read_ppm);
     limits_grow(world);
     /* A client that crashes comes back with another session, which the table would not hold. */
     if (drawing->client_count >= replicas->config.sessions_max) {

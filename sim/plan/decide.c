@@ -35,7 +35,7 @@ static const struct plan_slot *plan_asked(struct octo_world *world, const struct
  */
 static uint64_t calm_bits(const struct octo_key *key)
 {
-    switch ((enum octo_decision)key->purpose) {
+    switch (key->purpose) {
     case OCTO_DECIDE_CLIENT_COMMAND:
         return key->detail == OCTO_COMMAND_REDIS ? 0 : octo_base_seeded(0, key);
     case OCTO_DECIDE_JITTER:
@@ -44,58 +44,9 @@ static uint64_t calm_bits(const struct octo_key *key)
         return 1ull << 63; /* half of the largest offset; no drift */
     case OCTO_DECIDE_DISK:
         return 1; /* nothing but the usual latency; at a power loss, what was not synced is lost */
-    case OCTO_DECIDE_NONE:
-    case OCTO_DECIDE_DRAWING:
-    case OCTO_DECIDE_MESSAGE_LATENCY:
-    case OCTO_DECIDE_MESSAGE_LOST:
-    case OCTO_DECIDE_MESSAGE_DUPLICATED:
-    case OCTO_DECIDE_MESSAGE_DELAYED:
-    case OCTO_DECIDE_MESSAGE_CORRUPTED:
-    case OCTO_DECIDE_TIE:
-    case OCTO_DECIDE_PARTITION:
-    case OCTO_DECIDE_CRASH:
-    case OCTO_DECIDE_CRASH_AT_IO:
-    case OCTO_DECIDE_PAUSE:
-    case OCTO_DECIDE_DAMAGE:
-    case OCTO_DECIDE_CLIENT_TARGET:
-    case OCTO_DECIDE_CLIENT_THINK:
-    case OCTO_DECIDE_CLIENT_CRASH:
-    case OCTO_DECIDE_CLIENT_DUPLICATE:
-    case OCTO_DECIDE_CLIENT_READ:
-    case OCTO_DECIDE_CLIENT_TOLD:
-    case OCTO_DECIDE_CLIENT_OPENS:
-    case OCTO_DECIDE_CLIENT_CLOSES:
-    case OCTO_DECIDE_ROOM:
-    case OCTO_DECIDE_SECTOR:
-    case OCTO_DECIDE_STAGE:
-    case OCTO_DECIDE_SNAPSHOT:
-    case OCTO_DECIDE_TURN:
-    case OCTO_DECIDE_STEP:
-    case OCTO_DECIDE_NO_PRE_VOTE:
-    case OCTO_DECIDE_NO_CHECK_QUORUM:
-    case OCTO_DECIDE_NODE_ASKS:
-    case OCTO_DECIDE_SMALL_LOG:
-    case OCTO_DECIDE_LULL:
-    case OCTO_DECIDE_MEMBERS:
-    case OCTO_DECIDE_CHUNK:
-    case OCTO_DECIDE_TRANSFERS:
-    case OCTO_DECIDE_LEASES:
-    case OCTO_DECIDE_NEAR_READS:
-    case OCTO_DECIDE_CHURN:
-    case OCTO_DECIDE_SUCCESSOR:
-    case OCTO_DECIDE_READ_BACK_ROT:
-    case OCTO_DECIDE_SERVER:
-    case OCTO_DECIDE_STREAM:
-    case OCTO_DECIDE_CONNECTION_RESET:
-    case OCTO_DECIDE_ALLOCATION:
-    case OCTO_DECIDE_LOOK_UP:
-    case OCTO_DECIDE_OPEN:
-    case OCTO_DECIDE_OPERATOR:
-    case OCTO_DECIDE_CLIENT_CONNECTION:
-    case OCTO_DECISION_COUNT:
-        break;
+    default:
+        return 0;
     }
-    return 0;
 }
 
 bool octo_key_strikes(const struct octo_key *key)

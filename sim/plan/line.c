@@ -2,6 +2,7 @@
 #include <stdarg.h>
 
 #include "sim/plan/parse.h"
+#include "sim/plan/vocabulary.h"
 #include "sim/world/world.h"
 #include "vfs/vfs.h"
 
@@ -39,8 +40,12 @@ struct names {
 };
 
 static const struct names all_names[] = {
-    {"of", "at"},    {"term", "index"}, {"session", "sequence"},
-    {"file", "nth"}, {"window", "at"},  {"file", "sector"},
+    {"of", "at"},
+    {vocabulary_message_first, vocabulary_message_second},
+    {"session", "sequence"},
+    {"file", "nth"},
+    {"window", "at"},
+    {"file", "sector"},
 };
 #define NAMES (sizeof all_names / sizeof all_names[0])
 
@@ -93,8 +98,7 @@ static const char *detail_word(const struct octo_key *key, uint8_t detail)
     const char *word = NULL;
 
     if (is_message(key))
-        word = among_nodes(key) ? octo_message_type_text((enum octo_message_type)detail)
-                                : packet_word(detail);
+        word = among_nodes(key) ? vocabulary_message(detail) : packet_word(detail);
     else if (key->purpose == OCTO_DECIDE_DISK)
         word = octo_disk_chance_text((enum octo_disk_chance_kind)detail);
     else if (key->purpose == OCTO_DECIDE_CRASH_AT_IO)
@@ -158,7 +162,7 @@ static void put_identity(struct plan_text *text, const struct octo_plan_line *li
     const struct names *names = line->timed ? &all_names[5] : names_of(key);
     const uint32_t kind = (uint32_t)(key->identity[0] >> 32);
     const uint32_t number = (uint32_t)key->identity[0];
-    const char *file = octo_file_kind_text((enum octo_file_kind)kind);
+    const char *file = vocabulary_file(kind);
 
     if ((is_disk(key) || line->timed) && kind != 0 && strcmp(file, "unknown") != 0)
         plan_put(text, number == 0 ? " %s=%s" : " %s=%s.%u", names->first, file, number);
@@ -287,7 +291,7 @@ static bool detail_parse(char *word, struct octo_key *key)
     return number;
 }
 
-/* A file's name, as in a trace: main.3, vote. */
+/* A file's name, as in a trace: its kind and maybe a number. */
 static bool file_parse(const char *word, uint64_t *identity)
 {
     const size_t length = strcspn(word, ".");
@@ -296,7 +300,7 @@ static bool file_parse(const char *word, uint64_t *identity)
     if (word[length] == '.' && !plan_number(word + length + 1, 10, UINT32_MAX, &number))
         return false;
     for (uint32_t kind = 1; kind < DETAILS_MAX; kind++) {
-        const char *known = octo_file_kind_text((enum octo_file_kind)kind);
+        const char *known = vocabulary_file(kind);
         if (strlen(known) != length || strncmp(known, word, length) != 0 ||
             strcmp(known, "unknown") == 0)
             continue;
@@ -371,11 +375,14 @@ static bool field_parse(char *word, struct octo_plan_line *line, struct fields *
                plan_refuse(error, text, "bits= wants up to 16 hex digits, small letters");
     if (identity_parse(word, text, key, &known))
         return true;
-    if (!known && strcmp(word, "life") != 0 && strcmp(word, "try") != 0)
-        return plan_refuse(
-            error, word,
-            "expected by, to, op, life, what, what it is of (window, term, index, file, "
-            "nth, session, sequence), try, time, fault or a value of this decision");
+    if (!known && strcmp(word, "life") != 0 && strcmp(word, "try") != 0) {
+        char expected[176];
+        (void)snprintf(expected, sizeof expected,
+                       "expected by, to, op, life, what, what it is of (window, %s, %s, file, "
+                       "nth, session, sequence), try, time, fault or a value of this decision",
+                       vocabulary_message_first, vocabulary_message_second);
+        return plan_refuse(error, word, expected);
+    }
     if (known || !plan_number(text, 10, UINT32_MAX, &value))
         return plan_refuse(error, text, "expected a number in range");
     *(strcmp(word, "life") == 0 ? &key->incarnation : &key->attempt) = (uint32_t)value;
@@ -454,7 +461,7 @@ static const char *timed_check(struct octo_plan_line *line)
     if (line->fault == OCTO_FAULT_DISK_SWAP ? !is_node(key->target) : key->target != 0)
         return "a disk swap, and no other timed line, wants to= with the second node";
     if (rot && (file == 0 || file >= DETAILS_MAX || key->identity[1] > UINT32_MAX ||
-                strcmp(octo_file_kind_text((enum octo_file_kind)file), "unknown") == 0))
+                strcmp(vocabulary_file((uint32_t)file), "unknown") == 0))
         return "this fault wants file= with a name such as main.3, and sector=";
     if (key->detail != 0 || key->incarnation != 0 || key->attempt != 0 ||
         (!rot && (key->identity[0] != 0 || key->identity[1] != 0)))

@@ -11,7 +11,7 @@
 
 #define PLAN_TEXT_LINE_BYTES 65536u /* The longest command fits, with every byte escaped. */
 
-/* plan_put appends to a '\0'-terminated text. What does not fit is cut off. */
+/* plan_put adds to a '\0'-terminated text. What does not fit is cut off. */
 struct plan_text {
     char *bytes;
     size_t size, used;

@@ -61,7 +61,7 @@ __attribute__((format(printf, 3, 4))) void plan_stale(struct octo_world *world,
 /* plan_current returns the entry of the latest decision, or NULL if it has none. */
 const struct plan_entry *plan_current(void);
 
-/* plan_recorder returns the plan that is being recorded, or NULL. plan_record_line appends a line
+/* plan_recorder returns the plan that is being recorded, or NULL. plan_record_line adds a line
  * to it and returns the index. */
 struct octo_plan *plan_recorder(void);
 uint32_t plan_record_line(const struct octo_plan_line *line);

@@ -1,5 +1,6 @@
 /* Plans as data: their lines, the values of a line, and which values each kind of line accepts. */
 #include "sim/plan/values.h"
+#include "sim/plan/vocabulary.h"
 
 #include <stdlib.h>
 
@@ -292,14 +293,7 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
         [OCTO_DECIDE_CLIENT_THINK] = V(DELAY),
         [OCTO_DECIDE_CLIENT_CRASH] = V(AFTER),
         [OCTO_DECIDE_CLIENT_DUPLICATE] = V(DELAY),
-        [OCTO_DECIDE_ROOM] = V(SESSIONS) | V(SIZE) | V(FOR),
-        [OCTO_DECIDE_TURN] = V(DELAY),
-        [OCTO_DECIDE_SMALL_LOG] = V(SECTORS),
         [OCTO_DECIDE_LULL] = V(OPERATIONS),
-        [OCTO_DECIDE_CHUNK] = V(SIZE),
-        [OCTO_DECIDE_TRANSFERS] = V(EVERY) | V(CAMPAIGN),
-        [OCTO_DECIDE_CHURN] = V(VOTERS),
-        [OCTO_DECIDE_SUCCESSOR] = V(NODE),
     };
 
     if (line->key.purpose == OCTO_PLAN_OP)
@@ -325,18 +319,12 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
     case OCTO_DECIDE_CLIENT_TOLD:
     case OCTO_DECIDE_CLIENT_OPENS:
     case OCTO_DECIDE_CLIENT_CLOSES:
-    case OCTO_DECIDE_SECTOR:
-    case OCTO_DECIDE_SNAPSHOT:
     case OCTO_DECIDE_STEP:
-    case OCTO_DECIDE_NO_PRE_VOTE:
-    case OCTO_DECIDE_NO_CHECK_QUORUM:
-    case OCTO_DECIDE_LEASES:
-    case OCTO_DECIDE_NEAR_READS:
     case OCTO_DECIDE_OPEN:
         return form(0, NULL);
     default:
         octo_assert(line->key.purpose < OCTO_DECISION_COUNT);
-        return (struct plan_form){.accepted = accepted[line->key.purpose],
-                                  .random = accepted[line->key.purpose] == 0};
+        return accepted[line->key.purpose] != 0 ? form(accepted[line->key.purpose], NULL)
+                                                : vocabulary_form(line->key.purpose);
     }
 }

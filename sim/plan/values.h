@@ -57,7 +57,7 @@ enum plan_type {
     V(SECTORS, "sectors", NUMBER, 1, 1024)                              \
     V(OPERATIONS, "operations", NUMBER, 1, PLAN_OPERATIONS_MAX)         \
     V(SESSIONS, "sessions", NUMBER, 1, 1024)                            \
-    V(VOTERS, "voters", NUMBER, 1, OCTO_SIM_NODES_MAX)                  \
+    V(FOUNDERS, vocabulary_founders, NUMBER, 1, OCTO_SIM_NODES_MAX)     \
     V(SEED, "seed", HEX, 0, UINT64_MAX)                                 \
     V(MAJORITY, "majority", FLAG, 0, 1)                                 \
     V(LEADER, "leader", NODE, 0, 0)                                     \
@@ -105,7 +105,7 @@ void plan_line_links(const struct octo_plan_line *line, uint16_t links[OCTO_SIM_
 void plan_line_set_links(struct octo_plan_line *line, const uint16_t links[OCTO_SIM_NODES_MAX + 1]);
 
 /* plan_line_bytes returns a value of type BYTES or TEXT, which the line must have. The bytes stay
- * in `data`, the data of the line's plan. plan_line_set_bytes appends the bytes to the data of the
+ * in `data`, the data of the line's plan. plan_line_set_bytes adds the bytes to the data of the
  * plan, and returns false if memory is exhausted. */
 struct plan_bytes {
     const uint8_t *bytes;

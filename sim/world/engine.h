@@ -169,4 +169,7 @@ struct octo_engine {
 /* engine_of returns the engine that options->host selects, or NULL if there is none. */
 const struct octo_engine *engine_of(const struct octo_sim_options *options);
 
+/* engine_tuning_ok checks the settings of a scenario that only the engines understand. */
+bool engine_tuning_ok(const struct octo_sim_tuning *tuning);
+
 #endif

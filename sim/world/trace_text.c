@@ -1,5 +1,6 @@
 /* The trace as text: one line for each event, effect and fault, in fixed columns (docs/trace.md),
  * and the state of one node. */
+#include "sim/plan/vocabulary.h"
 #include "sim/world/network.h"
 
 #include <inttypes.h>
@@ -65,7 +66,7 @@ void text_end(const struct octo_world *world, const struct text_line *line)
 
 static void add_file(struct text_line *line, struct octo_file file)
 {
-    text_add(line, "%s", octo_file_kind_text((enum octo_file_kind)file.kind));
+    text_add(line, "%s", vocabulary_file(file.kind));
     if (file.number != 0)
         text_add(line, ".%u", file.number);
 }

@@ -1,0 +1,44 @@
+/* These are the words and decisions of Octo's engines in a plan (docs/plans.md). */
+#include "sim/plan/vocabulary.h"
+
+const char vocabulary_message_first[] = "term";
+const char vocabulary_message_second[] = "index";
+const char vocabulary_founders[] = "voters";
+
+const char *vocabulary_message(uint8_t type)
+{
+    return octo_message_type_text((enum octo_message_type)type);
+}
+
+const char *vocabulary_file(uint32_t kind)
+{
+    return octo_file_kind_text((enum octo_file_kind)kind);
+}
+
+#define V(symbol) (1ull << VALUE_##symbol)
+
+struct plan_form vocabulary_form(uint8_t purpose)
+{
+    static const uint64_t accepted[OCTO_DECISION_COUNT] = {
+        [OCTO_DECIDE_ROOM] = V(SESSIONS) | V(SIZE) | V(FOR),
+        [OCTO_DECIDE_TURN] = V(DELAY),
+        [OCTO_DECIDE_SMALL_LOG] = V(SECTORS),
+        [OCTO_DECIDE_CHUNK] = V(SIZE),
+        [OCTO_DECIDE_TRANSFERS] = V(EVERY) | V(CAMPAIGN),
+        [OCTO_DECIDE_CHURN] = V(FOUNDERS),
+        [OCTO_DECIDE_SUCCESSOR] = V(NODE),
+    };
+
+    switch (purpose) {
+    /* These happen or do not, and have no parameters. */
+    case OCTO_DECIDE_SECTOR:
+    case OCTO_DECIDE_SNAPSHOT:
+    case OCTO_DECIDE_NO_PRE_VOTE:
+    case OCTO_DECIDE_NO_CHECK_QUORUM:
+    case OCTO_DECIDE_LEASES:
+    case OCTO_DECIDE_NEAR_READS:
+        return (struct plan_form){.accepted = 0};
+    default:
+        return (struct plan_form){.accepted = accepted[purpose], .random = accepted[purpose] == 0};
+    }
+}
