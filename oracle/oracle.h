@@ -50,7 +50,8 @@ OCTO_C_BEGIN
     P(CONFIG_SAFETY,          "config-safety",          "members change one at a time, and majorities before and after meet") \
     P(OUTCOME,                "outcome",                "a request takes effect as its client was told, and in the order of its connection") \
     P(ADMINISTRATION,         "administration",         "the answer to an administration command is true and comes in time") \
-    P(BACKUP,                 "backup",                 "a backup holds all that was acknowledged, and a restore starts one cluster from it")
+    P(BACKUP,                 "backup",                 "a backup holds all that was acknowledged, and a restore starts one cluster from it") \
+    P(TRANSPORT,              "transport",              "only peers are let in, and their messages arrive once, whole and in order")
 /* clang-format on */
 
 enum octo_property {

@@ -84,6 +84,7 @@ OCTO_C_BEGIN
     F(LOOK_UP_FAILED, "look-up-failed") /* it fails, is slow, or has an obsolete address */    \
     F(OPEN_FAILED, "open-failed")       /* the data directory cannot be opened */              \
     F(TERMINATE, "terminate")           /* a process gets SIGTERM, and is restarted */         \
+    F(INTRUDER, "intruder") /* something that is not a peer connects to the port for peers */  \
     F(OPERATOR_GROW, "operator-grow")                                                          \
     F(OPERATOR_SHRINK, "operator-shrink")                                                      \
     F(OPERATOR_REPLACE, "operator-replace")                                                    \

@@ -247,7 +247,8 @@ enum octo_err endpoint_init(const struct noise_suite *suite, void *block, size_t
     memcpy(made->secret, full.secret, sizeof made->secret);
     memcpy(made->random, full.random, sizeof made->random);
     made->message_bytes_max = full.message_bytes_max;
-    made->record_bytes_max = record_bytes(&full);
+    made->record_bytes_max =
+        (uint32_t)octo_min_u64(record_bytes(&full), RECORD_HEADER_BYTES + suite->message_bytes_max);
     made->unproven_max = full.unproven_max;
     made->handshake_ns = full.handshake_ns;
     made->silence_ns = full.silence_ns;

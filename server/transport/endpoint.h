@@ -43,8 +43,6 @@ enum record_kind {
 #define RECORD_EXTRA      (RECORD_HEADER_BYTES + RECORD_KIND_BYTES + NOISE_TAG_BYTES)
 #define RECORD_TEXT_MAX   (NOISE_MESSAGE_BYTES - NOISE_TAG_BYTES - RECORD_KIND_BYTES)
 
-#define REKEY_RECORDS 65536u /* a new key after so many records */
-
 #define HAND_BYTES                                                               \
     128u /* the longest record of a handshake, and whatever comes back on a link \
           */

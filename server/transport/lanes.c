@@ -10,7 +10,7 @@ uint8_t *lanes_text(const struct link *link)
 /* Both sides count alike, so nobody has to say that the key changes. */
 static void rekey(struct noise_cipher *cipher)
 {
-    if (cipher->nonce % REKEY_RECORDS == 0)
+    if ((cipher->nonce & (cipher->suite->rekey_messages - 1)) == 0)
         noise_rekey(cipher);
 }
 

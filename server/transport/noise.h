@@ -42,6 +42,8 @@ struct noise_suite {
                     size_t ad_size, const uint8_t *text, size_t size, uint8_t *out);
     bool (*decrypt)(const uint8_t key[NOISE_KEY_BYTES], uint64_t nonce, const uint8_t *ad,
                     size_t ad_size, const uint8_t *bytes, size_t size, uint8_t *out);
+    uint32_t message_bytes_max; /* This is at most NOISE_MESSAGE_BYTES. */
+    uint32_t rekey_messages;    /* The key changes after this many messages, a power of two. */
 };
 
 /* This is 25519_ChaChaPoly_BLAKE2b, the only suite of real nodes. */

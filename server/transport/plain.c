@@ -1,6 +1,6 @@
 /* The transport without encryption, which saves a simulation most of its time.
  *
- * The handshake, the records and their sizes are those of octo_transport_noise. Only the
+ * The handshake and the format of the records are those of octo_transport_noise. Only the
  * cryptographic functions are replaced by cheap ones that keep no secret. A tag still depends on
  * the key, the nonce and the size, so a record that is lost, repeated or cut is rejected.
  */
@@ -90,6 +90,9 @@ static const struct noise_suite suite = {
     .hkdf = hkdf,
     .encrypt = seal,
     .decrypt = unseal,
+    /* With these small values, even a short run splits messages and changes keys. */
+    .message_bytes_max = 1024,
+    .rekey_messages = 64,
 };
 
 static void key_make(const uint8_t random[32], uint8_t secret[OCTO_TRANSPORT_KEY_BYTES],

@@ -101,4 +101,6 @@ const struct noise_suite noise_suite_sodium = {
     .hkdf = hkdf,
     .encrypt = seal,
     .decrypt = unseal,
+    .message_bytes_max = NOISE_MESSAGE_BYTES,
+    .rekey_messages = 65536,
 };

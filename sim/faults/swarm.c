@@ -118,6 +118,7 @@ static bool kind_possible(enum octo_fault fault, uint32_t nodes)
     case OCTO_FAULT_PARTITION_LEADER:
     case OCTO_FAULT_PARTITION_FLAPPING:
     case OCTO_FAULT_LOOK_UP_FAILED:
+    case OCTO_FAULT_INTRUDER:
     case OCTO_FAULT_MESSAGE_CORRUPTED: /* clients speak through a checked connection */
         return nodes >= 2;
     case OCTO_FAULT_PARTITION_MINORITY:

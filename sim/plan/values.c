@@ -260,10 +260,11 @@ static struct plan_form crash_form(uint8_t detail)
     switch (detail) {
     case OCTO_CRASH_AGAIN:
         return form(V(HOW) | V(DOWN), "kill power-loss");
+    case OCTO_CRASH_TERMINATED:
+        return form(V(AFTER) | V(HOW) | V(DOWN), "once twice");
     case OCTO_CRASH_FORMAT:
     case OCTO_CRASH_ELECTED:
     case OCTO_CRASH_TRUNCATED:
-    case OCTO_CRASH_TERMINATED:
         return form(V(AFTER) | V(DOWN), NULL);
     default:
         return (struct plan_form){.random = detail != OCTO_CRASH_OUTLASTS};

@@ -11,11 +11,6 @@ static void on_timer(struct octo_world *world, void *context);
 
 /* ---- The table ------------------------------------------------------------------------------- */
 
-static struct connection *connection_find(const struct machine *machine, octo_connection number)
-{
-    return number < machine->connection_capacity ? machine->connections[number] : NULL;
-}
-
 static void table_grow(struct machine *machine, octo_connection number)
 {
     const size_t before = machine->connection_capacity * sizeof(struct connection *);
@@ -52,6 +47,7 @@ static void connection_forget(struct connection *connection)
     connection->socket = NULL;
     connection->size = 0;
     connection->blocked = false;
+    monitor_written(connection->machine, connection->number);
     timer_set(connection->machine->world, &connection->timer, OCTO_NEVER);
 }
 
@@ -111,6 +107,7 @@ static void write_begin(struct connection *connection, const struct octo_server_
 
     octo_assert(no_write_is_in_flight);
     octo_assert(effect->write.size > 0);
+    monitor_written(connection->machine, connection->number);
     connection->bytes = effect->write.bytes;
     connection->size = connection->size_most = effect->write.size;
     key.attempt = 1;
@@ -242,7 +239,7 @@ static void look_up_begin(struct connection *connection, const struct octo_addre
     uint64_t bits;
 
     connection->address = (uint8_t)key.identity[0];
-    connection->stale = false;
+    connection->stale = servers_of(world)->obsolete_addresses;
     key.attempt = world_attempt(world, &key);
     if (ppm > 0 && !world_calm(world) && world_chance(world, &key, ppm, false, &bits)) {
         const uint64_t how =
@@ -254,6 +251,7 @@ static void look_up_begin(struct connection *connection, const struct octo_addre
         else
             connection->stale = true;
         record_fault(world, OCTO_FAULT_LOOK_UP_FAILED, machine->id, 0, how);
+        health_node_fault(world, machine->id, due);
     }
     timer_set(world, &connection->timer, due);
 }
@@ -265,7 +263,7 @@ static void look_up_end(const struct connection *connection)
                                       .connection = connection->number,
                                       .looked_up = {.found = found, .why = "no such host"}};
 
-    if (connection->stale)
+    if (connection->stale && connection->address != 0)
         address_numeric(connection->address, true, &found[event.looked_up.count++]);
     if (connection->address != 0)
         address_numeric(connection->address, false, &found[event.looked_up.count++]);

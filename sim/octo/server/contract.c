@@ -1,19 +1,12 @@
 /* This checks what a server promises its host. The cluster survives most breaches of that: another
  * event makes up for a missed deadline, and a supervisor restarts a process that exits. So each is
  * judged where it happens. */
-#include "sim/machine/guard.h"
 #include "sim/octo/server/state.h"
 
 #include <stdio.h>
 
 #define PROBE_EVERY    16u /* Every so many waits end with a TURN that nothing has asked for. */
 #define IDLE_TURNS_MAX 1000u
-
-#define BREACH(machine, property, ...)                                        \
-    do {                                                                      \
-        world_break((machine)->world, OCTO_PROPERTY_##property, __VA_ARGS__); \
-        (machine)->world->over = true;                                        \
-    } while (0)
 
 /* ---- The loop -------------------------------------------------------------------------------- */
 
@@ -24,7 +17,7 @@ bool contract_waited(struct machine *machine)
     struct octo_server_event event = {.kind = OCTO_SERVER_TURN};
     const uint64_t effects = process->effects;
 
-    if (process->turn_due || ++process->wakes % PROBE_EVERY != 0 ||
+    if (process->turn_due || ++process->contract.wakes % PROBE_EVERY != 0 ||
         host_clock(machine->world, machine->id) >= process->deadline)
         return true;
     const bool runs = process_step(machine, &event);
@@ -35,17 +28,7 @@ bool contract_waited(struct machine *machine)
     return false;
 }
 
-void contract_turned(struct machine *machine, octo_time_ns now, bool idle)
-{
-    struct process *const process = &machine->process;
-
-    process->idle_turns = idle && process->deadline <= now ? process->idle_turns + 1 : 0;
-    if (process->idle_turns > IDLE_TURNS_MAX)
-        BREACH(machine, BOUNDED, "n%u spins: its deadline has passed, and its turns do nothing",
-               machine->id);
-}
-
-/* ---- Halts and exits ------------------------------------------------------------------------- */
+/* ---- Halts, stops and exits ------------------------------------------------------------------ */
 
 /* These are the halts after which docs/running.md says that the node tries again by itself. */
 static bool may_pass(enum octo_err halt)
@@ -59,33 +42,118 @@ static bool needs_operator(enum octo_err halt)
            halt == OCTO_ERR_VOTE_UNKNOWN || halt == OCTO_ERR_DAMAGED;
 }
 
-void contract_kernel_stepped(struct machine *machine, const struct octo_effects *effects)
+void contract_kernel_stepped(struct machine *machine, const struct octo_event *event,
+                             const struct octo_effects *effects)
 {
-    if (!machine->host->halted)
-        return;
-    for (uint32_t i = 0; i < effects->count; i++) {
+    struct process *const process = &machine->process;
+    const bool kernel_has_the_hosts_time =
+        event->now == process->now && event->wall == process->wall;
+
+    octo_assert(kernel_has_the_hosts_time);
+    for (uint32_t i = 0; machine->host->halted && i < effects->count; i++) {
         if (effects->items[i].kind != OCTO_EFFECT_HALT)
             continue;
-        machine->process.halt = effects->items[i].halt.reason;
-        machine->process.halted_at = host_clock(machine->world, machine->id);
+        process->contract.halt = effects->items[i].halt.reason;
+        process->contract.halted_at = process->now;
     }
 }
 
-void contract_opens(struct machine *machine)
+static void open_judge(struct machine *machine)
 {
-    struct process *const process = &machine->process;
-    const octo_time_ns now = host_clock(machine->world, machine->id);
+    const struct process *const process = &machine->process;
+    struct contract *const contract = &machine->process.contract;
     const octo_time_ns pause = cluster_sizes(machine->world)->restart_pause_ns;
 
     if (process->disk_busy > 0)
         BREACH(machine, ASSERT, "n%u reopens its directory with %u disk operations in flight",
                machine->id, process->disk_busy);
-    else if (needs_operator(process->halt))
+    else if (replicas_of(machine->world)->nodes[machine->id].node != NULL)
+        BREACH(machine, LIVENESS, "n%u restarts a kernel that has not halted", machine->id);
+    else if (needs_operator(contract->halt))
         BREACH(machine, LIVENESS, "n%u restarts its kernel after a halt that needs an operator: %s",
-               machine->id, octo_err_text(process->halt));
-    else if (process->halt != OCTO_ERR_OK && now < process->halted_at + pause)
+               machine->id, octo_err_text(contract->halt));
+    else if (contract->halt != OCTO_ERR_OK && process->now < contract->halted_at + pause)
         BREACH(machine, BOUNDED, "n%u restarts its kernel without a pause", machine->id);
-    process->halted_at = now;
+    contract->halted_at = process->now;
+    contract->restartable = 0;
+}
+
+void contract_emitted(struct machine *machine, const struct octo_server_effect *effect)
+{
+    struct process *const process = &machine->process;
+
+    if (effect->kind == OCTO_SERVER_OPEN)
+        open_judge(machine);
+    else if (effect->kind == OCTO_SERVER_LEADER)
+        process->contract.leader = effect->leader.node;
+    else if (effect->kind == OCTO_SERVER_STOPPING)
+        process->contract.stop_by =
+            process->now + process->settings.options.stop_timeout_ms * OCTO_MS;
+}
+
+static void restart_judge(struct machine *machine)
+{
+    const struct process *const process = &machine->process;
+    struct contract *const contract = &machine->process.contract;
+
+    if (contract->halt == OCTO_ERR_OK || process->disk_busy > 0 ||
+        replicas_of(machine->world)->nodes[machine->id].node != NULL ||
+        machine->opened.due != OCTO_NEVER || machine->listened.due != OCTO_NEVER)
+        return;
+    if (contract->restartable == 0)
+        contract->restartable = process->now;
+    if (process->now > contract->restartable + cluster_sizes(machine->world)->restart_pause_max_ns)
+        BREACH(machine, LIVENESS, "n%u neither restarts its halted kernel in time nor exits",
+               machine->id);
+}
+
+/* What Redis clients still wait for is known only to the server. */
+static void shutdown_judge(struct machine *machine)
+{
+    const struct process *const process = &machine->process;
+    const bool done =
+        !cluster_speaks_redis(machine->world) && process->disk_busy == 0 && process->calls == NULL;
+
+    if (done || process->contract.hurried || process->now >= process->contract.stop_by)
+        BREACH(machine, LIVENESS, "n%u has no reason to wait, and does not end its shutdown",
+               machine->id);
+}
+
+void contract_turned(struct machine *machine, bool idle)
+{
+    const struct process *const process = &machine->process;
+    struct contract *const contract = &machine->process.contract;
+    const bool waits = process->deadline > process->now;
+
+    contract->idle_turns = idle && !waits ? contract->idle_turns + 1 : 0;
+    if (contract->idle_turns > IDLE_TURNS_MAX)
+        BREACH(machine, BOUNDED, "n%u spins: its deadline has passed, and its turns do nothing",
+               machine->id);
+    if (!waits)
+        return;
+    monitor_waits(machine);
+    if (process->stopping)
+        shutdown_judge(machine);
+    else
+        restart_judge(machine);
+}
+
+static bool writes_to_client(const struct machine *machine)
+{
+    for (uint32_t i = OCTO_PORT_CLIENT; i < machine->connection_capacity; i += OCTO_PORT_COUNT) {
+        if (machine->connections[i] != NULL && machine->connections[i]->size > 0)
+            return true;
+    }
+    return false;
+}
+
+static bool stops_early(const struct machine *machine)
+{
+    const struct process *const process = &machine->process;
+
+    return process->exit.exit.status == OCTO_EXIT_STOPPED && process->stop_requests == 1 &&
+           process->now < process->contract.stop_by &&
+           (process->disk_busy > 0 || writes_to_client(machine));
 }
 
 static bool exit_justified(const struct machine *machine)
@@ -94,11 +162,12 @@ static bool exit_justified(const struct machine *machine)
 
     switch (process->exit.exit.status) {
     case OCTO_EXIT_STOPPED:
-        return process->signalled;
+        return process->stop_requests > 0;
     case OCTO_EXIT_HALTED:
-        return process->halt != OCTO_ERR_OK && !may_pass(process->halt);
+        return process->contract.halt != OCTO_ERR_OK && !may_pass(process->contract.halt);
     case OCTO_EXIT_NOT_STARTED:
-        return process->halt == OCTO_ERR_OK && (process->open_failed || machine->heap.failures > 0);
+        return process->contract.halt == OCTO_ERR_OK &&
+               (process->open_failed || machine->heap.failures > 0);
     }
     return false;
 }
@@ -110,6 +179,9 @@ void contract_exited(struct machine *machine)
     if (!exit_justified(machine))
         BREACH(machine, LIVENESS, "n%u exits with status %d without cause: %s", machine->id,
                process->exit.exit.status, octo_err_text(process->exit.exit.reason));
+    else if (stops_early(machine))
+        BREACH(machine, LIVENESS, "n%u exits before its replies and disk operations are done",
+               machine->id);
     else if (process->calls != NULL && process->calls->delivered)
         BREACH(machine, LIVENESS, "n%u exits, and has not answered a call", machine->id);
 }
@@ -118,73 +190,6 @@ void contract_freed(struct machine *machine, size_t leaked_bytes)
 {
     if (leaked_bytes > 0)
         BREACH(machine, BOUNDED, "the server of n%u leaks %zu bytes", machine->id, leaked_bytes);
-}
-
-/* ---- The transport --------------------------------------------------------------------------- */
-
-static struct server_engine *running(void)
-{
-    return servers_of(guard_place()->world);
-}
-
-static enum octo_err watched_init(void *block, size_t size,
-                                  const struct octo_transport_config *config, octo_time_ns now,
-                                  struct octo_endpoint **endpoint)
-{
-    const enum octo_err err = running()->transport->init(block, size, config, now, endpoint);
-
-    if (err == OCTO_ERR_OK)
-        running()->stepping->process.endpoint = *endpoint;
-    return err;
-}
-
-/* No stream alters bytes, so a peer that seems to send nonsense is a bug on one of the two sides.
- */
-static bool is_garbled(enum octo_refusal refusal)
-{
-    return refusal == OCTO_REFUSAL_GREETING || refusal == OCTO_REFUSAL_VERSION ||
-           refusal == OCTO_REFUSAL_ALTERED || refusal == OCTO_REFUSAL_OVERSIZED ||
-           refusal == OCTO_REFUSAL_MALFORMED || refusal == OCTO_REFUSAL_SENDER;
-}
-
-static bool is_timeout(enum octo_refusal refusal)
-{
-    return refusal == OCTO_REFUSAL_SILENT || refusal == OCTO_REFUSAL_SLOW;
-}
-
-static bool nothing_has_failed(const struct octo_world *world)
-{
-    for (uint32_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
-        if (world->faults[fault] > 0)
-            return false;
-    }
-    return world->options.tuning.set == 0 && world->options.tuning.step_count == 0;
-}
-
-static bool watched_next(struct octo_endpoint *endpoint, octo_time_ns now,
-                         struct octo_transport_event *event)
-{
-    const struct server_engine *const servers = running();
-
-    if (!servers->transport->next(endpoint, now, event))
-        return false;
-    if (event->refusal == OCTO_REFUSAL_NONE)
-        return true;
-    struct machine *const machine = servers->stepping;
-    if (is_garbled(event->refusal) ||
-        (is_timeout(event->refusal) && nothing_has_failed(machine->world)))
-        BREACH(machine, LIVENESS, "n%u drops a sound connection to a peer: %s", machine->id,
-               octo_refusal_text(event->refusal));
-    return true;
-}
-
-void contract_create(struct octo_world *world)
-{
-    struct server_engine *const servers = servers_of(world);
-
-    servers->watched = *servers->transport;
-    servers->watched.init = watched_init;
-    servers->watched.next = watched_next;
 }
 
 /* ---- At rest --------------------------------------------------------------------------------- */
@@ -196,58 +201,61 @@ static bool is_working_member(const struct octo_world *world, octo_node_id id)
     return host->up && host->ready_seen && !host->held && !churn_outside(world, id);
 }
 
-/* Followers need their connections to each other only at the next election. */
-static bool peers_connected(const struct octo_world *world, uint32_t members, octo_node_id id,
-                            char *why, size_t size)
+static const char *connection_restless(const struct connection *connection)
 {
-    const struct octo_transport *const transport = servers_of(world)->transport;
-    const struct octo_endpoint *const endpoint = machine_of(world, id)->process.endpoint;
+    const struct socket *const socket = connection != NULL ? connection->socket : NULL;
 
-    for (octo_node_id other = 1; other <= world->options.node_count; other++) {
-        if (other == id || (members >> other & 1) == 0)
-            continue;
-        const uint32_t slot = octo_slot(machine_of(world, other)->process.settings.options.node_id);
-        if (endpoint != NULL && transport->up(endpoint, slot, OCTO_LANE_KERNEL) &&
-            transport->up(endpoint, slot, OCTO_LANE_BULK))
-            continue;
-        (void)snprintf(why, size, "n%u is not connected to n%u", id, other);
-        return false;
-    }
-    return true;
+    if (socket == NULL)
+        return NULL;
+    if (socket->ended)
+        return "keeps a connection that the other end has closed";
+    if (socket->stream->port != OCTO_PORT_PEER || socket == &socket->stream->ends[0])
+        return socket->stream->lost ? "keeps a dead connection to a peer" : NULL;
+    if (socket->other->machine == 0)
+        return "keeps the connection of an intruder";
+    return socket->stream->lost || socket->other->handler == NULL
+               ? "keeps a dead connection from a peer"
+               : NULL;
 }
 
-static bool process_at_rest(const struct machine *machine, char *why, size_t size)
+static const char *process_restless(const struct machine *machine)
 {
     const struct process *const process = &machine->process;
+    struct octo_node_view view;
     const char *wrong = NULL;
 
-    if (process->signalled)
-        wrong = "does not stop";
-    else if (process->halt != OCTO_ERR_OK && !machine->host->ready_seen &&
-             !replicas_of(machine->world)->nodes[machine->id].node)
-        wrong = "neither restarts its halted kernel nor exits";
-    for (uint32_t i = 0; wrong == NULL && i < machine->connection_capacity; i++) {
-        const struct connection *const connection = machine->connections[i];
-        if (connection != NULL && connection->socket != NULL && connection->socket->ended)
-            wrong = "keeps a connection that the other end has closed";
-    }
-    if (wrong != NULL)
-        (void)snprintf(why, size, "n%u %s", machine->id, wrong);
-    return wrong == NULL;
+    if (process->stop_requests > 0)
+        return "does not stop";
+    if (!cluster_speaks_redis(machine->world) && machine->host->ready_seen &&
+        replica_look(machine->world, machine->id, &view) && view.leader != process->contract.leader)
+        return "has not told its program which node leads";
+    for (uint32_t i = 0; wrong == NULL && i < machine->connection_capacity; i++)
+        wrong = connection_restless(machine->connections[i]);
+    return wrong;
 }
 
+/* Followers need their connections to each other only at the next election, so the agreement of the
+ * logs does not show that they have them. */
 bool contract_at_rest(const struct octo_world *world, char *why, size_t size)
 {
     uint32_t members = 0;
 
-    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (world->hosts[id].up && !process_at_rest(machine_of(world, id), why, size))
-            return false;
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
         members |= (uint32_t)is_working_member(world, id) << id;
-    }
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if ((members >> id & 1) != 0 && !peers_connected(world, members, id, why, size))
+        const struct machine *const machine = machine_of(world, id);
+        const char *const wrong = machine->host->up ? process_restless(machine) : NULL;
+        if (wrong != NULL) {
+            (void)snprintf(why, size, "n%u %s", id, wrong);
             return false;
+        }
+        for (octo_node_id other = 1; other <= world->options.node_count; other++) {
+            if (other == id || (members >> id & members >> other & 1) == 0 ||
+                monitor_connected(machine, machine_of(world, other)))
+                continue;
+            (void)snprintf(why, size, "n%u is not connected to n%u", id, other);
+            return false;
+        }
     }
     return true;
 }

@@ -39,7 +39,7 @@ static bool engine_create(struct octo_world *world)
     if (!replicas_create(world))
         return false;
     sockets_init(world, &servers_of(world)->sockets);
-    contract_create(world);
+    monitor_create(world);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         struct machine *const machine = machine_of(world, id);
         machine->world = world;
@@ -49,6 +49,7 @@ static bool engine_create(struct octo_world *world)
         process_create(machine);
     }
     settings_create(world);
+    intruder_create(world);
     return server_clients_create(world) && operator_create(world);
 }
 

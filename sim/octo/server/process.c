@@ -23,7 +23,6 @@ static void open_begin(struct machine *machine)
     const uint32_t ppm = world->drawing.open_ppm;
     uint64_t bits;
 
-    contract_opens(machine);
     replica_reopen(world, machine->id);
     struct octo_key key = {.purpose = OCTO_DECIDE_OPEN,
                            .actor = (uint8_t)machine->id,
@@ -174,10 +173,12 @@ static void execute(struct machine *machine, const struct octo_server_effect *ef
         process->exit = *effect;
         process->exit.exit.why = "";
         return;
-    case OCTO_SERVER_LEADER:
-    case OCTO_SERVER_PEERS:
     case OCTO_SERVER_LANE_MESSAGE:
     case OCTO_SERVER_LANE_STATE:
+        monitor_lane(machine, effect);
+        return;
+    case OCTO_SERVER_LEADER:
+    case OCTO_SERVER_PEERS:
     case OCTO_SERVER_LOG:
         return;
     }
@@ -192,6 +193,7 @@ static void emit(void *context, const struct octo_server_effect *effect)
     machine->process.effects += effect->kind != OCTO_SERVER_LOG;
     trace_server_effect(machine, effect);
     OBSERVERS_NOTIFY(machine->world, emitted, machine->id, effect);
+    contract_emitted(machine, effect);
     execute(machine, effect);
     step_leave_if_ended(machine);
 }
@@ -205,7 +207,7 @@ static void kernel_step(void *context, struct octo_node *node, struct octo_event
         event->boot.format = !machine->host->formatted;
     replica_kernel_step(machine->host, node, event, effects);
     step_leave_if_ended(machine);
-    contract_kernel_stepped(machine, effects);
+    contract_kernel_stepped(machine, event, effects);
     OBSERVERS_NOTIFY(machine->world, kernel_stepped, machine->id, event, effects);
     step_leave_if_ended(machine);
 }
@@ -233,6 +235,8 @@ bool process_step(struct machine *machine, struct octo_server_event *event)
     octo_assert(servers->stepping == NULL);
     event->now = host_clock(world, machine->id);
     event->wall = host_wall(world, machine->host, event->now);
+    process->now = event->now;
+    process->wall = event->wall;
     trace_server_event(machine, event);
     servers->stepping = machine;
     step_until_ended(process->server, event, &effects);
@@ -260,7 +264,7 @@ static void turn(struct machine *machine)
         if (!process_step(machine, &event) || !connections_write(machine))
             return;
     } while (process->turn_due);
-    contract_turned(machine, event.now, process->effects + machine->world->events == before);
+    contract_turned(machine, process->effects + machine->world->events == before);
     host_timer_set(machine->host, host_virtual_time(machine->host, event.now, process->deadline));
 }
 
@@ -336,10 +340,11 @@ static struct octo_server *server_create(struct machine *machine)
         .options = options,
         .sizes = &servers->sizes,
         .allocator = heap_interface(&machine->heap),
-        .transport = &servers->watched,
+        .transport = &servers->monitored,
         .process_id = 1000 + machine->host->incarnation,
         .redis = servers->redis,
         .callers_max = options->clients_max,
+        .lanes = servers->lanes,
         .kernel_step = kernel_step,
         .kernel_query = kernel_query,
         .attempted = attempted,

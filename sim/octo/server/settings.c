@@ -52,6 +52,8 @@ enum unusual {
     UNUSUAL_LITTLE_MEMORY,
     UNUSUAL_SHORT_QUEUES,
     UNUSUAL_SHORT_PIPELINES,
+    UNUSUAL_OBSOLETE_ADDRESSES,
+    UNUSUAL_LANES,
 };
 
 struct addresses {
@@ -118,6 +120,10 @@ static void connections_draw(struct octo_world *world)
     if (unusual(world, UNUSUAL_BATCHING, 2, &bits))
         servers->turn_ns = 1 + octo_range(bits, 200000);
     servers->names = world->drawing.look_up_ppm > 0 || unusual(world, UNUSUAL_NAMES, 8, &bits);
+    servers->obsolete_addresses =
+        servers->names && in_swarm(world, UNUSUAL_OBSOLETE_ADDRESSES, 6, &bits);
+    if (!servers->redis && unusual(world, UNUSUAL_LANES, 4, &bits))
+        servers->lanes = 1u << OCTO_LANE_RPC | 1u << OCTO_LANE_SHIP;
     if (!swarm_chance(world, ITEM_WHOLE_WRITES, 250000)) {
         servers->split_ppm = (uint32_t)swarm_scaled(world, ITEM_SPLIT, 2000, 200000);
         servers->partial_ppm = (uint32_t)swarm_scaled(world, ITEM_PARTIAL, 2000, 200000);
@@ -198,7 +204,7 @@ static void sizes_draw(struct octo_world *world, struct octo_shim_options *optio
     sizes->handshake_ns = 10 * election_ns;
     sizes->silence_ns = 8 * election_ns;
     sizes->redial_ns = 2 * election_ns;
-    sizes->unproven_max = 2 * world->options.node_count + 2;
+    sizes->unproven_max = 4 * world->options.node_count + 2;
     if (in_swarm(world, UNUSUAL_FEW_FORWARDS, 8, &bits)) {
         sizes->forwarded_max = 2 + (uint32_t)octo_range(bits, world->drawing.client_count);
         sizes->forwarded_bytes_max = 4ull * sizes->kernel.command_bytes_max;
@@ -222,9 +228,9 @@ void settings_draw(struct octo_world *world)
     struct octo_shim_options *const options = &servers->options;
 
     rates_draw(world);
-    connections_draw(world);
     servers->redis =
         world->machine == &octo_machine_kv && !swarm_chance(world, ITEM_LIBRARY, 200000);
+    connections_draw(world);
     options_draw(world, options);
     sizes_draw(world, options, &servers->sizes);
 

@@ -11,6 +11,7 @@
 #define LOCAL_NS      20000u /* This is the latency within a machine. */
 #define RETRANSMIT_NS (40 * OCTO_MS)
 #define SPLIT_GAP_NS  (2 * OCTO_MS)
+#define FORGETS_PPM   125000u
 #define SPLITS_MOST   3u
 
 enum segment_kind { SEGMENT_DATA, SEGMENT_SYN, SEGMENT_ACCEPT, SEGMENT_FIN, SEGMENT_RESET };
@@ -119,7 +120,8 @@ static octo_time_ns transit_ns(struct octo_world *world, const struct socket *fr
     return late + network_latency(world, &key);
 }
 
-/* Something on the path resets both ends. A prefix of the bytes may still arrive. */
+/* Something on the path resets both ends, and a prefix of the bytes may still arrive. Between peers
+ * it may instead forget the connection, as a firewall does. */
 static bool reset_strikes(struct octo_world *world, struct socket *from, const uint8_t *bytes,
                           uint32_t size)
 {
@@ -130,6 +132,10 @@ static bool reset_strikes(struct octo_world *world, struct socket *from, const u
     if (!network_strikes(world, &key, OCTO_DECIDE_CONNECTION_RESET, ppm, &bits))
         return false;
     record_fault(world, OCTO_FAULT_CONNECTION_RESET, key.actor, key.target, from->stream->number);
+    if (from->stream->port == OCTO_PORT_PEER && octo_strikes(octo_mix(~bits), FORGETS_PPM)) {
+        from->stream->lost = true;
+        return false;
+    }
     const uint32_t prefix = (uint32_t)octo_min_u64(octo_range(octo_mix(bits), 2ull * size), size);
     if (prefix > 0)
         segment_append(world, from->other, world->now + network_latency_of(world, &key, 0),
@@ -206,6 +212,13 @@ static void stream_release(struct octo_world *world, struct stream *stream)
 
     segments_drop(world, &stream->ends[0]);
     segments_drop(world, &stream->ends[1]);
+    for (struct message_list *list = stream->sent; list < stream->sent + 2; list++) {
+        while (list->first != NULL) {
+            struct message_hash *const sent = list->first;
+            list->first = sent->next;
+            pool_give(&sockets->pool, sent, sizeof *sent);
+        }
+    }
     stream->port = 0;
     stream->next_free = sockets->free;
     sockets->free = stream;
@@ -300,7 +313,7 @@ octo_time_ns socket_idle_since(const struct socket *socket)
 
 static bool is_unreachable(const struct octo_world *world, const struct socket *to)
 {
-    if (to->machine != 0 && machine_of(world, to->machine)->powerless)
+    if (to->stream->lost || (to->machine != 0 && machine_of(world, to->machine)->powerless))
         return true;
     return !is_local(to) && network_is_cut(world, to->other->machine, to->machine);
 }

@@ -25,13 +25,23 @@ struct socket {
     struct timer timer; /* This fires when the first segment arrives. */
 };
 
+/* The monitor lists the hashes of the messages that were sent and have not yet arrived. */
+struct message_list {
+    struct message_hash {
+        struct message_hash *next;
+        uint64_t hash;
+    } * first, *last;
+};
+
 struct stream {
     struct stream *next; /* This lists all streams, in use or not. */
     struct stream *next_free;
     struct socket ends[2]; /* These are the end that connects and the end that accepts. */
     enum octo_port port;   /* This is 0 while the stream is not in use. */
-    uint8_t address;       /* A peer has dialled this address. */
-    uint32_t incarnation;  /* The keys of decisions consist of these two and the actors. */
+    bool lost; /* The network drops everything on this connection, and tells neither end. */
+    struct message_list sent[2];
+    uint8_t address;      /* A peer has dialled this address. */
+    uint32_t incarnation; /* The keys of decisions consist of these two and the actors. */
     uint32_t number;
     octo_time_ns active_at; /* The latest segment arrived at this time. */
 };

@@ -7,7 +7,9 @@
  *     connection.c   the connections of a process, and name look-ups
  *     socket.c       byte streams
  *     heap.c         the memory of a process
- *     contract.c     checks of what a server and its transport promise their host
+ *     contract.c     checks of what a server promises its host
+ *     monitor.c      checks of what the transport promises
+ *     intruder.c     connections from something that is not a peer
  *     trace.c        the trace hash and the trace text
  */
 #ifndef OCTO_SIM_OCTO_SERVER_STATE_H
@@ -17,9 +19,10 @@
 #include "sim/octo/server/heap.h"
 #include "sim/octo/server/socket.h"
 
-#define ITEM_TIMER    OCTO_ITEM_ENGINE /* The token is the offset of a timer in the world. */
-#define OBSERVERS_MAX 4u
-#define PEER_PORT     7000u
+#define ITEM_TIMER             OCTO_ITEM_ENGINE /* The token is the offset of a timer in the world. */
+#define OBSERVERS_MAX          4u
+#define SERVER_DETAIL_INTRUDER 64u /* The other details of SERVER decisions are in settings.c. */
+#define PEER_PORT              7000u
 
 /* This is a connection of a process, from ADOPT, LOOK_UP or CONNECT until CLOSE or CLOSED. */
 struct connection {
@@ -47,16 +50,39 @@ struct call {
     uint8_t bytes[]; /* These are the headroom and the command. */
 };
 
+struct monitor {
+    struct octo_endpoint *endpoint;
+    /* These are the streams that the transport dials, by slot and by their first lane. */
+    struct dialed {
+        octo_stream stream;
+        octo_time_ns paid_until;
+    } dialed[OCTO_NODES_MAX + 1][OCTO_LANE_COUNT];
+    uint64_t unwritten; /* Bit n is set if stream n was given a message since its last WRITE. */
+};
+
+/* The times are on the machine's clock. */
+struct contract {
+    enum octo_err halt;       /* The latest kernel that halted did so for this reason. */
+    octo_time_ns halted_at;   /* This is the time of that halt, or of a later OPEN. */
+    octo_time_ns restartable; /* A restart has been possible since this time, or it is 0. */
+    octo_time_ns stop_by;     /* The shutdown may be cut short at this time. */
+    bool hurried;             /* The server got a SIGTERM during its shutdown. */
+    octo_node_id leader;      /* The latest effect LEADER named this node. */
+    uint32_t wakes;           /* This counts the times that the process has stopped waiting. */
+    uint32_t idle_turns;      /* This many TURNs in a row had no effect and did not wait. */
+};
+
 /* All of this is zeroed when a process starts. */
 struct process {
     struct octo_server *server; /* This is NULL while no process runs. */
     struct machine_settings settings;
     uint32_t ports;          /* Bit n is set while the process listens at port n. */
     bool stopping;           /* The server has emitted STOPPING. */
-    bool signalled;          /* The server was sent a SIGTERM. */
+    uint32_t stop_requests;  /* This counts the signals and commands that asked it to stop. */
     bool open_failed;        /* The latest attempt to open the directory fails. */
     bool turn_due;           /* An event was delivered since the last TURN. */
     uint32_t disk_busy;      /* This many disk operations are in flight. */
+    octo_time_ns now, wall;  /* The latest step had these times. */
     octo_time_ns deadline;   /* The last TURN returned this, on the machine's clock. */
     uint64_t effects;        /* This counts the effects so far, except for LOG. */
     struct socket *accepted; /* This is set during the step of an ACCEPTED, until ADOPT. */
@@ -64,12 +90,8 @@ struct process {
     struct call *calls;
     struct octo_server_effect exit; /* Its kind is 0 until the server emits EXIT. */
 
-    /* contract.c */
-    struct octo_endpoint *endpoint;
-    enum octo_err halt;     /* The latest kernel has halted for this reason. */
-    octo_time_ns halted_at; /* This is on the machine's clock. */
-    uint32_t wakes;         /* This counts the times that the process has stopped waiting. */
-    uint32_t idle_turns;    /* This many TURNs in a row had no effect and did not wait. */
+    struct contract contract;
+    struct monitor monitor;
 };
 
 enum order { ORDER_NONE = 0, ORDER_START, ORDER_STOP, ORDER_KILL };
@@ -85,6 +107,7 @@ struct machine {
     struct connection **connections; /* The index is the number of a connection. */
     uint32_t connection_capacity;
     enum order order;     /* The operator's latest order takes effect when `ordered` fires. */
+    bool impatient;       /* A second SIGTERM follows that of a fault. */
     octo_time_ns down_ns; /* The supervisor waits this long after a fault's SIGTERM. */
     struct timer ordered, terminated, opened, listened, called;
 };
@@ -93,9 +116,11 @@ struct server_engine {
     struct octo_server_sizes sizes;
     const struct octo_transport *transport; /* This is Noise, or `plain`. */
     struct octo_transport plain;
-    struct octo_transport watched; /* The servers use this, which passes on to `transport`. */
+    struct octo_transport monitored; /* The servers use this, which passes on to `transport`. */
     bool redis;
-    bool names; /* The addresses of peers are host names. */
+    bool names;              /* The addresses of peers are host names. */
+    bool obsolete_addresses; /* Each name has an obsolete address before the right one. */
+    uint32_t lanes;          /* The programs that embed the servers use these lanes. */
     uint32_t peer_buffer_bytes, client_buffer_bytes;
     octo_time_ns turn_ns; /* A TURN follows the first event of an iteration after this time. */
     uint32_t split_ppm;   /* This share of the writes arrives in several parts. */
@@ -131,6 +156,19 @@ static inline struct machine *machine_of(const struct octo_world *world, octo_no
                 observed->observers[nth]->member((world), __VA_ARGS__); \
         }                                                               \
     } while (0)
+
+/* BREACH ends the run with a violation by a machine's server. */
+#define BREACH(machine, property, ...)                                        \
+    do {                                                                      \
+        world_break((machine)->world, OCTO_PROPERTY_##property, __VA_ARGS__); \
+        (machine)->world->over = true;                                        \
+    } while (0)
+
+static inline struct connection *connection_find(const struct machine *machine,
+                                                 octo_connection number)
+{
+    return number < machine->connection_capacity ? machine->connections[number] : NULL;
+}
 
 /* machine_defers returns true if the process is paused. The timer then fires again afterwards. */
 static inline bool machine_defers(const struct machine *machine, struct timer *timer)
@@ -201,15 +239,29 @@ void connections_end(struct machine *machine, bool power_loss);
 
 /* ---- contract.c ------------------------------------------------------------------------------ */
 
-void contract_create(struct octo_world *world);
-void contract_kernel_stepped(struct machine *machine, const struct octo_effects *effects);
-void contract_opens(struct machine *machine);
-void contract_turned(struct machine *machine, octo_time_ns now, bool idle);
+void contract_kernel_stepped(struct machine *machine, const struct octo_event *event,
+                             const struct octo_effects *effects);
+void contract_emitted(struct machine *machine, const struct octo_server_effect *effect);
+void contract_turned(struct machine *machine, bool idle);
 /* contract_waited may step the server, and returns false if the process or the run has ended. */
 bool contract_waited(struct machine *machine);
 void contract_exited(struct machine *machine);
 void contract_freed(struct machine *machine, size_t leaked_bytes);
 bool contract_at_rest(const struct octo_world *world, char *why, size_t size);
+
+/* ---- monitor.c, intruder.c ------------------------------------------------------------------- */
+
+void monitor_create(struct octo_world *world);
+/* monitor_written reports that a connection has begun a write, or has closed. */
+void monitor_written(struct machine *machine, octo_connection number);
+/* monitor_waits reports that the process has no work left. */
+void monitor_waits(struct machine *machine);
+/* monitor_lane executes the effects LANE_STATE and LANE_MESSAGE. */
+void monitor_lane(struct machine *machine, const struct octo_server_effect *effect);
+/* monitor_connected returns true if one server can send to another in every lane. */
+bool monitor_connected(const struct machine *from, const struct machine *to);
+
+void intruder_create(struct octo_world *world);
 
 /* ---- trace.c --------------------------------------------------------------------------------- */
 

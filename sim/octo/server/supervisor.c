@@ -36,7 +36,8 @@ static void terminate(struct machine *machine)
 {
     struct octo_server_event event = {.kind = OCTO_SERVER_STOP, .stop = {"SIGTERM"}};
 
-    machine->process.signalled = true;
+    machine->process.stop_requests++;
+    machine->process.contract.hurried = machine->process.stopping;
     process_deliver(machine, &event);
 }
 
@@ -54,6 +55,8 @@ static void terminate_draw(struct machine *machine)
         return;
     const octo_time_ns life = octo_range(octo_mix(bits), LIFE_WINDOWS * world->drawing.window_ns);
     timer_set(world, &machine->terminated, world->now + world_value(world, VALUE_AFTER, life));
+    machine->impatient =
+        world_value(world, VALUE_HOW, octo_strikes(octo_mix(bits + 1), 250000)) != 0;
     machine->down_ns = world_value(world, VALUE_DOWN, crash_down(world, octo_mix(~bits)));
 }
 
@@ -61,9 +64,10 @@ static void on_terminated(struct octo_world *world, void *context)
 {
     struct machine *const machine = context;
 
-    if (world_calm(world) || machine->process.signalled ||
-        machine_defers(machine, &machine->terminated))
+    if (world_calm(world) || machine_defers(machine, &machine->terminated))
         return;
+    if (machine->impatient && machine->process.stop_requests == 0)
+        timer_set(world, &machine->terminated, world->now + OCTO_MS);
     record_fault(world, OCTO_FAULT_TERMINATE, machine->id, 0, machine->host->incarnation);
     terminate(machine);
 }
@@ -112,7 +116,7 @@ void cluster_kill(struct octo_world *world, octo_node_id machine)
 
 void cluster_expect_stop(struct octo_world *world, octo_node_id machine)
 {
-    machine_of(world, machine)->process.signalled = true;
+    machine_of(world, machine)->process.stop_requests++;
 }
 
 bool cluster_enabled(const struct octo_world *world, octo_node_id machine)

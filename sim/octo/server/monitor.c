@@ -1,0 +1,198 @@
+/* The servers of a world use their transport through this monitor, which checks the promises of
+ * kernel/transport.h. Raft would hide a transport that loses or repeats messages, and a reconnect
+ * would hide one that garbles them.
+ *
+ * A server numbers its connections to peers by the transport's streams.
+ */
+#include "sim/machine/guard.h"
+#include "sim/octo/server/state.h"
+
+#define DIALS_BURST 16u /* A stream may dial this often before the pauses must be long. */
+
+static struct server_engine *running(void)
+{
+    return servers_of(guard_place()->world);
+}
+
+static struct connection *connection_of(const struct machine *machine, octo_stream stream)
+{
+    return connection_find(machine, octo_connection_of(OCTO_PORT_PEER, stream));
+}
+
+/* KERNEL and REQUEST share a connection. Every other lane has one of its own. */
+static enum octo_lane first_lane(enum octo_lane lane)
+{
+    return lane == OCTO_LANE_REQUEST ? OCTO_LANE_KERNEL : lane;
+}
+
+static enum octo_err monitor_init(void *block, size_t size,
+                                  const struct octo_transport_config *config, octo_time_ns now,
+                                  struct octo_endpoint **endpoint)
+{
+    const enum octo_err err = running()->transport->init(block, size, config, now, endpoint);
+
+    if (err == OCTO_ERR_OK)
+        running()->stepping->process.monitor.endpoint = *endpoint;
+    return err;
+}
+
+/* ---- Messages -------------------------------------------------------------------------------- */
+
+static enum octo_err monitor_send(struct octo_endpoint *endpoint, octo_time_ns now, octo_node_id to,
+                                  enum octo_lane lane, const uint8_t *bytes, uint32_t size)
+{
+    struct server_engine *const servers = running();
+    const enum octo_err err = servers->transport->send(endpoint, now, to, lane, bytes, size);
+
+    if (err != OCTO_ERR_OK)
+        return err;
+    struct monitor *const monitor = &servers->stepping->process.monitor;
+    const octo_stream stream = monitor->dialed[to][first_lane(lane)].stream;
+    const struct connection *const connection = connection_of(servers->stepping, stream);
+    if (connection == NULL || connection->socket == NULL)
+        return err;
+    struct message_list *const list = &connection->socket->stream->sent[lane == OCTO_LANE_REQUEST];
+    struct message_hash *const sent = pool_take(&servers->sockets.pool, sizeof *sent);
+    *sent = (struct message_hash){.hash = octo_hash(bytes, size, 0)};
+    *(list->first != NULL ? &list->last->next : &list->first) = sent;
+    list->last = sent;
+    monitor->unwritten |= stream < 64 ? 1ull << stream : 0;
+    return err;
+}
+
+/* Within one connection, each message of a lane arrives once, whole and in order. */
+static void message_judge(struct machine *machine, const struct octo_transport_event *event)
+{
+    const struct connection *const connection = connection_of(machine, event->stream);
+
+    if (connection == NULL || connection->socket == NULL)
+        return;
+    struct message_list *const list =
+        &connection->socket->stream->sent[event->lane == OCTO_LANE_REQUEST];
+    struct message_hash *const sent = list->first;
+    if (sent == NULL || sent->hash != octo_hash(event->bytes, event->size, 0)) {
+        BREACH(machine, TRANSPORT, "n%u receives a message that is not the next one that n%u sent",
+               machine->id, connection->socket->other->machine);
+        return;
+    }
+    list->first = sent->next;
+    pool_give(&servers_of(machine->world)->sockets.pool, sent, sizeof *sent);
+}
+
+void monitor_written(struct machine *machine, octo_connection number)
+{
+    const uint32_t stream = number / OCTO_PORT_COUNT;
+
+    if (octo_connection_port(number) == OCTO_PORT_PEER && stream < 64)
+        machine->process.monitor.unwritten &= ~(1ull << stream);
+}
+
+void monitor_waits(struct machine *machine)
+{
+    for (uint64_t left = machine->process.monitor.unwritten; left != 0; left &= left - 1) {
+        const struct connection *const connection =
+            connection_of(machine, (octo_stream)__builtin_ctzll(left));
+        if (connection->size == 0)
+            BREACH(machine, LIVENESS, "n%u waits, and has not begun to write a message to a peer",
+                   machine->id);
+    }
+}
+
+/* A program greets each peer to which one of its lanes comes up. */
+void monitor_lane(struct machine *machine, const struct octo_server_effect *effect)
+{
+    const uint8_t own = (uint8_t)octo_slot(machine->process.settings.options.node_id);
+    const uint8_t other = (uint8_t)octo_slot(effect->lane.node);
+    const uint8_t sent[] = {0, (uint8_t)effect->lane.lane, own, other};
+    const uint8_t expected[] = {0, (uint8_t)effect->lane.lane, other, own};
+
+    if (effect->kind == OCTO_SERVER_LANE_STATE) {
+        const enum octo_err err =
+            effect->lane.up ? octo_server_send(machine->process.server, 0, effect->lane.node,
+                                               effect->lane.lane, sent, sizeof sent)
+                            : OCTO_ERR_OK;
+        (void)err; /* The lane may have gone down again. */
+    } else if (effect->lane.size != sizeof expected ||
+               memcmp(effect->lane.bytes, expected, sizeof expected) != 0) {
+        BREACH(machine, TRANSPORT, "n%u hands its program a message with a wrong lane or sender",
+               machine->id);
+    }
+}
+
+/* ---- Connections ----------------------------------------------------------------------------- */
+
+/* Each attempt uses up half of the longest pause, from a credit that grows with the time. */
+static void dial_judge(struct machine *machine, const struct octo_transport_event *event,
+                       octo_time_ns now)
+{
+    struct dialed *const dialed = &machine->process.monitor.dialed[event->node][event->lane];
+    const octo_time_ns cost_ns = cluster_sizes(machine->world)->redial_ns / 2;
+
+    dialed->stream = event->stream;
+    dialed->paid_until = octo_max_u64(dialed->paid_until, now) + cost_ns;
+    if (dialed->paid_until > now + DIALS_BURST * cost_ns)
+        BREACH(machine, BOUNDED, "n%u dials a peer again and again without a pause", machine->id);
+}
+
+static bool nothing_has_failed(const struct octo_world *world)
+{
+    for (uint32_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
+        if (world->faults[fault] > 0)
+            return false;
+    }
+    return world->options.tuning.set == 0 && world->options.tuning.step_count == 0;
+}
+
+/* No stream alters bytes, so a peer that seems to send nonsense shows a bug on one of the sides. */
+static void refusal_judge(struct machine *machine, enum octo_refusal refusal)
+{
+    const bool garbled = refusal == OCTO_REFUSAL_GREETING || refusal == OCTO_REFUSAL_VERSION ||
+                         refusal == OCTO_REFUSAL_ALTERED || refusal == OCTO_REFUSAL_OVERSIZED ||
+                         refusal == OCTO_REFUSAL_MALFORMED || refusal == OCTO_REFUSAL_SENDER;
+    const bool timeout = refusal == OCTO_REFUSAL_SILENT || refusal == OCTO_REFUSAL_SLOW;
+
+    if (garbled || (timeout && nothing_has_failed(machine->world)))
+        BREACH(machine, TRANSPORT, "n%u refuses a sound peer: %s", machine->id,
+               octo_refusal_text(refusal));
+}
+
+static bool monitor_next(struct octo_endpoint *endpoint, octo_time_ns now,
+                         struct octo_transport_event *event)
+{
+    const struct server_engine *const servers = running();
+
+    if (!servers->transport->next(endpoint, now, event))
+        return false;
+    if (event->kind == OCTO_TRANSPORT_MESSAGE)
+        message_judge(servers->stepping, event);
+    else if (event->kind == OCTO_TRANSPORT_CONNECT)
+        dial_judge(servers->stepping, event, now);
+    else if (event->refusal != OCTO_REFUSAL_NONE)
+        refusal_judge(servers->stepping, event->refusal);
+    return true;
+}
+
+void monitor_create(struct octo_world *world)
+{
+    struct server_engine *const servers = servers_of(world);
+
+    servers->monitored = *servers->transport;
+    servers->monitored.init = monitor_init;
+    servers->monitored.send = monitor_send;
+    servers->monitored.next = monitor_next;
+}
+
+bool monitor_connected(const struct machine *from, const struct machine *to)
+{
+    const struct server_engine *const servers = servers_of(from->world);
+    const struct octo_endpoint *const endpoint = from->process.monitor.endpoint;
+    const uint32_t slot = octo_slot(to->process.settings.options.node_id);
+    const uint32_t lanes = 1u << OCTO_LANE_KERNEL | 1u << OCTO_LANE_BULK | servers->lanes;
+
+    for (enum octo_lane lane = OCTO_LANE_KERNEL; lane < OCTO_LANE_COUNT; lane++) {
+        if ((lanes >> lane & 1) != 0 &&
+            (endpoint == NULL || !servers->transport->up(endpoint, slot, lane)))
+            return false;
+    }
+    return true;
+}
