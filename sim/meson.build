@@ -66,6 +66,7 @@ sim_sources = files(
   'octo/server/operator/machines.c',
   'octo/server/operator/mistakes.c',
   'octo/server/operator/operator.c',
+  'octo/server/operator/peers.c',
   'octo/server/operator/procedures.c',
   'octo/server/operator/requests.c',
   'octo/server/operator/status.c',

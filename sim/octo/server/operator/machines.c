@@ -2,11 +2,14 @@
 #include "sim/octo/server/operator.h"
 #include "sim/octo/server/operator/state.h"
 
-#define ABSENT_FIRST 32u /* Absent members have addresses and keys with numbers from this one on. \
-                          */
+#include <stdio.h>
+
+#define ABSENT_FIRST                                                             \
+    32u /* Absent members have addresses and keys with numbers from this one on. \
+         */
 #define ABSENT_COUNT 224u
 
-enum { CHOICE_LISTS_ALL, CHOICE_CONTACT };
+enum { CHOICE_LISTS_ALL, CHOICE_CONTACT, CHOICE_ALIASES };
 
 /* ---- Sets of machines ------------------------------------------------------------------------ */
 
@@ -196,8 +199,7 @@ octo_node_id member_absent(const struct octo_world *world)
 
 /* ---- Settings -------------------------------------------------------------------------------- */
 
-/* Writes the machine itself and the machines `others` into the `nodes` of its settings. */
-static void settings_list(struct octo_world *world, octo_node_id machine, uint32_t others)
+void machine_list(struct octo_world *world, octo_node_id machine, uint32_t others)
 {
     struct machine_settings *settings = cluster_settings(world, machine);
 
@@ -208,6 +210,37 @@ static void settings_list(struct octo_world *world, octo_node_id machine, uint32
         const struct newcomer about = newcomer_of(world, other);
         settings->nodes[settings->options.node_count++] =
             cluster_node(world, replicas_of(world)->ids[other], about.address_of, about.key_of);
+    }
+}
+
+/* Settings take precedence over the log. */
+const char *machine_address(struct octo_world *world, octo_node_id machine, octo_node_id other)
+{
+    const struct machine_settings *settings = cluster_settings(world, machine);
+    const struct newcomer about = newcomer_of(world, other);
+
+    for (uint32_t i = 0; i < settings->options.node_count; i++) {
+        if (settings->nodes[i].id == replicas_of(world)->ids[other])
+            return settings->nodes[i].address;
+    }
+    return cluster_node(world, 0, about.address_of, about.key_of).address;
+}
+
+/* Makes a machine list the others by name if the log has numeric addresses, and the reverse. */
+static void aliases_use(struct octo_world *world, octo_node_id machine)
+{
+    struct machine_settings *settings = cluster_settings(world, machine);
+    struct operator_state *state = operator_of(world);
+
+    state->use_aliases |= 1u << machine;
+    for (uint32_t i = 0; i < settings->options.node_count; i++) {
+        struct octo_shim_node *node = &settings->nodes[i];
+        const octo_node_id other = octo_oracles_node(operator_oracles(world), node->id);
+        if (other == machine)
+            continue;
+        (void)snprintf(state->aliases[other], OPERATOR_ALIAS_BYTES, "%s%.10s",
+                       node->address[0] == 'n' ? "10.0.0" : "node", strrchr(node->address, '.'));
+        node->address = state->aliases[other];
     }
 }
 
@@ -239,8 +272,10 @@ void machine_join(struct octo_world *world, octo_node_id machine, octo_node_id i
     settings->founders = 0;
     settings->address_of = newcomer->address_of;
     settings->key_of = newcomer->key_of;
-    settings_list(world, machine,
-                  operator_bits(bits, CHOICE_LISTS_ALL) % 4 == 0 ? members : 1u << contact);
+    machine_list(world, machine,
+                 operator_bits(bits, CHOICE_LISTS_ALL) % 4 == 0 ? members : 1u << contact);
+    if (operator_bits(bits, CHOICE_ALIASES) % 4 == 0)
+        aliases_use(world, machine);
     text_request(world, machine, "operator", "initializes node %u to join, and starts it", id);
     cluster_start(world, machine);
 }
@@ -326,7 +361,7 @@ bool machines_tidy(struct octo_world *world)
         if ((stranded >> machine & 1) == 0)
             continue;
         text_request(world, machine, "operator", "lists the members in the settings, and restarts");
-        settings_list(world, machine, members);
+        machine_list(world, machine, members);
         machine_stop(world, machine);
     }
     return tidy && stranded == 0;

@@ -2,6 +2,7 @@
  * and nothing waits for their answers. If a server accepts one after all, the result is at worst an
  * absent member or another leader, so the cluster stays within the fault budget. */
 #include "sim/octo/server/operator/state.h"
+#include "sim/world/network.h"
 
 #define MISTAKE_PPM  300000u /* This is the rate for each window and each command. */
 #define FLOOD_COUNT  10u     /* This is more than a server accepts at once. */
@@ -95,6 +96,18 @@ static struct command mistake_command(struct octo_world *world, enum mistake mis
     return command;
 }
 
+/* A leader that has just been cut off still appends a change, which is truncated later. */
+static bool leader_cut_off(const struct octo_world *world)
+{
+    const octo_node_id leader = replicas_leader(world);
+    const uint32_t voters = machines_voters(world);
+    uint32_t cut = 0;
+
+    for (octo_node_id other = 1; leader != 0 && other <= world->options.node_count; other++)
+        cut += (voters >> other & 1) != 0 && network_is_cut(world, leader, other);
+    return 2 * cut >= octo_members_count(voters);
+}
+
 void mistake_decide(struct octo_world *world, uint64_t window, uint64_t number,
                     struct command *command)
 {
@@ -103,14 +116,17 @@ void mistake_decide(struct octo_world *world, uint64_t window, uint64_t number,
     const uint32_t members = machines_members(world);
     uint64_t bits;
 
-    if (!world->drawing.on[OCTO_FAULT_OPERATOR_MISTAKE] || !operator_on_duty(world) ||
-        !world_chance(world, &key, MISTAKE_PPM, false, &bits))
+    if (!world->drawing.on[OCTO_FAULT_OPERATOR_MISTAKE] || !operator_on_duty(world))
+        return;
+    const bool cut_off = command == NULL && leader_cut_off(world);
+    if (!world_chance(world, &key, cut_off ? 3 * MISTAKE_PPM : MISTAKE_PPM, false, &bits))
         return;
     /* Half of the mistakes with a command of the procedure are hang-ups. */
-    const uint64_t drawn = octo_range(operator_bits(bits, CHOICE_MISTAKE),
-                                      command == NULL ? MISTAKE_COUNT : 2 * MISTAKE_COUNT - 2);
-    const enum mistake mistake = (enum mistake)world_value(
-        world, VALUE_HOW, drawn < MISTAKE_COUNT ? drawn : MISTAKE_HANG_UP);
+    uint64_t drawn = octo_range(operator_bits(bits, CHOICE_MISTAKE),
+                                command == NULL ? MISTAKE_COUNT : 2 * MISTAKE_COUNT - 2);
+    if (cut_off || drawn >= MISTAKE_COUNT)
+        drawn = cut_off ? MISTAKE_ADD : MISTAKE_HANG_UP;
+    const enum mistake mistake = (enum mistake)world_value(world, VALUE_HOW, drawn);
     const octo_node_id leader = replicas_leader(world);
     octo_node_id at = machines_pick(members, operator_bits(bits, CHOICE_MACHINE));
     if (operator_bits(bits, CHOICE_AT_LEADER) % 4 != 0 && leader != 0)

@@ -186,6 +186,8 @@ static void on_window(struct octo_world *world, void *context)
         query_decide(world, window);
         mistake_decide(world, window, 0, NULL);
     }
+    if (peers_poll(world))
+        operator_wake(world, world->now + OPERATOR_POLL_NS);
     if (!world->quiet)
         window_schedule(world, window + 1);
 }
@@ -227,7 +229,8 @@ static void inspections_send(struct octo_world *world)
 static void on_work(struct octo_world *world, void *context)
 {
     struct operator_state *state = context;
-    const bool waits = deadlines_judge(world);
+    const bool suspects = peers_poll(world);
+    const bool waits = deadlines_judge(world) || suspects;
     char why[OCTO_WHY_BYTES];
 
     procedure_continue(world);
@@ -303,6 +306,8 @@ bool operator_create(struct octo_world *world)
     }
     for (uint32_t kind = KIND_FIRST; kind <= KIND_LAST; kind++)
         state->active = state->active || world->drawing.on[kind];
+    if (cluster_founders(world) == 1) /* The settings of a single node have no public key. */
+        memset(cluster_settings(world, 1)->nodes[0].public_key, 0, OCTO_SHIM_KEY_BYTES);
     replicas->successors = state->active; /* The ID of an absent member is no machine's number. */
     timer_init(&state->window_timer, on_window, state, TIMER_WINDOW);
     timer_init(&state->work_timer, on_work, state, TIMER_WORK);

@@ -51,16 +51,16 @@ static uint32_t reliable(const struct octo_world *world, uint32_t machines)
 
 /* ---- Membership ------------------------------------------------------------------------------ */
 
-/* Sometimes a follower is down for maintenance meanwhile. It returns to members and to a leader
- * that it does not know. `leaving` is the machine that the procedure removes, or 0. */
+/* Sometimes a member is down for maintenance meanwhile. It returns to members and to a leader that
+ * it does not know. The procedure removes the machines `leaving`, and stops the machines `down`. */
 static octo_node_id away_plan(struct octo_world *world, struct procedure *procedure,
-                              octo_node_id leaving)
+                              uint32_t leaving, uint32_t down)
 {
-    const uint32_t gone = (1u << leaving) & ~1u;
-    const octo_node_id away = pick(procedure, CHOICE_AWAY_MACHINE, machines_members(world) & ~gone);
+    const octo_node_id away =
+        pick(procedure, CHOICE_AWAY_MACHINE, machines_members(world) & ~leaving);
 
-    if (away == 0 || !one_in(procedure, CHOICE_AWAY, 2) ||
-        !machines_survive(world, 0, 0, gone | 1u << away))
+    if (away == 0 || one_in(procedure, CHOICE_AWAY, 3) ||
+        !machines_survive(world, leaving, 0, down | 1u << away))
         return 0;
     step(procedure, STEP_STOP, away);
     return away;
@@ -86,7 +86,7 @@ static void grow_plan(struct octo_world *world, struct procedure *procedure)
         step(procedure, STEP_PROMOTE, learner);
     } else if (spare != 0) {
         procedure->newcomer = newcomer_of(world, spare);
-        join_plan(world, procedure, spare, away_plan(world, procedure, 0));
+        join_plan(world, procedure, spare, away_plan(world, procedure, 0, 0));
     } else if (one_in(procedure, CHOICE_VARIANT, 8)) {
         step(procedure, STEP_FILL, 0);
         step(procedure, STEP_CLEAR, 0);
@@ -159,10 +159,13 @@ static void replace_plan(struct octo_world *world, struct procedure *procedure)
         procedure->newcomer.address_of = newcomer_of(world, old).address_of;
     if (one_in(procedure, CHOICE_SAME_KEY, 2))
         procedure->newcomer.key_of = newcomer_of(world, old).key_of;
-    step(procedure, STEP_KILL, old);
-    const octo_node_id away = away_plan(world, procedure, old);
+    const bool fails = one_in(procedure, CHOICE_VARIANT, 2);
+    if (fails)
+        step(procedure, STEP_KILL, old);
+    const octo_node_id away = away_plan(world, procedure, 1u << old, fails ? 1u << old : 0);
     step(procedure, STEP_REMOVE, old);
-    if (one_in(procedure, CHOICE_NEW_IDS, 3))
+    step(procedure, STEP_STOP, old);
+    if (one_in(procedure, CHOICE_NEW_IDS, away != 0 ? 2 : 4))
         step(procedure, STEP_USE_UP_IDS, 0);
     join_plan(world, procedure, spare, away);
 }
@@ -195,6 +198,8 @@ static void restart_plan(struct octo_world *world, struct procedure *procedure)
         if (bits % 4 != 0)
             step(procedure, STEP_HAND_OVER, machine);
         step(procedure, bits / 4 % 2 == 0 ? STEP_STOP : STEP_STOP_COMMAND, machine);
+        if (bits / 4 % 2 == 0 && bits / 8 % 2 == 0)
+            step(procedure, STEP_RELIST, machine);
         step(procedure, STEP_START, machine);
         step(procedure, STEP_CATCH_UP, machine);
     }

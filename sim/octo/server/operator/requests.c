@@ -328,6 +328,8 @@ static void on_emitted(struct octo_world *world, octo_node_id machine,
         operator_of(world)->disruptions++;
         operator_wake(world, world->now + OPERATOR_POLL_NS);
     }
+    if (effect->kind == OCTO_SERVER_PEERS)
+        peers_judge(world, machine);
     if (effect->kind != OCTO_SERVER_WRITE ||
         octo_connection_port(effect->connection) != OCTO_PORT_ADMIN)
         return;

@@ -8,6 +8,7 @@
  *     requests.c     carries a command to a server, and follows it through the kernel
  *     answers.c      judges the answers to commands, and orderly stops
  *     status.c       judges the answers to "status"
+ *     peers.c        judges the servers' peer tables
  *
  * A "machine" is a host of the world, and has one node ID for life. Sets of machines have bit n set
  * for machine n. An "absent" member is a learner that was added but has no machine.
@@ -18,9 +19,10 @@
 #include "sim/octo/replicas.h"
 #include "sim/octo/server/cluster.h"
 
-#define OPERATOR_POLL_NS    (20 * OCTO_MS) /* The operator looks this often while it waits. */
-#define OPERATOR_STEPS_MAX  (4u * OCTO_SIM_NODES_MAX + 8u)
-#define OPERATOR_LINE_BYTES 320u /* This is more than a server accepts. */
+#define OPERATOR_POLL_NS     (20 * OCTO_MS) /* The operator looks this often while it waits. */
+#define OPERATOR_STEPS_MAX   (5u * OCTO_SIM_NODES_MAX + 8u)
+#define OPERATOR_ALIAS_BYTES 24u
+#define OPERATOR_LINE_BYTES  320u /* This is more than a server accepts. */
 
 /* These are the details of OPERATOR decisions. */
 enum operator_decision {
@@ -123,6 +125,7 @@ struct request {
     S(STOP_ALL, "stop all")                                                                      \
     S(STOP_COMMAND, "stop by command") /* its supervisor starts it again */                      \
     S(KILL, "kill")                                                                              \
+    S(RELIST, "relist") /* write the members into its settings */                                \
     S(START, "start")                                                                            \
     S(CATCH_UP, "catch up") /* ask for the status until all is applied */                        \
     S(PAUSE, "pause")                                                                            \
@@ -169,6 +172,8 @@ struct process_watch {
     /* A shutdown has begun at the first time, and the process has answered "stop" or has been sent
      * SIGTERM at the second. Both are OCTO_NEVER until then. */
     octo_time_ns stopping_since, stop_promised;
+    octo_node_id suspect; /* The peer table has been wrong about this node since a time. */
+    octo_time_ns suspect_since;
 };
 
 struct operator_state {
@@ -180,11 +185,14 @@ struct operator_state {
     uint32_t may_vote;     /* The outcome of these machines' promotion is unknown. */
     uint32_t absent_count; /* This counts the absent members that were invented. */
     uint64_t disruptions;  /* This counts what the operator did that may delay an answer. */
-    bool active;           /* Some of the operator's kinds are on. */
-    bool faults_on;        /* Some other kinds are on. */
-    bool tidy;             /* This is the latest result of machines_tidy. */
-    uint32_t inspected;    /* The status of these machines has shown that they are at rest. */
-    char inspection[128];  /* This says what was wrong with the latest other status. */
+    /* A machine's peer address has this second spelling, which only settings use. */
+    char aliases[OCTO_SIM_NODES_MAX + 1][OPERATOR_ALIAS_BYTES];
+    uint32_t use_aliases; /* The settings of these machines have used an alias. */
+    bool active;          /* Some of the operator's kinds are on. */
+    bool faults_on;       /* Some other kinds are on. */
+    bool tidy;            /* This is the latest result of machines_tidy. */
+    uint32_t inspected;   /* The status of these machines has shown that they are at rest. */
+    char inspection[128]; /* This says what was wrong with the latest other status. */
 };
 
 static inline struct operator_state *operator_of(const struct octo_world *world)
@@ -284,6 +292,11 @@ bool machines_survive(struct octo_world *world, uint32_t leaving, uint32_t joini
 /* machine_stop sends SIGTERM to a machine's process, and keeps the machine down. */
 void machine_stop(struct octo_world *world, octo_node_id machine);
 
+/* machine_list writes the machine itself and the machines `others` into the `nodes` of its
+ * settings. machine_address returns the peer address that a machine has to use for another one. */
+void machine_list(struct octo_world *world, octo_node_id machine, uint32_t others);
+const char *machine_address(struct octo_world *world, octo_node_id machine, octo_node_id other);
+
 /* machine_join gives a spare machine its ID and its settings, and starts it. */
 void machine_join(struct octo_world *world, octo_node_id machine, octo_node_id id,
                   const struct newcomer *newcomer, uint64_t bits);
@@ -318,7 +331,7 @@ extern const struct cluster_observer requests_observer;
  * could not be told from another one that is in flight. */
 bool request_send(struct octo_world *world, const struct command *command);
 
-/* ---- answers.c, status.c --------------------------------------------------------------------- */
+/* ---- answers.c, status.c, peers.c ------------------------------------------------------------ */
 
 /* request_fail records a violation of "administration" about a request. */
 __attribute__((format(printf, 3, 4))) void request_fail(struct octo_world *world,
@@ -343,5 +356,10 @@ void exit_judge(struct octo_world *world, octo_node_id machine,
 /* deadlines_judge judges how long the open requests and the shutdowns have taken. It returns false
  * if there are none. */
 bool deadlines_judge(struct octo_world *world);
+
+/* peers_judge judges a peer table that is up to date. peers_poll judges all tables, which may be a
+ * moment behind their kernels. It returns true if one of them needs another look. */
+void peers_judge(struct octo_world *world, octo_node_id machine);
+bool peers_poll(struct octo_world *world);
 
 #endif

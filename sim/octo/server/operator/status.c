@@ -4,8 +4,10 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
-#define ROW_BYTES 256u
+#define ROW_BYTES     256u
+#define METRICS_BYTES 32768u
 
 /* Returns true if the first value with this key is that string, or that word without quotes. */
 static bool says(const char *text, const char *key, const char *value)
@@ -48,6 +50,14 @@ static const char *role_of(const struct octo_members *members, octo_node_id id)
     return slot != 0 ? "learner" : "none";
 }
 
+static const char *disk_text(uint8_t state)
+{
+    return state == OCTO_DISK_STATE_GOOD     ? "good"
+           : state == OCTO_DISK_STATE_FULL   ? "full"
+           : state == OCTO_DISK_STATE_FAILED ? "failed"
+                                             : "unknown";
+}
+
 static void rows_judge(struct octo_world *world, const struct request *request, const char *text,
                        const struct octo_node_report *report, bool leads)
 {
@@ -66,9 +76,61 @@ static void rows_judge(struct octo_world *world, const struct request *request, 
             request_fail(world, request, "does not show node %u as %s", id, role_of(&members, id));
         else if (answer_number(row, "match", -1) != match)
             request_fail(world, request, "shows a wrong match index for node %u", id);
+        else if (follows && !says(row, "disk", disk_text(report->nodes[octo_slot(id) - 1].disk)))
+            request_fail(world, request, "shows a wrong state of the disk of node %u", id);
     }
     if ((octo_members_all(&members) & ~slots) != 0)
         request_fail(world, request, "leaves out a member");
+}
+
+/* Returns the value of a metric without labels, or -1. */
+static int64_t metric_of(const char *page, const char *name)
+{
+    const size_t length = strlen(name);
+
+    for (const char *at = page; (at = strstr(at + 1, name)) != NULL;) {
+        if (at[-1] == '\n' && at[length] == ' ')
+            return strtoll(at + length, NULL, 10);
+    }
+    return -1;
+}
+
+/* The metrics have to say the same. They are left out of inspections, which are many. */
+static void numbers_judge(struct octo_world *world, const struct request *request, const char *text,
+                          const struct octo_node_view *view, const struct octo_node_report *report)
+{
+    const octo_node_id machine = request->command.machine;
+    const struct {
+        const char *key, *metric;
+        uint64_t value;
+    } fields[] = {
+        {"node", NULL, replicas_of(world)->ids[machine]},
+        {"leader", "octo_leader_node", view->leader},
+        {"term", "octo_term", view->term},
+        {"last", "octo_log_last_index", view->last},
+        {"durable", "octo_log_durable_index", view->durable},
+        {"commit", "octo_commit_index", view->commit},
+        {"applied", "octo_applied_index", view->applied},
+        {"snapshot", "octo_snapshot_index", view->snapshot},
+        {"lost_below", NULL, view->floor_index},
+        {"sessions", "octo_sessions", report->sessions},
+        {"keys", "octo_keys", report->things},
+        {"memory", "octo_memory_used_bytes", report->things_bytes},
+    };
+    char page[METRICS_BYTES];
+    struct octo_buffer out = {.bytes = (uint8_t *)page, .capacity = sizeof page};
+
+    if (!request->command.inspects)
+        octo_server_metrics_page(cluster_server(world, machine), &out);
+    for (uint32_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+        const int64_t value = (int64_t)fields[i].value;
+        const int64_t shown = answer_number(text, fields[i].key, -1);
+        if (shown != value)
+            request_fail(world, request, "shows %s %" PRId64 ", but its kernel has %" PRId64,
+                         fields[i].key, shown, value);
+        if (out.size > 0 && fields[i].metric != NULL && metric_of(page, fields[i].metric) != value)
+            request_fail(world, request, "disagrees with its metric %s", fields[i].metric);
+    }
 }
 
 static void kernel_judge(struct octo_world *world, const struct request *request, const char *text,
@@ -79,36 +141,17 @@ static void kernel_judge(struct octo_world *world, const struct request *request
 
     octo_node_look(kernel, &view);
     octo_node_tell(kernel, replicas_of(world)->effects.machine, &report);
-    const struct {
-        const char *key;
-        uint64_t value;
-    } fields[] = {
-        {"node", replicas_of(world)->ids[request->command.machine]},
-        {"leader", view.leader},
-        {"term", view.term},
-        {"last", view.last},
-        {"durable", view.durable},
-        {"commit", view.commit},
-        {"applied", view.applied},
-        {"snapshot", view.snapshot},
-        {"lost_below", view.floor_index},
-        {"sessions", report.sessions},
-        {"keys", report.things},
-        {"memory", report.things_bytes},
-    };
-    for (uint32_t i = 0; i < sizeof fields / sizeof *fields; i++) {
-        const int64_t shown = answer_number(text, fields[i].key, -1);
-        if (shown != (int64_t)fields[i].value)
-            request_fail(world, request, "shows %s %" PRId64 ", but its kernel has %" PRIu64,
-                         fields[i].key, shown, fields[i].value);
-    }
+    numbers_judge(world, request, text, &view, &report);
     if (!says(text, "role", octo_role_text(view.role)))
         request_fail(world, request, "does not show its role, %s", octo_role_text(view.role));
+    if (!says(text, "disk", disk_text(report.disk)))
+        request_fail(world, request, "does not show that its disk is %s", disk_text(report.disk));
     rows_judge(world, request, text, &report, view.role == OCTO_ROLE_LEADER);
 }
 
 /* Returns what a row lacks for a cluster at rest, or NULL. */
-static const char *row_inspect(struct octo_world *world, const char *row, octo_node_id id)
+static const char *row_inspect(struct octo_world *world, octo_node_id asked, const char *row,
+                               octo_node_id id)
 {
     const octo_node_id machine = octo_oracles_node(operator_oracles(world), id);
 
@@ -116,9 +159,8 @@ static const char *row_inspect(struct octo_world *world, const char *row, octo_n
         return "is no member";
     if (machine == 0)
         return says(row, "connected", "false") ? NULL : "is connected, but has never run";
-    const struct newcomer about = newcomer_of(world, machine);
-    if (!says(row, "address", cluster_node(world, id, about.address_of, about.key_of).address))
-        return "lacks its address";
+    if (!says(row, "address", machine_address(world, asked, machine)))
+        return "has a wrong address";
     return says(row, "connected", "true") || host_excused(world, machine) ? NULL
                                                                           : "is not connected";
 }
@@ -132,7 +174,7 @@ static void inspect(struct octo_world *world, octo_node_id machine, const char *
 
     for (const char *at = rows_of(text); (at = row_next(at, row)) != NULL;) {
         const octo_node_id id = (octo_node_id)answer_number(row, "id", 0);
-        const char *lack = row_inspect(world, row, id);
+        const char *lack = row_inspect(world, machine, row, id);
         if (lack == NULL)
             continue;
         (void)snprintf(state->inspection, sizeof state->inspection,

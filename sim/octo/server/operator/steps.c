@@ -260,6 +260,9 @@ static enum progress step_run(struct octo_world *world, struct procedure *proced
         return stop_by_command(world, procedure, machine);
     case STEP_KILL:
         return kill_machine(world, procedure, machine);
+    case STEP_RELIST:
+        machine_list(world, machine, machines_members(world));
+        return PROGRESS_DONE;
     case STEP_START:
         start(world, procedure, 1u << machine);
         return PROGRESS_DONE;

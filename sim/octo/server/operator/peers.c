@@ -1,0 +1,97 @@
+/* A server's peer table agrees with its kernel's membership (server/peers/table.h).
+ *
+ * A wrong table often does no harm until the next failover, or until the process restarts and
+ * builds a new one. So it is judged whenever the server announces a change. It is also judged in
+ * each window, because the server may have missed a change.
+ */
+#include "sim/octo/server/operator/state.h"
+
+#define TURN_NS (5 * OCTO_MS) /* The table follows the kernel within one turn of the event loop. \
+                               */
+
+/* Returns a member that the table lacks, although the node's own log describes it and the cluster
+ * has committed that. A leader that has removed itself is needed until it has handed over. */
+static octo_node_id peer_missing(const struct octo_world *world, octo_node_id machine,
+                                 const struct octo_members *own, octo_node_id leader)
+{
+    const struct octo_server *server = cluster_server(world, machine);
+    const struct octo_members *committed = operator_members(world);
+
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const octo_node_id id = own->items[slot - 1].id;
+        if (id != 0 && id == committed->items[slot - 1].id &&
+            octo_server_peer(server, slot) != id &&
+            slot != octo_slot(replicas_of(world)->ids[machine]))
+            return id;
+    }
+    const bool leads = leader != 0 && leader == replicas_of(world)->ids[replicas_leader(world)];
+    return leads && octo_server_peer(server, octo_slot(leader)) != leader ? leader : 0;
+}
+
+/* Returns a peer that the node knows to be removed, or that only a truncated entry has added. */
+static octo_node_id peer_surplus(const struct octo_world *world, octo_node_id machine,
+                                 const struct octo_members *own, octo_node_id leader)
+{
+    const octo_node_id id_last = operator_members(world)->id_last;
+
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const octo_node_id id = octo_server_peer(cluster_server(world, machine), slot);
+        if (id == 0 || id == leader || id == replicas_of(world)->ids[machine])
+            continue;
+        if (octo_node_removed(machine_kernel(world, machine), id) ||
+            (id > own->id_last && id > id_last))
+            return id;
+    }
+    return 0;
+}
+
+/* Returns the node about which the table is wrong, or 0. */
+static octo_node_id peer_wrong(const struct octo_world *world, octo_node_id machine, bool *missing)
+{
+    const struct octo_node *kernel = machine_kernel(world, machine);
+    struct octo_node_view view;
+    struct octo_members own;
+
+    if (kernel == NULL || !octo_node_readable(kernel) || cluster_stopping(world, machine))
+        return 0;
+    octo_node_look(kernel, &view);
+    octo_node_members(kernel, &own);
+    const octo_node_id id = peer_missing(world, machine, &own, view.leader);
+    *missing = id != 0;
+    return id != 0 ? id : peer_surplus(world, machine, &own, view.leader);
+}
+
+void peers_judge(struct octo_world *world, octo_node_id machine)
+{
+    bool missing;
+    const octo_node_id id = peer_wrong(world, machine, &missing);
+
+    if (id == 0)
+        return;
+    world_break(world, OCTO_PROPERTY_ADMINISTRATION,
+                missing ? "the peer table of n%u lacks node %u, which its kernel talks to"
+                        : "the peer table of n%u has node %u, which is no member",
+                machine, id);
+    world->over = true;
+}
+
+bool peers_poll(struct octo_world *world)
+{
+    bool suspects = false;
+
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        struct process_watch *process = &operator_of(world)->processes[machine];
+        const octo_time_ns since =
+            octo_max_u64(process->suspect_since, world->hosts[machine].paused_until);
+        bool missing;
+        const octo_node_id id = peer_wrong(world, machine, &missing);
+        if (id != process->suspect) {
+            process->suspect = id;
+            process->suspect_since = world->now;
+        } else if (id != 0 && world->now > since + TURN_NS) {
+            peers_judge(world, machine);
+        }
+        suspects = suspects || id != 0;
+    }
+    return suspects;
+}
