@@ -383,7 +383,8 @@ void octo_oracles_membership(const struct octo_oracles *oracles, octo_index inde
 octo_term octo_oracles_led(const struct octo_oracles *oracles, octo_node_id node);
 
 /* octo_oracles_saved returns the index of a node's newest snapshot that is known to be durable. */
-octo_index octo_oracles_saved(const struct octo_oracles *oracles, octo_node_id node);
+octo_index octo_oracles_saved(struct octo_oracles *oracles, octo_node_id id,
+                              const struct octo_images *images);
 
 /* octo_oracles_verdict returns the verdict so far. The oracles own the struct. */
 const struct octo_verdict *octo_oracles_verdict(const struct octo_oracles *oracles);

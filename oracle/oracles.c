@@ -123,11 +123,6 @@ octo_term octo_oracles_led(const struct octo_oracles *oracles, octo_node_id node
     return 0;
 }
 
-octo_index octo_oracles_saved(const struct octo_oracles *oracles, octo_node_id node)
-{
-    return oracles->nodes[node].saved;
-}
-
 /* ---- Creation ------------------------------------------------------------------------------ */
 
 static bool node_create(struct octo_oracles *oracles, octo_node_id id)

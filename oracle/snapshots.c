@@ -89,6 +89,17 @@ static bool snapshot_durable(struct octo_oracles *oracles, const struct oracle_s
     return false;
 }
 
+/* A snapshot from the leader is durable for a while before the node reports that it is installed.
+ */
+octo_index octo_oracles_saved(struct octo_oracles *oracles, octo_node_id id,
+                              const struct octo_images *images)
+{
+    struct oracle_node *node = &oracles->nodes[id];
+
+    oracle_image_refresh(oracles, node, images);
+    return octo_max_u64(node->saved, node->image.snapshot.at.index);
+}
+
 void oracle_snapshot_saved(struct octo_oracles *oracles, const struct oracle_step *step,
                            const struct octo_trace *trace)
 {

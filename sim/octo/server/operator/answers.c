@@ -221,12 +221,13 @@ static void snapshot_judge(struct octo_world *world, const struct request *reque
         if (request->disturbance != 0 && !request->may_close &&
             request->disturbance == operator_disturbance(world, machine))
             request_fail(world, request, "reports an error, although nothing has failed");
-    } else if (answer->value > octo_oracles_saved(operator_oracles(world), machine)) {
+    } else if (answer->value >
+               octo_oracles_saved(operator_oracles(world), machine, &replicas_of(world)->images)) {
         request_fail(world, request,
                      "reports a snapshot at index %" PRIu64 ", which is not durable",
                      answer->value);
-    } else if (answer->value == 0 ||
-               (answer->value < answer->committed && operator_reads_judged(world))) {
+    } else if (answer->value == 0 || (answer->value < answer->committed &&
+                                      operator_judges(world, OCTO_PROPERTY_LINEARIZABLE))) {
         request_fail(world, request,
                      "reports a snapshot at index %" PRIu64 ", but %" PRIu64
                      " entries were committed before the command",
@@ -327,7 +328,16 @@ static void request_deadline_judge(struct octo_world *world, const struct reques
         request_fail(world, request, "has not %s after %" PRIu64 " ms, although it could",
                      request->answer_bytes == 0 ? "answered" : "closed the connection",
                      (uint64_t)((world->now - request->owed) / OCTO_MS));
+        return;
     }
+    const octo_time_ns bound = availability_bound(world);
+    if (world->now <= request->sent + bound || !operator_judges(world, OCTO_PROPERTY_AVAILABILITY))
+        return;
+    const octo_time_ns available = availability_since(world, machine);
+    if (available != OCTO_NEVER && world->now > available + bound)
+        request_fail(world, request,
+                     "has not answered within %" PRIu64 " ms, although a sound majority is there",
+                     (uint64_t)(bound / OCTO_MS));
 }
 
 static void stop_fail(struct octo_world *world, octo_node_id machine, const char *what)

@@ -89,11 +89,6 @@ bool operator_may_disrupt(const struct octo_world *world)
     return !world->stage.drawn;
 }
 
-bool operator_reads_judged(const struct octo_world *world)
-{
-    return (world->options.tuning.unjudged >> OCTO_PROPERTY_LINEARIZABLE & 1) == 0;
-}
-
 uint64_t operator_disturbance(const struct octo_world *world, octo_node_id machine)
 {
     const struct operator_state *state = operator_of(world);

@@ -6,8 +6,9 @@
  */
 #include "sim/octo/server/operator/state.h"
 
-#define TURN_NS (5 * OCTO_MS) /* The table follows the kernel within one turn of the event loop. \
-                               */
+#define TURN_NS                                                                      \
+    (5 * OCTO_MS) /* The table follows the kernel within one turn of the event loop. \
+                   */
 
 /* Returns a member that the table lacks, although the node's own log describes it and the cluster
  * has committed that. A leader that has removed itself is needed until it has handed over. */

@@ -82,15 +82,14 @@ static void line_write(struct octo_world *world, struct request *request)
         [VERB_DEMOTE] = "demote",     [VERB_REMOVE] = "remove"};
     const struct command *command = &request->command;
     const struct newcomer *newcomer = &command->newcomer;
-    const char *force = command->force ? "force " : "";
     char key[OCTO_KEY_TEXT_BYTES];
 
     if (command->verb != VERB_ADD && command->verb != VERB_MALFORMED) {
-        const int size =
-            snprintf(request->line, sizeof request->line, "%s%s", force, verbs[command->verb]);
-        if (command->id != 0)
-            (void)snprintf(request->line + size, sizeof request->line - (size_t)size, " %u",
-                           command->id);
+        if (command->id == 0)
+            (void)snprintf(request->line, sizeof request->line, "%s", verbs[command->verb]);
+        else
+            (void)snprintf(request->line, sizeof request->line, "%s %u%s", verbs[command->verb],
+                           command->id, command->force ? " force" : "");
         return;
     }
     const struct octo_shim_node node =

@@ -205,6 +205,13 @@ static inline struct octo_oracles *operator_oracles(const struct octo_world *wor
     return replicas_of(world)->oracles;
 }
 
+/* operator_judges returns false if the scenario has disabled a property. A snapshot on request is
+ * complete only if reads are linearizable. */
+static inline bool operator_judges(const struct octo_world *world, enum octo_property property)
+{
+    return (world->options.tuning.unjudged >> property & 1) == 0;
+}
+
 /* operator_bits derives independent bits for one choice from the bits of a decision. */
 static inline uint64_t operator_bits(uint64_t bits, uint32_t choice)
 {
@@ -235,10 +242,6 @@ void operator_wake(struct octo_world *world, octo_time_ns time);
  * returns true if that may be a change of the members, or stop a node. */
 bool operator_on_duty(const struct octo_world *world);
 bool operator_may_disrupt(const struct octo_world *world);
-
-/* operator_reads_judged returns false if the run does not promise linearizable reads. A snapshot on
- * request relies on such a read. */
-bool operator_reads_judged(const struct octo_world *world);
 
 /* operator_disturbance returns a number that changes whenever something happens that may make a
  * machine's request to the leader fail. It returns 0 if such a request may fail anyway. */
