@@ -156,6 +156,8 @@ struct octo_event {
              * Repeating a token that has not been answered is a retry. */
             uint64_t token;
             octo_client_id close; /* To close a session, set this to its ID and `token` to 0. */
+            /* The session is for a command that only frees space, so it may use the reserve. */
+            bool frees;
         } session;
         struct {
             uint64_t id;     /* The host chooses this nonzero ID, and the effect returns it. */

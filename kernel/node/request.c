@@ -212,7 +212,7 @@ static enum octo_err session_judge(struct octo_node *node, struct octo_step *ste
         return OCTO_ERR_OLD_RELEASE;
     if (opens && octo_sessions_full(node->sessions, octo_raft_time(&node->raft, node->now)))
         return OCTO_ERR_SESSIONS_FULL;
-    return opens ? propose(node, step, &entry, false)
+    return opens ? propose(node, step, &entry, event->session.frees)
                  : octo_raft_propose(&node->raft, step, &entry, true);
 }
 

@@ -107,6 +107,14 @@ static void give_up(struct caller *caller)
     caller->asked = false;
 }
 
+/* A token is neither 0 nor the ID of a session, which has the highest bit set. */
+static uint64_t token_make(struct octo_gateway *gateway, bool frees)
+{
+    const uint64_t random = octo_mix(gateway->options.seed + ++gateway->tokens) >> 3;
+
+    return random << 2 | 2 | (frees ? 0 : TOKEN_NEEDS_SPACE);
+}
+
 static void phase_begin(struct octo_gateway *gateway, octo_time_ns now, struct caller *caller,
                         enum caller_phase phase)
 {
@@ -117,8 +125,8 @@ static void phase_begin(struct octo_gateway *gateway, octo_time_ns now, struct c
     caller->asked = false;
     caller->doubt = false;
     caller->pause = PAUSE_MIN_NS;
-    if (phase == PHASE_OPENING) /* never a session's id: those have the highest bit */
-        caller->token = octo_mix(gateway->options.seed + ++gateway->tokens) >> 1 | 1;
+    if (phase == PHASE_OPENING)
+        caller->token = token_make(gateway, caller->request.frees);
     if (phase == PHASE_ASKING && !caller->request.reads)
         caller->sequence++;
     const bool here = phase == PHASE_ASKING && caller->request.reads && gateway->options.reads_here;

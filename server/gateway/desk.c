@@ -60,6 +60,7 @@ static void forget(struct octo_gateway *gateway, uint32_t number)
     command_free(gateway, ask);
     lists_move(&gateway->asks_in, number, LIST_FREE);
     gateway->counts.waiting--;
+    octo_assert(gateway->counts.waiting > 0 || gateway->owned_bytes == 0);
 }
 
 /* ---- Answers --------------------------------------------------------------------------------- */
@@ -249,8 +250,9 @@ bool octo_gateway_event(struct octo_gateway *gateway, struct octo_event *event)
                                                  .frees = ask->frees,
                                                  .opened = true}};
     else if (ask->kind == ASK_OPEN)
-        *event =
-            (struct octo_event){.kind = OCTO_EVENT_SESSION, .session = {.token = ask->session}};
+        *event = (struct octo_event){
+            .kind = OCTO_EVENT_SESSION,
+            .session = {.token = ask->session, .frees = (ask->session & TOKEN_NEEDS_SPACE) == 0}};
     else
         *event =
             (struct octo_event){.kind = OCTO_EVENT_SESSION, .session = {.close = ask->session}};

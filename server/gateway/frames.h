@@ -21,6 +21,10 @@ enum ask_kind {
     ASK_CLOSE = 4, /* sequence is 0 */
 };
 
+/* This bit of a token says that the session is for an ordinary command. Without it, the command
+ * only frees space. Earlier releases always set the bit, and accept any token. */
+#define TOKEN_NEEDS_SPACE 1u
+
 struct ask {
     enum ask_kind kind;
     bool frees; /* ASK_COMMAND: it only frees space */

@@ -116,7 +116,8 @@ static void kernel_stepped(struct octo_world *world, octo_node_id machine,
         if (effect->kind == OCTO_EFFECT_REPLY && effect->reply.status != OCTO_ERR_OK)
             refusal_note(world, effect->reply.status, request && event->request.frees);
         else if (effect->kind == OCTO_EFFECT_SESSION)
-            refusal_note(world, effect->session.status, effect->session.token != 0);
+            refusal_note(world, effect->session.status,
+                         event->kind == OCTO_EVENT_SESSION && event->session.frees);
     }
     if (request) {
         octo_outcome_proposed(oracles_of(world), world->events, machine, event);
