@@ -35,6 +35,7 @@ unit_tests = {
   'config': [hook, kernel],
   'decision': sim,
   'drawing': sim,
+  'engine': sim,
   'lull': sim,
   'gateway': [hook, server],
   'server_peer_table': [hook, server],
