@@ -110,7 +110,7 @@ uint64_t swarm_scaled(struct octo_world *world, uint8_t item, uint64_t low, uint
  */
 
 /* Whether a cluster of `nodes` can suffer the fault at all. */
-static bool kind_possible(enum octo_fault fault, uint32_t nodes)
+static bool kind_possible(uint32_t fault, uint32_t nodes)
 {
     switch (fault) {
     case OCTO_FAULT_PARTITION_SYMMETRIC:
@@ -140,57 +140,9 @@ static bool kind_possible(enum octo_fault fault, uint32_t nodes)
         return nodes >= 3;
     case OCTO_FAULT_DISK_SWAP:
         return nodes >= 5;
-    case OCTO_FAULT_MESSAGE_LOST:
-    case OCTO_FAULT_MESSAGE_DUPLICATED:
-    case OCTO_FAULT_MESSAGE_DELAYED:
-    case OCTO_FAULT_PARTITION_CLIENTS:
-    case OCTO_FAULT_POWER_LOSS:
-    case OCTO_FAULT_KILL:
-    case OCTO_FAULT_CRASH_IN_RECOVERY:
-    case OCTO_FAULT_CRASH_AT_IO:
-    case OCTO_FAULT_PAUSE:
-    case OCTO_FAULT_CLOCK_OFFSET:
-    case OCTO_FAULT_CLOCK_DRIFT:
-    case OCTO_FAULT_DISK_READ_ERROR:
-    case OCTO_FAULT_DISK_WRITE_ERROR:
-    case OCTO_FAULT_DISK_SYNC_ERROR:
-    case OCTO_FAULT_DISK_SECTOR_LOST:
-    case OCTO_FAULT_DISK_SECTOR_TORN:
-    case OCTO_FAULT_DISK_ENTRY_LOST:
-    case OCTO_FAULT_DISK_STALL:
-    case OCTO_FAULT_DISK_SECTOR_GARBAGE:
-    case OCTO_FAULT_DISK_SIZE_WRONG:
-    case OCTO_FAULT_DISK_SHORT_READ:
-    case OCTO_FAULT_DISK_LOST_WRITE:
-    case OCTO_FAULT_DISK_MISDIRECTED_WRITE:
-    case OCTO_FAULT_DISK_MISDIRECTED_READ:
-    case OCTO_FAULT_DISK_FULL:
-    case OCTO_FAULT_DISK_NO_SPACE:
-    case OCTO_FAULT_DISK_SLOW:
-    case OCTO_FAULT_DISK_ROT:
-    case OCTO_FAULT_DISK_UNREADABLE:
-    case OCTO_FAULT_CLIENT_CRASH:
-    case OCTO_FAULT_CLIENT_DUPLICATE:
-    case OCTO_FAULT_CONNECTION_RESET:
-    case OCTO_FAULT_ALLOCATION_FAILED:
-    case OCTO_FAULT_OPEN_FAILED:
-    case OCTO_FAULT_TERMINATE:
-    case OCTO_FAULT_OPERATOR_GROW:
-    case OCTO_FAULT_OPERATOR_SHRINK:
-    case OCTO_FAULT_OPERATOR_REPLACE:
-    case OCTO_FAULT_OPERATOR_TRANSFER:
-    case OCTO_FAULT_OPERATOR_RESTART:
-    case OCTO_FAULT_OPERATOR_SNAPSHOT:
-    case OCTO_FAULT_OPERATOR_STATUS:
-    case OCTO_FAULT_OPERATOR_BACKUP:
-    case OCTO_FAULT_OPERATOR_RESTORE:
-    case OCTO_FAULT_OPERATOR_RECOVER:
-    case OCTO_FAULT_OPERATOR_MISTAKE:
+    default:
         return true;
-    case OCTO_FAULT_COUNT:
-        break;
     }
-    return false;
 }
 
 /* What only impaired nodes suffer is for as many as are a minority of the founders. */
@@ -252,7 +204,7 @@ static void kinds_draw(struct octo_world *world)
     if (faults == OCTO_SIM_FAULTS_SWARM && swarm_chance(world, ITEM_FAULTLESS, 200000))
         return;
     for (uint32_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
-        if (!kind_possible((enum octo_fault)fault, nodes_for(world, (enum octo_fault)fault)))
+        if (!kind_possible(fault, nodes_for(world, (enum octo_fault)fault)))
             continue;
         on[fault] = kind_drawn(world, fault);
     }
@@ -265,7 +217,7 @@ static void kinds_tune(struct octo_world *world)
         const uint8_t kind = world->options.tuning.kinds[fault];
         if (kind == OCTO_SIM_KIND_ON)
             world->drawing.on[fault] =
-                kind_possible((enum octo_fault)fault, nodes_for(world, (enum octo_fault)fault));
+                kind_possible(fault, nodes_for(world, (enum octo_fault)fault));
         else if (kind == OCTO_SIM_KIND_OFF)
             world->drawing.on[fault] = false;
     }

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Checks headers and includes: each header compiles alone and twice, and layers are kept.
+Also checks that the generic part of the simulator names nothing of Octo's engines.
 
 usage: headers.py ROOT COMPILER...
 
@@ -42,6 +43,15 @@ PRIVATE = {"bench": {"server/resp/resp.h", "tests/memory_cluster.h"},
 # know nothing of Octo.
 BELOW = ("tools/command", "tools/view")
 PARTS = ("shim/", "server/", "kernel/ship/", "oracle/outcome/")
+# The generic part of the simulator knows its nodes only through sim/world/engine.h. It may speak of
+# leaders and majorities, and use the kernel's basic types and its disk operations.
+GENERIC = ("sim/world", "sim/faults", "sim/plan", "sim/workload")
+ENGINE_HEADERS = ("sim/octo/", "server/", "oracle/", "kernel/raft/", "kernel/wal/", "kernel/wire/")
+ENGINE_WORDS = re.compile(
+    r"(?<![a-z])(raft|terms?|vot(e[drs]?|ers|ing)|append(s|ed)?|heartbeats?|snapshots?|segments?|wal|"
+    r"learners?|(log|read|commit)[ _](index|entry|entries)|replicas?_\w+|"
+    r"octo_(oracles|node_(?!id\b)\w+|index|config|entry|effects?|role|release|members|lane|server|file_kind|"
+    r"message(?!_copy)|event_\w+|file_[a-z]+))(?![a-z])", re.I)
 SYSTEM_IN_KERNEL = {"stdalign.h", "stdbool.h", "stddef.h", "stdint.h", "string.h", "limits.h",
                     "stdatomic.h", "xxhash.h", "lz4.h", "sodium.h"}
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]', re.M)
@@ -80,6 +90,27 @@ def layer_offences(root):
                     yield f"{where}: use the door {target}/{target}.h"
 
 
+def private_includes(root, path, seen):
+    """Adds the headers that a file includes to `seen`, and follows those that are private to sim/."""
+    for _, name in includes(path):
+        if name not in seen and (root / name).is_file():
+            seen.add(name)
+            if name.startswith("sim/") and name.count("/") > 1:
+                private_includes(root, root / name, seen)
+    return seen
+
+
+def generic_offences(root):
+    for path in sorted(path for folder in GENERIC for path in (root / folder).rglob("*.[ch]")):
+        where = path.relative_to(root)
+        for name in sorted(private_includes(root, path, set())):
+            if name.startswith(ENGINE_HEADERS):
+                yield f"{where}: depends on {name}: use sim/world/engine.h"
+        for number, line in enumerate(path.read_text().splitlines(), 1):
+            if word := ENGINE_WORDS.search(line):
+                yield f"{where}:{number}: '{word[0]}' belongs to an engine: use sim/world/engine.h"
+
+
 def compile_offences(root, compiler):
     def offence(path):
         name = path.relative_to(root)
@@ -102,7 +133,7 @@ def main():
     if missing:
         print(f"{root} has no folder {', '.join(missing)}: nothing was checked")
         return 1
-    offences = list(layer_offences(root)) + list(compile_offences(root, sys.argv[2:]))
+    offences = [*layer_offences(root), *generic_offences(root), *compile_offences(root, sys.argv[2:])]
     for offence in offences:
         print(offence)
     print(f"{len(offences)} offences")
