@@ -92,7 +92,8 @@ struct octo_key {
     uint32_t attempt; /* This counts the equal keys that occurred earlier in the run. */
 };
 
-#define OCTO_ACTOR_CLIENT 32u
+#define OCTO_ACTOR_CLIENT   32u
+#define OCTO_ACTOR_OPERATOR 255u
 
 /* These details of a CRASH key select a critical moment for the node in `actor`. A scheduled crash
  * has detail 0. */

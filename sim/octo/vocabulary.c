@@ -15,6 +15,30 @@ const char *vocabulary_file(uint32_t kind)
     return octo_file_kind_text((enum octo_file_kind)kind);
 }
 
+#define DETAILS_NAMED 32u
+
+/* The names are in the order of enum unusual, enum operator_decision and enum connection_detail in
+ * sim/octo/server/, from 1. */
+const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
+{
+    static const char *const settings[DETAILS_NAMED] = {
+        NULL,           "encrypted",       "batching",           "host-names",
+        "password",     "follower-reads",  "priorities",         "idle-timeout",
+        "few-clients",  "few-forwards",    "few-sessions",       "little-memory",
+        "short-queues", "short-pipelines", "obsolete-addresses", "lanes"};
+    static const char *const actions[DETAILS_NAMED] = {NULL, "query", "mistake", "without-faults"};
+    static const char *const client[DETAILS_NAMED] = {
+        NULL, "habits", "greeting", "extra-commands", "leaves", "stale-read", "stays"};
+
+    if (detail >= DETAILS_NAMED)
+        return NULL;
+    if (purpose == OCTO_DECIDE_SERVER)
+        return settings[detail];
+    if (purpose == OCTO_DECIDE_OPERATOR)
+        return actions[detail];
+    return purpose == OCTO_DECIDE_CLIENT_CONNECTION ? client[detail] : NULL;
+}
+
 #define V(symbol) (1ull << VALUE_##symbol)
 
 struct plan_form vocabulary_form(uint8_t purpose)

@@ -23,6 +23,13 @@ static bool is_message(const struct octo_key *key)
            key->purpose <= OCTO_DECIDE_MESSAGE_CORRUPTED;
 }
 
+static bool is_stream(const struct octo_key *key)
+{
+    return (is_message(key) || key->purpose == OCTO_DECIDE_STREAM ||
+            key->purpose == OCTO_DECIDE_CONNECTION_RESET) &&
+           (key->detail == OCTO_STREAM_DIALED || key->detail == OCTO_STREAM_ACCEPTED);
+}
+
 static bool among_nodes(const struct octo_key *key)
 {
     return key->actor < OCTO_ACTOR_CLIENT && key->target < OCTO_ACTOR_CLIENT;
@@ -46,6 +53,7 @@ static const struct names all_names[] = {
     {"file", "nth"},
     {"window", "at"},
     {"file", "sector"},
+    {"connection", "nth"},
 };
 #define NAMES (sizeof all_names / sizeof all_names[0])
 
@@ -54,9 +62,11 @@ static const struct names *names_of(const struct octo_key *key)
     const bool client =
         key->purpose >= OCTO_DECIDE_CLIENT_COMMAND && key->purpose <= OCTO_DECIDE_CLIENT_CLOSES;
 
+    if (is_stream(key))
+        return &all_names[6];
     if (is_message(key))
         return &all_names[among_nodes(key) ? 1 : 2];
-    if (client)
+    if (client || (key->purpose == OCTO_DECIDE_CLIENT_CONNECTION && key->actor != 0))
         return &all_names[2];
     if (is_disk(key))
         return &all_names[3];
@@ -97,7 +107,9 @@ static const char *detail_word(const struct octo_key *key, uint8_t detail)
 {
     const char *word = NULL;
 
-    if (is_message(key))
+    if (is_stream(&(struct octo_key){.purpose = key->purpose, .detail = detail}))
+        word = detail == OCTO_STREAM_DIALED ? "dialed" : "accepted";
+    else if (is_message(key))
         word = among_nodes(key) ? vocabulary_message(detail) : packet_word(detail);
     else if (key->purpose == OCTO_DECIDE_DISK)
         word = octo_disk_chance_text((enum octo_disk_chance_kind)detail);
@@ -108,6 +120,8 @@ static const char *detail_word(const struct octo_key *key, uint8_t detail)
     else if ((key->purpose == OCTO_DECIDE_CLIENT_COMMAND || key->purpose == OCTO_PLAN_OP) &&
              detail == OCTO_COMMAND_REDIS)
         word = "redis";
+    else
+        word = vocabulary_detail(key->purpose, detail);
     return detail == 0 || word == NULL || strcmp(word, "unknown") == 0 ? NULL : word;
 }
 
@@ -126,7 +140,9 @@ void plan_put(struct plan_text *text, const char *format, ...)
 
 static void put_actor(struct plan_text *text, const char *name, uint8_t actor)
 {
-    if (actor >= OCTO_ACTOR_CLIENT)
+    if (actor == OCTO_ACTOR_OPERATOR)
+        plan_put(text, " %s=operator", name);
+    else if (actor >= OCTO_ACTOR_CLIENT)
         plan_put(text, " %s=c%u", name, actor - OCTO_ACTOR_CLIENT);
     else if (actor != 0)
         plan_put(text, " %s=n%u", name, actor);
@@ -234,6 +250,10 @@ static bool actor_parse(const char *word, uint8_t *actor)
     uint64_t value;
     const bool client = word[0] == 'c';
 
+    if (strcmp(word, "operator") == 0) {
+        *actor = OCTO_ACTOR_OPERATOR;
+        return true;
+    }
     if ((!client && word[0] != 'n') ||
         !plan_number(word + 1, 10, client ? 200 : OCTO_SIM_NODES_MAX, &value))
         return false;
@@ -357,10 +377,10 @@ static bool field_parse(char *word, struct octo_plan_line *line, struct fields *
                plan_refuse(error, text, "time= wants a virtual time such as 250ms or 1.5s");
     if (strcmp(word, "by") == 0)
         return actor_parse(text, &key->actor) ||
-               plan_refuse(error, text, "by= wants n1 .. n9 or c0 ..");
+               plan_refuse(error, text, "by= wants n1 .. n15, c0 .. or operator");
     if (strcmp(word, "to") == 0)
         return actor_parse(text, &key->target) ||
-               plan_refuse(error, text, "to= wants n1 .. n9 or c0 ..");
+               plan_refuse(error, text, "to= wants n1 .. n15, c0 .. or operator");
     if (strcmp(word, "op") == 0)
         return op_parse(text, &key->target) ||
                plan_refuse(error, text, "op= wants a disk operation");

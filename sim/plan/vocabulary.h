@@ -12,6 +12,9 @@ extern const char vocabulary_message_first[], vocabulary_message_second[], vocab
 const char *vocabulary_message(uint8_t type);
 const char *vocabulary_file(uint32_t kind);
 
+/* vocabulary_detail returns the name of the detail of an engine's decision, or NULL. */
+const char *vocabulary_detail(uint8_t purpose, uint8_t detail);
+
 /* vocabulary_form returns the form of a decision that the world does not make itself. */
 struct plan_form vocabulary_form(uint8_t purpose);
 
