@@ -277,7 +277,7 @@ static void on_kernel_stepped(struct octo_world *world, octo_node_id machine,
 
     if (!asks && operator_of(world)->processes[machine].requests == NULL)
         return;
-    const struct octo_node *kernel = replicas_of(world)->nodes[machine].node;
+    const struct octo_node *kernel = machine_kernel(world, machine);
     octo_node_look(kernel, &view);
     if (asks)
         event_attribute(world, machine, event, &view);
