@@ -15,7 +15,8 @@ const char *vocabulary_file(uint32_t kind)
     return octo_file_kind_text((enum octo_file_kind)kind);
 }
 
-#define DETAILS_NAMED 32u
+#define DETAILS_NAMED   32u
+#define DETAIL_INTRUDER 64u
 
 /* The names are in the order of enum unusual, enum operator_decision and enum connection_detail in
  * sim/octo/server/, from 1. */
@@ -30,6 +31,8 @@ const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
     static const char *const client[DETAILS_NAMED] = {
         NULL, "habits", "greeting", "extra-commands", "leaves", "stale-read", "stays"};
 
+    if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_INTRUDER)
+        return "intruder";
     if (detail >= DETAILS_NAMED)
         return NULL;
     if (purpose == OCTO_DECIDE_SERVER)
@@ -41,7 +44,19 @@ const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
 
 #define V(symbol) (1ull << VALUE_##symbol)
 
-struct plan_form vocabulary_form(uint8_t purpose)
+/* The words are in the order of their tables in sim/octo/server/operator/. */
+static struct plan_form operator_form(uint8_t detail)
+{
+    static const char *const words[] = {
+        "grow shrink replace transfer restart backup restore recover", "status snapshot",
+        "hang-up add duplicate member transfer malformed flood"};
+
+    if (detail >= sizeof words / sizeof *words)
+        return (struct plan_form){.random = true};
+    return (struct plan_form){V(HOW), 0, words[detail], true};
+}
+
+struct plan_form vocabulary_form(uint8_t purpose, uint8_t detail)
 {
     static const uint64_t accepted[OCTO_DECISION_COUNT] = {
         [OCTO_DECIDE_ROOM] = V(SESSIONS) | V(SIZE) | V(FOR),
@@ -54,6 +69,8 @@ struct plan_form vocabulary_form(uint8_t purpose)
     };
 
     switch (purpose) {
+    case OCTO_DECIDE_OPERATOR:
+        return operator_form(detail);
     /* These happen or do not, and have no parameters. */
     case OCTO_DECIDE_SECTOR:
     case OCTO_DECIDE_SNAPSHOT:

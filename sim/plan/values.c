@@ -271,18 +271,6 @@ static struct plan_form crash_form(uint8_t detail)
     }
 }
 
-/* The words are in the order of their tables in sim/octo/server/operator/. */
-static struct plan_form operator_form(uint8_t detail)
-{
-    static const char *const words[] = {
-        "grow shrink replace transfer restart backup restore recover", "status snapshot",
-        "hang-up add duplicate member transfer malformed flood"};
-
-    if (detail >= sizeof words / sizeof *words)
-        return (struct plan_form){.random = true};
-    return (struct plan_form){V(HOW), 0, words[detail], true};
-}
-
 struct plan_form plan_form_of(const struct octo_plan_line *line)
 {
     static const uint64_t accepted[OCTO_DECISION_COUNT] = {
@@ -310,8 +298,6 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
         return form(V(HOW) | V(DOWN), "before after");
     case OCTO_DECIDE_LOOK_UP:
         return form(V(HOW) | V(DELAY), "fails slow obsolete");
-    case OCTO_DECIDE_OPERATOR:
-        return operator_form(line->key.detail);
     case OCTO_DECIDE_STAGE:
         return (struct plan_form){V(OPERATIONS) | V(OUTSIDE) | V(NODES), 0, NULL, true};
     case OCTO_DECIDE_MESSAGE_LOST: /* These happen or do not, and have no parameters. */
@@ -325,7 +311,8 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
         return form(0, NULL);
     default:
         octo_assert(line->key.purpose < OCTO_DECISION_COUNT);
-        return accepted[line->key.purpose] != 0 ? form(accepted[line->key.purpose], NULL)
-                                                : vocabulary_form(line->key.purpose);
+        return accepted[line->key.purpose] != 0
+                   ? form(accepted[line->key.purpose], NULL)
+                   : vocabulary_form(line->key.purpose, line->key.detail);
     }
 }

@@ -16,6 +16,6 @@ const char *vocabulary_file(uint32_t kind);
 const char *vocabulary_detail(uint8_t purpose, uint8_t detail);
 
 /* vocabulary_form returns the form of a decision that the world does not make itself. */
-struct plan_form vocabulary_form(uint8_t purpose);
+struct plan_form vocabulary_form(uint8_t purpose, uint8_t detail);
 
 #endif

@@ -146,6 +146,7 @@ static const struct form forms[] = {
     {"allocation-failed", NULL, STEP_FAULT, NULL, NULL, "fails to allocate memory"},
     {"look-up-failed", NULL, STEP_FAULT, NULL, NULL, "has a name look-up fail, take long or return an old address"},
     {"open-failed", NULL, STEP_FAULT, NULL, NULL, "cannot open its directory"},
+    {"intruder", NULL, STEP_FAULT, NULL, NULL, "is contacted by a stranger at its port for peers"},
     {"operator-grow", NULL, STEP_OPERATOR, NULL, NULL, "the operator adds a node"},
     {"operator-shrink", NULL, STEP_OPERATOR, NULL, NULL, "the operator removes a node"},
     {"operator-replace", NULL, STEP_OPERATOR, NULL, NULL, "the operator replaces a node"},
