@@ -33,7 +33,15 @@ _octoctl()
             mapfile -t COMPREPLY < <(compgen -d -- "$word")
         fi
         ;;
-    status | stop | transfer | campaign | members | snapshot)
+    members)
+        if [[ $word == -* ]]; then
+            mapfile -t COMPREPLY < <(compgen -W '--force --help' -- "$word")
+        else
+            compopt -o filenames
+            mapfile -t COMPREPLY < <(compgen -d -- "$word")
+        fi
+        ;;
+    status | stop | transfer | campaign | snapshot)
         if [[ $word == -* ]]; then
             mapfile -t COMPREPLY < <(compgen -W '--json --help' -- "$word")
         else

@@ -18,6 +18,7 @@ complete -c octoctl -n '__fish_seen_subcommand_from wal' -a 'dump verify explain
 complete -c octoctl -n '__fish_seen_subcommand_from init restore' -l config -r -F -d 'the settings of the node'
 complete -c octoctl -n '__fish_seen_subcommand_from restore' -l founders -x -d 'the voters of the new cluster'
 complete -c octoctl -n '__fish_seen_subcommand_from status stop transfer campaign members snapshot backup wal' -a '(__fish_complete_directories)'
+complete -c octoctl -n '__fish_seen_subcommand_from members' -l force -d 'even if the cluster may stop serving'
 complete -c octoctl -n '__fish_seen_subcommand_from status' -l json -d 'one JSON object a node'
 complete -c octoctl -s h -l help -d 'show what a command does'
 complete -c octoctl -l version -d 'show the version'

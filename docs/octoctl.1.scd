@@ -83,6 +83,11 @@ directory, _DIR_.
 
 	*remove* removes a member permanently. Its ID is never reused.
 
+	The leader refuses a change if the resulting voters would lack a responsive
+	majority or a node that may lead, and names the nodes concerned. *--force*
+	overrides this check and that of *promote*. The cluster then stops serving
+	until enough of the voters respond.
+
 *campaign*
 	Make the node start an election immediately, provided that no leader has been
 	heard from for an election timeout. It still needs a majority of the votes to

@@ -83,7 +83,9 @@ enum octo_err octo_shim_add(const char *directory, const struct octo_shim_node *
  * After these errors, nothing has changed:
  * - NOT_LEADER: the node is not the leader.
  * - NOT_READY, CHANGING, FULL, NO_SPACE: retry later.
- * - BEHIND: the learner has not caught up.
+ * - BEHIND: the learner has not caught up, or does not respond.
+ * - NO_MAJORITY, NO_CANDIDATE: the resulting voters would lack a responsive majority, or a node
+ *   that may lead. `why` names the nodes.
  * - NOT_FOUND: no node is running there, or `id` is not a member to which the change applies.
  * - LAST_VOTER: no voter would remain.
  * - OLD_RELEASE: a member may run a release that cannot read the change.
@@ -95,6 +97,10 @@ enum octo_err octo_shim_add(const char *directory, const struct octo_shim_node *
  */
 enum octo_err octo_shim_change(const char *directory, enum octo_members_change_kind kind,
                                octo_node_id id, char *why, size_t why_bytes) OCTO_MUST_USE;
+/* octo_shim_change_forced is octo_shim_change without the errors BEHIND, NO_MAJORITY and
+ * NO_CANDIDATE. The cluster may be unavailable afterwards, until the missing nodes return. */
+enum octo_err octo_shim_change_forced(const char *directory, enum octo_members_change_kind kind,
+                                      octo_node_id id, char *why, size_t why_bytes) OCTO_MUST_USE;
 
 /* octo_shim_backup writes the state of the node in `directory` to `file`, replacing any existing
  * file, and fills *told. If the node is running, the backup contains all commands that were

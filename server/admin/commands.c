@@ -3,8 +3,9 @@
 
 #include <stdio.h>
 
-#define SHORT_ANSWER_BYTES (OCTO_SHIM_WHY_BYTES + 128u) /* This holds all answers but the status. \
-                                                         */
+#define SHORT_ANSWER_BYTES                                                 \
+    (OCTO_SHIM_WHY_BYTES + 128u) /* This holds all answers but the status. \
+                                  */
 
 static octo_connection number_of(const struct octo_server *server,
                                  const struct admin_connection *connection)
@@ -98,7 +99,10 @@ static void kernel_answer(struct octo_server *server, struct admin_connection *c
     struct octo_members members;
 
     if (status != OCTO_ERR_OK) {
-        admin_refuse(server, connection, status, leader, octo_err_text(status));
+        if (lead)
+            admin_refuse(server, connection, status, leader, octo_err_text(status));
+        else
+            admin_change_refuse(server, connection, effect);
         return;
     }
     octo_node_members(server->kernel.node, &members);

@@ -21,6 +21,7 @@ enum admin_state {
 struct admin_change {
     enum octo_members_change_kind kind;
     struct octo_shim_node node; /* ADD uses all but the ID. The other kinds use only the ID. */
+    bool force;                 /* The line ends with the word "force". */
 };
 
 struct admin_connection {
@@ -58,6 +59,9 @@ void admin_refuse(struct octo_server *server, struct admin_connection *connectio
  * membership change. admin_change_begin executes the change. */
 bool admin_change_parse(struct admin_connection *connection) OCTO_MUST_USE;
 void admin_change_begin(struct octo_server *server, struct admin_connection *connection);
+/* admin_change_refuse answers with the kernel's refusal, and names the nodes that are its cause. */
+void admin_change_refuse(struct octo_server *server, struct admin_connection *connection,
+                         const struct octo_effect *effect);
 
 /* status.c. admin_status appends the node's status as a JSON object. admin_disk_text names the
  * state of a disk, such as "full". */

@@ -36,13 +36,19 @@ bool admin_change_parse(struct admin_connection *connection)
                     {"demote", OCTO_MEMBERS_DEMOTE},
                     {"remove", OCTO_MEMBERS_REMOVE}};
     struct admin_change *change = &connection->change;
+    char line[sizeof connection->line];
 
     *change = (struct admin_change){.kind = OCTO_MEMBERS_ADD};
     if (strncmp(connection->line, "add ", 4) == 0)
         return node_parse(connection->line + 4, &change->node);
+    (void)snprintf(line, sizeof line, "%s", connection->line);
+    char *last = strrchr(line, ' ');
+    change->force = last != NULL && strcmp(last, " force") == 0;
+    if (change->force)
+        *last = '\0';
     for (uint32_t i = 0; i < sizeof commands / sizeof *commands; i++) {
         change->kind = commands[i].kind;
-        if (octo_command_number(connection->line, commands[i].word, &change->node.id))
+        if (octo_command_number(line, commands[i].word, &change->node.id))
             return true;
     }
     return false;
@@ -122,10 +128,37 @@ void admin_change_begin(struct octo_server *server, struct admin_connection *con
         .id = adds ? octo_members_next(&members, OCTO_NODES_MAX) : wanted->node.id,
         .about = member.about,
         .about_size = member.about_size,
-        .known = known};
+        .known = known,
+        .check = wanted->force ? OCTO_MEMBERS_CHECK_NONE : OCTO_MEMBERS_CHECK_PROBE};
     connection->state = ADMIN_AWAITS_MEMBERS;
     connection->token = ++server->admin.last_token;
     struct octo_event event = {.kind = OCTO_EVENT_MEMBERS,
                                .members = {.token = connection->token, .change = &change}};
     server_kernel_step(server, &event);
+}
+
+void admin_change_refuse(struct octo_server *server, struct admin_connection *connection,
+                         const struct octo_effect *effect)
+{
+    const enum octo_err status = effect->members.status;
+    const uint32_t nodes = effect->members.nodes;
+    const char *separator = octo_members_count(nodes) == 1 ? ": node " : ": nodes ";
+    char why[OCTO_SHIM_WHY_BYTES];
+    struct octo_members members;
+    int size = snprintf(why, sizeof why, "%s", octo_err_text(status));
+
+    octo_node_members(server->kernel.node, &members);
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        if ((nodes & octo_members_bit(slot)) == 0)
+            continue;
+        size += snprintf(why + size, sizeof why - (size_t)size, "%s%u", separator,
+                         members.items[slot - 1].id);
+        separator = ", ";
+    }
+    if (nodes != 0)
+        (void)snprintf(why + size, sizeof why - (size_t)size, " %s (--force overrides this check)",
+                       status == OCTO_ERR_BEHIND        ? "lagged behind or did not respond"
+                       : status == OCTO_ERR_NO_MAJORITY ? "did not respond, or had a bad disk"
+                                                        : "may not lead, or did not respond");
+    admin_refuse(server, connection, status, effect->members.leader, why);
 }

@@ -59,21 +59,31 @@ enum octo_err octo_shim_add(const char *directory, const struct octo_shim_node *
     return ask(&complaint, request, id);
 }
 
-enum octo_err octo_shim_change(const char *directory, enum octo_members_change_kind kind,
-                               octo_node_id id, char *why, size_t why_bytes)
+static enum octo_err change(const struct octo_complaint *complaint,
+                            enum octo_members_change_kind kind, octo_node_id id, bool force)
 {
     static const char *const verbs[] = {[OCTO_MEMBERS_PROMOTE] = "promote",
                                         [OCTO_MEMBERS_DEMOTE] = "demote",
                                         [OCTO_MEMBERS_REMOVE] = "remove"};
-    const struct octo_complaint complaint = {directory, why, why_bytes};
     char request[OCTO_ADMIN_REQUEST_BYTES];
     octo_node_id last;
 
     if (kind < OCTO_MEMBERS_PROMOTE || kind > OCTO_MEMBERS_REMOVE)
-        return octo_complain(&complaint, OCTO_ERR_RANGE,
-                             "a member is promoted, demoted or removed");
+        return octo_complain(complaint, OCTO_ERR_RANGE, "a member is promoted, demoted or removed");
     if (id > OCTO_NODE_ID_MAX)
-        return octo_complain(&complaint, OCTO_ERR_NOT_FOUND, NO_MEMBER);
-    (void)snprintf(request, sizeof request, "%s %u", verbs[kind], id);
-    return ask(&complaint, request, &last);
+        return octo_complain(complaint, OCTO_ERR_NOT_FOUND, NO_MEMBER);
+    (void)snprintf(request, sizeof request, "%s %u%s", verbs[kind], id, force ? " force" : "");
+    return ask(complaint, request, &last);
+}
+
+enum octo_err octo_shim_change(const char *directory, enum octo_members_change_kind kind,
+                               octo_node_id id, char *why, size_t why_bytes)
+{
+    return change(&(struct octo_complaint){directory, why, why_bytes}, kind, id, false);
+}
+
+enum octo_err octo_shim_change_forced(const char *directory, enum octo_members_change_kind kind,
+                                      octo_node_id id, char *why, size_t why_bytes)
+{
+    return change(&(struct octo_complaint){directory, why, why_bytes}, kind, id, true);
 }

@@ -76,17 +76,25 @@ static int add(const struct command *command, const char *const *words)
 }
 
 static int change(const struct command *command, const char *directory,
-                  enum octo_members_change_kind kind, octo_node_id node)
+                  enum octo_members_change_kind kind, octo_node_id node, bool force)
 {
     char why[OCTO_SHIM_WHY_BYTES];
 
-    if (octo_shim_change(directory, kind, node, why, sizeof why) != OCTO_ERR_OK) {
+    if ((force ? octo_shim_change_forced : octo_shim_change)(directory, kind, node, why,
+                                                             sizeof why) != OCTO_ERR_OK) {
         command_complain(command, "%s", why);
         return EXIT_FAILED;
     }
     printf("%s: done\n", directory);
     return EXIT_DONE;
 }
+
+static const struct command_flag force_flag = {
+    .name = "force",
+    .value = "",
+    .help = "promote, demote or remove even if the cluster may stop serving",
+    .kind = COMMAND_SWITCH,
+};
 
 int octoctl_members(int argc, char **argv)
 {
@@ -104,15 +112,20 @@ int octoctl_members(int argc, char **argv)
                  "and does not vote: it listens for nodes at ADDRESS and for clients at CLIENTS,\n"
                  "and KEY is the file of its public key. 'promote' has it vote when it has caught\n"
                  "up. 'demote' makes a voter a learner, 'remove' ends a membership for good:\n"
-                 "numbers are not given again. Each returns when the change is done.\n",
+                 "numbers are not given again. Each returns when the change is done. A change is\n"
+                 "refused if the resulting voters would lack a responsive majority or a node that\n"
+                 "may lead.\n",
+        .flags = &force_flag,
+        .flag_count = 1,
         .words_max = 5,
     };
     const char *words[5] = {NULL};
     struct command_given given = {.words = words};
     uint64_t node;
+    bool force = false;
     int result = EXIT_DONE;
 
-    if (!directories_parse(&command, argc, argv, NULL, &given, &result))
+    if (!directories_parse(&command, argc, argv, &force, &given, &result))
         return result;
     if (given.word_count == 1)
         return show(&command, words[0]);
@@ -121,7 +134,7 @@ int octoctl_members(int argc, char **argv)
     for (uint32_t i = 0; given.word_count == 3 && i < sizeof changes / sizeof *changes; i++) {
         if (strcmp(words[1], changes[i].verb) == 0 &&
             command_number(words[2], 1, OCTO_NODE_ID_MAX, &node))
-            return change(&command, words[0], changes[i].kind, (octo_node_id)node);
+            return change(&command, words[0], changes[i].kind, (octo_node_id)node, force);
     }
     command_complain(&command, "wants 'add', an address and a key's file, or 'promote', 'demote' "
                                "or 'remove' and a node; see --help");
