@@ -1,5 +1,6 @@
 /* This tells sim/faults/availability.h about Octo: its configurations, the faults that only the
  * nodes' state shows, and the bound. */
+#include "sim/octo/server/operator.h"
 #include "sim/octo/server/state.h"
 
 #define BULK_SILENCES 4u /* A connection for snapshots has this many times the idle timeout. */
@@ -70,7 +71,9 @@ void replicas_stage_began(struct octo_world *world, uint32_t broken)
 
     if (world->stage.fault == OCTO_FAULT_CLOCK_RUNS_AWAY)
         service.clocks_away = host_count(broken);
-    octo_oracles_sound(replicas_of(world)->oracles, &service, world->stage.sound_since);
+    /* This also limits the number of leaders, which an operator changes at will. */
+    if (replicas_of(world)->server == NULL)
+        octo_oracles_sound(replicas_of(world)->oracles, &service, world->stage.sound_since);
     if (service.clocks_away != 0)
         octo_oracles_drift(replicas_of(world)->oracles, STAGE_DRIFT_MAX_PPM);
 }
@@ -115,13 +118,36 @@ static void servers_survey(struct octo_world *world, struct octo_quorums *quorum
             health_node_fault(world, id, world->now);
         if (cluster_settings(world, id)->options.never_leads)
             quorums->candidates &= (uint16_t) ~(1u << id);
+        for (octo_node_id other = 1; other < id; other++) {
+            const uint32_t pair = 1u << id | 1u << other;
+            if (id > cluster_founders(world) && (quorums->members & pair) == pair &&
+                !operator_acquainted(world, id, other))
+                health_link_fault(world, id, other, world->now);
+        }
     }
+}
+
+/* Without pre-vote or check-quorum, one faulty node can disrupt all others. */
+static void all_required(struct octo_quorums *quorums)
+{
+    uint32_t nodes = quorums->members;
+
+    for (uint32_t i = 0; i < OCTO_QUORUMS_MAX; i++) {
+        nodes |= quorums->voters[i];
+        quorums->voters[i] = 0;
+    }
+    for (uint32_t i = 0; nodes != 0; nodes &= nodes - 1)
+        quorums->voters[i++] = (uint16_t)(nodes & -nodes);
 }
 
 void replicas_survey(struct octo_world *world, struct octo_quorums *quorums)
 {
+    const struct octo_config *config = &replicas_of(world)->config;
+
     quorums->members = (uint16_t)octo_oracles_quorums(replicas_of(world)->oracles, quorums->voters);
     quorums->candidates = quorums->voters[0];
+    if ((!config->pre_vote || !config->check_quorum) && !world->stage.begun)
+        all_required(quorums);
     /* Only a node that the fault budget allows to lose data can be recovering. */
     for (uint32_t set = world->ledger.impaired; set != 0; set &= set - 1) {
         const octo_node_id id = (octo_node_id)__builtin_ctz(set);

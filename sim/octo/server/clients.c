@@ -108,8 +108,13 @@ void client_command_ended(struct octo_world *world, uint32_t number, enum octo_f
     state->refused += !executed && !unknown;
     if (++state->ended < state->commands)
         return;
-    if (unknown || outcome == OCTO_FATE_NO_LEADER || outcome == OCTO_FATE_NOT_READY ||
-        outcome == OCTO_FATE_BUSY)
+    const bool failed =
+        unknown || outcome == OCTO_FATE_NO_LEADER || outcome == OCTO_FATE_NOT_READY;
+    if (failed)
+        availability_unanswered(world, number);
+    else
+        availability_answered(world, number);
+    if (failed || outcome == OCTO_FATE_BUSY)
         client_disappointed(world, number);
     if (state->answered == state->commands) {
         operation_answered(world, number, result, size);
@@ -169,6 +174,7 @@ void client_postpone(struct octo_world *world, uint32_t number)
 
     key.detail = CLIENT_PAUSING;
     key.attempt = client->attempt;
+    availability_unanswered(world, number);
     client->state = CLIENT_PAUSING;
     state->connection = NULL;
     state->moves = true;
@@ -178,6 +184,7 @@ void client_postpone(struct octo_world *world, uint32_t number)
 static void operation_send(struct octo_world *world, uint32_t number)
 {
     struct client *client = client_of(world, number);
+    const struct server_client *state = state_of(world, number);
 
     client->attempt++;
     client->state = CLIENT_WAITING;
@@ -186,6 +193,9 @@ static void operation_send(struct octo_world *world, uint32_t number)
         redis_send(world, number);
     else
         library_send(world, number);
+    if (client->state == CLIENT_WAITING)
+        availability_asks(world, number,
+                          state->connection != NULL ? state->connection->machine : client->target);
 }
 
 /* The crash takes the connection with it, and so the operations of the clients that share it. */
@@ -197,6 +207,7 @@ static void client_crash(struct octo_world *world, uint32_t number)
 
     record_fault(world, OCTO_FAULT_CLIENT_CRASH, 0, client->target, client->operation);
     asking_forgets(world, number);
+    availability_excused(world, number);
     if (state->connection != NULL) {
         /* Only its idle timeout frees a server from a client that is gone without notice. */
         if (client->sequence % 3 == 0 &&
