@@ -295,6 +295,11 @@ struct octo_server_setup {
      * in the log. */
     void (*attempted)(void *context, const struct octo_server_attempt *attempt);
     void *kernel_context; /* All three functions get this. */
+
+    /* If this is set, the kernel times each entry that it applies (struct octo_effects). It ends a
+     * step after a heartbeat interval, and the server logs an entry that takes as long alone. */
+    octo_time_ns (*stopwatch)(void *context);
+    void *stopwatch_context;
 };
 
 /* octo_server_create copies the setup. It returns NULL if memory is exhausted. */

@@ -211,6 +211,8 @@ static void transport_events(struct octo_server *server)
             refusal_log(server, &event);
             break;
         case OCTO_TRANSPORT_RECEIVING:
+            server_kernel_step(server, &(struct octo_event){.kind = OCTO_EVENT_RECEIVING,
+                                                            .receiving = {.from = event.node}});
             break;
         }
     }
@@ -452,6 +454,7 @@ enum octo_err server_peers_create(struct octo_server *server,
         .handshake_ns = server->sizes.handshake_ns,
         .silence_ns = server->sizes.silence_ns,
         .redial_ns = server->sizes.redial_ns,
+        .receiving_ns = kernel->heartbeat_ns,
         .lanes = server->setup.lanes,
         .tag = server_founders_tag(server),
         .later = (2u << OCTO_NODES_MAX) - 2};

@@ -28,6 +28,8 @@ static struct octo_config kernel_sizes(const struct octo_shim_options *options)
         .append_entries_max = 1024,
         .inflight_max = 8,
         .apply_max = 64,
+        .apply_bytes_max = 4 * MIB,
+        .apply_keys_max = 8192,
         .log_entries_max = 1u << 20,
         .log_bytes_max = (uint32_t)octo_max_u64(256 * MIB, 8ull * command),
         .flush_bytes_max = flush,

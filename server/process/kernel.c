@@ -27,6 +27,8 @@ static bool memory_reserve(struct octo_server *server)
 
     octo_effects_limits(&kernel->config, &effects->capacity, &effects->bytes_capacity);
     effects->machine = server->machine;
+    effects->stopwatch = server->setup.stopwatch;
+    effects->stopwatch_context = server->setup.stopwatch_context;
     effects->items = octo_allocate_raw(heap, effects->capacity * sizeof(struct octo_effect));
     effects->bytes = heap->reserve(heap->context, effects->bytes_capacity, true);
     kernel->block_bytes = octo_node_bytes(&kernel->config);

@@ -53,6 +53,8 @@ static const struct {
     {OCTO_TRACE_SNAPSHOT_SAVED, OCTO_SHIM_INFO, ""},
     {OCTO_TRACE_SNAPSHOT_FAILED, OCTO_SHIM_WARNING, ""},
     {OCTO_TRACE_SNAPSHOT_INSTALLED, OCTO_SHIM_INFO, ""},
+    {OCTO_TRACE_SLOW_APPLY, OCTO_SHIM_WARNING,
+     " do=\"Split the command, or raise election-timeout: the node is silent while it applies.\""},
 };
 
 static const char *file_text(uint64_t kind)

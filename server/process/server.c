@@ -142,6 +142,8 @@ struct octo_server *octo_server_create(const struct octo_server_setup *setup)
     server->setup.sizes = &server->sizes;
     server->machine = octo_shim_machine(&server->options);
     octo_server_config(&server->options, &server->sizes, &server->kernel.config);
+    if (setup->stopwatch != NULL)
+        server->kernel.config.apply_ns_max = server->kernel.config.heartbeat_ns;
     server_membership_init(server);
     server->stale_result =
         octo_allocate_raw(&setup->allocator, server->kernel.config.result_bytes_max);

@@ -10,8 +10,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define TURNS_MAX   16u /* After this many turns in a row, the loop polls its sockets. */
-#define CLOSE_TURNS 100 /* The loop gets this many milliseconds to close its handles. */
+#define TURNS_MAX   16u           /* After this many turns in a row, the loop polls its sockets. */
+#define TURNS_NS    (5 * OCTO_MS) /* This limits their time, so that heartbeats are read. */
+#define CLOSE_TURNS 100           /* The loop gets this many milliseconds to close its handles. */
 
 /* ---- Effects --------------------------------------------------------------------------------- */
 
@@ -174,6 +175,7 @@ static void timer_arm(struct octo_host *host)
 
 void octo_host_turn(struct octo_host *host)
 {
+    octo_time_ns until = OCTO_NEVER;
     bool again = true;
 
     for (uint32_t turns = 0; again && turns < TURNS_MAX && !host->ended; turns++) {
@@ -183,6 +185,11 @@ void octo_host_turn(struct octo_host *host)
         again = octo_host_step(host, &event) || host->effects.deadline <= event.now;
         /* An operation may finish at once, such as a sync of data that is already durable. */
         again = octo_host_disk_poll(host) || again;
+        until = octo_min_u64(until, event.now + TURNS_NS);
+        if (again && octo_clock() >= until) {
+            host->effects.deadline = event.now; /* The next turn follows a look at the sockets. */
+            break;
+        }
     }
     timer_arm(host);
 }
@@ -227,6 +234,7 @@ static enum octo_err server_start(struct octo_host *host, bool redis, uint32_t c
     struct octo_server_setup setup = {.options = &host->options,
                                       .allocator = octo_system_heap,
                                       .process_id = (uint64_t)getpid(),
+                                      .stopwatch = octo_stopwatch,
                                       .redis = redis,
                                       .callers_max = callers_max,
                                       .lanes = octo_tenants_lanes(host)};

@@ -20,3 +20,9 @@ octo_time_ns octo_clock_wall(void)
 {
     return clock_read(CLOCK_REALTIME);
 }
+
+octo_time_ns octo_stopwatch(void *context)
+{
+    (void)context;
+    return clock_read(CLOCK_MONOTONIC_COARSE);
+}

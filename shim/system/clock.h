@@ -9,4 +9,8 @@
 octo_time_ns octo_clock(void);
 octo_time_ns octo_clock_wall(void);
 
+/* octo_stopwatch reads a monotonic clock that is cheap enough to be read for every entry. It is
+ * exact to a few milliseconds. The context is unused. */
+octo_time_ns octo_stopwatch(void *context);
+
 #endif
