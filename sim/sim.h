@@ -169,7 +169,8 @@ const char *octo_fault_text(enum octo_fault fault);
     T(RELEASE, "consensus", "release", COUNT, 1, 1)                                          \
     T(SUCCESSORS, "consensus", "successors", PPM, 1, 1000000)                                \
     T(READ_BACK_ROT, "disk", "read-back-rot", PPM, 0, 1000000)                               \
-    T(SESSIONS, "storage", "sessions", COUNT, 4, 1024)
+    T(SESSIONS, "storage", "sessions", COUNT, 4, 1024)                                       \
+    T(APPLY_TIME, "workload", "apply-time", NS, 1000, 10 * OCTO_SECOND)
 
 enum octo_tune {
 #define OCTO_TUNE_ENUM(name, section, key, unit, least, most) OCTO_TUNE_##name,
@@ -223,6 +224,8 @@ enum octo_sim_action {
     OCTO_SIM_SLOW,    /* Disk operations take many times as long. */
     OCTO_SIM_CLOCK,   /* The wall clock jumps by `clock_ns`. */
     OCTO_SIM_UPGRADE, /* The node restarts with the current kernel; see OCTO_TUNE_RELEASE. */
+    /* The node restarts without its log. At most a minority of the nodes may lose data. */
+    OCTO_SIM_ERASE_LOG,
     OCTO_SIM_ACTION_COUNT,
 };
 

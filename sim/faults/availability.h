@@ -13,9 +13,9 @@
 
 /* The engine describes its membership with this. Each member is a set of nodes. */
 struct octo_quorums {
-    uint16_t voters[OCTO_QUORUMS_MAX]; /* A majority of each set is needed. 0 ends the list. */
-    uint16_t members;                  /* Clients may use these nodes. */
-    uint16_t candidates;               /* These may lead. */
+    uint16_t sets[OCTO_QUORUMS_MAX]; /* A majority of each set is needed. 0 ends the list. */
+    uint16_t members;                /* Clients may use these nodes. */
+    uint16_t candidates;             /* These may lead. If none may, nothing is judged. */
 };
 
 /* The times are virtual, and may lie in the future. Endpoint 0 of a link stands for the clients. */

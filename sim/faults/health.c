@@ -76,8 +76,8 @@ static bool lasting_fault(const struct octo_world *world, octo_node_id id)
 
 static bool is_majority(const struct octo_quorums *quorums, uint32_t nodes)
 {
-    for (uint32_t i = 0; i < OCTO_QUORUMS_MAX && quorums->voters[i] != 0; i++) {
-        if (2 * host_count(quorums->voters[i] & nodes) <= host_count(quorums->voters[i]))
+    for (uint32_t i = 0; i < OCTO_QUORUMS_MAX && quorums->sets[i] != 0; i++) {
+        if (2 * host_count(quorums->sets[i] & nodes) <= host_count(quorums->sets[i]))
             return false;
     }
     return (quorums->candidates & nodes) != 0;
@@ -125,7 +125,7 @@ octo_time_ns health_since(const struct octo_world *world, uint32_t endpoints, oc
     if ((endpoints & ~1u & ~(uint32_t)health->quorums.members) != 0)
         return OCTO_NEVER;
     for (uint32_t i = 0; i < OCTO_QUORUMS_MAX; i++)
-        set |= health->quorums.voters[i];
+        set |= health->quorums.sets[i];
     const octo_time_ns since =
         octo_max_u64(search(health, set, endpoints, enough), health->quorums_since);
     return since < health->looked ? since : OCTO_NEVER;

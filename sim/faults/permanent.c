@@ -103,8 +103,8 @@ void stage_draw(struct octo_world *world)
     uint8_t fault = OCTO_FAULT_COUNT;
 
     *stage = (struct octo_stage){.drawn = false};
-    if (world->options.unbounded || world->drawing.founders < 3 ||
-        world->drawing.members_change || world->engine->checks->stage_began == NULL)
+    if (world->options.unbounded || world->drawing.founders < 3 || world->drawing.members_change ||
+        world->engine->checks->stage_began == NULL)
         return;
     const enum plan_answer answer = world_planned(world, &key, &stage->bits, &fault);
     if (answer == PLAN_NOTHING)
@@ -136,19 +136,19 @@ static uint32_t outside_draw(const struct octo_world *world, octo_node_id leader
     uint32_t outside = world->ledger.impaired;
     octo_assert(host_count(outside) <= (nodes - 1) / 2);
 
-    /* An operator may have changed the voters. If fewer than three remain, one fails anyway. */
-    const uint32_t voters = world->availability.health.quorums.voters[0];
-    const uint32_t most = (uint32_t)octo_max_u64((host_count(voters) - 1) / 2, 1);
+    /* An operator may have changed the members. If fewer than three remain, one fails anyway. */
+    const uint32_t members = world->availability.health.quorums.sets[0];
+    const uint32_t most = (uint32_t)octo_max_u64((host_count(members) - 1) / 2, 1);
     uint32_t left = most - (uint32_t)octo_min_u64(host_count(outside), most);
-    if (left > 0 && (voters & ~outside & 1u << leader) != 0 &&
+    if (left > 0 && (members & ~outside & 1u << leader) != 0 &&
         octo_strikes(part(bits, PART_LEADER), LEADER_PPM)) {
         outside |= 1u << leader;
         left--;
     }
     octo_node_id id = 1 + (octo_node_id)octo_range(part(bits, PART_MEMBER), nodes);
     for (; left > 0; id = id % nodes + 1) {
-        left -= (voters & ~outside & 1u << id) != 0;
-        outside |= voters & 1u << id;
+        left -= (members & ~outside & 1u << id) != 0;
+        outside |= members & 1u << id;
     }
     return outside;
 }
@@ -299,7 +299,8 @@ octo_time_ns stage_crawl(const struct octo_world *world, octo_node_id id, uint64
 /* Where availability is judged, its verdict comes first, although only part of a wait may count. */
 bool stage_overdue(const struct octo_world *world)
 {
-    const bool exempt = (world->options.tuning.unjudged >> OCTO_PROPERTY_AVAILABILITY & 1) != 0;
+    const bool exempt = (world->options.tuning.unjudged >> OCTO_PROPERTY_AVAILABILITY & 1) != 0 ||
+                        world->availability.health.quorums.candidates == 0;
     const octo_time_ns asked = world->engine->clients_waiting(world);
 
     return asked != OCTO_NEVER && world->now > octo_max_u64(asked, world->stage.sound_since) +

@@ -200,7 +200,12 @@ static void strike(struct octo_world *world, const struct octo_sim_step *step, o
         return;
     case OCTO_SIM_RESTART:
     case OCTO_SIM_UPGRADE:
-        host_stop(world, id, false);
+    case OCTO_SIM_ERASE_LOG:
+        host_stop(world, id, step->action == OCTO_SIM_ERASE_LOG);
+        if (step->action == OCTO_SIM_ERASE_LOG) {
+            world->ledger.impaired |= 1u << id;
+            world->engine->storage->erase_log(world, id);
+        }
         world_at(world, world->now + RESTART_NS, OCTO_ITEM_START, id, host->incarnation);
         return;
     case OCTO_SIM_START:
@@ -240,7 +245,19 @@ static void strike(struct octo_world *world, const struct octo_sim_step *step, o
 static bool lasts(uint8_t action)
 {
     return action != OCTO_SIM_START && action != OCTO_SIM_RESTART && action != OCTO_SIM_PAUSE &&
-           action != OCTO_SIM_HEAL && action != OCTO_SIM_CLOCK && action != OCTO_SIM_UPGRADE;
+           action != OCTO_SIM_HEAL && action != OCTO_SIM_CLOCK && action != OCTO_SIM_UPGRADE &&
+           action != OCTO_SIM_ERASE_LOG;
+}
+
+/* Returns true if the step can be applied to these nodes now. */
+static bool possible(const struct octo_world *world, uint8_t action, uint32_t whom)
+{
+    if (action == OCTO_SIM_ERASE_LOG)
+        return world->engine->storage->erase_log != NULL &&
+               (world->options.unbounded ||
+                2 * host_count(world->ledger.impaired | whom) < world->drawing.founders);
+    return action != OCTO_SIM_UPGRADE || world->engine->can_upgrade == NULL ||
+           world->engine->can_upgrade(world, whom);
 }
 
 static void step_begin(struct octo_world *world, uint32_t number, uint16_t whom, uint16_t from)
@@ -297,8 +314,7 @@ void steps_item(struct octo_world *world, uint32_t number, uint64_t ends)
     if (world_healed(world))
         return;
     const bool found = resolve(world, step->whom, &whom) && resolve(world, step->from, &from) &&
-                       (step->action != OCTO_SIM_UPGRADE || world->engine->can_upgrade == NULL ||
-                        world->engine->can_upgrade(world, whom));
+                       possible(world, step->action, whom);
     if (!found && world->now + LOOK_NS < latest) {
         due(world, world->now + LOOK_NS, number, BEGINS);
         return;

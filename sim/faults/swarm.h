@@ -53,7 +53,7 @@ struct octo_drawing {
 
     /* The engine may set the following. It must set the first two before swarm_draw_faults. */
     uint32_t founders;        /* This many nodes begin the cluster. The default is all. */
-    bool members_change;      /* The membership changes, so no fixed majority exists. */
+    bool members_change;      /* The members change at random, so no majority is fixed. */
     octo_time_ns election_ns; /* Nodes replace a silent leader after about this long. */
 };
 

@@ -127,27 +127,13 @@ static void servers_survey(struct octo_world *world, struct octo_quorums *quorum
     }
 }
 
-/* Without pre-vote or check-quorum, one faulty node can disrupt all others. */
-static void all_required(struct octo_quorums *quorums)
-{
-    uint32_t nodes = quorums->members;
-
-    for (uint32_t i = 0; i < OCTO_QUORUMS_MAX; i++) {
-        nodes |= quorums->voters[i];
-        quorums->voters[i] = 0;
-    }
-    for (uint32_t i = 0; nodes != 0; nodes &= nodes - 1)
-        quorums->voters[i++] = (uint16_t)(nodes & -nodes);
-}
-
 void replicas_survey(struct octo_world *world, struct octo_quorums *quorums)
 {
-    const struct octo_config *config = &replicas_of(world)->config;
-
-    quorums->members = (uint16_t)octo_oracles_quorums(replicas_of(world)->oracles, quorums->voters);
-    quorums->candidates = quorums->voters[0];
-    if ((!config->pre_vote || !config->check_quorum) && !world->stage.begun)
-        all_required(quorums);
+    quorums->members = (uint16_t)octo_oracles_quorums(replicas_of(world)->oracles, quorums->sets);
+    quorums->candidates = quorums->sets[0];
+    /* Without pre-vote or check-quorum, one faulty node can disrupt all others. */
+    if ((drawing_unjudged(world) >> OCTO_PROPERTY_AVAILABILITY & 1) != 0)
+        quorums->candidates = 0;
     /* Only a node that the fault budget allows to lose data can be recovering. */
     for (uint32_t set = world->ledger.impaired; set != 0; set &= set - 1) {
         const octo_node_id id = (octo_node_id)__builtin_ctz(set);

@@ -162,6 +162,26 @@ __attribute__((noinline)) static const struct octo_effects *renumber(
     return copy;
 }
 
+/* Returns the time that the scenario charges for the commands that a step has applied so far. */
+static octo_time_ns apply_time(const struct octo_world *world, const struct octo_effects *effects)
+{
+    const octo_time_ns each = world->options.tuning.values[OCTO_TUNE_APPLY_TIME];
+    octo_time_ns time = 0;
+
+    for (uint32_t i = 0; each != 0 && effects != NULL && i < effects->count; i++) {
+        const struct octo_effect *effect = &effects->items[i];
+        const bool applies =
+            effect->kind == OCTO_EFFECT_TRACE && effect->trace.kind == OCTO_TRACE_APPLY;
+        time += applies && effect->trace.words[3] != 0 ? each : 0; /* Commands have a sequence. */
+    }
+    return time;
+}
+
+octo_time_ns replica_stopwatch(void *world)
+{
+    return apply_time(world, replicas_of(world)->stepping);
+}
+
 const struct octo_effects *replica_step(struct octo_host_node *host, const struct octo_event *event,
                                         struct octo_effects *effects)
 {
@@ -177,6 +197,9 @@ const struct octo_effects *replica_step(struct octo_host_node *host, const struc
     guard_node(0);
     world_share(world, share);
     replicas->stepping = NULL;
+    const octo_time_ns took = apply_time(world, effects);
+    if (took != 0)
+        host_busy(world, host->id, took);
 
     const struct octo_effects *seen = replicas->successors ? renumber(replicas, effects) : effects;
     record_event(world, host, event, seen);

@@ -162,6 +162,8 @@ void replicas_running(const struct octo_world *world,
                       const struct octo_node *nodes[OCTO_SIM_NODES_MAX]);
 /* replicas_leader returns the running leader with the highest term, or 0. */
 octo_node_id replicas_leader(const struct octo_world *world);
+/* replica_stopwatch is the stopwatch of struct octo_effects, with the world as its context. */
+octo_time_ns replica_stopwatch(void *world);
 /* replicas_at_rest returns true if every member is ready and has applied the leader's whole log. */
 bool replicas_at_rest(const struct octo_world *world, char *why, size_t size);
 

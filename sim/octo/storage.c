@@ -4,6 +4,8 @@
 /* A vote is written only a few times in an incarnation, each time by a rule of its own (V1). */
 #define CRASH_AT_VOTE_WEIGHT 20u
 
+#define ERASED_FILES_MAX 1024u /* No simulated log has more segments. */
+
 /* ---- Durable images -------------------------------------------------------------------------- */
 
 static const uint8_t *image_sector(void *context, octo_node_id node, struct octo_file file,
@@ -93,6 +95,23 @@ static void disk_lost(struct octo_world *world, octo_node_id id)
     octo_oracles_wiped(replicas_of(world)->oracles, id);
 }
 
+static void erase_log(struct octo_world *world, octo_node_id id)
+{
+    struct octo_simdisk *const disk = world->hosts[id].disk;
+    uint32_t numbers[ERASED_FILES_MAX];
+
+    for (uint8_t kind = OCTO_FILE_MAIN; kind <= OCTO_FILE_RECOVERY; kind++) {
+        const uint32_t count = octo_simdisk_files(disk, kind, numbers, ERASED_FILES_MAX);
+        for (uint32_t i = 0; i < count && i < ERASED_FILES_MAX; i++) {
+            const struct octo_file file = {.kind = kind, .number = numbers[i]};
+            (void)octo_simdisk_damage(disk, file, 0, UINT32_MAX, OCTO_DAMAGE_ZERO, 0);
+        }
+    }
+    octo_oracles_impaired(replicas_of(world)->oracles, id, true);
+    octo_oracles_damaged(replicas_of(world)->oracles, id);
+    record_fault(world, OCTO_FAULT_DISK_ROT_DOUBLE, id, 0, 0);
+}
+
 static bool admit_corruption(struct octo_world *world, octo_node_id id, struct octo_file file,
                              bool read)
 {
@@ -121,6 +140,7 @@ const struct octo_engine_storage replicas_storage = {
     .admit_corruption = admit_corruption,
     .rot = rot_strike,
     .rot_inject = rot_inject,
+    .erase_log = erase_log,
     .sector_used = sector_used,
     .has_data = has_log,
 };

@@ -150,14 +150,16 @@ static void limits_grow(struct octo_world *world)
         *most = (uint32_t)octo_max_u64(*most, least);
 }
 
-/* An eighth of the seeds, unless the scenario says so itself. With a stage some clocks break any
- * bound, and how often the lead may change is counted. */
+/* An eighth of the seeds, unless the scenario says so itself. A runaway clock breaks any lease.
+ * The permanent-fault phase of bare kernels also counts how often the leader changes. */
 static bool strikes(struct octo_world *world, enum octo_decision purpose, enum octo_tune tune,
                     uint64_t *bits)
 {
     const struct octo_key key = {.purpose = (uint8_t)purpose};
+    const bool allowed = !world->stage.drawn ||
+                         (runs_servers(world) && world->stage.fault != OCTO_FAULT_CLOCK_RUNS_AWAY);
 
-    return world->options.faults == OCTO_SIM_FAULTS_SWARM && !world->stage.drawn &&
+    return world->options.faults == OCTO_SIM_FAULTS_SWARM && allowed &&
            !tuning_has(&world->options.tuning, tune) &&
            world_chance(world, &key, EIGHTH_PPM, false, bits);
 }
@@ -257,7 +259,7 @@ void replicas_draw(struct octo_world *world)
 
     churn_draw(world);
     drawing->founders = churn_voters(world);
-    drawing->members_change = churn_on(world);
+    drawing->members_change = churn_on(world) && !runs_servers(world);
     swarm_draw_faults(world);
     if (world->options.faults != OCTO_SIM_FAULTS_ALL) {
         draw_limits(world);

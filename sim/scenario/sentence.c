@@ -32,7 +32,7 @@ static const struct {
     {"fail", "disk", OCTO_SIM_FAIL},       {"disk", "fail", OCTO_SIM_FAIL},
     {"slow", "disk", OCTO_SIM_SLOW},       {"disk", "slow", OCTO_SIM_SLOW},
     {"step", "clock", OCTO_SIM_CLOCK},     {"clock", "step", OCTO_SIM_CLOCK},
-    {"upgrade", NULL, OCTO_SIM_UPGRADE},
+    {"upgrade", NULL, OCTO_SIM_UPGRADE},   {"erase", "log", OCTO_SIM_ERASE_LOG},
 };
 
 #define VERBS (sizeof verbs / sizeof verbs[0])
@@ -153,7 +153,7 @@ static bool take_verb(struct sentence *sentence, uint8_t *action)
     }
     return refuse(sentence,
                   "a step wants stop, power off, start, restart, upgrade, pause, cut, heal, fill "
-                  "disk, hang disk, fail disk, slow disk or step clock");
+                  "disk, hang disk, fail disk, slow disk, erase log or step clock");
 }
 
 static bool take_from(struct sentence *sentence, struct octo_sim_step *step)
@@ -190,7 +190,7 @@ static bool take_end(struct sentence *sentence, struct octo_sim_step *step)
     const bool length = take(sentence, "for");
     const bool once = step->action == OCTO_SIM_START || step->action == OCTO_SIM_RESTART ||
                       step->action == OCTO_SIM_HEAL || step->action == OCTO_SIM_CLOCK ||
-                      step->action == OCTO_SIM_UPGRADE;
+                      step->action == OCTO_SIM_UPGRADE || step->action == OCTO_SIM_ERASE_LOG;
 
     if (!length && !take(sentence, "until"))
         return step->action != OCTO_SIM_PAUSE ||
@@ -198,7 +198,7 @@ static bool take_end(struct sentence *sentence, struct octo_sim_step *step)
     if (once)
         return entries_refuse(
             sentence->entries, sentence->line,
-            "start, restart, upgrade, heal and step clock are over at once: they go "
+            "start, restart, upgrade, erase log, heal and step clock are over at once: they go "
             "without 'for' and 'until'");
     if (!take_time(sentence, OCTO_SIM_STEP_MAX_NS, &step->until))
         return refuse(sentence, "'for' and 'until' want a time up to 10m, as '2s' or '500ms'");

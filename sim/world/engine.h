@@ -74,6 +74,8 @@ struct octo_engine_storage {
      * engine without them must not survive DISK_ROT, DISK_ROT_DOUBLE or DISK_UNREADABLE. */
     void (*rot)(struct octo_world *world, enum octo_fault fault, uint64_t bits);
     void (*rot_inject)(struct octo_world *world, const struct octo_plan_line *line);
+    /* erase_log destroys the log of a node that is down and has just been allowed to lose data. */
+    void (*erase_log)(struct octo_world *world, octo_node_id id);
     /* sector_used returns how many bytes of a sector matter in this file. Tears fall there. */
     uint32_t (*sector_used)(struct octo_file file);
     /* has_data says whether a ready node has stored anything that could be corrupted. */

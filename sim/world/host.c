@@ -328,6 +328,15 @@ bool host_defers(struct octo_world *world, octo_node_id id, const struct octo_it
     return true;
 }
 
+void host_busy(struct octo_world *world, octo_node_id id, octo_time_ns time)
+{
+    struct octo_host_node *const host = &world->hosts[id];
+
+    host->paused_until = (host_is_paused(world, id) ? host->paused_until : world->now) + time;
+    host->paused = true;
+    health_node_fault(world, id, host->paused_until);
+}
+
 octo_time_ns host_late(const struct octo_world *world)
 {
     octo_time_ns last = 0;

@@ -73,6 +73,8 @@ void host_stop(struct octo_world *world, octo_node_id id, bool power_loss);
 
 /* host_pause pauses a running node until the given time. host_resume ends the pause early. */
 void host_pause(struct octo_world *world, octo_node_id id, octo_time_ns until);
+/* host_busy charges processor time to a running node, which handles nothing else meanwhile. */
+void host_busy(struct octo_world *world, octo_node_id id, octo_time_ns time);
 void host_resume(struct octo_world *world, octo_node_id id);
 bool host_is_paused(const struct octo_world *world, octo_node_id id);
 /* If the node is paused, host_defers moves the item to the end of the pause and returns true. */

@@ -251,6 +251,11 @@ static octo_time_ns bandwidth_wait(struct octo_world *world, const struct octo_k
     return wait;
 }
 
+octo_time_ns network_busy_until(const struct octo_world *world, octo_node_id from, octo_node_id to)
+{
+    return world->network->busy_until[from][to];
+}
+
 octo_time_ns network_late(struct octo_world *world, struct octo_key *key, uint32_t size)
 {
     uint64_t bits = 0;

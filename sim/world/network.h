@@ -20,6 +20,8 @@ bool network_is_cut(const struct octo_world *world, octo_node_id from, octo_node
 void network_cut(struct octo_world *world, octo_node_id from, octo_node_id to, bool cut);
 /* network_cuts returns the set of endpoints that do not hear `from`. */
 uint32_t network_cuts(const struct octo_world *world, octo_node_id from);
+/* network_busy_until returns when a link with a limited bandwidth will have sent its backlog. */
+octo_time_ns network_busy_until(const struct octo_world *world, octo_node_id from, octo_node_id to);
 void network_heal(struct octo_world *world); /* removes every cut */
 /* Which of the messages of which event a message is. network_name: of the one that arrives, or that
  * is being sent; of none, and over byte streams, the number is 0. */

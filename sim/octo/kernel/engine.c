@@ -80,6 +80,30 @@ static struct octo_key message_key(const struct octo_host_node *from, octo_node_
     };
 }
 
+/* While a slow link has a backlog, its receiver is told so at each heartbeat interval. */
+static void receiving_schedule(struct octo_world *world, octo_node_id from, octo_node_id to)
+{
+    const octo_time_ns due = world->now + replicas_of(world)->config.heartbeat_ns;
+    uint32_t *const queued = &kernel_of(world)->hosts[to].receiving;
+
+    if ((*queued >> from & 1) != 0 || network_busy_until(world, from, to) <= due)
+        return;
+    *queued |= 1u << from;
+    world_at(world, due, OCTO_ITEM_RECEIVING, to, from);
+}
+
+static void receiving_item(struct octo_world *world, octo_node_id from, octo_node_id to)
+{
+    const struct octo_replicas *const replicas = replicas_of(world);
+    struct octo_event event = {.kind = OCTO_EVENT_RECEIVING, .receiving = {replicas->ids[from]}};
+
+    kernel_of(world)->hosts[to].receiving &= ~(1u << from);
+    receiving_schedule(world, from, to);
+    if (world->hosts[to].up && !host_is_paused(world, to) && !network_is_cut(world, from, to) &&
+        replicas->nodes[to].release == &octo_release_present)
+        kernel_step(world, to, &event);
+}
+
 __attribute__((noinline)) OCTO_FLAT static void message_send(const struct octo_host_node *from,
                                                              octo_node_id to, const uint8_t *bytes,
                                                              uint32_t size)
@@ -93,6 +117,8 @@ __attribute__((noinline)) OCTO_FLAT static void message_send(const struct octo_h
     } else {
         network_name_next(world);
         network_carry(world, OCTO_LANE_KERNEL, message_key(from, to, bytes, size), bytes, size);
+        if (world->drawing.bandwidth_bytes != 0)
+            receiving_schedule(world, from->id, to);
     }
     world_share(world, share);
 }
@@ -254,6 +280,9 @@ static void engine_item(struct octo_world *world, const struct octo_item *item)
         return;
     case OCTO_ITEM_CHURN:
         churn_item(world, item->token);
+        return;
+    case OCTO_ITEM_RECEIVING:
+        receiving_item(world, (octo_node_id)item->token, item->subject);
         return;
     case OCTO_ITEM_ROOM:
         room_item(world, item->subject);

@@ -18,6 +18,7 @@ enum kernel_item_kind {
     OCTO_ITEM_RPC = 19,        /* subject = node that sends requests, token = generation */
     OCTO_ITEM_LEAD = 20,       /* subject = count, token = LEAD_TRANSFERS or LEAD_CAMPAIGNS */
     OCTO_ITEM_CHURN = 21,      /* token = the number of a membership change */
+    OCTO_ITEM_RECEIVING = 22,  /* subject = receiver on a slow link, token = sender */
 };
 
 struct kernel_host {
@@ -25,6 +26,7 @@ struct kernel_host {
     size_t block_bytes;
     bool full_capacity;     /* The kernel was started with its final capacity. */
     octo_time_ns turn_ends; /* A batching kernel gets its next TIMER at this virtual time. */
+    uint32_t receiving;     /* OCTO_ITEM_RECEIVING is queued for these senders. */
 };
 
 struct kernel_engine {

@@ -349,6 +349,8 @@ static struct octo_server *server_create(struct machine *machine)
         .kernel_query = kernel_query,
         .attempted = attempted,
         .kernel_context = machine,
+        .stopwatch = replica_stopwatch,
+        .stopwatch_context = machine->world,
     };
 
     for (uint32_t at = 0; at < sizeof setup.random; at += 8)

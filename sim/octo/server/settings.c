@@ -34,6 +34,8 @@ enum {
     ITEM_RESTART_PAUSE,
     ITEM_SNAPSHOT_WINDOW,
     ITEM_LIBRARY,
+    ITEM_APPLY_BYTES,
+    ITEM_APPLY_KEYS,
 };
 
 /* These are details of SERVER decisions. Each selects something unusual, so that a plan names it
@@ -181,6 +183,8 @@ static struct octo_config kernel_sizes(struct octo_world *world, const struct oc
     sizes.session_idle_ns = derived->session_idle_ns;
     sizes.machine_memory_first =
         derived->machine_memory_first != 0 ? sizes.machine_memory_bytes / 2 : 0;
+    sizes.apply_bytes_max = (uint32_t)swarm_scaled(world, ITEM_APPLY_BYTES, 256, 64 * KIB);
+    sizes.apply_keys_max = (uint32_t)swarm_scaled(world, ITEM_APPLY_KEYS, 4, 1024);
     sizes.snapshot_write_bytes = 32 * KIB;
     sizes.snapshot_window_bytes =
         (uint32_t)swarm_between(world, ITEM_SNAPSHOT_WINDOW, 2, 16) * sizes.snapshot_chunk_bytes;
