@@ -84,6 +84,17 @@ class Runs(unittest.TestCase):
         for name in made.head["arrays"]:
             self.assertEqual(made[name], again[name], name)
 
+    def test_nodes_with_two_digits(self):
+        trace, page, out = (self.folder / name for name in ("run.trace", "run.html", "run.json"))
+        done = run(SIM, "--seed", 1, "--nodes", 15, "--host", "kernel", "--faults", "none", "--ops", 5,
+                   "--trace", trace, "--html", page)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        lines = trace.read_text().splitlines()
+        self.assertEqual(list(Page(page.read_text())["line.node"]),
+                         [int(line.split()[2].replace("--", "n0")[1:]) for line in lines])
+        self.assertEqual(run(VIEW, trace, "--perfetto", out).returncode, 0)
+        self.assertIn('"name":"n15"', out.read_text())
+
     def test_traces_as_people_save_them(self):
         trace = run(SIM, "--seed", 7, "--nodes", 1, "--ops", 3, "--trace", "-").stdout
         plain = Page(run(VIEW, "-", input=trace).stdout)

@@ -48,6 +48,8 @@ REFUSED = [
     (HEAD + "steps:\n  - at 3s stop\n", ":4: a step wants a node of the scenario"),
     (HEAD + "nodes: 3\nsteps:\n  - at 3s stop n4\n", "leader, follower or all, not 'n4'"),
     (HEAD + "steps:\n  - at 3s stop n4\nnodes: 3\n", "leader, follower or all, not 'n4'"),
+    (HEAD + "nodes: 12\nsteps:\n  - at 3s stop n13\n", "leader, follower or all, not 'n13'"),
+    (HEAD + "slow-links:\n  n1-n16: 1ms\n", "'n1-n16' is no link"),
     (HEAD + "steps:\n  - at 3s stop clients\n", "leader, follower or all, not 'clients'"),
     (HEAD + "steps:\n  - at 3s stop n2 until 2s\n", "a step ends after it begins"),
     (HEAD + "steps:\n  - at 3s stop n2 for ever\n", "want a time up to 10m, as '2s' or '500ms', not"),
@@ -361,6 +363,23 @@ class Files(unittest.TestCase):
         without = sim("--replay", plan, "--json")
         self.assertIn("never matched", without.stderr)  # what came of the restart
         self.assertEqual(json.loads(without.stdout)["faults"]["kill"], 1)
+
+    def test_nodes_10_to_15_are_named_in_steps_links_and_plans(self):
+        # The bits of these nodes must not be taken for `leader`, `follower`, `others` or `all`.
+        text = ("mix: none\nnodes: 15\nfaults:\n  partition-symmetric: on\nslow-links:\n  n10-n15: 20ms\n"
+                "steps:\n  - at 500ms stop n10, n11, n12, n13 and n15 for 200ms\n")
+        self.path.write_text(HEAD + text)
+        plan, trace = (pathlib.Path(self.folder.name) / name for name in ("run.plan", "run.trace"))
+        for host in ("kernel", "server"):
+            with self.subTest(host):
+                run = run_json("--scenario", self.path, "--host", host, "--seed", 1, "--ops", 20,
+                               "--record", plan, "--trace", trace)
+                self.assertEqual(run["verdict"], "ok", run["why"])
+                self.assertEqual(re.findall(r" (n\d+) .* fault    kill", trace.read_text()),
+                                 ["n10", "n11", "n12", "n13", "n15"])
+                cut = re.search(r"^partition .* cut=(\S+)", plan.read_text(), re.M)[1]
+                self.assertCountEqual(re.findall(r"n\d+", cut), [f"n{node}" for node in range(1, 16)])
+                self.assertEqual(run_json("--replay", plan)["hash"], run["hash"])
 
     def test_a_step_that_finds_nobody_is_vacuous(self):
         run = self.run_file("mix: none\nsteps:\n  - at 1s stop n5\n", "--nodes", 3)
