@@ -29,6 +29,13 @@ SIGTERM and SIGINT shut the node down gracefully: it stops accepting requests,
 completes those in flight, and closes its write-ahead log. Killing a node does
 not lose any acknowledged write.
 
+SIGHUP makes the node read its configuration again. It applies the passwords,
+*log-level* and *log-format*; the other settings need a restart. If the
+configuration has an error, the node logs _not-reloaded_ and changes nothing.
+
+The node reports its start and its shutdown to a service manager that sets
+_NOTIFY_SOCKET_, and feeds the watchdog that _WATCHDOG_USEC_ announces.
+
 # SETTINGS
 
 Each setting can be given as a _name: value_ line in the YAML configuration file
@@ -66,8 +73,8 @@ follows as the next argument or after *=*.
 	_nodes_ section.
 
 *--metrics-listen* _HOST:PORT_
-	The address of the Prometheus endpoint, _GET /metrics_. A port without a host
-	listens on loopback. The endpoint is disabled by default.
+	The address for _GET /metrics_ (Prometheus), _/health_ and _/ready_. A port
+	without a host listens on loopback. The endpoints are disabled by default.
 	@manual@/docs/running.md describes the metrics and provides alerting rules.
 
 *--key-file* _FILE_
@@ -79,6 +86,10 @@ follows as the next argument or after *=*.
 
 *--password-file* _FILE_
 	A file whose first line is the password that clients must send with _AUTH_.
+
+*--second-password-file* _FILE_
+	A file with another password that _AUTH_ accepts. Use it while you rotate the
+	password.
 
 *--memory-bytes* _SIZE_
 	The memory limit for keys and values, from 1MiB to 1GiB. The default is

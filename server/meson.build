@@ -27,6 +27,8 @@ server_sources = files(
   'peers/connections.c',
   'peers/founders.c',
   'peers/membership.c',
+  'peers/names.c',
+  'peers/port.c',
   'peers/table.c',
   'process/config.c',
   'process/halt.c',

@@ -106,6 +106,10 @@ struct octo_shim_options {
      * be added with octo_shim_add before it starts. Otherwise it is one of the initial nodes of a
      * new cluster. */
     bool joins;
+
+    /* Clients may send this password in place of `password`, which lets you rotate it. It may be
+     * NULL, and must be if `password` is. */
+    const char *second_password;
 };
 
 /* octo_shim_defaults clears the options and sets all defaults that are documented above. */

@@ -79,7 +79,8 @@ enum octo_server_event_kind {
     OCTO_SERVER_WRITTEN,   /* This completes WRITE. */
     OCTO_SERVER_CLOSED,    /* The connection broke or was refused. The host has released it. */
 
-    OCTO_SERVER_CALL, /* The program makes a request. The effect ANSWER completes it. */
+    OCTO_SERVER_CALL,   /* The program makes a request. The effect ANSWER completes it. */
+    OCTO_SERVER_RELOAD, /* The operator has changed the passwords or the log level. */
 };
 
 enum octo_call_kind {
@@ -117,6 +118,7 @@ struct octo_server_event {
         struct {
             const uint8_t *secret; /* This is the node's private key, or NULL after an error. */
             const char *why;
+            bool foreign; /* The error is that the address does not belong to this host. */
         } listening;
         struct {
             enum octo_port port;
@@ -135,6 +137,10 @@ struct octo_server_event {
             uint32_t size; /* The system took this many bytes, at least 1. */
         } written;
         struct {
+            const char *why; /* This is static text without quotes, or NULL. */
+        } closed;
+        const struct octo_shim_options *reload; /* Only the passwords and the log level count. */
+        struct {
             void *token; /* ANSWER returns this. */
             enum octo_call_kind kind;
             uint8_t *command; /* The command and its headroom stay valid until ANSWER. */
@@ -150,10 +156,10 @@ enum octo_server_effect_kind {
     OCTO_SERVER_OPEN = 1,
     OCTO_SERVER_DISK, /* Submit a disk operation. */
 
-    OCTO_SERVER_LISTEN,      /* Read the private key, and listen at the port for peers. */
+    OCTO_SERVER_LISTEN,      /* Read the private key, and listen for peers at a numeric address. */
     OCTO_SERVER_UNLISTEN,    /* Close a port, if it is open. */
     OCTO_SERVER_ADOPT,       /* The connection of this ACCEPTED has a number. Read from it. */
-    OCTO_SERVER_LOOK_UP,     /* Resolve a host name for a new connection. */
+    OCTO_SERVER_LOOK_UP,     /* Resolve a host name. Its connection number ends with LOOKED_UP. */
     OCTO_SERVER_CONNECT,     /* Connect to a numeric address, and then read. */
     OCTO_SERVER_WRITE,       /* Each connection has at most one write in flight. */
     OCTO_SERVER_READ_PAUSE,  /* Leave incoming bytes in the socket. */
@@ -189,7 +195,7 @@ struct octo_server_effect {
         struct {
             const struct octo_address *address;
             octo_node_id node; /* The server expects this peer there. */
-        } dial;                /* This is set for LOOK_UP and CONNECT. */
+        } dial;                /* This is set for LISTEN, LOOK_UP and CONNECT. */
         struct {
             const uint8_t *bytes; /* They stay valid until WRITTEN, CLOSE, CLOSED or EXIT. */
             uint32_t size;
@@ -336,6 +342,11 @@ struct octo_server_view {
 };
 
 void octo_server_look(const struct octo_server *server, struct octo_server_view *view);
+
+/* These two return NULL if all is well, and else a static text that says what is not. A healthy
+ * node has a running kernel. A ready node can also reach the leader, and is not stopping. */
+const char *octo_server_unhealthy(const struct octo_server *server);
+const char *octo_server_unready(const struct octo_server *server);
 
 /* octo_server_metrics_page appends the server's metrics in the text format of Prometheus. */
 void octo_server_metrics_page(const struct octo_server *server, struct octo_buffer *out);

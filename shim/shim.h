@@ -9,9 +9,9 @@
  *         ...report why, exit with status 2...
  *     return octo_shim_run(&options);
  *
- * Like the simulator's host, the shim executes the kernel's effects and makes no decisions of its
- * own. When a function with a `why` parameter fails, it writes a message of at most why_bytes bytes
- * there.
+ * Like the simulator, the shim executes the effects of the pure server and makes no decisions of
+ * its own. When a function with a `why` parameter fails, it writes a message of at most why_bytes
+ * bytes there.
  */
 #ifndef OCTO_SHIM_SHIM_H
 #define OCTO_SHIM_SHIM_H
@@ -168,6 +168,19 @@ enum octo_err octo_shim_restore_founders(const struct octo_shim_options *options
  * the time, the level, the message and key=value pairs.
  */
 int octo_shim_run(const struct octo_shim_options *options);
+
+/* A reload function reads the settings again and overwrites *options, whose strings must stay valid
+ * until the next call. After an error, it returns false and describes the error in `why`. */
+typedef bool octo_shim_reload(void *context, struct octo_shim_options *options, char *why,
+                              size_t why_bytes);
+
+/* octo_shim_serve is octo_shim_run with a reaction to SIGHUP: it calls `reader`, and applies the
+ * options password, second_password, log_level and log_json. If they are invalid, it logs the error
+ * and keeps the old ones. With a `reader` of NULL, SIGHUP is only logged.
+ *
+ * Both functions report to a service manager that sets NOTIFY_SOCKET, as sd_notify(3) describes. */
+int octo_shim_serve(const struct octo_shim_options *options, octo_shim_reload *reader,
+                    void *context);
 
 /* octo_shim_ask sends one control request to the node running in `directory`. It writes the reply
  * to `answer` as one NUL-terminated JSON object without a newline. The requests are:

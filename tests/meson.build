@@ -270,6 +270,8 @@ if shim_sources.length() > 0
     timeout: 900, env: test_env, priority: 1)
   test('metrics', python, args: [runner, files('cli/test_metrics.py'), octod, octoctl], suite: ['cli', 'timed'],
     timeout: 300, env: test_env)
+  test('octod-names', python, args: [runner, files('cli/test_names.py'), octod, octoctl], suite: ['cli', 'timed'],
+    timeout: 120, env: test_env)
   test('octod-unit', python, args: [runner, files('cli/test_unit.py'), octod_unit, octod, octoctl], suite: ['cli', 'timed'],
     timeout: 300, env: test_env)
   test('running', python, args: [runner, files('cli/test_running.py'), octod, octoctl, octo_wal, octod_unit,

@@ -7,7 +7,8 @@ static const char about[] =
     "Runs one node of a cluster that Redis clients use as if it were one server: any node takes "
     "any\n"
     "command, what was acknowledged survives the loss of a minority of the nodes, and GET never\n"
-    "answers what is out of date. SIGTERM stops it in order.\n";
+    "answers what is out of date. SIGTERM stops it in order. SIGHUP reloads the passwords and the\n"
+    "log settings.\n";
 
 static const char notes[] =
     "A file of settings, for the first of three nodes:\n"
@@ -24,6 +25,27 @@ static const char notes[] =
     "\n"
     "Relative paths in it start from its own folder. Exit status: 0 stopped as asked; 1 the node\n"
     "cannot go on, and a restart would not help; 2 settings, directory or key are not usable.\n";
+
+struct invocation {
+    const struct command *command;
+    int argc;
+    char **argv;
+};
+
+static bool reload(void *context, struct octo_shim_options *options, char *why, size_t why_bytes)
+{
+    static struct settings settings;
+    const struct invocation *invocation = context;
+    struct command_given given = {.words = NULL};
+
+    if (settings_read(invocation->command, invocation->argc, invocation->argv, &settings, &given) !=
+        COMMAND_RUN) {
+        (void)snprintf(why, why_bytes, "the settings have an error: see the line before this one");
+        return false;
+    }
+    *options = settings.options;
+    return true;
+}
 
 int main(int argc, char **argv)
 {
@@ -51,5 +73,6 @@ int main(int argc, char **argv)
      * does, so that memory grows long after the start, as by a leak. */
     (void)mallopt(M_ARENA_MAX, 1);
 #endif
-    return octo_shim_run(&settings.options);
+    struct invocation invocation = {&command, argc, argv};
+    return octo_shim_serve(&settings.options, reload, &invocation);
 }

@@ -75,7 +75,7 @@ static bool newcomer_admit(struct octo_server *server, struct admin_connection *
     }
     if (server->peers.endpoint == NULL) {
         connection->state = ADMIN_AWAITS_PORT;
-        server_membership_listen(server);
+        server_port_open(server);
         return false;
     }
     const octo_node_id twin =

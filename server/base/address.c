@@ -1,6 +1,7 @@
 #include "server/base/address.h"
 
 #include <arpa/inet.h>
+#include <stdio.h>
 
 /* A port: one to five digits, nothing else. */
 static bool port_read(const char *text, uint16_t *port)
@@ -58,6 +59,15 @@ enum octo_err octo_address_listen(const char *text, struct octo_address *address
         return octo_address_parse(text, address);
     *address = local;
     return OCTO_ERR_OK;
+}
+
+const char *octo_address_text(const struct octo_address *address, char text[OCTO_END_BYTES])
+{
+    const bool bracketed = strchr(address->host, ':') != NULL;
+
+    (void)snprintf(text, OCTO_END_BYTES, "%s%.64s%s:%u", bracketed ? "[" : "", address->host,
+                   bracketed ? "]" : "", address->port);
+    return text;
 }
 
 bool octo_address_numeric(const struct octo_address *address)

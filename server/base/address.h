@@ -20,6 +20,9 @@ enum octo_err octo_address_parse(const char *text, struct octo_address *address)
  * on loopback. */
 enum octo_err octo_address_listen(const char *text, struct octo_address *address) OCTO_MUST_USE;
 
+/* octo_address_text writes a numeric address as HOST:PORT, and returns `text`. */
+const char *octo_address_text(const struct octo_address *address, char text[OCTO_END_BYTES]);
+
 /* octo_address_numeric returns true if the host is an IP address, which needs no look-up. */
 bool octo_address_numeric(const struct octo_address *address);
 

@@ -114,6 +114,7 @@ void server_redis_done(struct octo_server *server, struct redis_client *client, 
 {
     octo_assert(client->waiting);
     client->waiting = false;
+    client->heard = server->now;
     octo_resp_answer(client->resp, resp_outcome(fate), result, size);
     (void)requests_begin(server, client);
     mark_dirty(server, client);
@@ -306,6 +307,7 @@ void server_redis_event(struct octo_server *server, const struct octo_server_eve
     } else if (event->kind == OCTO_SERVER_WRITTEN) {
         octo_assert(client->writing);
         client->writing = false;
+        client->heard = server->now;
         octo_resp_written(client->resp, event->written.size);
         client_advance(server, client);
     } else {
@@ -336,11 +338,24 @@ static void *buffer_resize(void *context, void *block, size_t old_size, size_t s
     return moved;
 }
 
+void server_redis_passwords(struct octo_server *server, const struct octo_shim_options *options)
+{
+    struct octo_resp_server *protocol = &server->redis.protocol;
+    uint8_t salt[OCTO_RESP_SALT_BYTES];
+
+    protocol->password = false;
+    if (options->password == NULL)
+        return;
+    server_random(server, salt, sizeof salt);
+    octo_resp_server_password(protocol, salt, options->password, strlen(options->password));
+    if (options->second_password != NULL)
+        octo_resp_server_second_password(protocol, options->second_password,
+                                         strlen(options->second_password));
+}
+
 bool server_redis_create(struct octo_server *server)
 {
     struct server_redis *redis = &server->redis;
-    const char *password = server->options.password;
-    uint8_t salt[OCTO_RESP_SALT_BYTES];
 
     redis->sweep_at = OCTO_NEVER;
     redis->protocol.memory = (struct octo_resp_memory){.context = server, .resize = buffer_resize};
@@ -349,10 +364,7 @@ bool server_redis_create(struct octo_server *server)
                                   .calls_max = server->sizes.pipeline_max,
                                   .waiting_bytes = server->sizes.client_input_bytes,
                                   .output_bytes_max = server->options.output_bytes_max};
-    if (password != NULL) {
-        server_random(server, salt, sizeof salt);
-        octo_resp_server_password(&redis->protocol, salt, password, strlen(password));
-    }
+    server_redis_passwords(server, &server->options);
     server_info_peers(server);
     redis->slots = octo_allocate_raw(&server->setup.allocator,
                                      server->setup.callers_max * sizeof *redis->slots);

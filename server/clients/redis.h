@@ -23,6 +23,9 @@ struct server_redis {
 bool server_redis_create(struct octo_server *server) OCTO_MUST_USE;
 void server_redis_free(struct octo_server *server);
 
+/* server_redis_passwords sets what AUTH accepts. Authenticated connections stay so. */
+void server_redis_passwords(struct octo_server *server, const struct octo_shim_options *options);
+
 void server_redis_event(struct octo_server *server, const struct octo_server_event *event);
 /* server_redis_done takes the gateway's outcome. */
 void server_redis_done(struct octo_server *server, struct redis_client *client, enum octo_fate fate,

@@ -7,13 +7,20 @@
 
 #define FRAME_EXTRA_BYTES 64u /* This covers the header of a gateway's frame. */
 
-enum peer_state { PEER_CLOSED = 0, PEER_LOOKING_UP, PEER_CONNECTING, PEER_OPEN };
+#define LOG_PAUSE_NS (10 * OCTO_SECOND) /* A peer that cannot be reached is logged this often. */
+
+enum peer_state {
+    PEER_CLOSED = 0,
+    PEER_RESOLVING, /* The connection waits for an address. The host does not know it yet. */
+    PEER_CONNECTING,
+    PEER_OPEN,
+};
 
 struct peer_connection {
     enum peer_state state;
     uint32_t generation; /* This rises with each close, because the number is reused at once. */
     octo_node_id node;   /* This peer was dialled. It is 0 for an accepted connection. */
-    uint32_t address;    /* This is the position of the dialled address among those of its name. */
+    uint64_t host_hash;  /* This identifies the dialled address. It is 0 if there was no name. */
     bool writing;
     bool dirty; /* The connection is in the list, where it stays even if it closes. */
     struct peer_connection *next_dirty;
@@ -29,7 +36,7 @@ static octo_stream stream_of(const struct octo_server *server,
 static octo_connection number_of(const struct octo_server *server,
                                  const struct peer_connection *connection)
 {
-    return octo_connection_of(OCTO_PORT_PEER, stream_of(server, connection));
+    return octo_connection_of(OCTO_PORT_PEER, SERVER_NAMES + stream_of(server, connection));
 }
 
 static const char *address_of(const struct octo_server *server, octo_node_id node)
@@ -41,10 +48,8 @@ static const char *address_of(const struct octo_server *server, octo_node_id nod
 
 /* ---- Closing --------------------------------------------------------------------------------- */
 
-static void connection_release(struct octo_server *server, struct peer_connection *connection)
+static void connection_release(struct peer_connection *connection)
 {
-    if (connection->state == PEER_CONNECTING)
-        server->peers.next_address[octo_slot(connection->node)] = connection->address + 1;
     connection->state = PEER_CLOSED;
     connection->writing = false;
     connection->generation++;
@@ -52,10 +57,9 @@ static void connection_release(struct octo_server *server, struct peer_connectio
 
 static void connection_close(struct octo_server *server, struct peer_connection *connection)
 {
-    if (connection->state == PEER_CLOSED)
-        return;
-    server_command(server, OCTO_SERVER_CLOSE, number_of(server, connection));
-    connection_release(server, connection);
+    if (connection->state == PEER_CONNECTING || connection->state == PEER_OPEN)
+        server_command(server, OCTO_SERVER_CLOSE, number_of(server, connection));
+    connection_release(connection);
 }
 
 /* Closes a connection that the transport still believes to be open. */
@@ -68,21 +72,53 @@ static void connection_fail(struct octo_server *server, struct peer_connection *
 
 /* ---- Dialling -------------------------------------------------------------------------------- */
 
-static void dial(struct octo_server *server, struct peer_connection *connection,
-                 const struct octo_address *address, bool numeric)
+/* Notes that a connection ends before it was established, if that is so. */
+static void attempt_failed(struct octo_server *server, const struct peer_connection *connection,
+                           const char *why)
 {
-    const bool bracketed = strchr(address->host, ':') != NULL;
+    const bool resolving = connection->state == PEER_RESOLVING;
 
-    connection->state = numeric ? PEER_CONNECTING : PEER_LOOKING_UP;
-    (void)snprintf(connection->remote, sizeof connection->remote, "%s%.64s%s:%u",
-                   bracketed ? "[" : "", address->host, bracketed ? "]" : "", address->port);
+    if (!resolving && connection->state != PEER_CONNECTING)
+        return;
+    const uint32_t slot = octo_slot(connection->node);
+    if (!resolving)
+        server_name_failed(server, slot, connection->host_hash);
+    if (server->now < server->peers.log_at[slot])
+        return;
+    server->peers.log_at[slot] = server->now + LOG_PAUSE_NS;
+    if (resolving)
+        why = "the name server has not answered yet";
+    server_log(server, OCTO_SHIM_WARNING, "node-not-reached", "node=%u address=%s why=\"%s\"",
+               connection->node,
+               resolving ? address_of(server, connection->node) : connection->remote,
+               why != NULL ? why : "refused");
+}
+
+static void dial(struct octo_server *server, struct peer_connection *connection,
+                 const struct octo_address *address)
+{
+    connection->state = PEER_CONNECTING;
+    (void)octo_address_text(address, connection->remote);
     server_emit(server, &(struct octo_server_effect){
-                            .kind = numeric ? OCTO_SERVER_CONNECT : OCTO_SERVER_LOOK_UP,
+                            .kind = OCTO_SERVER_CONNECT,
                             .connection = number_of(server, connection),
                             .dial = {.address = address, .node = connection->node}});
 }
 
-/* A name is looked up for each connection, because the peer may have moved. */
+/* Returns false if the peer's name has no address yet. */
+static bool dial_by_name(struct octo_server *server, struct peer_connection *connection)
+{
+    struct octo_address address;
+
+    if (!server_name_address(server, octo_slot(connection->node), &address))
+        return false;
+    connection->host_hash = server_host_hash(address.host);
+    dial(server, connection, &address);
+    return true;
+}
+
+/* Each connection refreshes the name, because the peer may have moved. It waits for the result only
+ * if no address is known. */
 static void dial_begin(struct octo_server *server, struct peer_connection *connection,
                        octo_node_id node)
 {
@@ -90,29 +126,41 @@ static void dial_begin(struct octo_server *server, struct peer_connection *conne
 
     octo_assert(connection->state == PEER_CLOSED);
     connection->node = node;
-    connection->address = 0;
-    if (octo_address_parse(address_of(server, node), &address) == OCTO_ERR_OK)
-        dial(server, connection, &address, octo_address_numeric(&address));
-    else
+    connection->host_hash = 0;
+    if (octo_address_parse(address_of(server, node), &address) != OCTO_ERR_OK) {
         connection_fail(server, connection);
+    } else if (octo_address_numeric(&address)) {
+        dial(server, connection, &address);
+    } else {
+        server_name_refresh(server, octo_slot(node), &address, node);
+        if (!dial_by_name(server, connection))
+            connection->state = PEER_RESOLVING;
+    }
 }
 
-static void looked_up(struct octo_server *server, struct peer_connection *connection,
-                      const struct octo_server_event *event)
-{
-    char why[OCTO_LOG_QUOTE_BYTES];
+static void transport_events(struct octo_server *server);
 
-    octo_assert(connection->state == PEER_LOOKING_UP);
-    if (event->looked_up.count == 0) {
-        server_log(server, OCTO_SHIM_WARNING, "name-not-resolved", "node=%u address=%s why=%s",
-                   connection->node, address_of(server, connection->node),
-                   octo_log_quote(event->looked_up.why, strlen(event->looked_up.why), why));
-        connection_fail(server, connection);
+void server_peers_resolved(struct octo_server *server, const struct octo_server_event *event)
+{
+    const uint32_t slot = server_connection_index(event->connection);
+
+    server_name_resolved(server, event, address_of(server, octo_server_peer(server, slot)));
+    if (server->peers.endpoint == NULL)
         return;
+    transport_events(server); /* They may close some of these connections. */
+    for (uint32_t i = 0; i < server->peers.count; i++) {
+        struct peer_connection *connection = &server->peers.connections[i];
+        if (connection->node == 0 || octo_slot(connection->node) != slot)
+            continue;
+        /* An address that the name has lost may never answer. */
+        if (connection->state == PEER_CONNECTING && connection->host_hash != 0 &&
+            !server_name_has(server, slot, connection->host_hash)) {
+            connection_close(server, connection);
+            connection->state = PEER_RESOLVING;
+        }
+        if (connection->state == PEER_RESOLVING && !dial_by_name(server, connection))
+            connection_fail(server, connection);
     }
-    connection->address =
-        server->peers.next_address[octo_slot(connection->node)] % event->looked_up.count;
-    dial(server, connection, &event->looked_up.found[connection->address], true);
 }
 
 /* ---- The transport's events ------------------------------------------------------------------ */
@@ -192,8 +240,11 @@ static void transport_events(struct octo_server *server)
             dial_begin(server, &peers->connections[event.stream], event.node);
             break;
         case OCTO_TRANSPORT_CLOSE:
-            if (event.refusal != OCTO_REFUSAL_NONE)
+            if (event.refusal != OCTO_REFUSAL_NONE &&
+                peers->connections[event.stream].state != PEER_RESOLVING &&
+                peers->connections[event.stream].state != PEER_CONNECTING)
                 refusal_log(server, &event);
+            attempt_failed(server, &peers->connections[event.stream], "no answer in time");
             connection_close(server, &peers->connections[event.stream]);
             break;
         case OCTO_TRANSPORT_WRITE:
@@ -273,7 +324,7 @@ static void accepted(struct octo_server *server, const char *remote)
 static void connection_event(struct octo_server *server, const struct octo_server_event *event)
 {
     const struct octo_transport *transport = server->setup.transport;
-    const octo_stream stream = server_connection_index(event->connection);
+    const octo_stream stream = server_connection_index(event->connection) - SERVER_NAMES;
 
     octo_assert(stream < server->peers.count);
     struct peer_connection *connection = &server->peers.connections[stream];
@@ -285,13 +336,12 @@ static void connection_event(struct octo_server *server, const struct octo_serve
         connection->writing = false;
         transport->sent(server->peers.endpoint, server->now, stream, event->written.size);
         connection_write(server, connection);
-    } else if (event->kind == OCTO_SERVER_LOOKED_UP) {
-        looked_up(server, connection, event);
     } else if (event->kind == OCTO_SERVER_CONNECTED) {
         connection->state = PEER_OPEN;
         transport->connected(server->peers.endpoint, server->now, stream);
     } else {
-        connection_release(server, connection);
+        attempt_failed(server, connection, event->closed.why);
+        connection_release(connection);
         transport->closed(server->peers.endpoint, server->now, stream);
     }
 }

@@ -16,7 +16,7 @@ struct server_peers {
     struct peer_connection *dirty; /* These have bytes to write. */
     /* The transport knows nodes by their slots. These arrays are indexed by slot. */
     octo_node_id ids[OCTO_NODES_MAX + 1];
-    uint32_t next_address[OCTO_NODES_MAX + 1]; /* A name may have several addresses. */
+    octo_time_ns log_at[OCTO_NODES_MAX + 1]; /* The next failure to connect is logged then. */
 };
 
 /* server_peers_create starts the transport, which then dials the peers. The errors are IDENTITY, if
@@ -30,6 +30,8 @@ void server_peers_free(struct octo_server *server);
 /* server_peers_renew follows a change of the peer table. */
 void server_peers_renew(struct octo_server *server);
 void server_peers_event(struct octo_server *server, const struct octo_server_event *event);
+/* server_peers_resolved takes the event LOOKED_UP for the name of a peer. */
+void server_peers_resolved(struct octo_server *server, const struct octo_server_event *event);
 void server_peers_turn(struct octo_server *server);
 octo_time_ns server_peers_deadline(const struct octo_server *server);
 

@@ -1,10 +1,5 @@
 #include "server/process/state.h"
 
-#include <sodium.h>
-#include <stdio.h>
-
-#define LISTEN_PAUSE_NS (5 * OCTO_SECOND)
-
 /* An introduction travels in the REQUEST lane, beside the gateway's frames. It consists of this
  * byte and the members, encoded as in a log entry. */
 #define FRAME_INTRODUCTION 3
@@ -12,84 +7,6 @@
 void server_membership_init(struct octo_server *server)
 {
     octo_roster_init(&server->membership.table, &server->options);
-}
-
-/* ---- The port for peers ---------------------------------------------------------------------- */
-
-void server_membership_listen(struct octo_server *server)
-{
-    octo_assert(server->peers.endpoint == NULL);
-    if (server->membership.listening)
-        return;
-    server->membership.listening = true;
-    server_emit(server, &(struct octo_server_effect){.kind = OCTO_SERVER_LISTEN});
-}
-
-/* A private key is the random bytes that key_make was given. */
-static void key_derive(const struct octo_server *server, const uint8_t *secret, uint8_t *key)
-{
-    uint8_t copy[OCTO_TRANSPORT_KEY_BYTES];
-
-    server->setup.transport->key_make(secret, copy, key);
-    sodium_memzero(copy, sizeof copy);
-}
-
-static enum octo_err transport_start(struct octo_server *server, const uint8_t *secret,
-                                     char why[OCTO_SHIM_WHY_BYTES])
-{
-    const octo_node_id self = server->options.node_id;
-
-    if (server->options.node_count == 1) /* Such settings need not have a public key. */
-        key_derive(server, secret, server->membership.table.nodes[octo_slot(self) - 1].public_key);
-    const enum octo_err err = server_peers_create(server, secret);
-    if (err == OCTO_ERR_OK)
-        return err;
-    server_emit(server,
-                &(struct octo_server_effect){.kind = OCTO_SERVER_UNLISTEN, .port = OCTO_PORT_PEER});
-    if (err == OCTO_ERR_IDENTITY)
-        (void)snprintf(why, OCTO_SHIM_WHY_BYTES,
-                       "the private key does not belong to the public key that the list of nodes "
-                       "has for node %u",
-                       self);
-    else
-        (void)snprintf(why, OCTO_SHIM_WHY_BYTES, "the connections to other nodes: %s",
-                       octo_err_text(err));
-    return err == OCTO_ERR_FULL ? err : OCTO_ERR_RANGE;
-}
-
-void server_membership_listening(struct octo_server *server, const struct octo_server_event *event)
-{
-    char why[OCTO_SHIM_WHY_BYTES] = "";
-    enum octo_err err = OCTO_ERR_RANGE;
-
-    octo_assert(server->membership.listening);
-    server->membership.listening = false;
-    if (event->listening.secret != NULL)
-        err = transport_start(server, event->listening.secret, why);
-    else
-        (void)snprintf(why, sizeof why, "%s", event->listening.why);
-    if (!server->life.started) {
-        server_peers_started(server, err, why);
-        return;
-    }
-    if (err != OCTO_ERR_OK) {
-        server->membership.listen_at = server->now + LISTEN_PAUSE_NS;
-        server_log_why(server, OCTO_SHIM_ERROR, "nodes-not-reached", why);
-    }
-    server_admin_listening(server, err, why);
-}
-
-/* The settings name this node alone, but its log says that others have joined. */
-static bool listen_wanted(const struct octo_server *server)
-{
-    return server->peers.endpoint == NULL && server->life.started && !server->life.stopping &&
-           !server->membership.listening && server->kernel.node != NULL &&
-           octo_members_count(server->membership.table.present) > 1;
-}
-
-octo_time_ns server_membership_deadline(const struct octo_server *server)
-{
-    return listen_wanted(server) ? server->membership.listen_at : OCTO_NEVER;
 }
 
 /* ---- Introductions --------------------------------------------------------------------------- */
@@ -193,6 +110,4 @@ void server_membership_turn(struct octo_server *server)
     }
     if (server->peers.endpoint != NULL && membership->to_introduce != 0)
         introduce(server);
-    if (listen_wanted(server) && server->now >= membership->listen_at)
-        server_membership_listen(server);
 }

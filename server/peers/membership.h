@@ -10,19 +10,12 @@
 struct server_membership {
     struct octo_roster table;
     struct server_founders founders;
-    bool log_changed;       /* The kernel may have another configuration. */
-    bool table_changed;     /* The table may have changed. */
-    uint32_t to_introduce;  /* These slots are due an introduction. */
-    bool listening;         /* A LISTEN is in flight. */
-    octo_time_ns listen_at; /* After a failure, the next LISTEN waits until then. */
+    bool log_changed;      /* The kernel may have another configuration. */
+    bool table_changed;    /* The table may have changed. */
+    uint32_t to_introduce; /* These slots are due an introduction. */
 };
 
 void server_membership_init(struct octo_server *server);
-
-/* server_membership_listen asks the host for the key and the port, unless it has just done so.
- * server_membership_listening takes the answer and starts the transport. */
-void server_membership_listen(struct octo_server *server);
-void server_membership_listening(struct octo_server *server, const struct octo_server_event *event);
 
 void server_membership_connected(struct octo_server *server, octo_node_id node);
 /* server_introduction_decode returns false if a frame of the REQUEST lane is something else. */
@@ -33,6 +26,5 @@ bool server_membership_frame(struct octo_server *server, octo_node_id from, cons
                              uint32_t size);
 
 void server_membership_turn(struct octo_server *server);
-octo_time_ns server_membership_deadline(const struct octo_server *server);
 
 #endif

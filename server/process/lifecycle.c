@@ -5,8 +5,8 @@
 
 #include <stdio.h>
 
-static void server_exit(struct octo_server *server, enum octo_exit status, enum octo_err reason,
-                        const char *why)
+void server_exit(struct octo_server *server, enum octo_exit status, enum octo_err reason,
+                 const char *why)
 {
     server_calls_abort(server);
     server->life.exited = true;
@@ -71,24 +71,15 @@ void server_opened(struct octo_server *server, const struct octo_server_event *e
     if (!life->started && err != OCTO_ERR_OK) {
         server_exit(server, OCTO_EXIT_NOT_STARTED, err, why);
     } else if (!life->started) {
-        /* A node that is alone needs neither a key nor a port for peers. */
-        life->started = server->options.node_count == 1;
-        if (!life->started)
-            server_membership_listen(server);
+        life->started = true;
+        if (server->options.node_count > 1)
+            server_port_open(server);
     } else if (err != OCTO_ERR_OK) {
         server_log_why(server, OCTO_SHIM_ERROR, "not-restarted", why);
     } else {
         life->restart_at = OCTO_NEVER;
         server_log(server, OCTO_SHIM_INFO, "restarted", "count=%u", ++life->restarts);
     }
-}
-
-void server_peers_started(struct octo_server *server, enum octo_err status, const char *why)
-{
-    if (status == OCTO_ERR_OK)
-        server->life.started = true;
-    else
-        server_exit(server, OCTO_EXIT_NOT_STARTED, status, why);
 }
 
 /* ---- Restarts -------------------------------------------------------------------------------- */

@@ -208,6 +208,11 @@ static enum octo_err listening_check(const struct octo_shim_options *options,
     if (options->password != NULL &&
         (options->password[0] == 0 || strlen(options->password) > PASSWORD_BYTES))
         return complain(complaint, "password: it has 1 .. %u bytes", PASSWORD_BYTES);
+    if (options->second_password != NULL &&
+        (options->password == NULL || options->second_password[0] == 0 ||
+         strlen(options->second_password) > PASSWORD_BYTES))
+        return complain(complaint, "second-password: it has 1 .. %u bytes, and needs a first one",
+                        PASSWORD_BYTES);
     if (options->password == NULL && !octo_address_loopback(&address))
         return complain(complaint,
                         "client-listen: %s can be reached from other machines, so that a password "

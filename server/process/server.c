@@ -192,6 +192,16 @@ static void connection_event(struct octo_server *server, enum octo_port port,
     octo_assert(false);
 }
 
+static void reload(struct octo_server *server, const struct octo_shim_options *options)
+{
+    server->options.log_level = octo_shim_filled(options).log_level;
+    if (server->setup.redis)
+        server_redis_passwords(server, options);
+    server_log(server, OCTO_SHIM_INFO, "reloaded", "passwords=%u",
+               (options->password != NULL ? 1u : 0u) +
+                   (options->second_password != NULL ? 1u : 0u));
+}
+
 /* Returns true if a TURN has left work that is ready. */
 static bool dispatch(struct octo_server *server, const struct octo_server_event *event)
 {
@@ -211,17 +221,25 @@ static bool dispatch(struct octo_server *server, const struct octo_server_event 
         server_disk_done(server, event->disk);
         break;
     case OCTO_SERVER_LISTENING:
-        server_membership_listening(server, event);
+        server_port_listening(server, event);
         break;
     case OCTO_SERVER_ACCEPTED:
         connection_event(server, event->accepted.port, event);
         break;
     case OCTO_SERVER_LOOKED_UP:
+        if (server_connection_index(event->connection) == SERVER_NAME_OWN)
+            server_port_resolved(server, event);
+        else
+            server_peers_resolved(server, event);
+        break;
     case OCTO_SERVER_CONNECTED:
     case OCTO_SERVER_RECEIVED:
     case OCTO_SERVER_WRITTEN:
     case OCTO_SERVER_CLOSED:
         connection_event(server, octo_connection_port(event->connection), event);
+        break;
+    case OCTO_SERVER_RELOAD:
+        reload(server, event->reload);
         break;
     case OCTO_SERVER_CALL:
         server_calls_begin(server, event);
@@ -259,6 +277,31 @@ const struct octo_node *octo_server_kernel(const struct octo_server *server)
 octo_node_id octo_server_peer(const struct octo_server *server, uint32_t slot)
 {
     return octo_roster_at(&server->membership.table, slot);
+}
+
+const char *octo_server_unhealthy(const struct octo_server *server)
+{
+    if (!server_kernel_runs(server))
+        return "the node has halted";
+    return NULL;
+}
+
+const char *octo_server_unready(const struct octo_server *server)
+{
+    const struct octo_node_view *view = &server->kernel.view;
+    const char *unhealthy = octo_server_unhealthy(server);
+
+    if (unhealthy != NULL)
+        return unhealthy;
+    if (server->life.stopping)
+        return "the node is stopping";
+    if (view->role == OCTO_ROLE_STARTING)
+        return "the node is starting";
+    if (view->leader == 0)
+        return "the node knows of no leader";
+    if (view->role != OCTO_ROLE_LEADER && !server_peers_up(server, view->leader))
+        return "the node cannot reach the leader";
+    return NULL;
 }
 
 void octo_server_look(const struct octo_server *server, struct octo_server_view *view)

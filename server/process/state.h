@@ -7,6 +7,8 @@
 #include "server/clients/redis.h"
 #include "server/peers/connections.h"
 #include "server/peers/membership.h"
+#include "server/peers/names.h"
+#include "server/peers/port.h"
 #include "server/server.h"
 
 /* This is the kernel's present incarnation. */
@@ -24,7 +26,7 @@ struct server_kernel {
 };
 
 struct server_lifecycle {
-    bool started; /* The directory and the port for peers have been opened once. */
+    bool started; /* A kernel has booted. */
     bool opening; /* An OPEN is in flight. */
     bool stopping, exited;
     octo_time_ns began;
@@ -57,6 +59,8 @@ struct octo_server {
     struct server_calls calls;
     struct server_peers peers;
     struct server_membership membership;
+    struct server_port port;
+    struct server_name names[SERVER_NAMES];
     struct server_admin admin;
     struct octo_meter meter;
 };
@@ -133,8 +137,8 @@ octo_time_ns server_deadline(const struct octo_server *server);
 
 void server_start(struct octo_server *server);
 void server_opened(struct octo_server *server, const struct octo_server_event *event);
-/* server_peers_started reports the result of the first attempt to listen for peers. */
-void server_peers_started(struct octo_server *server, enum octo_err status, const char *why);
+void server_exit(struct octo_server *server, enum octo_exit status, enum octo_err reason,
+                 const char *why);
 void server_stop(struct octo_server *server, const char *why);
 /* server_lifecycle_turn continues a shutdown or a restart. */
 void server_lifecycle_turn(struct octo_server *server, bool host_busy);

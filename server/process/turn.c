@@ -84,6 +84,7 @@ bool server_turn(struct octo_server *server, bool host_busy)
     bool again = requests_step(server);
     again = timer_step(server) || again;
     server_membership_turn(server);
+    server_port_turn(server);
     server_peers_turn(server);
     if (server->gateway_due == OCTO_NEVER)
         server->gateway_due = octo_gateway_deadline(server->gateway, server->now);
@@ -100,6 +101,6 @@ octo_time_ns server_deadline(const struct octo_server *server)
     if (server->setup.redis)
         due = octo_min_u64(due, server->redis.sweep_at);
     due = octo_min_u64(due, server_peers_deadline(server));
-    due = octo_min_u64(due, server_membership_deadline(server));
+    due = octo_min_u64(due, server_port_deadline(server));
     return octo_min_u64(due, admin_snapshots_deadline(&server->admin.snapshots));
 }

@@ -91,7 +91,7 @@ struct octo_resp_server {
     struct octo_resp_facts facts;
     bool password; /* clients must tell it first: octo_resp_server_password sets these three */
     uint8_t password_salt[OCTO_RESP_SALT_BYTES];
-    uint8_t password_hash[OCTO_RESP_HASH_BYTES];
+    uint8_t password_hashes[2][OCTO_RESP_HASH_BYTES]; /* They are equal if there is one password. */
 
     /* Kept by the connections; all 0 at first. */
     struct octo_resp *first;
@@ -105,6 +105,10 @@ struct octo_resp_server {
 void octo_resp_server_password(struct octo_resp_server *server,
                                const uint8_t salt[OCTO_RESP_SALT_BYTES], const void *password,
                                size_t size);
+
+/* octo_resp_server_second_password, called after that, makes the server accept another one too. */
+void octo_resp_server_second_password(struct octo_resp_server *server, const void *password,
+                                      size_t size);
 
 /* ---- One connection -------------------------------------------------------------------------- */
 

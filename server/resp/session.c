@@ -25,8 +25,16 @@ void octo_resp_server_password(struct octo_resp_server *server,
                                size_t size)
 {
     memcpy(server->password_salt, salt, OCTO_RESP_SALT_BYTES);
-    hash(salt, password, size, server->password_hash);
+    hash(salt, password, size, server->password_hashes[0]);
+    memcpy(server->password_hashes[1], server->password_hashes[0], OCTO_RESP_HASH_BYTES);
     server->password = true;
+}
+
+void octo_resp_server_second_password(struct octo_resp_server *server, const void *password,
+                                      size_t size)
+{
+    octo_assert(server->password);
+    hash(server->password_salt, password, size, server->password_hashes[1]);
 }
 
 /* How long it takes tells nothing but the length of what was tried. */
@@ -35,7 +43,9 @@ static bool is_password(const struct octo_resp_server *server, struct octo_kv_ar
     uint8_t other[OCTO_RESP_HASH_BYTES];
 
     hash(server->password_salt, tried.bytes, tried.size, other);
-    return server->password && sodium_memcmp(other, server->password_hash, sizeof other) == 0;
+    const bool first = sodium_memcmp(other, server->password_hashes[0], sizeof other) == 0;
+    const bool second = sodium_memcmp(other, server->password_hashes[1], sizeof other) == 0;
+    return server->password && (first || second);
 }
 
 /* The only user there is. Without a password any will do for it, as in Redis. */

@@ -6,6 +6,7 @@
 #include "shim/system/pid.h"
 #include "shim/transport/transport.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -57,15 +58,21 @@ static void execute(void *context, const struct octo_server_effect *effect)
         break;
     case OCTO_SERVER_LISTEN:
         host->listen_wanted = true;
+        host->listen_address = *effect->dial.address;
+        break;
+    case OCTO_SERVER_LOOK_UP:
+        octo_resolver_begin(host, effect);
+        break;
+    case OCTO_SERVER_CLOSE:
+        if (!octo_resolver_cancel(host, effect->connection))
+            octo_sockets_execute(host, effect);
         break;
     case OCTO_SERVER_UNLISTEN:
     case OCTO_SERVER_ADOPT:
-    case OCTO_SERVER_LOOK_UP:
     case OCTO_SERVER_CONNECT:
     case OCTO_SERVER_WRITE:
     case OCTO_SERVER_READ_PAUSE:
     case OCTO_SERVER_READ_RESUME:
-    case OCTO_SERVER_CLOSE:
         octo_sockets_execute(host, effect);
         break;
     case OCTO_SERVER_ANSWER:
@@ -114,14 +121,19 @@ static void listen_complete(struct octo_host *host)
     uint8_t secret[OCTO_TRANSPORT_KEY_BYTES];
     char why[OCTO_KEY_ERROR_BYTES] = "";
     char path[4096];
+    char address[OCTO_END_BYTES];
     struct octo_server_event event = {.kind = OCTO_SERVER_LISTENING, .listening = {.why = why}};
 
     host->listen_wanted = false;
     (void)snprintf(path, sizeof path, "%s/key", host->options.directory);
     const char *key_file = host->options.key_file != NULL ? host->options.key_file : path;
-    if (octo_key_read(OCTO_KEY_PRIVATE, key_file, secret, why) &&
-        octo_sockets_listen(host, OCTO_PORT_PEER, why, sizeof why))
-        event.listening.secret = secret;
+    if (octo_key_read(OCTO_KEY_PRIVATE, key_file, secret, why)) {
+        const int error =
+            octo_sockets_listen(host, OCTO_PORT_PEER,
+                                octo_address_text(&host->listen_address, address), why, sizeof why);
+        event.listening.secret = error == 0 ? secret : NULL;
+        event.listening.foreign = error == UV_EADDRNOTAVAIL || error == UV_EAFNOSUPPORT;
+    }
     step(host, &event);
     explicit_bzero(secret, sizeof secret);
 }
@@ -206,11 +218,25 @@ static void on_second(uv_timer_t *timer)
 
 /* ---- Start ----------------------------------------------------------------------------------- */
 
+/* If a standard descriptor is closed, the next file or socket gets its number. The log would then
+ * be written into it, and libuv refuses to close such a descriptor. */
+static void standard_descriptors_fill(void)
+{
+    int descriptor;
+
+    do
+        descriptor = open("/dev/null", O_RDWR);
+    while (descriptor >= 0 && descriptor <= STDERR_FILENO);
+    if (descriptor >= 0)
+        close(descriptor);
+}
+
 struct octo_host *octo_host_create(const struct octo_shim_options *options, char *why,
                                    size_t why_bytes)
 {
     if (octo_shim_check(options, why, why_bytes) != OCTO_ERR_OK)
         return NULL;
+    standard_descriptors_fill();
     struct octo_host *host = calloc(1, sizeof *host);
     if (host == NULL || uv_loop_init(&host->loop) != 0) {
         (void)snprintf(why, why_bytes, "no memory, or no descriptors");
@@ -249,6 +275,7 @@ static enum octo_err server_start(struct octo_host *host, bool redis, uint32_t c
     }
     peers_publish(host);
     (void)octo_host_step(host, &event);
+    octo_resolver_wait(host); /* If the node's name resolves soon, an error is returned here. */
     if (host->ended)
         (void)snprintf(why, why_bytes, "%s", host->why);
     return host->reason;
@@ -262,9 +289,17 @@ static void on_page(void *context, struct octo_buffer *out)
     octo_host_system_metrics(host, out);
 }
 
+static const char *on_problem(void *context, bool ready)
+{
+    const struct octo_host *host = context;
+
+    return ready ? octo_server_unready(host->server) : octo_server_unhealthy(host->server);
+}
+
 static bool metrics_open(struct octo_host *host, char *why, size_t why_bytes)
 {
-    const struct octo_metrics_host callbacks = {.context = host, .page = on_page};
+    const struct octo_metrics_host callbacks = {
+        .context = host, .page = on_page, .problem = on_problem};
 
     if (host->options.metrics_listen == NULL)
         return true;
@@ -304,9 +339,10 @@ enum octo_err octo_host_open(struct octo_host *host, bool redis, uint32_t caller
     const enum octo_err err = server_start(host, redis, callers_max, why, why_bytes);
     if (err != OCTO_ERR_OK)
         return err;
-    if ((redis && !octo_sockets_listen(host, OCTO_PORT_CLIENT, why, why_bytes)) ||
+    if ((redis && octo_sockets_listen(host, OCTO_PORT_CLIENT, host->options.client_listen, why,
+                                      why_bytes) != 0) ||
         !metrics_open(host, why, why_bytes) ||
-        !octo_sockets_listen(host, OCTO_PORT_ADMIN, why, why_bytes))
+        octo_sockets_listen(host, OCTO_PORT_ADMIN, NULL, why, why_bytes) != 0)
         return OCTO_ERR_RANGE;
     host->pid_written = true;
     if (!octo_pid_write(host->options.directory, why, why_bytes))
@@ -334,6 +370,7 @@ void octo_host_close(struct octo_host *host)
 
     host->ended = true;
     octo_sockets_close(host);
+    octo_resolver_close(host);
     if (host->metrics != NULL)
         octo_metrics_close(host->metrics);
     octo_host_disk_close(host);
@@ -347,7 +384,7 @@ void octo_host_close(struct octo_host *host)
 
 void octo_host_free(struct octo_host *host)
 {
-    /* A thread that hangs in a look-up or in the disk may still use this memory. */
+    /* A thread that hangs in the disk may still use this memory. */
     if (uv_loop_close(&host->loop) != 0 || host->disk != NULL)
         return;
     octo_sockets_free(host);

@@ -5,11 +5,12 @@
 
 #include "shim/host/lanes.h"
 #include "shim/host/metrics_http.h"
+#include "shim/host/resolver.h"
 #include "shim/host/sockets.h"
 #include "shim/shim.h"
 #include "vfs/vfs.h"
 
-/* These callbacks connect a program that embeds the server. All are NULL in octod. */
+/* These callbacks connect the program around the server. Each may be NULL. */
 struct octo_host_program {
     void *context;
     /* This delivers the program's calls. It returns true while a shutdown has to wait. */
@@ -28,6 +29,7 @@ struct octo_host {
     struct octo_server *server;
     struct octo_server_effects effects;
     bool open_wanted, listen_wanted; /* These effects are executed after the step. */
+    struct octo_address listen_address;
     /* This copy of octo_server_peer is for other threads. The index is slot - 1. */
     _Atomic octo_node_id peers[OCTO_NODES_MAX];
 
@@ -35,6 +37,7 @@ struct octo_host {
     uv_poll_t *disk_poll; /* It frees itself when it is closed. */
     uint32_t disk_pending;
     struct octo_sockets sockets;
+    struct octo_look_up *look_ups;
     struct octo_metrics *metrics; /* This is NULL if metrics are not served. */
     bool pid_written;
 

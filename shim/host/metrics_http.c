@@ -84,15 +84,12 @@ static void on_written(uv_write_t *write, int status)
     visitor_close(visitor);
 }
 
-/* GET or HEAD of a path, HTTP/1. */
-static const char *status_of(const char *request, bool *head)
+static bool path_is(const char *request, const char *wanted)
 {
-    *head = strncmp(request, "HEAD ", 5) == 0;
-    if (!*head && strncmp(request, "GET ", 4) != 0)
-        return "405 Method Not Allowed";
     const char *path = strchr(request, ' ') + 1;
     const size_t size = strcspn(path, " ?\r\n");
-    return size == 8 && strncmp(path, "/metrics", 8) == 0 ? "200 OK" : "404 Not Found";
+
+    return size == strlen(wanted) && strncmp(path, wanted, size) == 0;
 }
 
 /* Copies the page, which costs milliseconds where thousands of sockets are open. */
@@ -110,10 +107,29 @@ static void page_give(struct octo_metrics *metrics, struct octo_buffer *out)
     out->size = metrics->page_size;
 }
 
+/* Writes the body for a GET or HEAD request, and returns the status. */
+static const char *respond(struct octo_metrics *metrics, const char *request,
+                           struct octo_buffer *body)
+{
+    const bool get = strncmp(request, "GET ", 4) == 0 || strncmp(request, "HEAD ", 5) == 0;
+    const bool ready = get && path_is(request, "/ready");
+
+    if (get && path_is(request, "/metrics")) {
+        page_give(metrics, body);
+        return "200 OK";
+    }
+    if (ready || (get && path_is(request, "/health"))) {
+        const char *problem = metrics->host.problem(metrics->host.context, ready);
+        octo_put(body, "%s\n", problem != NULL ? problem : "ok");
+        return problem != NULL ? "503 Service Unavailable" : "200 OK";
+    }
+    octo_put(body, "GET /metrics, /health or /ready\n");
+    return get ? "404 Not Found" : "405 Method Not Allowed";
+}
+
 static void answer(struct visitor *visitor)
 {
-    bool head_only;
-    const char *status = status_of(visitor->request, &head_only);
+    const bool head_only = strncmp(visitor->request, "HEAD ", 5) == 0;
     struct octo_buffer page = {.capacity = OCTO_METRICS_PAGE_BYTES};
     char head[HEAD_BYTES];
 
@@ -124,10 +140,7 @@ static void answer(struct visitor *visitor)
         return;
     }
     page.bytes = visitor->answer + HEAD_BYTES;
-    if (status[0] == '2')
-        page_give(visitor->metrics, &page);
-    else
-        page.size = (uint32_t)snprintf((char *)page.bytes, page.capacity, "GET /metrics\n");
+    const char *status = respond(visitor->metrics, visitor->request, &page);
     const int size = snprintf(head, sizeof head,
                               "HTTP/1.1 %s\r\nContent-Type: text/plain; version=0.0.4; "
                               "charset=utf-8\r\nContent-Length: %u\r\nConnection: close\r\n\r\n",
@@ -217,7 +230,7 @@ struct octo_metrics *octo_metrics_open(uv_loop_t *loop, const char *address,
     const int error = uv_tcp_init(loop, &metrics->listener);
     octo_assert(error == 0);
     metrics->listener.data = metrics;
-    if (octo_listen(&metrics->listener, address, on_connection, why, why_bytes))
+    if (octo_listen(&metrics->listener, address, on_connection, why, why_bytes) == 0)
         return metrics;
     octo_metrics_close(metrics);
     (void)uv_run(loop, UV_RUN_NOWAIT);

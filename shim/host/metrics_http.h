@@ -1,4 +1,4 @@
-/* A node's numbers for Prometheus: GET /metrics, text format 0.0.4. Private to shim/.
+/* The HTTP port: /metrics in Prometheus's text format 0.0.4, /health and /ready. Private to shim/.
  *
  * Who asks costs little, however he behaves: a few connections at a time, a short request each, a
  * page that is made once a second at most, and an end after some seconds whether he has read it or
@@ -17,6 +17,8 @@ struct octo_metrics_host {
     void *context;
     /* Writes the page, at most OCTO_METRICS_PAGE_BYTES. */
     void (*page)(void *context, struct octo_buffer *out);
+    /* This returns why the node is not healthy, or not ready, or NULL if it is. */
+    const char *(*problem)(void *context, bool ready);
 };
 
 struct octo_metrics;

@@ -1,10 +1,13 @@
 /* octod: a node as a process, for Redis clients. */
 #include "shim/host/host.h"
+#include "shim/system/listen.h"
 #include "shim/system/log.h"
+#include "shim/system/notify.h"
 
 #include <signal.h>
 #include <stdio.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 /* Descriptors that are not for clients: the disk's files, other nodes, the loop's own. */
 #define DESCRIPTORS_KEPT  256u
@@ -36,59 +39,146 @@ static uint32_t clients_fit(const struct octo_host *host, char *why, size_t why_
     return fit;
 }
 
-/* ---- The process ----------------------------------------------------------------------------- */
+/* ---- Signals and the service manager --------------------------------------------------------- */
+
+struct process {
+    struct octo_host *host;
+    octo_shim_reload *reload;
+    void *context;
+    uv_signal_t signals[3];
+    uv_timer_t watchdog;
+};
+
+static void reload(const struct process *process)
+{
+    struct octo_shim_options fresh = process->host->options;
+    struct octo_shim_options merged = process->host->options;
+    struct octo_server_event event = {.kind = OCTO_SERVER_RELOAD, .reload = &merged};
+    char why[OCTO_SHIM_WHY_BYTES] = "this program has no settings to read again";
+    char quoted[OCTO_LOG_QUOTE_BYTES];
+    const bool read =
+        process->reload != NULL && process->reload(process->context, &fresh, why, sizeof why);
+
+    merged.password = fresh.password;
+    merged.second_password = fresh.second_password;
+    merged.log_level = fresh.log_level;
+    if (!read || octo_shim_check(&merged, why, sizeof why) != OCTO_ERR_OK) {
+        octo_log(OCTO_SHIM_ERROR, "not-reloaded", "why=%s",
+                 octo_log_quote(why, strlen(why), quoted));
+        return;
+    }
+    octo_log_level(octo_shim_filled(&merged).log_level);
+    octo_log_json(fresh.log_json);
+    (void)octo_host_step(process->host, &event);
+}
 
 static void on_signal(uv_signal_t *handle, int number)
 {
-    octo_host_stop(handle->data, number == SIGTERM ? "SIGTERM" : "SIGINT");
+    const struct process *process = handle->data;
+
+    if (number == SIGHUP)
+        reload(process);
+    else
+        octo_host_stop(process->host, number == SIGTERM ? "SIGTERM" : "SIGINT");
 }
 
-static void signals_take(struct octo_host *host, uv_signal_t signals[2])
+static void on_watchdog(uv_timer_t *timer)
 {
-    static const int numbers[] = {SIGTERM, SIGINT};
+    (void)timer;
+    octo_notify("WATCHDOG=1");
+}
 
-    for (uint32_t i = 0; i < 2; i++) {
-        (void)uv_signal_init(&host->loop, &signals[i]);
-        signals[i].data = host;
-        (void)uv_signal_start(&signals[i], on_signal, numbers[i]);
+static void on_effect(void *context, const struct octo_server_effect *effect)
+{
+    (void)context;
+    if (effect->kind == OCTO_SERVER_STOPPING)
+        octo_notify("STOPPING=1");
+}
+
+/* The loop delivers a signal that arrives before it runs. */
+static void signals_take(struct process *process)
+{
+    static const int numbers[] = {SIGTERM, SIGINT, SIGHUP};
+
+    for (uint32_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
+        (void)uv_signal_init(&process->host->loop, &process->signals[i]);
+        process->signals[i].data = process;
+        (void)uv_signal_start(&process->signals[i], on_signal, numbers[i]);
     }
 }
 
-static bool start(struct octo_host *host, char *why, size_t why_bytes)
-{
-    const uint32_t clients_max = clients_fit(host, why, why_bytes);
+/* ---- The process ----------------------------------------------------------------------------- */
 
-    return clients_max > 0 &&
-           octo_host_open(host, true, clients_max, why, why_bytes) == OCTO_ERR_OK;
+/* A name may appear in the name service some time after the process has started. */
+static void name_await(struct octo_host *host, const char *address)
+{
+    int error;
+
+    while (address != NULL && (error = octo_listen_resolves(&host->loop, address)) != 0) {
+        octo_log(OCTO_SHIM_WARNING, "name-not-resolved", "address=%s why=\"%s\"", address,
+                 uv_strerror(error));
+        (void)sleep(1);
+    }
 }
 
-int octo_shim_run(const struct octo_shim_options *options)
+static bool start(struct process *process, char *why, size_t why_bytes)
 {
+    struct octo_host *host = process->host;
+    const uint32_t clients_max = clients_fit(host, why, why_bytes);
+    const uint64_t watchdog_ms = octo_watchdog_ms();
+
+    if (clients_max == 0)
+        return false;
+    name_await(host, host->options.client_listen);
+    name_await(host, host->options.metrics_listen);
+    signals_take(process);
+    host->program.effect = on_effect;
+    if (octo_host_open(host, true, clients_max, why, why_bytes) != OCTO_ERR_OK)
+        return false;
+    if (watchdog_ms != 0) {
+        (void)uv_timer_init(&host->loop, &process->watchdog);
+        (void)uv_timer_start(&process->watchdog, on_watchdog, watchdog_ms, watchdog_ms);
+    }
+    /* The first node of a cluster has no leader until others start, so this does not wait for one.
+     */
+    octo_notify("READY=1");
+    return true;
+}
+
+int octo_shim_serve(const struct octo_shim_options *options, octo_shim_reload *reader,
+                    void *context)
+{
+    struct process process = {.reload = reader, .context = context};
     char why[OCTO_SHIM_WHY_BYTES] = "";
     char quoted[OCTO_LOG_QUOTE_BYTES];
-    uv_signal_t signals[2];
-    int status = 2;
+    enum octo_exit status = OCTO_EXIT_NOT_STARTED;
 
     (void)signal(SIGPIPE, SIG_IGN);
-    (void)signal(SIGXFSZ, SIG_IGN); /* a limit of file sizes is an error of the disk, no end */
-    struct octo_host *host = NULL;
+    (void)signal(SIGHUP, SIG_IGN);
+    (void)signal(SIGXFSZ, SIG_IGN); /* A limit on file sizes then shows as an error of the disk. */
     if (octo_shim_machine(options) != &octo_machine_kv)
         (void)snprintf(why, sizeof why,
                        "machine: Redis clients have one; shim/service.h runs yours");
     else
-        host = octo_host_create(options, why, sizeof why);
-    if (host != NULL && start(host, why, sizeof why)) {
-        signals_take(host, signals);
-        (void)uv_run(&host->loop, UV_RUN_DEFAULT);
-        status = (int)host->status;
-        octo_log(OCTO_SHIM_INFO, "stopped", "status=%d", status);
-    } else {
+        process.host = octo_host_create(options, why, sizeof why);
+    if (process.host != NULL && start(&process, why, sizeof why)) {
+        (void)uv_run(&process.host->loop, UV_RUN_DEFAULT);
+        status = process.host->status;
+        (void)snprintf(why, sizeof why, "%s", process.host->why);
+    }
+    if (status == OCTO_EXIT_NOT_STARTED)
         octo_log(OCTO_SHIM_ERROR, "not-started", "why=%s",
                  octo_log_quote(why, strlen(why), quoted));
+    else
+        octo_log(OCTO_SHIM_INFO, "stopped", "status=%d", (int)status);
+    if (process.host != NULL) {
+        octo_host_close(process.host);
+        octo_host_free(process.host);
     }
-    if (host != NULL) {
-        octo_host_close(host);
-        octo_host_free(host);
-    }
-    return status;
+    return (int)status;
+}
+
+int octo_shim_run(const struct octo_shim_options *options)
+{
+    return octo_shim_serve(options, NULL, NULL);
 }

@@ -13,7 +13,6 @@
 #define CLIENT_READ_BYTES 65536u
 #define KEEPALIVE_S       300u /* This finds clients that vanished without closing. */
 #define ADMIN_BACKLOG     8
-#define ADDRESSES_MAX     8u  /* The server is told this many addresses of a name. */
 #define WRITES_MAX        64u /* After this many writes in a row, a socket waits for the loop. */
 
 struct octo_socket {
@@ -27,10 +26,9 @@ struct octo_socket {
     octo_connection connection; /* This is 0 before ADOPT, and after the socket is closed. */
     uv_write_t write;
     uv_connect_t connect;
-    uv_getaddrinfo_t look_up;
     uint32_t write_bytes;
     uint32_t writes; /* This counts the writes since the loop last called back. */
-    bool looking_up, closed;
+    int error;       /* This is why a connect failed at once. */
     /* This is WRITTEN or CLOSED while the socket is in the list of completions, and else 0. */
     enum octo_server_event_kind completion;
     struct octo_socket *next;
@@ -59,11 +57,7 @@ static struct octo_socket *socket_create(struct octo_host *host, enum octo_port 
 
 static void on_closed(uv_handle_t *handle)
 {
-    struct octo_socket *socket = handle->data;
-
-    socket->closed = true;
-    if (!socket->looking_up)
-        free(socket);
+    free(handle->data);
 }
 
 static void socket_close(struct octo_socket *socket)
@@ -71,8 +65,6 @@ static void socket_close(struct octo_socket *socket)
     if (socket->connection != 0)
         host_of(socket)->sockets.table[socket->connection] = NULL;
     socket->connection = 0;
-    if (socket->looking_up)
-        (void)uv_cancel((uv_req_t *)&socket->look_up);
     uv_close(&socket->handle, on_closed); /* This also cancels a connect or a write. */
 }
 
@@ -118,6 +110,12 @@ static void socket_step(struct octo_socket *socket, struct octo_server_event eve
     (void)octo_host_step(host_of(socket), &event);
 }
 
+static void socket_broken(struct octo_socket *socket, int error)
+{
+    socket_step(socket, (struct octo_server_event){.kind = OCTO_SERVER_CLOSED,
+                                                   .closed = {.why = uv_strerror(error)}});
+}
+
 /* Notes a result within an effect, where the server cannot be stepped. The list is empty again
  * before the loop can free a closed socket. */
 static void socket_complete(struct octo_socket *socket, enum octo_server_event_kind kind)
@@ -145,8 +143,10 @@ bool octo_sockets_completion(struct octo_host *host, struct octo_server_event *e
         socket->completion = 0;
         if (event->connection == 0)
             continue;
-        if (event->kind == OCTO_SERVER_CLOSED)
+        if (event->kind == OCTO_SERVER_CLOSED) {
+            event->closed.why = socket->error != 0 ? uv_strerror(socket->error) : NULL;
             socket_close(socket);
+        }
         return true;
     }
     return false;
@@ -166,15 +166,16 @@ static void on_buffer(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 
 static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
 {
-    struct octo_server_event event = {.kind = size < 0 && size != UV_EOF ? OCTO_SERVER_CLOSED
-                                                                         : OCTO_SERVER_RECEIVED,
-                                      .received = {.bytes = (const uint8_t *)buffer->base,
-                                                   .size = size > 0 ? (uint32_t)size : 0}};
+    const struct octo_server_event event = {.kind = OCTO_SERVER_RECEIVED,
+                                            .received = {.bytes = (const uint8_t *)buffer->base,
+                                                         .size = size > 0 ? (uint32_t)size : 0}};
 
     if (size == UV_EOF)
         (void)uv_read_stop(stream);
-    if (size != 0)
+    if (size > 0 || size == UV_EOF)
         socket_step(stream->data, event);
+    else if (size < 0)
+        socket_broken(stream->data, (int)size);
 }
 
 static bool read_start(struct octo_socket *socket)
@@ -195,9 +196,11 @@ static void on_written(uv_write_t *request, int status)
 {
     struct octo_socket *socket = request->handle->data;
 
-    socket_step(socket, (struct octo_server_event){.kind = status == 0 ? OCTO_SERVER_WRITTEN
-                                                                       : OCTO_SERVER_CLOSED,
-                                                   .written = {.size = socket->write_bytes}});
+    if (status != 0)
+        socket_broken(socket, status);
+    else
+        socket_step(socket, (struct octo_server_event){.kind = OCTO_SERVER_WRITTEN,
+                                                       .written = {.size = socket->write_bytes}});
 }
 
 static void socket_write(struct octo_socket *socket, const uint8_t *bytes, uint32_t size)
@@ -219,58 +222,22 @@ static void socket_write(struct octo_socket *socket, const uint8_t *bytes, uint3
 static void on_connected(uv_connect_t *request, int status)
 {
     struct octo_socket *socket = request->handle->data;
-    const bool good = status == 0 && socket->connection != 0 && connection_begin(socket);
 
-    socket_step(socket, (struct octo_server_event){.kind = good ? OCTO_SERVER_CONNECTED
-                                                                : OCTO_SERVER_CLOSED});
+    if (status == 0 && socket->connection != 0 && connection_begin(socket))
+        socket_step(socket, (struct octo_server_event){.kind = OCTO_SERVER_CONNECTED});
+    else
+        socket_broken(socket, status != 0 ? status : UV_ENOTCONN);
 }
 
 static void socket_connect(struct octo_socket *socket, const struct octo_address *address)
 {
     struct sockaddr_storage numeric = {0};
 
-    if (!octo_numeric(address, &numeric) ||
-        uv_tcp_connect(&socket->connect, &socket->tcp, (const struct sockaddr *)&numeric,
-                       on_connected) != 0)
-        socket_complete(socket, OCTO_SERVER_CLOSED);
-}
-
-static void on_looked_up(uv_getaddrinfo_t *request, int status, struct addrinfo *list)
-{
-    struct octo_socket *socket = request->data;
-    struct octo_address found[ADDRESSES_MAX];
-    struct octo_server_event event = {
-        .kind = OCTO_SERVER_LOOKED_UP,
-        .looked_up = {.found = found, .why = status == 0 ? "no address" : uv_strerror(status)}};
-
-    for (const struct addrinfo *at = list; at != NULL && event.looked_up.count < ADDRESSES_MAX;
-         at = at->ai_next) {
-        struct octo_address *address = &found[event.looked_up.count];
-        char port[8];
-        if (getnameinfo(at->ai_addr, at->ai_addrlen, address->host, sizeof address->host, port,
-                        sizeof port, NI_NUMERICHOST | NI_NUMERICSERV) != 0)
-            continue;
-        address->port = (uint16_t)strtoul(port, NULL, 10);
-        event.looked_up.count++;
-    }
-    uv_freeaddrinfo(list);
-    socket->looking_up = false;
-    if (socket->closed)
-        free(socket);
-    else
-        socket_step(socket, event);
-}
-
-static void socket_look_up(struct octo_socket *socket, const struct octo_address *address)
-{
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    char port[8];
-
-    (void)snprintf(port, sizeof port, "%u", address->port);
-    socket->look_up.data = socket;
-    socket->looking_up = uv_getaddrinfo(socket->handle.loop, &socket->look_up, on_looked_up,
-                                        address->host, port, &hints) == 0;
-    if (!socket->looking_up)
+    socket->error = UV_EINVAL;
+    if (octo_numeric(address, &numeric))
+        socket->error = uv_tcp_connect(&socket->connect, &socket->tcp,
+                                       (const struct sockaddr *)&numeric, on_connected);
+    if (socket->error != 0)
         socket_complete(socket, OCTO_SERVER_CLOSED);
 }
 
@@ -308,8 +275,8 @@ static void on_connection(uv_stream_t *stream, int status)
 }
 
 /* Nobody can connect between bind and listen, so the mode is set in time. */
-static bool control_listen(struct octo_host *host, struct octo_socket *listener, char *why,
-                           size_t why_bytes)
+static int control_listen(struct octo_host *host, struct octo_socket *listener, char *why,
+                          size_t why_bytes)
 {
     const int directory = open(host->options.directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     char path[OCTO_ADMIN_PATH_BYTES];
@@ -328,7 +295,7 @@ static bool control_listen(struct octo_host *host, struct octo_socket *listener,
     if (error != 0)
         (void)snprintf(why, why_bytes, "%s/" OCTO_SHIM_SOCKET ": %s", host->options.directory,
                        uv_strerror(error));
-    return error == 0;
+    return error;
 }
 
 static void unlisten(struct octo_sockets *sockets, enum octo_port port)
@@ -338,22 +305,23 @@ static void unlisten(struct octo_sockets *sockets, enum octo_port port)
     sockets->listeners[port] = NULL;
 }
 
-bool octo_sockets_listen(struct octo_host *host, enum octo_port port, char *why, size_t why_bytes)
+int octo_sockets_listen(struct octo_host *host, enum octo_port port, const char *address, char *why,
+                        size_t why_bytes)
 {
     struct octo_socket *listener = socket_create(host, port);
-    const char *address =
-        port == OCTO_PORT_PEER ? host->options.node_listen : host->options.client_listen;
+    int error = UV_ENOMEM;
 
     octo_assert(host->sockets.listeners[port] == NULL);
     host->sockets.listeners[port] = listener;
     if (listener == NULL)
         (void)snprintf(why, why_bytes, "no memory for a socket");
-    else if (port == OCTO_PORT_ADMIN
-                 ? control_listen(host, listener, why, why_bytes)
-                 : octo_listen(&listener->tcp, address, on_connection, why, why_bytes))
-        return true;
-    unlisten(&host->sockets, port);
-    return false;
+    else if (port == OCTO_PORT_ADMIN)
+        error = control_listen(host, listener, why, why_bytes);
+    else
+        error = octo_listen(&listener->tcp, address, on_connection, why, why_bytes);
+    if (error != 0)
+        unlisten(&host->sockets, port);
+    return error;
 }
 
 /* ---- Effects --------------------------------------------------------------------------------- */
@@ -373,14 +341,12 @@ void octo_sockets_execute(struct octo_host *host, const struct octo_server_effec
         return;
     }
     if (connection >= sockets->table_count || sockets->table[connection] == NULL) {
-        octo_assert(effect->kind == OCTO_SERVER_LOOK_UP || effect->kind == OCTO_SERVER_CONNECT);
+        octo_assert(effect->kind == OCTO_SERVER_CONNECT);
         socket_number(sockets, socket_create(host, OCTO_PORT_PEER), connection);
     }
     struct octo_socket *socket = sockets->table[connection];
     if (effect->kind == OCTO_SERVER_WRITE)
         socket_write(socket, effect->write.bytes, effect->write.size);
-    else if (effect->kind == OCTO_SERVER_LOOK_UP)
-        socket_look_up(socket, effect->dial.address);
     else if (effect->kind == OCTO_SERVER_CONNECT)
         socket_connect(socket, effect->dial.address);
     else if (effect->kind == OCTO_SERVER_READ_PAUSE)

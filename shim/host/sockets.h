@@ -22,11 +22,12 @@ struct octo_sockets {
     uint8_t bytes[OCTO_SOCKET_READ_BYTES];
 };
 
-/* octo_sockets_listen opens a port at the address that the options give. */
-bool octo_sockets_listen(struct octo_host *host, enum octo_port port, char *why,
-                         size_t why_bytes) OCTO_MUST_USE;
+/* octo_sockets_listen opens a port, and returns 0 or an error of libuv. The control socket needs no
+ * address. */
+int octo_sockets_listen(struct octo_host *host, enum octo_port port, const char *address, char *why,
+                        size_t why_bytes) OCTO_MUST_USE;
 
-/* octo_sockets_execute executes one of the effects UNLISTEN .. CLOSE. */
+/* octo_sockets_execute executes one of the effects UNLISTEN .. CLOSE, except LOOK_UP. */
 void octo_sockets_execute(struct octo_host *host, const struct octo_server_effect *effect);
 
 /* octo_sockets_completion returns the event for the next effect that finished at once. */

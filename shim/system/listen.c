@@ -26,8 +26,18 @@ static int look_up(uv_loop_t *loop, const struct octo_address *address,
     return 0;
 }
 
-bool octo_listen(uv_tcp_t *tcp, const char *text, uv_connection_cb connected, char *why,
-                 size_t why_bytes)
+int octo_listen_resolves(uv_loop_t *loop, const char *text)
+{
+    struct octo_address address;
+    struct sockaddr_storage socket;
+
+    if (octo_address_listen(text, &address) != OCTO_ERR_OK || octo_address_numeric(&address))
+        return 0;
+    return look_up(loop, &address, &socket);
+}
+
+int octo_listen(uv_tcp_t *tcp, const char *text, uv_connection_cb connected, char *why,
+                size_t why_bytes)
 {
     struct octo_address address;
     struct sockaddr_storage socket = {0};
@@ -43,7 +53,7 @@ bool octo_listen(uv_tcp_t *tcp, const char *text, uv_connection_cb connected, ch
         error = uv_listen((uv_stream_t *)tcp, BACKLOG, connected);
     if (error != 0)
         (void)snprintf(why, why_bytes, "cannot listen at %s: %s", text, uv_strerror(error));
-    return error == 0;
+    return error;
 }
 
 void octo_end_text(const uv_tcp_t *tcp, bool peer, char text[OCTO_END_BYTES])

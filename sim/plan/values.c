@@ -297,7 +297,7 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
     case OCTO_DECIDE_CRASH_AT_IO:
         return form(V(HOW) | V(DOWN), "before after");
     case OCTO_DECIDE_LOOK_UP:
-        return form(V(HOW) | V(DELAY), "fails slow obsolete");
+        return form(V(HOW) | V(DELAY), "fails slow obsolete failover");
     case OCTO_DECIDE_STAGE:
         return (struct plan_form){V(OPERATIONS) | V(OUTSIDE) | V(NODES), 0, NULL, true};
     case OCTO_DECIDE_MESSAGE_LOST: /* These happen or do not, and have no parameters. */

@@ -72,6 +72,76 @@ class Metrics(unittest.TestCase):
                              "text/plain; version=0.0.4; charset=utf-8")
             return answer.read().decode()
 
+    def probe(self, node, path):
+        try:
+            with urllib.request.urlopen(f"http://127.0.0.1:{self.metrics[node]}{path}", timeout=10) as answer:
+                return answer.status, answer.read().decode()
+        except urllib.error.HTTPError as error:
+            return error.code, error.read().decode()
+
+    def test_a_node_without_a_leader_is_healthy_but_not_ready(self):
+        cluster = self.cluster()
+        leader = cluster.leader()
+        for node in cluster.nodes():
+            cluster.wait(lambda node=node: self.probe(node, "/ready") == (200, "ok\n"), "ready")
+        left = leader % 3 + 1
+        cluster.end(left % 3 + 1)
+        cluster.end(leader)
+        cluster.wait(lambda: self.probe(left, "/ready")[0] == 503, "not ready")
+        self.assertIn("leader", self.probe(left, "/ready")[1])
+        self.assertEqual(self.probe(left, "/health"), (200, "ok\n"))
+
+    def test_sighup_rotates_the_password_and_changes_the_log(self):
+        for name in ("old", "new"):
+            (self.path / name).write_text(f"{name}-secret\n")
+            (self.path / name).chmod(0o600)
+        cluster = self.cluster(1, "password-file: old\n")
+        cluster.leader()
+        settings = cluster.config(1).read_text()
+
+        def reload(lines, logged):
+            seen = cluster.log(1).count(logged)
+            cluster.config(1).write_text(settings.replace("password-file: old\n", lines))
+            cluster.processes[1].send_signal(signal.SIGHUP)
+            cluster.wait(lambda: cluster.log(1).count(logged) > seen, logged)
+
+        def accepted():
+            names = []
+            for name in ("old", "new"):
+                with cluster.client(1) as client, contextlib.suppress(Failure):
+                    client("AUTH", f"{name}-secret")
+                    names.append(name)
+            return names
+
+        with cluster.client(1) as connected:
+            connected("AUTH", "old-secret")
+            self.assertEqual(accepted(), ["old"])
+            reload("password-file: new\nsecond-password-file: old\n", "reloaded passwords=2")
+            self.assertEqual(accepted(), ["old", "new"])
+            reload("password-file: missing\n", "not-reloaded")
+            self.assertEqual(accepted(), ["old", "new"])
+            reload("password-file: new\nlog-format: json\n", '"reloaded"')
+            self.assertEqual(accepted(), ["new"])
+            self.assertEqual(connected("SET", "k", "v"), b"OK")
+        self.assertNotIn("-secret", cluster.log(1))
+
+    def test_the_service_manager_is_notified_with_closed_descriptors(self):
+        manager = self.stack.enter_context(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+        manager.bind(str(self.path / "notify"))
+        manager.settimeout(30)
+        variables = {"NOTIFY_SOCKET": str(self.path / "notify"), "WATCHDOG_USEC": "200000"}
+        cluster = Cluster(OCTOD, OCTOCTL, self.path, 1, environment=lambda node: variables)
+        self.stack.callback(cluster.stop)
+        cluster.octod = self.path / "closed"
+        cluster.octod.write_text(f'#!/bin/sh\nexec {OCTOD} "$@" <&- >&- 2>&-\n')
+        cluster.octod.chmod(0o755)
+        cluster.start()
+        self.assertEqual([manager.recv(64) for _ in range(3)], [b"READY=1", b"WATCHDOG=1", b"WATCHDOG=1"])
+        cluster.processes[1].send_signal(signal.SIGTERM)
+        while (state := manager.recv(64)) != b"STOPPING=1":
+            self.assertEqual(state, b"WATCHDOG=1")
+        self.assertEqual(cluster.processes.pop(1).wait(20), 0)
+
     def test_the_page(self):
         cluster = self.cluster()
         leader = cluster.leader()

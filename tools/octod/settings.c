@@ -26,13 +26,16 @@ const struct command_flag settings_flags[] = {
     ROW("node-listen", 0, "HOST:PORT", COMMAND_TEXT, node_listen, 0, 0,
         "for the other nodes (default: this node's address under 'nodes')"),
     ROW("metrics-listen", 0, "HOST:PORT", COMMAND_TEXT, metrics_listen, 0, 0,
-        "for Prometheus: GET /metrics; a port by itself: on loopback (default: nowhere)"),
+        "for Prometheus: GET /metrics, /health, /ready; a port by itself: on loopback (default: "
+        "nowhere)"),
     ROW("key-file", 0, "FILE", COMMAND_TEXT, key_file, 0, 0,
         "this node's private key (default: key in its directory)"),
     ROW("keys", 0, "DIR", COMMAND_TEXT, keys, 0, 0,
         "the nodes' public keys: 1.pub, 2.pub ... (default: keys)"),
     ROW("password-file", 0, "FILE", COMMAND_TEXT, password_file, 0, 0,
         "its first line is what clients must tell (AUTH)"),
+    ROW("second-password-file", 0, "FILE", COMMAND_TEXT, second_password_file, 0, 0,
+        "another password that AUTH accepts, while you rotate the first"),
     ROW("memory-bytes", 0, "SIZE", COMMAND_SIZE, memory_bytes, MIB, 1024 * MIB,
         "for keys and values (default 256MiB)"),
     ROW("sessions-max", 0, "N", COMMAND_NUMBER, sessions_max, 16, 1000000,
@@ -159,14 +162,20 @@ static bool keys_read(const struct command *command, struct settings *settings)
     return true;
 }
 
-/* The first line of the file, without its end. */
+/* A password is the first line of its file. */
 static bool password_read(const struct command *command, struct settings *settings)
 {
-    if (settings->password_file == NULL)
+    if (settings->password_file != NULL) {
+        settings->options.password = settings->password;
+        if (!command_password(command, settings->password_file, settings->password,
+                              sizeof settings->password))
+            return false;
+    }
+    if (settings->second_password_file == NULL)
         return true;
-    settings->options.password = settings->password;
-    return command_password(command, settings->password_file, settings->password,
-                            sizeof settings->password);
+    settings->options.second_password = settings->second_password;
+    return command_password(command, settings->second_password_file, settings->second_password,
+                            sizeof settings->second_password);
 }
 
 /* ---- All of it ------------------------------------------------------------------------------- */
@@ -232,7 +241,7 @@ static void options_fill(struct settings *settings)
 
 /* The paths that stood on the line; NULL: did not. */
 struct line_paths {
-    const char *directory, *key_file, *keys, *password_file;
+    const char *directory, *key_file, *keys, *password_file, *second_password_file;
 };
 
 static bool paths_settle(const struct command *command, struct settings *settings,
@@ -246,7 +255,9 @@ static bool paths_settle(const struct command *command, struct settings *setting
                        settings->paths[1]) &&
            path_settle(command, settings, line->keys, &settings->keys, settings->paths[2]) &&
            path_settle(command, settings, line->password_file, &settings->password_file,
-                       settings->paths[3]);
+                       settings->paths[3]) &&
+           path_settle(command, settings, line->second_password_file,
+                       &settings->second_password_file, settings->paths[4]);
 }
 
 enum command_verdict settings_read(const struct command *command, int argc, char **argv,
@@ -263,7 +274,7 @@ enum command_verdict settings_read(const struct command *command, int argc, char
         return COMMAND_REFUSED;
     }
     const struct line_paths line = {settings->directory, settings->key_file, settings->keys,
-                                    settings->password_file};
+                                    settings->password_file, settings->second_password_file};
     if (!command_load(command, settings->config, &settings->entries) ||
         !command_settle(command, &settings->entries, settings))
         return COMMAND_REFUSED;

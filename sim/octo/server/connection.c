@@ -224,7 +224,12 @@ void connection_accept(struct machine *machine, struct socket *socket)
 /* ---- Name look-ups --------------------------------------------------------------------------- */
 
 /* In the order of the words of `how=` in a plan. */
-enum look_up_fault { LOOK_UP_FAILS, LOOK_UP_SLOW, LOOK_UP_STALE, LOOK_UP_FAULTS };
+enum look_up_fault { LOOK_UP_FAILS, LOOK_UP_SLOW, LOOK_UP_STALE, LOOK_UP_FAILOVER };
+
+octo_time_ns look_up_failover_ns(const struct octo_world *world)
+{
+    return servers_of(world)->sizes.handshake_ns / 10 * 11;
+}
 
 static void look_up_begin(struct connection *connection, const struct octo_address *address)
 {
@@ -242,15 +247,21 @@ static void look_up_begin(struct connection *connection, const struct octo_addre
     connection->stale = servers_of(world)->obsolete_addresses;
     key.attempt = world_attempt(world, &key);
     if (ppm > 0 && !world_calm(world) && world_chance(world, &key, ppm, false, &bits)) {
-        const uint64_t how =
-            world_value(world, VALUE_HOW, octo_range(octo_mix(bits), LOOK_UP_FAULTS));
+        const uint64_t drawn = octo_range(octo_mix(bits), 16 * LOOK_UP_FAILOVER + 1) / 16;
+        const uint64_t how = world_value(world, VALUE_HOW, drawn);
         if (how == LOOK_UP_FAILS)
             connection->address = 0;
         else if (how == LOOK_UP_SLOW)
             due += world_value(world, VALUE_DELAY, octo_range(octo_mix(~bits), LOOK_UP_SLOW_NS));
-        else
+        else if (how == LOOK_UP_STALE)
             connection->stale = true;
+        else
+            servers_of(world)->name_server_lost = true;
         record_fault(world, OCTO_FAULT_LOOK_UP_FAILED, machine->id, 0, how);
+        health_node_fault(world, machine->id, due);
+    }
+    if (servers_of(world)->name_server_lost) {
+        due += look_up_failover_ns(world);
         health_node_fault(world, machine->id, due);
     }
     timer_set(world, &connection->timer, due);

@@ -243,6 +243,8 @@ void settings_draw(struct octo_world *world)
     octo_server_config(options, &servers->sizes, &replicas->config);
     replicas->limits = octo_limits_first(&replicas->config);
     world->drawing.heal_ns += 3ull * options->request_timeout_ms * OCTO_MS;
+    if (world->drawing.look_up_ppm > 0) /* A node resolves its own name, and then its peers'. */
+        world->drawing.heal_ns += 2 * look_up_failover_ns(world);
 }
 
 /* ---- Addresses and keys ---------------------------------------------------------------------- */

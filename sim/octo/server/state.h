@@ -120,6 +120,7 @@ struct server_engine {
     bool redis;
     bool names;              /* The addresses of peers are host names. */
     bool obsolete_addresses; /* Each name has an obsolete address before the right one. */
+    bool name_server_lost;   /* Each look-up takes look_up_failover_ns, even after healing. */
     uint32_t lanes;          /* The programs that embed the servers use these lanes. */
     uint32_t peer_buffer_bytes, client_buffer_bytes;
     octo_time_ns turn_ns; /* A TURN follows the first event of an iteration after this time. */
@@ -231,6 +232,9 @@ void process_disk_done(struct octo_host_node *host, struct octo_event *completio
 
 /* connection_execute executes the effects ADOPT .. CLOSE. */
 void connection_execute(struct machine *machine, const struct octo_server_effect *effect);
+/* If the first name server is down, the resolver asks the second one after this time. It is longer
+ * than a connection may take. */
+octo_time_ns look_up_failover_ns(const struct octo_world *world);
 void connection_accept(struct machine *machine, struct socket *socket);
 /* connections_write completes the writes that can complete at once. It returns false if the process
  * or the run has ended. */

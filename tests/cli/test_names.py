@@ -1,0 +1,100 @@
+#!/usr/bin/env python3
+"""Tests real nodes with host names and a name server that misbehaves.
+
+usage: test_names.py octod octoctl [unittest arguments]
+
+The test runs in network and mount namespaces of its own. It is skipped (status 77) without the rights for that.
+"""
+import contextlib
+import os
+import pathlib
+import signal
+import socket
+import struct
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import unittest
+
+from octo_cluster import Cluster
+
+OCTOD = OCTOCTL = ""
+HANDSHAKE_SECONDS = 5
+
+
+class NameServer:
+    """Answers from `names`, which maps a name to (delay in seconds or None for never, addresses)."""
+
+    def __init__(self, names):
+        self.names = names
+        self.socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+        self.socket.bind(("127.0.0.53", 53))
+        threading.Thread(target=self.serve, daemon=True).start()
+
+    def serve(self):
+        while True:
+            query, client = self.socket.recvfrom(512)
+            labels, at = [], 12
+            while query[at]:
+                labels.append(query[at + 1:at + 1 + query[at]].decode())
+                at += query[at] + 1
+            delay, addresses = self.names.get(".".join(labels), (0, None))
+            records = addresses if addresses and query[at + 1:at + 3] == b"\0\1" else []
+            answer = query[:2] + struct.pack(">5H", 0x8180 if addresses else 0x8183, 1, len(records), 0, 0)
+            answer += query[12:at + 5]
+            for address in records:
+                answer += struct.pack(">3HIH", 0xC00C, 1, 1, 1, 4) + socket.inet_aton(address)
+            if delay is not None:
+                timer = threading.Timer(delay, self.socket.sendto, (answer, client))
+                timer.daemon = True
+                timer.start()
+
+
+class Names(unittest.TestCase):
+    def test_a_majority_forms_whatever_the_names_do(self):
+        stack = contextlib.ExitStack()
+        self.addCleanup(stack.close)
+        path = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        (path / "resolv.conf").write_text("nameserver 127.0.0.53\noptions timeout:30 attempts:1\n")
+        subprocess.run(["mount", "--bind", path / "resolv.conf", "/etc/resolv.conf"], check=True)
+        stack.callback(subprocess.run, ["umount", "/etc/resolv.conf"], check=True)
+        slow = (HANDSHAKE_SECONDS + 1, ["127.0.0.9", "127.0.0.1"])  # nothing listens at the first address
+        server = NameServer({"n1.test": slow, "n2.test": slow, "n3.test": (None, None)})
+        cluster = Cluster(OCTOD, OCTOCTL, path)
+        stack.callback(cluster.stop)
+        for node in (1, 2):
+            text = cluster.config(node).read_text()
+            for other, port in cluster.node_ports.items():
+                text = text.replace(f"127.0.0.1:{port}\n", f"n{other}.test:{port}\n")
+            own = "127.0.0.1" if node == 1 else "late.test"
+            cluster.config(node).write_text(f"node-listen: {own}:{cluster.node_ports[node]}\n{text}")
+        cluster.start(1, 2)
+
+        cluster.wait(lambda: "name-not-resolved address=late.test" in cluster.log(2), "a failed look-up")
+        server.names["late.test"] = (0, ["192.0.2.1"])  # the name still belongs to another host
+        cluster.wait(lambda: "cannot listen at 192.0.2.1" in cluster.log(2), "a foreign address")
+        server.names["late.test"] = (0, ["127.0.0.1"])
+        cluster.leader(40)
+        with cluster.client(2) as client:
+            self.assertEqual(client("SET", "k", "v"), b"OK")
+        self.assertRegex(cluster.log(1), "node-not-reached node=3 address=n3.test:.*name server has not answered")
+        self.assertRegex(cluster.log(2), "listens-on-loopback name=late.test address=127.0.0.1")
+        self.assertNotIn("node-refused", cluster.log(1))
+
+        began = time.monotonic()
+        self.assertEqual(cluster.end(1, signal.SIGTERM), 0)
+        self.assertLess(time.monotonic() - began, 10, "the look-up of n3.test still hangs")
+
+
+if __name__ == "__main__":
+    if "OCTO_IN_NAMESPACES" not in os.environ:
+        if subprocess.run(["unshare", "-n", "-m", "ip", "link"], capture_output=True).returncode != 0:
+            print("this test needs the right to create namespaces, and the program ip")
+            sys.exit(77)
+        sys.exit(subprocess.run(["unshare", "-n", "-m", "--propagation", "private", *sys.orig_argv],
+                                env={**os.environ, "OCTO_IN_NAMESPACES": "1"}).returncode)
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    OCTOD, OCTOCTL = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
+    unittest.main()
