@@ -296,6 +296,8 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
         return crash_form(line->key.detail);
     case OCTO_DECIDE_CRASH_AT_IO:
         return form(V(HOW) | V(DOWN), "before after");
+    case OCTO_DECIDE_OPEN:
+        return form(V(HOW), "refused unreadable");
     case OCTO_DECIDE_LOOK_UP:
         return form(V(HOW) | V(DELAY), "fails slow obsolete failover");
     case OCTO_DECIDE_STAGE:
@@ -307,7 +309,6 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
     case OCTO_DECIDE_CLIENT_OPENS:
     case OCTO_DECIDE_CLIENT_CLOSES:
     case OCTO_DECIDE_STEP:
-    case OCTO_DECIDE_OPEN:
         return form(0, NULL);
     default:
         octo_assert(line->key.purpose < OCTO_DECISION_COUNT);

@@ -16,8 +16,9 @@ bool contract_waited(struct machine *machine)
     struct process *const process = &machine->process;
     struct octo_server_event event = {.kind = OCTO_SERVER_TURN};
     const uint64_t effects = process->effects;
+    const bool unusual = machine->host->halted || process->stopping;
 
-    if (process->turn_due || ++process->contract.wakes % PROBE_EVERY != 0 ||
+    if (process->turn_due || (++process->contract.wakes % PROBE_EVERY != 0 && !unusual) ||
         host_clock(machine->world, machine->id) >= process->deadline)
         return true;
     const bool runs = process_step(machine, &event);

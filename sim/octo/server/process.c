@@ -3,7 +3,8 @@
 #include "sim/octo/server/clients.h"
 #include "sim/octo/server/state.h"
 
-#define SYSTEM_CALL_NS 50000u /* Opening a directory or a port takes this long. */
+#define OPEN_FAILS_AGAIN_PPM 600000u
+#define SYSTEM_CALL_NS       50000u /* Opening a directory or a port takes this long. */
 
 /* A process can lose power in the middle of a step, and a violation ends the run there. The step is
  * then left through this, as nothing more of it happens. */
@@ -17,22 +18,41 @@ static void step_leave_if_ended(const struct machine *machine)
 
 /* ---- The directory and the ports ------------------------------------------------------------- */
 
+/* The directory cannot be opened, or its identity file cannot be read, which halts the kernel. A
+ * disk that has caused a halt is likely to fail again. */
 static void open_begin(struct machine *machine)
 {
     struct octo_world *const world = machine->world;
-    const uint32_t ppm = world->drawing.open_ppm;
+    struct process *const process = &machine->process;
+    uint32_t ppm = world->drawing.open_ppm;
     uint64_t bits;
 
+    if (ppm > 0 && process->contract.halt != OCTO_ERR_OK)
+        ppm = (uint32_t)octo_max_u64(ppm, OPEN_FAILS_AGAIN_PPM);
     replica_reopen(world, machine->id);
     struct octo_key key = {.purpose = OCTO_DECIDE_OPEN,
                            .actor = (uint8_t)machine->id,
                            .incarnation = machine->host->incarnation};
     key.attempt = world_attempt(world, &key);
-    machine->process.open_failed =
-        ppm > 0 && !world_calm(world) && world_chance(world, &key, ppm, false, &bits);
-    if (machine->process.open_failed)
-        record_fault(world, OCTO_FAULT_OPEN_FAILED, machine->id, 0, key.attempt);
+    process->open_failed = process->unreadable = false;
+    if (ppm > 0 && !world_calm(world) && world_chance(world, &key, ppm, false, &bits)) {
+        const bool drawn = (octo_mix(bits) & 1) != 0;
+        process->unreadable = world_value(world, VALUE_HOW, drawn) != 0 && machine->host->formatted;
+        process->open_failed = !process->unreadable;
+        record_fault(world, OCTO_FAULT_OPEN_FAILED, machine->id, 0, process->unreadable);
+    }
     timer_set(world, &machine->opened, world->now + SYSTEM_CALL_NS);
+}
+
+static void identity_read_fail(struct machine *machine, struct octo_event *completion)
+{
+    if (completion->disk.id != machine->process.identity_read || world_calm(machine->world))
+        return;
+    machine->host->ailed = true;
+    health_node_fault(machine->world, machine->id, machine->world->now);
+    completion->disk.result = OCTO_ERR_IO;
+    completion->disk.data = NULL;
+    completion->disk.length = 0;
 }
 
 static void on_opened(struct octo_world *world, void *context)
@@ -146,6 +166,8 @@ static void execute(struct machine *machine, const struct octo_server_effect *ef
         return;
     case OCTO_SERVER_DISK:
         process->disk_busy++;
+        if (effect->disk->kind == OCTO_DISK_READ && effect->disk->file.kind == OCTO_FILE_IDENTITY)
+            process->identity_read = effect->disk->id;
         (void)replica_disk_submit(machine->host, effect->disk);
         return;
     case OCTO_SERVER_LISTEN:
@@ -298,6 +320,8 @@ void process_disk_done(struct octo_host_node *host, struct octo_event *completio
     struct octo_server_event event = {.kind = OCTO_SERVER_DISK_DONE, .disk = completion};
 
     machine->process.disk_busy--;
+    if (machine->process.unreadable)
+        identity_read_fail(machine, completion);
     process_deliver(machine, &event);
 }
 

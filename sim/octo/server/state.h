@@ -79,6 +79,8 @@ struct process {
     uint32_t ports;          /* Bit n is set while the process listens at port n. */
     bool stopping;           /* The server has emitted STOPPING. */
     uint32_t stop_requests;  /* This counts the signals and commands that asked it to stop. */
+    uint64_t identity_read;  /* This is the ID of the latest read of the identity file. */
+    bool unreadable;         /* Such reads fail until the directory is opened again. */
     bool open_failed;        /* The latest attempt to open the directory fails. */
     bool turn_due;           /* An event was delivered since the last TURN. */
     uint32_t disk_busy;      /* This many disk operations are in flight. */
