@@ -45,7 +45,7 @@ static struct connection *connection_open(struct machine *machine, octo_connecti
 static void connection_forget(struct connection *connection)
 {
     connection->socket = NULL;
-    connection->size = 0;
+    connection->size = connection->written = 0;
     connection->blocked = false;
     monitor_written(connection->machine, connection->number);
     timer_set(connection->machine->world, &connection->timer, OCTO_NEVER);
@@ -82,11 +82,17 @@ void *cluster_connection_context(const struct octo_world *world, octo_node_id ma
 
 /* ---- Writes ---------------------------------------------------------------------------------- */
 
-static void write_list(struct connection *connection)
+/* The system takes what fits into the buffers. The event WRITTEN follows after the step. */
+static void write_try(struct connection *connection)
 {
+    struct octo_world *const world = connection->machine->world;
     struct process *const process = &connection->machine->process;
 
-    if (connection->listed)
+    connection->written =
+        (uint32_t)octo_min_u64(connection->size, socket_space(world, connection->socket));
+    connection->blocked = connection->written == 0;
+    socket_write(world, connection->socket, connection->bytes, connection->written);
+    if (connection->blocked || connection->listed)
         return;
     if (process->writes == NULL)
         process->writes_end = &process->writes;
@@ -96,7 +102,8 @@ static void write_list(struct connection *connection)
     process->writes_end = &connection->next;
 }
 
-/* Now and then the system takes only a part of the bytes, or takes them later. */
+/* Now and then the system takes only a part of the bytes, or takes them later. It always takes
+ * the first write of a connection at once. */
 static void write_begin(struct connection *connection, const struct octo_server_effect *effect)
 {
     struct octo_world *const world = connection->machine->world;
@@ -109,18 +116,19 @@ static void write_begin(struct connection *connection, const struct octo_server_
     octo_assert(effect->write.size > 0);
     monitor_written(connection->machine, connection->number);
     connection->bytes = effect->write.bytes;
-    connection->size = connection->size_most = effect->write.size;
+    connection->size = effect->write.size;
     key.attempt = 1;
-    if (ppm > 0 && !connection->socket->shut && world_chance(world, &key, ppm, false, &bits)) {
+    if (ppm > 0 && connection->socket->writes > 0 && !connection->socket->shut &&
+        world_chance(world, &key, ppm, false, &bits)) {
         if ((bits & 1) != 0)
-            connection->size_most = 1 + (uint32_t)octo_range(octo_mix(bits), connection->size);
+            connection->size = 1 + (uint32_t)octo_range(octo_mix(bits), connection->size);
         if ((bits & 2) != 0) {
             timer_set(world, &connection->timer,
                       world->now + octo_range(octo_mix(~bits), WRITE_SLOW_NS));
             return;
         }
     }
-    write_list(connection);
+    write_try(connection);
 }
 
 static void on_writable(struct octo_world *world, void *context)
@@ -140,15 +148,10 @@ bool connections_write(struct machine *machine)
         struct connection *const connection = process->writes;
         process->writes = connection->next;
         connection->listed = false;
-        if (connection->size == 0 || connection->timer.due != OCTO_NEVER)
+        const uint32_t size = connection->written;
+        if (size == 0)
             continue; /* It was closed meanwhile. */
-        const uint32_t size = (uint32_t)octo_min_u64(
-            connection->size_most, socket_space(machine->world, connection->socket));
-        connection->blocked = size == 0;
-        if (connection->blocked)
-            continue;
-        socket_write(machine->world, connection->socket, connection->bytes, size);
-        connection->size = 0;
+        connection->size = connection->written = 0;
         struct octo_server_event event = {
             .kind = OCTO_SERVER_WRITTEN, .connection = connection->number, .written = {size}};
         if (!process_step(machine, &event))
@@ -292,7 +295,7 @@ static void on_timer(struct octo_world *world, void *context)
         look_up_end(connection);
         return;
     }
-    write_list(connection);
+    write_try(connection);
     process_continue(connection->machine);
 }
 

@@ -34,9 +34,9 @@ struct connection {
     bool stale;            /* The look-up finds an obsolete address first. */
     const uint8_t *bytes;  /* These belong to the write in flight. */
     uint32_t size;
-    uint32_t size_most; /* The system takes at most this many of them. */
-    bool blocked;       /* The write waits for space in the buffers. */
-    bool listed;        /* The connection is in the list `writes`. */
+    uint32_t written; /* The system has taken this many of them. */
+    bool blocked;     /* The write waits for space in the buffers. */
+    bool listed;      /* The connection is in the list `writes`. */
     struct connection *next;
 };
 
@@ -88,7 +88,7 @@ struct process {
     octo_time_ns deadline;   /* The last TURN returned this, on the machine's clock. */
     uint64_t effects;        /* This counts the effects so far, except for LOG. */
     struct socket *accepted; /* This is set during the step of an ACCEPTED, until ADOPT. */
-    struct connection *writes, **writes_end; /* These have a write that can complete at once. */
+    struct connection *writes, **writes_end; /* These await their WRITTEN. */
     struct call *calls;
     struct octo_server_effect exit; /* Its kind is 0 until the server emits EXIT. */
 
@@ -238,7 +238,7 @@ void connection_execute(struct machine *machine, const struct octo_server_effect
  * than a connection may take. */
 octo_time_ns look_up_failover_ns(const struct octo_world *world);
 void connection_accept(struct machine *machine, struct socket *socket);
-/* connections_write completes the writes that can complete at once. It returns false if the process
+/* connections_write delivers the pending events WRITTEN. It returns false if the process
  * or the run has ended. */
 bool connections_write(struct machine *machine);
 void connections_end(struct machine *machine, bool power_loss);
