@@ -188,6 +188,7 @@ static void lane_changed(struct octo_server *server, const struct octo_transport
 {
     const bool up = event->kind == OCTO_TRANSPORT_UP;
 
+    server->peers.lane_changed = true;
     if (event->lane != OCTO_LANE_KERNEL) {
         server_emit(server, &(struct octo_server_effect){
                                 .kind = OCTO_SERVER_LANE_STATE,
@@ -357,12 +358,13 @@ void server_peers_event(struct octo_server *server, const struct octo_server_eve
     transport_events(server);
 }
 
-void server_peers_turn(struct octo_server *server)
+bool server_peers_turn(struct octo_server *server)
 {
     struct server_peers *peers = &server->peers;
 
     if (peers->endpoint == NULL)
-        return;
+        return false;
+    peers->lane_changed = false;
     transport_events(server);
     while (peers->dirty != NULL) {
         while (peers->dirty != NULL) {
@@ -373,6 +375,7 @@ void server_peers_turn(struct octo_server *server)
         }
         transport_events(server);
     }
+    return peers->lane_changed;
 }
 
 /* ---- For the other parts --------------------------------------------------------------------- */

@@ -14,6 +14,7 @@ struct server_peers {
     struct peer_connection *connections; /* The index is the transport's stream. */
     uint32_t count;
     struct peer_connection *dirty; /* These have bytes to write. */
+    bool lane_changed;
     /* The transport knows nodes by their slots. These arrays are indexed by slot. */
     octo_node_id ids[OCTO_NODES_MAX + 1];
     octo_time_ns log_at[OCTO_NODES_MAX + 1]; /* The next failure to connect is logged then. */
@@ -32,7 +33,8 @@ void server_peers_renew(struct octo_server *server);
 void server_peers_event(struct octo_server *server, const struct octo_server_event *event);
 /* server_peers_resolved takes the event LOOKED_UP for the name of a peer. */
 void server_peers_resolved(struct octo_server *server, const struct octo_server_event *event);
-void server_peers_turn(struct octo_server *server);
+/* server_peers_turn returns true if a lane went up or down, which gives work to the other parts. */
+bool server_peers_turn(struct octo_server *server);
 octo_time_ns server_peers_deadline(const struct octo_server *server);
 
 /* server_peers_send queues a message of the kernel, or loses it. */

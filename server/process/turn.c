@@ -85,7 +85,7 @@ bool server_turn(struct octo_server *server, bool host_busy)
     again = timer_step(server) || again;
     server_membership_turn(server);
     server_port_turn(server);
-    server_peers_turn(server);
+    again = server_peers_turn(server) || again;
     if (server->gateway_due == OCTO_NEVER)
         server->gateway_due = octo_gateway_deadline(server->gateway, server->now);
     server_lifecycle_turn(server, host_busy);
