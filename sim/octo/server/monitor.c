@@ -2,8 +2,9 @@
  * kernel/transport.h. Raft would hide a transport that loses or repeats messages, and a reconnect
  * would hide one that garbles them.
  *
- * A server numbers its connections to peers by the transport's streams.
+ * A server numbers its connections to peers by the transport's streams, after its look-ups.
  */
+#include "server/peers/names.h"
 #include "sim/machine/guard.h"
 #include "sim/octo/server/state.h"
 
@@ -16,7 +17,7 @@ static struct server_engine *running(void)
 
 static struct connection *connection_of(const struct machine *machine, octo_stream stream)
 {
-    return connection_find(machine, octo_connection_of(OCTO_PORT_PEER, stream));
+    return connection_find(machine, octo_connection_of(OCTO_PORT_PEER, SERVER_NAMES + stream));
 }
 
 /* KERNEL and REQUEST share a connection. Every other lane has one of its own. */
@@ -81,7 +82,7 @@ static void message_judge(struct machine *machine, const struct octo_transport_e
 
 void monitor_written(struct machine *machine, octo_connection number)
 {
-    const uint32_t stream = number / OCTO_PORT_COUNT;
+    const uint32_t stream = number / OCTO_PORT_COUNT - SERVER_NAMES;
 
     if (octo_connection_port(number) == OCTO_PORT_PEER && stream < 64)
         machine->process.monitor.unwritten &= ~(1ull << stream);
