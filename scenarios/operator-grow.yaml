@@ -1,0 +1,20 @@
+# One server becomes a cluster of 15, as docs/running.md describes it, while nodes crash and the network splits.
+name: operator-grow
+summary: An operator grows a cluster from one server to 15
+host: server
+nodes: 15
+operations: 300
+mix: none
+faults:
+  operator-grow: on
+  operator-status: on
+  kill: on
+  partition-minority: on
+schedule:
+  window: 100ms
+  crash-rate: 5%
+  partition-rate: 5%
+consensus:
+  voters: 1
+require:
+  operator-grow: 14
