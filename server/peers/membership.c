@@ -88,6 +88,7 @@ static void removals_follow(struct octo_server *server)
             continue;
         octo_roster_remove(&membership->table, id);
         membership->table_changed = true;
+        slot = 0; /* It may have hidden an earlier node with the same key, which has left too. */
     }
 }
 
