@@ -1,5 +1,6 @@
 oracle_sources = files(
   'availability.c',
+  'backup/backup.c',
   'chains.c',
   'convergence.c',
   'hash.c',

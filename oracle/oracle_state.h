@@ -63,6 +63,7 @@ struct oracle_node {
     const struct octo_release *release;
     octo_node_id id;   /* its number */
     octo_node_id name; /* the id in its messages and files */
+    bool stray;        /* It takes itself for a founder by mistake. */
     bool ready;        /* READY was seen in this incarnation */
 
     /* Of this incarnation, as of the last step. */
@@ -156,6 +157,7 @@ struct oracle_committed {
     uint32_t size;
     octo_time_ns time;                  /* log time; 0 if its kind carries none */
     const struct oracle_reply *replies; /* by nodes that had applied up to here; the last first */
+    bool restored; /* A backup up to this entry was restored, which has ended all sessions. */
 };
 
 /* oracle_entry_commands: whether entries of this kind hold a client's command. */
@@ -214,6 +216,7 @@ struct oracle_members {
 
 struct oracle_changes {
     struct oracle_members first;
+    struct octo_members founders; /* These are the same in full, if first.index is not 0. */
     struct oracle_members *items; /* of every such entry that any log has shown */
     uint32_t count;
     uint32_t judged;
@@ -249,7 +252,8 @@ struct octo_oracles {
     octo_index position_count;
     struct oracle_table committed; /* struct oracle_committed by index - 1 */
     octo_index committed_count;
-    octo_index committed_before;        /* as it was when the present step began */
+    octo_index inherited;        /* The entries up to here are of the clusters before a restore. */
+    octo_index committed_before; /* as it was when the present step began */
     const struct oracle_reply *replies; /* by nodes that had applied nothing */
     struct oracle_clients clients;
     struct oracle_table operations;

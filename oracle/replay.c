@@ -223,6 +223,18 @@ static void time_apply(struct replay *replay, const struct oracle_committed *ent
     replay->oracles->config.machine->apply(context, NULL, 0, &replay->result);
 }
 
+/* This returns false if the session rule keeps the command from taking effect. */
+static bool command_execute(struct replay *replay, const struct oracle_committed *command)
+{
+    if (!oracle_sessions_command(&replay->sessions, replay->rule, command))
+        return false;
+    replay->result.size = 0;
+    replay->oracles->config.machine->apply(&replay->context, command->command, command->size,
+                                           &replay->result);
+    oracle_sessions_result(&replay->sessions, command, replay->result.bytes, replay->result.size);
+    return true;
+}
+
 static void command_apply(struct replay *replay, octo_index index,
                           const struct oracle_committed *command)
 {
@@ -242,12 +254,8 @@ static void command_apply(struct replay *replay, octo_index index,
     if (before != 0 && oracle_committed_at(oracles, before)->term == command->term &&
         replay->crowded == 0)
         replay->crowded = index;
-    if (!oracle_sessions_command(&replay->sessions, replay->rule, command))
+    if (!command_execute(replay, command))
         return;
-    replay->result.size = 0;
-    oracles->config.machine->apply(&replay->context, command->command, command->size,
-                                   &replay->result);
-    oracle_sessions_result(&replay->sessions, command, replay->result.bytes, replay->result.size);
     if (oracles->outcomes != NULL)
         request_note(replay, number, index);
     else
@@ -297,10 +305,14 @@ static void commands_apply(struct replay *replay, const struct octo_arena *scrat
     for (octo_index i = 1; i <= oracles->committed_count && !oracles->stopped; i++) {
         const struct oracle_committed *command = oracle_committed_at(oracles, i);
         time_apply(replay, command);
-        if (oracle_entry_commands(command->kind))
-            command_apply(replay, i, command);
-        else
+        if (!oracle_entry_commands(command->kind))
             oracle_sessions_entry(&replay->sessions, i, command);
+        else if (i > oracles->inherited)
+            command_apply(replay, i, command);
+        else /* Earlier oracles have judged what its client was told. */
+            (void)command_execute(replay, command);
+        if (command->restored)
+            oracle_sessions_clear(&replay->sessions);
         if (command->kind == OCTO_ENTRY_LIMITS)
             machine_grow(replay);
         answers_judge(replay, i);

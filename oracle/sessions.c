@@ -25,6 +25,13 @@ bool oracle_sessions_make(struct oracle_sessions *sessions, uint32_t count,
     return true;
 }
 
+void oracle_sessions_clear(struct oracle_sessions *sessions)
+{
+    memset(sessions->items, 0, sessions->capacity * sizeof *sessions->items);
+    sessions->count = 0;
+    sessions->stream = sessions->kept_from = 0;
+}
+
 struct oracle_session *oracle_sessions_find(const struct oracle_sessions *sessions,
                                             octo_client_id client)
 {

@@ -44,6 +44,9 @@ enum oracle_rule {
 bool oracle_sessions_make(struct oracle_sessions *sessions, uint32_t count,
                           const struct octo_limits *limits, struct octo_arena *arena) OCTO_MUST_USE;
 
+/* oracle_sessions_clear ends all sessions, as a restore does. The limits and the time stay. */
+void oracle_sessions_clear(struct oracle_sessions *sessions);
+
 /* oracle_sessions_find gives the client's place, which is free if there never was a session. */
 struct oracle_session *oracle_sessions_find(const struct oracle_sessions *sessions,
                                             octo_client_id client);

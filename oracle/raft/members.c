@@ -48,6 +48,10 @@ void octo_oracles_membership(const struct octo_oracles *oracles, octo_index inde
             oracle_committed_at(oracles, change->index)->term == change->term)
             newest = change->index;
     }
+    if (newest == 0 && oracles->members.first.index != 0) {
+        *members = oracles->members.founders;
+        return;
+    }
     if (newest == 0) {
         octo_members_first(members, oracle_count(oracles->members.first.voters));
         return;
@@ -268,7 +272,7 @@ static bool has_voted(const struct octo_oracles *oracles, const struct oracle_no
         if (has_entry(oracles, &node->log, &oracles->members.items[i]))
             voters |= oracle_voters(&oracles->members.items[i]);
     }
-    return (voters >> node->id & 1) != 0;
+    return (voters >> node->id & 1) != 0 || node->stray;
 }
 
 void oracle_members_followed(struct octo_oracles *oracles, const struct oracle_step *step)
@@ -285,7 +289,7 @@ void oracle_members_followed(struct octo_oracles *oracles, const struct oracle_s
         oracle_break(oracles, OCTO_PROPERTY_CONFIG_SAFETY,
                      "n%u stands for election, and nothing in its log has made it a voter",
                      step->node->id);
-    if (oracles->stopped || members->index == 0)
+    if (oracles->stopped || members->index <= oracles->inherited)
         return; /* who has joined knows of nobody before */
     octo_node_members(step->seen->node, &own);
     if (nodes_of(oracles, own.items, own.voters) != members->voters ||

@@ -66,6 +66,9 @@ struct octo_storage_calls {
     octo_time_ns (*now)(void *context);
     octo_time_ns (*wall)(void *context);
     uint64_t (*random)(void *context);
+
+    /* If this is set, it is called after each step of a kernel, which it may inspect. */
+    void (*stepped)(void *context, const struct octo_node *node);
 };
 
 /* This is what one command works with. */

@@ -74,6 +74,8 @@ void octo_runner_step(struct octo_runner *runner, struct octo_event *event)
     event->wall = storage->calls->wall(storage->context);
     octo_node_step(runner->node, event, &runner->effects);
     octo_node_look(runner->node, &runner->view);
+    if (storage->calls->stepped != NULL)
+        storage->calls->stepped(storage->context, runner->node);
     for (uint32_t i = 0; i < runner->effects.count; i++) {
         const struct octo_effect *effect = &runner->effects.items[i];
         if (effect->kind == OCTO_EFFECT_HALT)

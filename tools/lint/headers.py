@@ -32,7 +32,8 @@ LAYERS = {
 # The benchmarks of the kernel use the cluster of the tests.
 # octo-load reads addresses as octod does. A journal is the durable log with another host around it.
 PRIVATE = {"bench": {"server/resp/resp.h", "tests/memory_cluster.h"},
-           "shim": {"server/options.h", "server/outcome.h"},
+           "shim": {"server/backup/metadata.h", "server/options.h", "server/outcome.h"},
+           "sim/octo/server": {"server/peers/names.h", "server/transport/plain.h"},
            "shim/journal": {"kernel/wal/wal.h", "kernel/snapshot/codec.h"},
            "bench/wal": {"kernel/wal/wal.h", "kernel/wal/record.h"},
            "tools/farm": {"sim/main/outcome.h", "sim/main/object.h", "sim/main/scenarios.h"},
@@ -42,7 +43,7 @@ PRIVATE = {"bench": {"server/resp/resp.h", "tests/memory_cluster.h"},
 # Command lines and files of settings, and pictures of traces: layers of their own below sim/, which
 # know nothing of Octo.
 BELOW = ("tools/command", "tools/view")
-PARTS = ("shim/", "server/", "kernel/ship/", "oracle/outcome/")
+PARTS = ("shim/", "server/", "kernel/ship/", "oracle/backup/", "oracle/outcome/")
 # The generic part of the simulator knows its nodes only through sim/world/engine.h. It may speak of
 # leaders and majorities, and use the kernel's basic types and its disk operations.
 GENERIC = ("sim/world", "sim/faults", "sim/plan", "sim/workload")

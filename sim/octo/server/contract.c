@@ -1,6 +1,7 @@
 /* This checks what a server promises its host. The cluster survives most breaches of that: another
  * event makes up for a missed deadline, and a supervisor restarts a process that exits. So each is
  * judged where it happens. */
+#include "sim/octo/server/operator.h"
 #include "sim/octo/server/state.h"
 
 #include <stdio.h>
@@ -165,7 +166,8 @@ static bool exit_justified(const struct machine *machine)
     case OCTO_EXIT_STOPPED:
         return process->stop_requests > 0;
     case OCTO_EXIT_HALTED:
-        return process->contract.halt != OCTO_ERR_OK && !may_pass(process->contract.halt);
+        return operator_expects_halt(machine->world, machine->id, process->exit.exit.reason) ||
+               (process->contract.halt != OCTO_ERR_OK && !may_pass(process->contract.halt));
     case OCTO_EXIT_NOT_STARTED:
         return process->contract.halt == OCTO_ERR_OK &&
                (process->open_failed || machine->heap.failures > 0);

@@ -13,6 +13,7 @@ struct heap {
     uint64_t allocations;        /* These two count since the process started. */
     uint64_t failures;
     uint32_t failing; /* This many further allocations fail. */
+    bool reliable;    /* If this is set, no allocation fails. */
 };
 
 void heap_init(struct heap *heap, struct octo_host_node *host);

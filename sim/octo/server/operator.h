@@ -26,6 +26,9 @@ void operator_healing_began(struct octo_world *world);
 /* operator_unmet is the `unmet` of struct octo_engine. */
 const char *operator_unmet(const struct octo_world *world);
 
+/* operator_expects_halt returns true if a mistake of the operator explains why a process halts. */
+bool operator_expects_halt(struct octo_world *world, octo_node_id machine, enum octo_err reason);
+
 /* operator_acquainted returns true if each of two machines has the other's key from its own
  * settings or log. Other pairs can connect only after a third node has introduced them. */
 bool operator_acquainted(struct octo_world *world, octo_node_id a, octo_node_id b);

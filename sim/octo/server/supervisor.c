@@ -1,4 +1,5 @@
 /* This starts and ends the processes of a machine, as a service manager and an operator do. */
+#include "sim/octo/server/backups.h"
 #include "sim/octo/server/state.h"
 
 #define RESTART_NS     (50 * OCTO_MS) /* The supervisor restarts a process after this long. */
@@ -141,6 +142,8 @@ void supervisor_start(struct octo_world *world, octo_node_id id)
     machine->powerless = false;
     machine->down_ns = RESTART_NS;
     terminate_draw(machine);
+    if (!machine->host->formatted)
+        backups_init(world, id);
     process_begin(machine);
 }
 

@@ -70,8 +70,9 @@ void operator_configure(struct octo_world *world)
             on[kind] = on[kind] && world->options.faults == OCTO_SIM_FAULTS_ALL &&
                        world->options.tuning.set == 0 && !world->options.unbounded;
     }
-    on[OCTO_FAULT_OPERATOR_BACKUP] = on[OCTO_FAULT_OPERATOR_RESTORE] = false;
-    on[OCTO_FAULT_OPERATOR_RECOVER] = false;
+    /* The models of a user's clients cannot go back to a backup. */
+    if (world->machine != &octo_machine_kv)
+        on[OCTO_FAULT_OPERATOR_RESTORE] = on[OCTO_FAULT_OPERATOR_RECOVER] = false;
     /* Spare machines are there to be used. */
     if (usual && churn_on(world) && !on[OCTO_FAULT_OPERATOR_GROW] &&
         (faultless || faults_on(world)))

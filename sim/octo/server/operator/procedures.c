@@ -207,10 +207,20 @@ static void restart_plan(struct octo_world *world, struct procedure *procedure)
 
 /* ---- Backups --------------------------------------------------------------------------------- */
 
+/* Only the key-value store can be backed up while its node is stopped. */
 static void backup_plan(struct octo_world *world, struct procedure *procedure)
 {
-    step(procedure, STEP_BACKUP,
-         pick(procedure, CHOICE_MACHINE, reliable(world, machines_members(world))));
+    const uint32_t members = machines_members(world);
+    const octo_node_id any = pick(procedure, CHOICE_MACHINE, members);
+
+    if (world->machine == &octo_machine_kv && operator_may_disrupt(world) &&
+        one_in(procedure, CHOICE_AWAY, 2) && machines_survive(world, 0, 0, 1u << any)) {
+        step(procedure, one_in(procedure, CHOICE_LEADER, 2) ? STEP_KILL : STEP_STOP, any);
+        step(procedure, STEP_BACKUP, any);
+        step(procedure, STEP_START, any);
+    } else {
+        step(procedure, STEP_BACKUP, pick(procedure, CHOICE_MACHINE, reliable(world, members)));
+    }
 }
 
 static void stop_plan(const struct octo_world *world, struct procedure *procedure,
@@ -245,6 +255,8 @@ static void recover_plan(struct octo_world *world, struct procedure *procedure)
     }
     if (procedure->survivors == 0 || octo_oracles_committed(operator_oracles(world)) == 0)
         return;
+    if (one_in(procedure, CHOICE_VARIANT, 4)) /* The operator may be wrong about the loss. */
+        procedure->survivors |= 1u << pick(procedure, CHOICE_MACHINE, machines_members(world));
     stop_plan(world, procedure, STEP_KILL, voters & ~procedure->survivors);
     step(procedure, STEP_STOP_ALL, 0);
     step(procedure, STEP_RECOVER, 0);

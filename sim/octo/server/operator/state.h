@@ -4,6 +4,7 @@
  *     procedures.c   turns a procedure of docs/running.md into a list of steps
  *     steps.c        repeats each step until it has succeeded
  *     mistakes.c     sends commands beside the procedure, at a bad moment or in a bad form
+ *     stray.c        forgets --joins, and corrects that
  *     machines.c     knows which machine is which member, and edits the machines' settings
  *     requests.c     carries a command to a server, and follows it through the kernel
  *     answers.c      judges the answers to commands, and orderly stops
@@ -30,6 +31,7 @@ enum operator_decision {
     DECIDE_QUERY = 1,     /* The operator asks for a status or a snapshot in this window. */
     DECIDE_MISTAKE = 2,   /* It makes a mistake in this window, or with this command. */
     DECIDE_FAULTLESS = 3, /* A run without faults has an operator. */
+    DECIDE_INIT = 4, /* A new disk is initialized by the command, and not by its first process. */
 };
 
 /* ---- Commands -------------------------------------------------------------------------------- */
@@ -176,9 +178,17 @@ struct process_watch {
     octo_time_ns suspect_since;
 };
 
+/* This machine was initialized without --joins, unless it is 0. */
+struct stray {
+    octo_node_id machine;
+    bool halted;
+};
+
 struct operator_state {
+    struct stray stray;
     struct timer window_timer, work_timer;
     struct procedure procedure;
+    struct backups *backups; /* This is NULL until the first command of backups.h. */
     struct process_watch processes[OCTO_SIM_NODES_MAX + 1];
     struct octo_members members; /* This is the committed membership; see operator_members. */
     octo_index members_as_of;
@@ -269,6 +279,11 @@ const char *procedure_step_text(const struct procedure *procedure);
  * or NULL at the start of a window. */
 void mistake_decide(struct octo_world *world, uint64_t window, uint64_t number,
                     struct command *command);
+
+/* stray_decide may spoil the settings that machine_join has just written. stray_corrected returns
+ * true once no machine is initialized wrongly. */
+void stray_decide(struct octo_world *world, octo_node_id machine, uint64_t bits);
+bool stray_corrected(struct octo_world *world);
 
 /* ---- machines.c ------------------------------------------------------------------------------ */
 

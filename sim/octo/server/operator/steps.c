@@ -1,6 +1,7 @@
 /* The steps of a procedure. Each step names a goal, and the operator repeats its command until the
  * committed membership or an answer shows that the goal is reached. The operator never gives up, so
  * a procedure that does not succeed once the faults have stopped violates liveness. */
+#include "sim/octo/server/backups.h"
 #include "sim/octo/server/operator/state.h"
 #include "sim/workload/clients.h"
 
@@ -10,7 +11,7 @@
 #define RETRY_DOUBLINGS_MAX 5u             /* at most this often. */
 #define FORCE_ONE_IN        6u
 
-enum { CHOICE_FORCE = 200, CHOICE_SETTINGS, CHOICE_PAUSE };
+enum { CHOICE_FORCE = 200, CHOICE_SETTINGS, CHOICE_PAUSE, CHOICE_COMMAND, CHOICE_STRAY };
 
 enum progress {
     PROGRESS_WAITS = 1,
@@ -81,10 +82,13 @@ static enum progress add(struct octo_world *world, struct procedure *procedure,
     const struct octo_members *members = operator_members(world);
     const octo_node_id id = newcomer_find(world, &procedure->newcomer, members);
 
+    if (operator_of(world)->stray.machine != 0)
+        return stray_corrected(world) ? PROGRESS_DONE : PROGRESS_WAITS;
     if (id != 0) {
         machine_join(world, machine, id, &procedure->newcomer,
                      operator_bits(procedure->bits, CHOICE_SETTINGS));
-        return PROGRESS_DONE;
+        stray_decide(world, machine, operator_bits(procedure->bits, CHOICE_STRAY));
+        return stray_corrected(world) ? PROGRESS_DONE : PROGRESS_WAITS;
     }
     if (members_full(members) || newcomer_conflict(world, &procedure->newcomer, members) != 0)
         return absent_remove(world, procedure) == PROGRESS_DONE ? PROGRESS_ABANDONED
@@ -220,6 +224,38 @@ static enum progress pause_for_elections(const struct octo_world *world,
     return world->now < procedure->began + length ? PROGRESS_WAITS : PROGRESS_DONE;
 }
 
+/* ---- Backups --------------------------------------------------------------------------------- */
+
+static uint64_t command_bits(const struct procedure *procedure)
+{
+    return operator_bits(procedure->bits + procedure->step, CHOICE_COMMAND);
+}
+
+/* `octoctl backup` asks a running node for a snapshot, and copies that. */
+static enum progress backup(struct octo_world *world, struct procedure *procedure,
+                            octo_node_id machine)
+{
+    const bool stopped = (procedure->held >> machine & 1) != 0;
+
+    if (!stopped && !succeeded(procedure))
+        return ask(world, procedure, (struct command){.verb = VERB_SNAPSHOT, .machine = machine});
+    return backups_take(world, machine, stopped ? 0 : procedure->answer.value,
+                        command_bits(procedure))
+               ? PROGRESS_DONE
+               : PROGRESS_ABANDONED;
+}
+
+static enum progress restore(struct octo_world *world, const struct procedure *procedure)
+{
+    struct operator_state *state = operator_of(world);
+
+    if (!backups_restore(world, command_bits(procedure)))
+        return PROGRESS_ABANDONED;
+    state->members_as_of = OCTO_NEVER;
+    state->may_vote = 0;
+    return PROGRESS_DONE;
+}
+
 /* ---- The procedure --------------------------------------------------------------------------- */
 
 static enum progress step_run(struct octo_world *world, struct procedure *procedure,
@@ -271,8 +307,13 @@ static enum progress step_run(struct octo_world *world, struct procedure *proced
     case STEP_PAUSE:
         return pause_for_elections(world, procedure);
     case STEP_BACKUP:
+        return backup(world, procedure, machine);
     case STEP_RECOVER:
+        return backups_recover(world, procedure->survivors, command_bits(procedure))
+                   ? PROGRESS_DONE
+                   : PROGRESS_ABANDONED;
     case STEP_RESTORE:
+        return restore(world, procedure);
     case STEP_COUNT:
         break;
     }

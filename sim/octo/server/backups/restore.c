@@ -1,0 +1,390 @@
+/* A restore on all machines, and the new history that it begins. */
+#include "sim/octo/server/backups/state.h"
+#include "sim/octo/server/clients.h"
+
+#include <inttypes.h>
+
+#define ADDRESSES_MAX 31u /* The operator invents members with higher numbers. */
+
+enum { CHOICE_WAY = 20, CHOICE_SUBSET, CHOICE_NEW_ID, CHOICE_OTHER, CHOICE_MACHINE };
+
+/* This is the cluster that the operator wants, and how it asks for it. */
+struct wanted {
+    octo_node_id ids[OCTO_SIM_NODES_MAX + 1]; /* A machine with the ID 0 becomes spare. */
+    struct octo_members members;              /* Only the IDs and the sets count. */
+    enum octo_founders_source source;
+    octo_node_id founders[OCTO_NODES_MAX];
+    uint32_t founder_count;
+};
+
+/* ---- Choosing the new cluster ---------------------------------------------------------------- */
+
+/* An ID may have been given to another machine after the entry that added it was replaced. */
+static octo_node_id machine_of_member(struct octo_world *world, const struct octo_member *member)
+{
+    const octo_node_id machine = octo_oracles_node(replicas_of(world)->oracles, member->id);
+
+    if (machine == 0 || member->about_size == 0)
+        return machine;
+    const struct machine_settings *settings = cluster_settings(world, machine);
+    const struct octo_shim_node node =
+        cluster_node(world, 0, settings->address_of, settings->key_of);
+    return memcmp(member->about, node.public_key, OCTO_SHIM_KEY_BYTES) == 0 ? machine : 0;
+}
+
+/* This returns some of the machines, of which fewer than half may lose data. */
+static uint32_t voters_choose(const struct octo_world *world, uint32_t machines, uint64_t bits)
+{
+    const uint32_t reliable = machines & ~world->ledger.impaired;
+    uint32_t chosen = reliable & (uint32_t)(bits | bits >> 16);
+
+    chosen = chosen != 0 ? chosen : reliable;
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        if (((machines & ~reliable) >> machine & 1) != 0 &&
+            host_count(chosen & reliable) > host_count(chosen & ~reliable) + 1)
+            chosen |= 1u << machine;
+    }
+    return chosen;
+}
+
+static void voter_add(struct wanted *wanted, octo_node_id machine, octo_node_id id)
+{
+    wanted->ids[machine] = id;
+    wanted->founders[wanted->founder_count++] = id;
+    wanted->members.items[octo_slot(id) - 1].id = id;
+    wanted->members.voters |= octo_members_bit(octo_slot(id));
+}
+
+/* Of several machines with one address or key, only one can be a member. */
+static uint32_t machines_distinct(struct octo_world *world)
+{
+    uint32_t machines = 0, addresses = 0, keys = 0;
+
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        const struct machine_settings *settings = cluster_settings(world, machine);
+        if ((addresses >> settings->address_of & 1) != 0 || (keys >> settings->key_of & 1) != 0)
+            continue;
+        addresses |= 1u << settings->address_of;
+        keys |= 1u << settings->key_of;
+        machines |= 1u << machine;
+    }
+    return machines;
+}
+
+/* The machines get the IDs 1 .. n, and settings that list them all. */
+static void want_renumbered(struct octo_world *world, struct wanted *wanted, uint64_t bits)
+{
+    const uint32_t chosen = voters_choose(world, machines_distinct(world), bits);
+
+    *wanted = (struct wanted){.source = OCTO_FOUNDERS_OPTIONS};
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++)
+        if ((chosen >> machine & 1) != 0)
+            voter_add(wanted, machine, wanted->founder_count + 1);
+    wanted->founder_count = 0;
+}
+
+/* The machines keep their IDs and their settings, which may be stale. */
+static void want_kept(struct octo_world *world, const struct octo_members *saved,
+                      struct wanted *wanted)
+{
+    *wanted = (struct wanted){.members = *saved};
+    wanted->source = saved->index != 0 ? OCTO_FOUNDERS_BACKUP : OCTO_FOUNDERS_OPTIONS;
+    if (saved->outgoing != 0)
+        octo_members_finish(saved, &wanted->members);
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++)
+        if (wanted->members.items[i].id != 0)
+            wanted->ids[machine_of_member(world, &wanted->members.items[i])] =
+                wanted->members.items[i].id;
+    wanted->ids[0] = 0;
+}
+
+/* Some of the kept machines are named as the founders. */
+static void want_named(struct octo_world *world, struct wanted *wanted, uint64_t bits)
+{
+    const struct wanted kept = *wanted;
+    uint32_t machines = 0;
+
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++)
+        machines |= (uint32_t)(kept.ids[machine] != 0) << machine;
+    machines = voters_choose(world, machines, bits);
+    *wanted = (struct wanted){.source = OCTO_FOUNDERS_NAMED};
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++)
+        if ((machines >> machine & 1) != 0)
+            voter_add(wanted, machine, kept.ids[machine]);
+    if (wanted->members.voters != kept.members.voters)
+        return;
+    wanted->members = kept.members; /* The learners stay if all voters are named. */
+    memcpy(wanted->ids, kept.ids, sizeof wanted->ids);
+}
+
+static void settings_list_all(struct octo_world *world, const struct wanted *wanted,
+                              struct machine_settings *settings)
+{
+    settings->options.node_count = 0;
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        const struct machine_settings *other = cluster_settings(world, machine);
+        if (wanted->ids[machine] != 0)
+            settings->nodes[settings->options.node_count++] =
+                cluster_node(world, wanted->ids[machine], other->address_of, other->key_of);
+    }
+}
+
+/* The manual has the operator remove the nodes that were added after the backup. */
+static void settings_drop_later(struct machine_settings *settings, octo_node_id id_last)
+{
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < settings->options.node_count; i++)
+        if (settings->nodes[i].id <= id_last)
+            settings->nodes[kept++] = settings->nodes[i];
+    settings->options.node_count = kept;
+}
+
+static void cluster_choose(struct backups *backups, struct wanted *wanted, uint64_t bits)
+{
+    struct octo_world *world = backups->world;
+    const uint64_t way = backups_bits(bits, CHOICE_WAY) % 4;
+    struct octo_members saved;
+
+    octo_prefix_members(replicas_of(world)->oracles, &backups->latest.prefix, backups->latest.index,
+                        &saved);
+    want_kept(world, &saved, wanted);
+    if (way == 0)
+        want_named(world, wanted, backups_bits(bits, CHOICE_SUBSET));
+    if (way == 1)
+        want_renumbered(world, wanted, backups_bits(bits, CHOICE_SUBSET));
+    if (way == 1 && (saved.index != 0 || backups_bits(bits, CHOICE_NEW_ID) % 2 == 0))
+        backups->cluster_id = octo_mix(backups->cluster_id) | 1;
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        struct machine_settings *settings = cluster_settings(world, machine);
+        if (wanted->ids[machine] == 0)
+            continue;
+        settings->options.node_id = wanted->ids[machine];
+        settings->options.cluster_id = backups->cluster_id;
+        settings->options.joins = settings->options.joins && saved.index != 0 && way != 1;
+        if (way == 1 || saved.index == 0 ||
+            saved.items[octo_slot(wanted->ids[machine]) - 1].about_size == 0)
+            settings_list_all(world, wanted, settings);
+        else
+            settings_drop_later(settings, saved.id_last);
+    }
+}
+
+/* ---- One machine ----------------------------------------------------------------------------- */
+
+struct restoring {
+    struct octo_shim_options options;
+    struct octo_restore_request request;
+    struct octo_shim_backup told;
+    char directory[PATH_BYTES];
+};
+
+static enum octo_err restore_command(const struct octo_storage *storage, void *arguments)
+{
+    struct restoring *restoring = arguments;
+
+    return octo_backup_restore(storage, &restoring->request, &restoring->told);
+}
+
+static void restoring_init(struct backups *backups, const struct wanted *wanted,
+                           octo_node_id machine, struct restoring *restoring)
+{
+    restoring->options = cluster_settings(backups->world, machine)->options;
+    restoring->options.directory = files_directory(restoring->directory, machine);
+    restoring->request = (struct octo_restore_request){&restoring->options, BACKUPS_FILE,
+                                                       wanted->founders, wanted->founder_count};
+}
+
+/* The operator forgets to move the old files away. */
+static bool refusal_check(struct backups *backups, octo_node_id machine,
+                          struct restoring *restoring, uint64_t bits)
+{
+    const uint32_t files = files_count(backups, machine);
+
+    if (files == 0 ||
+        (command_run(backups, COMMAND_SOUND, bits, restore_command, restoring) != OCTO_ERR_OK &&
+         files_count(backups, machine) == files))
+        return true;
+    return backups_break(backups, "a restore overwrites the old files of n%u", machine);
+}
+
+/* After a power loss the directory is empty, marked as incomplete, or complete. */
+static bool needs_repeat(struct backups *backups, octo_node_id machine, enum command_fault fault,
+                         const char *directory)
+{
+    if (fault == COMMAND_ERROR && files_count(backups, machine) != 0)
+        return backups_break(backups, "a restore that fails leaves files on n%u", machine);
+    files_power_loss(backups, machine);
+    return files_count(backups, machine) == 0 ||
+           octo_directory_complete(&backups->storage, directory) != OCTO_ERR_OK;
+}
+
+static bool machine_restore(struct backups *backups, octo_node_id machine,
+                            struct restoring *restoring, uint64_t bits)
+{
+    const enum command_fault fault = command_fault_of(backups->world, bits);
+
+    if (!refusal_check(backups, machine, restoring, bits))
+        return false;
+    files_wipe(backups, machine);
+    backups->members.voters = 0;
+    enum octo_err err = command_run(backups, fault, bits, restore_command, restoring);
+    if (err != OCTO_ERR_OK && backups->faulted)
+        err = needs_repeat(backups, machine, fault, restoring->directory)
+                  ? command_run(backups, COMMAND_SOUND, bits, restore_command, restoring)
+                  : OCTO_ERR_OK;
+    if (err != OCTO_ERR_OK)
+        return backups_break(backups, "the restore fails on n%u: %s", machine, backups->why);
+    files_power_loss(backups, machine);
+    return !backups->world->over && backups_adopt(backups, machine);
+}
+
+static bool founders_check(struct backups *backups, const struct wanted *wanted,
+                           octo_node_id machine, const struct octo_shim_backup *told)
+{
+    const struct octo_members *found = &backups->members;
+    bool equal = found->voters == wanted->members.voters && found->outgoing == 0 &&
+                 found->learners == wanted->members.learners;
+
+    for (uint32_t i = 0; i < OCTO_NODES_MAX; i++)
+        equal = equal && found->items[i].id == wanted->members.items[i].id &&
+                found->items[i].id == (told->founding_voters[i] | told->founding_learners[i]);
+    if (equal && told->founders_source == wanted->source)
+        return true;
+    return backups_break(backups,
+                         "n%u is restored with other founders than the cluster should have: %u "
+                         "voters and %u learners instead of %u and %u",
+                         machine, host_count(found->voters), host_count(found->learners),
+                         host_count(wanted->members.voters), host_count(wanted->members.learners));
+}
+
+/* ---- The cluster ----------------------------------------------------------------------------- */
+
+/* A node that is restored with other founders must not work with the cluster. It has either another
+ * identity, or a count of founders that its peers can compare with theirs. */
+static bool stray_check(struct backups *backups, const struct wanted *wanted, octo_node_id machine,
+                        uint64_t *identity)
+{
+    struct restoring restoring;
+
+    restoring_init(backups, wanted, machine, &restoring);
+    restoring.request.founders = &wanted->ids[machine];
+    restoring.request.founder_count = 1;
+    files_wipe(backups, machine);
+    if (command_run(backups, COMMAND_SOUND, backups->bits, restore_command, &restoring) != 0)
+        return backups_break(backups, "the restore of n%u alone fails: %s", machine, backups->why);
+    *identity = backups->members.index != 0 ? restoring.told.restored : 0;
+    return true;
+}
+
+/* This returns the identity of the new cluster, or 0 after a violation. */
+static uint64_t machines_restore(struct backups *backups, const struct wanted *wanted,
+                                 uint64_t bits)
+{
+    struct octo_world *world = backups->world;
+    const uint64_t old = replicas_of(world)->config.cluster_id;
+    uint64_t cluster = 0, stray = 0;
+    struct restoring restoring;
+
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        if (wanted->ids[machine] == 0)
+            continue;
+        if (cluster != 0 && stray == 0 && host_count(wanted->members.voters) > 1 &&
+            !stray_check(backups, wanted, machine, &stray))
+            return 0;
+        restoring_init(backups, wanted, machine, &restoring);
+        if (!machine_restore(backups, machine, &restoring,
+                             backups_bits(bits, CHOICE_MACHINE + machine)) ||
+            !founders_check(backups, wanted, machine, &restoring.told))
+            return 0;
+        const uint64_t own = cluster_settings(world, machine)->options.cluster_id;
+        cluster = cluster != 0 ? cluster : own;
+        if (own != cluster || own != restoring.told.restored)
+            return backups_break(backups, "n%u is restored into a cluster of its own", machine);
+        if (own == old || own == backups->cluster_id || own == stray)
+            return backups_break(backups, "n%u is restored with the identity of %s", machine,
+                                 own == stray ? "other founders" : "the old or an empty cluster");
+    }
+    return cluster;
+}
+
+/* A spare machine is new, so it has an address and a key that no other machine has. */
+static void spare_make(struct backups *backups, octo_node_id machine, uint64_t cluster)
+{
+    struct octo_world *world = backups->world;
+    struct machine_settings *settings = cluster_settings(world, machine);
+    uint32_t used = 1;
+
+    for (octo_node_id other = 1; other <= world->options.node_count; other++) {
+        const struct machine_settings *others = cluster_settings(world, other);
+        used |= other != machine ? 1u << others->address_of | 1u << others->key_of : 0;
+    }
+    settings->address_of = settings->key_of = (uint8_t)__builtin_ctz(~used);
+    octo_assert(settings->address_of <= ADDRESSES_MAX);
+    settings->options.cluster_id = cluster;
+    backups_erase(world, machine);
+}
+
+static void files_report(struct octo_world *world, octo_node_id machine)
+{
+    const struct octo_host_node *host = &world->hosts[machine];
+    uint32_t numbers[LISTED_MAX];
+    uint64_t size;
+
+    for (uint8_t kind = OCTO_FILE_IDENTITY; kind <= OCTO_FILE_SNAPSHOT; kind++) {
+        const uint32_t count = octo_simdisk_files(host->disk, kind, numbers, LISTED_MAX);
+        for (uint32_t i = 0; i < count; i++) {
+            const struct octo_file file = {kind, numbers[i]};
+            if (octo_simdisk_durable_size(host->disk, file, &size))
+                host->disk_host.durable(host->disk_host.context, file, 0,
+                                        octo_align_up(size, OCTO_SIMDISK_SECTOR_BYTES));
+        }
+    }
+}
+
+static void history_begin(struct backups *backups, const struct wanted *wanted, uint64_t cluster)
+{
+    struct octo_world *world = backups->world;
+    struct octo_replicas *replicas = replicas_of(world);
+    const struct octo_restored restored = {cluster, &backups->members, wanted->ids, world->now};
+    uint32_t machines = 0;
+
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        if (wanted->ids[machine] == 0)
+            spare_make(backups, machine, cluster);
+        machines |= (uint32_t)(wanted->ids[machine] != 0) << machine;
+        replicas->ids[machine] = wanted->ids[machine];
+        world->hosts[machine].halted = false;
+    }
+    replicas->oracles = octo_backup_succeed(replicas->oracles, &backups->latest, &restored);
+    octo_assert(replicas->oracles != NULL);
+    const bool clients_restarted = server_clients_restart(world);
+    octo_assert(clients_restarted);
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++)
+        files_report(world, machine);
+    replicas->config.cluster_id = cluster;
+    replicas->catch_up_to = 0;
+    replicas->locks.count = 0; /* A lock that was granted after the backup is lost. */
+    world->ledger.out = 0;
+    text_request(world, 0, "operator", "has restored entry %" PRIu64 " on %u machines",
+                 backups->latest.index, host_count(machines));
+    backups->latest.index = 0;
+}
+
+bool backups_restore(struct octo_world *world, uint64_t bits)
+{
+    struct backups *backups = backups_of(world);
+    struct wanted wanted;
+
+    if (backups->latest.index == 0)
+        return false;
+    if (!world->engine->checks->check_end(world, false)) {
+        world->over = true;
+        return false;
+    }
+    cluster_choose(backups, &wanted, bits);
+    const uint64_t cluster = machines_restore(backups, &wanted, bits);
+    if (cluster != 0)
+        history_begin(backups, &wanted, cluster);
+    return cluster != 0;
+}

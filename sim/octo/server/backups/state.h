@@ -1,0 +1,150 @@
+/* This is the state of the simulated commands, and what their files know of each other.
+ *
+ *     files.c      the file system
+ *     calls.c      the table of host functions
+ *     commands.c   runs a command with faults; init, backup and recover
+ *     restore.c    chooses the new cluster, restores it, and begins a new history
+ *
+ * Machine n has the directory "/nN", which is a mount point. The files of a kernel lie on simulated
+ * disks. All other files, such as marks and backups, are kept in memory here.
+ */
+#ifndef OCTO_SIM_OCTO_SERVER_BACKUPS_STATE_H
+#define OCTO_SIM_OCTO_SERVER_BACKUPS_STATE_H
+
+#include "oracle/backup/backup.h"
+#include "server/backup/backup.h"
+#include "sim/octo/server/backups.h"
+#include "sim/octo/server/state.h"
+
+#define BACKUPS_DIRECTORY "/backups"
+#define BACKUPS_FILE      BACKUPS_DIRECTORY "/latest"
+#define PATH_BYTES        64u
+#define PLAIN_FILES_MAX   (3u * OCTO_SIM_NODES_MAX + 12u)
+#define DISK_QUEUE_MAX    128u
+#define LISTED_MAX        512u
+#define LATENCY_NS        20000u /* A disk operation takes this long on the clock of a command. */
+
+struct plain_file {
+    char path[PATH_BYTES];
+    bool directory;
+    bool exists;
+    bool existed; /* A power loss may return to this while the name is not synced. */
+    bool name_synced, bytes_synced;
+    uint8_t *bytes;
+    uint64_t size, capacity;
+};
+
+/* This is where a path leads. `disk` is NULL outside of the directories of nodes. */
+struct place {
+    struct octo_simdisk *disk;
+    struct octo_disk_host host;
+    octo_node_id machine;  /* This is 0 in the scratch copy. */
+    bool top;              /* The path is the directory itself. */
+    struct octo_file file; /* The kind is NONE unless this is a kernel's file. */
+};
+
+enum command_fault { COMMAND_SOUND = 0, COMMAND_ERROR, COMMAND_POWER_LOSS };
+
+struct backups {
+    struct octo_world *world;
+    struct heap heap;
+    struct pool pool;
+    struct plain_file files[PLAIN_FILES_MAX];
+    struct octo_simdisk *scratch;    /* This holds the copy of a stopped node. */
+    uint64_t cluster_id;             /* The configuration files say this. */
+    uint64_t draws;                  /* This counts the random numbers of all commands. */
+    struct octo_backup_claim latest; /* This describes BACKUPS_FILE, unless its index is 0. */
+
+    /* These describe the command that runs. */
+    struct octo_storage storage;
+    char why[OCTO_SHIM_WHY_BYTES];
+    uint64_t bits;
+    enum command_fault fault;
+    uint32_t countdown; /* The fault occurs after this many further calls. */
+    bool faulted;
+    jmp_buf *power_lost;
+    octo_time_ns now;
+    octo_index snapshot; /* The running node has answered this. It is 0 if nodes are stopped. */
+    uint32_t held;       /* This counts the maps, locks and open disks. */
+    octo_node_id locked;
+    char open[PATH_BYTES]; /* This directory is open as a disk. */
+    uint32_t queue[DISK_QUEUE_MAX], queued, completed;
+    /* The kernel of a command has shown these. */
+    struct octo_history_prefix logs[OCTO_SIM_NODES_MAX + 1];
+    struct octo_members members;
+};
+
+static inline uint64_t backups_bits(uint64_t bits, uint32_t choice)
+{
+    return octo_mix(bits + octo_mix(choice + 1));
+}
+
+/* ---- files.c --------------------------------------------------------------------------------- */
+
+/* files_name writes the name that a kernel's file has on a real disk. */
+void files_name(char name[PATH_BYTES], struct octo_file file);
+struct place files_place(struct backups *backups, const char *path);
+
+/* files_in_use returns true if a process runs on the disk. An operation would disturb that process,
+ * so the functions below read the durable image instead. */
+bool files_in_use(const struct backups *backups, const struct place *place);
+
+/* These work on the kernel's file at a place. files_execute sets op->length to the result.
+ * files_read may read less than *size, and reads nothing only at the end of the file. files_list
+ * lists the files of that kind. */
+enum octo_err files_execute(struct backups *backups, const struct place *place,
+                            struct octo_disk_op *op, uint8_t *into);
+enum octo_err files_execute_kind(struct backups *backups, const struct place *place, uint8_t kind);
+enum octo_err files_read(struct backups *backups, const struct place *place, uint64_t offset,
+                         uint8_t *bytes, uint32_t *size);
+uint32_t files_list(struct backups *backups, const struct place *place,
+                    uint32_t numbers[LISTED_MAX]);
+
+/* These work on files in memory. files_create returns an existing file unchanged, but as not
+ * synced. files_name_in returns the name of a file that is directly in the directory, or NULL. */
+struct plain_file *files_create(struct backups *backups, const char *path);
+void files_resize(struct backups *backups, struct plain_file *file, uint64_t size);
+const char *files_name_in(const struct plain_file *file, const char *directory);
+void files_names_sync(struct backups *backups, const char *directory);
+
+/* files_find returns the file in memory that exists under a path, or NULL. */
+struct plain_file *files_find(struct backups *backups, const char *path);
+
+/* files_directory writes the path of a machine's directory, and returns it. */
+const char *files_directory(char path[PATH_BYTES], octo_node_id machine);
+
+/* These end a command's use of a machine's disk. files_power_loss also loses some of what was not
+ * synced, and files_wipe empties the directory. */
+void files_release(struct backups *backups, octo_node_id machine);
+void files_power_loss(struct backups *backups, octo_node_id machine);
+void files_wipe(struct backups *backups, octo_node_id machine);
+
+/* files_count counts the files of a kernel in a machine's directory. */
+uint32_t files_count(struct backups *backups, octo_node_id machine);
+
+/* ---- calls.c --------------------------------------------------------------------------------- */
+
+extern const struct octo_storage_calls files_calls;
+struct octo_heap files_heap(struct backups *backups);
+
+/* ---- commands.c ------------------------------------------------------------------------------ */
+
+struct backups *backups_of(struct octo_world *world);
+
+/* command_run runs a command, and checks that it releases what it takes. A fault may interrupt it,
+ * in which case `faulted` is set. After a power loss the result is IO. */
+typedef enum octo_err command_function(const struct octo_storage *storage, void *arguments);
+enum octo_err command_run(struct backups *backups, enum command_fault fault, uint64_t bits,
+                          command_function *function, void *arguments);
+
+/* command_fault_of selects a fault, or none. */
+enum command_fault command_fault_of(const struct octo_world *world, uint64_t bits);
+
+/* backups_break records a violation, ends the run and returns false. */
+__attribute__((format(printf, 2, 3))) bool backups_break(struct backups *backups,
+                                                         const char *format, ...);
+
+/* backups_adopt reads a machine's directory into its settings, as a starting process would. */
+bool backups_adopt(struct backups *backups, octo_node_id machine);
+
+#endif
