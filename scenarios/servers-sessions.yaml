@@ -1,0 +1,18 @@
+# The clients need more sessions than the cluster holds, and servers that are killed leave theirs
+# behind until they expire. A request that is refused for that reason must never take effect.
+name: servers-sessions
+summary: Whole servers with 40 clients and a table of 6 sessions
+host: server
+nodes: 3
+operations: 600
+mix: none
+faults:
+  kill: on
+  connection-reset: on
+clients:
+  count: 40
+storage:
+  sessions: 6
+require:
+  sessions-full: 5 in 5 seeds
+  session-opened: 1
