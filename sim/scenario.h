@@ -83,7 +83,7 @@ bool octo_scenario_seeds(uint32_t default_count, uint32_t *count,
                          char error[OCTO_SCENARIO_ERROR_BYTES]) OCTO_MUST_USE;
 
 /* This is the host of a command line without a scenario, a plan or --host. */
-#define OCTO_SIM_HOST_USUAL OCTO_SIM_HOST_KERNEL
+#define OCTO_SIM_HOST_USUAL OCTO_SIM_HOST_DRAWN
 
 /* octo_sim_host_text returns "kernel", "server" or "any", or "unknown" for an invalid value. */
 const char *octo_sim_host_text(enum octo_sim_host host);

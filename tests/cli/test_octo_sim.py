@@ -14,8 +14,9 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 PROGRAM = ""
+HOSTS = ("kernel", "server")
 SMALL = ["--nodes", "3", "--ops", "60"]
-FIELDS = {"seed": int, "nodes": int, "scenario": str, "ops": int, "build": str, "verdict": str,
+FIELDS = {"seed": int, "nodes": int, "scenario": str, "host": str, "ops": int, "build": str, "verdict": str,
           "replay": str, "hash": str, "events": int, "virtual_ns": int, "wall_ns": int,
           "acked": int, "failed": int, "unknown": int, "elections": int, "crashes": int,
           "impaired": int, "lies_told": int, "lies_ended": int,
@@ -85,6 +86,11 @@ BAD_USAGE = [
     (["--check-determinism", "--trace", "x"], "--trace"),
     (["--check-determinism", "--html", "x"], "--html"),
     (["--dump", "1", "--json"], "--json"),
+    (["--host", "both"], "kernel, server or any"),
+    (["--replay", "x", "--host", "kernel"], "--replay"),
+    (["--host", "server", "--unbounded"], "'unbounded' needs the host 'kernel'"),
+    (["--scenario", "node-requests", "--host", "server"], " needs the host 'kernel'"),
+    (["--scenario", "servers-allocations", "--host", "kernel"], "'connection-reset' needs the host 'server'"),
     (["--ops", "0"], "1 to 100000"),
     (["--ops", "100001"], "1 to 100000"),
     (["--faults", "some"], "swarm, none, all or disk"),
@@ -161,7 +167,7 @@ class Usage(unittest.TestCase):
         for word in ("0", "1", "2", "3", "4"):
             self.assertRegex(done.stdout, rf"(?s)Exit status.*\b{word} ")
         self.assertEqual(help_flags(), {
-            "--seed", "--seeds", "--keep-going", "--scenario", "--list-scenarios", "--nodes", "--ops", "--faults",
+            "--seed", "--seeds", "--keep-going", "--scenario", "--list-scenarios", "--host", "--nodes", "--ops", "--faults",
             "--io-errors", "--crash-cycles", "--machine-memory", "--unbounded", "--trace", "--html", "--record", "--replay", "--strict",
             "--until", "--dump", "--check-determinism", "--json", "--quiet", "--help", "--version"})
 
@@ -191,7 +197,7 @@ class Runs(unittest.TestCase):
         done = sim("--seed", 42, *SMALL)
         self.assertIn(done.returncode, (0, 1, 4))
         first = done.stdout.splitlines()[0]
-        self.assertRegex(first, r"^seed 42: (ok|broken|undecided).*\(3 nodes, 60 operations\)$")
+        self.assertRegex(first, r"^seed 42: (ok|broken|undecided).*\(3 (nodes|servers), 60 operations\)$")
         for label in ("events ", "elections", "crashes", "restarts", "impaired nodes",
                       "sectors that lied", "faults", "acknowledged",
                       "failed", "unknown", "virtual time", "wall time", "events per second"):
@@ -263,6 +269,56 @@ class Runs(unittest.TestCase):
             self.assertEqual(run["nodes"], nodes)
 
 
+class Hosts(unittest.TestCase):
+    def test_over_half_of_the_default_seeds_run_servers(self):
+        done = sim("--seeds", "1..200", "--nodes", 1, "--ops", 5, "--faults", "none", "--json", "--keep-going")
+        *runs, last = map(json.loads, done.stdout.splitlines())
+        hosts = [run["host"] for run in runs]
+        self.assertEqual((set(hosts), last["host"], len(hosts)), ({"kernel", "server"}, "any", 200))
+        self.assertEqual(last["server_runs"], hosts.count("server"))
+        self.assertGreater(last["server_runs"], 100)
+
+    def test_naming_a_host(self):
+        for seed in range(1, 7):
+            _, drawn = run_json("--seed", seed, *SMALL)
+            for host in HOSTS:
+                _, named = run_json("--seed", seed, *SMALL, "--host", host)
+                self.assertEqual(named["host"], host)
+                self.assertEqual(named["hash"] == drawn["hash"], host == drawn["host"])
+                again = subprocess.run(named["replay"] + " --json", shell=True, text=True, capture_output=True)
+                self.assertEqual(json.loads(again.stdout)["hash"], named["hash"])
+
+    def test_a_flag_that_needs_the_kernel_selects_it(self):
+        *runs, _ = map(json.loads, sim("--seeds", "1..8", *SMALL, "--unbounded", "--json").stdout.splitlines())
+        self.assertEqual({run["host"] for run in runs}, {"kernel"})
+
+    def test_a_plan_keeps_its_host_whatever_its_scenario_says(self):
+        with tempfile.TemporaryDirectory() as folder:
+            scenario, plan = pathlib.Path(folder) / "own.yaml", pathlib.Path(folder) / "run.plan"
+            for key, unnamed in ("", "kernel"), ("host: server\n", "server"), ("host: any\n", "kernel"):
+                scenario.write_text(f"name: own\nsummary: A test\nnodes: 3\noperations: 30\n{key}")
+                for host in HOSTS:
+                    _, run = run_json("--scenario", scenario, "--seed", 2, "--host", host, "--record", plan)
+                    status, again = run_json("--replay", plan, "--strict")
+                    self.assertEqual((status, again["host"], again["hash"]), (0, host, run["hash"]))
+                for seed in range(1, 5):
+                    plan.write_text(f"octo-plan 2\nscenario {scenario}\nseed {seed}\n")
+                    self.assertEqual(run_json("--replay", plan)[1]["host"], unnamed)
+
+    def test_a_scenario_sets_the_size_of_the_session_table(self):
+        with tempfile.TemporaryDirectory() as folder:
+            scenario = pathlib.Path(folder) / "own.yaml"
+            for host in HOSTS:
+                failed = {}
+                for sessions in 4, 200:
+                    scenario.write_text(f"name: own\nsummary: A test\nhost: {host}\nnodes: 3\noperations: 200\n"
+                                        f"mix: none\nclients:\n  count: 30\nstorage:\n  sessions: {sessions}\n")
+                    done = sim("--scenario", scenario, "--seeds", "1..6", "--json")
+                    self.assertEqual(done.returncode, 0, done.stdout)
+                    failed[sessions] = json.loads(done.stdout.splitlines()[-1])["marks"]["sessions-full"]
+                self.assertEqual((failed[4] > 0, failed[200]), (True, 0), host)
+
+
 class Traces(unittest.TestCase):
     def test_trace_file(self):
         with tempfile.TemporaryDirectory() as folder:
@@ -332,7 +388,8 @@ class Plans(unittest.TestCase):
         self.plan = pathlib.Path(folder.name) / "run.plan"
 
     def test_a_recording_replays_to_the_same_hash(self):
-        for flags in ([], ["--faults", "all"], ["--faults", "disk", "--io-errors", "10"],
+        for flags in (*(["--host", host, "--faults", mix] for host in HOSTS for mix in ("swarm", "all")),
+                      ["--faults", "disk", "--io-errors", "10"],
                       ["--crash-cycles", "2"], ["--unbounded", "--faults", "disk"]):
             _, run = run_json("--seed", 11, *SMALL, *flags, "--record", self.plan)
             _, again = run_json("--replay", self.plan)
@@ -354,6 +411,8 @@ class Plans(unittest.TestCase):
 
     def test_a_bad_plan_is_refused(self):
         for text, wants in (("octo-plan 9\n", f"{self.plan}:1: expected 'octo-plan 1'"),
+                            ("octo-plan 2\nhost any\n", f"{self.plan}:2: host wants kernel or server"),
+                            ("octo-plan 2\nhost server\nunbounded 1\n", "needs the host 'kernel'"),
                             ("octo-plan 1\nnodes 0\n", f"{self.plan}:2: nodes wants")):
             self.plan.write_text(text)
             done = sim("--replay", self.plan)

@@ -95,6 +95,24 @@ class Runs(unittest.TestCase):
         self.assertEqual(run(VIEW, trace, "--perfetto", out).returncode, 0)
         self.assertIn('"name":"n15"', out.read_text())
 
+    def test_a_run_of_servers(self):
+        trace, page = self.folder / "run.trace", self.folder / "run.html"
+        (self.folder / "own.yaml").write_text("name: own\nsummary: A test\nhost: server\nnodes: 3\noperations: 60\n"
+                                              "mix: none\nfaults:\n  terminate: on\n  operator-status: on\n"
+                                              "require:\n  terminate: 1\n  operator-status: 1\n")
+        done = run(SIM, "--scenario", self.folder / "own.yaml", "--seed", 1, "--trace", trace, "--html", page)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        lines, made = trace.read_text().splitlines(), Page(page.read_text())
+        self.assertTrue(made.head["command"].endswith(" --host server"))
+        self.assertEqual(len(made["line.time"]), len(lines))
+        heard = [number for number, line in enumerate(lines) if line[36:].startswith(" message ")]
+        self.assertEqual(sorted(number for number in made["message.arrived_line"] if number != NONE), heard)
+        self.assertNotIn("duplicate", made.words("fate", "message.fate"))
+        marks = made.words("mark", "mark.kind")
+        self.assertEqual(marks.count("exit"), sum(line[36:].startswith("   exit ") for line in lines))
+        for mark in "exit", "terminate", "admin: status", "elected":
+            self.assertIn(mark, marks)
+
     def test_traces_as_people_save_them(self):
         trace = run(SIM, "--seed", 7, "--nodes", 1, "--ops", 3, "--trace", "-").stdout
         plain = Page(run(VIEW, "-", input=trace).stdout)

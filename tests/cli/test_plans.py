@@ -37,17 +37,17 @@ class Case(unittest.TestCase):
         self.assertTrue(done.stdout, done.stderr)
         return done.returncode, json.loads(done.stdout)
 
-    def failing_seed(self, letters, why=""):
+    def failing_seed(self, letters, why="", host="any"):
         for seed in range(1, 100):
-            run = json.loads(self.start(letters, "--seed", seed, "--nodes", 3, "--json").stdout)
+            run = json.loads(self.start(letters, "--seed", seed, "--nodes", 3, "--host", host, "--json").stdout)
             if run["verdict"] == "broken" and re.search(why, run["why"]):
                 return seed
         self.fail(f"no seed fails with {letters}: {why}")
 
-    def minimize(self, letters, why="", *words):
+    def minimize(self, letters, why="", *words, host="any"):
         """Returns the `op` lines. The search ends by itself, so the speed of the host does not matter."""
-        done = self.start(letters, "min", "--seed", self.failing_seed(letters, why), "--nodes", 3, "--for", 0,
-                          "-o", self.plan, *words)
+        done = self.start(letters, "min", "--seed", self.failing_seed(letters, why, host), "--nodes", 3, "--for", 0,
+                          "--host", host, "-o", self.plan, *words)
         self.assertEqual((done.returncode, done.stderr), (0, ""))
         text = self.plan.read_text()
         self.assertNotIn("bits=", text)
@@ -67,12 +67,17 @@ class Minimizing(Case):
                 fixed = "T" if "T" in letters else ""
                 self.assertEqual(self.replay(fixed, "--strict")[0], 0)
 
+    def test_a_run_of_servers_stays_one(self):
+        self.assertLessEqual(len(self.minimize("d", host="server")), 4)
+        status, run = self.replay("", "--strict")
+        self.assertEqual((status, run["host"], run["nodes"]), (0, "server", 1))
+
     def test_a_command_that_needs_a_long_history_is_replaced(self):
         self.assertLessEqual(len(self.minimize("c", r"move #\d ([7-9]|1\d):")), 6)
 
     def test_it_stays_with_the_rarer_bug(self):
         # The other bugs need fewer commands. One is in another command, and one in the same.
-        operations = self.minimize("edz", r"drain #\d 1\d\d: 1;")
+        operations = self.minimize("edz", r"drain #\d 1\d\d: 1;", host="kernel")
         self.assertLessEqual(len(operations), 6)
         self.assertEqual(self.replay("e")[0], 1)
         self.assertEqual(self.replay("dz")[0], 0)
@@ -183,6 +188,9 @@ class Writing(Case):
         example = re.search(r"```\n(octo-plan 2\nnodes 3\n.*?)```", (ROOT / "docs/plans.md").read_text(), re.S)[1]
         status, run = self.replay(None, "--strict", text=example)
         self.assertEqual((status, run["acked"], run["crashes"]), (0, example.count("\nop "), 1))
+        status, run = self.replay(None, "--strict", text=example.replace("\n", "\nhost server\n", 1))
+        self.assertEqual((status, run["host"], run["crashes"]), (0, "server", 1))
+        self.assertEqual(run["acked"] + run["failed"] + run["unknown"], example.count("\nop "))
 
 
 if __name__ == "__main__":

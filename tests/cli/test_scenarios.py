@@ -194,9 +194,9 @@ class BuiltIn(unittest.TestCase):
         self.assertEqual(len(hashes), 1)
 
     def test_reference_and_swarm_are_the_mixes(self):
-        for name, mix in (("reference", "all"), ("swarm", "swarm")):
+        for name, mix, host in (("reference", "all", "kernel"), ("swarm", "swarm", "kernel"), ("servers", "swarm", "server")):
             self.assertEqual(run_json("--scenario", name, "--seed", 4)["hash"],
-                             run_json("--faults", mix, "--seed", 4)["hash"])
+                             run_json("--faults", mix, "--seed", 4, "--host", host)["hash"])
 
     def test_results_are_forgotten_in_most_runs(self):
         """Not in each: where answers come late only, a client's last result is still there."""
