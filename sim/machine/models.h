@@ -1,5 +1,5 @@
 /* What a machine's answers are compared with: its model, of the whole or of each part by itself
- * (sim/machine_tests.h). Private to own.c.
+ * (sim/machine_tests.h). Private to user_checks.c.
  */
 #ifndef OCTO_SIM_MACHINE_MODELS_H
 #define OCTO_SIM_MACHINE_MODELS_H

@@ -132,7 +132,7 @@ void replicas_survey(struct octo_world *world, struct octo_quorums *quorums)
     quorums->members = (uint16_t)octo_oracles_quorums(replicas_of(world)->oracles, quorums->sets);
     quorums->candidates = quorums->sets[0];
     /* Without pre-vote or check-quorum, one faulty node can disrupt all others. */
-    if ((drawing_unjudged(world) >> OCTO_PROPERTY_AVAILABILITY & 1) != 0)
+    if ((replicas_unjudged(world) >> OCTO_PROPERTY_AVAILABILITY & 1) != 0)
         quorums->candidates = 0;
     /* Only a node that the fault budget allows to lose data can be recovering. */
     for (uint32_t set = world->ledger.impaired; set != 0; set &= set - 1) {

@@ -1,4 +1,4 @@
-/* This selects the engine that runs a world. */
+/* This selects the engine that runs a world, and the transport between its nodes. */
 #include "sim/octo/replicas.h"
 
 #define HOST_SALT  0x686f73746b696e64ull /* "hostkind" */
@@ -29,4 +29,16 @@ size_t octo_world_bytes(const struct octo_sim_options *options)
         return world_bytes(engine_for(options->host), options);
     return octo_max_u64(world_bytes(engine_for(OCTO_SIM_HOST_KERNEL), options),
                         world_bytes(engine_for(OCTO_SIM_HOST_SERVER), options));
+}
+
+static const struct octo_transport *registered;
+
+void octo_sim_transport_use(const struct octo_transport *transport)
+{
+    registered = transport;
+}
+
+const struct octo_transport *octo_sim_transport(void)
+{
+    return registered;
 }

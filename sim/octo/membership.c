@@ -119,7 +119,7 @@ static void trace_number(const struct octo_oracles *oracles, struct octo_trace *
         trace->words[word - 1] = octo_oracles_node(oracles, (octo_node_id)trace->words[word - 1]);
 }
 
-void churn_number(const struct octo_oracles *oracles, struct octo_effects *effects)
+void effects_renumber(const struct octo_oracles *oracles, struct octo_effects *effects)
 {
     for (uint32_t i = 0; i < effects->count; i++) {
         struct octo_effect *effect = &effects->items[i];

@@ -158,7 +158,7 @@ __attribute__((noinline)) static const struct octo_effects *renumber(
         copy->count = effects->count;
         copy->deadline = effects->deadline;
     }
-    churn_number(replicas->oracles, copy);
+    effects_renumber(replicas->oracles, copy);
     return copy;
 }
 

@@ -90,7 +90,7 @@ static bool oracles_make(struct octo_world *world)
         .machine_memory_bytes = config->machine_memory_bytes,
         .sessions_max = config->sessions_max,
         .result_bytes_max = config->result_bytes_max,
-        .unjudged = world->options.tuning.unjudged | drawing_unjudged(world),
+        .unjudged = world->options.tuning.unjudged | replicas_unjudged(world),
         .reads_max = config->reads_max,
         .election_ns = config->election_timeout_ns,
     };

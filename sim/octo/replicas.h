@@ -199,12 +199,12 @@ void text_answer(const struct octo_world *world, octo_node_id id, uint64_t read,
 void replicas_draw(struct octo_world *world);
 void churn_draw(struct octo_world *world);
 void room_draw(struct octo_world *world);
-/* drawing_unjudged returns the set of properties that the configuration does not promise. */
-uint32_t drawing_unjudged(const struct octo_world *world);
+/* replicas_unjudged returns the set of properties that the configuration does not promise. */
+uint32_t replicas_unjudged(const struct octo_world *world);
 
 struct octo_images replicas_images(struct octo_world *world);
-/* churn_number replaces the node IDs in effects by host numbers. */
-void churn_number(const struct octo_oracles *oracles, struct octo_effects *effects);
+/* effects_renumber replaces the node IDs in effects by host numbers. */
+void effects_renumber(const struct octo_oracles *oracles, struct octo_effects *effects);
 /* room_halted judges a halt for lack of capacity. It returns false for any other reason. */
 bool room_halted(struct octo_world *world, octo_node_id id, enum octo_err reason);
 

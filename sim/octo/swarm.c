@@ -120,7 +120,7 @@ static void draw_guards(struct octo_world *world)
     }
 }
 
-uint32_t drawing_unjudged(const struct octo_world *world)
+uint32_t replicas_unjudged(const struct octo_world *world)
 {
     if (replicas_of(world)->config.pre_vote && replicas_of(world)->config.check_quorum)
         return 0;

@@ -84,7 +84,7 @@ static uint64_t seeded_bits(const struct octo_world *world, const struct octo_ke
     return octo_base_seeded(world->options.seed ^ (other ? world->plan->luck : 0), key);
 }
 
-/* Whether other lines of the recording describe this decision. workload.c records commands. */
+/* Whether other lines of the recording describe this decision. commands.c records commands. */
 static bool recorded_elsewhere(const struct octo_key *key, uint8_t fault)
 {
     const enum octo_plan_form form = recorder->form;

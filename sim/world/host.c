@@ -1,4 +1,4 @@
-/* Hosts: a node's life (boot, steps, crash, pause), its clock and its timer. */
+/* This starts, stops and pauses the nodes, and keeps their clocks and timers. */
 #include "sim/world/world.h"
 
 #define CLOCK_START_NS OCTO_SECOND /* so that no clock begins at 0 or runs back below it */

@@ -1,4 +1,4 @@
-/* The world: made in one block, stepped item by item, copied whole. */
+/* This creates a world in one block, steps it item by item, and copies it. */
 #include "sim/machine/guard.h"
 #include "sim/world/network.h"
 #include "sim/world/poison.h"

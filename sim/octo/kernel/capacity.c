@@ -5,12 +5,12 @@
 #define RESTART_NS (50 * OCTO_MS)  /* A node is down for this long. */
 #define EACH_NS    (400 * OCTO_MS) /* This is the time from one node to the next. */
 
-void room_begin(struct octo_world *world)
+void capacity_begin(struct octo_world *world)
 {
     const octo_time_ns from = replicas_of(world)->room_from_ns;
 
     for (octo_node_id id = 1; from != 0 && id <= world->options.node_count; id++)
-        world_at(world, from + id * EACH_NS, OCTO_ITEM_ROOM, id, 0);
+        world_at(world, from + id * EACH_NS, OCTO_ITEM_CAPACITY, id, 0);
 }
 
 /* Less than all by a part that is this node's own. */
@@ -26,7 +26,7 @@ static void config_apart(const struct octo_world *world, struct octo_config *con
         (uint32_t)(config->machine_memory_bytes * part / 1000000 / 64 * 64);
 }
 
-struct octo_config room_config(const struct octo_world *world, octo_node_id id)
+struct octo_config capacity_config(const struct octo_world *world, octo_node_id id)
 {
     struct octo_config config = replicas_of(world)->config;
 
@@ -47,7 +47,7 @@ struct octo_config room_config(const struct octo_world *world, octo_node_id id)
 }
 
 /* The last one is restarted, starts, and a leader says so in the log. */
-bool room_rises(const struct octo_world *world)
+bool capacity_rises(const struct octo_world *world)
 {
     const octo_time_ns from = replicas_of(world)->room_from_ns;
 
@@ -55,12 +55,12 @@ bool room_rises(const struct octo_world *world)
            world->now < from + (world->options.node_count + 2) * EACH_NS;
 }
 
-void room_item(struct octo_world *world, octo_node_id id)
+void capacity_item(struct octo_world *world, octo_node_id id)
 {
     const struct octo_host_node *host = &world->hosts[id];
 
     if (world->lull.on) {
-        world_at(world, world->now + EACH_NS, OCTO_ITEM_ROOM, id, 0);
+        world_at(world, world->now + EACH_NS, OCTO_ITEM_CAPACITY, id, 0);
         return;
     }
     if (!host->up || !host->formatted || world_healed(world))

@@ -1,5 +1,5 @@
-/* What clients do: think, ask, follow hints, try again, give up, crash; and what they tell the
- * oracles. */
+/* A client of bare kernels waits, sends, follows hints, retries, gives up or crashes. It reports
+ * each operation to the oracles. */
 #include "sim/workload/user_commands.h"
 #include "sim/octo/kernel/engine.h"
 
@@ -399,7 +399,7 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
         availability_answered(world, number);
         if (client->opening)
             opening_end(world, number);
-        else if (!room_rises(world) && !waits_for_place(world, client)) /* else it asks again */
+        else if (!capacity_rises(world) && !waits_for_place(world, client)) /* else it asks again */
             hears_refusal(world, number,
                           only || (replicas_of(world)->open_ppm == 0 &&
                                    replicas_of(world)->room_from_ns == 0));

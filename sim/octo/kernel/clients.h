@@ -5,25 +5,24 @@
 
 #include "sim/workload/clients.h"
 
-/* A request or a reply on its way. */
+/* This is a request or a reply in transit. */
 struct client_packet {
-    octo_client_id session; /* as the client calls it */
-    octo_client_id opened;  /* the id that the cluster gave it; reply to `opens`: has given */
-    bool opens;             /* the request for it */
-    bool closes;            /* the request to forget it */
+    octo_client_id session; /* This is the client's own name for its session. */
+    octo_client_id opened;  /* The cluster gave the session this ID. */
+    bool opens, closes;     /* The request opens or closes the session. */
     uint64_t sequence;
-    uint64_t random, choice; /* request: its command */
-    struct octo_key key;     /* of the last decision before it was filled in: for the queue */
-    uint8_t *result;         /* reply: result_short, or a buffer of packets->large */
+    uint64_t random, choice; /* The command of a request is generated from these. */
+    struct octo_key key;     /* This orders the packet among simultaneous items. */
+    uint8_t *result;         /* This points to result_short or to a large buffer of the pool. */
     uint32_t size;
     enum octo_err status;
     octo_node_id node, leader;
-    octo_index index; /* reply to a read: of the state that gave it, and at which log time */
+    octo_index index; /* A read was answered from the state at this index and log time. */
     octo_time_ns time;
-    uint32_t operation; /* of a read */
+    uint32_t operation; /* This is set for a read. */
     bool read;
-    bool waits;     /* a read that node `node` has taken */
-    bool abandoned; /* no answer: the node leads no more */
+    bool waits;     /* `node` has accepted this read and has not answered it. */
+    bool abandoned; /* The node has lost its leadership and will not answer. */
     uint32_t next_free;
     uint8_t result_short[64];
 };
@@ -33,9 +32,9 @@ struct client_packet {
 
 struct client_packets {
     struct client_packet *chunks[PACKETS_CHUNKS];
-    uint32_t count; /* slots ever used */
+    uint32_t count; /* This many slots have been used. */
     uint32_t free_slot;
-    uint8_t *free_large; /* the first bytes of a free buffer point at the next one */
+    uint8_t *free_large; /* A free buffer begins with a pointer to the next one. */
 };
 
 /* clients_begin starts the clients, and clients_continue wakes those that ran out of operations. */
@@ -62,21 +61,19 @@ void clients_forgotten(struct octo_world *world, octo_node_id node);
  * is made. */
 struct octo_buffer clients_read_command(const struct octo_world *world, uint64_t id);
 
-/* client_hears takes the answer that reached client number `number`. */
+/* client_hears delivers a reply to a client. */
 void client_hears(struct octo_world *world, uint32_t number, const struct client_packet *packet);
 
-/* packets.c: the present attempt of client number `number` goes to its target, `late` beyond the
- * usual; copy says that it is the second of two. */
-void packets_request(struct octo_world *world, uint32_t number, bool copy, octo_time_ns late);
-/* packets_aside: the present attempt, a read, goes to another node, too. */
-void packets_aside(struct octo_world *world, uint32_t number, octo_node_id node);
 void packets_init(struct client_packets *packets);
-
-/* Client number n has sessions n + 1, n + 1001, n + 2001 … */
-#define CLIENT_SESSION_STEP 1000u
-
-/* packets_close has node `target` of client number `number` forget its opened session. */
+/* packets_request sends the client's current attempt to its target, with an extra delay of `late`.
+ * `copy` marks a duplicate. packets_aside sends a read to a second node as well. packets_close asks
+ * the target to close the client's session. */
+void packets_request(struct octo_world *world, uint32_t number, bool copy, octo_time_ns late);
+void packets_aside(struct octo_world *world, uint32_t number, octo_node_id node);
 void packets_close(struct octo_world *world, uint32_t number);
+
+/* Client number n has the sessions n + 1, n + 1001, n + 2001 and so on. */
+#define CLIENT_SESSION_STEP 1000u
 
 static inline uint32_t client_number(octo_client_id session)
 {

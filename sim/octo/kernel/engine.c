@@ -48,8 +48,8 @@ static bool engine_create(struct octo_world *world)
     replicas->read_command = clients_read_command;
     packets_init(&kernel->packets);
     network_reserve(world, replicas->config.message_bytes_max);
-    churn_begin(world);
-    room_begin(world);
+    membership_begin(world);
+    capacity_begin(world);
     leadership_begin(world);
     if (!streams_create(world) || !rpc_create(world) || !replicas_create(world) ||
         !shipping_create(world))
@@ -216,7 +216,7 @@ static void engine_start(struct octo_world *world, octo_node_id id)
 {
     struct kernel_host *const own = &kernel_of(world)->hosts[id];
     struct octo_host_node *const host = &world->hosts[id];
-    const struct octo_config config = room_config(world, id);
+    const struct octo_config config = capacity_config(world, id);
     const struct octo_release *const release = upgrade_release(world, id);
     struct octo_node *node = NULL;
 
@@ -278,14 +278,14 @@ static void engine_item(struct octo_world *world, const struct octo_item *item)
     case OCTO_ITEM_REPLY:
         clients_reply_arrives(world, item->subject);
         return;
-    case OCTO_ITEM_CHURN:
-        churn_item(world, item->token);
+    case OCTO_ITEM_MEMBERSHIP:
+        membership_item(world, item->token);
         return;
     case OCTO_ITEM_RECEIVING:
         receiving_item(world, (octo_node_id)item->token, item->subject);
         return;
-    case OCTO_ITEM_ROOM:
-        room_item(world, item->subject);
+    case OCTO_ITEM_CAPACITY:
+        capacity_item(world, item->subject);
         return;
     case OCTO_ITEM_STREAM:
         streams_item(world, item);

@@ -12,12 +12,12 @@ enum kernel_item_kind {
     OCTO_ITEM_REPLY = 8,       /* subject = the slot of a reply that arrives */
     OCTO_ITEM_STREAM = 12,     /* subject = 2 * connection + sending end, token = generation */
     OCTO_ITEM_ENDPOINT = 13,   /* subject = node whose transport is due, token = generation */
-    OCTO_ITEM_ROOM = 14,       /* subject = node that restarts with more capacity */
+    OCTO_ITEM_CAPACITY = 14,   /* subject = node that restarts with more capacity */
     OCTO_ITEM_SHIP_JOB = 17,   /* subject = node, token = incarnation << 40 | job << 8 | place */
     OCTO_ITEM_SHIP_TIMER = 18, /* subject = node and token = generation, or 0 and a new cargo */
     OCTO_ITEM_RPC = 19,        /* subject = node that sends requests, token = generation */
     OCTO_ITEM_LEAD = 20,       /* subject = count, token = LEAD_TRANSFERS or LEAD_CAMPAIGNS */
-    OCTO_ITEM_CHURN = 21,      /* token = the number of a membership change */
+    OCTO_ITEM_MEMBERSHIP = 21, /* token = the number of a membership change */
     OCTO_ITEM_RECEIVING = 22,  /* subject = receiver on a slow link, token = sender */
 };
 
@@ -49,20 +49,20 @@ void kernel_step(struct octo_world *world, octo_node_id id, struct octo_event *e
 /* In each of the following parts, _begin queues the first item and _item handles one. */
 
 /* membership.c */
-void churn_begin(struct octo_world *world);
-void churn_item(struct octo_world *world, uint64_t turn);
+void membership_begin(struct octo_world *world);
+void membership_item(struct octo_world *world, uint64_t turn);
 
 /* leadership.c. leadership_follower_reads returns true if the client reads at a fixed node. */
 void leadership_begin(struct octo_world *world);
 void leadership_item(struct octo_world *world, uint32_t number, uint64_t what);
 bool leadership_follower_reads(const struct octo_world *world, uint32_t client);
 
-/* capacity.c. room_config returns the configuration with which a node starts now. room_rises
- * returns true if the limits in force are about to rise. */
-void room_begin(struct octo_world *world);
-void room_item(struct octo_world *world, octo_node_id id);
-struct octo_config room_config(const struct octo_world *world, octo_node_id id);
-bool room_rises(const struct octo_world *world);
+/* capacity.c. capacity_config returns the configuration with which a node starts now.
+ * capacity_rises returns true if the limits in force are about to rise. */
+void capacity_begin(struct octo_world *world);
+void capacity_item(struct octo_world *world, octo_node_id id);
+struct octo_config capacity_config(const struct octo_world *world, octo_node_id id);
+bool capacity_rises(const struct octo_world *world);
 
 /* upgrade.c. upgrade_begin makes the founders outdated if the scenario says so. upgrade_release
  * returns the kernel with which a node starts now. upgrade_possible returns true if each node of

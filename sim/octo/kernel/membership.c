@@ -23,13 +23,13 @@ static uint64_t churn_bits(struct octo_world *world, uint8_t detail, uint64_t tu
     return world_decide(world, &key);
 }
 
-void churn_begin(struct octo_world *world)
+void membership_begin(struct octo_world *world)
 {
     if (!churn_on(world))
         return;
     kernel_of(world)->churn_ns =
         EACH_LEAST_NS + octo_range(churn_bits(world, CHURN_PACE, 0), EACH_MOST_NS - EACH_LEAST_NS);
-    world_at(world, kernel_of(world)->churn_ns, OCTO_ITEM_CHURN, 0, 1);
+    world_at(world, kernel_of(world)->churn_ns, OCTO_ITEM_MEMBERSHIP, 0, 1);
 }
 
 /* ---- One change ------------------------------------------------------------------------------ */
@@ -114,7 +114,7 @@ static void change_ask(struct octo_world *world, octo_node_id leader, uint64_t t
     kernel_step(world, leader, &event);
 }
 
-void churn_item(struct octo_world *world, uint64_t turn)
+void membership_item(struct octo_world *world, uint64_t turn)
 {
     const octo_node_id leader = host_leader(world);
 
@@ -123,5 +123,5 @@ void churn_item(struct octo_world *world, uint64_t turn)
     if (leader != 0 && !host_is_paused(world, leader) && !world->lull.on)
         change_ask(world, leader, turn);
     if (!world->over)
-        world_at(world, world->now + kernel_of(world)->churn_ns, OCTO_ITEM_CHURN, 0, turn + 1);
+        world_at(world, world->now + kernel_of(world)->churn_ns, OCTO_ITEM_MEMBERSHIP, 0, turn + 1);
 }

@@ -83,18 +83,6 @@ struct octo_streams {
     struct segment *free_segments;
 };
 
-static const struct octo_transport *registered;
-
-void octo_sim_transport_use(const struct octo_transport *transport)
-{
-    registered = transport;
-}
-
-const struct octo_transport *octo_sim_transport(void)
-{
-    return registered;
-}
-
 /* ---- Endpoints ------------------------------------------------------------------------------- */
 
 static void draw_bytes(uint64_t seed, uint8_t out[32])
@@ -141,12 +129,12 @@ static uint32_t lanes_of(const struct octo_sim_options *options)
 
 size_t streams_bytes(const struct octo_sim_options *options, const struct octo_config *config)
 {
-    if (!options->transport || registered == NULL)
+    if (!options->transport || octo_sim_transport() == NULL)
         return 0;
-    struct octo_streams streams = {.transport = registered, .lanes = lanes_of(options)};
+    struct octo_streams streams = {.transport = octo_sim_transport(), .lanes = lanes_of(options)};
     keys_make(&streams, options->seed, options->node_count);
     const struct octo_transport_config wanted = endpoint_config(&streams, config, 1);
-    return sizeof streams + options->node_count * (registered->bytes(&wanted) + 4096);
+    return sizeof streams + options->node_count * (octo_sim_transport()->bytes(&wanted) + 4096);
 }
 
 bool streams_create(struct octo_world *world)
@@ -154,18 +142,18 @@ bool streams_create(struct octo_world *world)
     if (!world->options.transport)
         return true;
     struct octo_streams *const streams = octo_arena_alloc(&world->arena, sizeof *streams);
-    if (streams == NULL || registered == NULL)
+    if (streams == NULL || octo_sim_transport() == NULL)
         return false;
     memset(streams, 0, sizeof *streams);
     kernel_of(world)->streams = streams;
-    streams->transport = registered;
+    streams->transport = octo_sim_transport();
     streams->lanes = lanes_of(&world->options);
     keys_make(streams, world->options.seed, world->options.node_count);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         struct host_endpoint *const host = &streams->hosts[id];
         const struct octo_transport_config wanted =
             endpoint_config(streams, &replicas_of(world)->config, id);
-        host->block_bytes = registered->bytes(&wanted);
+        host->block_bytes = octo_sim_transport()->bytes(&wanted);
         octo_assert(host->block_bytes > 0);
         host->block = octo_arena_alloc(&world->arena, host->block_bytes);
         if (host->block == NULL)

@@ -1,8 +1,8 @@
-/* A cluster that is being upgraded: its nodes begin with the kernel of the first release
- * (release/), and a step gives one today's, on the disk that it has.
+/* In an upgrade, the nodes begin with the kernel of the first release (sim/release/). A scenario
+ * step restarts a node with the current kernel on the same disk.
  *
- * That kernel passes over events that it does not know. Where somebody waits for an answer, its
- * host gives one. */
+ * The old kernel ignores events that it does not know. If a client waits for an answer to one, this
+ * file supplies it. */
 #include "sim/octo/kernel/engine.h"
 
 __typeof__(octo_node_bytes) octo_first_node_bytes;
