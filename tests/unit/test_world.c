@@ -1,3 +1,4 @@
+#include "sim/octo/replicas.h"
 #include "sim/sim.h"
 
 #include <criterion/criterion.h>
@@ -48,16 +49,17 @@ Test(world, refuses_options_out_of_range_and_blocks_too_small)
     cr_assert_null(octo_world_create(block, size, &options, &octo_machine_kv));
 }
 
-Test(world, a_run_is_a_function_of_its_options)
+static void check_function_of_options(enum octo_sim_host host)
 {
     static const uint32_t nodes[] = {1, 3, 5, 7};
     for (size_t i = 0; i < sizeof nodes / sizeof nodes[0]; i++) {
-        const struct octo_sim_options options = small(5 + i, nodes[i], OCTO_SIM_FAULTS_ALL);
+        struct octo_sim_options options = small(5 + i, nodes[i], OCTO_SIM_FAULTS_ALL);
+        options.host = host;
         size_t size;
         uint64_t hash[2];
         void *const blocks[2] = {block_map(&options, &size), block_map(&options, &size)};
         for (int k = 0; k < 2; k++) {
-            memset(blocks[k], k == 0 ? 0 : 0xa5, 4u << 20);
+            memset(blocks[k], k == 0 ? 0 : 0xa5, 16u << 20);
             struct octo_world *const world = world_make(blocks[k], size, &options);
             octo_world_run(world, UINT64_MAX);
             cr_assert(octo_world_over(world));
@@ -70,6 +72,12 @@ Test(world, a_run_is_a_function_of_its_options)
         }
         cr_assert_eq(hash[0], hash[1], "%u nodes", nodes[i]);
     }
+}
+
+Test(world, a_run_is_a_function_of_its_options)
+{
+    check_function_of_options(OCTO_SIM_HOST_KERNEL);
+    check_function_of_options(OCTO_SIM_HOST_SERVER);
 }
 
 Test(world, different_seeds_run_differently)
@@ -86,10 +94,11 @@ Test(world, different_seeds_run_differently)
     }
 }
 
-Test(world, goes_on_from_a_copy_as_it_would_have)
+static void check_copies(enum octo_sim_host host)
 {
     static const uint64_t stops[] = {1, 40, 300, 900};
-    const struct octo_sim_options options = small(3, 5, OCTO_SIM_FAULTS_ALL);
+    struct octo_sim_options options = small(3, 5, OCTO_SIM_FAULTS_ALL);
+    options.host = host;
     size_t size;
     void *const block = block_map(&options, &size);
     struct octo_world *world = world_make(block, size, &options);
@@ -99,18 +108,45 @@ Test(world, goes_on_from_a_copy_as_it_would_have)
     for (size_t i = 0; i < sizeof stops / sizeof stops[0]; i++) {
         world = world_make(block, size, &options);
         octo_world_run(world, stops[i]);
-        cr_assert_eq(octo_world_events(world), stops[i]);
+        /* One turn of a server may step its kernel several times. */
+        const uint64_t stopped = octo_world_events(world);
+        cr_assert_geq(stopped, stops[i]);
+        cr_assert_leq(stopped, stops[i] + (host == OCTO_SIM_HOST_SERVER ? 64 : 0));
         const size_t used = octo_world_used(world);
         void *const copy = malloc(used);
         octo_world_save(world, copy);
         octo_world_run(world, UINT64_MAX);
         cr_assert_eq(octo_world_hash(world), hash);
         octo_world_restore(world, copy, used);
-        cr_assert_eq(octo_world_events(world), stops[i]);
+        cr_assert_eq(octo_world_events(world), stopped);
         while (octo_world_step(world))
             continue;
         cr_assert_eq(octo_world_hash(world), hash, "from event %llu", (unsigned long long)stops[i]);
         free(copy);
+    }
+}
+
+Test(world, goes_on_from_a_copy_as_it_would_have)
+{
+    check_copies(OCTO_SIM_HOST_KERNEL);
+    check_copies(OCTO_SIM_HOST_SERVER);
+}
+
+Test(world, servers_have_the_production_switches_whatever_the_seed)
+{
+    struct octo_sim_options options = small(1, 5, OCTO_SIM_FAULTS_SWARM);
+    options.host = OCTO_SIM_HOST_SERVER;
+    size_t size;
+    void *const block = block_map(&options, &size);
+
+    for (options.seed = 1; options.seed <= 100; options.seed++) {
+        const struct octo_config *config = &replicas_of(world_make(block, size, &options))->config;
+        cr_assert(config->gathers && config->batches_overlap && config->limits_from_log);
+        cr_assert(config->pre_vote && config->check_quorum && !config->marker_lazy);
+        cr_assert_eq(config->members_max, OCTO_NODES_MAX);
+        cr_assert_eq(config->sector_bytes, 4096);
+        cr_assert_neq(config->snapshot_window_bytes, 0);
+        cr_assert_neq(config->snapshot_write_bytes, 0);
     }
 }
 
@@ -130,9 +166,10 @@ static void see(void *context, uint64_t event, const char *text)
     seen->longest = strlen(text) > seen->longest ? strlen(text) : seen->longest;
 }
 
-Test(world, watching_changes_nothing)
+static void check_watching(enum octo_sim_host host)
 {
-    const struct octo_sim_options options = small(9, 3, OCTO_SIM_FAULTS_ALL);
+    struct octo_sim_options options = small(9, 3, OCTO_SIM_FAULTS_ALL);
+    options.host = host;
     size_t size;
     void *const block = block_map(&options, &size);
     struct octo_world *world = world_make(block, size, &options);
@@ -154,6 +191,12 @@ Test(world, watching_changes_nothing)
     for (octo_node_id id = 1; id <= options.node_count; id++)
         octo_world_dump(world, id, &picture);
     cr_assert_gt(dumped.lines, 3 * options.node_count);
+}
+
+Test(world, watching_changes_nothing)
+{
+    check_watching(OCTO_SIM_HOST_KERNEL);
+    check_watching(OCTO_SIM_HOST_SERVER);
 }
 
 static void apply_badly(struct octo_machine_context *context, const uint8_t *command, uint32_t size,
