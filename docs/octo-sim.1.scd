@@ -161,7 +161,8 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 
 *--until* _EVENT_
 	Stop after this event: 1 to 18446744073709551615. If no property has been
-	violated by then, the verdict is *ok* up to that event.
+	violated by then, the verdict is *ok* up to that event. A server first
+	finishes its turn, which may take a few more events.
 
 *--dump* _NODE_
 	Print the state of this node (role, term, vote, log and disk) at the event given

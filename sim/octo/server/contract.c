@@ -86,6 +86,8 @@ void contract_emitted(struct machine *machine, const struct octo_server_effect *
 
     if (effect->kind == OCTO_SERVER_OPEN)
         open_judge(machine);
+    else if (effect->kind == OCTO_SERVER_LISTEN)
+        process->contract.listen_pending = true;
     else if (effect->kind == OCTO_SERVER_LEADER)
         process->contract.leader = effect->leader.node;
     else if (effect->kind == OCTO_SERVER_STOPPING)
@@ -127,6 +129,7 @@ void contract_turned(struct machine *machine, bool idle)
     struct contract *const contract = &machine->process.contract;
     const bool waits = process->deadline > process->now;
 
+    contract->listen_pending = machine->listened.due != OCTO_NEVER;
     contract->idle_turns = idle && !waits ? contract->idle_turns + 1 : 0;
     if (contract->idle_turns > IDLE_TURNS_MAX)
         BREACH(machine, BOUNDED, "n%u spins: its deadline has passed, and its turns do nothing",
@@ -169,7 +172,9 @@ static bool exit_justified(const struct machine *machine)
         return operator_expects_halt(machine->world, machine->id, process->exit.exit.reason) ||
                (process->contract.halt != OCTO_ERR_OK && !may_pass(process->contract.halt));
     case OCTO_EXIT_NOT_STARTED:
-        return process->contract.halt == OCTO_ERR_OK &&
+        if (process->contract.listen_pending)
+            return machine->heap.failures > 0;
+        return process->contract.halt == OCTO_ERR_OK && !machine->host->ready_seen &&
                (process->open_failed || machine->heap.failures > 0);
     }
     return false;

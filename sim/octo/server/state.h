@@ -66,6 +66,7 @@ struct contract {
     octo_time_ns halted_at;   /* This is the time of that halt, or of a later OPEN. */
     octo_time_ns restartable; /* A restart has been possible since this time, or it is 0. */
     octo_time_ns stop_by;     /* The shutdown may be cut short at this time. */
+    bool listen_pending;      /* The server has emitted LISTEN, and had no TURN since the result. */
     bool hurried;             /* The server got a SIGTERM during its shutdown. */
     octo_node_id leader;      /* The latest effect LEADER named this node. */
     uint32_t wakes;           /* This counts the times that the process has stopped waiting. */
