@@ -38,11 +38,9 @@ static void put_availability(struct sim_object *object, const struct octo_sim_av
 {
     struct sim_object inner = sim_object_open(object, "availability");
 
-    sim_object_number(&inner, "sound_ns", counts->sound_ns);
-    sim_object_number(&inner, "degraded_ns", counts->degraded_ns);
-    sim_object_number(&inner, "requests", counts->requests);
-    sim_object_number(&inner, "longest_ns", counts->longest_ns);
-    sim_object_number(&inner, "bound_ns", counts->bound_ns);
+#define AVAILABILITY_PUT(name) sim_object_number(&inner, #name, counts->name);
+    SIM_AVAILABILITY_FIELDS(AVAILABILITY_PUT)
+#undef AVAILABILITY_PUT
     sim_object_close(&inner);
 }
 

@@ -14,6 +14,9 @@ enum sim_exit {
     SIM_EXIT_STALE = 5,
 };
 
+/* These are the members of struct octo_sim_availability, as JSON names them. */
+#define SIM_AVAILABILITY_FIELDS(F) F(sound_ns) F(degraded_ns) F(requests) F(longest_ns) F(bound_ns)
+
 struct sim_outcome {
     struct octo_sim_options options;
     struct octo_sim_result result;

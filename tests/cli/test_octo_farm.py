@@ -433,14 +433,15 @@ class Farm(unittest.TestCase):
         shares, longest = self.shares(path)
         self.assertLess(abs(shares["long"] - shares["short"]), 2 * longest)
 
-    def test_the_swarm_gets_most_of_the_time_of_a_users_machine(self):
+    def test_the_swarms_get_most_of_the_time_of_a_users_machine(self):
         path = self.path / "swarm.db"
         farm = self.start("--for", "1h", "--jobs", 1, "--db", path, program=TRAPPED)
         wait_for(lambda: committed(path) and rows(path, "SELECT count(DISTINCT scenario) > 3 FROM run")[0][0])
         farm.kill()
         shares, longest = self.shares(path)
-        self.assertGreater(shares["swarm"] + 2 * longest, 0.75)
-        self.assertEqual(max(shares, key=shares.get), "swarm")
+        self.assertGreater(shares["swarm"] + shares["servers"] + 2 * longest, 0.75)
+        self.assertLess(abs(shares["swarm"] - shares["servers"]), 2 * longest)
+        self.assertIn(max(shares, key=shares.get), ("swarm", "servers"))
 
     def test_shards_start_at_different_scenarios(self):
         words = [word for name in "abcdef" for word in self.tiny(name, 1000)]

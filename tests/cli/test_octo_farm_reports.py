@@ -174,6 +174,22 @@ class Reports(unittest.TestCase):
             same = [key for key in again if key not in ("replay", "build", "wall_ns", "complete")]
             self.assertEqual({key: again[key] for key in same}, {key: line[key] for key in same})
 
+    def test_a_host_overrides_that_of_the_scenarios(self):
+        with tempfile.TemporaryDirectory() as folder:
+            scenario, database = pathlib.Path(folder) / "own.yaml", pathlib.Path(folder) / "farm.db"
+            for own, given, hosts in (("server", "kernel", {"kernel"}), ("kernel", "any", {"kernel", "server"})):
+                scenario.write_text(f"name: own\nsummary: A test\nhost: {own}\nnodes: 1\noperations: 30\nmix: none\n")
+                words = ["--scenario", scenario, "--seeds", "1..4", "--db", database.with_stem(own)]
+                *lines, _ = map(json.loads, run(*words, "--host", given, "--ndjson", "-").stdout.splitlines())
+                self.assertEqual({line["host"] for line in lines}, hosts)
+                for line in lines:
+                    again = json.loads(run(*shlex.split(line["replay"])[1:], "--json", program=SIM).stdout)
+                    self.assertEqual((again["host"], again["hash"]), (line["host"], line["hash"]))
+                self.assertIn("is of another farm", run(*words).stderr)
+        refused = run("--scenario", "upgrade", "--host", "server")
+        self.assertEqual(refused.returncode, 2)
+        self.assertIn("needs the host 'kernel'", refused.stderr)
+
     def test_standard_output_takes_one_form_and_the_text_goes_elsewhere(self):
         done = run("report", "--ndjson", "-", self.db)
         self.assertEqual(done.returncode, 0)

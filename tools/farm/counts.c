@@ -98,9 +98,24 @@ static void bind_marks(sqlite3_stmt *put, int column, const struct octo_sim_resu
     (void)sqlite3_bind_text(put, column, text, -1, SQLITE_TRANSIENT);
 }
 
+/* The availability follows the faults behind a '|', so the table needs no further column. */
+static void bind_faults(sqlite3_stmt *put, int column, const struct sim_outcome *outcome)
+{
+    const struct octo_sim_availability *counts = &outcome->result.availability;
+#define AVAILABILITY_VALUE(name) counts->name,
+    const uint64_t values[] = {SIM_AVAILABILITY_FIELDS(AVAILABILITY_VALUE)};
+#undef AVAILABILITY_VALUE
+    char text[COUNTS_BYTES] = "";
+
+    add_counts(text, outcome->result.faults, OCTO_FAULT_COUNT);
+    memcpy(text + strlen(text), " |", 3);
+    add_counts(text, values, sizeof values / sizeof values[0]);
+    (void)sqlite3_bind_text(put, column, text, -1, SQLITE_TRANSIENT);
+}
+
 void farm_counts_bind(sqlite3_stmt *put, int column, const struct sim_outcome *outcome)
 {
-    bind_counts(put, column, outcome->result.faults, OCTO_FAULT_COUNT);
+    bind_faults(put, column, outcome);
     bind_marks(put, column + 1, &outcome->result);
     bind_counts(put, column + 2, outcome->excuses, OCTO_EXCUSE_COUNT);
 }

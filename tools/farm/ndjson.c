@@ -20,6 +20,22 @@ static void put_counts(struct sim_object *object, const struct farm_summary *sum
     sim_object_close(&map);
 }
 
+static void put_availability(struct sim_object *object, const char *text)
+{
+#define AVAILABILITY_NAME(name) #name,
+    static const char *const names[] = {SIM_AVAILABILITY_FIELDS(AVAILABILITY_NAME)};
+#undef AVAILABILITY_NAME
+    uint64_t values[FARM_NAMES_MAX];
+    const uint32_t count = farm_counts_split(text, values);
+
+    if (count != sizeof names / sizeof names[0])
+        return;
+    struct sim_object inner = sim_object_open(object, "availability");
+    for (uint32_t i = 0; i < count; i++)
+        sim_object_number(&inner, names[i], values[i]);
+    sim_object_close(&inner);
+}
+
 static void put_number(struct sim_object *object, const char *name, bool is_there, uint64_t value)
 {
     if (is_there)
@@ -53,6 +69,7 @@ static void put_run(FILE *out, const struct farm_summary *summary, const struct 
     sim_object_number(&object, "ended_ms", (uint64_t)run->ended_ms);
     for (enum farm_kind kind = 0; kind < FARM_KIND_COUNT; kind++)
         put_counts(&object, summary, kind, run->counts[kind]);
+    put_availability(&object, run->availability);
     sim_object_line(&object);
 }
 

@@ -67,10 +67,10 @@ void farm_rows_open(struct farm_rows *rows, struct farm_store *store, enum farm_
     *rows = (struct farm_rows){store, farm_store_prepare(store, queries[order])};
 }
 
-/* Behind the others: farm_counts_bind. */
-static const char *own_marks(const char *marks)
+/* Returns the numbers behind the bar of a column: see farm_counts_bind. */
+static const char *second_part(const char *counts)
 {
-    const char *at = strchr(marks, '|');
+    const char *at = strchr(counts, '|');
     return at == NULL ? "" : at + 1;
 }
 
@@ -109,8 +109,9 @@ bool farm_rows_next(struct farm_rows *rows, struct farm_run *run)
         .event = number(row, 13),
         .ended = sqlite3_column_type(row, 14) != SQLITE_NULL,
         .hash = text(row, 14),
-        .counts = {some_text(row, 15), some_text(row, 16), own_marks(some_text(row, 16)),
+        .counts = {some_text(row, 15), some_text(row, 16), second_part(some_text(row, 16)),
                    some_text(row, 17)},
+        .availability = second_part(some_text(row, 15)),
     };
 #define NUMBER_TAKE(name) run->name = number(row, column++);
     FARM_NUMBERS(NUMBER_TAKE)

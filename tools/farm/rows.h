@@ -39,6 +39,7 @@ struct farm_run {
     bool ended; /* neither crash nor hang nor out of memory: what follows is there */
     const char *hash;
     const char *counts[FARM_KIND_COUNT]; /* numbers with blanks between, as the summary's names */
+    const char *availability; /* These are numbers too. Rows of earlier releases have none. */
 #define FARM_NUMBER_FIELD(name) uint64_t name;
     FARM_NUMBERS(FARM_NUMBER_FIELD)
 #undef FARM_NUMBER_FIELD

@@ -261,6 +261,9 @@ static bool agree_all(struct farm_store *store, const struct farm_arguments *arg
     else
         (void)snprintf(text, sizeof text, "default");
     good = good && farm_store_agree(store, "seeds", text);
+    good = good && farm_store_agree(store, "host",
+                                    arguments->host_given ? octo_sim_host_text(arguments->host)
+                                                          : "that of each scenario");
     (void)snprintf(text, sizeof text, "%u/%u", arguments->shard, arguments->shards);
     good = good && farm_store_agree(store, "shard", text);
     (void)snprintf(text, sizeof text, "%llu s, %llu MiB",
