@@ -135,12 +135,23 @@ static octo_node_id crash_target(struct octo_world *world, uint64_t bits)
     return 0;
 }
 
-/* Down, or not ready again since. */
+/* Held nodes are no part of the cluster, so they count neither for a majority nor as crashed. */
+static uint32_t nodes_in_service(const struct octo_world *world)
+{
+    uint32_t count = 0;
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        count += !world->hosts[id].held;
+    return count;
+}
+
+/* These nodes are down, or have not been ready since they were. */
 static uint32_t nodes_away(const struct octo_world *world)
 {
     uint32_t away = 0;
-    for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        away += !world->hosts[id].up || !world->hosts[id].ready_seen;
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const struct octo_host_node *host = &world->hosts[id];
+        away += !host->held && (!host->up || !host->ready_seen);
+    }
     return away;
 }
 
@@ -148,7 +159,7 @@ void crash_majority_count(struct octo_world *world)
 {
     const uint32_t away = nodes_away(world);
 
-    if (away > world->options.node_count / 2)
+    if (away > nodes_in_service(world) / 2)
         record_fault(world, OCTO_FAULT_MAJORITY_CRASH, 0, 0, away);
 }
 
@@ -164,14 +175,18 @@ static void crash_member(struct octo_world *world, octo_node_id id, bool power_l
 static void crash_majority(struct octo_world *world, uint64_t bits)
 {
     const uint32_t nodes = world->options.node_count;
-    const uint32_t majority = nodes / 2 + 1;
+    uint32_t left = nodes_in_service(world);
+    if (left == 0)
+        return;
+    const uint32_t majority = left / 2 + 1;
     uint32_t wanted =
-        majority + (uint32_t)octo_range(schedule_part(bits, PART_COUNT), nodes - majority + 1);
+        majority + (uint32_t)octo_range(schedule_part(bits, PART_COUNT), left - majority + 1);
     const bool power_loss = power_chosen(world, schedule_part(bits, PART_POWER));
     const uint32_t before = world->crashes;
 
     for (octo_node_id id = 1; id <= nodes; id++) {
-        if (octo_range(schedule_part(bits, PART_MEMBER + id), nodes - id + 1) >= wanted)
+        if (world->hosts[id].held ||
+            octo_range(schedule_part(bits, PART_MEMBER + id), left--) >= wanted)
             continue;
         wanted--;
         if (may_crash(world, id))
