@@ -59,6 +59,7 @@ sim_sources = files(
   'octo/server/backups/commands.c',
   'octo/server/backups/files.c',
   'octo/server/backups/restore.c',
+  'octo/server/backups/take.c',
   'octo/server/clients.c',
   'octo/server/connection.c',
   'octo/server/contract.c',

@@ -12,6 +12,10 @@
  * Otherwise the process formats the disk itself, under the faults of the world. */
 void backups_init(struct octo_world *world, octo_node_id machine);
 
+/* backups_while_down is called before a process starts on a formatted disk. The operator sometimes
+ * backs that up first, in whatever state a crash has left it. */
+void backups_while_down(struct octo_world *world, octo_node_id machine);
+
 /* backups_erase empties the directory of a machine that is down. */
 void backups_erase(struct octo_world *world, octo_node_id machine);
 

@@ -142,7 +142,9 @@ void supervisor_start(struct octo_world *world, octo_node_id id)
     machine->powerless = false;
     machine->down_ns = RESTART_NS;
     terminate_draw(machine);
-    if (!machine->host->formatted)
+    if (machine->host->formatted)
+        backups_while_down(world, id);
+    else
         backups_init(world, id);
     process_begin(machine);
 }

@@ -5,13 +5,16 @@
 #include <inttypes.h>
 
 #define ADDRESSES_MAX 31u /* The operator invents members with higher numbers. */
+#define HEADER_BYTES  96u
+#define DAMAGE_KINDS  4u
+#define OTHER_FILE    BACKUPS_DIRECTORY "/other"
 
 enum { CHOICE_WAY = 20, CHOICE_SUBSET, CHOICE_NEW_ID, CHOICE_OTHER, CHOICE_MACHINE };
 
 /* This is the cluster that the operator wants, and how it asks for it. */
 struct wanted {
     octo_node_id ids[OCTO_SIM_NODES_MAX + 1]; /* A machine with the ID 0 becomes spare. */
-    struct octo_members members;              /* Only the IDs and the sets count. */
+    struct octo_members members;              /* The metadata and the index do not count. */
     enum octo_founders_source source;
     octo_node_id founders[OCTO_NODES_MAX];
     uint32_t founder_count;
@@ -108,6 +111,8 @@ static void want_named(struct octo_world *world, struct wanted *wanted, uint64_t
         machines |= (uint32_t)(kept.ids[machine] != 0) << machine;
     machines = voters_choose(world, machines, bits);
     *wanted = (struct wanted){.source = OCTO_FOUNDERS_NAMED};
+    if (kept.source == OCTO_FOUNDERS_BACKUP)
+        wanted->members.id_last = kept.members.id_last;
     for (octo_node_id machine = 1; machine <= world->options.node_count; machine++)
         if ((machines >> machine & 1) != 0)
             voter_add(wanted, machine, kept.ids[machine]);
@@ -244,7 +249,8 @@ static bool founders_check(struct backups *backups, const struct wanted *wanted,
 {
     const struct octo_members *found = &backups->members;
     bool equal = found->voters == wanted->members.voters && found->outgoing == 0 &&
-                 found->learners == wanted->members.learners;
+                 found->learners == wanted->members.learners &&
+                 found->id_last >= wanted->members.id_last;
 
     for (uint32_t i = 0; i < OCTO_NODES_MAX; i++)
         equal = equal && found->items[i].id == wanted->members.items[i].id &&
@@ -260,20 +266,75 @@ static bool founders_check(struct backups *backups, const struct wanted *wanted,
 
 /* ---- The cluster ----------------------------------------------------------------------------- */
 
-/* A node that is restored with other founders must not work with the cluster. It has either another
- * identity, or a count of founders that its peers can compare with theirs. */
-static bool stray_check(struct backups *backups, const struct wanted *wanted, octo_node_id machine,
-                        uint64_t *identity)
+/* The operator's copy of the backup has a flipped bit, lacks its end, or has bytes after it. */
+static void copy_damage(struct backups *backups, struct plain_file *copy, uint32_t kind,
+                        uint64_t bits)
 {
+    if (kind == 0)
+        copy->bytes[octo_range(bits, HEADER_BYTES)] ^= (uint8_t)(1u << bits % 8);
+    else if (kind == 1)
+        copy->bytes[octo_range(bits, copy->size)] ^= (uint8_t)(1u << bits % 8);
+    else
+        files_resize(backups, copy, kind == 2 ? octo_range(bits, copy->size) : copy->size + 1);
+}
+
+static struct plain_file *copy_make(struct backups *backups)
+{
+    struct plain_file *copy = files_create(backups, OTHER_FILE);
+
+    files_resize(backups, copy, backups->latest.size);
+    memcpy(copy->bytes, backups->latest.bytes, copy->size);
+    return copy;
+}
+
+/* A damaged backup is refused, and so is a node that is not among the founders. */
+static bool mistakes_check(struct backups *backups, const struct wanted *wanted,
+                           octo_node_id machine, uint64_t bits)
+{
+    const octo_node_id other = cluster_settings(backups->world, machine)->nodes[0].id;
+    struct restoring restoring;
+
+    files_wipe(backups, machine);
+    for (uint32_t kind = 0; kind < DAMAGE_KINDS + (other != wanted->ids[machine]); kind++) {
+        restoring_init(backups, wanted, machine, &restoring);
+        if (kind < DAMAGE_KINDS) {
+            copy_damage(backups, copy_make(backups), kind, backups_bits(bits, kind));
+            restoring.request.file = OTHER_FILE;
+        } else {
+            restoring.request.founders = &other;
+            restoring.request.founder_count = 1;
+        }
+        if (command_run(backups, COMMAND_SOUND, bits, restore_command, &restoring) == OCTO_ERR_OK ||
+            files_count(backups, machine) != 0)
+            return backups_break(backups, "n%u is restored %s", machine,
+                                 kind < DAMAGE_KINDS ? "from a damaged backup"
+                                                     : "although it is not a founder");
+    }
+    return true;
+}
+
+/* This restores a machine from another backup of the same state, or with itself as the only
+ * founder. It stores an identity that the new cluster must not have. That is 0 if the machine has a
+ * count of founders instead, which its peers compare with theirs. */
+static bool stranger_restore(struct backups *backups, const struct wanted *wanted,
+                             octo_node_id machine, uint64_t bits, uint64_t *identity)
+{
+    const bool alone = bits % 2 == 0 && host_count(wanted->members.voters) > 1;
     struct restoring restoring;
 
     restoring_init(backups, wanted, machine, &restoring);
-    restoring.request.founders = &wanted->ids[machine];
-    restoring.request.founder_count = 1;
-    files_wipe(backups, machine);
-    if (command_run(backups, COMMAND_SOUND, backups->bits, restore_command, &restoring) != 0)
-        return backups_break(backups, "the restore of n%u alone fails: %s", machine, backups->why);
-    *identity = backups->members.index != 0 ? restoring.told.restored : 0;
+    if (alone) {
+        restoring.request.founders = &wanted->ids[machine];
+        restoring.request.founder_count = 1;
+    } else { /* The name and the checksum are as in docs/formats.md, "Backup". */
+        uint8_t *header = copy_make(backups)->bytes;
+        octo_put_u64(header + 56, bits);
+        octo_put_u64(header + 8, octo_hash(header + 16, HEADER_BYTES - 16, octo_get_u64(header)));
+        restoring.request.file = OTHER_FILE;
+    }
+    if (command_run(backups, COMMAND_SOUND, bits, restore_command, &restoring) != OCTO_ERR_OK)
+        return backups_break(backups, "the restore fails on n%u: %s", machine, backups->why);
+    *identity = !alone || backups->members.index != 0 ? restoring.told.restored : 0;
     return true;
 }
 
@@ -283,14 +344,18 @@ static uint64_t machines_restore(struct backups *backups, const struct wanted *w
 {
     struct octo_world *world = backups->world;
     const uint64_t old = replicas_of(world)->config.cluster_id;
-    uint64_t cluster = 0, stray = 0;
+    uint64_t cluster = 0, stranger = 0;
+    uint32_t left = 0;
     struct restoring restoring;
 
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++)
+        left += wanted->ids[machine] != 0;
     for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
         if (wanted->ids[machine] == 0)
             continue;
-        if (cluster != 0 && stray == 0 && host_count(wanted->members.voters) > 1 &&
-            !stray_check(backups, wanted, machine, &stray))
+        if (--left == 0 && (!mistakes_check(backups, wanted, machine, bits) ||
+                            !stranger_restore(backups, wanted, machine,
+                                              backups_bits(bits, CHOICE_OTHER), &stranger)))
             return 0;
         restoring_init(backups, wanted, machine, &restoring);
         if (!machine_restore(backups, machine, &restoring,
@@ -301,9 +366,10 @@ static uint64_t machines_restore(struct backups *backups, const struct wanted *w
         cluster = cluster != 0 ? cluster : own;
         if (own != cluster || own != restoring.told.restored)
             return backups_break(backups, "n%u is restored into a cluster of its own", machine);
-        if (own == old || own == backups->cluster_id || own == stray)
+        if (own == old || own == backups->cluster_id || own == stranger)
             return backups_break(backups, "n%u is restored with the identity of %s", machine,
-                                 own == stray ? "other founders" : "the old or an empty cluster");
+                                 own == stranger ? "another backup or other founders"
+                                                 : "the old or an empty cluster");
     }
     return cluster;
 }

@@ -2,7 +2,8 @@
  *
  *     files.c      the file system
  *     calls.c      the table of host functions
- *     commands.c   runs a command with faults; init, backup and recover
+ *     commands.c   runs a command with faults; init
+ *     take.c       backup and recover
  *     restore.c    chooses the new cluster, restores it, and begins a new history
  *
  * Machine n has the directory "/nN", which is a mount point. The files of a kernel lie on simulated
@@ -19,7 +20,7 @@
 #define BACKUPS_DIRECTORY "/backups"
 #define BACKUPS_FILE      BACKUPS_DIRECTORY "/latest"
 #define PATH_BYTES        64u
-#define PLAIN_FILES_MAX   (3u * OCTO_SIM_NODES_MAX + 12u)
+#define PLAIN_FILES_MAX   (4u * OCTO_SIM_NODES_MAX + 16u)
 #define DISK_QUEUE_MAX    128u
 #define LISTED_MAX        512u
 #define LATENCY_NS        20000u /* A disk operation takes this long on the clock of a command. */
@@ -52,6 +53,7 @@ struct backups {
     struct plain_file files[PLAIN_FILES_MAX];
     struct octo_simdisk *scratch;    /* This holds the copy of a stopped node. */
     uint64_t cluster_id;             /* The configuration files say this. */
+    uint32_t down_takes;             /* This counts the backups of backups_while_down. */
     uint64_t draws;                  /* This counts the random numbers of all commands. */
     struct octo_backup_claim latest; /* This describes BACKUPS_FILE, unless its index is 0. */
 

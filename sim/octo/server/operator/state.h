@@ -31,7 +31,8 @@ enum operator_decision {
     DECIDE_QUERY = 1,     /* The operator asks for a status or a snapshot in this window. */
     DECIDE_MISTAKE = 2,   /* It makes a mistake in this window, or with this command. */
     DECIDE_FAULTLESS = 3, /* A run without faults has an operator. */
-    DECIDE_INIT = 4, /* A new disk is initialized by the command, and not by its first process. */
+    DECIDE_INIT = 4,   /* A new disk is initialized by the command, and not by its first process. */
+    DECIDE_BACKUP = 5, /* A node is backed up before it restarts. */
 };
 
 /* ---- Commands -------------------------------------------------------------------------------- */
