@@ -255,8 +255,10 @@ static bool founders_check(struct backups *backups, const struct wanted *wanted,
     for (uint32_t i = 0; i < OCTO_NODES_MAX; i++)
         equal = equal && found->items[i].id == wanted->members.items[i].id &&
                 found->items[i].id == (told->founding_voters[i] | told->founding_learners[i]);
-    if (equal && told->founders_source == wanted->source)
-        return true;
+    if (equal)
+        return told->founders_source == wanted->source ||
+               backups_break(backups, "the restore of n%u takes its founders from the wrong source",
+                             machine);
     return backups_break(backups,
                          "n%u is restored with other founders than the cluster should have: %u "
                          "voters and %u learners instead of %u and %u",
