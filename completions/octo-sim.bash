@@ -13,7 +13,7 @@ _octo_sim()
         return
         ;;
     --nodes | --dump)
-        mapfile -t COMPREPLY < <(compgen -W '1 2 3 4 5 6 7 8 9' -- "$word")
+        mapfile -t COMPREPLY < <(compgen -W '1 2 3 4 5 6 7 8 9 10 11 12 13 14 15' -- "$word")
         return
         ;;
     --scenario)
