@@ -3,9 +3,10 @@
 
 usage: test_stories.py OCTO_VIEW [unittest's arguments]
 
-The traces in tests/view/stories/ are those of minimized plans, each with one bug in the kernel:
+The traces in tests/view/stories/ are those of minimized plans, each with one bug in the kernel or the server:
 
     joint-election   a candidate ignores the old voters of a joint membership
+    old-snapshot     tests/bugs/admin-snapshot-off-by-one.bug
     stale-read       tests/bugs/read-without-quorum.bug
     stuck-snapshot   tests/bugs/rotten-snapshot-resent.bug
 
@@ -70,6 +71,29 @@ class Stories(unittest.TestCase):
                   "n2 switches to the membership of entry 3: voters n2, jointly with the old voters n1 and n2",
                   "n2 becomes leader of term 2 with only its own vote[^\n]*membership of entry 3",
                   "and then: election-safety: n2 leads term 2 with 1 of 2 votes", at_fault=None)
+
+    def test_a_wrong_answer_to_the_operator_shows_the_commands(self):
+        self.tell(saved("old-snapshot"),
+                  "n1 has saved its snapshot at entry 4", "n1 appends entry 5",
+                  "n1 receives the administration command: snapshot\n",
+                  'n1 answers the administration command: {"snapshot":4}\n',
+                  "and then: administration: ", at_fault=None)
+
+    def test_a_wrong_outcome_shows_the_operation_and_its_bytes(self):
+        story = self.tell(written(
+            (1, "n1", "L1", "sends    c0 operation=0 connection=1 | redis incr a"),
+            (2, "n1", "L1", 'received client.0 size=44 "*2\\n$4\\nincr\\n$1\\na\\n*1\\n$4\\nping\\n"'),
+            (3, "n1", "L1", "fault    allocation-failed detail=40"),
+            (4, "n1", "L1", "  log    info node-up node=2"),
+            (5, "n1", "L1", "  log    warning client-closed reason=memory"),
+            (6, "n1", "L1", '  write  client.0 size=200 "-OOM no memory"...'),
+            (7, "n1", "L1", "outcome  operation=0 no-memory"),
+            verdict(7, "outcome", "n1 reports 'no-memory' for operation 0, which takes effect")),
+            "n1 is sent operation 0 on connection 1: redis incr a\n", "n1 receives on client connection 0: incr a; ping\n",
+            "n1 fails to allocate memory", "n1 logs a warning: client-closed reason=memory\n",
+            r"n1 writes to client connection 0: -OOM no memory \.\.\.\n", "n1 reports on operation 0: no-memory\n",
+            at_fault=None)
+        self.assertNotIn("node-up", story)
 
     def test_a_stale_read_shows_the_read_and_what_it_missed(self):
         story = self.tell(saved("stale-read"),

@@ -8,7 +8,7 @@ const TIME_SHARE = 0.15; // of the axis goes by time, the rest by events
  * How much room a kind of event gets, where it is not 1: disks and timers do much that says little.
  * @type {Object<string, number>}
  */
-const ROOM = {'disk': 0.25, 'timer': 0.25, '  disk': 0, '  trace': 0, 'other': 0, '  other': 0};
+const ROOM = {'disk': 0.25, 'timer': 0.25, '  disk': 0, '  trace': 0, 'other': 0};
 
 // The last lines before the property broke get more, the last one most.
 const LAST = 40;
