@@ -31,6 +31,7 @@ server_sources = files(
   'peers/port.c',
   'peers/table.c',
   'process/config.c',
+  'process/diagnostics.c',
   'process/halt.c',
   'process/kernel.c',
   'process/lifecycle.c',

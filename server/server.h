@@ -257,6 +257,8 @@ struct octo_server_sizes {
     octo_time_ns handshake_ns, silence_ns, redial_ns;
 };
 
+#define OCTO_SERVER_SECTOR_BYTES 4096u
+
 /* octo_server_sizes returns the production sizes for the options. */
 struct octo_server_sizes octo_server_sizes(const struct octo_shim_options *options);
 

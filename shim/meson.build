@@ -29,6 +29,7 @@ if posixdisk_sources.length() > 0
     'library/ships.c',
     'system/assert.c',
     'system/clock.c',
+    'system/device.c',
     'system/error_text.c',
     'system/key_file.c',
     'system/keys.c',

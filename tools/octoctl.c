@@ -164,10 +164,12 @@ static bool ended(const char *directory)
 {
     const struct timespec pause = {.tv_nsec = (long)STOP_LOOK_NS};
     char path[SETTINGS_PATH_BYTES];
+    char control[SETTINGS_PATH_BYTES]; /* A node on a full disk has no pid file. */
 
     (void)snprintf(path, sizeof path, "%s/%s", directory, OCTO_SHIM_PID_FILE);
+    (void)snprintf(control, sizeof control, "%s/%s", directory, OCTO_SHIM_SOCKET);
     for (uint64_t waited = 0; waited < STOP_WAIT_NS; waited += STOP_LOOK_NS) {
-        if (access(path, F_OK) != 0)
+        if (access(path, F_OK) != 0 && access(control, F_OK) != 0)
             return true;
         (void)nanosleep(&pause, NULL);
     }

@@ -288,10 +288,12 @@ void server_admin_event(struct octo_server *server, const struct octo_server_eve
 
 void server_admin_init(struct octo_server *server)
 {
-    server->admin.snapshots = (struct admin_snapshots){.gateway = server->gateway,
-                                                       .context = server,
-                                                       .take = on_snapshot_take,
-                                                       .done = on_snapshot_done};
+    server->admin.snapshots =
+        (struct admin_snapshots){.gateway = server->gateway,
+                                 .patience_ns = server->options.request_timeout_ms * OCTO_MS,
+                                 .context = server,
+                                 .take = on_snapshot_take,
+                                 .done = on_snapshot_done};
 }
 
 void server_admin_free(struct octo_server *server)

@@ -78,13 +78,6 @@ static void put_role(struct octo_buffer *out, const struct octo_node_view *view)
 static void put_elections(struct octo_buffer *out, const struct octo_server *server,
                           const uint32_t *marks)
 {
-    static const struct {
-        enum octo_mark mark;
-        const char *why;
-    } ends[] = {{OCTO_MARK_STEPPED_DOWN_TERM, "newer-term"},
-                {OCTO_MARK_STEPPED_DOWN_QUORUM, "no-majority"},
-                {OCTO_MARK_STEPPED_DOWN_DISK, "disk"},
-                {OCTO_MARK_STEPPED_DOWN_MEMBER, "no-voter"}};
     const struct octo_meter *meter = &server->meter;
 
     counter(out, "octo_elections_started_total",
@@ -98,9 +91,9 @@ static void put_elections(struct octo_buffer *out, const struct octo_server *ser
             "Elections that it won.");
     octo_put_metric_header(out, "octo_leads_lost_total", "counter",
                            "How often this node stopped leading, by reason.");
-    for (uint32_t i = 0; i < sizeof ends / sizeof *ends; i++)
-        labelled(out, "octo_leads_lost_total", "reason", ends[i].why,
-                 octo_meter_mark(meter, marks, ends[i].mark));
+    for (uint32_t i = 0; i < SERVER_STEP_DOWN_CAUSES; i++)
+        labelled(out, "octo_leads_lost_total", "reason", server_step_downs[i].word,
+                 octo_meter_mark(meter, marks, server_step_downs[i].mark));
 }
 
 static void put_peers(struct octo_buffer *out, const struct octo_server *server,
@@ -233,6 +226,11 @@ void octo_server_metrics_page(const struct octo_server *server, struct octo_buff
     octo_put(out, "octo_build_info{version=\"%s\",cluster=\"%" PRIu64 "\",node=\"%u\"} 1\n",
              OCTO_VERSION, server->options.cluster_id, server->options.node_id);
     put_role(out, &server->kernel.view);
+    octo_put_metric_header(out, "octo_log_time_ahead_seconds", "gauge",
+                           "How far the cluster's time is ahead of this node's clock.");
+    octo_put(out, "octo_log_time_ahead_seconds ");
+    octo_put_seconds(out, server->diagnostics.ahead_ns);
+    octo_put(out, "\n");
     put_elections(out, server, marks);
     counter(out, "octo_restarts_total", server->life.restarts,
             "How often the node began anew within the process, after its disk had failed.");

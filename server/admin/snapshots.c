@@ -1,6 +1,7 @@
 #include "server/admin/snapshots.h"
 
-#define RETRY_NS OCTO_SECOND /* The kernel may have restarted since it was asked. */
+#define RETRY_NS     OCTO_SECOND /* The kernel may have restarted since it was asked. */
+#define FAILURES_MAX 3u
 
 /* This read asks for the applied index. No read of a state machine begins with this byte. */
 static const uint8_t locate[1] = {0xff};
@@ -76,6 +77,38 @@ void admin_snapshots_cancel(struct admin_snapshots *all, octo_time_ns now, const
     }
 }
 
+/* A node whose disk is full stops applying entries, and so does one that has lost its leader. */
+static void progress_check(const struct admin_snapshots *all, struct admin_snapshot *request,
+                           octo_time_ns now, const struct octo_node_view *view)
+{
+    const bool was_behind = request->applied < request->index;
+
+    if (request->progressed == 0 || view->applied != request->applied) {
+        request->applied = view->applied;
+        request->progressed = now | 1;
+    }
+    if (view->applied >= request->index) {
+        if (was_behind)
+            request->retry_at = 0;
+    } else if (now >= request->progressed + all->patience_ns) {
+        request->stage = ADMIN_SNAPSHOT_FAILED;
+        request->why = "the node does not catch up with the leader: its log says why";
+    }
+}
+
+void admin_snapshots_failed(struct admin_snapshots *all, enum octo_err error)
+{
+    for (uint32_t i = 0; all->count > 0 && i < ADMIN_SNAPSHOTS_MAX; i++) {
+        struct admin_snapshot *request = &all->requests[i];
+        if (request->stage != ADMIN_SNAPSHOT_SAVING || ++request->failures < FAILURES_MAX)
+            continue;
+        request->stage = ADMIN_SNAPSHOT_FAILED;
+        request->why = error == OCTO_ERR_NO_SPACE
+                           ? "the node's file system has no space for a snapshot"
+                           : "the node's disk fails to store a snapshot";
+    }
+}
+
 static void advance(struct admin_snapshots *all, struct admin_snapshot *request, octo_time_ns now,
                     const struct octo_node_view *view)
 {
@@ -83,6 +116,8 @@ static void advance(struct admin_snapshots *all, struct admin_snapshot *request,
         request->stage = ADMIN_SNAPSHOT_FAILED;
         request->why = "the node has halted: octoctl status says why";
     }
+    if (request->stage == ADMIN_SNAPSHOT_SAVING)
+        progress_check(all, request, now, view);
     if (request->stage == ADMIN_SNAPSHOT_FAILED) {
         release(all, request, now);
         all->done(all->context, request->asker, 0, request->why);
@@ -93,7 +128,7 @@ static void advance(struct admin_snapshots *all, struct admin_snapshot *request,
         release(all, request, now);
         all->done(all->context, request->asker, view->snapshot, NULL);
     } else if (view->applied < request->index) {
-        request->retry_at = 0;
+        request->retry_at = request->progressed + all->patience_ns;
     } else if (now >= request->retry_at) {
         request->retry_at = now + RETRY_NS;
         all->take(all->context);

@@ -22,12 +22,16 @@ struct admin_snapshot {
     void *asker;
     octo_index index;      /* The snapshot must contain this entry. */
     octo_time_ns retry_at; /* This is 0 until the kernel has been asked. */
+    uint32_t failures;     /* This counts the snapshots that failed meanwhile. */
+    octo_index applied; /* While the node catches up, it had applied this much at `progressed`. */
+    octo_time_ns progressed;
     const char *why;
 };
 
-/* Zero this and set the first four members. */
+/* Zero this and set the first five members. */
 struct admin_snapshots {
     struct octo_gateway *gateway; /* It needs a caller for each request. */
+    octo_time_ns patience_ns;     /* A request fails if the node does not catch up for this long. */
     void *context;
     /* This asks the kernel for a snapshot of what it has applied. */
     void (*take)(void *context);
@@ -47,6 +51,9 @@ void admin_snapshots_cancel(struct admin_snapshots *all, octo_time_ns now, const
 void admin_snapshots_turn(struct admin_snapshots *all, octo_time_ns now,
                           const struct octo_node_view *view);
 octo_time_ns admin_snapshots_deadline(const struct admin_snapshots *all);
+
+/* admin_snapshots_failed reports that the kernel could not write a snapshot. It will try again. */
+void admin_snapshots_failed(struct admin_snapshots *all, enum octo_err error);
 
 /* admin_snapshots_own returns true if a caller of the gateway is one of these requests. Its
  * outcome then goes to admin_snapshot_located. */

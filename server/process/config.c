@@ -4,7 +4,6 @@
 
 #define MIB (1024u * 1024u)
 
-#define SECTOR_BYTES  4096u
 #define MESSAGE_EXTRA 512u /* A message needs this beside a command (kernel/config.h). */
 #define HEARTBEATS    5u   /* With this many in an election timeout, two may be lost. */
 
@@ -15,9 +14,10 @@
 
 static struct octo_config kernel_sizes(const struct octo_shim_options *options)
 {
-    const uint32_t memory = (uint32_t)octo_align_up(options->memory_bytes, SECTOR_BYTES);
+    const uint32_t memory =
+        (uint32_t)octo_align_up(options->memory_bytes, OCTO_SERVER_SECTOR_BYTES);
     const uint32_t command = options->request_bytes_max + OCTO_COMMAND_EXTRA_BYTES;
-    const uint32_t flush = (uint32_t)octo_align_up(command, SECTOR_BYTES) + MIB;
+    const uint32_t flush = (uint32_t)octo_align_up(command, OCTO_SERVER_SECTOR_BYTES) + MIB;
 
     return (struct octo_config){
         .election_timeout_ns = options->election_timeout_ms * OCTO_MS,
@@ -85,7 +85,7 @@ void octo_server_config(const struct octo_shim_options *options,
     config->lease_drift_ppm = options->lease_drift_ppm;
 
     config->members_max = OCTO_NODES_MAX;
-    config->sector_bytes = SECTOR_BYTES;
+    config->sector_bytes = OCTO_SERVER_SECTOR_BYTES;
     config->marker_lazy = false;
     config->pre_vote = true;
     config->check_quorum = true;

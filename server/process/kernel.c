@@ -63,6 +63,12 @@ static void trace_follow(struct octo_server *server, const struct octo_trace *tr
 {
     octo_meter_trace(&server->meter, server->now, trace);
     server_log_trace(server, trace);
+    if (trace->kind == OCTO_TRACE_ROLE)
+        server_diagnostics_role(server, trace);
+    if (trace->kind == OCTO_TRACE_READY) /* The boot may have made repairs. */
+        server->diagnostics.due = server->now;
+    if (trace->kind == OCTO_TRACE_SNAPSHOT_FAILED)
+        admin_snapshots_failed(&server->admin.snapshots, (enum octo_err) - (int)trace->words[1]);
     /* A replaced entry may bring other members under the same index. */
     if (trace->kind == OCTO_TRACE_READY || trace->kind == OCTO_TRACE_MEMBERS ||
         trace->kind == OCTO_TRACE_TRUNCATE || trace->kind == OCTO_TRACE_SNAPSHOT_INSTALLED)
@@ -83,7 +89,8 @@ static void execute(struct octo_server *server, const struct octo_effect *effect
         break;
     case OCTO_EFFECT_DISK:
         octo_meter_submitted(&server->meter, server->now, &effect->disk);
-        server->kernel.disk_pending++;
+        if (server->kernel.disk_pending++ == 0)
+            server->diagnostics.disk_active = server->now;
         server_emit(server,
                     &(struct octo_server_effect){.kind = OCTO_SERVER_DISK, .disk = &effect->disk});
         break;
@@ -132,6 +139,7 @@ void server_disk_done(struct octo_server *server, const struct octo_event *compl
     octo_assert(event.kind == OCTO_EVENT_DISK);
     octo_assert(server->kernel.disk_pending > 0);
     server->kernel.disk_pending--;
+    server->diagnostics.disk_active = server->now;
     octo_meter_completed(&server->meter, server->now, event.disk.id, event.disk.result);
     server_kernel_step(server, &event);
 }

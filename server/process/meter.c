@@ -66,6 +66,17 @@ static bool makes_durable(const struct octo_disk_op *op)
     return op->kind == (synced ? OCTO_DISK_WRITE : OCTO_DISK_SYNC);
 }
 
+octo_time_ns octo_meter_oldest_sync(const struct octo_meter *meter)
+{
+    octo_time_ns oldest = OCTO_NEVER;
+
+    for (uint32_t i = 0; i < OCTO_METER_SYNCS; i++) {
+        if (meter->sync[i].id != 0)
+            oldest = octo_min_u64(oldest, meter->sync[i].since);
+    }
+    return oldest;
+}
+
 void octo_meter_submitted(struct octo_meter *meter, octo_time_ns now, const struct octo_disk_op *op)
 {
     if (!makes_durable(op))

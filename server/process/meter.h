@@ -46,6 +46,9 @@ void octo_meter_submitted(struct octo_meter *meter, octo_time_ns now,
 void octo_meter_completed(struct octo_meter *meter, octo_time_ns now, uint64_t id,
                           enum octo_err result);
 
+/* octo_meter_oldest_sync returns when the oldest timed sync in flight began, or OCTO_NEVER. */
+octo_time_ns octo_meter_oldest_sync(const struct octo_meter *meter);
+
 /* octo_meter_trace learns of entries, of their commitment and of the node's role. */
 void octo_meter_trace(struct octo_meter *meter, octo_time_ns now, const struct octo_trace *trace);
 

@@ -9,6 +9,7 @@
 #include "server/peers/membership.h"
 #include "server/peers/names.h"
 #include "server/peers/port.h"
+#include "server/process/diagnostics.h"
 #include "server/server.h"
 
 /* This is the kernel's present incarnation. */
@@ -62,6 +63,7 @@ struct octo_server {
     struct server_port port;
     struct server_name names[SERVER_NAMES];
     struct server_admin admin;
+    struct server_diagnostics diagnostics;
     struct octo_meter meter;
 };
 

@@ -1,11 +1,13 @@
 #include "shim/backup/storage.h"
 #include "shim/host/host.h"
 #include "shim/system/clock.h"
+#include "shim/system/device.h"
 #include "shim/system/log.h"
 #include "shim/system/pages.h"
 #include "shim/system/pid.h"
 #include "shim/transport/transport.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -313,6 +315,28 @@ static bool metrics_open(struct octo_host *host, char *why, size_t why_bytes)
     return true;
 }
 
+/* Creates the control socket and the pid file. The errors are NO_SPACE and IO. */
+static enum octo_err files_create(struct octo_host *host, char *why, size_t why_bytes)
+{
+    const int error = host->sockets.listeners[OCTO_PORT_ADMIN] != NULL
+                          ? 0
+                          : octo_sockets_listen(host, OCTO_PORT_ADMIN, NULL, why, why_bytes);
+
+    if (error != 0)
+        return error == UV_ENOSPC || error == -EDQUOT ? OCTO_ERR_NO_SPACE : OCTO_ERR_IO;
+    host->pid_written = true;
+    return octo_pid_write(host->options.directory, why, why_bytes);
+}
+
+/* A node on a full disk still votes and serves reads, so it runs without these files meanwhile. */
+static void on_files_retry(uv_timer_t *timer)
+{
+    char why[OCTO_SHIM_WHY_BYTES];
+
+    if (files_create(timer->loop->data, why, sizeof why) == OCTO_ERR_OK)
+        (void)uv_timer_stop(timer);
+}
+
 static void started_log(const struct octo_host *host, bool redis)
 {
     const struct octo_shim_options *options = &host->options;
@@ -327,6 +351,13 @@ static void started_log(const struct octo_host *host, bool redis)
     if (place.advice[0] != '\0')
         octo_log(OCTO_SHIM_WARNING, "file-system", "type=%s advice=\"%s\"", place.system,
                  place.advice);
+    const uint32_t sector = octo_device_sector_bytes(options->directory);
+    if (sector > OCTO_SERVER_SECTOR_BYTES)
+        octo_log(OCTO_SHIM_WARNING, "large-sectors",
+                 "device=%u assumed=%u why=\"a power loss during a write may damage acknowledged "
+                 "entries in the same sector\" do=\"Use a device with smaller sectors, or one that "
+                 "survives power loss.\"",
+                 sector, OCTO_SERVER_SECTOR_BYTES);
 }
 
 /* The directory is locked before anything that others can see, because another process may have it.
@@ -341,12 +372,17 @@ enum octo_err octo_host_open(struct octo_host *host, bool redis, uint32_t caller
         return err;
     if ((redis && octo_sockets_listen(host, OCTO_PORT_CLIENT, host->options.client_listen, why,
                                       why_bytes) != 0) ||
-        !metrics_open(host, why, why_bytes) ||
-        octo_sockets_listen(host, OCTO_PORT_ADMIN, NULL, why, why_bytes) != 0)
+        !metrics_open(host, why, why_bytes))
         return OCTO_ERR_RANGE;
-    host->pid_written = true;
-    if (!octo_pid_write(host->options.directory, why, why_bytes))
+    const enum octo_err files = files_create(host, why, why_bytes);
+    if (files == OCTO_ERR_IO)
         return OCTO_ERR_RANGE;
+    if (files == OCTO_ERR_NO_SPACE) {
+        char quoted[OCTO_LOG_QUOTE_BYTES];
+        octo_log(OCTO_SHIM_WARNING, "no-space", "why=%s", octo_log_quote(why, strlen(why), quoted));
+        (void)uv_timer_init(&host->loop, &host->files_retry);
+        (void)uv_timer_start(&host->files_retry, on_files_retry, 1000, 1000);
+    }
     (void)uv_prepare_init(&host->loop, &host->turn);
     (void)uv_timer_init(&host->loop, &host->due);
     host->turn.data = host;

@@ -42,7 +42,7 @@ struct octo_host {
     bool pid_written;
 
     uv_prepare_t turn;
-    uv_timer_t due, second;
+    uv_timer_t due, second, files_retry;
     octo_time_ns started;
 
     /* EXIT sets these. */

@@ -278,7 +278,9 @@ static void on_connection(uv_stream_t *stream, int status)
 static int control_listen(struct octo_host *host, struct octo_socket *listener, char *why,
                           size_t why_bytes)
 {
-    const int directory = open(host->options.directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int directory = host->sockets.directory >= 0
+                              ? host->sockets.directory
+                              : open(host->options.directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     char path[OCTO_ADMIN_PATH_BYTES];
     int error = directory < 0 ? -errno : 0;
 

@@ -18,20 +18,29 @@ static bool write_all(int directory)
     if (file < 0)
         return false;
     const bool written = write(file, text, (size_t)size) == size;
-    return close(file) == 0 && written &&
-           renameat(directory, NEW_NAME, directory, OCTO_SHIM_PID_FILE) == 0;
+    if (close(file) == 0 && written &&
+        renameat(directory, NEW_NAME, directory, OCTO_SHIM_PID_FILE) == 0)
+        return true;
+    const int error = errno;
+    (void)unlinkat(directory, NEW_NAME, 0);
+    (void)unlinkat(directory, OCTO_SHIM_PID_FILE, 0); /* A killed process may have left it. */
+    errno = error;
+    return false;
 }
 
-bool octo_pid_write(const char *path, char *why, size_t why_bytes)
+enum octo_err octo_pid_write(const char *path, char *why, size_t why_bytes)
 {
     const int directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     const bool written = directory >= 0 && write_all(directory);
+    const int error = errno;
 
     if (!written)
-        (void)snprintf(why, why_bytes, "%s/" OCTO_SHIM_PID_FILE ": %s", path, strerror(errno));
+        (void)snprintf(why, why_bytes, "%s/" OCTO_SHIM_PID_FILE ": %s", path, strerror(error));
     if (directory >= 0)
         close(directory);
-    return written;
+    if (written)
+        return OCTO_ERR_OK;
+    return error == ENOSPC || error == EDQUOT ? OCTO_ERR_NO_SPACE : OCTO_ERR_IO;
 }
 
 void octo_pid_remove(const char *path)

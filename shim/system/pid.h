@@ -4,9 +4,9 @@
 
 #include "kernel/kernel.h"
 
-/* octo_pid_write puts this process's id into the directory's pid file, all of it at once. False:
- * `why` says what went wrong. */
-bool octo_pid_write(const char *directory, char *why, size_t why_bytes) OCTO_MUST_USE;
+/* octo_pid_write atomically writes the ID of this process to the pid file of the directory. The
+ * errors are NO_SPACE and IO, which `why` describes. */
+enum octo_err octo_pid_write(const char *directory, char *why, size_t why_bytes) OCTO_MUST_USE;
 
 /* octo_pid_remove removes it again from the directory at `path`. */
 void octo_pid_remove(const char *path);

@@ -215,6 +215,7 @@ class Unreadable(Disk):
                                     ("vote", 0, 1))
         self.assertGreaterEqual(status["last"], before)
         self.assertEqual(status["lost_below"], 0)
+        self.cluster.wait(lambda: "repaired what=log" in self.cluster.log(1), "a line about the repair")
         self.assert_served()
 
     def test_in_both_topics(self):
@@ -321,8 +322,11 @@ class Failing(Disk):
         leader, client = self.begin()
         self.faults(leader, "hangs 0")
         self.assert_replaced(leader, client)
+        self.assertRegex(self.cluster.log(leader), "stepped-down term=[0-9]+ reason=(disk|newer-term)")
+        self.cluster.wait(lambda: "disk-hangs" in self.cluster.log(leader), "a line about the disk")
         self.faults(leader)
         self.assert_back(leader, client)
+        self.cluster.wait(lambda: "disk-responds" in self.cluster.log(leader), "a line about the disk")
 
 
 class FullDisk(unittest.TestCase):
@@ -351,6 +355,18 @@ class FullDisk(unittest.TestCase):
                 cluster.stop()
                 subprocess.run(["umount", path], check=True)
 
+    def restart_and_back_up(self, cluster, node, filler):
+        self.assertEqual(cluster.end(node, signal.SIGTERM), 0)
+        with open(filler, "ab", buffering=0) as file, self.assertRaises(OSError):
+            while True:
+                file.write(b"x" * 512)
+        cluster.start(node)
+        cluster.wait(lambda: cluster.status(node)["role"] != "starting", "a start on the full disk")
+        with tempfile.TemporaryDirectory() as elsewhere:
+            done = subprocess.run([OCTOCTL, "backup", cluster.path / f"n{node}", "-o", f"{elsewhere}/backup"],
+                                  text=True, capture_output=True, timeout=60)
+        self.assertTrue(done.returncode == 0 or "no space" in done.stderr or "catch up" in done.stderr, done.stderr)
+
     def fill(self, cluster, filler):
         cluster.start()
         leader = cluster.leader()
@@ -363,6 +379,7 @@ class FullDisk(unittest.TestCase):
                 for number in range(10000):
                     client("SET", f"key:{number % 30}", b"x" * 200000)
             self.assertEqual(client("STRLEN", "key:1"), 200000)
+            self.restart_and_back_up(cluster, 6 - leader - (leader % 3 + 1), filler)
             self.assertEqual(client("DEL", "key:1"), 1)
             self.assertEqual(client("EXISTS", "key:1"), 0)
             filler.unlink()

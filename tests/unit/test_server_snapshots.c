@@ -73,8 +73,8 @@ static void setup(void)
     rig = (struct rig){.now = OCTO_SECOND};
     rig.gateway = octo_gateway_create(&options, &host);
     cr_assert_not_null(rig.gateway);
-    rig.snapshots =
-        (struct admin_snapshots){.gateway = rig.gateway, .take = on_take, .done = on_done};
+    rig.snapshots = (struct admin_snapshots){
+        .gateway = rig.gateway, .patience_ns = 10 * OCTO_SECOND, .take = on_take, .done = on_done};
 }
 
 static void teardown(void)
@@ -162,4 +162,32 @@ Test(server_snapshots, has_room_for_some_and_forgets_who_is_gone)
     lead(100);
     turn(OCTO_ROLE_LEADER, 100, 100);
     cr_assert_eq(rig.answers, ADMIN_SNAPSHOTS_MAX);
+}
+
+Test(server_snapshots, gives_up_on_a_full_disk)
+{
+    int asker;
+
+    cr_assert(admin_snapshots_begin(&rig.snapshots, rig.now, &asker));
+    lead(100);
+    for (uint32_t i = 0; i < 3; i++) {
+        turn(OCTO_ROLE_LEADER, 100, 80);
+        cr_assert_eq(rig.answers, 0);
+        admin_snapshots_failed(&rig.snapshots, OCTO_ERR_NO_SPACE);
+    }
+    turn(OCTO_ROLE_LEADER, 100, 80);
+    cr_assert_eq(rig.answers, 1);
+    cr_assert_not_null(strstr(rig.why, "no space"));
+
+    cr_assert(admin_snapshots_begin(&rig.snapshots, rig.now, &asker));
+    lead(100);
+    for (octo_index applied = 90; applied < 95; applied++) { /* slow progress is no failure */
+        turn(OCTO_ROLE_FOLLOWER, applied, 80);
+        rig.now += 9 * OCTO_SECOND;
+    }
+    cr_assert_eq(rig.answers, 1);
+    rig.now = admin_snapshots_deadline(&rig.snapshots);
+    turn(OCTO_ROLE_FOLLOWER, 94, 80);
+    cr_assert_eq(rig.answers, 2);
+    cr_assert_not_null(strstr(rig.why, "does not catch up"));
 }
