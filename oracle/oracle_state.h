@@ -99,6 +99,7 @@ struct oracle_node {
     bool impaired;        /* it may lose what it acknowledged */
     bool lied;            /* its disk has lied: it repairs one topic from the other, in place */
     bool wiped;           /* its disk was taken away */
+    bool log_erased;      /* Its log was deleted, and it has not been ready since. */
     bool started;         /* it was READY once */
     octo_term floor_term; /* as it says, of this incarnation */
     octo_index floor_index;

@@ -319,3 +319,19 @@ void octo_simdisk_wipe(struct octo_simdisk *disk, const struct octo_disk_host *h
             report_whole(name, bytes, host);
     }
 }
+
+void octo_simdisk_remove(struct octo_simdisk *disk, struct octo_file file,
+                         const struct octo_disk_host *host)
+{
+    const simdisk_name name = simdisk_name_of(file);
+    const uint32_t index = simdisk_find_durable(disk, name);
+
+    octo_assert(disk->change_count == 0);
+    if (index == SIMDISK_FILE_NONE)
+        return;
+    const uint64_t bytes = disk->files[index].durable_size;
+    disk->names[index] = 0;
+    disk->durable_names[index] = 0;
+    simdisk_file_release(disk, index);
+    report_whole(name, bytes, host);
+}

@@ -241,6 +241,11 @@ void octo_simdisk_heal(struct octo_simdisk *disk);
  * be in flight. */
 void octo_simdisk_wipe(struct octo_simdisk *disk, const struct octo_disk_host *host);
 
+/* octo_simdisk_remove durably removes one file, if it exists. Call it after a power loss, before
+ * any further operation. */
+void octo_simdisk_remove(struct octo_simdisk *disk, struct octo_file file,
+                         const struct octo_disk_host *host);
+
 /* octo_simdisk_files lists the files of `kind` that have a durable directory entry. It writes at
  * most `count` file numbers, in ascending order, and returns the total number of such files. */
 uint32_t octo_simdisk_files(const struct octo_simdisk *disk, uint8_t kind, uint32_t *numbers,

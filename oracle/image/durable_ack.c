@@ -409,7 +409,7 @@ void oracle_promises_kept(struct octo_oracles *oracles, struct oracle_node *node
 {
     const struct oracle_ballot *ballot = &node->image.ballot;
 
-    if (!log_kept(oracles, node, images))
+    if (!node->log_erased && !log_kept(oracles, node, images))
         return;
     if (node->promised != 0 && (!ballot->known || ballot->term < node->promised)) {
         oracle_break(oracles, OCTO_PROPERTY_DURABLE_ACK,

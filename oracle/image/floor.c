@@ -85,6 +85,13 @@ void octo_oracles_wiped(struct octo_oracles *oracles, octo_node_id id)
     node->predicted.valid = false;
 }
 
+void octo_oracles_log_erased(struct octo_oracles *oracles, octo_node_id node)
+{
+    octo_oracles_impaired(oracles, node, true);
+    octo_oracles_damaged(oracles, node);
+    oracles->nodes[node].log_erased = true;
+}
+
 /* The log lacks what was acknowledged: from now on that is owed. */
 static void loss_note(struct octo_oracles *oracles, const struct oracle_step *step)
 {
@@ -120,6 +127,7 @@ void oracle_floor_ready(struct octo_oracles *oracles, const struct oracle_step *
     struct oracle_node *node = step->node;
     const struct octo_node_view *view = &step->view;
 
+    node->log_erased = false;
     if (node->wiped && (node->promised != 0 || node->acked != 0)) {
         oracle_break(oracles, OCTO_PROPERTY_DURABLE_ACK,
                      "n%u starts with an empty disk, having made a promise in term %" PRIu64

@@ -63,6 +63,9 @@ void health_link_fault(struct octo_world *world, octo_node_id a, octo_node_id b,
 /* health_look records the faults that last, and asks the engine for its membership. */
 void health_look(struct octo_world *world);
 
+/* health_majority returns true if a set holds a majority of every configuration, sound or not. */
+bool health_majority(const struct octo_world *world, uint32_t nodes);
+
 /* health_since returns the time since which one majority that includes the given endpoints has been
  * sound, or OCTO_NEVER if there is none now. The search ends at the first time up to `enough`. */
 octo_time_ns health_since(const struct octo_world *world, uint32_t endpoints, octo_time_ns enough);

@@ -83,6 +83,11 @@ static bool is_majority(const struct octo_quorums *quorums, uint32_t nodes)
     return (quorums->candidates & nodes) != 0;
 }
 
+bool health_majority(const struct octo_world *world, uint32_t nodes)
+{
+    return is_majority(&world->availability.health.quorums, nodes);
+}
+
 /* Returns the end of the latest fault within a set, and sets *at to the endpoints that it hit. */
 static octo_time_ns latest_fault(const struct octo_health *health, uint32_t set, uint32_t *at)
 {
@@ -140,7 +145,7 @@ static void detached_look(struct octo_world *world, const uint32_t *cut)
     struct octo_health *const health = &world->availability.health;
     const octo_node_id leader = host_leader(world);
 
-    if (leader == 0 || !is_majority(&health->quorums, ~cut[leader]))
+    if (leader == 0 || !health_majority(world, ~cut[leader]))
         return;
     for (octo_node_id id = 0; id <= world->options.node_count; id++)
         extend(&health->detached_until[id], health->link_until[leader][id]);

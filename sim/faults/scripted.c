@@ -64,16 +64,21 @@ static uint16_t all_nodes(const struct octo_world *world)
     return (uint16_t)((2u << world->options.node_count) - 2);
 }
 
-/* The next one after the leader that is ready; 0: none. */
+/* Returns the next ready node after the leader, or 0. If the members have changed, it prefers one
+ * that the cluster can do without. */
 static octo_node_id follower_of(const struct octo_world *world, octo_node_id leader)
 {
     const uint32_t nodes = world->options.node_count;
+    octo_node_id first = 0;
 
     for (octo_node_id id = leader % nodes + 1; id != leader; id = id % nodes + 1) {
-        if (world->hosts[id].up && world->hosts[id].ready_seen)
+        if (!world->hosts[id].up || !world->hosts[id].ready_seen)
+            continue;
+        if (health_majority(world, ~(1u << id)))
             return id;
+        first = first == 0 ? id : first;
     }
-    return 0;
+    return first;
 }
 
 /* Those who are meant, as bits; false: one of them is not to be found now. */

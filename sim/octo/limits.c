@@ -48,6 +48,8 @@ void room_draw(struct octo_world *world)
         return; /* the first release decides by the room that it has: all must have the same */
     if (tuning_has(&world->options.tuning, OCTO_TUNE_SESSIONS))
         return; /* The table has the scenario's size from the start. */
+    if (world->options.tuning.most_marks[OCTO_MARK_ELECTION_WON] != 0)
+        return; /* Nodes restart to get more capacity, which would cause an election. */
     if (!world_chance(world, &key, ROOM_PPM, false, &bits))
         return;
     const int64_t sessions = 4 + (int64_t)octo_range(bits, drawing->client_count + 12);

@@ -4,8 +4,6 @@
 /* A vote is written only a few times in an incarnation, each time by a rule of its own (V1). */
 #define CRASH_AT_VOTE_WEIGHT 20u
 
-#define ERASED_FILES_MAX 1024u /* No simulated log has more segments. */
-
 /* ---- Durable images -------------------------------------------------------------------------- */
 
 static const uint8_t *image_sector(void *context, octo_node_id node, struct octo_file file,
@@ -97,18 +95,16 @@ static void disk_lost(struct octo_world *world, octo_node_id id)
 
 static void erase_log(struct octo_world *world, octo_node_id id)
 {
-    struct octo_simdisk *const disk = world->hosts[id].disk;
-    uint32_t numbers[ERASED_FILES_MAX];
+    struct octo_host_node *const host = &world->hosts[id];
 
-    for (uint8_t kind = OCTO_FILE_MAIN; kind <= OCTO_FILE_RECOVERY; kind++) {
-        const uint32_t count = octo_simdisk_files(disk, kind, numbers, ERASED_FILES_MAX);
-        for (uint32_t i = 0; i < count && i < ERASED_FILES_MAX; i++) {
-            const struct octo_file file = {.kind = kind, .number = numbers[i]};
-            (void)octo_simdisk_damage(disk, file, 0, UINT32_MAX, OCTO_DAMAGE_ZERO, 0);
-        }
+    octo_oracles_log_erased(replicas_of(world)->oracles, id);
+    /* A node that was down already may have been killed, which leaves its page cache. */
+    octo_simdisk_power_loss(host->disk, &host->disk_host);
+    for (struct octo_file file = {.kind = OCTO_FILE_MAIN}; file.kind <= OCTO_FILE_RECOVERY;
+         file.kind++) {
+        while (octo_simdisk_files(host->disk, file.kind, &file.number, 1) > 0)
+            octo_simdisk_remove(host->disk, file, &host->disk_host);
     }
-    octo_oracles_impaired(replicas_of(world)->oracles, id, true);
-    octo_oracles_damaged(replicas_of(world)->oracles, id);
     record_fault(world, OCTO_FAULT_DISK_ROT_DOUBLE, id, 0, 0);
 }
 

@@ -276,6 +276,18 @@ bool process_step(struct machine *machine, struct octo_server_event *event)
 
 /* ---- The loop -------------------------------------------------------------------------------- */
 
+/* A host that was busy applying commands reads all that has arrived before its next turn. */
+static bool turn_postponed(struct machine *machine)
+{
+    const struct octo_world *const world = machine->world;
+
+    if (world->options.tuning.values[OCTO_TUNE_APPLY_TIME] == 0 ||
+        world->now > machine->host->paused_until)
+        return false;
+    host_timer_set(machine->host, machine->host->paused_until + 1);
+    return true;
+}
+
 static void turn(struct machine *machine)
 {
     struct process *const process = &machine->process;
@@ -287,7 +299,9 @@ static void turn(struct machine *machine)
             return;
     } while (process->turn_due);
     contract_turned(machine, process->effects + machine->world->events == before);
-    host_timer_set(machine->host, host_virtual_time(machine->host, event.now, process->deadline));
+    if (!turn_postponed(machine))
+        host_timer_set(machine->host,
+                       host_virtual_time(machine->host, event.now, process->deadline));
 }
 
 void process_continue(struct machine *machine)
@@ -295,7 +309,7 @@ void process_continue(struct machine *machine)
     struct octo_world *const world = machine->world;
     const octo_time_ns turn_ns = servers_of(world)->turn_ns;
 
-    if (!connections_write(machine))
+    if (!connections_write(machine) || turn_postponed(machine))
         return;
     if (turn_ns == 0)
         turn(machine);
