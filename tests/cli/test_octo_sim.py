@@ -20,7 +20,7 @@ FIELDS = {"seed": int, "nodes": int, "scenario": str, "host": str, "ops": int, "
           "replay": str, "hash": str, "events": int, "virtual_ns": int, "wall_ns": int,
           "acked": int, "failed": int, "unknown": int, "elections": int, "crashes": int,
           "impaired": int, "lies_told": int, "lies_ended": int,
-          "faults": dict, "marks": dict, "excuses": dict}
+          "faults": dict, "marks": dict, "excuses": dict, "availability": dict}
 NULLABLE = ["property", "event", "why"]
 STATUS = {"ok": 0, "broken": 1, "undecided": 4}
 U64 = 18446744073709551615

@@ -228,6 +228,36 @@ Test(availability, an_answer_to_another_incarnation_bounds_no_loss)
     world_free(world);
 }
 
+/* ---- Slow links ------------------------------------------------------------------------------ */
+
+/* The followers' answers wait behind their own data, so the leader sees only that data arrive. */
+Test(availability, a_leader_counts_arriving_data_as_answers_and_as_progress)
+{
+    struct world *world = world_new();
+    const octo_node_id leader = settle(world);
+    const struct octo_effects *effects = &world->cluster.nodes[leader].effects;
+
+    world->cluster.nodes[leader].away = true;
+    mset_submit(world, leader, 1);
+    for (uint32_t beat = 0; beat < 40; beat++) {
+        uint32_t heartbeats = 0;
+        world->now += BEAT_NS;
+        member_step(
+            world, leader,
+            &(struct octo_event){.kind = OCTO_EVENT_RECEIVING, .receiving = {after(leader)}});
+        member_step(world, leader, &(struct octo_event){.kind = OCTO_EVENT_TIMER});
+        for (const struct octo_effect *at = effects->items; at < effects->items + effects->count;
+             at++)
+            heartbeats +=
+                at->kind == OCTO_EFFECT_SEND &&
+                octo_message_begins(at->send.bytes, at->send.size, OCTO_MESSAGE_APPEND_REQUEST);
+        cr_assert_eq(heartbeats, 2, "at heartbeat %u", beat);
+        while (world->cluster.nodes[leader].op_count > 0)
+            disk_turn(world, leader);
+    }
+    world_free(world);
+}
+
 /* ---- The work of a step ---------------------------------------------------------------------- */
 
 static octo_time_ns stopwatch(void *context)

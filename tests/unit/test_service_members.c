@@ -67,6 +67,7 @@ Test(service_members, a_node_takes_the_place_of_another)
     SOON(of(one).learners == 1u << 2)
     cr_assert_eq(octo_shim_change(first, OCTO_MEMBERS_PROMOTE, 2, why, sizeof why),
                  OCTO_ERR_BEHIND);
+    cr_assert_not_null(strstr(why, "node 2 lagged behind or did not respond"), "%s", why);
     cr_assert_eq(octo_shim_change(first, OCTO_MEMBERS_REMOVE, 1, why, sizeof why),
                  OCTO_ERR_LAST_VOTER);
     cr_assert_eq(octo_shim_change(first, OCTO_MEMBERS_SET, 1, why, sizeof why), OCTO_ERR_RANGE);
@@ -79,6 +80,26 @@ Test(service_members, a_node_takes_the_place_of_another)
     SOON(of(two).role == OCTO_ROLE_LEADER && of(two).nodes_connected == 0)
     cr_assert_eq(of(one).elections[OCTO_CAUSE_NO_LEADER], 1);
     cr_assert_eq(of(two).elections[OCTO_CAUSE_TRANSFER], 1);
+    octo_service_free(one);
+    octo_service_free(two);
+    nodes_drop(&nodes);
+}
+
+Test(service_members, a_change_that_needs_a_stopped_node_has_to_be_forced)
+{
+    static struct nodes nodes;
+    struct newcomer newcomer;
+
+    nodes_make(&nodes, 1);
+    const char *first = nodes.options[0].directory;
+    struct octo_service *one = started(&nodes.options[0], NULL);
+    newcomer_make(&newcomer, &nodes);
+    struct octo_shim_node *node = &newcomer.both[1];
+    SOON(octo_shim_add(first, node, &node->id, why, sizeof why) == OCTO_ERR_OK)
+    cr_assert_eq(octo_shim_change_forced(first, OCTO_MEMBERS_PROMOTE, 2, why, sizeof why),
+                 OCTO_ERR_TIMED_OUT, "the leader has lost its majority: %s", why);
+    struct octo_service *two = newcomer_start(&newcomer, &nodes, NULL);
+    SOON(of(two).voters == (1u << 1 | 1u << 2) && of(two).leader != 0)
     octo_service_free(one);
     octo_service_free(two);
     nodes_drop(&nodes);

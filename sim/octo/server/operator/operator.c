@@ -24,12 +24,12 @@ enum { TIMER_WINDOW = 0x6f700001, TIMER_WORK };
 static const struct {
     enum octo_fault kind;
     uint32_t weight;
-    bool disrupts; /* It changes the members or stops nodes, which a permanent fault forbids. */
+    bool disrupts; /* It stops healthy nodes, which a permanent fault forbids. */
 } procedures[] = {
-    {OCTO_FAULT_OPERATOR_GROW, 12, true},    {OCTO_FAULT_OPERATOR_SHRINK, 6, true},
-    {OCTO_FAULT_OPERATOR_REPLACE, 16, true}, {OCTO_FAULT_OPERATOR_TRANSFER, 8, false},
-    {OCTO_FAULT_OPERATOR_RESTART, 4, true},  {OCTO_FAULT_OPERATOR_BACKUP, 4, false},
-    {OCTO_FAULT_OPERATOR_RESTORE, 1, true},  {OCTO_FAULT_OPERATOR_RECOVER, 1, true},
+    {OCTO_FAULT_OPERATOR_GROW, 12, false},    {OCTO_FAULT_OPERATOR_SHRINK, 6, false},
+    {OCTO_FAULT_OPERATOR_REPLACE, 16, false}, {OCTO_FAULT_OPERATOR_TRANSFER, 8, false},
+    {OCTO_FAULT_OPERATOR_RESTART, 4, true},   {OCTO_FAULT_OPERATOR_BACKUP, 4, false},
+    {OCTO_FAULT_OPERATOR_RESTORE, 1, true},   {OCTO_FAULT_OPERATOR_RECOVER, 1, true},
 };
 
 #define PROCEDURE_COUNT (sizeof procedures / sizeof *procedures)
