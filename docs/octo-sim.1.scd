@@ -252,6 +252,12 @@ _faults_, _marks_, _excuses_
 	liveness exemptions. If the state machine defines its own coverage probes, they
 	appear in _own_marks_.
 
+_availability_
+	An object that shows how much of the run this property has checked: the virtual
+	time with a sound majority (_sound_ns_), the part of it with a faulty minority
+	(_degraded_ns_), the _requests_ answered in it, the longest wait (_longest_ns_)
+	and its bound (_bound_ns_).
+
 *--check-determinism* adds _deterministic_. If that is false, _differs_in_,
 _differs_at_, _differs_first_ and _differs_second_ describe the first difference.
 
