@@ -60,6 +60,7 @@ sim_sources = files(
   'octo/server/backups/files.c',
   'octo/server/backups/restore.c',
   'octo/server/backups/take.c',
+  'octo/server/causes.c',
   'octo/server/clients.c',
   'octo/server/connection.c',
   'octo/server/contract.c',

@@ -69,8 +69,12 @@ void octo_outcome_queried(struct octo_oracles *oracles, octo_node_id node,
     if (oracles->stopped)
         return;
     if (outcomes->redis && (octo_kv_calls_open(command, size, &calls) != OCTO_ERR_OK ||
-                            octo_kv_replies_read(result->bytes, result->size, &replies) != 0))
+                            octo_kv_replies_read(result->bytes, result->size, &replies) != 0 ||
+                            replies.status != OCTO_KV_OK)) {
+        oracle_break(oracles, OCTO_PROPERTY_OUTCOME, "n%u runs a query that is no client's read",
+                     node);
         return;
+    }
     if (outcomes->redis && !outcome_is_transaction(command))
         pipeline_add(oracles, &run, calls, replies);
     else

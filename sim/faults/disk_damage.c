@@ -151,8 +151,13 @@ static void window_strike(struct octo_world *world, enum octo_fault kind, uint64
 
     plan_line_set(&line, VALUE_FOR,
                   1 + octo_range(damage_part(bits, PART_LENGTH), world->drawing.damage_ns));
-    if (line.key.actor != 0)
+    if (kind == OCTO_FAULT_DISK_FULL && world->drawing.fill_together &&
+        world->options.tuning.disk_target == OCTO_SIM_TARGET_DRAWN) {
+        for (line.key.actor = 1; line.key.actor <= world->options.node_count; line.key.actor++)
+            window_inject(world, &line);
+    } else if (line.key.actor != 0) {
         window_inject(world, &line);
+    }
 }
 
 void damage_inject(struct octo_world *world, const struct octo_plan_line *line)

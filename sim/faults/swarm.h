@@ -23,6 +23,7 @@ struct octo_drawing {
 
     /* An engine that survives these faults draws their rates and injects them. */
     uint32_t reset_ppm, allocation_ppm, look_up_ppm, open_ppm, terminate_ppm;
+    bool fill_together; /* All disks are full at once, as happens when they hold the same data. */
 
     /* The schedule makes one decision per family of faults and window. */
     octo_time_ns window_ns;

@@ -4,7 +4,8 @@
  *     library_calls.c      clients that use the library's calls
  *     redis_connection.c   the connections of Redis clients, and the replies that they expect
  *     redis_commands.c     what Redis clients send
- *     outcomes.c           what the oracles are told, and whether a refusal has a cause
+ *     outcomes.c           what the oracles are told
+ *     causes.c             whether a refusal, a timeout or a dropped connection has a cause
  *
  * A client has one operation at a time, and never sends a write again. Several clients share a
  * Redis connection, like the threads of a program, so that their commands form a pipeline.
@@ -17,7 +18,8 @@
 #include "sim/octo/server/state.h"
 #include "sim/workload/clients.h"
 
-#define NO_CLIENT UINT32_MAX
+#define NO_CLIENT     UINT32_MAX
+#define REDIS_CROWDED "-ERR max number of clients reached\r\n"
 
 /* These are the details of CLIENT_CONNECTION decisions. Plans contain the numbers. */
 enum connection_detail {
@@ -27,6 +29,7 @@ enum connection_detail {
     CONNECTION_ENDING = 4, /* The client leaves the node after an operation. */
     CONNECTION_STALE = 5,  /* A read of the library is a stale one. */
     CONNECTION_STAYS = 6,  /* The client stays with a node that has failed it. */
+    CONNECTION_LONG = 7,   /* A write with a long result precedes an operation. */
 };
 
 /* This is a command whose outcome a client is waiting for. */
@@ -36,6 +39,7 @@ struct sent {
     uint32_t operation;
     octo_node_id machine;
     octo_time_ns at;
+    octo_index committed; /* This was committed at that time. */
     bool reads, frees, too_large;
     bool turned_away; /* The server has refused its connection. */
 };
@@ -61,14 +65,15 @@ struct machine_troubles {
 struct kernel_refusals {
     octo_time_ns sessions_full, session_gone, result_lost, no_space;
     octo_time_ns
-        no_reserve; /* There was no space for a session or for a command that frees some. */
+        no_reserve;        /* There was no space for a session or for a command that frees some. */
+    octo_time_ns unsteady; /* A role or the members changed, or a kernel was busy or not ready. */
 };
 
 struct server_clients {
     struct server_client *clients;
     struct pool pool;
     uint32_t sharing; /* This many clients share a connection. */
-    uint32_t extra_ppm, ending_ppm, stale_ppm;
+    uint32_t extra_ppm, ending_ppm, stale_ppm, long_ppm;
     struct redis_connection **current; /* Each group of clients sends on this connection. */
     struct redis_connection *open;     /* This lists all connections, including those that end. */
     struct library_call *free_calls;
@@ -111,8 +116,6 @@ void client_refused(struct octo_world *world, uint32_t number, enum octo_fate re
 
 /* ---- outcomes.c ------------------------------------------------------------------------------ */
 
-bool outcomes_create(struct octo_world *world) OCTO_MUST_USE;
-
 /* outcome_sent tells the oracles of a command of the client's current operation. It completes
  * `command`. */
 struct sent outcome_sent(struct octo_world *world, uint32_t number,
@@ -122,15 +125,22 @@ struct sent outcome_sent(struct octo_world *world, uint32_t number,
 void outcome_told(struct octo_world *world, const struct sent *sent, enum octo_fate outcome,
                   const uint8_t *result, uint32_t size);
 
-/* outcome_limit_ns returns the virtual time within which an undisturbed server reports an outcome.
- * outcome_undisturbed_since returns when a pause or a wrong clock last delayed the machine's
- * process, or OCTO_NEVER if that may still be so. */
-octo_time_ns outcome_limit_ns(struct octo_world *world, octo_node_id machine);
-octo_time_ns outcome_undisturbed_since(const struct octo_world *world, octo_node_id machine);
+/* outcome_proposed judges a REQUEST event of a kernel. */
+void outcome_proposed(struct octo_world *world, octo_node_id machine,
+                      const struct octo_event *request);
 
-/* outcome_interrupted returns true if the machine's process is stopping, or has ended since then.
- */
-bool outcome_interrupted(const struct octo_world *world, octo_node_id machine, octo_time_ns since);
+/* ---- causes.c -------------------------------------------------------------------------------- */
+
+void causes_create(struct octo_world *world);
+
+/* cause_judge records a violation if nothing has caused an outcome other than DONE. */
+void cause_judge(struct octo_world *world, const struct sent *sent, enum octo_fate outcome);
+
+/* cause_limit_ns returns the virtual time within which an undisturbed server reports an outcome.
+ * cause_undisturbed_since returns when a pause or a wrong clock last delayed the machine's process,
+ * or OCTO_NEVER if that may still be so. */
+octo_time_ns cause_limit_ns(struct octo_world *world, octo_node_id machine);
+octo_time_ns cause_undisturbed_since(const struct octo_world *world, octo_node_id machine);
 
 /* ---- library_calls.c ------------------------------------------------------------------------- */
 
@@ -166,8 +176,13 @@ struct redis_connection {
     octo_time_ns opened_at;
     octo_time_ns waits_since; /* The first expected reply has been awaited since then. */
     bool connected, paused, replied;
-    bool ends;  /* It takes no further operation. */
-    bool bulky; /* Its replies may exceed the server's limit for unread output. */
+    bool ends;     /* It takes no further operation. */
+    bool may_drop; /* The server has a cause to close it, such as too many unread replies. */
+
+    /* The server last made an attempt for it, or wrote to it, at this time. */
+    octo_time_ns served_at;
+    bool in_request; /* That was an attempt, and a reply must follow. */
+    bool has_muted;
 
     /* The server has this state once it has read all that was sent. */
     uint32_t position;
@@ -188,9 +203,6 @@ void redis_close(struct octo_world *world, struct redis_connection *connection,
 void redis_retire(struct octo_world *world, struct redis_connection *connection);
 /* redis_pause stops reading replies for a while. */
 void redis_pause(struct octo_world *world, struct redis_connection *connection, octo_time_ns span);
-/* redis_written judges the effect WRITE, in case it refuses a new connection. */
-void redis_written(struct octo_world *world, octo_node_id machine,
-                   const struct octo_server_effect *effect);
 /* redis_expect appends an expected reply, which the caller may complete. */
 struct expected *redis_expect(struct octo_world *world, struct redis_connection *connection,
                               const char *text);

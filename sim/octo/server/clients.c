@@ -2,10 +2,12 @@
 #include "sim/octo/server/client_state.h"
 #include "sim/workload/user_commands.h"
 
-#define PAUSE_NS    (20 * OCTO_MS) /* A client waits this long after a failure, or twice as long. */
-#define HABITS_PPM  900000u
-#define STAYS_PPM   500000u
-#define BUFFER_MORE 1024u /* A scratch buffer exceeds the longest command by this much. */
+#define PAUSE_NS     (20 * OCTO_MS) /* A client waits this long after a failure, or twice as long. */
+#define HABITS_PPM   900000u
+#define STAYS_PPM    500000u
+#define LONG_PPM     400000u
+#define SESSIONS_FEW 40u
+#define BUFFER_MORE  1024u /* A scratch buffer exceeds the longest command by this much. */
 
 static struct client *client_of(const struct octo_world *world, uint32_t number)
 {
@@ -108,8 +110,7 @@ void client_command_ended(struct octo_world *world, uint32_t number, enum octo_f
     state->refused += !executed && !unknown;
     if (++state->ended < state->commands)
         return;
-    const bool failed =
-        unknown || outcome == OCTO_FATE_NO_LEADER || outcome == OCTO_FATE_NOT_READY;
+    const bool failed = unknown || outcome == OCTO_FATE_NO_LEADER || outcome == OCTO_FATE_NOT_READY;
     if (failed)
         availability_unanswered(world, number);
     else
@@ -221,6 +222,23 @@ static void client_crash(struct octo_world *world, uint32_t number)
         operation_end(world, number, &world->clients->unknown);
 }
 
+/* Refusals and timeouts use up operations. As long as none has been answered, the last ones wait
+ * for a healthy cluster, or the run would show nothing. */
+static bool operations_held_back(const struct octo_world *world)
+{
+    const struct octo_clients *clients = world->clients;
+    const uint32_t operations = world->options.operations;
+    char why[OCTO_WHY_BYTES / 2];
+
+    if (clients->acked > 0 || clients->script != NULL || world->stage.begun ||
+        clients->begun + (operations + 9) / 10 < operations)
+        return false;
+    /* A new cluster serves once its second entry has set the limits. */
+    return (operations > 1 && !world_rests(world)) || replicas_leader(world) == 0 ||
+           octo_oracles_committed(replicas_of(world)->oracles) < 2 ||
+           !replicas_at_rest(world, why, sizeof why);
+}
+
 static void operation_begin(struct octo_world *world, uint32_t number)
 {
     struct octo_clients *clients = world->clients;
@@ -229,6 +247,10 @@ static void operation_begin(struct octo_world *world, uint32_t number)
 
     if (clients->begun == clients_allowed(world)) {
         client->state = CLIENT_DONE;
+        return;
+    }
+    if (operations_held_back(world)) {
+        client_timer(world, number, world->now + PAUSE_NS);
         return;
     }
     client->woke = world->now;
@@ -299,6 +321,9 @@ static void habits_draw(struct octo_world *world, struct server_clients *clients
     clients->extra_ppm = rate_of(octo_mix(bits + 1), 6000);
     clients->ending_ppm = rate_of(octo_mix(bits + 2), 4000);
     clients->stale_ppm = rate_of(octo_mix(bits + 3), 10000);
+    /* A small session table also has little space for results. */
+    if (replicas_of(world)->config.sessions_max <= SESSIONS_FEW)
+        clients->long_ppm = LONG_PPM;
 }
 
 static struct octo_buffer buffer_take(struct server_clients *clients, uint32_t capacity)
@@ -334,7 +359,8 @@ bool server_clients_create(struct octo_world *world)
         client->crash_at = OCTO_NEVER;
         client_timer(world, number, client_first_start(world, number));
     }
-    return outcomes_create(world);
+    causes_create(world);
+    return octo_outcome_enable(replicas_of(world)->oracles, cluster_speaks_redis(world));
 }
 
 bool server_clients_restart(struct octo_world *world)

@@ -63,7 +63,7 @@ void socket_shutdown(struct octo_world *world, struct socket *socket);
 void socket_pause(struct octo_world *world, struct socket *socket, bool paused);
 
 /* socket_idle_since returns when the latest bytes arrived at either end, or OCTO_NEVER while any
- * are in transit. */
+ * are in transit. Bytes that the other end leaves in its socket have arrived. */
 octo_time_ns socket_idle_since(const struct socket *socket);
 
 /* cluster_connection_context returns the context of the client's end of a server's connection, even

@@ -24,9 +24,9 @@ static void call_overdue(struct octo_world *world, void *context)
 {
     struct library_call *call = context;
     const struct sent *sent = &call->sent;
-    const octo_time_ns limit = outcome_limit_ns(world, sent->machine);
+    const octo_time_ns limit = cause_limit_ns(world, sent->machine);
     const octo_time_ns since =
-        octo_max_u64(sent->at, outcome_undisturbed_since(world, sent->machine));
+        octo_max_u64(sent->at, cause_undisturbed_since(world, sent->machine));
 
     if (since != OCTO_NEVER && world->now >= since + limit) {
         world_break(world, OCTO_PROPERTY_OUTCOME,
@@ -46,7 +46,7 @@ static void attempts_judge(struct octo_world *world, const struct library_call *
 {
     const octo_node_id machine = call->sent.machine;
     const octo_time_ns since =
-        octo_max_u64(octo_max_u64(call->attempted_at, outcome_undisturbed_since(world, machine)),
+        octo_max_u64(octo_max_u64(call->attempted_at, cause_undisturbed_since(world, machine)),
                      server_clients_of(world)->troubles[machine].leader_since);
     const octo_time_ns limit = RETRY_TIMEOUTS * replicas_of(world)->config.election_timeout_ns;
 
@@ -155,8 +155,12 @@ static bool machine_choose(struct octo_world *world, uint32_t number)
         !clients->clients[number].moves && cluster_enabled(world, machine) &&
         !client_decides(world, number, CONNECTION_ENDING, clients->ending_ppm, &bits);
 
-    return (stays || client_machine_choose(world, number)) &&
-           cluster_server(world, world->clients->clients[number].target) != NULL;
+    if (!stays && !client_machine_choose(world, number))
+        return false;
+    /* A program can make calls once its node has started. */
+    const struct process *process =
+        &machine_of(world, world->clients->clients[number].target)->process;
+    return process->server != NULL && (process->ports != 0 || process->stopping);
 }
 
 void library_send(struct octo_world *world, uint32_t number)
@@ -194,7 +198,7 @@ void library_send(struct octo_world *world, uint32_t number)
         troubles->calls_exceeded = world->now;
     clients->clients[number].call = call;
     clients->clients[number].commands = 1;
-    timer_set(world, &call->timer, world->now + outcome_limit_ns(world, client->target));
+    timer_set(world, &call->timer, world->now + cause_limit_ns(world, client->target));
     const bool called =
         cluster_call(world, client->target, kind, command.bytes, command.size, call_answered, call);
     octo_assert(called);

@@ -1,12 +1,7 @@
-/* This file tells the oracles what clients and servers do. It also judges whether an outcome other
- * than DONE has a cause, because that depends on the faults of the world. */
+/* This file tells the oracles what clients and servers do. */
 #include "sim/machine/guard.h"
 #include "sim/octo/server/client_state.h"
 #include "sim/plan/table.h"
-
-#define PPM            1000000u
-/* A server looks at its deadlines every 10 ms, and its host may be slow to write the reply. */
-#define LIMIT_SLACK_NS (100 * OCTO_MS)
 
 static struct octo_oracles *oracles_of(const struct octo_world *world)
 {
@@ -33,8 +28,10 @@ void server_clients_attempted(struct octo_world *world, octo_node_id machine,
     };
 
     if (attempt->connection != 0) {
-        const struct redis_connection *connection =
+        struct redis_connection *connection =
             cluster_connection_context(world, machine, attempt->connection);
+        connection->served_at = world->now;
+        connection->in_request = !connection->has_muted;
         seen.connection = connection->number;
     } else {
         seen.number = library_attempted(world, attempt);
@@ -84,197 +81,11 @@ void server_clients_query(struct octo_world *world, octo_node_id machine,
     guard_node(guarded);
 }
 
-static void refusal_note(struct octo_world *world, enum octo_err status, bool may_use_reserve)
+void outcome_proposed(struct octo_world *world, octo_node_id machine,
+                      const struct octo_event *request)
 {
-    struct kernel_refusals *refusals = &server_clients_of(world)->refusals;
-
-    if (status == OCTO_ERR_SESSIONS_FULL)
-        refusals->sessions_full = world->now;
-    else if (status == OCTO_ERR_SESSION_GONE)
-        refusals->session_gone = world->now;
-    else if (status == OCTO_ERR_STALE)
-        refusals->result_lost = world->now;
-    else if (status == OCTO_ERR_NO_SPACE)
-        refusals->no_space = world->now;
-    if (status == OCTO_ERR_NO_SPACE && may_use_reserve)
-        refusals->no_reserve = world->now;
-}
-
-static void kernel_stepped(struct octo_world *world, octo_node_id machine,
-                           const struct octo_event *event, const struct octo_effects *effects)
-{
-    struct machine_troubles *troubles = &server_clients_of(world)->troubles[machine];
-    const struct octo_node *node = replicas_of(world)->nodes[machine].node;
-    const bool request = event->kind == OCTO_EVENT_REQUEST;
-
-    if (node == NULL || !octo_node_readable(node))
-        troubles->readable_since = OCTO_NEVER;
-    else if (troubles->readable_since == OCTO_NEVER)
-        troubles->readable_since = world->now;
-    for (uint32_t i = 0; i < effects->count; i++) {
-        const struct octo_effect *effect = &effects->items[i];
-        if (effect->kind == OCTO_EFFECT_REPLY && effect->reply.status != OCTO_ERR_OK)
-            refusal_note(world, effect->reply.status, request && event->request.frees);
-        else if (effect->kind == OCTO_EFFECT_SESSION)
-            refusal_note(world, effect->session.status,
-                         event->kind == OCTO_EVENT_SESSION && event->session.frees);
-    }
-    if (request) {
-        octo_outcome_proposed(oracles_of(world), world->events, machine, event);
-        verdict_follow(world);
-    }
-}
-
-static void emitted(struct octo_world *world, octo_node_id machine,
-                    const struct octo_server_effect *effect)
-{
-    if (effect->kind == OCTO_SERVER_LEADER)
-        server_clients_of(world)->troubles[machine].leader_since =
-            effect->leader.node != 0 ? world->now : OCTO_NEVER;
-    else if (effect->kind == OCTO_SERVER_WRITE &&
-             octo_connection_port(effect->connection) == OCTO_PORT_CLIENT)
-        redis_written(world, machine, effect);
-}
-
-static void allocation_failed(struct octo_world *world, octo_node_id machine)
-{
-    server_clients_of(world)->troubles[machine].allocation_failed = world->now;
-}
-
-static void process_ended(struct octo_world *world, octo_node_id machine,
-                          const struct octo_server_effect *exit)
-{
-    struct machine_troubles *troubles = &server_clients_of(world)->troubles[machine];
-
-    (void)exit;
-    troubles->ended = world->now;
-    troubles->readable_since = troubles->leader_since = OCTO_NEVER;
-}
-
-static void unexplained_judge(struct octo_world *world, void *context)
-{
-    const struct unexplained *unexplained = context;
-    const struct sent *sent = &unexplained->sent;
-
-    if (unexplained->outcome == (sent->reads ? OCTO_FATE_NOT_READY : OCTO_FATE_UNKNOWN) &&
-        outcome_interrupted(world, sent->machine, sent->at))
-        return;
-    world_break(world, OCTO_PROPERTY_OUTCOME,
-                "n%u reports '%s' for operation %u after %llu ms, and nothing has caused that",
-                sent->machine, octo_fate_word(unexplained->outcome), sent->operation,
-                (unsigned long long)((world->now - sent->at) / OCTO_MS));
-    world->over = true;
-}
-
-bool outcomes_create(struct octo_world *world)
-{
-    static const struct cluster_observer observer = {
-        .kernel_stepped = kernel_stepped,
-        .emitted = emitted,
-        .allocation_failed = allocation_failed,
-        .process_ended = process_ended,
-    };
-
-    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++)
-        server_clients_of(world)->troubles[machine] =
-            (struct machine_troubles){.readable_since = OCTO_NEVER, .leader_since = OCTO_NEVER};
-    struct unexplained *unexplained = &server_clients_of(world)->unexplained;
-    timer_init(&unexplained->timer, unexplained_judge, unexplained, 0);
-    cluster_observe(world, &observer);
-    return octo_outcome_enable(oracles_of(world), cluster_speaks_redis(world));
-}
-
-/* ---- Causes ---------------------------------------------------------------------------------- */
-
-static octo_time_ns timeout_ns(struct octo_world *world, octo_node_id machine)
-{
-    return cluster_settings(world, machine)->options.request_timeout_ms * OCTO_MS;
-}
-
-static octo_time_ns drift_ns(const struct octo_world *world, octo_time_ns span)
-{
-    return 2 * span / PPM * world->drawing.clock_drift_ppm + OCTO_MS;
-}
-
-static bool clock_ran_away(const struct octo_world *world)
-{
-    return world->faults[OCTO_FAULT_CLOCK_RUNS_AWAY] != 0;
-}
-
-octo_time_ns outcome_limit_ns(struct octo_world *world, octo_node_id machine)
-{
-    const octo_time_ns timeout = timeout_ns(world, machine);
-
-    return timeout + drift_ns(world, timeout) + LIMIT_SLACK_NS;
-}
-
-octo_time_ns outcome_undisturbed_since(const struct octo_world *world, octo_node_id machine)
-{
-    return clock_ran_away(world) ? OCTO_NEVER : world->hosts[machine].paused_until;
-}
-
-bool outcome_interrupted(const struct octo_world *world, octo_node_id machine, octo_time_ns since)
-{
-    return server_clients_of(world)->troubles[machine].ended >= since ||
-           cluster_stopping(world, machine);
-}
-
-static bool timed_out(struct octo_world *world, const struct sent *sent)
-{
-    const octo_time_ns timeout = timeout_ns(world, sent->machine);
-
-    return clock_ran_away(world) || world->now + drift_ns(world, timeout) >= sent->at + timeout;
-}
-
-/* The library refuses a call at once if too many are pending. If it takes very few, the sessions
- * that are being closed may also be too many. */
-static bool library_overloaded(struct octo_world *world, const struct sent *sent)
-{
-    return !cluster_speaks_redis(world) &&
-           (server_clients_of(world)->troubles[sent->machine].calls_exceeded >= sent->at ||
-            cluster_settings(world, sent->machine)->options.clients_max < world->clients->count);
-}
-
-/* A Redis read shares the outcome of the writes that are pipelined with it. */
-static bool may_be_unknown(struct octo_world *world, const struct sent *sent)
-{
-    const struct kernel_refusals *refusals = &server_clients_of(world)->refusals;
-    const bool redis = cluster_speaks_redis(world);
-
-    if (sent->reads && !redis)
-        return false;
-    return timed_out(world, sent) || refusals->session_gone >= sent->at ||
-           (redis && refusals->result_lost >= sent->at);
-}
-
-static bool has_cause(struct octo_world *world, const struct sent *sent, enum octo_fate outcome)
-{
-    const struct server_clients *clients = server_clients_of(world);
-    const struct kernel_refusals *refusals = &clients->refusals;
-
-    switch (outcome) {
-    case OCTO_FATE_NONE:
-    case OCTO_FATE_DONE:
-        return true;
-    case OCTO_FATE_FORGOTTEN:
-        return refusals->result_lost >= sent->at;
-    case OCTO_FATE_UNKNOWN:
-        return may_be_unknown(world, sent);
-    case OCTO_FATE_NO_LEADER:
-        return timed_out(world, sent);
-    case OCTO_FATE_BUSY:
-        return timed_out(world, sent) || sent->turned_away || library_overloaded(world, sent);
-    case OCTO_FATE_SESSIONS_FULL:
-        return refusals->sessions_full >= sent->at;
-    case OCTO_FATE_TOO_LARGE:
-        return sent->too_large;
-    case OCTO_FATE_NO_SPACE:
-        return (sent->frees ? refusals->no_reserve : refusals->no_space) >= sent->at;
-    case OCTO_FATE_NOT_READY:
-        return clients->troubles[sent->machine].readable_since >= sent->at ||
-               outcome_interrupted(world, sent->machine, sent->at);
-    }
-    return false;
+    octo_outcome_proposed(oracles_of(world), world->events, machine, request);
+    verdict_follow(world);
 }
 
 /* ---- What clients see ------------------------------------------------------------------------ */
@@ -312,6 +123,7 @@ struct sent outcome_sent(struct octo_world *world, uint32_t number,
         .operation = command->operation,
         .machine = command->node,
         .at = world->now,
+        .committed = octo_oracles_committed(oracles_of(world)),
         .reads = command->reads,
         .frees = command->frees,
         .too_large = command->size > cluster_sizes(world)->kernel.command_bytes_max,
@@ -327,12 +139,8 @@ void outcome_told(struct octo_world *world, const struct sent *sent, enum octo_f
 
     text_request(world, sent->machine, "outcome", "operation=%u %s", sent->operation,
                  outcome == OCTO_FATE_NONE ? "no-reply" : octo_fate_word(outcome));
-    if (!has_cause(world, sent, outcome)) {
-        struct unexplained *unexplained = &server_clients_of(world)->unexplained;
-        unexplained->sent = *sent;
-        unexplained->outcome = outcome;
-        timer_set(world, &unexplained->timer, world->now);
-    }
+    if (outcome != OCTO_FATE_NONE && outcome != OCTO_FATE_DONE)
+        cause_judge(world, sent, outcome);
     if (outcome != OCTO_FATE_NONE && outcome != OCTO_FATE_UNKNOWN)
         octo_outcome_told(oracles_of(world), world->events, sent->number, kind, result, size);
     verdict_follow(world);

@@ -174,6 +174,8 @@ static struct expected *announce(struct writer *writer, const uint8_t *bytes, ui
 
     if (use == MUTED) {
         connection->muted++;
+        connection->has_muted = true;
+        connection->in_request = false;
         return NULL;
     }
     if (use == FOR_OPERATION)
@@ -304,6 +306,26 @@ static void hello(struct writer *writer, uint8_t protocol, const char *password)
     say(writer, command, protocol == 3 ? "%7\r\n" : "*14\r\n");
 }
 
+/* Nothing but the right password lets a client in. */
+static void intrude(struct writer *writer, const char *password)
+{
+    static const char *const refused[] = {FORBIDDEN, "GET key0", "MULTI", "HELLO 3", "PING"};
+    const uint32_t how = draw(writer, 6);
+    char command[128];
+
+    if (how == 0)
+        (void)snprintf(command, sizeof command, "AUTH %sx", password);
+    else if (how == 1)
+        (void)snprintf(command, sizeof command, "AUTH %.1s", password);
+    else if (how == 2)
+        (void)snprintf(command, sizeof command, "AUTH nobody %s", password);
+    else
+        (void)snprintf(command, sizeof command, "HELLO 3 AUTH default x%s", password);
+    if (how <= 3)
+        say(writer, command, "-WRONGPASS ");
+    say(writer, refused[draw(writer, sizeof refused / sizeof refused[0])], "-NOAUTH ");
+}
+
 static void authenticate(struct writer *writer)
 {
     const char *password = password_of(writer);
@@ -312,10 +334,7 @@ static void authenticate(struct writer *writer)
     if (password == NULL)
         return;
     if (writer->bits != 0 && draw(writer, 2) == 0) {
-        if (draw(writer, 2) == 0)
-            say(writer, draw(writer, 2) == 0 ? "AUTH wrong" : "HELLO 3 AUTH default wrong",
-                "-WRONGPASS ");
-        say(writer, draw(writer, 4) == 0 ? "MULTI" : FORBIDDEN, "-NOAUTH ");
+        intrude(writer, password);
     }
     (void)snprintf(command, sizeof command, "AUTH %s", password);
     if (writer->bits != 0 && draw(writer, 2) == 0)
@@ -393,7 +412,7 @@ static void long_get(struct writer *writer, uint32_t count)
 {
     const struct octo_kv_argument key = {(const uint8_t *)LONG_KEY, sizeof LONG_KEY - 1};
 
-    writer->connection->bulky = true;
+    writer->connection->may_drop = true;
     for (; count > 0; count--)
         pipeline_write(writer, call_make(writer, 0, OCTO_KV_CALL_GET, &key, 1), FOR_NOBODY);
 }
@@ -405,8 +424,23 @@ static void count_up(struct writer *writer, enum use use)
     pipeline_write(writer, call_make(writer, 0, OCTO_KV_CALL_INCR, &key, 1), use);
 }
 
+/* This short write returns the long value and leaves it as it is. A few such results displace those
+ * that the sessions keep, so that a request which is retried has lost its result. */
+static void long_result(struct writer *writer)
+{
+    const struct octo_kv_argument arguments[] = {{(const uint8_t *)LONG_KEY, sizeof LONG_KEY - 1},
+                                                 {(const uint8_t *)"short", 5},
+                                                 {(const uint8_t *)"NX", 2},
+                                                 {(const uint8_t *)"GET", 3}};
+
+    writer->connection->may_drop = true;
+    if (draw(writer, 32) == 0)
+        pipeline_write(writer, long_set(writer, 0, command_limit(writer) / 4 * 3), FOR_NOBODY);
+    pipeline_write(writer, call_make(writer, 0, OCTO_KV_CALL_SET, arguments, 4), FOR_NOBODY);
+}
+
 /* The replies do not fit in one result, so the state machine executes only a part of the request.
- * Long results also displace those that the sessions keep. */
+ */
 static void long_replies(struct writer *writer)
 {
     const uint32_t limit = command_limit(writer);
@@ -532,6 +566,8 @@ void redis_write(struct octo_world *world, struct redis_connection *connection, 
     const struct client *client = &world->clients->clients[number];
     struct writer writer = {world, server_clients_of(world), connection, number, 0};
 
+    if (client_decides(world, number, CONNECTION_LONG, writer.clients->long_ppm, &writer.bits))
+        long_result(&writer);
     if (client_decides(world, number, CONNECTION_EXTRA, writer.clients->extra_ppm, &writer.bits))
         extra_write(&writer);
     else

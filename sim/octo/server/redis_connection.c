@@ -3,11 +3,8 @@
 
 #include <stdio.h>
 
-#define SHOWN_BYTES  48u
-#define CROWDED      "-ERR max number of clients reached\r\n"
-#define ABORTED      "-EXECABORT Transaction discarded because of: "
-#define LINGER_NS    (4 * OCTO_SECOND) /* The server waits 5 s for its last replies to be read. */
-#define MEMORY_AMPLE (64u << 10)       /* The buffers of one connection stay below this. */
+#define SHOWN_BYTES 48u
+#define ABORTED     "-EXECABORT Transaction discarded because of: "
 
 /* These are the errors of docs/clients.md. Every other reply is a result of the state machine. */
 static const struct {
@@ -65,7 +62,7 @@ static void wait_begin(struct octo_world *world, struct redis_connection *connec
         timer_set(world, &connection->timer,
                   connection->first == NULL
                       ? OCTO_NEVER
-                      : world->now + outcome_limit_ns(world, connection->machine));
+                      : world->now + cause_limit_ns(world, connection->machine));
 }
 
 struct expected *redis_expect(struct octo_world *world, struct redis_connection *connection,
@@ -164,47 +161,10 @@ static void on_closed(struct octo_world *world, void *context)
     connection_release(world, context);
 }
 
-static bool memory_lacked(struct octo_world *world, octo_node_id machine, octo_time_ns since)
+static bool process_has_ended(const struct octo_world *world,
+                              const struct redis_connection *connection)
 {
-    return server_clients_of(world)->troubles[machine].allocation_failed >= since ||
-           cluster_sizes(world)->client_memory_bytes <
-               (uint64_t)MEMORY_AMPLE * world->clients->count;
-}
-
-/* If a server takes very few connections, the sessions that are being closed may be too many. */
-void redis_written(struct octo_world *world, octo_node_id machine,
-                   const struct octo_server_effect *effect)
-{
-    if (effect->write.bytes[0] != '-' ||
-        !begins_with((struct reply){effect->write.bytes, effect->write.size}, CROWDED))
-        return;
-    const struct machine *state = machine_of(world, machine);
-    const uint32_t limit = state->process.settings.options.clients_max;
-    uint32_t others = 0;
-
-    for (uint32_t i = OCTO_PORT_CLIENT; i < state->connection_capacity; i += OCTO_PORT_COUNT)
-        others += state->connections[i] != NULL && state->connections[i]->socket != NULL &&
-                  i != effect->connection;
-    if (others >= limit || limit < world->clients->count || cluster_stopping(world, machine) ||
-        memory_lacked(world, machine, world->now))
-        return;
-    world_break(world, OCTO_PROPERTY_OUTCOME,
-                "n%u refuses a client while it has %u of %u connections", machine, others, limit);
-    world->over = true;
-}
-
-/* Returns true if the server may have had a reason to drop the connection. */
-static bool drop_explained(struct octo_world *world, const struct redis_connection *connection)
-{
-    const octo_node_id machine = connection->machine;
-    const octo_time_ns idle = cluster_settings(world, machine)->options.idle_timeout_ms * OCTO_MS;
-    const octo_time_ns age = world->now - connection->opened_at;
-
-    return outcome_interrupted(world, machine, connection->opened_at) || connection->bulky ||
-           memory_lacked(world, machine, connection->opened_at) ||
-           outcome_undisturbed_since(world, machine) == OCTO_NEVER ||
-           (idle != 0 && age >= idle - idle / 4) ||
-           (connection->ends && world->now >= connection->waits_since + LINGER_NS);
+    return server_clients_of(world)->troubles[connection->machine].ended >= connection->opened_at;
 }
 
 static void stream_ended(struct octo_world *world, struct redis_connection *connection)
@@ -212,7 +172,7 @@ static void stream_ended(struct octo_world *world, struct redis_connection *conn
     const bool awaited = connection->first != NULL && connection->first->kind == EXPECT_END &&
                          connection->input.size == 0;
 
-    if (!awaited && !drop_explained(world, connection)) {
+    if (!awaited && !connection->may_drop && !process_has_ended(world, connection)) {
         world_break(world, OCTO_PROPERTY_OUTCOME, "n%u closes connection %u without a cause%s",
                     connection->machine, connection->number,
                     connection->first != NULL ? ", before it has sent all replies" : "");
@@ -320,7 +280,7 @@ static void reply_judge(struct octo_world *world, struct redis_connection *conne
     const struct expected *expected = connection->first;
     const enum octo_fate outcome = outcome_of(reply);
 
-    if (!connection->replied && begins_with(reply, CROWDED))
+    if (!connection->replied && begins_with(reply, REDIS_CROWDED))
         crowded_out(world, connection);
     else if (expected == NULL || expected->kind == EXPECT_END)
         reply_wrong(world, connection, reply, "that belongs to no command");
@@ -415,7 +375,7 @@ void redis_pause(struct octo_world *world, struct redis_connection *connection, 
 static octo_time_ns reply_limit_ns(struct octo_world *world,
                                    const struct redis_connection *connection)
 {
-    const octo_time_ns limit = outcome_limit_ns(world, connection->machine);
+    const octo_time_ns limit = cause_limit_ns(world, connection->machine);
     const bool again = server_clients_of(world)->refusals.no_space != 0;
 
     return limit * (1u + connection->first->muted) * (again ? 2 : 1);
@@ -427,9 +387,9 @@ static void reply_overdue(struct octo_world *world, struct redis_connection *con
     const octo_time_ns waited = world->now - connection->waits_since;
     const octo_time_ns since =
         octo_max_u64(octo_max_u64(connection->waits_since, socket_idle_since(connection->socket)),
-                     outcome_undisturbed_since(world, connection->machine));
+                     cause_undisturbed_since(world, connection->machine));
 
-    if (server_clients_of(world)->troubles[connection->machine].ended >= connection->opened_at ||
+    if (process_has_ended(world, connection) ||
         waited >= (since == OCTO_NEVER ? limit + limit / 4 : 3 * limit)) {
         redis_close(world, connection, SOCKET_RESET);
     } else if (since == OCTO_NEVER) {
@@ -494,6 +454,7 @@ static struct redis_connection *connection_open(struct octo_world *world, uint32
         .opener = number,
         .machine = world->clients->clients[number].target,
         .opened_at = world->now,
+        .served_at = world->now,
         .protocol = 2,
     };
     if (clients->open != NULL)

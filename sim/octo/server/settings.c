@@ -56,6 +56,8 @@ enum unusual {
     UNUSUAL_SHORT_PIPELINES,
     UNUSUAL_OBSOLETE_ADDRESSES,
     UNUSUAL_LANES,
+    UNUSUAL_SHORT_SESSIONS,
+    UNUSUAL_FULL_TOGETHER,
 };
 
 struct addresses {
@@ -103,6 +105,10 @@ static void rates_draw(struct octo_world *world)
     drawing->look_up_ppm = rate(world, OCTO_FAULT_LOOK_UP_FAILED, ITEM_LOOK_UP, 20000, 300000);
     drawing->open_ppm = rate(world, OCTO_FAULT_OPEN_FAILED, ITEM_OPEN, 30000, 300000);
     drawing->terminate_ppm = rate(world, OCTO_FAULT_TERMINATE, ITEM_TERMINATE, 100000, 600000);
+    /* A leader with a full disk makes way, so clients are refused only if most disks are full. */
+    uint64_t bits;
+    drawing->fill_together =
+        drawing->on[OCTO_FAULT_DISK_FULL] && in_swarm(world, UNUSUAL_FULL_TOGETHER, 2, &bits);
     /* A late segment holds up all that follow it, which a late datagram does not. */
     if (given[OCTO_FAULT_MESSAGE_DELAYED] == 0)
         drawing->delay_ppm /= 8;
@@ -185,6 +191,8 @@ static struct octo_config kernel_sizes(struct octo_world *world, const struct oc
         derived->machine_memory_first != 0 ? sizes.machine_memory_bytes / 2 : 0;
     sizes.apply_bytes_max = (uint32_t)swarm_scaled(world, ITEM_APPLY_BYTES, 256, 64 * KIB);
     sizes.apply_keys_max = (uint32_t)swarm_scaled(world, ITEM_APPLY_KEYS, 4, 1024);
+    if (world->drawing.fill_together) /* The segments that exist must run out in time. */
+        sizes.segment_bytes = (uint32_t)octo_min_u64(sizes.segment_bytes, 32 * KIB);
     sizes.snapshot_write_bytes = 32 * KIB;
     sizes.snapshot_window_bytes =
         (uint32_t)swarm_between(world, ITEM_SNAPSHOT_WINDOW, 2, 16) * sizes.snapshot_chunk_bytes;
@@ -217,6 +225,11 @@ static void sizes_draw(struct octo_world *world, struct octo_shim_options *optio
         options->output_bytes_max = 2 * REQUEST_BYTES;
         sizes->client_memory_bytes = (4 + octo_range(bits, 28)) * options->output_bytes_max;
     }
+    /* A session then expires while its request is retried, as it does when log time jumps. */
+    if (in_swarm(world, UNUSUAL_SHORT_SESSIONS, 6, &bits))
+        sizes->kernel.session_idle_ns =
+            (options->election_timeout_ms + octo_range(bits, options->election_timeout_ms)) *
+            OCTO_MS;
     if (unusual(world, UNUSUAL_SHORT_PIPELINES, 4, &bits)) {
         sizes->pipeline_max = 1 + (uint32_t)octo_range(bits, 6);
         sizes->client_input_bytes = 32u << octo_range(octo_mix(bits), 6);

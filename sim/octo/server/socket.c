@@ -306,9 +306,11 @@ void socket_pause(struct octo_world *world, struct socket *socket, bool paused)
 
 octo_time_ns socket_idle_since(const struct socket *socket)
 {
-    const bool idle = socket->first == NULL && socket->other->first == NULL;
+    const struct socket *const other = socket->other;
 
-    return idle ? socket->stream->active_at : OCTO_NEVER;
+    if (socket->first != NULL || (other->first != NULL && (!other->paused || other->stalled)))
+        return OCTO_NEVER;
+    return octo_max_u64(socket->stream->active_at, other->first != NULL ? other->last->arrives : 0);
 }
 
 static bool is_unreachable(const struct octo_world *world, const struct socket *to)
