@@ -244,6 +244,16 @@ static uint32_t refuse(struct octo_resp *client, const char *why)
     return client->sent.calls;
 }
 
+/* The lost result also said how many calls were executed. The machine stops where the replies no
+ * longer fit, so only the first call of a pipeline is certain. */
+static uint32_t forgotten(struct octo_resp *client)
+{
+    resp_put_error(client, fate_text(OCTO_RESP_FORGOTTEN));
+    for (uint32_t i = 1; i < client->sent.calls; i++)
+        resp_put_error(client, fate_text(OCTO_RESP_UNKNOWN));
+    return client->sent.calls;
+}
+
 static uint32_t no_sense(struct octo_resp *client)
 {
     resp_put_error(client, "ERR the state machine's result makes no sense");
@@ -336,6 +346,8 @@ void octo_resp_answer(struct octo_resp *client, enum octo_resp_fate fate, const 
         answered = pass_on(client, result, size);
     else if (fate == OCTO_RESP_DISK_FULL && !client->cut && !client->multi.executing)
         answered = cut(client);
+    else if (fate == OCTO_RESP_FORGOTTEN && !client->multi.executing)
+        answered = forgotten(client);
     else
         answered = refuse(client, fate_text(fate));
     gathered_skip(client, answered);

@@ -215,6 +215,10 @@ Test(resp, fates)
         {"set a b\r\n", OCTO_RESP_TOO_LARGE, "-TOOLARGE ", 1},
         {"set a b\r\n", OCTO_RESP_BUSY, "-TRYAGAIN ", 1},
         {"set a b\r\n", OCTO_RESP_NOT_READY, "-LOADING ", 1},
+        {"getset a b\r\nincr c\r\n", OCTO_RESP_FORGOTTEN,
+         "-FORGOTTEN the command was executed, but its reply is no longer known\r\n-UNKNOWN ", 2},
+        {"multi\r\nset a b\r\nget a\r\nexec\r\n", OCTO_RESP_FORGOTTEN,
+         "+OK\r\n+QUEUED\r\n+QUEUED\r\n-FORGOTTEN ", 1},
         {"multi\r\nset a b\r\nget a\r\nexec\r\n", OCTO_RESP_UNKNOWN,
          "+OK\r\n+QUEUED\r\n+QUEUED\r\n-UNKNOWN ", 1},
         {"multi\r\nset a b\r\ndel a\r\nexec\r\n", OCTO_RESP_DISK_FULL,
@@ -318,6 +322,21 @@ Test(resp, transaction_that_grows_too_large)
     cr_assert_str_eq(rig_heard(rig), "-EXECABORT Transaction discarded because of previous "
                                      "errors.\r\n$5\r\nget a\r\n");
     rig_free(rig);
+}
+
+Test(resp, transaction_that_fills_the_request_can_be_ended)
+{
+    for (uint32_t size = 4060; size < 4080; size++) {
+        struct rig *rig = rig_new();
+        rig->server.limits.command_bytes_max = 4096;
+        rig_open(rig);
+        rig_say(rig, "multi\r\n");
+        say_set(rig, size);
+        rig_heard(rig);
+        rig_say(rig, "discard\r\nget a\r\n");
+        cr_assert_str_eq(rig_heard(rig), "+OK\r\n$5\r\nget a\r\n", "a value of %u bytes", size);
+        rig_free(rig);
+    }
 }
 
 Test(resp, a_header_allocates_nothing)
