@@ -43,7 +43,7 @@ _octoctl()
         ;;
     status | stop | transfer | campaign | snapshot)
         if [[ $word == -* ]]; then
-            mapfile -t COMPREPLY < <(compgen -W '--json --help' -- "$word")
+            mapfile -t COMPREPLY < <(compgen -W '--json --require-leader --help' -- "$word")
         else
             compopt -o filenames
             mapfile -t COMPREPLY < <(compgen -d -- "$word")

@@ -10,7 +10,7 @@ octoctl - set up, inspect and administer the nodes of an Octo cluster
 
 *octoctl init* *--config* _FILE_ [_FLAG_]...
 
-*octoctl status* [*--json*] _DIR_...
+*octoctl status* [*--json*] [*--require-leader*] _DIR_...
 
 *octoctl stop* _DIR_...
 
@@ -51,7 +51,8 @@ directory, _DIR_.
 	Print one line for each node that runs on one of the given directories. If a
 	node has halted, the most recent reason and its remedy follow. The line shows:
 
-	- the role, the term and the leader
+	- the role, the term and the leader; the role is _recovering_ while a node
+	  fetches log entries that its disk has lost
 	- the last log index, the commit index and the applied index
 	- the number of client connections
 	- the number of connected peers
@@ -60,15 +61,15 @@ directory, _DIR_.
 	Shut the nodes down gracefully, and wait up to 30 seconds for them to exit.
 
 *transfer*
-	If the node is the leader, transfer leadership to _NODE_ or, by default, to
-	the best candidate. Clients see a short delay, and no request is lost. The
-	command returns when the other node has become the leader. If that does not
-	happen within an election timeout, the node remains the leader and the exit
-	status is 1. If another node is already the leader, the command does nothing.
+	Transfer leadership to _NODE_. Any node can be asked for that. Without _NODE_,
+	a leader hands over to the best candidate, and any other node does nothing.
+	Clients see a short delay, and no request is lost. The command returns when
+	the other node has become the leader. If that does not happen within an
+	election timeout, the leader stays and the exit status is 1.
 
 *members*
 	List the members, or change the membership while the cluster is serving.
-	Any node can list the members, but a change requires the leader's _DIR_. Each
+	Any node can be asked, and passes a change on to the leader. Each
 	change returns when it is complete, and the cluster remains available
 	throughout.
 
@@ -81,7 +82,8 @@ directory, _DIR_.
 
 	*demote* makes a voter a learner.
 
-	*remove* removes a member permanently. Its ID is never reused.
+	*remove* removes a member permanently. Its ID is never reused. If the node is
+	running and connected, it logs _removed_ and exits.
 
 	The leader refuses a change if the resulting voters would lack a responsive
 	majority or a node that may lead, and names the nodes concerned. *--force*
@@ -143,6 +145,9 @@ directory, _DIR_.
 
 *--json*
 	For *status*: print each node's full status as a JSON object, one per line.
+
+*--require-leader*
+	For *status*: exit with status 1 if a node knows of no leader.
 
 *-h*, *--help*
 	Show the description and flags of a command. *init* and *restore* accept the

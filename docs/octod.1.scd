@@ -26,12 +26,13 @@ event name and _key=value_ fields. It never contains a client's keys, values or
 password.
 
 SIGTERM and SIGINT shut the node down gracefully: it stops accepting requests,
-completes those in flight, and closes its write-ahead log. Killing a node does
+completes those in flight, hands over leadership, and closes its write-ahead
+log. A node that is removed from the cluster does the same. Killing a node does
 not lose any acknowledged write.
 
 SIGHUP makes the node read its configuration again. It applies the passwords,
-*log-level* and *log-format*; the other settings need a restart. If the
-configuration has an error, the node logs _not-reloaded_ and changes nothing.
+the peers' public keys, *log-level* and *log-format*; the other settings need a
+restart. If the configuration has an error, the node logs _not-reloaded_ and changes nothing.
 
 The node reports its start and its shutdown to a service manager that sets
 _NOTIFY_SOCKET_, and feeds the watchdog that _WATCHDOG_USEC_ announces.

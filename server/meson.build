@@ -1,6 +1,7 @@
 # One process, pure: the simulator and the shim both run it.
 server_sources = files(
   'admin/commands.c',
+  'admin/forward.c',
   'admin/members.c',
   'admin/metrics.c',
   'admin/snapshots.c',

@@ -80,7 +80,8 @@ enum octo_server_event_kind {
     OCTO_SERVER_CLOSED,    /* The connection broke or was refused. The host has released it. */
 
     OCTO_SERVER_CALL,   /* The program makes a request. The effect ANSWER completes it. */
-    OCTO_SERVER_RELOAD, /* The operator has changed the passwords or the log level. */
+    OCTO_SERVER_RELOAD, /* The operator has changed the passwords, the peers' keys or the log level.
+                         */
 };
 
 enum octo_call_kind {
@@ -139,7 +140,7 @@ struct octo_server_event {
         struct {
             const char *why; /* This is static text without quotes, or NULL. */
         } closed;
-        const struct octo_shim_options *reload; /* Only the passwords and the log level count. */
+        const struct octo_shim_options *reload; /* Its other members are ignored. */
         struct {
             void *token; /* ANSWER returns this. */
             enum octo_call_kind kind;
@@ -180,7 +181,7 @@ enum octo_server_effect_kind {
 };
 
 enum octo_exit {
-    OCTO_EXIT_STOPPED = 0,     /* The server stopped as requested. */
+    OCTO_EXIT_STOPPED = 0,     /* It stopped as requested, or was removed. */
     OCTO_EXIT_HALTED = 1,      /* It cannot continue, and a restart would not help. */
     OCTO_EXIT_NOT_STARTED = 2, /* The directory, the key, the port or memory is lacking. */
 };
@@ -277,6 +278,9 @@ struct octo_server_attempt {
     octo_client_id session; /* This is 0 for a read. */
     uint64_t sequence;
 };
+
+/* A leader that stops gives this ID to the TRANSFER that it asks of its kernel. */
+#define OCTO_SERVER_HAND_OVER UINT64_MAX
 
 struct octo_server_setup {
     /* The strings and arrays of the options must outlive the server. The server does not check the

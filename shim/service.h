@@ -50,8 +50,8 @@ struct octo_service_options {
 
     /* ended is the last callback. It is called when the node has ended and every request has its
      * outcome. `reason` is OK after a requested stop (octo_service_stop, octo_service_free or
-     * octoctl stop). Otherwise the node cannot continue, and `why` says what must be done before a
-     * restart can succeed. */
+     * octoctl stop), and when the node was removed from the cluster. Otherwise the node cannot
+     * continue, and `why` says what must be done before a restart can succeed. */
     void (*ended)(void *context, enum octo_err reason, const char *why);
 
     /* This enables bulk data transfers between nodes (shim/ship.h). */

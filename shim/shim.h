@@ -97,10 +97,28 @@ enum octo_err octo_shim_add(const char *directory, const struct octo_shim_node *
  */
 enum octo_err octo_shim_change(const char *directory, enum octo_members_change_kind kind,
                                octo_node_id id, char *why, size_t why_bytes) OCTO_MUST_USE;
-/* octo_shim_change_forced is octo_shim_change without the errors BEHIND, NO_MAJORITY and
- * NO_CANDIDATE. The cluster may be unavailable afterwards, until the missing nodes return. */
-enum octo_err octo_shim_change_forced(const char *directory, enum octo_members_change_kind kind,
-                                      octo_node_id id, char *why, size_t why_bytes) OCTO_MUST_USE;
+
+enum octo_shim_flag {
+    /* This suppresses the errors BEHIND, NO_MAJORITY and NO_CANDIDATE. The cluster may be
+     * unavailable afterwards, until the missing nodes return. Only octo_shim_change_with takes it.
+     */
+    OCTO_SHIM_FORCE = 1,
+    /* A node that does not lead passes the request to the leader. The error is still NOT_LEADER if
+     * it cannot reach one, or if either node runs an earlier release. It is TIMED_OUT if the
+     * leader's answer is lost. */
+    OCTO_SHIM_FORWARD = 2,
+};
+
+/* These are the functions above, with a set of enum octo_shim_flag. */
+enum octo_err octo_shim_transfer_with(const char *directory, octo_node_id to, uint32_t flags,
+                                      octo_node_id *leader, char *why,
+                                      size_t why_bytes) OCTO_MUST_USE;
+enum octo_err octo_shim_add_with(const char *directory, const struct octo_shim_node *node,
+                                 uint32_t flags, octo_node_id *id, char *why,
+                                 size_t why_bytes) OCTO_MUST_USE;
+enum octo_err octo_shim_change_with(const char *directory, enum octo_members_change_kind kind,
+                                    octo_node_id id, uint32_t flags, char *why,
+                                    size_t why_bytes) OCTO_MUST_USE;
 
 /* octo_shim_backup writes the state of the node in `directory` to `file`, replacing any existing
  * file, and fills *told. If the node is running, the backup contains all commands that were
@@ -160,7 +178,7 @@ enum octo_err octo_shim_restore_founders(const struct octo_shim_options *options
 
 /* octo_shim_run runs the node until it receives SIGTERM, SIGINT or a `stop` request, and returns
  * the exit status for the process:
- * - 0: the node stopped as requested.
+ * - 0: the node stopped as requested, or was removed from the cluster.
  * - 1: the node cannot continue, and a restart would not help.
  * - 2: the options, the directory or the key are unusable.
  *
@@ -175,8 +193,9 @@ typedef bool octo_shim_reload(void *context, struct octo_shim_options *options, 
                               size_t why_bytes);
 
 /* octo_shim_serve is octo_shim_run with a reaction to SIGHUP: it calls `reader`, and applies the
- * options password, second_password, log_level and log_json. If they are invalid, it logs the error
- * and keeps the old ones. With a `reader` of NULL, SIGHUP is only logged.
+ * options password, second_password, log_level and log_json, and the peers' keys in `nodes`. If
+ * they are invalid, it logs the error and keeps the old ones. With a `reader` of NULL, SIGHUP is
+ * only logged.
  *
  * Both functions report to a service manager that sets NOTIFY_SOCKET, as sd_notify(3) describes. */
 int octo_shim_serve(const struct octo_shim_options *options, octo_shim_reload *reader,

@@ -19,7 +19,7 @@ static const char usage[] =
     "       octoctl init --config FILE     makes a node's directory, once\n"
     "       octoctl status [--json] DIR... shows how the nodes on these directories are\n"
     "       octoctl stop DIR...            stops them in order, and waits until they have ended\n"
-    "       octoctl transfer DIR [NODE]    has a leader hand over, before it is stopped\n"
+    "       octoctl transfer DIR [NODE]    moves leadership to another node\n"
     "       octoctl members DIR [add|promote N|demote N|remove N]\n"
     "                                      shows who belongs to the cluster, or changes it\n"
     "       octoctl campaign DIR           has a node stand for election, if nobody leads\n"
@@ -113,22 +113,24 @@ static int init(int argc, char **argv)
 /* ---- status ---------------------------------------------------------------------------------- */
 
 struct show {
-    bool json;
+    bool json, require_leader;
 };
 
 static const struct command_flag show_flags[] = {
     {"json", 0, "", "one JSON object a node, each on a line", COMMAND_SWITCH,
-     offsetof(struct show, json), 0, 0}};
+     offsetof(struct show, json), 0, 0},
+    {"require-leader", 0, "", "fail if a node knows of no leader", COMMAND_SWITCH,
+     offsetof(struct show, require_leader), 0, 0}};
 
 static int status(int argc, char **argv)
 {
     static uint8_t bytes[ANSWER_BYTES];
     const struct command command = {
         .name = "octoctl status",
-        .usage = "octoctl status [--json] DIR...",
+        .usage = "octoctl status [--json] [--require-leader] DIR...",
         .about = "Shows how the nodes are that run on these directories.\n",
         .flags = show_flags,
-        .flag_count = 1,
+        .flag_count = 2,
         .words_max = DIRECTORIES_MAX,
     };
     const char *directories[DIRECTORIES_MAX];
@@ -147,7 +149,13 @@ static int status(int argc, char **argv)
             OCTO_ERR_OK) {
             command_complain(&command, "%s", why);
             result = EXIT_FAILED;
-        } else if (show.json) {
+            continue;
+        }
+        if (show.require_leader && !status_has_leader((const char *)bytes)) {
+            command_complain(&command, "%s: the node knows of no leader", directories[i]);
+            result = EXIT_FAILED;
+        }
+        if (show.json) {
             puts((const char *)bytes);
         } else if (!status_row(stdout, (const char *)bytes)) {
             command_complain(&command, "%s: the node's answer makes no sense", directories[i]);

@@ -3,9 +3,7 @@
 
 #include <stdio.h>
 
-#define SHORT_ANSWER_BYTES                                                 \
-    (OCTO_SHIM_WHY_BYTES + 128u) /* This holds all answers but the status. \
-                                  */
+#define FORWARD_PREFIX "forward "
 
 static octo_connection number_of(const struct octo_server *server,
                                  const struct admin_connection *connection)
@@ -13,7 +11,7 @@ static octo_connection number_of(const struct octo_server *server,
     return octo_connection_of(OCTO_PORT_ADMIN, (uint32_t)(connection - server->admin.connections));
 }
 
-static void connection_release(struct octo_server *server, struct admin_connection *connection)
+void admin_release(struct octo_server *server, struct admin_connection *connection)
 {
     if (connection->state == ADMIN_AWAITS_SNAPSHOT)
         admin_snapshots_cancel(&server->admin.snapshots, server->now, connection);
@@ -26,7 +24,7 @@ static void connection_release(struct octo_server *server, struct admin_connecti
 static void connection_close(struct octo_server *server, struct admin_connection *connection)
 {
     server_command(server, OCTO_SERVER_CLOSE, number_of(server, connection));
-    connection_release(server, connection);
+    admin_release(server, connection);
 }
 
 /* ---- Answers --------------------------------------------------------------------------------- */
@@ -41,9 +39,12 @@ static void answer_write(struct octo_server *server, struct admin_connection *co
                      connection->answer.size - connection->written);
 }
 
-/* Sends what has been appended to the answer. */
-static void answer_send(struct octo_server *server, struct admin_connection *connection)
+void admin_answer_send(struct octo_server *server, struct admin_connection *connection)
 {
+    if (connection->remote) {
+        admin_forward_answer(server, connection);
+        return;
+    }
     octo_put(&connection->answer, "\n");
     connection->state = ADMIN_WRITING;
     answer_write(server, connection);
@@ -53,11 +54,11 @@ static void answer_error(struct octo_server *server, struct admin_connection *co
                          const char *why)
 {
     octo_put(&connection->answer, "{\"error\":\"%s\"}", why);
-    answer_send(server, connection);
+    admin_answer_send(server, connection);
 }
 
-void admin_refuse(struct octo_server *server, struct admin_connection *connection,
-                  enum octo_err status, octo_node_id leader, const char *why)
+void admin_put_refusal(struct octo_buffer *answer, enum octo_err status, octo_node_id leader,
+                       const char *why)
 {
     char text[OCTO_SHIM_WHY_BYTES];
 
@@ -66,9 +67,14 @@ void admin_refuse(struct octo_server *server, struct admin_connection *connectio
         if ((uint8_t)*at < ' ' || *at == '"' || *at == '\\')
             *at = '?';
     }
-    octo_put(&connection->answer, "{\"leader\":%u,\"code\":%d,\"error\":\"%s\"}", leader, status,
-             text);
-    answer_send(server, connection);
+    octo_put(answer, "{\"leader\":%u,\"code\":%d,\"error\":\"%s\"}", leader, status, text);
+}
+
+void admin_refuse(struct octo_server *server, struct admin_connection *connection,
+                  enum octo_err status, octo_node_id leader, const char *why)
+{
+    admin_put_refusal(&connection->answer, status, leader, why);
+    admin_answer_send(server, connection);
 }
 
 static void on_snapshot_take(void *server)
@@ -87,7 +93,7 @@ static void on_snapshot_done(void *server, void *asker, octo_index index, const 
         return;
     }
     octo_put(&connection->answer, "{\"snapshot\":%llu}", (unsigned long long)index);
-    answer_send(server, connection);
+    admin_answer_send(server, connection);
 }
 
 static void kernel_answer(struct octo_server *server, struct admin_connection *connection,
@@ -110,7 +116,7 @@ static void kernel_answer(struct octo_server *server, struct admin_connection *c
         octo_put(&connection->answer, "{\"leader\":%u}", leader);
     else
         octo_put(&connection->answer, "{\"last\":%llu}", (unsigned long long)members.id_last);
-    answer_send(server, connection);
+    admin_answer_send(server, connection);
 }
 
 static bool awaits_kernel(const struct admin_connection *connection)
@@ -123,6 +129,8 @@ void server_admin_effect(struct octo_server *server, const struct octo_effect *e
     const uint64_t token =
         effect->kind == OCTO_EFFECT_LEAD ? effect->lead.id : effect->members.token;
 
+    if (token == OCTO_SERVER_HAND_OVER)
+        server_handed_over(server, effect->lead.status);
     for (uint32_t i = 0; i < ADMIN_CONNECTIONS_MAX; i++) {
         struct admin_connection *connection = &server->admin.connections[i];
         if (awaits_kernel(connection) && connection->token == token)
@@ -152,6 +160,7 @@ void server_admin_turn(struct octo_server *server)
     if (server->admin.count == 0)
         return;
     admin_snapshots_turn(&server->admin.snapshots, server->now, view);
+    admin_forward_turn(server);
     for (uint32_t i = 0; i < ADMIN_CONNECTIONS_MAX; i++) {
         struct admin_connection *connection = &server->admin.connections[i];
         const bool deposed =
@@ -196,34 +205,59 @@ static void snapshot_begin(struct octo_server *server, struct admin_connection *
         answer_error(server, connection, "too many ask for one, or the node stops");
 }
 
-static void execute(struct octo_server *server, struct admin_connection *connection)
+/* Executes the commands that only a leader can execute. Returns false if the line is none. */
+static bool leader_command(struct octo_server *server, struct admin_connection *connection)
 {
-    const bool status = strcmp(connection->line, "status") == 0;
-    struct octo_buffer *answer = &connection->answer;
     struct octo_event event;
 
-    answer->capacity = status ? OCTO_ADMIN_ANSWER_BYTES : SHORT_ANSWER_BYTES;
-    answer->bytes = octo_allocate_raw(&server->setup.allocator, answer->capacity);
-    if (answer->bytes == NULL) {
-        connection_close(server, connection);
-    } else if (status) {
-        admin_status(server, answer);
-        answer_send(server, connection);
+    if (lead_parse(connection->line, &event))
+        lead_begin(server, connection, &event);
+    else if (admin_change_parse(connection))
+        admin_change_begin(server, connection);
+    else
+        return false;
+    return true;
+}
+
+static bool local_command(struct octo_server *server, struct admin_connection *connection)
+{
+    if (strcmp(connection->line, "status") == 0) {
+        admin_status(server, &connection->answer);
+        admin_answer_send(server, connection);
     } else if (strcmp(connection->line, "stop") == 0) {
-        octo_put(answer, "{\"stopping\":true}");
-        answer_send(server, connection);
+        octo_put(&connection->answer, "{\"stopping\":true}");
+        admin_answer_send(server, connection);
         server_stop(server, "asked by octoctl");
     } else if (strcmp(connection->line, "snapshot") == 0) {
         snapshot_begin(server, connection);
-    } else if (lead_parse(connection->line, &event)) {
-        lead_begin(server, connection, &event);
-    } else if (admin_change_parse(connection)) {
-        admin_change_begin(server, connection);
     } else {
-        answer_error(server, connection,
-                     "requests are: status, snapshot, stop, transfer, campaign, add, promote, "
-                     "demote, remove");
+        return false;
     }
+    return true;
+}
+
+bool admin_execute(struct octo_server *server, struct admin_connection *connection)
+{
+    const size_t prefix = sizeof FORWARD_PREFIX - 1;
+    const bool forwards =
+        !connection->remote && strncmp(connection->line, FORWARD_PREFIX, prefix) == 0;
+    const bool local = !connection->remote && !forwards;
+    struct octo_buffer *answer = &connection->answer;
+
+    answer->capacity = local && strcmp(connection->line, "status") == 0 ? OCTO_ADMIN_ANSWER_BYTES
+                                                                        : ADMIN_SHORT_ANSWER_BYTES;
+    answer->bytes = octo_allocate_raw(&server->setup.allocator, answer->capacity);
+    if (answer->bytes == NULL)
+        return false;
+    if (forwards)
+        memmove(connection->line, connection->line + prefix, sizeof connection->line - prefix);
+    if ((forwards && admin_forward(server, connection)) ||
+        (local && local_command(server, connection)) || leader_command(server, connection))
+        return true;
+    answer_error(server, connection,
+                 "requests are: status, snapshot, stop, transfer, campaign, add, promote, demote, "
+                 "remove");
+    return true;
 }
 
 /* ---- Connections ----------------------------------------------------------------------------- */
@@ -246,13 +280,14 @@ static void received(struct octo_server *server, struct admin_connection *connec
     char *end = memchr(connection->line, '\n', connection->line_size);
     if (end != NULL) {
         *end = '\0';
-        execute(server, connection);
+        if (!admin_execute(server, connection))
+            connection_close(server, connection);
     } else if (taken == space) {
         connection_close(server, connection);
     }
 }
 
-static void accepted(struct octo_server *server)
+struct admin_connection *admin_open(struct octo_server *server)
 {
     for (uint32_t i = 0; i < ADMIN_CONNECTIONS_MAX; i++) {
         struct admin_connection *connection = &server->admin.connections[i];
@@ -260,9 +295,17 @@ static void accepted(struct octo_server *server)
             continue;
         connection->state = ADMIN_READING;
         server->admin.count++;
-        server_command(server, OCTO_SERVER_ADOPT, number_of(server, connection));
-        return;
+        return connection;
     }
+    return NULL;
+}
+
+static void accepted(struct octo_server *server)
+{
+    const struct admin_connection *connection = admin_open(server);
+
+    if (connection != NULL)
+        server_command(server, OCTO_SERVER_ADOPT, number_of(server, connection));
 }
 
 void server_admin_event(struct octo_server *server, const struct octo_server_event *event)
@@ -282,7 +325,7 @@ void server_admin_event(struct octo_server *server, const struct octo_server_eve
         answer_write(server, connection);
     } else {
         octo_assert(event->kind == OCTO_SERVER_CLOSED);
-        connection_release(server, connection);
+        admin_release(server, connection);
     }
 }
 

@@ -6,7 +6,8 @@
 #include "server/admin/snapshots.h"
 #include "server/server.h"
 
-#define ADMIN_CONNECTIONS_MAX 8u
+#define ADMIN_CONNECTIONS_MAX    8u
+#define ADMIN_SHORT_ANSWER_BYTES (OCTO_SHIM_WHY_BYTES + 128u) /* Only a status is longer. */
 
 enum admin_state {
     ADMIN_FREE = 0,
@@ -15,6 +16,7 @@ enum admin_state {
     ADMIN_AWAITS_LEADER,
     ADMIN_AWAITS_PORT, /* A node that was alone must listen for peers before it adds one. */
     ADMIN_AWAITS_MEMBERS,
+    ADMIN_AWAITS_FORWARD, /* The leader has the command. */
     ADMIN_WRITING,
 };
 
@@ -32,6 +34,11 @@ struct admin_connection {
     struct admin_change change; /* Its strings point into `line`. */
     struct octo_buffer answer;
     uint32_t written;
+    /* A forwarded command went to `peer`. A remote one came from there, and has no socket. */
+    bool remote;
+    octo_node_id peer;
+    uint64_t remote_token;
+    octo_time_ns deadline;
 };
 
 struct server_admin {
@@ -51,7 +58,27 @@ void server_admin_effect(struct octo_server *server, const struct octo_effect *e
 void server_admin_listening(struct octo_server *server, enum octo_err status, const char *why);
 void server_admin_turn(struct octo_server *server);
 
+/* forward.c. server_admin_frame takes the frames COMMAND and ANSWER. server_admin_lost reports that
+ * the connection to a peer broke. The deadline is OCTO_NEVER unless a forwarded command waits. */
+void server_admin_frame(struct octo_server *server, octo_node_id from, const uint8_t *bytes,
+                        uint32_t size);
+void server_admin_lost(struct octo_server *server, octo_node_id node);
+octo_time_ns server_admin_forward_deadline(const struct octo_server *server);
+/* admin_forward sends the line to the leader. It returns false if this node has to answer it. */
+bool admin_forward(struct octo_server *server, struct admin_connection *connection) OCTO_MUST_USE;
+void admin_forward_answer(struct octo_server *server, struct admin_connection *connection);
+void admin_forward_turn(struct octo_server *server);
+
+/* commands.c. admin_open returns a free connection, or NULL. admin_execute executes its line, and
+ * returns false if memory is exhausted. admin_answer_send sends what was appended to its answer. */
+struct admin_connection *admin_open(struct octo_server *server);
+void admin_release(struct octo_server *server, struct admin_connection *connection);
+bool admin_execute(struct octo_server *server, struct admin_connection *connection) OCTO_MUST_USE;
+void admin_answer_send(struct octo_server *server, struct admin_connection *connection);
+
 /* admin_refuse answers with an error. `leader` is a hint, or 0. */
+void admin_put_refusal(struct octo_buffer *answer, enum octo_err status, octo_node_id leader,
+                       const char *why);
 void admin_refuse(struct octo_server *server, struct admin_connection *connection,
                   enum octo_err status, octo_node_id leader, const char *why);
 

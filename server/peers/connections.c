@@ -197,10 +197,13 @@ static void lane_changed(struct octo_server *server, const struct octo_transport
     }
     server_log(server, up ? OCTO_SHIM_INFO : OCTO_SHIM_WARNING, up ? "node-up" : "node-down",
                "node=%u", event->node);
-    if (up)
+    if (up) {
         server_membership_connected(server, event->node);
-    else
-        octo_gateway_lost(server->gateway, server->now, event->node);
+        return;
+    }
+    server->peers.current &= ~octo_members_bit(octo_slot(event->node));
+    octo_gateway_lost(server->gateway, server->now, event->node);
+    server_admin_lost(server, event->node);
 }
 
 static void deliver(struct octo_server *server, const struct octo_transport_event *event)
@@ -208,6 +211,8 @@ static void deliver(struct octo_server *server, const struct octo_transport_even
     struct octo_event message = {.kind = OCTO_EVENT_MESSAGE,
                                  .message = {.bytes = event->bytes, .size = event->size}};
 
+    if (event->tag != 0)
+        server->peers.current |= octo_members_bit(octo_slot(event->node));
     if (event->lane == OCTO_LANE_KERNEL || event->lane == OCTO_LANE_BULK)
         server_kernel_step(server, &message);
     else if (event->lane != OCTO_LANE_REQUEST)
@@ -216,6 +221,9 @@ static void deliver(struct octo_server *server, const struct octo_transport_even
                                                                   .node = event->node,
                                                                   .bytes = event->bytes,
                                                                   .size = event->size}});
+    else if (event->size > 0 &&
+             (event->bytes[0] == SERVER_FRAME_COMMAND || event->bytes[0] == SERVER_FRAME_ANSWER))
+        server_admin_frame(server, event->node, event->bytes, event->size);
     else if (!server_membership_frame(server, event->node, event->bytes, event->size))
         octo_gateway_received(server->gateway, server->now, event->node, event->bytes, event->size);
 }
@@ -411,6 +419,12 @@ bool server_peers_up(const struct octo_server *server, octo_node_id node)
 {
     return knows(&server->peers, node) &&
            server->setup.transport->up(server->peers.endpoint, octo_slot(node), OCTO_LANE_KERNEL);
+}
+
+bool server_peers_current(const struct octo_server *server, octo_node_id node)
+{
+    return server_peers_up(server, node) &&
+           (server->peers.current & octo_members_bit(octo_slot(node))) != 0;
 }
 
 octo_time_ns server_peers_deadline(const struct octo_server *server)

@@ -4,6 +4,16 @@
 
 #include "server/server.h"
 
+/* The first byte of a frame in the REQUEST lane gives its kind. The lower values are the gateway's.
+ * The kinds from REMOVED on go only to peers for which server_peers_current is true. */
+enum server_frame {
+    SERVER_FRAME_INTRODUCTION = 3, /* The members follow, encoded as in a log entry. */
+    SERVER_FRAME_REMOVED =
+        16, /* The receiver's ID follows, in 4 bytes. Its removal is committed. */
+    SERVER_FRAME_COMMAND = 17, /* server/admin/forward.c describes these two. */
+    SERVER_FRAME_ANSWER = 18,
+};
+
 struct peer_connection;
 
 struct server_peers {
@@ -15,6 +25,7 @@ struct server_peers {
     uint32_t count;
     struct peer_connection *dirty; /* These have bytes to write. */
     bool lane_changed;
+    uint32_t current; /* These slots have sent a message that shows them to be of this release. */
     /* The transport knows nodes by their slots. These arrays are indexed by slot. */
     octo_node_id ids[OCTO_NODES_MAX + 1];
     octo_time_ns log_at[OCTO_NODES_MAX + 1]; /* The next failure to connect is logged then. */
@@ -41,6 +52,8 @@ octo_time_ns server_peers_deadline(const struct octo_server *server);
 void server_peers_send(struct octo_server *server, octo_node_id to, const uint8_t *message,
                        uint32_t size);
 bool server_peers_up(const struct octo_server *server, octo_node_id node);
+/* server_peers_current returns true if a peer is up and has reported that it knows all frames. */
+bool server_peers_current(const struct octo_server *server, octo_node_id node);
 /* server_peers_counts returns NULL if there is no transport. */
 const struct octo_transport_counts *server_peers_counts(const struct octo_server *server);
 

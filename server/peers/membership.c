@@ -1,8 +1,6 @@
 #include "server/process/state.h"
 
-/* An introduction travels in the REQUEST lane, beside the gateway's frames. It consists of this
- * byte and the members, encoded as in a log entry. */
-#define FRAME_INTRODUCTION 3
+#define REMOVED_BYTES 5u
 
 void server_membership_init(struct octo_server *server)
 {
@@ -18,7 +16,7 @@ void server_membership_connected(struct octo_server *server, octo_node_id node)
 
 bool server_introduction_decode(const uint8_t *bytes, uint32_t size, struct octo_members *members)
 {
-    return size != 0 && bytes[0] == FRAME_INTRODUCTION &&
+    return size != 0 && bytes[0] == SERVER_FRAME_INTRODUCTION &&
            octo_members_decode(bytes + 1, size - 1, members) == OCTO_ERR_OK;
 }
 
@@ -27,7 +25,11 @@ bool server_membership_frame(struct octo_server *server, octo_node_id from, cons
 {
     struct octo_members members;
 
-    (void)from;
+    if (size == REMOVED_BYTES && bytes[0] == SERVER_FRAME_REMOVED) {
+        if (octo_get_u32(bytes + 1) == server->options.node_id)
+            server->membership.removed_by = from;
+        return true;
+    }
     if (!server_introduction_decode(bytes, size, &members))
         return false;
     octo_roster_introduce(&server->membership.table, &members);
@@ -37,7 +39,7 @@ bool server_membership_frame(struct octo_server *server, octo_node_id from, cons
 
 static void introduce(struct octo_server *server)
 {
-    uint8_t frame[1 + OCTO_MEMBERS_BYTES_MAX] = {FRAME_INTRODUCTION};
+    uint8_t frame[1 + OCTO_MEMBERS_BYTES_MAX] = {SERVER_FRAME_INTRODUCTION};
     struct octo_members members;
 
     octo_node_members(server->kernel.node, &members);
@@ -76,6 +78,29 @@ static void log_follow(struct octo_server *server)
     }
 }
 
+/* A leader stops replicating to a node before its removal is committed, so the node may never learn
+ * of that from its log. Returns true while its connection stays open for telling it. */
+static bool farewell(struct octo_server *server, uint32_t slot, octo_node_id id)
+{
+    struct server_farewell *told = &server->membership.farewells[slot - 1];
+    uint8_t frame[REMOVED_BYTES] = {SERVER_FRAME_REMOVED};
+
+    if (!server_peers_current(server, id))
+        return false;
+    if (told->node != id) {
+        octo_put_u32(frame + 1, id);
+        if (octo_server_send(server, server->now, id, OCTO_LANE_REQUEST, frame, sizeof frame) !=
+            OCTO_ERR_OK)
+            return false;
+        *told =
+            (struct server_farewell){id, server->now + server->kernel.config.election_timeout_ns};
+    }
+    if (server->now >= told->until)
+        return false;
+    server->membership.due = octo_min_u64(server->membership.due, told->until);
+    return true;
+}
+
 /* A leader that has removed itself stays a peer until it has handed over. */
 static void removals_follow(struct octo_server *server)
 {
@@ -84,7 +109,7 @@ static void removals_follow(struct octo_server *server)
     for (uint32_t slot = 1; membership->table.present >> slot != 0; slot++) {
         const octo_node_id id = octo_server_peer(server, slot);
         if (id == 0 || id == server->options.node_id || id == server->kernel.view.leader ||
-            !octo_node_removed(server->kernel.node, id))
+            !octo_node_removed(server->kernel.node, id) || farewell(server, slot, id))
             continue;
         octo_roster_remove(&membership->table, id);
         membership->table_changed = true;
@@ -92,10 +117,30 @@ static void removals_follow(struct octo_server *server)
     }
 }
 
+bool server_membership_ended(const struct octo_server *server)
+{
+    if (!server_kernel_runs(server))
+        return server->membership.removed_by != 0;
+    return server->kernel.view.role != OCTO_ROLE_LEADER &&
+           (server->membership.removed_by != 0 ||
+            octo_node_removed(server->kernel.node, server->options.node_id));
+}
+
+void server_membership_rekey(struct octo_server *server, const struct octo_shim_options *options)
+{
+    for (uint32_t i = 0; i < options->node_count; i++) {
+        if (octo_roster_rekey(&server->membership.table, &options->nodes[i])) {
+            server->membership.table_changed = true;
+            server_log(server, OCTO_SHIM_INFO, "key-changed", "node=%u", options->nodes[i].id);
+        }
+    }
+}
+
 void server_membership_turn(struct octo_server *server)
 {
     struct server_membership *membership = &server->membership;
 
+    membership->due = OCTO_NEVER;
     if (server->kernel.node == NULL || server->life.stopping)
         return;
     server_founders_turn(server);

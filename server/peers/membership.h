@@ -7,7 +7,16 @@
 #include "server/peers/table.h"
 #include "server/server.h"
 
+/* This node has been told of its removal, and stays a peer until then. */
+struct server_farewell {
+    octo_node_id node;
+    octo_time_ns until;
+};
+
 struct server_membership {
+    struct server_farewell farewells[OCTO_NODES_MAX]; /* The index is slot - 1. */
+    octo_time_ns due;                                 /* The next farewell ends then. */
+    octo_node_id removed_by; /* This peer has said that this node was removed. */
     struct octo_roster table;
     struct server_founders founders;
     bool log_changed;      /* The kernel may have another configuration. */
@@ -24,6 +33,12 @@ bool server_introduction_decode(const uint8_t *bytes, uint32_t size, struct octo
  * the gateway. */
 bool server_membership_frame(struct octo_server *server, octo_node_id from, const uint8_t *bytes,
                              uint32_t size);
+
+/* server_membership_ended returns true if this node's removal is committed, and it does not lead.
+ */
+bool server_membership_ended(const struct octo_server *server);
+/* server_membership_rekey takes the public keys of the peers from new settings. */
+void server_membership_rekey(struct octo_server *server, const struct octo_shim_options *options);
 
 void server_membership_turn(struct octo_server *server);
 

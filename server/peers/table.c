@@ -178,3 +178,18 @@ void octo_roster_remove(struct octo_roster *roster, octo_node_id id)
     *gone = id > *gone ? id : *gone;
     present_find(roster);
 }
+
+bool octo_roster_rekey(struct octo_roster *roster, const struct octo_shim_node *node)
+{
+    if (node->id == roster->self || !octo_roster_has(roster, node->id))
+        return false;
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        if (known(roster, slot) && same_key(&roster->nodes[slot - 1], node))
+            return false;
+    }
+    memcpy(roster->nodes[octo_slot(node->id) - 1].public_key, node->public_key,
+           OCTO_SHIM_KEY_BYTES);
+    roster->configured |= octo_members_bit(octo_slot(node->id));
+    present_find(roster);
+    return true;
+}

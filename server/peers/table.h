@@ -49,6 +49,10 @@ void octo_roster_log(struct octo_roster *roster, const struct octo_members *memb
 void octo_roster_introduce(struct octo_roster *roster, const struct octo_members *members);
 void octo_roster_remove(struct octo_roster *roster, octo_node_id id);
 
+/* octo_roster_rekey takes a peer's key from new settings, and returns true if it has changed. It
+ * ignores a node that is no peer, and a key that another node has. */
+bool octo_roster_rekey(struct octo_roster *roster, const struct octo_shim_node *node);
+
 /* octo_roster_twin: the node of `among` that has the key or the address of `node`; 0: none. */
 octo_node_id octo_roster_twin(const struct octo_roster *roster, uint32_t among,
                               const struct octo_shim_node *node);

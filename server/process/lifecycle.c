@@ -144,8 +144,51 @@ void server_stop(struct octo_server *server, const char *why)
     server_emit(server, &(struct octo_server_effect){.kind = OCTO_SERVER_STOPPING});
 }
 
-/* A shutdown waits for the requests, then closes the connections to peers, and then waits for the
- * disk, because each of these brings work to the next. */
+static bool leads(const struct octo_server *server)
+{
+    return server_kernel_runs(server) && server->kernel.view.role == OCTO_ROLE_LEADER;
+}
+
+void server_shutdown_turn(struct octo_server *server)
+{
+    struct server_lifecycle *life = &server->life;
+    struct octo_event transfer = {.kind = OCTO_EVENT_TRANSFER,
+                                  .lead = {.id = OCTO_SERVER_HAND_OVER}};
+
+    if (!life->stopping && server_membership_ended(server)) {
+        life->removed = true;
+        server_log(
+            server, OCTO_SHIM_WARNING, "removed",
+            "node=%u why=\"this node was removed from the cluster\" do=\"Disable its service "
+            "and delete its directory.\"",
+            server->options.node_id);
+        server_stop(server, "removed from the cluster");
+    }
+    if (life->stopping && life->hand_over == HAND_OVER_DUE && leads(server) &&
+        server->peers.endpoint != NULL) {
+        life->hand_over = HAND_OVER_ASKED;
+        server_kernel_step(server, &transfer);
+    }
+}
+
+/* FULL means that another transfer is in progress. If that fails, the next turn asks again. */
+void server_handed_over(struct octo_server *server, enum octo_err status)
+{
+    server->life.hand_over = status == OCTO_ERR_FULL ? HAND_OVER_DUE : HAND_OVER_ENDED;
+    if (status != OCTO_ERR_OK && status != OCTO_ERR_FULL)
+        server_log(server, OCTO_SHIM_INFO, "not-handed-over", "why=\"%s\"", octo_err_text(status));
+}
+
+static bool hands_over(const struct octo_server *server)
+{
+    if (server->life.hand_over == HAND_OVER_ASKED)
+        return server_kernel_runs(server);
+    return server->life.hand_over == HAND_OVER_DUE && leads(server) &&
+           server->peers.endpoint != NULL;
+}
+
+/* A shutdown waits for the requests and the hand-over, then closes the connections to peers, and
+ * then waits for the disk, because each of these brings work to the next. */
 static void stop_continue(struct octo_server *server, bool host_busy)
 {
     if (server->now >= server->life.stop_by) {
@@ -154,13 +197,15 @@ static void stop_continue(struct octo_server *server, bool host_busy)
                    "lost\"",
                    server->kernel.disk_pending);
     } else {
-        if (host_busy || server->calls.pending > 0 || !server_redis_idle(server))
+        if (host_busy || server->calls.pending > 0 || !server_redis_idle(server) ||
+            hands_over(server) || server_admin_forward_deadline(server) != OCTO_NEVER)
             return;
         server_peers_close(server);
         if (server->kernel.disk_pending > 0)
             return;
     }
-    server_exit(server, OCTO_EXIT_STOPPED, OCTO_ERR_OK, "stopped as asked");
+    server_exit(server, OCTO_EXIT_STOPPED, OCTO_ERR_OK,
+                server->life.removed ? "removed from the cluster" : "stopped as asked");
 }
 
 void server_lifecycle_turn(struct octo_server *server, bool host_busy)

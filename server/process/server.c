@@ -197,6 +197,7 @@ static void reload(struct octo_server *server, const struct octo_shim_options *o
     server->options.log_level = octo_shim_filled(options).log_level;
     if (server->setup.redis)
         server_redis_passwords(server, options);
+    server_membership_rekey(server, options);
     server_log(server, OCTO_SHIM_INFO, "reloaded", "passwords=%u",
                (options->password != NULL ? 1u : 0u) +
                    (options->second_password != NULL ? 1u : 0u));

@@ -30,6 +30,8 @@ struct server_lifecycle {
     bool started; /* A kernel has booted. */
     bool opening; /* An OPEN is in flight. */
     bool stopping, exited;
+    bool removed; /* The server stops because it is no member any more. */
+    enum { HAND_OVER_DUE = 0, HAND_OVER_ASKED, HAND_OVER_ENDED } hand_over;
     octo_time_ns began;
     octo_time_ns stop_by;
     enum octo_err halt_reason; /* This describes the last halt. It is OK if there was none. */
@@ -142,6 +144,10 @@ void server_opened(struct octo_server *server, const struct octo_server_event *e
 void server_exit(struct octo_server *server, enum octo_exit status, enum octo_err reason,
                  const char *why);
 void server_stop(struct octo_server *server, const char *why);
+/* server_shutdown_turn stops a node that was removed, and makes a stopping leader hand over.
+ * server_handed_over takes the kernel's result. */
+void server_shutdown_turn(struct octo_server *server);
+void server_handed_over(struct octo_server *server, enum octo_err status);
 /* server_lifecycle_turn continues a shutdown or a restart. */
 void server_lifecycle_turn(struct octo_server *server, bool host_busy);
 octo_time_ns server_lifecycle_deadline(const struct octo_server *server);

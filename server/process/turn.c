@@ -77,6 +77,7 @@ bool server_turn(struct octo_server *server, bool host_busy)
         server->gateway_due = OCTO_NEVER;
     }
     server_admin_turn(server);
+    server_shutdown_turn(server);
     if (server->setup.redis)
         server_redis_turn(server);
     else
@@ -104,5 +105,7 @@ octo_time_ns server_deadline(const struct octo_server *server)
     due = octo_min_u64(due, server_peers_deadline(server));
     due = octo_min_u64(due, server_diagnostics_deadline(server));
     due = octo_min_u64(due, server_port_deadline(server));
+    due = octo_min_u64(due, server->membership.due);
+    due = octo_min_u64(due, server_admin_forward_deadline(server));
     return octo_min_u64(due, admin_snapshots_deadline(&server->admin.snapshots));
 }

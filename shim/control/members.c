@@ -1,4 +1,4 @@
-/* The other end of shim/members.h: for octoctl, and programs that look after nodes. */
+/* Sends the commands that change the members. */
 #include "shim/control/socket.h"
 #include "shim/system/error_text.h"
 #include "server/server.h"
@@ -10,15 +10,15 @@
 #define NO_MEMBER "that node is no such member"
 
 static enum octo_err ask(const struct octo_complaint *complaint, const char *request,
-                         octo_node_id *last)
+                         uint32_t flags, octo_node_id *last)
 {
     char text[2 * OCTO_SHIM_WHY_BYTES];
     struct octo_buffer answer = {.bytes = (uint8_t *)text, .capacity = sizeof text};
     char refusal[512];
     octo_node_id leader;
     int code;
-    const enum octo_err err = octo_shim_ask(complaint->about, request, CHANGE_MS, &answer,
-                                            complaint->why, complaint->why_bytes);
+    const enum octo_err err = octo_admin_ask(complaint->about, request, flags, CHANGE_MS, &answer,
+                                             complaint->why, complaint->why_bytes);
 
     if (err != OCTO_ERR_OK || sscanf(text, "{\"last\":%u}", last) == 1)
         return err;
@@ -32,12 +32,12 @@ static enum octo_err ask(const struct octo_complaint *complaint, const char *req
         (void)snprintf(refusal, sizeof refusal, NO_MEMBER);
     else if (code == OCTO_ERR_TIMED_OUT)
         (void)snprintf(refusal, sizeof refusal,
-                       "the node does not lead any more: the change may be done or not");
+                       "the leader has changed or did not answer: the change may be done or not");
     return octo_complain(complaint, (enum octo_err)code, refusal);
 }
 
-enum octo_err octo_shim_add(const char *directory, const struct octo_shim_node *node,
-                            octo_node_id *id, char *why, size_t why_bytes)
+enum octo_err octo_shim_add_with(const char *directory, const struct octo_shim_node *node,
+                                 uint32_t flags, octo_node_id *id, char *why, size_t why_bytes)
 {
     const struct octo_complaint complaint = {directory, why, why_bytes};
     char request[OCTO_ADMIN_REQUEST_BYTES];
@@ -56,11 +56,17 @@ enum octo_err octo_shim_add(const char *directory, const struct octo_shim_node *
     (void)snprintf(request, sizeof request, "add %s %.*s", key,
                    (int)(member.about_size - OCTO_SHIM_KEY_BYTES),
                    (const char *)member.about + OCTO_SHIM_KEY_BYTES);
-    return ask(&complaint, request, id);
+    return ask(&complaint, request, flags, id);
+}
+
+enum octo_err octo_shim_add(const char *directory, const struct octo_shim_node *node,
+                            octo_node_id *id, char *why, size_t why_bytes)
+{
+    return octo_shim_add_with(directory, node, 0, id, why, why_bytes);
 }
 
 static enum octo_err change(const struct octo_complaint *complaint,
-                            enum octo_members_change_kind kind, octo_node_id id, bool force)
+                            enum octo_members_change_kind kind, octo_node_id id, uint32_t flags)
 {
     static const char *const verbs[] = {[OCTO_MEMBERS_PROMOTE] = "promote",
                                         [OCTO_MEMBERS_DEMOTE] = "demote",
@@ -72,18 +78,19 @@ static enum octo_err change(const struct octo_complaint *complaint,
         return octo_complain(complaint, OCTO_ERR_RANGE, "a member is promoted, demoted or removed");
     if (id > OCTO_NODE_ID_MAX)
         return octo_complain(complaint, OCTO_ERR_NOT_FOUND, NO_MEMBER);
-    (void)snprintf(request, sizeof request, "%s %u%s", verbs[kind], id, force ? " force" : "");
-    return ask(complaint, request, &last);
+    (void)snprintf(request, sizeof request, "%s %u%s", verbs[kind], id,
+                   (flags & OCTO_SHIM_FORCE) != 0 ? " force" : "");
+    return ask(complaint, request, flags, &last);
 }
 
 enum octo_err octo_shim_change(const char *directory, enum octo_members_change_kind kind,
                                octo_node_id id, char *why, size_t why_bytes)
 {
-    return change(&(struct octo_complaint){directory, why, why_bytes}, kind, id, false);
+    return change(&(struct octo_complaint){directory, why, why_bytes}, kind, id, 0);
 }
 
-enum octo_err octo_shim_change_forced(const char *directory, enum octo_members_change_kind kind,
-                                      octo_node_id id, char *why, size_t why_bytes)
+enum octo_err octo_shim_change_with(const char *directory, enum octo_members_change_kind kind,
+                                    octo_node_id id, uint32_t flags, char *why, size_t why_bytes)
 {
-    return change(&(struct octo_complaint){directory, why, why_bytes}, kind, id, true);
+    return change(&(struct octo_complaint){directory, why, why_bytes}, kind, id, flags);
 }

@@ -1,4 +1,4 @@
-/* The path of a node's control socket. Private to shim/. */
+/* A node's control socket. Private to shim/. */
 #ifndef OCTO_SHIM_CONTROL_SOCKET_H
 #define OCTO_SHIM_CONTROL_SOCKET_H
 
@@ -14,5 +14,10 @@ static inline void octo_admin_path(int directory, char path[OCTO_ADMIN_PATH_BYTE
 {
     (void)snprintf(path, OCTO_ADMIN_PATH_BYTES, "/proc/self/fd/%d/" OCTO_SHIM_SOCKET, directory);
 }
+
+/* octo_admin_ask is octo_shim_ask with the flag OCTO_SHIM_FORWARD, if `flags` has it. */
+enum octo_err octo_admin_ask(const char *directory, const char *request, uint32_t flags,
+                             uint32_t timeout_ms, struct octo_buffer *answer, char *why,
+                             size_t why_bytes) OCTO_MUST_USE;
 
 #endif

@@ -1,4 +1,5 @@
-/* The other end of shim/leader.h: for octoctl, and programs that look after nodes. */
+/* Sends the commands `transfer` and `campaign`. */
+#include "shim/control/socket.h"
 #include "shim/system/error_text.h"
 #include "shim/shim.h"
 
@@ -7,7 +8,7 @@
 #define TRANSFER_MS 150000u /* twice the longest election time-out, and some more */
 
 static enum octo_err ask(const char *directory, const char *request, octo_node_id to,
-                         octo_node_id *leader, char *why, size_t why_bytes)
+                         uint32_t flags, octo_node_id *leader, char *why, size_t why_bytes)
 {
     const struct octo_complaint complaint = {directory, why, why_bytes};
     uint8_t bytes[512];
@@ -17,7 +18,7 @@ static enum octo_err ask(const char *directory, const char *request, octo_node_i
 
     *leader = 0;
     const enum octo_err err =
-        octo_shim_ask(directory, request, TRANSFER_MS, &answer, why, why_bytes);
+        octo_admin_ask(directory, request, flags, TRANSFER_MS, &answer, why, why_bytes);
     if (err != OCTO_ERR_OK)
         return err;
     const char *text = (const char *)bytes;
@@ -36,17 +37,23 @@ static enum octo_err ask(const char *directory, const char *request, octo_node_i
     return octo_complain(&complaint, OCTO_ERR_NOT_READY, refusal);
 }
 
-enum octo_err octo_shim_transfer(const char *directory, octo_node_id to, octo_node_id *leader,
-                                 char *why, size_t why_bytes)
+enum octo_err octo_shim_transfer_with(const char *directory, octo_node_id to, uint32_t flags,
+                                      octo_node_id *leader, char *why, size_t why_bytes)
 {
     char request[32];
 
     (void)snprintf(request, sizeof request, "transfer %u", to);
-    return ask(directory, request, to, leader, why, why_bytes);
+    return ask(directory, request, to, flags, leader, why, why_bytes);
+}
+
+enum octo_err octo_shim_transfer(const char *directory, octo_node_id to, octo_node_id *leader,
+                                 char *why, size_t why_bytes)
+{
+    return octo_shim_transfer_with(directory, to, 0, leader, why, why_bytes);
 }
 
 enum octo_err octo_shim_campaign(const char *directory, octo_node_id *leader, char *why,
                                  size_t why_bytes)
 {
-    return ask(directory, "campaign", 0, leader, why, why_bytes);
+    return ask(directory, "campaign", 0, 0, leader, why, why_bytes);
 }

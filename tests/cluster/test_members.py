@@ -227,6 +227,46 @@ class Members(unittest.TestCase):
                 cluster.wait(lambda: cluster.status(node)["applied"] > commit, f"node {node} has caught up")
             self.join(4, knows=1)
 
+    def test_any_node_takes_commands_and_a_removed_one_exits(self):
+        cluster = self.begin()
+        self.at_leader("transfer", 1)
+        cluster.wait(lambda: cluster.status(2)["leader"] == 1, "node 2 follows")
+        self.assertIn("node 3 leads", cluster.control("transfer", self.place(2), 3))
+        cluster.wait(lambda: self.octoctl("members", self.place(2), "remove", 2).returncode == 0, "a removal")
+        self.assertEqual(cluster.processes.pop(2).wait(20), 0)
+        self.assertIn("warning removed node=2", cluster.log(2))
+        cluster.wait(lambda: self.octoctl("members", self.place(1), "remove", 3).returncode == 0, "a removal")
+        self.assertEqual(cluster.processes.pop(3).wait(20), 0)
+        self.shows(1)
+
+    def test_a_leader_hands_over_when_it_stops(self):
+        cluster = self.begin()
+        self.at_leader("transfer", 1)
+        self.at_leader("snapshot")  # both followers have answered in its term
+        cluster.control("status", "--require-leader", self.place(1))
+        self.assertEqual(cluster.end(1, signal.SIGTERM), 0)
+        leader = cluster.leader()
+        self.assertEqual(re.findall(r"election term=\d+ cause=(\S+)", cluster.log(leader))[-1], "transfer")
+        cluster.end(leader)
+        left = self.place(5 - leader)
+        cluster.wait(lambda: self.octoctl("status", "--require-leader", left).returncode == 1, "no leader")
+        cluster.control("status", left)
+
+    def test_keys_are_rotated_under_load(self):
+        cluster = self.begin()
+        keys = self.path / "keys"
+        with self.load(2):
+            for node in (1, 3):
+                cluster.control("keygen", keys / "new")
+                (keys / "new.pub").replace(keys / f"{node}.pub")
+                for other in {1, 2, 3} - {node}:
+                    cluster.processes[other].send_signal(signal.SIGHUP)
+                    cluster.wait(lambda: f"key-changed node={node}" in cluster.log(other), "the new key")
+                (keys / "new").replace(keys / str(node))
+                self.assertEqual(cluster.end(node, signal.SIGTERM), 0)
+                cluster.start(node)
+                cluster.wait(lambda: all(peer["connected"] for peer in cluster.status(node)["nodes"]), "connections")
+
     def test_refused(self):
         cluster = self.begin()
         leader = cluster.leader()
@@ -241,7 +281,8 @@ class Members(unittest.TestCase):
                                     ((at, "add", new, keys / "5.pub"), 2, "5.pub"),
                                     ((at, "add", new, keys / "3.pub"), 1, "node 3 has that key"),
                                     ((at, "add", old, keys / "4.pub"), 1, "node 2 has that key or that address"),
-                                    ((other, "remove", "3"), 1, f"node {leader} leads: it has to be asked"),
+                                    ((other, "remove", "9"), 1, "no such member"),
+                                    ((other, "add", new, keys / "3.pub"), 1, "node 3 has that key"),
                                     ((at, "promote", "4"), 1, "no such member"),
                                     ((at, "promote", "1"), 1, "no such member"),
                                     ((at, "promote", "x"), 2, "--help"), ((at, "grow"), 2, "--help"),

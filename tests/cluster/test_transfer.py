@@ -112,8 +112,7 @@ class Transfer(unittest.TestCase):
                                         ((self.place(follower),), 0, f"node {leader} leads"),
                                         ((self.place(follower), str(leader)), 0,
                                          f"node {leader} leads"),
-                                        ((self.place(follower), str(other)), 1,
-                                         f"node {leader} leads: it has to be asked")):
+                                        ((self.place(follower), "4"), 1, "the cluster has no node 4")):
                 with self.subTest(words):
                     done = self.octoctl(*words)
                     self.assertEqual(done.returncode, status, done.stdout + done.stderr)

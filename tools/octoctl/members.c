@@ -62,9 +62,10 @@ static int add(const struct command *command, const char *const *words)
 {
     struct octo_shim_node node = {.address = words[2], .client_address = words[4]};
     char why[OCTO_SHIM_WHY_BYTES];
-    const enum octo_err err = octo_key_read(OCTO_KEY_PUBLIC, words[3], node.public_key, why)
-                                  ? octo_shim_add(words[0], &node, &node.id, why, sizeof why)
-                                  : OCTO_ERR_RANGE;
+    const enum octo_err err =
+        octo_key_read(OCTO_KEY_PUBLIC, words[3], node.public_key, why)
+            ? octo_shim_add_with(words[0], &node, OCTO_SHIM_FORWARD, &node.id, why, sizeof why)
+            : OCTO_ERR_RANGE;
 
     if (err != OCTO_ERR_OK) {
         command_complain(command, "%s", why);
@@ -80,8 +81,9 @@ static int change(const struct command *command, const char *directory,
 {
     char why[OCTO_SHIM_WHY_BYTES];
 
-    if ((force ? octo_shim_change_forced : octo_shim_change)(directory, kind, node, why,
-                                                             sizeof why) != OCTO_ERR_OK) {
+    if (octo_shim_change_with(directory, kind, node,
+                              OCTO_SHIM_FORWARD | (force ? OCTO_SHIM_FORCE : 0), why,
+                              sizeof why) != OCTO_ERR_OK) {
         command_complain(command, "%s", why);
         return EXIT_FAILED;
     }
@@ -107,14 +109,15 @@ int octoctl_members(int argc, char **argv)
     const struct command command = {
         .name = "octoctl members",
         .usage = "octoctl members DIR [add ADDRESS KEY [CLIENTS]|promote N|demote N|remove N]",
-        .about = "Shows who belongs to the cluster, or changes it while it serves. The leader is\n"
-                 "asked, which runs on this directory. 'add' makes a learner, which gets all data\n"
-                 "and does not vote: it listens for nodes at ADDRESS and for clients at CLIENTS,\n"
-                 "and KEY is the file of its public key. 'promote' has it vote when it has caught\n"
-                 "up. 'demote' makes a voter a learner, 'remove' ends a membership for good:\n"
-                 "numbers are not given again. Each returns when the change is done. A change is\n"
-                 "refused if the resulting voters would lack a responsive majority or a node that\n"
-                 "may lead.\n",
+        .about =
+            "Shows who belongs to the cluster, or changes it while it serves. Any node can be\n"
+            "asked; it passes a change on. 'add' makes a learner, which gets all data\n"
+            "and does not vote: it listens for nodes at ADDRESS and for clients at CLIENTS,\n"
+            "and KEY is the file of its public key. 'promote' has it vote when it has caught\n"
+            "up. 'demote' makes a voter a learner, 'remove' ends a membership for good:\n"
+            "numbers are not given again. Each returns when the change is done. A change is\n"
+            "refused if the resulting voters would lack a responsive majority or a node that\n"
+            "may lead.\n",
         .flags = &force_flag,
         .flag_count = 1,
         .words_max = 5,

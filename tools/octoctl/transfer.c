@@ -21,11 +21,11 @@ int octoctl_transfer(int argc, char **argv)
     const struct command command = {
         .name = "octoctl transfer",
         .usage = "octoctl transfer DIR [NODE]",
-        .about = "Has the node that runs on this directory hand over to another one, if it leads:\n"
-                 "to NODE, or to the one that can take over best. Clients wait for a moment; what\n"
-                 "they have asked for is not lost. Where that does not come about within an\n"
-                 "election time-out, the node leads on. Before a node is stopped, this spares\n"
-                 "clients the election that they would wait for.\n",
+        .about =
+            "Transfers leadership to NODE; any node can be asked for that. Without NODE, the node\n"
+            "that runs on this directory hands over to the best candidate, if it leads. Clients\n"
+            "see a short delay, and no request is lost. If no node takes over within an election\n"
+            "timeout, the leader stays.\n",
         .words_max = 2,
     };
     const char *words[2];
@@ -39,7 +39,9 @@ int octoctl_transfer(int argc, char **argv)
         return result;
     if (given.word_count == 2 && !node_parse(&command, words[1], &to))
         return EXIT_USAGE;
-    const enum octo_err err = octo_shim_transfer(words[0], to, &leader, why, sizeof why);
+    /* Without a target, the command only moves leadership away from this node. */
+    const enum octo_err err = octo_shim_transfer_with(words[0], to, to != 0 ? OCTO_SHIM_FORWARD : 0,
+                                                      &leader, why, sizeof why);
     const bool is_so = err == OCTO_ERR_OK ||
                        (leader != 0 && (to == 0 ? err == OCTO_ERR_NOT_LEADER : to == leader));
     if (is_so) {

@@ -63,13 +63,27 @@ bool status_row(FILE *out, const char *answer)
     const char *role = json_string_value(json_object_get(object, "role"));
 
     if (role != NULL) {
-        fprintf(out, ROW, number(object, "node").bytes, role, number(object, "term").bytes,
-                number(object, "leader").bytes, number(object, "last").bytes,
-                number(object, "commit").bytes, number(object, "applied").bytes,
+        const bool recovering = strcmp(role, "follower") == 0 &&
+                                json_integer_value(json_object_get(object, "lost_below")) != 0;
+        fprintf(out, ROW, number(object, "node").bytes, recovering ? "recovering" : role,
+                number(object, "term").bytes, number(object, "leader").bytes,
+                number(object, "last").bytes, number(object, "commit").bytes,
+                number(object, "applied").bytes,
                 number(json_object_get(object, "clients"), "connections").bytes,
                 peers(object).bytes);
         halt_tell(out, json_object_get(object, "last_halt"));
     }
     json_decref(object);
     return role != NULL;
+}
+
+bool status_has_leader(const char *answer)
+{
+    json_t *object = json_loads(answer, JSON_REJECT_DUPLICATES, NULL);
+    const char *role = json_string_value(json_object_get(object, "role"));
+    const bool has = role != NULL && strcmp(role, "halted") != 0 &&
+                     json_integer_value(json_object_get(object, "leader")) != 0;
+
+    json_decref(object);
+    return has;
 }

@@ -11,4 +11,7 @@ void status_heading(FILE *out);
  * to look at. False, and nothing written, if it is no such answer. */
 bool status_row(FILE *out, const char *answer) __attribute__((warn_unused_result));
 
+/* status_has_leader returns true if the node runs and knows of a leader. */
+bool status_has_leader(const char *answer);
+
 #endif
