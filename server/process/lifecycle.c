@@ -149,6 +149,12 @@ static bool leads(const struct octo_server *server)
     return server_kernel_runs(server) && server->kernel.view.role == OCTO_ROLE_LEADER;
 }
 
+static bool hand_over_due(const struct octo_server *server)
+{
+    return server->life.hand_over == HAND_OVER_DUE && leads(server) &&
+           server->peers.endpoint != NULL;
+}
+
 void server_shutdown_turn(struct octo_server *server)
 {
     struct server_lifecycle *life = &server->life;
@@ -164,17 +170,17 @@ void server_shutdown_turn(struct octo_server *server)
             server->options.node_id);
         server_stop(server, "removed from the cluster");
     }
-    if (life->stopping && life->hand_over == HAND_OVER_DUE && leads(server) &&
-        server->peers.endpoint != NULL) {
+    if (life->stopping && hand_over_due(server) && server->now >= life->hand_over_at) {
         life->hand_over = HAND_OVER_ASKED;
         server_kernel_step(server, &transfer);
     }
 }
 
-/* FULL means that another transfer is in progress. If that fails, the next turn asks again. */
+/* FULL means that another transfer is in progress. It may fail, so the server asks again later. */
 void server_handed_over(struct octo_server *server, enum octo_err status)
 {
     server->life.hand_over = status == OCTO_ERR_FULL ? HAND_OVER_DUE : HAND_OVER_ENDED;
+    server->life.hand_over_at = server->now + server->kernel.config.heartbeat_ns;
     if (status != OCTO_ERR_OK && status != OCTO_ERR_FULL)
         server_log(server, OCTO_SHIM_INFO, "not-handed-over", "why=\"%s\"", octo_err_text(status));
 }
@@ -183,8 +189,7 @@ static bool hands_over(const struct octo_server *server)
 {
     if (server->life.hand_over == HAND_OVER_ASKED)
         return server_kernel_runs(server);
-    return server->life.hand_over == HAND_OVER_DUE && leads(server) &&
-           server->peers.endpoint != NULL;
+    return hand_over_due(server);
 }
 
 /* A shutdown waits for the requests and the hand-over, then closes the connections to peers, and
@@ -227,6 +232,6 @@ octo_time_ns server_lifecycle_deadline(const struct octo_server *server)
     const struct server_lifecycle *life = &server->life;
 
     if (life->stopping)
-        return life->stop_by;
+        return octo_min_u64(life->stop_by, hand_over_due(server) ? life->hand_over_at : OCTO_NEVER);
     return life->opening ? OCTO_NEVER : life->restart_at;
 }

@@ -32,6 +32,7 @@ struct server_lifecycle {
     bool stopping, exited;
     bool removed; /* The server stops because it is no member any more. */
     enum { HAND_OVER_DUE = 0, HAND_OVER_ASKED, HAND_OVER_ENDED } hand_over;
+    octo_time_ns hand_over_at; /* It is not asked for again before this time. */
     octo_time_ns began;
     octo_time_ns stop_by;
     enum octo_err halt_reason; /* This describes the last halt. It is OK if there was none. */

@@ -135,8 +135,10 @@ void cluster_stop(struct octo_world *world, octo_node_id machine);
 void cluster_kill(struct octo_world *world, octo_node_id machine);
 bool cluster_enabled(const struct octo_world *world, octo_node_id machine);
 
-/* cluster_expect_stop reports that the process has accepted the command "stop". */
+/* cluster_expect_stop reports that the process has accepted the command "stop", or has learned of
+ * its removal. cluster_stop_requests counts these reports and the signals to the process. */
 void cluster_expect_stop(struct octo_world *world, octo_node_id machine);
+uint32_t cluster_stop_requests(const struct octo_world *world, octo_node_id machine);
 
 /* cluster_server returns the server that runs on a machine, or NULL. It is for queries only. */
 const struct octo_server *cluster_server(const struct octo_world *world, octo_node_id machine);

@@ -115,8 +115,8 @@ static void restart_judge(struct machine *machine)
 static void shutdown_judge(struct machine *machine)
 {
     const struct process *const process = &machine->process;
-    const bool done =
-        !cluster_speaks_redis(machine->world) && process->disk_busy == 0 && process->calls == NULL;
+    const bool done = !cluster_speaks_redis(machine->world) && process->disk_busy == 0 &&
+                      process->calls == NULL && !operator_delays_stop(machine->world, machine->id);
 
     if (done || process->contract.hurried || process->now >= process->contract.stop_by)
         BREACH(machine, LIVENESS, "n%u has no reason to wait, and does not end its shutdown",

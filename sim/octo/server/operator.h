@@ -29,6 +29,10 @@ const char *operator_unmet(const struct octo_world *world);
 /* operator_expects_halt returns true if a mistake of the operator explains why a process halts. */
 bool operator_expects_halt(struct octo_world *world, octo_node_id machine, enum octo_err reason);
 
+/* operator_delays_stop returns true if a stopping process may wait for its hand-over, or for the
+ * answer to a command that it has forwarded. */
+bool operator_delays_stop(const struct octo_world *world, octo_node_id machine);
+
 /* operator_acquainted returns true if each of two machines has the other's key from its own
  * settings or log. Other pairs can connect only after a third node has introduced them. */
 bool operator_acquainted(struct octo_world *world, octo_node_id a, octo_node_id b);

@@ -120,6 +120,11 @@ void cluster_expect_stop(struct octo_world *world, octo_node_id machine)
     machine_of(world, machine)->process.stop_requests++;
 }
 
+uint32_t cluster_stop_requests(const struct octo_world *world, octo_node_id machine)
+{
+    return machine_of(world, machine)->process.stop_requests;
+}
+
 bool cluster_enabled(const struct octo_world *world, octo_node_id machine)
 {
     return !world->hosts[machine].held;

@@ -10,9 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* This covers the delays of the machine itself: its event loop and its local sockets. */
-#define LOCAL_NS (100 * OCTO_MS)
-
 void request_fail(struct octo_world *world, const struct request *request, const char *format, ...)
 {
     char what[OCTO_WHY_BYTES / 2];
@@ -53,6 +50,12 @@ static bool serves(const struct octo_world *world, octo_node_id machine)
     if (kernel != NULL)
         octo_node_look(kernel, &view);
     return view.role != OCTO_ROLE_HALTED && !stopping(world, machine);
+}
+
+static bool undisturbed(const struct octo_world *world, const struct request *request)
+{
+    return request->disturbance != 0 && !request->may_close &&
+           request->disturbance == operator_disturbance(world, request->command.machine);
 }
 
 /* Returns true if the answer passes on the result of the kernel. */
@@ -109,7 +112,7 @@ static void metadata_judge(struct octo_world *world, const struct request *reque
     others.items[octo_slot(added) - 1].id = 0;
     struct newcomer newcomer = request->command.newcomer;
     /* A leader that knows a member under another address cannot recognize this one. */
-    if ((operator_of(world)->use_aliases >> request->command.machine & 1) != 0)
+    if ((operator_of(world)->use_aliases >> request->executor & 1) != 0)
         newcomer.address_of = newcomer.key_of;
     const octo_node_id twin = newcomer_conflict(world, &newcomer, &others);
     if (twin != 0)
@@ -143,6 +146,8 @@ static void change_done_judge(struct octo_world *world, const struct request *re
         request_fail(world, request, "promotes a learner that has never run");
     else
         metadata_judge(world, request, &members, added);
+    if (command->verb == VERB_REMOVE)
+        removal_expect(world, command->id);
 }
 
 /* Returns true if the server has a reason to refuse a change without asking its kernel. */
@@ -179,14 +184,14 @@ static void change_judge(struct octo_world *world, const struct request *request
 
     if (request->command.unsafe && request->appended)
         request_fail(world, request, "begins a change that leaves no running majority");
-    else if (!request->taken && !answer->ok && !refusal_founded(world, request))
+    else if (request->executor == 0 && !answer->ok && !refusal_founded(world, request))
         request_fail(world, request, "refuses without a reason: %s", octo_err_text(answer->code));
     else if (!answer->ok && !unknown && request->appended)
         request_fail(world, request, "refuses (%s), but has appended the change",
                      octo_err_text(answer->code));
     else if (unknown && !request->decided && !request->deposed)
         request_fail(world, request, "reports an unknown outcome, but has not stopped leading");
-    else if (!answer->ok && (!request->taken || (unknown && !request->decided)))
+    else if (!answer->ok && (request->executor == 0 || (unknown && !request->decided)))
         return;
     else if (relayed(world, request) && answer->ok)
         change_done_judge(world, request);
@@ -218,8 +223,7 @@ static void snapshot_judge(struct octo_world *world, const struct request *reque
     const struct answer *answer = &request->answer;
 
     if (!answer->ok) {
-        if (request->disturbance != 0 && !request->may_close &&
-            request->disturbance == operator_disturbance(world, machine))
+        if (undisturbed(world, request))
             request_fail(world, request, "reports an error, although nothing has failed");
     } else if (answer->value >
                octo_oracles_saved(operator_oracles(world), machine, &replicas_of(world)->images)) {
@@ -228,10 +232,13 @@ static void snapshot_judge(struct octo_world *world, const struct request *reque
                      answer->value);
     } else if (answer->value == 0 || (answer->value < answer->committed &&
                                       operator_judges(world, OCTO_PROPERTY_LINEARIZABLE))) {
-        request_fail(world, request,
-                     "reports a snapshot at index %" PRIu64 ", but %" PRIu64
-                     " entries were committed before the command",
-                     answer->value, answer->committed);
+        /* The procedure's command is the first half of a backup. */
+        world_break(world,
+                    request->command.of_step ? OCTO_PROPERTY_BACKUP : OCTO_PROPERTY_ADMINISTRATION,
+                    "n%u reports a snapshot at index %" PRIu64 ", but %" PRIu64
+                    " entries were committed before the command",
+                    machine, answer->value, answer->committed);
+        world->over = true;
     }
 }
 
@@ -239,10 +246,21 @@ static void snapshot_judge(struct octo_world *world, const struct request *reque
 
 static void stop_note(struct octo_world *world, octo_node_id machine)
 {
-    struct process_watch *process = &operator_of(world)->processes[machine];
-
-    process->stop_promised = octo_min_u64(process->stop_promised, world->now);
+    stop_expect(world, machine, world->now);
     cluster_expect_stop(world, machine);
+}
+
+/* The operator does not see a server refuse a forwarded command, or give up waiting for the leader.
+ * This returns true if the answer may be one of these. */
+static bool forwarding_failed(struct octo_world *world, const struct request *request)
+{
+    const bool unknown = request->answer.code == OCTO_ERR_TIMED_OUT;
+
+    if (!request->command.forward || request->answer.ok)
+        return false;
+    if (unknown && !request->decided && !request->deposed && undisturbed(world, request))
+        request_fail(world, request, "gives up on the leader, although nothing has failed");
+    return unknown || request->executor == 0;
 }
 
 /* Checks the nesting, the strings and the commas of a JSON object. */
@@ -283,6 +301,7 @@ void answer_judge(struct octo_world *world, struct request *request, const char 
     answer->code = (enum octo_err)answer_number(text, "code", OCTO_ERR_OK);
     answer->leader = (octo_node_id)answer_number(text, "leader", 0);
     answer->value = (uint64_t)value;
+    request->settled = answer->ok || answer->code != OCTO_ERR_TIMED_OUT;
     if (!well_formed(text))
         request_fail(world, request, "answers with invalid JSON");
     else if (answer->ok ? value < 0 : verb == VERB_STATUS || verb == VERB_STOP)
@@ -293,6 +312,8 @@ void answer_judge(struct octo_world *world, struct request *request, const char 
         snapshot_judge(world, request);
     else if (verb == VERB_STOP)
         stop_note(world, request->command.machine);
+    else if (request->shadowed || forwarding_failed(world, request))
+        return;
     else if (verb_changes_members(verb))
         change_judge(world, request);
     else if (verb != VERB_MALFORMED)
@@ -301,75 +322,41 @@ void answer_judge(struct octo_world *world, struct request *request, const char 
 
 /* ---- Time ------------------------------------------------------------------------------------ */
 
-/* Returns true if more than `allowed` has passed on the machine's clock since a virtual time. A
- * pause starts the count again. */
-static bool overdue(const struct octo_world *world, octo_node_id machine, octo_time_ns since,
-                    octo_time_ns allowed)
+static octo_time_ns time_allowed(struct octo_world *world, const struct request *request)
 {
-    const struct octo_host_node *host = &world->hosts[machine];
-    const uint64_t slowest = 1000000 - world->drawing.clock_drift_ppm;
+    const struct command *command = &request->command;
+    const octo_time_ns election_ns = replicas_of(world)->config.election_timeout_ns;
+    const uint32_t timeout_ms =
+        cluster_settings(world, command->machine)->options.request_timeout_ms;
 
-    if (since == OCTO_NEVER || stage_strikes(world, machine, OCTO_FAULT_CLOCK_RUNS_AWAY) ||
-        host->clock_away_since > since)
-        return false;
-    return world->now >
-           octo_max_u64(since, host->paused_until) + allowed / slowest * 1000000 + LOCAL_NS;
+    if (request->answer_bytes != 0)
+        return 0;
+    if (command->forward && request->executor != command->machine)
+        return timeout_ms * OCTO_MS + 4 * election_ns;
+    return command->verb == VERB_TRANSFER && !request->decided ? 2 * election_ns : 0;
 }
 
 static void request_deadline_judge(struct octo_world *world, const struct request *request)
 {
     const octo_node_id machine = request->command.machine;
-    const bool hands_over = request->command.verb == VERB_TRANSFER && !request->decided;
-    const octo_time_ns election_ns = replicas_of(world)->config.election_timeout_ns;
 
     if (stopping(world, machine))
         return;
-    if (overdue(world, machine, request->owed, hands_over ? 2 * election_ns : 0)) {
+    if (machine_overdue(world, machine, request->owed, time_allowed(world, request))) {
         request_fail(world, request, "has not %s after %" PRIu64 " ms, although it could",
                      request->answer_bytes == 0 ? "answered" : "closed the connection",
                      (uint64_t)((world->now - request->owed) / OCTO_MS));
         return;
     }
     const octo_time_ns bound = availability_bound(world);
-    if (world->now <= request->sent + bound || !operator_judges(world, OCTO_PROPERTY_AVAILABILITY))
+    if (world->now <= request->sent + bound || request->owed != OCTO_NEVER ||
+        !operator_judges(world, OCTO_PROPERTY_AVAILABILITY))
         return;
     const octo_time_ns available = availability_since(world, machine);
     if (available != OCTO_NEVER && world->now > available + bound)
         request_fail(world, request,
                      "has not answered within %" PRIu64 " ms, although a sound majority is there",
                      (uint64_t)(bound / OCTO_MS));
-}
-
-static void stop_fail(struct octo_world *world, octo_node_id machine, const char *what)
-{
-    world_break(world, OCTO_PROPERTY_ADMINISTRATION, "asked to stop, n%u %s", machine, what);
-    world->over = true;
-}
-
-static bool stop_deadline_judge(struct octo_world *world, octo_node_id machine)
-{
-    const struct process_watch *process = &operator_of(world)->processes[machine];
-
-    if (stopping(world, machine)) {
-        const uint32_t timeout_ms = cluster_settings(world, machine)->options.stop_timeout_ms;
-        if (overdue(world, machine, process->stopping_since, timeout_ms * OCTO_MS))
-            stop_fail(world, machine, "has not exited within its stop timeout");
-        return true;
-    }
-    if (overdue(world, machine, process->stop_promised, 0))
-        stop_fail(world, machine, "has not begun to shut down");
-    return process->stop_promised != OCTO_NEVER;
-}
-
-void exit_judge(struct octo_world *world, octo_node_id machine,
-                const struct octo_server_effect *exit)
-{
-    const struct process_watch *process = &operator_of(world)->processes[machine];
-
-    (void)stop_deadline_judge(world, machine);
-    /* A node that cannot start says so even if it was asked to stop. */
-    if (process->stopping_since != OCTO_NEVER && exit->exit.status == OCTO_EXIT_HALTED)
-        stop_fail(world, machine, "exits with a status other than 0");
 }
 
 bool deadlines_judge(struct octo_world *world)

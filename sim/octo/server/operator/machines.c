@@ -9,6 +9,9 @@
          */
 #define ABSENT_COUNT 224u
 
+/* This covers the delays of the machine itself: its event loop and its local sockets. */
+#define LOCAL_NS (100 * OCTO_MS)
+
 enum { CHOICE_LISTS_ALL, CHOICE_CONTACT, CHOICE_ALIASES };
 
 /* ---- Sets of machines ------------------------------------------------------------------------ */
@@ -85,7 +88,8 @@ bool machines_survive(struct octo_world *world, uint32_t leaving, uint32_t joini
 {
     const struct operator_state *state = operator_of(world);
     const struct octo_members *members = operator_members(world);
-    const uint32_t unreliable = world->ledger.impaired | state->procedure.held | down;
+    const uint32_t unreliable = world->ledger.impaired | state->procedure.held | down |
+                                (world->stage.begun && !world->quiet ? ~world->stage.core : 0);
     const uint32_t staying =
         members->outgoing == 0 ? members->voters : members->voters & members->outgoing;
     const uint32_t reliable = machines_of(world, staying) & ~leaving & ~unreliable;
@@ -244,15 +248,25 @@ static void aliases_use(struct octo_world *world, octo_node_id machine)
     }
 }
 
+bool machine_overdue(const struct octo_world *world, octo_node_id machine, octo_time_ns since,
+                     octo_time_ns allowed)
+{
+    const struct octo_host_node *host = &world->hosts[machine];
+    const uint64_t slowest = 1000000 - world->drawing.clock_drift_ppm;
+
+    if (since == OCTO_NEVER || stage_strikes(world, machine, OCTO_FAULT_CLOCK_RUNS_AWAY) ||
+        host->clock_away_since > since)
+        return false;
+    return world->now >
+           octo_max_u64(since, host->paused_until) + allowed / slowest * 1000000 + LOCAL_NS;
+}
+
 void machine_stop(struct octo_world *world, octo_node_id machine)
 {
-    struct process_watch *process = &operator_of(world)->processes[machine];
-
     if (!cluster_enabled(world, machine))
         return;
     text_request(world, machine, "operator", "stops the node");
-    if (cluster_server(world, machine) != NULL)
-        process->stop_promised = octo_min_u64(process->stop_promised, world->now);
+    stop_expect(world, machine, world->now);
     cluster_stop(world, machine);
 }
 

@@ -20,7 +20,15 @@ enum mistake {
     MISTAKE_COUNT,
 };
 
-enum { CHOICE_MISTAKE, CHOICE_AT_LEADER, CHOICE_MACHINE, CHOICE_OTHER, CHOICE_FORM, CHOICE_TIME };
+enum {
+    CHOICE_MISTAKE,
+    CHOICE_AT_LEADER,
+    CHOICE_MACHINE,
+    CHOICE_OTHER,
+    CHOICE_FORM,
+    CHOICE_TIME,
+    CHOICE_FORWARD
+};
 
 static const char *malformed_line(uint64_t bits)
 {
@@ -131,15 +139,20 @@ void mistake_decide(struct octo_world *world, uint64_t window, uint64_t number,
     octo_node_id at = machines_pick(members, operator_bits(bits, CHOICE_MACHINE));
     if (operator_bits(bits, CHOICE_AT_LEADER) % 4 != 0 && leader != 0)
         at = command != NULL ? command->machine : leader;
-    if ((mistake == MISTAKE_ADD || mistake == MISTAKE_DUPLICATE) && !operator_may_disrupt(world))
-        return;
     record_fault(world, OCTO_FAULT_OPERATOR_MISTAKE, at, 0, mistake);
     if (mistake == MISTAKE_HANG_UP && command != NULL) {
         hang_up_plan(command, bits);
         return;
     }
-    const struct command made = mistake_command(
+    struct command made = mistake_command(
         world, mistake, at, machines_pick(members, operator_bits(bits, CHOICE_OTHER)), bits);
+    if (made.verb != VERB_SNAPSHOT && made.verb != VERB_CAMPAIGN && !cut_off &&
+        operator_bits(bits, CHOICE_FORWARD) % 3 == 0) {
+        made.forward = true;
+        made.machine = machines_pick(members, operator_bits(bits, CHOICE_MACHINE));
+    }
+    if (made.forward && made.verb == VERB_MALFORMED && operator_bits(bits, CHOICE_TIME) % 2 == 0)
+        made.text = "stop"; /* Only a command for the leader may be forwarded. */
     for (uint32_t i = 0; i < (mistake == MISTAKE_FLOOD ? FLOOD_COUNT : 1); i++)
         (void)request_send(world, &made);
 }

@@ -24,12 +24,11 @@ enum { TIMER_WINDOW = 0x6f700001, TIMER_WORK };
 static const struct {
     enum octo_fault kind;
     uint32_t weight;
-    bool disrupts; /* It stops healthy nodes, which a permanent fault forbids. */
 } procedures[] = {
-    {OCTO_FAULT_OPERATOR_GROW, 12, false},    {OCTO_FAULT_OPERATOR_SHRINK, 6, false},
-    {OCTO_FAULT_OPERATOR_REPLACE, 16, false}, {OCTO_FAULT_OPERATOR_TRANSFER, 8, false},
-    {OCTO_FAULT_OPERATOR_RESTART, 4, true},   {OCTO_FAULT_OPERATOR_BACKUP, 4, false},
-    {OCTO_FAULT_OPERATOR_RESTORE, 1, true},   {OCTO_FAULT_OPERATOR_RECOVER, 1, true},
+    {OCTO_FAULT_OPERATOR_GROW, 12},    {OCTO_FAULT_OPERATOR_SHRINK, 6},
+    {OCTO_FAULT_OPERATOR_REPLACE, 16}, {OCTO_FAULT_OPERATOR_TRANSFER, 8},
+    {OCTO_FAULT_OPERATOR_RESTART, 4},  {OCTO_FAULT_OPERATOR_BACKUP, 4},
+    {OCTO_FAULT_OPERATOR_RESTORE, 1},  {OCTO_FAULT_OPERATOR_RECOVER, 1},
 };
 
 #define PROCEDURE_COUNT (sizeof procedures / sizeof *procedures)
@@ -85,9 +84,13 @@ bool operator_on_duty(const struct octo_world *world)
            world->now < world->drawing.faults_to_ns;
 }
 
-bool operator_may_disrupt(const struct octo_world *world)
+/* A permanent fault needs the healthy nodes, and is bound to one history of the cluster. */
+static bool allowed(const struct octo_world *world, enum octo_fault kind)
 {
-    return !world->stage.drawn;
+    if (kind == OCTO_FAULT_OPERATOR_RESTART)
+        return !world->stage.begun;
+    return (kind != OCTO_FAULT_OPERATOR_RESTORE && kind != OCTO_FAULT_OPERATOR_RECOVER) ||
+           (!world->stage.drawn && world->machine == &octo_machine_kv);
 }
 
 uint64_t operator_disturbance(const struct octo_world *world, octo_node_id machine)
@@ -96,9 +99,9 @@ uint64_t operator_disturbance(const struct octo_world *world, octo_node_id machi
     const octo_node_id leader = replicas_leader(world);
     struct octo_node_view view;
 
-    if (state->faults_on || world->options.tuning.set != 0 || leader == 0 ||
-        procedure_runs(&state->procedure) || (machines_members(world) >> machine & 1) == 0 ||
-        !replica_look(world, machine, &view) || view.leader != replicas_of(world)->ids[leader])
+    if (!state->faultless || leader == 0 || procedure_runs(&state->procedure) ||
+        (machines_members(world) >> machine & 1) == 0 || !replica_look(world, machine, &view) ||
+        view.leader != replicas_of(world)->ids[leader])
         return 0;
     return 1 + state->disruptions + world->elections;
 }
@@ -110,7 +113,7 @@ static uint32_t weight_of(const struct octo_world *world, uint32_t number)
 {
     const enum octo_fault kind = procedures[number].kind;
 
-    if (!world->drawing.on[kind] || (procedures[number].disrupts && !operator_may_disrupt(world)))
+    if (!world->drawing.on[kind] || !allowed(world, kind))
         return 0;
     if (world->options.tuning.kinds[kind] == OCTO_SIM_KIND_ON && world->faults[kind] == 0)
         return 100;
@@ -135,7 +138,7 @@ static void procedure_decide(struct octo_world *world, uint64_t window)
          left >= weight_of(world, drawn); drawn++)
         left -= weight_of(world, drawn);
     const uint64_t chosen = world_value(world, VALUE_HOW, drawn);
-    if (!procedures[chosen].disrupts || operator_may_disrupt(world))
+    if (allowed(world, procedures[chosen].kind))
         procedure_begin(world, procedures[chosen].kind, window, bits);
 }
 
@@ -293,6 +296,8 @@ bool operator_create(struct octo_world *world)
     replicas->operator_state = state;
     state->members_as_of = OCTO_NEVER;
     state->faults_on = faults_on(world);
+    state->faultless = !state->faults_on && world->options.tuning.set == 0 &&
+                       world->options.tuning.step_count == 0;
     (void)snprintf(state->inspection, sizeof state->inspection, "a member gives no status");
     for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
         state->processes[machine].stopping_since = OCTO_NEVER;

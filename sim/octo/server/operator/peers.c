@@ -6,10 +6,6 @@
  */
 #include "sim/octo/server/operator/state.h"
 
-#define TURN_NS                                                                      \
-    (5 * OCTO_MS) /* The table follows the kernel within one turn of the event loop. \
-                   */
-
 /* Returns a member that the table lacks, although the node's own log describes it and the cluster
  * has committed that. A leader that has removed itself is needed until it has handed over. */
 static octo_node_id peer_missing(const struct octo_world *world, octo_node_id machine,
@@ -29,15 +25,18 @@ static octo_node_id peer_missing(const struct octo_world *world, octo_node_id ma
     return leads && octo_server_peer(server, octo_slot(leader)) != leader ? leader : 0;
 }
 
-/* Returns a peer that the node knows to be removed, or that only a truncated entry has added. */
+/* Returns a peer that the node knows to be removed, or that only a truncated entry has added. The
+ * peers in the slots `spared` may stay. */
 static octo_node_id peer_surplus(const struct octo_world *world, octo_node_id machine,
-                                 const struct octo_members *own, octo_node_id leader)
+                                 const struct octo_members *own, octo_node_id leader,
+                                 uint32_t spared)
 {
     const octo_node_id id_last = operator_members(world)->id_last;
 
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
         const octo_node_id id = octo_server_peer(cluster_server(world, machine), slot);
-        if (id == 0 || id == leader || id == replicas_of(world)->ids[machine])
+        if (id == 0 || id == leader || (spared >> slot & 1) != 0 ||
+            id == replicas_of(world)->ids[machine])
             continue;
         if (octo_node_removed(machine_kernel(world, machine), id) ||
             (id > own->id_last && id > id_last))
@@ -47,7 +46,8 @@ static octo_node_id peer_surplus(const struct octo_world *world, octo_node_id ma
 }
 
 /* Returns the node about which the table is wrong, or 0. */
-static octo_node_id peer_wrong(const struct octo_world *world, octo_node_id machine, bool *missing)
+static octo_node_id peer_wrong(const struct octo_world *world, octo_node_id machine,
+                               uint32_t spared, bool *missing)
 {
     const struct octo_node *kernel = machine_kernel(world, machine);
     struct octo_node_view view;
@@ -59,13 +59,13 @@ static octo_node_id peer_wrong(const struct octo_world *world, octo_node_id mach
     octo_node_members(kernel, &own);
     const octo_node_id id = peer_missing(world, machine, &own, view.leader);
     *missing = id != 0;
-    return id != 0 ? id : peer_surplus(world, machine, &own, view.leader);
+    return id != 0 ? id : peer_surplus(world, machine, &own, view.leader, spared);
 }
 
-void peers_judge(struct octo_world *world, octo_node_id machine)
+static void table_judge(struct octo_world *world, octo_node_id machine, uint32_t spared)
 {
     bool missing;
-    const octo_node_id id = peer_wrong(world, machine, &missing);
+    const octo_node_id id = peer_wrong(world, machine, spared, &missing);
 
     if (id == 0)
         return;
@@ -76,22 +76,41 @@ void peers_judge(struct octo_world *world, octo_node_id machine)
     world->over = true;
 }
 
+/* A removed node that is connected stays for an election timeout, to be told of its removal. */
+void peers_judge(struct octo_world *world, octo_node_id machine)
+{
+    struct octo_server_view view;
+
+    octo_server_look(cluster_server(world, machine), &view);
+    table_judge(world, machine, view.connected);
+}
+
+static bool knows_its_removal(const struct octo_world *world, octo_node_id machine)
+{
+    struct octo_node_view view;
+
+    return replica_look(world, machine, &view) && view.role == OCTO_ROLE_FOLLOWER &&
+           octo_node_removed(machine_kernel(world, machine), replicas_of(world)->ids[machine]);
+}
+
 bool peers_poll(struct octo_world *world)
 {
     bool suspects = false;
 
     for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
         struct process_watch *process = &operator_of(world)->processes[machine];
-        const octo_time_ns since =
-            octo_max_u64(process->suspect_since, world->hosts[machine].paused_until);
         bool missing;
-        const octo_node_id id = peer_wrong(world, machine, &missing);
+        const octo_node_id id = peer_wrong(world, machine, 0, &missing);
         if (id != process->suspect) {
             process->suspect = id;
             process->suspect_since = world->now;
-        } else if (id != 0 && world->now > since + TURN_NS) {
-            peers_judge(world, machine);
+        } else if (id != 0 &&
+                   machine_overdue(world, machine, process->suspect_since,
+                                   missing ? 0 : replicas_of(world)->config.election_timeout_ns)) {
+            table_judge(world, machine, 0);
         }
+        if (knows_its_removal(world, machine))
+            stop_expect(world, machine, world->now);
         suspects = suspects || id != 0;
     }
     return suspects;

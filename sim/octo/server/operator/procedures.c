@@ -14,6 +14,7 @@ enum {
     CHOICE_NEW_IDS,
     CHOICE_TAKES_OVER,
     CHOICE_KEEPS_RUNNING,
+    CHOICE_RETURNS,
     CHOICE_EACH, /* This and the following ones are for the machines of a set. */
 };
 
@@ -71,6 +72,10 @@ static void join_plan(struct octo_world *world, struct procedure *procedure, oct
 {
     procedure->newcomer.without_client_address = one_in(procedure, CHOICE_CLIENT_ADDRESS, 4);
     step(procedure, STEP_ADD, spare);
+    if (away != 0 && one_in(procedure, CHOICE_RETURNS, 3)) {
+        step(procedure, STEP_START, away);
+        step(procedure, STEP_PAUSE, 0);
+    }
     step(procedure, STEP_PROMOTE, spare);
     if (!ledger_impaired(world, spare) && (away != 0 || one_in(procedure, CHOICE_TAKES_OVER, 3)))
         step(procedure, STEP_TRANSFER, spare);
@@ -93,12 +98,11 @@ static void grow_plan(struct octo_world *world, struct procedure *procedure)
     }
 }
 
-/* A removed node that keeps running has to do no harm. The operator stops it later. */
-static void retire_plan(const struct octo_world *world, struct procedure *procedure,
-                        octo_node_id machine)
+/* A removed node exits by itself if it learns of its removal, and must do no harm if it does not.
+ */
+static void retire_plan(struct procedure *procedure, octo_node_id machine)
 {
-    if (!world->drawing.on[OCTO_FAULT_OPERATOR_MISTAKE] ||
-        !one_in(procedure, CHOICE_KEEPS_RUNNING, 2))
+    if (one_in(procedure, CHOICE_KEEPS_RUNNING, 3))
         step(procedure, STEP_STOP, machine);
 }
 
@@ -126,7 +130,7 @@ static void shrink_plan(struct octo_world *world, struct procedure *procedure)
             return;
     }
     step(procedure, STEP_REMOVE, machine);
-    retire_plan(world, procedure, machine);
+    retire_plan(procedure, machine);
 }
 
 /* A machine that has lost its data is the first to be replaced. */
@@ -152,7 +156,7 @@ static void replace_plan(struct octo_world *world, struct procedure *procedure)
     if (!machines_survive(world, 0, 0, 1u << old)) { /* The new machine has to come first. */
         join_plan(world, procedure, spare, 0);
         step(procedure, STEP_REMOVE, old);
-        retire_plan(world, procedure, old);
+        retire_plan(procedure, old);
         return;
     }
     if (one_in(procedure, CHOICE_SAME_ADDRESS, 2))
@@ -213,8 +217,8 @@ static void backup_plan(struct octo_world *world, struct procedure *procedure)
     const uint32_t members = machines_members(world);
     const octo_node_id any = pick(procedure, CHOICE_MACHINE, members);
 
-    if (world->machine == &octo_machine_kv && operator_may_disrupt(world) &&
-        one_in(procedure, CHOICE_AWAY, 2) && machines_survive(world, 0, 0, 1u << any)) {
+    if (world->machine == &octo_machine_kv && one_in(procedure, CHOICE_AWAY, 2) &&
+        machines_survive(world, 0, 0, 1u << any)) {
         step(procedure, one_in(procedure, CHOICE_LEADER, 2) ? STEP_KILL : STEP_STOP, any);
         step(procedure, STEP_BACKUP, any);
         step(procedure, STEP_START, any);

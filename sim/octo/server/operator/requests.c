@@ -1,14 +1,14 @@
-/* A command on its way through a server: the connection, the kernel's event and result, and the
- * answer. The operator observes the server from outside, and judges an answer at the moment when
- * the server writes it. */
+/* Carries a command to a server, and its answer back. The operator observes the server from
+ * outside, and judges an answer at the moment when the server writes it. */
 #include "server/transport/transport.h"
 #include "sim/octo/server/operator/state.h"
 
 #include <stdio.h>
 
 #define OPERATOR_ACTOR       255u
-#define CONNECTIONS_ACCEPTED 8u    /* A server accepts this many connections at once, */
-#define LINE_BYTES_ACCEPTED  255u  /* and lines that are shorter than this. */
+#define CONNECTIONS_ACCEPTED 8u   /* A server accepts this many connections at once, */
+#define LINE_BYTES_ACCEPTED  255u /* and lines that are shorter than this. */
+#define REMOTE_MAX           4u   /* Commands from other nodes take this many of the connections. */
 #define ANSWER_BYTES_MAX     8192u /* The status of 15 members needs less than half of this. */
 
 static struct request *requests_at(const struct octo_world *world, octo_node_id machine)
@@ -74,22 +74,22 @@ static void on_closed(struct octo_world *world, void *context)
     ended_by_server(world, context, 0);
 }
 
-static void line_write(struct octo_world *world, struct request *request)
+static void line_write(struct octo_world *world, const struct command *command, char *line,
+                       size_t size)
 {
     static const char *const verbs[] = {
         [VERB_STATUS] = "status",     [VERB_SNAPSHOT] = "snapshot", [VERB_STOP] = "stop",
         [VERB_TRANSFER] = "transfer", [VERB_CAMPAIGN] = "campaign", [VERB_PROMOTE] = "promote",
         [VERB_DEMOTE] = "demote",     [VERB_REMOVE] = "remove"};
-    const struct command *command = &request->command;
     const struct newcomer *newcomer = &command->newcomer;
     char key[OCTO_KEY_TEXT_BYTES];
 
     if (command->verb != VERB_ADD && command->verb != VERB_MALFORMED) {
         if (command->id == 0)
-            (void)snprintf(request->line, sizeof request->line, "%s", verbs[command->verb]);
+            (void)snprintf(line, size, "%s", verbs[command->verb]);
         else
-            (void)snprintf(request->line, sizeof request->line, "%s %u%s", verbs[command->verb],
-                           command->id, command->force ? " force" : "");
+            (void)snprintf(line, size, "%s %u%s", verbs[command->verb], command->id,
+                           command->force ? " force" : "");
         return;
     }
     const struct octo_shim_node node =
@@ -97,28 +97,14 @@ static void line_write(struct octo_world *world, struct request *request)
     const bool both = !newcomer->without_client_address && node.client_address != NULL;
     octo_key_text(OCTO_KEY_PUBLIC, node.public_key, key);
     if (command->verb == VERB_ADD) {
-        (void)snprintf(request->line, sizeof request->line, "add %s %s%s%s", key, node.address,
-                       both ? " " : "", both ? node.client_address : "");
+        (void)snprintf(line, size, "add %s %s%s%s", key, node.address, both ? " " : "",
+                       both ? node.client_address : "");
         return;
     }
     const size_t before = strcspn(command->text, "@");
     const bool keyed = command->text[before] == '@';
-    (void)snprintf(request->line, sizeof request->line, "%.*s%s%s", (int)before, command->text,
-                   keyed ? key : "", command->text + before + keyed);
-}
-
-/* Returns true if the kernel's event for a new request could stem from an open one as well. */
-static bool ambiguous(const struct octo_world *world, const struct request *request)
-{
-    const struct command *command = &request->command;
-
-    for (struct request *other = requests_at(world, command->machine); other; other = other->next) {
-        if (verb_reaches_kernel(command->verb) && other->command.verb == command->verb &&
-            other->command.id == command->id &&
-            (command->verb != VERB_ADD || strcmp(other->line, request->line) == 0))
-            return true;
-    }
-    return false;
+    (void)snprintf(line, size, "%.*s%s%s", (int)before, command->text, keyed ? key : "",
+                   command->text + before + keyed);
 }
 
 /* A server may close the connections that exceed its limit. For a moment it still counts those that
@@ -131,11 +117,18 @@ static void crowd_note(struct octo_world *world, octo_node_id machine)
 
     if (world->now > since + OPERATOR_POLL_NS)
         process->abandoned = 0;
-    uint32_t count = process->abandoned;
+    uint32_t count = process->abandoned + (operator_of(world)->has_forwarded ? REMOTE_MAX : 0);
     for (struct request *request = requests_at(world, machine); request; request = request->next)
         count++;
     for (struct request *request = requests_at(world, machine); request; request = request->next)
         request->may_close = request->may_close || count > CONNECTIONS_ACCEPTED;
+}
+
+/* A node that is alone opens its peer port for the first "add", and looks up its name for that. */
+static bool waits_for_others(const struct octo_world *world, const struct command *command)
+{
+    return command->verb == VERB_SNAPSHOT ||
+           (command->verb == VERB_ADD && machines_members(world) == 1u << command->machine);
 }
 
 bool request_send(struct octo_world *world, const struct command *command)
@@ -147,18 +140,21 @@ bool request_send(struct octo_world *world, const struct command *command)
         return false;
     struct request made = {.next = operator_of(world)->processes[machine].requests,
                            .command = *command,
-                           .owed = command->verb == VERB_SNAPSHOT ? OCTO_NEVER : world->now,
+                           .owed = waits_for_others(world, command) ? OCTO_NEVER : world->now,
                            .sent = world->now,
                            .disturbance = operator_disturbance(world, machine),
                            .answer.committed = octo_oracles_committed(operator_oracles(world))};
-    line_write(world, &made);
+    const char *prefix = command->forward ? "forward " : "";
+    memcpy(made.line, prefix, strlen(prefix));
+    line_write(world, command, made.line + strlen(prefix), sizeof made.line - strlen(prefix));
     made.may_close = strlen(made.line) >= LINE_BYTES_ACCEPTED;
     struct request *request =
-        ambiguous(world, &made) ? NULL : octo_arena_alloc(&world->arena, sizeof *request);
+        results_ambiguous(world, command) ? NULL : octo_arena_alloc(&world->arena, sizeof *request);
     if (request == NULL)
         return false;
     *request = made;
     operator_of(world)->processes[machine].requests = request;
+    results_expect(world, request);
     request->socket =
         cluster_connect(world, OPERATOR_ACTOR, machine, OCTO_PORT_ADMIN, &handler, request);
     socket_write(world, request->socket, request->line, (uint32_t)strlen(request->line));
@@ -169,95 +165,8 @@ bool request_send(struct octo_world *world, const struct command *command)
     return true;
 }
 
-/* ---- The kernel ------------------------------------------------------------------------------ */
-
-static bool change_matches(struct octo_world *world, const struct command *command,
-                           const struct octo_members_change *change)
-{
-    static const uint8_t kinds[] = {[VERB_ADD] = OCTO_MEMBERS_ADD,
-                                    [VERB_PROMOTE] = OCTO_MEMBERS_PROMOTE,
-                                    [VERB_DEMOTE] = OCTO_MEMBERS_DEMOTE,
-                                    [VERB_REMOVE] = OCTO_MEMBERS_REMOVE};
-    struct octo_members added = {.items = {{.id = 1, .about_size = change->about_size}}};
-
-    if (kinds[command->verb] != change->kind ||
-        command->force != (change->check == OCTO_MEMBERS_CHECK_NONE))
-        return false;
-    if (command->verb != VERB_ADD)
-        return change->id == command->id;
-    memcpy(added.items[0].about, change->about, change->about_size);
-    return newcomer_find(world, &command->newcomer, &added) != 0;
-}
-
-static bool event_matches(struct octo_world *world, const struct command *command,
-                          const struct octo_event *event)
-{
-    if (event->kind == OCTO_EVENT_MEMBERS)
-        return change_matches(world, command, event->members.change);
-    if (event->kind == OCTO_EVENT_TRANSFER)
-        return command->verb == VERB_TRANSFER && event->lead.to == command->id;
-    return command->verb == VERB_CAMPAIGN;
-}
-
-/* Finds the request that an event of the kernel stems from. */
-static void event_attribute(struct octo_world *world, octo_node_id machine,
-                            const struct octo_event *event, const struct octo_node_view *view)
-{
-    const bool changes = event->kind == OCTO_EVENT_MEMBERS;
-
-    /* A node that does not lead need not describe the newcomer, so any "add" could be meant. */
-    if (changes && event->members.change->kind == OCTO_MEMBERS_ADD &&
-        view->role != OCTO_ROLE_LEADER)
-        return;
-    for (struct request *request = requests_at(world, machine); request; request = request->next) {
-        if (request->taken || request->answer_bytes != 0 ||
-            !event_matches(world, &request->command, event))
-            continue;
-        request->taken = true;
-        request->token = changes ? event->members.token : event->lead.id;
-        request->term = view->term;
-        if (changes)
-            request->owed = OCTO_NEVER;
-        return;
-    }
-    world_break(world, OCTO_PROPERTY_ADMINISTRATION,
-                "n%u asks its kernel for a %s that no command has requested", machine,
-                changes ? "membership change" : "new leader");
-    world->over = true;
-}
-
-static void result_note(struct request *request, const struct octo_effects *effects)
-{
-    const bool changes = verb_changes_members(request->command.verb);
-
-    for (uint32_t i = 0; i < effects->count; i++) {
-        const struct octo_effect *effect = &effects->items[i];
-        if (changes ? effect->kind != OCTO_EFFECT_MEMBERS || effect->members.token != request->token
-                    : effect->kind != OCTO_EFFECT_LEAD || effect->lead.id != request->token)
-            continue;
-        request->decided = true;
-        request->status = changes ? effect->members.status : effect->lead.status;
-        request->leader = changes ? effect->members.leader : effect->lead.leader;
-        request->index = changes ? effect->members.index : 0;
-    }
-}
-
-static void change_follow(struct octo_world *world, struct request *request,
-                          const struct octo_node *kernel, bool leads)
-{
-    struct octo_members members;
-
-    octo_node_members(kernel, &members);
-    const bool shown = change_shown(world, &request->command, &members);
-    request->deposed = request->deposed || (request->taken && !leads);
-    if (request->taken && !request->deposed && shown && !request->shown && request->followed)
-        request->appended = true;
-    request->shown = shown;
-    request->followed = true;
-}
-
 /* The next command may get the connection's number, and must not get its answer. */
-static void hang_up(struct octo_world *world, struct request *request)
+void request_hang_up(struct octo_world *world, struct request *request)
 {
     const struct command next = {.verb = VERB_SNAPSHOT, .machine = request->command.machine};
 
@@ -266,36 +175,6 @@ static void hang_up(struct octo_world *world, struct request *request)
     operator_of(world)->processes[next.machine].abandoned_at = world->now;
     request_end(world, request, request->command.ending);
     (void)request_send(world, &next);
-}
-
-static void on_kernel_stepped(struct octo_world *world, octo_node_id machine,
-                              const struct octo_event *event, const struct octo_effects *effects)
-{
-    const bool asks = event->kind == OCTO_EVENT_MEMBERS || event->kind == OCTO_EVENT_TRANSFER ||
-                      event->kind == OCTO_EVENT_CAMPAIGN;
-    struct octo_node_view view;
-
-    if (!asks && operator_of(world)->processes[machine].requests == NULL)
-        return;
-    const struct octo_node *kernel = machine_kernel(world, machine);
-    octo_node_look(kernel, &view);
-    if (asks)
-        event_attribute(world, machine, event, &view);
-    for (struct request *request = requests_at(world, machine); request; request = request->next) {
-        const enum verb verb = request->command.verb;
-        if (request->answer_bytes != 0)
-            continue;
-        if (verb_changes_members(verb) && !request->decided)
-            change_follow(world, request, kernel, view.role == OCTO_ROLE_LEADER);
-        if (request->taken && !request->decided)
-            result_note(request, effects);
-        if ((request->decided || request->deposed) && request->owed == OCTO_NEVER)
-            request->owed = world->now;
-        if (request->command.patience != 0 &&
-            (verb_reaches_kernel(verb) ? request->taken : request->connected) &&
-            --request->command.patience == 0)
-            hang_up(world, request);
-    }
 }
 
 /* ---- The process ----------------------------------------------------------------------------- */
@@ -320,13 +199,10 @@ static void answer_written(struct octo_world *world, struct request *request, co
 static void on_emitted(struct octo_world *world, octo_node_id machine,
                        const struct octo_server_effect *effect)
 {
-    struct process_watch *process = &operator_of(world)->processes[machine];
-
-    if (effect->kind == OCTO_SERVER_STOPPING) {
-        process->stopping_since = world->now;
-        operator_of(world)->disruptions++;
-        operator_wake(world, world->now + OPERATOR_POLL_NS);
-    }
+    if (effect->kind == OCTO_SERVER_OPEN)
+        operator_of(world)->processes[machine].opened = world->now;
+    if (effect->kind == OCTO_SERVER_STOPPING)
+        stop_began(world, machine);
     if (effect->kind == OCTO_SERVER_PEERS)
         peers_judge(world, machine);
     if (effect->kind != OCTO_SERVER_WRITE ||
@@ -349,6 +225,8 @@ static void on_process_ended(struct octo_world *world, octo_node_id machine,
 {
     if (exit != NULL)
         exit_judge(world, machine, exit);
+    if (exit != NULL && (machines_members(world) >> machine & 1) == 0)
+        machine_stop(world, machine);
     for (struct request *request = requests_at(world, machine); request; request = request->next)
         request_end(world, request, SOCKET_CLOSE);
     operator_of(world)->processes[machine] =
@@ -357,5 +235,5 @@ static void on_process_ended(struct octo_world *world, octo_node_id machine,
     operator_wake(world, world->now);
 }
 
-const struct cluster_observer requests_observer = {on_kernel_stepped, on_emitted,
+const struct cluster_observer requests_observer = {results_stepped, on_emitted,
                                                    on_allocation_failed, on_process_ended};

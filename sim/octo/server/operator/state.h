@@ -6,8 +6,10 @@
  *     mistakes.c     sends commands beside the procedure, at a bad moment or in a bad form
  *     stray.c        forgets --joins, and corrects that
  *     machines.c     knows which machine is which member, and edits the machines' settings
- *     requests.c     carries a command to a server, and follows it through the kernel
- *     answers.c      judges the answers to commands, and orderly stops
+ *     requests.c     carries a command to a server, and its answer back
+ *     results.c      follows a command through the kernel
+ *     answers.c      judges the answers to commands
+ *     stops.c        judges orderly stops
  *     status.c       judges the answers to "status"
  *     peers.c        judges the servers' peer tables
  *
@@ -63,6 +65,7 @@ struct command {
     struct newcomer newcomer;
     const char *text; /* This is the line of MALFORMED, in which "@" stands for a public key. */
     bool force;
+    bool forward;  /* A follower has to pass the command on to the leader. */
     bool of_step;  /* The current step of the procedure waits for the answer. */
     bool inspects; /* This status is asked of a cluster at rest. */
     bool unsafe;   /* The resulting voters lack a running majority. */
@@ -93,17 +96,23 @@ struct request {
     bool connected;
     bool may_close; /* The server has a reason to close the connection without an answer. */
 
-    /* The kernel has received the command as an event, and has given its result as an effect. */
-    bool taken, decided;
+    bool settled; /* Its answer has a definite outcome, so no kernel may receive it any more. */
+    /* An equal command was forwarded earlier, and may still arrive. It is unknown which of the two
+     * a kernel receives, so neither is followed there. */
+    bool shadowed;
+    struct request *next_forwarded;
+
+    /* The kernel of this machine has received the command as an event, unless it is 0. */
+    octo_node_id executor;
+    uint32_t incarnation;
+    bool decided; /* That kernel has given its result as an effect. */
     uint64_t token;
     octo_term term; /* This is the kernel's term when it received the command. */
     enum octo_err status;
     octo_node_id leader;
     octo_index index;
     bool deposed;  /* The node was not the leader at some time after it received the command. */
-    bool followed; /* `shown` is known. */
-    bool shown;    /* The node's membership has the requested change. */
-    bool appended; /* The node appended that change as the leader, before it gave its result. */
+    bool appended; /* The node appended the change as the leader, before it gave its result. */
 
     uint32_t answer_bytes, received_bytes; /* These count what was written and what has arrived. */
     struct answer answer;
@@ -169,12 +178,16 @@ struct procedure {
 
 /* This is what the operator has observed of a machine's process. */
 struct process_watch {
+    octo_time_ns opened; /* It last opened its directory at this time. */
     struct request *requests;
     uint32_t abandoned; /* The operator has recently hung up on this many connections. */
     octo_time_ns abandoned_at;
-    /* A shutdown has begun at the first time, and the process has answered "stop" or has been sent
-     * SIGTERM at the second. Both are OCTO_NEVER until then. */
+    /* A shutdown has begun at the first time, and has been due since the second. Both are
+     * OCTO_NEVER until then. */
     octo_time_ns stopping_since, stop_promised;
+    octo_time_ns stopping_clock; /* The machine's clock showed this at the first time. */
+    /* While it stops, its kernel leads, is handing over, or has given the result of that. */
+    bool leads, hands_over, handed_over;
     octo_node_id suspect; /* The peer table has been wrong about this node since a time. */
     octo_time_ns suspect_since;
 };
@@ -191,6 +204,9 @@ struct operator_state {
     struct procedure procedure;
     struct backups *backups; /* This is NULL until the first command of backups.h. */
     struct process_watch processes[OCTO_SIM_NODES_MAX + 1];
+    /* These requests are forwarded or shadowed. They are open, or may still reach a kernel. */
+    struct request *forwarded;
+    bool has_forwarded;
     struct octo_members members; /* This is the committed membership; see operator_members. */
     octo_index members_as_of;
     uint32_t may_vote;     /* The outcome of these machines' promotion is unknown. */
@@ -201,6 +217,7 @@ struct operator_state {
     uint32_t use_aliases; /* The settings of these machines have used an alias. */
     bool active;          /* Some of the operator's kinds are on. */
     bool faults_on;       /* Some other kinds are on. */
+    bool faultless;       /* None are, and no scenario has changed the timing. */
     bool tidy;            /* This is the latest result of machines_tidy. */
     uint32_t inspected;   /* The status of these machines has shown that they are at rest. */
     char inspection[128]; /* This says what was wrong with the latest other status. */
@@ -249,10 +266,8 @@ static inline bool verb_reaches_kernel(enum verb verb)
 /* operator_wake makes the operator continue its work at `time`, or earlier. */
 void operator_wake(struct octo_world *world, octo_time_ns time);
 
-/* operator_on_duty returns true while the operator may begin something. operator_may_disrupt
- * returns true if that may be a change of the members, or stop a node. */
+/* operator_on_duty returns true while the operator may begin something. */
 bool operator_on_duty(const struct octo_world *world);
-bool operator_may_disrupt(const struct octo_world *world);
 
 /* operator_disturbance returns a number that changes whenever something happens that may make a
  * machine's request to the leader fail. It returns 0 if such a request may fail anyway. */
@@ -308,6 +323,11 @@ octo_node_id machines_pick(uint32_t machines, uint64_t bits);
  * `leaving` go, the voters `joining` come, and the machines `down` are stopped. */
 bool machines_survive(struct octo_world *world, uint32_t leaving, uint32_t joining, uint32_t down);
 
+/* machine_overdue returns true if more than `allowed` has passed on a machine's clock since a
+ * virtual time, which may be OCTO_NEVER. A pause of the process starts the count again. */
+bool machine_overdue(const struct octo_world *world, octo_node_id machine, octo_time_ns since,
+                     octo_time_ns allowed);
+
 /* machine_stop sends SIGTERM to a machine's process, and keeps the machine down. */
 void machine_stop(struct octo_world *world, octo_node_id machine);
 
@@ -342,13 +362,21 @@ bool member_is(struct octo_world *world, const struct octo_member *member, octo_
 /* member_absent returns an absent member of the committed membership, or 0. */
 octo_node_id member_absent(const struct octo_world *world);
 
-/* ---- requests.c ------------------------------------------------------------------------------ */
+/* ---- requests.c, results.c ------------------------------------------------------------------- */
 
 extern const struct cluster_observer requests_observer;
 
 /* request_send sends a command. It returns false if the machine runs no process, or if the command
  * could not be told from another one that is in flight. */
 bool request_send(struct octo_world *world, const struct command *command);
+void request_hang_up(struct octo_world *world, struct request *request);
+
+/* results_ambiguous returns true if a kernel's event for a command could also stem from an open
+ * request. results_expect announces a new request. results_stepped observes a kernel's step. */
+bool results_ambiguous(const struct octo_world *world, const struct command *command);
+void results_expect(struct octo_world *world, struct request *request);
+void results_stepped(struct octo_world *world, octo_node_id machine, const struct octo_event *event,
+                     const struct octo_effects *effects);
 
 /* ---- answers.c, status.c, peers.c ------------------------------------------------------------ */
 
@@ -368,10 +396,6 @@ int64_t answer_number(const char *text, const char *key, int64_t missing);
 void answer_judge(struct octo_world *world, struct request *request, const char *text);
 void status_judge(struct octo_world *world, struct request *request, const char *text);
 
-/* exit_judge judges the end of a process that was not killed. */
-void exit_judge(struct octo_world *world, octo_node_id machine,
-                const struct octo_server_effect *exit);
-
 /* deadlines_judge judges how long the open requests and the shutdowns have taken. It returns false
  * if there are none. */
 bool deadlines_judge(struct octo_world *world);
@@ -380,5 +404,25 @@ bool deadlines_judge(struct octo_world *world);
  * moment behind their kernels. It returns true if one of them needs another look. */
 void peers_judge(struct octo_world *world, octo_node_id machine);
 bool peers_poll(struct octo_world *world);
+
+/* ---- stops.c --------------------------------------------------------------------------------- */
+
+/* stop_expect requires that the machine's process begins to stop by a time. removal_expect does so
+ * for a node whose removal is committed, if it must hear of that. */
+void stop_expect(struct octo_world *world, octo_node_id machine, octo_time_ns time);
+void removal_expect(struct octo_world *world, octo_node_id id);
+
+/* stop_began observes the effect STOPPING. hand_over_follow observes the later steps of the kernel,
+ * and returns true for the event by which the server hands over. */
+void stop_began(struct octo_world *world, octo_node_id machine);
+bool hand_over_follow(struct octo_world *world, octo_node_id machine,
+                      const struct octo_event *event, const struct octo_effects *effects,
+                      bool leads);
+
+/* stop_deadline_judge returns true while a stop is due or in progress. exit_judge judges the end of
+ * a process that was not killed. */
+bool stop_deadline_judge(struct octo_world *world, octo_node_id machine);
+void exit_judge(struct octo_world *world, octo_node_id machine,
+                const struct octo_server_effect *exit);
 
 #endif

@@ -11,7 +11,14 @@
 #define RETRY_DOUBLINGS_MAX 5u             /* at most this often. */
 #define FORCE_ONE_IN        6u
 
-enum { CHOICE_FORCE = 200, CHOICE_SETTINGS, CHOICE_PAUSE, CHOICE_COMMAND, CHOICE_STRAY };
+enum {
+    CHOICE_FORCE = 200,
+    CHOICE_SETTINGS,
+    CHOICE_PAUSE,
+    CHOICE_COMMAND,
+    CHOICE_STRAY,
+    CHOICE_VIA
+};
 
 enum progress {
     PROGRESS_WAITS = 1,
@@ -29,10 +36,43 @@ static bool succeeded(const struct procedure *procedure)
     return procedure->answered && procedure->answer.ok;
 }
 
+static void start(struct octo_world *world, struct procedure *procedure, uint32_t machines)
+{
+    procedure->held &= ~machines;
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        if ((machines >> machine & 1) == 0 || cluster_enabled(world, machine))
+            continue;
+        text_request(world, machine, "operator", "starts the node");
+        cluster_start(world, machine);
+    }
+}
+
+/* Returns the member through which the step's commands go to the leader, or 0. A forwarded command
+ * may arrive long after the step. That must not undo a later promotion or demotion. */
+static octo_node_id via(const struct octo_world *world, const struct procedure *procedure,
+                        const struct command *command)
+{
+    const uint64_t bits = operator_bits(procedure->bits + procedure->step, CHOICE_VIA);
+    const bool reversible = command->verb == VERB_PROMOTE || command->verb == VERB_DEMOTE;
+    const uint32_t running = machines_members(world) & ~procedure->held & ~world->ledger.impaired;
+
+    if (bits % 3 != 0 || command->unsafe || (reversible && operator_of(world)->faults_on))
+        return 0;
+    return machines_pick(running, bits);
+}
+
 /* Sends a command to its machine, or to the leader if it names none. */
 static enum progress ask(struct octo_world *world, struct procedure *procedure,
                          struct command command)
 {
+    /* Beside a permanent fault, the majority may need the members that the procedure has stopped.
+     */
+    if (world->stage.begun && !world->quiet && !command.unsafe)
+        start(world, procedure, procedure->held & machines_members(world));
+    if (command.machine == 0) {
+        command.machine = via(world, procedure, &command);
+        command.forward = command.machine != 0;
+    }
     if (command.machine == 0)
         command.machine = replicas_leader(world);
     if (command.machine == 0 || cluster_server(world, command.machine) == NULL)
@@ -108,7 +148,8 @@ static enum progress change(struct octo_world *world, struct procedure *procedur
     const uint64_t bits = operator_bits(procedure->bits + procedure->step, CHOICE_FORCE);
     const struct command command = {.verb = verb,
                                     .id = id_of(world, machine),
-                                    .force = octo_range(bits, FORCE_ONE_IN) == 99 && !promotes};
+                                    .force = octo_range(bits, FORCE_ONE_IN) == 0 && !promotes &&
+                                             !world->stage.drawn};
 
     if (members->outgoing != 0)
         return PROGRESS_WAITS;
@@ -193,17 +234,6 @@ static enum progress stop_by_command(struct octo_world *world, struct procedure 
         operator_of(world)->processes[machine].stop_promised != OCTO_NEVER)
         return PROGRESS_WAITS;
     return PROGRESS_DONE;
-}
-
-static void start(struct octo_world *world, struct procedure *procedure, uint32_t machines)
-{
-    procedure->held &= ~machines;
-    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
-        if ((machines >> machine & 1) == 0 || cluster_enabled(world, machine))
-            continue;
-        text_request(world, machine, "operator", "starts the node");
-        cluster_start(world, machine);
-    }
 }
 
 static enum progress catch_up(struct octo_world *world, struct procedure *procedure,
