@@ -151,7 +151,7 @@ void mistake_decide(struct octo_world *world, uint64_t window, uint64_t number,
         made.forward = true;
         made.machine = machines_pick(members, operator_bits(bits, CHOICE_MACHINE));
     }
-    if (made.forward && made.verb == VERB_MALFORMED && operator_bits(bits, CHOICE_TIME) % 2 == 0)
+    if (made.forward && made.verb == VERB_MALFORMED)
         made.text = "stop"; /* Only a command for the leader may be forwarded. */
     for (uint32_t i = 0; i < (mistake == MISTAKE_FLOOD ? FLOOD_COUNT : 1); i++)
         (void)request_send(world, &made);
