@@ -50,7 +50,7 @@ void octo_backup_judge(struct octo_oracles *oracles, uint64_t event,
 /* octo_backup_covers checks that a backup is not behind anything that a stopped node has
  * acknowledged. */
 void octo_backup_covers(struct octo_oracles *oracles, uint64_t event,
-                        const struct octo_backup_claim *backup, octo_node_id node);
+                        const struct octo_backup_claim *backup, octo_node_id id);
 
 /* octo_backup_succeed creates the oracles of a cluster that was restored from a backup. Node n of
  * that cluster has the ID ids[n], or 0. The function returns NULL if the arena is full. Afterwards,

@@ -399,10 +399,10 @@ static void files_report(struct octo_world *world, octo_node_id machine)
     uint32_t numbers[LISTED_MAX];
     uint64_t size;
 
-    for (uint8_t kind = OCTO_FILE_IDENTITY; kind <= OCTO_FILE_SNAPSHOT; kind++) {
-        const uint32_t count = octo_simdisk_files(host->disk, kind, numbers, LISTED_MAX);
+    for (uint32_t kind = OCTO_FILE_IDENTITY; kind <= OCTO_FILE_SNAPSHOT; kind++) {
+        const uint32_t count = octo_simdisk_files(host->disk, (uint8_t)kind, numbers, LISTED_MAX);
         for (uint32_t i = 0; i < count; i++) {
-            const struct octo_file file = {kind, numbers[i]};
+            const struct octo_file file = {(uint8_t)kind, numbers[i]};
             if (octo_simdisk_durable_size(host->disk, file, &size))
                 host->disk_host.durable(host->disk_host.context, file, 0,
                                         octo_align_up(size, OCTO_SIMDISK_SECTOR_BYTES));

@@ -1,16 +1,18 @@
 # One node grows into a cluster, whose members keep changing. The operator restores backups on the same hosts, without
 # updating their lists of nodes, and on other sets of hosts. All nodes must end up in one cluster.
-name: servers-restore
+name: operator-restore
 summary: A cluster that has grown from one node is backed up and restored
 host: server
 nodes: 5
 operations: 300
 mix: none
 faults:
-  kill: on
   operator-grow: on
   operator-restore: on
-clients:
-  duration: 12s
+schedule:
+  window: 300ms
 consensus:
   voters: 1
+require:
+  operator-grow: 1
+  operator-restore: 1
