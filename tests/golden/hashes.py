@@ -3,8 +3,8 @@
 
 usage: hashes.py OCTO-SIM [--update]
 
-Every build must give the same hashes. They change only when the kernel or the simulator behaves differently:
-if that is intended, --update stores the new ones.
+Every build must give the same hashes. They change only when the kernel, the server or the simulator behaves
+differently: if that is intended, --update stores the new ones.
 """
 import json
 import pathlib
@@ -12,16 +12,17 @@ import subprocess
 import sys
 
 STORED = pathlib.Path(__file__).with_name("hashes.txt")
+RUNS = [("kernel", 3, 8), ("kernel", 5, 8), ("kernel", 7, 8), ("server", 3, 6), ("server", 5, 4)]  # host, nodes, seeds
 
 
 def hashes(sim):
     lines = []
-    for nodes in (3, 5, 7):
-        flags = f"--nodes {nodes} --ops 300 --host kernel"
-        done = subprocess.run([sim, "--seeds", "1..8", *flags.split(), "--json"], check=True, text=True,
+    for host, nodes, seeds in RUNS:
+        flags = f"--nodes {nodes} --ops 300 --host {host}"
+        done = subprocess.run([sim, "--seeds", f"1..{seeds}", *flags.split(), "--json"], check=True, text=True,
                               stdout=subprocess.PIPE)
         runs = [run for run in map(json.loads, done.stdout.splitlines()) if not run.get("summary")]
-        assert len(runs) == 8, done.stdout
+        assert len(runs) == seeds, done.stdout
         lines += [f"{run['hash']} --seed {run['seed']} {flags}" for run in runs]
     return lines
 
