@@ -91,7 +91,7 @@ static const struct noise_suite suite = {
     .encrypt = seal,
     .decrypt = unseal,
     /* With these small values, even a short run splits messages and changes keys. */
-    .message_bytes_max = 1024,
+    .message_bytes_max = 256,
     .rekey_messages = 64,
 };
 

@@ -10,11 +10,13 @@
 
 #define KIB 1024u
 
-#define REQUEST_BYTES PLAN_COMMAND_BYTES
-#define COMMAND_EXTRA 512u /* The server adds at most this to a request. */
-#define PASSWORD      "sesame"
-#define ADDRESS_BYTES 24u
-#define KEY_SALT      0x6b6579ull
+#define REQUEST_BYTES      PLAN_COMMAND_BYTES
+#define COMMAND_EXTRA      512u /* The server adds at most this to a request. */
+#define PASSWORD           "sesame"
+#define ADDRESS_BYTES      24u
+#define BATCHING_PPM       800000u
+#define TURNS_PER_ELECTION 75u /* An election timeout is this many times the longest turn. */
+#define KEY_SALT           0x6b6579ull
 
 /* These are details of DRAWING decisions, beside those of sim/octo/swarm.c. */
 enum {
@@ -65,14 +67,19 @@ struct addresses {
     uint8_t key[OCTO_SHIM_KEY_BYTES];
 };
 
-static bool unusual(struct octo_world *world, enum unusual what, uint32_t one_in, uint64_t *bits)
+static bool selected(struct octo_world *world, enum unusual what, uint32_t ppm, uint64_t *bits)
 {
     const struct octo_key key = {.purpose = OCTO_DECIDE_SERVER, .detail = (uint8_t)what};
 
-    if (!world_chance(world, &key, 1000000 / one_in, false, bits))
+    if (!world_chance(world, &key, ppm, false, bits))
         return false;
     *bits = octo_mix(*bits);
     return true;
+}
+
+static bool unusual(struct octo_world *world, enum unusual what, uint32_t one_in, uint64_t *bits)
+{
+    return selected(world, what, 1000000 / one_in, bits);
 }
 
 /* Limits that refuse clients, and options that move the leader, are for the default mix only. A
@@ -125,8 +132,9 @@ static void connections_draw(struct octo_world *world)
     servers->transport = &servers->plain;
     if (world->options.transport || unusual(world, UNUSUAL_NOISE, 64, &bits))
         servers->transport = &octo_transport_noise;
-    if (unusual(world, UNUSUAL_BATCHING, 2, &bits))
-        servers->turn_ns = 1 + octo_range(bits, 200000);
+    if (selected(world, UNUSUAL_BATCHING, BATCHING_PPM, &bits))
+        servers->turn_ns = 1 + octo_range(bits, replicas_of(world)->config.election_timeout_ns /
+                                                    TURNS_PER_ELECTION);
     servers->names = world->drawing.look_up_ppm > 0 || unusual(world, UNUSUAL_NAMES, 8, &bits);
     servers->obsolete_addresses =
         servers->names && in_swarm(world, UNUSUAL_OBSOLETE_ADDRESSES, 6, &bits);
@@ -193,6 +201,12 @@ static struct octo_config kernel_sizes(struct octo_world *world, const struct oc
     sizes.apply_keys_max = (uint32_t)swarm_scaled(world, ITEM_APPLY_KEYS, 4, 1024);
     if (world->drawing.fill_together) /* The segments that exist must run out in time. */
         sizes.segment_bytes = (uint32_t)octo_min_u64(sizes.segment_bytes, 32 * KIB);
+    /* With sectors this large, a boot would spend most of its time reading empty ones. */
+    if (!tuning_has(&world->options.tuning, OCTO_TUNE_SEGMENT_BYTES) &&
+        sizes.segment_bytes >= 32 * sizes.sector_bytes) {
+        sizes.segment_bytes = (uint32_t)octo_align_up(sizes.segment_bytes / 4, sizes.sector_bytes);
+        sizes.segments_max *= 4;
+    }
     sizes.snapshot_write_bytes = 32 * KIB;
     sizes.snapshot_window_bytes =
         (uint32_t)swarm_between(world, ITEM_SNAPSHOT_WINDOW, 2, 16) * sizes.snapshot_chunk_bytes;
