@@ -69,7 +69,8 @@ class Grown(Cluster):
 
     def list_nodes(self, node, listed):
         head = self.config(node).read_text().split("nodes:\n")[0]
-        self.config(node).write_text(head + "nodes:\n" + "".join(f"  {n}: 127.0.0.1:{self.node_ports[n]}\n" for n in listed))
+        nodes = "".join(f"  {n}: 127.0.0.1:{self.node_ports[n]}\n" for n in listed)
+        self.config(node).write_text(f"{head}nodes:\n{nodes}")
 
     def leader(self, seconds=20):
         return self.wait(lambda: next((node for node in self.processes if self.status(node)["role"] == "leader"), 0),

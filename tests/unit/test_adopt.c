@@ -162,7 +162,7 @@ Test(adopt, a_new_node_of_another_cluster_goes_on_from_it)
     bench_forget(bench);
     bench_request(bench, 7, 1, 20); /* the old cluster's session is gone: this one is new */
     bench_settle(bench);
-    struct octo_effect reply;
+    struct octo_effect reply = {.kind = OCTO_EFFECT_REPLY};
     cr_assert_eq(bench_replied(bench, &reply), 1);
     cr_assert_eq(octo_get_u64(reply.reply.result), 6); /* the machine had five commands */
     view = bench_view(bench);
