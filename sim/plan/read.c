@@ -126,7 +126,7 @@ static bool marks_take(char *value, struct octo_plan *plan, char error[OCTO_PLAN
 static bool is_header(const char *text, const char *name)
 {
     const size_t length = strlen(name);
-    return strncmp(text, name, length) == 0 && (text[length] == ' ' || text[length] == '\0');
+    return strcspn(text, " ") == length && strncmp(text, name, length) == 0;
 }
 
 /* A header whose value is a text. */
