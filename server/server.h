@@ -275,8 +275,9 @@ struct octo_server_attempt {
     uint32_t position;
     const uint8_t *command; /* This is NULL while a session is opened for the request. */
     uint32_t size;
-    octo_client_id session; /* This is 0 for a read. */
+    octo_client_id session; /* This is 0 for a read, and the token while a session is opened. */
     uint64_t sequence;
+    bool frees; /* The request only frees space. */
 };
 
 /* A leader that stops gives this ID to the TRANSFER that it asks of its kernel. */

@@ -87,9 +87,10 @@ static void attempt(struct octo_gateway *gateway, octo_time_ns now, struct calle
     const struct ask ask = ask_of(gateway, caller, now);
 
     if (gateway->host.attempted != NULL && caller->connection != NULL)
-        gateway->host.attempted(
-            gateway->host.context, caller->connection,
-            &(struct octo_gateway_attempt){ask.command, ask.size, ask.session, ask.sequence});
+        gateway->host.attempted(gateway->host.context, caller->connection,
+                                &(struct octo_gateway_attempt){ask.command, ask.size, ask.session,
+                                                               ask.sequence,
+                                                               caller->request.frees});
     gateway->counts.attempts++;
     caller->asked = true;
     caller->node = to;

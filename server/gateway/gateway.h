@@ -25,8 +25,9 @@ typedef uint32_t octo_caller; /* a connection of a client; 0 is none */
 struct octo_gateway_attempt {
     const uint8_t *command; /* This is NULL while a session is opened for the request. */
     uint32_t size;
-    octo_client_id session; /* This is 0 for a read. */
+    octo_client_id session; /* This is 0 for a read, and the token while a session is opened. */
     uint64_t sequence;
+    bool frees; /* The request only frees space. */
 };
 
 struct octo_gateway_host {

@@ -52,7 +52,8 @@ static void on_attempted(void *context, void *caller, const struct octo_gateway_
     struct octo_server_attempt attempt = {.command = made->command,
                                           .size = made->size,
                                           .session = made->session,
-                                          .sequence = made->sequence};
+                                          .sequence = made->sequence,
+                                          .frees = made->frees};
 
     if (admin_snapshots_own(&server->admin.snapshots, caller))
         return;

@@ -98,7 +98,10 @@ static bool has_cause(struct octo_world *world, const struct sent *sent, enum oc
     case OCTO_FATE_TOO_LARGE:
         return sent->too_large;
     case OCTO_FATE_NO_SPACE:
-        return (sent->frees ? refusals->no_reserve : refusals->no_space) >= sent->at;
+        if (!sent->frees)
+            return refusals->no_space >= sent->at;
+        return refusals->no_reserve >= sent->at &&
+               (sent->tried_reserve || !cluster_speaks_redis(world));
     case OCTO_FATE_NOT_READY:
         return clients->troubles[sent->machine].readable_since >= sent->at ||
                interrupted(world, sent->machine, sent->at);
@@ -305,7 +308,7 @@ static void kernel_stepped(struct octo_world *world, octo_node_id machine,
                                                        effect->trace.kind == OCTO_TRACE_MEMBERS))
             clients->refusals.unsteady = world->now;
     }
-    if (event->kind == OCTO_EVENT_REQUEST)
+    if (event->kind == OCTO_EVENT_REQUEST || event->kind == OCTO_EVENT_SESSION)
         outcome_proposed(world, machine, event);
 }
 

@@ -41,7 +41,8 @@ struct sent {
     octo_time_ns at;
     octo_index committed; /* This was committed at that time. */
     bool reads, frees, too_large;
-    bool turned_away; /* The server has refused its connection. */
+    bool tried_reserve; /* Since then, its connection has had a request that only frees space. */
+    bool turned_away;   /* The server has refused its connection. */
 };
 
 struct server_client {
@@ -81,6 +82,7 @@ struct server_clients {
     struct octo_buffer command, calls, result; /* These are scratch buffers. */
     struct machine_troubles troubles[OCTO_SIM_NODES_MAX + 1];
     struct kernel_refusals refusals;
+    uint64_t freeing_token; /* The latest session for a request that only frees space had this. */
     /* A server answers its calls just before it exits. This outcome is judged after the step. */
     struct unexplained {
         struct timer timer;
@@ -125,7 +127,7 @@ struct sent outcome_sent(struct octo_world *world, uint32_t number,
 void outcome_told(struct octo_world *world, const struct sent *sent, enum octo_fate outcome,
                   const uint8_t *result, uint32_t size);
 
-/* outcome_proposed judges a REQUEST event of a kernel. */
+/* outcome_proposed judges a REQUEST or SESSION event of a kernel. */
 void outcome_proposed(struct octo_world *world, octo_node_id machine,
                       const struct octo_event *request);
 
@@ -183,6 +185,7 @@ struct redis_connection {
     octo_time_ns served_at;
     bool in_request; /* That was an attempt, and a reply must follow. */
     bool has_muted;
+    octo_time_ns freed_at; /* It last made one for a request that only frees space at this time. */
 
     /* The server has this state once it has read all that was sent. */
     uint32_t position;

@@ -31,11 +31,15 @@ void server_clients_attempted(struct octo_world *world, octo_node_id machine,
         struct redis_connection *connection =
             cluster_connection_context(world, machine, attempt->connection);
         connection->served_at = world->now;
+        if (attempt->frees)
+            connection->freed_at = world->now;
         connection->in_request = !connection->has_muted;
         seen.connection = connection->number;
     } else {
         seen.number = library_attempted(world, attempt);
     }
+    if (attempt->command == NULL && attempt->frees)
+        server_clients_of(world)->freeing_token = attempt->session;
     if (attempt->command != NULL)
         octo_outcome_attempted(oracles_of(world), world->events, &seen);
     verdict_follow(world);
@@ -84,7 +88,13 @@ void server_clients_query(struct octo_world *world, octo_node_id machine,
 void outcome_proposed(struct octo_world *world, octo_node_id machine,
                       const struct octo_event *request)
 {
-    octo_outcome_proposed(oracles_of(world), world->events, machine, request);
+    if (request->kind == OCTO_EVENT_REQUEST)
+        octo_outcome_proposed(oracles_of(world), world->events, machine, request);
+    else if (request->session.token != 0 && !request->session.frees &&
+             request->session.token == server_clients_of(world)->freeing_token)
+        world_break(world, OCTO_PROPERTY_OUTCOME,
+                    "n%u would refuse a session on a full disk, although its command frees space",
+                    machine);
     verdict_follow(world);
 }
 

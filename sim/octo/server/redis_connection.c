@@ -93,6 +93,7 @@ static void expected_end(struct octo_world *world, struct redis_connection *conn
     struct expected *expected = connection->first;
 
     connection->first = expected->next;
+    expected->sent.tried_reserve = connection->freed_at >= expected->sent.at;
     if (expected->kind == EXPECT_COMMAND || expected->kind == EXPECT_EXEC)
         outcome_told(world, &expected->sent, outcome, result != NULL ? result->bytes : NULL,
                      result != NULL ? result->size : 0);
