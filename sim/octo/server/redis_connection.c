@@ -38,7 +38,7 @@ static void printable(struct reply reply, char text[SHOWN_BYTES + 1])
     const uint32_t size = (uint32_t)octo_min_u64(reply.size, SHOWN_BYTES);
 
     for (uint32_t i = 0; i < size; i++)
-        text[i] = reply.bytes[i] >= ' ' && reply.bytes[i] < 127 ? (char)reply.bytes[i] : ' ';
+        text[i] = (char)(reply.bytes[i] >= ' ' && reply.bytes[i] < 127 ? reply.bytes[i] : ' ');
     text[size] = '\0';
 }
 
