@@ -241,9 +241,10 @@ static octo_time_ns bandwidth_wait(struct octo_world *world, const struct octo_k
                                    uint32_t size)
 {
     const struct octo_drawing *const drawing = &world->drawing;
-    octo_time_ns *const busy = &world->network->busy_until[key->actor][key->target];
-    if (drawing->bandwidth_bytes == 0 || world_calm(world))
+    if (drawing->bandwidth_bytes == 0 || world_calm(world) || endpoint(key->actor) == 0 ||
+        endpoint(key->target) == 0)
         return 0;
+    octo_time_ns *const busy = &world->network->busy_until[key->actor][key->target];
     *busy = octo_max_u64(*busy, world->now) + size * OCTO_SECOND / drawing->bandwidth_bytes;
     const octo_time_ns wait = *busy - world->now;
     if (wait > drawing->latency_base_ns + drawing->latency_jitter_ns)
