@@ -84,10 +84,10 @@ static void wait_judge(struct octo_world *world, const struct octo_waiter *waite
         availability->overdue_at = world->now;
 }
 
-static struct octo_waiter *waiter_of(struct octo_world *world, uint32_t waiter)
+static struct octo_waiter *waiter_of(struct octo_world *world, uint32_t number)
 {
-    octo_assert(waiter <= OCTO_WAITER_OPERATOR);
-    return &world->availability.waiters[waiter];
+    octo_assert(number <= OCTO_WAITER_OPERATOR);
+    return &world->availability.waiters[number];
 }
 
 void availability_unanswered(struct octo_world *world, uint32_t number)

@@ -30,7 +30,7 @@ struct octo_health {
     uint32_t disks; /* These nodes have had a fault since the last look at their disks. */
 };
 
-/* Each client is the waiter with its own number. */
+/* Waiters are numbered. A client has its own number, and the operator has this one. */
 #define OCTO_WAITER_OPERATOR 255u
 
 struct octo_waiter {
@@ -74,16 +74,16 @@ octo_time_ns health_since(const struct octo_world *world, uint32_t endpoints, oc
 
 /* availability_asks begins an attempt at a node. Node 0 means that the waiter tries one node after
  * the other and follows hints. An attempt that is still open counts as unanswered. */
-void availability_asks(struct octo_world *world, uint32_t waiter, octo_node_id node);
+void availability_asks(struct octo_world *world, uint32_t number, octo_node_id node);
 /* availability_answered ends the wait with a result or a documented refusal. */
-void availability_answered(struct octo_world *world, uint32_t waiter);
+void availability_answered(struct octo_world *world, uint32_t number);
 /* availability_unanswered ends an attempt that failed. The wait goes on with the next one. */
-void availability_unanswered(struct octo_world *world, uint32_t waiter);
+void availability_unanswered(struct octo_world *world, uint32_t number);
 /* availability_excused forgets the wait, because the waiter itself has failed. */
-void availability_excused(struct octo_world *world, uint32_t waiter);
+void availability_excused(struct octo_world *world, uint32_t number);
 
 /* availability_waits returns true while an attempt is open. */
-bool availability_waits(const struct octo_world *world, uint32_t waiter);
+bool availability_waits(const struct octo_world *world, uint32_t number);
 
 /* availability_since returns the time since which a node has belonged to a sound majority or been
  * soundly connected to one, or OCTO_NEVER. availability_bound returns the time within which such a

@@ -54,8 +54,7 @@ struct socket *cluster_connect(struct octo_world *world, uint8_t actor, octo_nod
                                void *context);
 
 /* socket_write copies all bytes and sends them in order. It may be called before `connected`. */
-void socket_write(struct octo_world *world, struct socket *socket, const void *bytes,
-                  uint32_t size);
+void socket_write(struct octo_world *world, struct socket *socket, const void *data, uint32_t size);
 /* socket_shutdown ends the stream in this direction, after the bytes that were written. */
 void socket_shutdown(struct octo_world *world, struct socket *socket);
 /* socket_pause stops or resumes `received`. The writes of the other end stall once the buffers are
