@@ -10,6 +10,7 @@
 
 #define LOCAL_NS      20000u /* This is the latency within a machine. */
 #define RETRANSMIT_NS (40 * OCTO_MS)
+#define TRICKLE_NS    (10 * OCTO_MS)
 #define SPLIT_GAP_NS  (2 * OCTO_MS)
 #define FORGETS_PPM   125000u
 #define SPLITS_MOST   3u
@@ -146,6 +147,25 @@ static bool reset_strikes(struct octo_world *world, struct socket *from, const u
     return true;
 }
 
+/* On a slow link the bytes of a write arrive little by little, and the last of them at `arrives`.
+ * This sends all but the last piece, and returns how many bytes that were. */
+static uint32_t trickle(struct octo_world *world, struct socket *from, const uint8_t *bytes,
+                        uint32_t size, octo_time_ns arrives)
+{
+    const uint64_t bandwidth = world->drawing.bandwidth_bytes;
+    const uint64_t piece = bandwidth * TRICKLE_NS / OCTO_SECOND;
+    uint32_t sent = 0;
+
+    if (piece == 0 || from->stream->port != OCTO_PORT_PEER || world_calm(world))
+        return 0;
+    for (; size - sent > piece; sent += (uint32_t)piece) {
+        const octo_time_ns rest = (size - sent - piece) * OCTO_SECOND / bandwidth;
+        segment_append(world, from->other, arrives - rest, SEGMENT_DATA, bytes + sent,
+                       (uint32_t)piece);
+    }
+    return sent;
+}
+
 void socket_write(struct octo_world *world, struct socket *socket, const void *data, uint32_t size)
 {
     const uint8_t *bytes = data;
@@ -157,6 +177,9 @@ void socket_write(struct octo_world *world, struct socket *socket, const void *d
     octo_time_ns arrives = world->now + transit_ns(world, socket, size);
     const struct octo_key key = socket_key(socket, OCTO_DECIDE_STREAM);
     const uint32_t ppm = servers_of(world)->split_ppm;
+    const uint32_t sent = trickle(world, socket, bytes, size, arrives);
+    bytes += sent;
+    size -= sent;
     socket->writes++;
     if (ppm > 0 && world_chance(world, &key, ppm, false, &bits)) {
         for (uint64_t left = 1 + octo_range(octo_mix(~bits), SPLITS_MOST); left > 0 && size > 1;
