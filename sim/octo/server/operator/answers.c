@@ -348,6 +348,15 @@ static void request_deadline_judge(struct octo_world *world, const struct reques
                      (uint64_t)((world->now - request->owed) / OCTO_MS));
         return;
     }
+    /* A snapshot may need the leader, then the missing entries, and then several attempts. */
+    const octo_time_ns timeout_ns =
+        cluster_settings(world, machine)->options.request_timeout_ms * OCTO_MS;
+    if (request->command.verb == VERB_SNAPSHOT && world->now < request->disk_full_until &&
+        machine_overdue(world, machine, request->sent,
+                        4 * timeout_ns + availability_bound(world))) {
+        request_fail(world, request, "neither succeeds nor fails on a full disk");
+        return;
+    }
     const octo_time_ns bound = availability_bound(world);
     if (world->now <= request->sent + bound || request->owed != OCTO_NEVER ||
         !operator_judges(world, OCTO_PROPERTY_AVAILABILITY))

@@ -91,8 +91,9 @@ struct request {
     struct command command;
     char line[OPERATOR_LINE_BYTES];
     octo_time_ns sent;
-    octo_time_ns owed;    /* From this time on, the answer depends on no other node. */
-    uint64_t disturbance; /* This is operator_disturbance at the time of sending. */
+    octo_time_ns disk_full_until; /* The disk was full at that time, and stays so until this one. */
+    octo_time_ns owed;            /* From this time on, the answer depends on no other node. */
+    uint64_t disturbance;         /* This is operator_disturbance at the time of sending. */
     bool connected;
     bool may_close; /* The server has a reason to close the connection without an answer. */
 
