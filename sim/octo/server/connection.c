@@ -39,6 +39,7 @@ static struct connection *connection_open(struct machine *machine, octo_connecti
     const bool number_is_unused = connection->socket == NULL && connection->timer.due == OCTO_NEVER;
     octo_assert(number_is_unused);
     connection->number = number;
+    connection->owed = false;
     return connection;
 }
 
@@ -46,8 +47,8 @@ static void connection_forget(struct connection *connection)
 {
     connection->socket = NULL;
     connection->size = connection->written = 0;
-    connection->blocked = false;
-    monitor_written(connection->machine, connection->number);
+    connection->blocked = connection->owed = false;
+    monitor_closed(connection->machine, connection->number);
     timer_set(connection->machine->world, &connection->timer, OCTO_NEVER);
 }
 
@@ -115,6 +116,7 @@ static void write_begin(struct connection *connection, const struct octo_server_
     octo_assert(no_write_is_in_flight);
     octo_assert(effect->write.size > 0);
     monitor_written(connection->machine, connection->number);
+    connection->owed = false;
     connection->bytes = effect->write.bytes;
     connection->size = effect->write.size;
     key.attempt = 1;

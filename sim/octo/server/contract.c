@@ -17,11 +17,12 @@ bool contract_waited(struct machine *machine)
     struct process *const process = &machine->process;
     struct octo_server_event event = {.kind = OCTO_SERVER_TURN};
     const uint64_t effects = process->effects;
-    const bool unusual = machine->host->halted || process->stopping;
+    const bool unusual = machine->host->halted || process->stopping || process->contract.eventful;
 
     if (process->turn_due || (++process->contract.wakes % PROBE_EVERY != 0 && !unusual) ||
         host_clock(machine->world, machine->id) >= process->deadline)
         return true;
+    process->contract.eventful = false;
     const bool runs = process_step(machine, &event);
     if (process->effects == effects)
         return runs;
@@ -80,12 +81,43 @@ static void open_judge(struct machine *machine)
     contract->restartable = 0;
 }
 
+static bool may_still_wait(const struct process *process)
+{
+    return process->stopping && process->stop_requests == 1 &&
+           process->now < process->contract.stop_by;
+}
+
+static bool owes_reply(const struct machine *machine)
+{
+    for (uint32_t i = OCTO_PORT_CLIENT; i < machine->connection_capacity; i += OCTO_PORT_COUNT) {
+        const struct connection *const connection = machine->connections[i];
+        if (connection != NULL && connection->socket != NULL &&
+            (connection->size > 0 || connection->owed))
+            return true;
+    }
+    return machine->process.calls != NULL && machine->process.calls->delivered;
+}
+
+/* A shutdown needs its peers until the last request has its reply. */
+static void parting_judge(struct machine *machine)
+{
+    if (may_still_wait(&machine->process) && !machine->process.contract.listen_pending &&
+        owes_reply(machine))
+        BREACH(machine, LIVENESS, "n%u leaves its peers before it has answered its clients",
+               machine->id);
+}
+
 void contract_emitted(struct machine *machine, const struct octo_server_effect *effect)
 {
     struct process *const process = &machine->process;
 
+    if (effect->kind != OCTO_SERVER_WRITE && effect->kind != OCTO_SERVER_DISK &&
+        effect->kind != OCTO_SERVER_ANSWER && effect->kind != OCTO_SERVER_LOG)
+        process->contract.eventful = true;
     if (effect->kind == OCTO_SERVER_OPEN)
         open_judge(machine);
+    else if (effect->kind == OCTO_SERVER_UNLISTEN && effect->port == OCTO_PORT_PEER)
+        parting_judge(machine);
     else if (effect->kind == OCTO_SERVER_LISTEN)
         process->contract.listen_pending = true;
     else if (effect->kind == OCTO_SERVER_LEADER)
@@ -143,22 +175,12 @@ void contract_turned(struct machine *machine, bool idle)
         restart_judge(machine);
 }
 
-static bool writes_to_client(const struct machine *machine)
-{
-    for (uint32_t i = OCTO_PORT_CLIENT; i < machine->connection_capacity; i += OCTO_PORT_COUNT) {
-        if (machine->connections[i] != NULL && machine->connections[i]->size > 0)
-            return true;
-    }
-    return false;
-}
-
 static bool stops_early(const struct machine *machine)
 {
     const struct process *const process = &machine->process;
 
-    return process->exit.exit.status == OCTO_EXIT_STOPPED && process->stop_requests == 1 &&
-           process->now < process->contract.stop_by &&
-           (process->disk_busy > 0 || writes_to_client(machine));
+    return process->exit.exit.status == OCTO_EXIT_STOPPED && may_still_wait(process) &&
+           (process->disk_busy > 0 || owes_reply(machine));
 }
 
 static bool exit_justified(const struct machine *machine)

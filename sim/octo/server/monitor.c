@@ -15,9 +15,14 @@ static struct server_engine *running(void)
     return servers_of(guard_place()->world);
 }
 
+static octo_connection number_of(octo_stream stream)
+{
+    return octo_connection_of(OCTO_PORT_PEER, SERVER_NAMES + stream);
+}
+
 static struct connection *connection_of(const struct machine *machine, octo_stream stream)
 {
-    return connection_find(machine, octo_connection_of(OCTO_PORT_PEER, SERVER_NAMES + stream));
+    return connection_find(machine, number_of(stream));
 }
 
 /* KERNEL and REQUEST share a connection. Every other lane has one of its own. */
@@ -88,6 +93,16 @@ void monitor_written(struct machine *machine, octo_connection number)
         machine->process.monitor.unwritten &= ~(1ull << stream);
 }
 
+void monitor_closed(struct machine *machine, octo_connection number)
+{
+    monitor_written(machine, number);
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        struct dialed *const dialed = &machine->process.monitor.dialed[slot][OCTO_LANE_KERNEL];
+        if (dialed->paid_until != 0 && number == number_of(dialed->stream))
+            dialed->closed_at = machine->world->now;
+    }
+}
+
 void monitor_waits(struct machine *machine)
 {
     for (uint64_t left = machine->process.monitor.unwritten; left != 0; left &= left - 1) {
@@ -129,6 +144,10 @@ static void dial_judge(struct machine *machine, const struct octo_transport_even
     struct dialed *const dialed = &machine->process.monitor.dialed[event->node][event->lane];
     const octo_time_ns cost_ns = cluster_sizes(machine->world)->redial_ns / 2;
 
+    if (dialed->closed_at > machine->host->paused_until && machine->host->clock_away_since == 0 &&
+        machine->world->now > dialed->closed_at + 6 * cost_ns)
+        BREACH(machine, LIVENESS, "n%u waits too long before it dials a peer again", machine->id);
+    dialed->closed_at = 0;
     dialed->stream = event->stream;
     dialed->paid_until = octo_max_u64(dialed->paid_until, now) + cost_ns;
     if (dialed->paid_until > now + DIALS_BURST * cost_ns)
@@ -173,6 +192,20 @@ static bool monitor_next(struct octo_endpoint *endpoint, octo_time_ns now,
     return true;
 }
 
+/* A peer that leaves the list is not dialled until it returns. */
+static enum octo_err monitor_allow(struct octo_endpoint *endpoint, octo_time_ns now,
+                                   const struct octo_transport_peer *peers, uint32_t peer_count)
+{
+    struct server_engine *const servers = running();
+
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        struct dialed *const dialed =
+            &servers->stepping->process.monitor.dialed[slot][OCTO_LANE_KERNEL];
+        dialed->paid_until = dialed->closed_at = 0;
+    }
+    return servers->transport->allow(endpoint, now, peers, peer_count);
+}
+
 void monitor_create(struct octo_world *world)
 {
     struct server_engine *const servers = servers_of(world);
@@ -180,6 +213,7 @@ void monitor_create(struct octo_world *world)
     servers->monitored = *servers->transport;
     servers->monitored.init = monitor_init;
     servers->monitored.send = monitor_send;
+    servers->monitored.allow = monitor_allow;
     servers->monitored.next = monitor_next;
 }
 

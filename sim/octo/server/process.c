@@ -79,12 +79,16 @@ static void on_listened(struct octo_world *world, void *context)
 {
     struct machine *const machine = context;
     uint8_t secret[OCTO_SHIM_KEY_BYTES];
-    struct octo_server_event event = {.kind = OCTO_SERVER_LISTENING, .listening = {secret, ""}};
+    const bool foreign = machine->process.listen_address != machine->process.settings.address_of;
+    struct octo_server_event event = {.kind = OCTO_SERVER_LISTENING,
+                                      .listening = {.secret = foreign ? NULL : secret,
+                                                    .why = "not an address of this host",
+                                                    .foreign = foreign}};
 
     if (machine_defers(machine, &machine->listened))
         return;
     settings_secret(world, machine->process.settings.key_of, secret);
-    machine->process.ports |= 1u << OCTO_PORT_PEER;
+    machine->process.ports |= foreign ? 0 : 1u << OCTO_PORT_PEER;
     process_deliver(machine, &event);
 }
 
@@ -171,6 +175,7 @@ static void execute(struct machine *machine, const struct octo_server_effect *ef
         (void)replica_disk_submit(machine->host, effect->disk);
         return;
     case OCTO_SERVER_LISTEN:
+        process->listen_address = address_number(effect->dial.address);
         timer_set(machine->world, &machine->listened, machine->world->now + SYSTEM_CALL_NS);
         return;
     case OCTO_SERVER_UNLISTEN:
@@ -362,6 +367,8 @@ static void attempted(void *context, const struct octo_server_attempt *attempt)
 {
     struct machine *const machine = context;
 
+    if (attempt->connection != 0 && connection_find(machine, attempt->connection) != NULL)
+        connection_find(machine, attempt->connection)->owed = true;
     server_clients_attempted(machine->world, machine->id, attempt);
     step_leave_if_ended(machine);
 }

@@ -35,6 +35,7 @@ struct connection {
     const uint8_t *bytes;  /* These belong to the write in flight. */
     uint32_t size;
     uint32_t written; /* The system has taken this many of them. */
+    bool owed;        /* The server has begun a request of this client, and not written since. */
     bool blocked;     /* The write waits for space in the buffers. */
     bool listed;      /* The connection is in the list `writes`. */
     struct connection *next;
@@ -56,6 +57,7 @@ struct monitor {
     struct dialed {
         octo_stream stream;
         octo_time_ns paid_until;
+        octo_time_ns closed_at; /* This virtual time is 0 if a new attempt is not due. */
     } dialed[OCTO_NODES_MAX + 1][OCTO_LANE_COUNT];
     uint64_t unwritten; /* Bit n is set if stream n was given a message since its last WRITE. */
 };
@@ -67,6 +69,7 @@ struct contract {
     octo_time_ns restartable; /* A restart has been possible since this time, or it is 0. */
     octo_time_ns stop_by;     /* The shutdown may be cut short at this time. */
     bool listen_pending;      /* The server has emitted LISTEN, and had no TURN since the result. */
+    bool eventful;            /* Something rare has happened since the last wait. */
     bool hurried;             /* The server got a SIGTERM during its shutdown. */
     octo_node_id leader;      /* The latest effect LEADER named this node. */
     uint32_t wakes;           /* This counts the times that the process has stopped waiting. */
@@ -81,6 +84,7 @@ struct process {
     bool stopping;           /* The server has emitted STOPPING. */
     uint32_t stop_requests;  /* This counts the signals and commands that asked it to stop. */
     uint64_t identity_read;  /* This is the ID of the latest read of the identity file. */
+    uint8_t listen_address;  /* The latest LISTEN named the address with this number. */
     bool unreadable;         /* Such reads fail until the directory is opened again. */
     bool open_failed;        /* The latest attempt to open the directory fails. */
     bool turn_due;           /* An event was delivered since the last TURN. */
@@ -259,8 +263,9 @@ bool contract_at_rest(const struct octo_world *world, char *why, size_t size);
 /* ---- monitor.c, intruder.c ------------------------------------------------------------------- */
 
 void monitor_create(struct octo_world *world);
-/* monitor_written reports that a connection has begun a write, or has closed. */
+/* These report that a connection has begun a write, and that it has closed. */
 void monitor_written(struct machine *machine, octo_connection number);
+void monitor_closed(struct machine *machine, octo_connection number);
 /* monitor_waits reports that the process has no work left. */
 void monitor_waits(struct machine *machine);
 /* monitor_lane executes the effects LANE_STATE and LANE_MESSAGE. */
