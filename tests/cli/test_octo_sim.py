@@ -26,7 +26,7 @@ STATUS = {"ok": 0, "broken": 1, "undecided": 4}
 U64 = 18446744073709551615
 # event, virtual microseconds, node, role and term, what, the rest
 TRACE_LINE = re.compile(r"^[ \d]{8} [ \d]{13}\.\d{3} (--|n\d) ([SFPCLH][ \d]{5,}|- {5}-) "
-                        r"[ a-z-]{8} \S")
+                        r"([ a-z-]{8} \S|snapshot $)")  # A request for a snapshot has no detail.
 
 # Arguments, and what the one line on standard error must mention.
 BAD_USAGE = [
