@@ -253,10 +253,12 @@ static const struct octo_buffer *call_make(struct writer *writer, uint32_t flags
     return calls;
 }
 
-/* Returns the operation as Redis commands, or NULL if a plan has given something else. */
-static const struct octo_buffer *operation_translate(struct writer *writer,
-                                                     const struct octo_buffer *command)
+/* Returns the operation as Redis commands, or an empty buffer if a plan has given something else.
+ */
+static struct octo_buffer operation_translate(struct writer *writer,
+                                              const struct octo_buffer *command)
 {
+    const struct octo_buffer none = {.size = 0};
     struct octo_kv_calls calls;
     struct octo_kv_command kv;
 
@@ -264,29 +266,29 @@ static const struct octo_buffer *operation_translate(struct writer *writer,
         while (calls.calls > 0) {
             const struct octo_kv_call_info *info = octo_kv_calls_next(&calls);
             if (!octo_kv_call_arity_ok(info, calls.arguments))
-                return NULL;
+                return none;
         }
-        return command;
+        return *command;
     }
     if (octo_kv_decode(command->bytes, command->size, &kv) != OCTO_ERR_OK)
-        return NULL;
+        return none;
     const struct octo_kv_argument arguments[] = {{kv.key, kv.key_size},
                                                  {kv.value, kv.value_size},
                                                  {(const uint8_t *)"IFEQ", 4},
                                                  {kv.expected, kv.expected_size}};
     switch (kv.op) {
     case OCTO_KV_GET:
-        return call_make(writer, 0, OCTO_KV_CALL_GET, arguments, 1);
+        return *call_make(writer, 0, OCTO_KV_CALL_GET, arguments, 1);
     case OCTO_KV_DEL:
-        return call_make(writer, 0, OCTO_KV_CALL_DEL, arguments, 1);
+        return *call_make(writer, 0, OCTO_KV_CALL_DEL, arguments, 1);
     case OCTO_KV_SET:
-        return call_make(writer, 0, OCTO_KV_CALL_SET, arguments, 2);
+        return *call_make(writer, 0, OCTO_KV_CALL_SET, arguments, 2);
     case OCTO_KV_APPEND:
-        return call_make(writer, 0, OCTO_KV_CALL_APPEND, arguments, 2);
+        return *call_make(writer, 0, OCTO_KV_CALL_APPEND, arguments, 2);
     case OCTO_KV_CAS:
-        return call_make(writer, 0, OCTO_KV_CALL_SET, arguments, 4);
+        return *call_make(writer, 0, OCTO_KV_CALL_SET, arguments, 4);
     }
-    return NULL;
+    return none;
 }
 
 /* ---- The state of a connection --------------------------------------------------------------- */
@@ -574,16 +576,16 @@ void redis_write(struct octo_world *world, struct redis_connection *connection, 
         writer.bits = 0;
     const struct octo_buffer generated =
         clients_command(world, client->operation, client->random, client->choice);
-    const struct octo_buffer *command = operation_translate(&writer, &generated);
-    if (command == NULL) {
+    const struct octo_buffer command = operation_translate(&writer, &generated);
+    if (command.size == 0) {
         flush(&writer);
         client_refused(world, number, OCTO_FATE_TOO_LARGE);
         return;
     }
-    if ((calls_of(command).flags & OCTO_KV_CALLS_ALL) != 0)
-        transaction_write(&writer, command, FOR_OPERATION);
+    if ((calls_of(&command).flags & OCTO_KV_CALLS_ALL) != 0)
+        transaction_write(&writer, &command, FOR_OPERATION);
     else
-        pipeline_write(&writer, command, FOR_OPERATION);
+        pipeline_write(&writer, &command, FOR_OPERATION);
     if (client_decides(world, number, CONNECTION_ENDING, writer.clients->ending_ppm, &writer.bits))
         ending_write(&writer);
     flush(&writer);
