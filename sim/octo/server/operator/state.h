@@ -189,6 +189,7 @@ struct process_watch {
     octo_time_ns stopping_clock; /* The machine's clock showed this at the first time. */
     /* While it stops, its kernel leads, is handing over, or has given the result of that. */
     bool leads, hands_over, handed_over;
+    octo_time_ns hand_over_clock; /* It may ask for the next hand-over at this time, or later. */
     octo_node_id suspect; /* The peer table has been wrong about this node since a time. */
     octo_time_ns suspect_since;
 };

@@ -40,6 +40,10 @@ bool hand_over_follow(struct octo_world *world, octo_node_id machine,
     struct process_watch *process = &operator_of(world)->processes[machine];
     const bool asks = event->kind == OCTO_EVENT_TRANSFER && event->lead.id == OCTO_SERVER_HAND_OVER;
 
+    if (asks && event->now < process->hand_over_clock)
+        stop_fail(world, machine, "asks for a hand-over again without a pause");
+    if (asks)
+        process->hand_over_clock = event->now + replicas_of(world)->config.heartbeat_ns;
     process->leads = leads;
     process->hands_over = process->hands_over || asks;
     for (uint32_t i = 0; i < effects->count; i++) {
