@@ -419,6 +419,10 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
         hears_refusal(world, number, only);
         break;
     default: /* not ready, full, in trouble: another node may do better */
+        /* An overloaded leader that serves others may refuse one client again and again. */
+        if (packet->status == OCTO_ERR_FULL &&
+            world->now < world->clients->progress + world->drawing.timeout_ns)
+            availability_answered(world, number);
         client->hint = 0;
         client_pause(world, number);
     }
