@@ -22,7 +22,7 @@ struct replay {
     uint32_t *reads_next; /* of each operation: the next one of its index, + 1 */
     uint32_t *order;      /* the operations as they take effect or read, without stale reads */
     uint32_t order_count;
-    uint32_t misread;     /* a read that was told another answer, or NOBODY */
+    uint32_t misread; /* a read that was told another answer, or NOBODY */
 
     uint32_t different;        /* an operation that was told another result, or NOBODY */
     uint32_t suspect;          /* an operation whose result is to be explained, or NOBODY */

@@ -1,5 +1,6 @@
 /* The checks of the end: what clients were told, the replay of the committed sequence, convergence;
  * and what is of no single step: replies, verdicts, memory. */
+#include "oracle/outcome/outcome.h"
 #include "oracle_clients.h"
 
 #include <stdio.h>
@@ -469,4 +470,39 @@ Test(oracles_end, an_unjudged_wait_is_no_breach)
     octo_oracles_sound(rig.oracles, &service, 0);
     cr_assert(octo_oracles_waits(rig.oracles, 1, 0, 3600 * OCTO_SECOND, nodes));
     cr_assert_eq(octo_oracles_verdict(rig.oracles)->property, OCTO_PROPERTY_NONE);
+}
+
+Test(oracles_end, redis_replies_are_decoded_strictly)
+{
+    static const struct {
+        const char *bytes;
+        uint32_t protocols; /* Bit n is set if the reply is valid in RESPn. */
+    } rows[] = {
+        {"+OK\r\n", 12},
+        {":-12\r\n", 12},
+        {"$3\r\na\r\n\r\n", 12},
+        {"*2\r\n*0\r\n-ERR x\r\n", 12},
+        {"$-1\r\n", 4},
+        {"_\r\n", 8},
+        {"%1\r\n:1\r\n_\r\n", 8},
+        {"+OK\n", 0},
+        {":\r\n", 0},
+        {"$1\r\nab\r\n", 0},
+        {"?1\r\n", 0},
+        {"\r\n", 0},
+    };
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const uint8_t *bytes = (const uint8_t *)rows[i].bytes;
+        const uint32_t size = strlen(rows[i].bytes);
+        for (uint32_t protocol = 2; protocol <= 3; protocol++) {
+            const bool valid = (rows[i].protocols >> protocol & 1) != 0;
+            uint32_t found = 0;
+            cr_assert_eq(octo_reply_scan(bytes, size, protocol, &found),
+                         valid ? OCTO_REPLY_COMPLETE : OCTO_REPLY_MALFORMED, "row %zu", i);
+            cr_assert_eq(found, valid ? size : 0, "row %zu", i);
+            for (uint32_t part = 0; valid && part < size; part++)
+                cr_assert_eq(octo_reply_scan(bytes, part, protocol, &found), OCTO_REPLY_INCOMPLETE);
+        }
+    }
 }
