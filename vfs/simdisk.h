@@ -306,8 +306,9 @@ struct simdisk_lie {
                         SIMDISK_NOWHERE; else so many sectors further on */
     uint32_t older_astray; /* likewise for the older content */
     uint16_t file;
-    bool told;       /* the disk holds something else than the durable content, now */
-    bool unreadable; /* while told: it gives nothing at all */
+    bool told : 1;       /* the disk holds something else than the durable content, now */
+    bool unreadable : 1; /* while told: it gives nothing at all */
+    bool revealed : 1;   /* while told: see struct octo_simdisk_rot */
 };
 
 struct simdisk_lie_page {
@@ -477,6 +478,9 @@ void simdisk_lie_torn(struct octo_simdisk *disk, uint32_t index, uint32_t number
 
 /* simdisk_lies_show: the page cache is gone. No sector is dirty. */
 void simdisk_lies_show(struct octo_simdisk *disk);
+
+/* simdisk_lies_restart clears `revealed` in every entry, because the process has ended. */
+void simdisk_lies_restart(struct octo_simdisk *disk);
 
 /* simdisk_lies_forget removes a file's lies and former contents; the honest ones are back. */
 void simdisk_lies_forget(struct octo_simdisk *disk, uint32_t index);

@@ -7,6 +7,7 @@ void octo_simdisk_kill(struct octo_simdisk *disk)
 {
     simdisk_pending_drop(disk);
     simdisk_counters_restart(disk);
+    simdisk_lies_restart(disk);
 }
 
 /* ---- Directory ------------------------------------------------------------------------------- */
@@ -145,8 +146,7 @@ static void resolve_file(struct octo_simdisk *disk, uint32_t index,
 
 void octo_simdisk_power_loss(struct octo_simdisk *disk, const struct octo_disk_host *host)
 {
-    simdisk_pending_drop(disk);
-    simdisk_counters_restart(disk);
+    octo_simdisk_kill(disk);
     resolve_directory(disk, host);
     for (uint32_t i = 0; i < disk->file_high; i++) {
         if (disk->durable_names[i] != 0)

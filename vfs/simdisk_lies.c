@@ -95,6 +95,7 @@ static void lie_end(struct octo_simdisk *disk, struct simdisk_lie *lie)
     lie->slot = SIMDISK_SLOT_NONE;
     lie->told = false;
     lie->unreadable = false;
+    lie->revealed = false;
 }
 
 /* The disk holds what is in slot, and the lie owns it. One that happens to be true is none. */
@@ -268,6 +269,12 @@ void simdisk_lies_show(struct octo_simdisk *disk)
     }
 }
 
+void simdisk_lies_restart(struct octo_simdisk *disk)
+{
+    for (uint32_t i = 0; i < disk->lie_count; i++)
+        simdisk_lie_at(disk, i)->revealed = false;
+}
+
 /* ---- Reads ----------------------------------------------------------------------------------- */
 
 uint64_t simdisk_lies_readable(const struct octo_simdisk *disk, uint32_t index, uint64_t offset,
@@ -291,15 +298,17 @@ void simdisk_lies_reveal(struct octo_simdisk *disk, uint32_t index, uint64_t off
                          uint64_t length)
 {
     for (uint32_t i = 0; i < disk->lie_count; i++) {
-        const struct simdisk_lie *lie = simdisk_lie_at(disk, i);
+        struct simdisk_lie *lie = simdisk_lie_at(disk, i);
         const uint64_t start = (uint64_t)lie->sector * SIMDISK_SLOT_BYTES;
         if (!lie->told || lie->file != index || start >= offset + length ||
             start + SIMDISK_SLOT_BYTES <= offset)
             continue;
         struct simdisk_sector *sector =
             simdisk_tree_find(&disk->pool, &disk->files[index], lie->sector);
-        if ((sector->flags & ~SIMDISK_LIE) == 0)
-            sector->cache = lie->slot;
+        if ((sector->flags & ~SIMDISK_LIE) != 0)
+            continue;
+        lie->revealed = lie->revealed || !lie_shows(lie, sector);
+        sector->cache = lie->slot;
     }
 }
 
@@ -368,7 +377,8 @@ bool octo_simdisk_rotten(const struct octo_simdisk *disk, uint32_t *at,
         if (name == 0 ||
             !lie_shows(lie, simdisk_tree_find(&disk->pool, &disk->files[lie->file], lie->sector)))
             continue;
-        *rot = (struct octo_simdisk_rot){.file = simdisk_file_of(name), .sector = lie->sector};
+        *rot = (struct octo_simdisk_rot){
+            .file = simdisk_file_of(name), .sector = lie->sector, .revealed = lie->revealed};
         if (!lie->unreadable)
             rot->bytes = slot_bytes(&disk->pool, lie->slot);
         return true;

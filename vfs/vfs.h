@@ -230,6 +230,9 @@ struct octo_simdisk_rot {
     /* Reads return these bytes. The pointer is NULL if they return nothing, and is valid until the
      * disk changes. */
     const uint8_t *bytes;
+    /* The page cache hid the corruption until a READ with the flag `again` since the last kill or
+     * power loss. Earlier reads of the running process may have returned the correct bytes. */
+    bool revealed;
 };
 bool octo_simdisk_rotten(const struct octo_simdisk *disk, uint32_t *at,
                          struct octo_simdisk_rot *rot);

@@ -73,7 +73,9 @@ static void crash_truncated(struct octo_world *world, octo_node_id id, octo_inde
     crash_soon(world, &key, world->drawing.crash_truncated_ppm, TRUNCATED_CRASH_NS);
 }
 
-/* What its disk held wrongly when the node began to start, and holds wrongly still. */
+/* Judges the corruption that reads could see when the node began to start, and can see still. After
+ * a kill, the page cache can hide a lost write from the scan of the log. If a later read of the
+ * same boot reveals it, it is like rot after the scan, and the next boot has to repair it. */
 __attribute__((noinline)) static void repairs_judge(struct octo_world *world, octo_node_id id)
 {
     const struct octo_host_node *const host = &world->hosts[id];
@@ -82,6 +84,8 @@ __attribute__((noinline)) static void repairs_judge(struct octo_world *world, oc
     if (host_lies(host) != replicas_of(world)->nodes[id].lies_before)
         return; /* whether a sector is one of the new lies is not known */
     for (uint32_t at = 0; !world->over && octo_simdisk_rotten(host->disk, &at, &rot);) {
+        if (rot.revealed)
+            continue;
         const struct octo_rotten rotten = {
             .file = rot.file, .sector = rot.sector, .bytes = rot.bytes};
         world->over = !octo_oracles_rotten(replicas_of(world)->oracles, id, world->events, &rotten,

@@ -391,6 +391,43 @@ Test(simdisk_lies, a_lost_write_shows_to_a_read_past_the_page_cache)
     rig_free(rig);
 }
 
+/* Returns how many sectors are visibly corrupted and have this value of `revealed`. */
+static uint32_t rig_rotten(const struct rig *rig, bool revealed)
+{
+    struct octo_simdisk_rot rot;
+    uint32_t count = 0;
+
+    for (uint32_t at = 0; octo_simdisk_rotten(rig->disk, &at, &rot);)
+        count += rot.revealed == revealed;
+    return count;
+}
+
+Test(simdisk_lies, corruption_counts_as_revealed_only_in_the_process_that_revealed_it)
+{
+    const struct octo_disk_op past = {
+        .kind = OCTO_DISK_READ, .file = main_file, .length = 2 * SECTOR, .again = true};
+
+    for (uint32_t power_loss = 0; power_loss < 2; power_loss++) {
+        struct rig *rig = rig_with_content(2);
+        rig_lie(rig, OCTO_CHANCE_LOST_WRITE, 1);
+        cr_assert_eq(rig_damage(rig, SECTOR, 1, OCTO_DAMAGE_GARBAGE), 1);
+        octo_simdisk_kill(rig->disk);
+        cr_assert_eq(rig_rotten(rig, true), 0, "the page cache hides the lost write");
+        for (uint32_t reads = 0; reads < 2; reads++) {
+            cr_assert_eq(rig_do(rig, past), OCTO_ERR_OK);
+            cr_assert_eq(rig_rotten(rig, true), 1);
+            cr_assert_eq(rig_rotten(rig, false), 1, "the garbage was visible before");
+        }
+        if (power_loss)
+            rig_power_loss(rig);
+        else
+            octo_simdisk_kill(rig->disk);
+        cr_assert_eq(rig_do(rig, past), OCTO_ERR_OK);
+        cr_assert_eq(rig_rotten(rig, false), 2, "the next process sees both from its first read");
+        rig_free(rig);
+    }
+}
+
 Test(simdisk_lies, damage_leaves_alone_what_is_not_on_the_disk)
 {
     struct rig *rig = rig_with_content(2);
