@@ -195,7 +195,9 @@ _clients_
 
 *1*
 	The node cannot continue, and a restart would not help. The last log message
-	gives the reason and the remedy.
+	gives the reason and the remedy. Never start a node on an older copy of its
+	directory, or initialize it again under the same ID. If the leader notices
+	that, the node halts, and has to be removed and added again.
 
 *2*
 	The configuration, the data directory or the key is not usable.

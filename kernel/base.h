@@ -87,7 +87,9 @@ static inline uint32_t octo_slot(octo_node_id id)
     E(OLD_RELEASE, -34, "a member may be too old to read it: upgrade it")         \
     E(NO_MAJORITY, -35, "too few of the resulting voters respond")                \
     E(NO_CANDIDATE, -36, "none of the resulting voters could lead")               \
-    E(FOUNDERS, -37, "the node was formatted as a founder, but was added later")
+    E(FOUNDERS, -37, "the node was formatted as a founder, but was added later")  \
+    E(ROLLED_BACK, -38, "the directory lacks entries that the node acknowledged") \
+    E(COMMIT_CONFLICT, -39, "the leader lacks entries that are committed")
 
 enum octo_err {
 #define OCTO_ERR_ENUM(name, value, text) OCTO_ERR_##name = (value),

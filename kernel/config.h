@@ -156,6 +156,11 @@ struct octo_config {
     /* This is measured by the stopwatch of struct octo_effects. An entry that takes this long by
      * itself is reported with the trace record SLOW_APPLY. */
     octo_time_ns apply_ns_max;
+
+    /* If this is set, the node halts with ROLLED_BACK when the leader finds that it lacks entries
+     * that it acknowledged, and with COMMIT_CONFLICT when the leader lacks committed entries. The
+     * host should make both halts permanent (struct octo_commit_record). */
+    bool detects_rollback;
 };
 
 #define OCTO_LEASE_DRIFT_MAX  200000u

@@ -21,7 +21,8 @@ OCTO_C_BEGIN
     F(VOTE, 2, "vote")         /* term and vote: two copies of two generations */ \
     F(MAIN, 3, "main")         /* the main copy of the log */                     \
     F(RECOVERY, 4, "recovery") /* the recovery copy of the log */                 \
-    F(SNAPSHOT, 5, "snapshot")
+    F(SNAPSHOT, 5, "snapshot")                                                    \
+    F(COMMIT, 6, "commit") /* the commit index, which the host keeps for the kernel */
 
 enum octo_file_kind {
     OCTO_FILE_NONE = 0,
@@ -89,6 +90,15 @@ struct octo_disk_op {
 
 struct octo_members_change;
 
+/* With config.detects_rollback, a host may keep this record from one incarnation to the next. It is
+ * advisory: the node ignores a position that its log does not hold. */
+struct octo_commit_record {
+    octo_index index;   /* The entries up to this index are committed. */
+    uint64_t chain;     /* This is the chain of that entry. */
+    octo_term term;     /* The node knew that by this term. */
+    enum octo_err halt; /* If this is not OK, the node halts at once with this reason. */
+};
+
 enum octo_event_kind {
     OCTO_EVENT_BOOT = 1,  /* This must be the first event of an incarnation, and only the first. */
     OCTO_EVENT_TIMER = 2, /* The deadline has passed. An early TIMER is harmless. */
@@ -119,6 +129,7 @@ struct octo_event {
             uint64_t seed; /* This seeds the election jitter (invariant K6). */
             /* This formats the directory for this node. Set it only for a new directory. */
             bool format;
+            const struct octo_commit_record *commit; /* This may be NULL. */
         } boot;
         struct {
             const uint8_t *bytes; /* The bytes must be valid during the step. */

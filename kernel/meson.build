@@ -58,6 +58,7 @@ kernel_sources = files(
   'raft/read_index.c',
   'raft/receiving.c',
   'raft/replicate.c',
+  'raft/rollback.c',
   'raft/snapshot_request.c',
   'raft/snapshot_response.c',
   'raft/standing.c',

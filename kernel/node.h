@@ -185,6 +185,7 @@ struct octo_node_report {
         uint8_t disk;
         bool caught_up;      /* The node is a learner that may be promoted. */
         uint32_t inflight;   /* This counts the unacknowledged messages that carry entries. */
+        bool rolled_back;    /* The node has lost what it acknowledged, and is ignored. */
     } nodes[OCTO_NODES_MAX]; /* The index is octo_slot(id) - 1. */
 };
 

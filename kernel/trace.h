@@ -38,7 +38,9 @@ OCTO_C_BEGIN
     T(CONFIRMED, "confirmed", "round", "term", "", "")                              \
     T(LIMITS, "limits", "sessions", "result-bytes", "machine-bytes", "idle")        \
     T(MEMBERS, "members", "index", "voters", "outgoing", "learners")                \
-    T(SLOW_APPLY, "slow-apply", "index", "nanoseconds", "bytes", "")
+    T(SLOW_APPLY, "slow-apply", "index", "nanoseconds", "bytes", "")                \
+    T(ROLLED_BACK, "rolled-back", "node", "acknowledged", "has", "term")            \
+    T(COMMIT_CONFLICT, "commit-conflict", "leader", "index", "commit", "term")
 
 enum octo_trace_kind {
     OCTO_TRACE_NONE = 0,
@@ -58,6 +60,9 @@ enum octo_trace_kind {
  * - SNAPSHOT_INSTALLED: the same holds for a snapshot from a leader, which has also replaced the
  *   state.
  * - MEMBERS: each set of nodes is a bit set, with the bit 1 << slot for each node.
+ * - ROLLED_BACK: `node` has acknowledged an index to the leader of `term`, but its log matches only
+ *   up to `has` at most. The leader and the node both trace this.
+ * - COMMIT_CONFLICT: the leader's log differs at `index`, which is not above `commit`.
  * - SLOW_APPLY: the entry, whose command has `bytes` bytes, took at least config.apply_ns_max. */
 
 struct octo_trace {

@@ -251,6 +251,8 @@ static void trace_find(struct findings *found, struct oracle_step *step,
     case OCTO_TRACE_CONFIRMED:
     case OCTO_TRACE_LIMITS:
     case OCTO_TRACE_SLOW_APPLY:
+    case OCTO_TRACE_ROLLED_BACK:
+    case OCTO_TRACE_COMMIT_CONFLICT:
     case OCTO_TRACE_MEMBERS:
     case OCTO_TRACE_COUNT:
         break;

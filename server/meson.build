@@ -31,6 +31,7 @@ server_sources = files(
   'peers/names.c',
   'peers/port.c',
   'peers/table.c',
+  'process/commit_file.c',
   'process/config.c',
   'process/diagnostics.c',
   'process/halt.c',

@@ -114,6 +114,9 @@ struct octo_server_event {
              * `founders` nodes. That is 0 for a node that joined later. */
             bool identified;
             uint32_t founders;
+            /* These are the first OCTO_COMMIT_FILE_BYTES of the file `commit`, or NULL if they
+             * cannot be read. */
+            const uint8_t *commit;
         } opened;
         const struct octo_event *disk; /* This is the kernel's OCTO_EVENT_DISK. */
         struct {

@@ -95,7 +95,8 @@ OCTO_C_BEGIN
     F(OPERATOR_BACKUP, "operator-backup")                                                      \
     F(OPERATOR_RESTORE, "operator-restore")                                                    \
     F(OPERATOR_RECOVER, "operator-recover")                                                    \
-    F(OPERATOR_MISTAKE, "operator-mistake")
+    F(OPERATOR_MISTAKE, "operator-mistake")                                                    \
+    F(OPERATOR_ROLLBACK, "operator-rollback")
 
 enum octo_fault {
 #define OCTO_FAULT_ENUM(name, text) OCTO_FAULT_##name,

@@ -76,6 +76,7 @@ unit_tests = {
   'reads': [hook, vfs],
   'record': [hook, kernel],
   'resp': [hook, server],
+  'rollback': [hook, vfs],
   'room': [hook, vfs],
   'rpc': [hook, kernel],
   'scenario': sim,

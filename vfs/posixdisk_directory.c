@@ -25,6 +25,7 @@ static bool is_numbered(uint8_t kind)
     switch ((enum octo_file_kind)kind) {
     case OCTO_FILE_IDENTITY:
     case OCTO_FILE_VOTE:
+    case OCTO_FILE_COMMIT:
         return false;
     case OCTO_FILE_MAIN:
     case OCTO_FILE_RECOVERY:

@@ -147,7 +147,11 @@ static void node_event(struct octo_node *node, struct octo_step *step,
     case OCTO_EVENT_BOOT:
         node->booted = true;
         node->seed = event->boot.seed;
-        octo_wal_boot(node->wal, step, event->boot.format);
+        if (event->boot.commit != NULL)
+            node->recalled = *event->boot.commit;
+        node->raft.fatal = node->recalled.halt;
+        if (node->raft.fatal == OCTO_ERR_OK)
+            octo_wal_boot(node->wal, step, event->boot.format);
         break;
     case OCTO_EVENT_TIMER:
         if (node->raft.role != OCTO_ROLE_STARTING)
@@ -213,11 +217,16 @@ static void node_start(struct octo_node *node, struct octo_step *step)
                     log->last, octo_log_sequence(log, log->last));
     octo_raft_start(&node->raft, step, node->seed, &node->members, &node->applied);
     octo_assert(node->raft.commit >= node->applied);
+    octo_raft_commit_recall(&node->raft, &node->recalled);
 }
 
 /* Whether the log is usable, starting or halting the node when that has just changed. */
 static bool node_running(struct octo_node *node, struct octo_step *step)
 {
+    if (node->raft.fatal != OCTO_ERR_OK) {
+        node_halt(node, step, node->raft.fatal);
+        return false;
+    }
     if (octo_snapshots_stage(node->snapshots) == OCTO_SNAPSHOTS_FAILED) {
         node_halt(node, step, octo_snapshots_reason(node->snapshots));
         return false;

@@ -20,6 +20,7 @@ void octo_node_tell(const struct octo_node *node, const struct octo_machine *mac
         report->nodes[i].disk = node->raft.peers[i].told.disk;
         report->nodes[i].caught_up = octo_raft_caught_up(&node->raft, i + 1, node->now);
         report->nodes[i].inflight = node->raft.peers[i].inflight_count;
+        report->nodes[i].rolled_back = node->raft.peers[i].forgotten != 0;
     }
 }
 

@@ -53,7 +53,8 @@ struct octo_node {
     octo_index applied;
     struct octo_apply_work work;
     uint64_t seed;
-    octo_time_ns now;      /* of the last event */
+    struct octo_commit_record recalled; /* The BOOT event brought this. */
+    octo_time_ns now;                   /* of the last event */
     octo_time_ns deadline; /* of the last whole step; 0: the next one has to be whole */
     octo_time_ns time_at;  /* when machine.time last rose */
     uint64_t next_op;      /* id of the next disk operation */

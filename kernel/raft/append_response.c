@@ -71,7 +71,7 @@ enum octo_err octo_raft_append_response(struct octo_raft *raft, struct octo_step
     octo_raft_peer_heard(raft, step, message->from);
     if (response->granted != 0)
         octo_raft_peer_granted(raft, peer, response);
-    else
+    else if (!octo_raft_rollback_witness(raft, step, peer, response))
         octo_raft_peer_refused(raft, step, peer, response);
     return OCTO_ERR_OK;
 }

@@ -27,6 +27,10 @@ void octo_raft_fetch_request(struct octo_raft *raft, struct octo_step *step,
         octo_raft_log_end_answer(raft, step, message);
         return;
     }
+    if (message->fetch_request.index == OCTO_FETCH_ROLLED_BACK) {
+        octo_raft_rolled_back(raft, step, message);
+        return;
+    }
     if (prev < log->base.index || prev >= last ||
         octo_log_chain(log, prev) != message->fetch_request.chain)
         return;

@@ -223,6 +223,20 @@ void octo_raft_log_end_answer(struct octo_raft *raft, struct octo_step *step,
 enum octo_err octo_raft_log_end(struct octo_raft *raft, struct octo_step *step,
                                 const struct octo_message *message) OCTO_MUST_USE;
 
+/* rollback.c: _lead prepares a new leader. _witness returns true if a refusal proves a rollback.
+ * The leader then _ignores the peer, and only _tells it so. octo_raft_commit_conflicts returns true
+ * if a leader's message contradicts a committed entry. */
+void octo_raft_rollback_lead(struct octo_raft *raft);
+bool octo_raft_rollback_witness(struct octo_raft *raft, struct octo_step *step,
+                                struct octo_peer *peer, const struct octo_append_response *refusal);
+bool octo_raft_rollback_ignores(const struct octo_raft *raft, octo_node_id from);
+void octo_raft_rollback_tell(struct octo_raft *raft, struct octo_step *step,
+                             struct octo_peer *peer);
+void octo_raft_rolled_back(struct octo_raft *raft, struct octo_step *step,
+                           const struct octo_message *message);
+bool octo_raft_commit_conflicts(struct octo_raft *raft, struct octo_step *step,
+                                const struct octo_message *message);
+
 /* confirm_request.c: octo_raft_confirm_begin begins a round if one is due; _heartbeat looks whether
  * the one under way was lost. */
 void octo_raft_confirm_reset(struct octo_raft *raft);

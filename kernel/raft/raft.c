@@ -194,6 +194,9 @@ enum octo_err octo_raft_message(struct octo_raft *raft, struct octo_step *step,
         if (message->term < octo_raft_term(raft))
             octo_step_mark(step, OCTO_MARK_STALE_MESSAGE);
     }
+    if (raft->config->detects_rollback && (octo_raft_rollback_ignores(raft, message->from) ||
+                                           octo_raft_commit_conflicts(raft, step, message)))
+        return OCTO_ERR_OK;
 
     switch (message->type) {
     case OCTO_MESSAGE_PRE_VOTE_REQUEST:

@@ -41,12 +41,12 @@ struct octo_peer_snapshot {
 struct octo_peer {
     /* 256 bytes in all: a peer is found by a shift. */
     alignas(64) octo_node_id id; /* who has the slot; 0: nobody has had it in this term */
-    octo_index match;            /* equal to ours and durable there, up to here */
+    enum octo_peer_mode mode;
+    octo_index match;  /* equal to ours and durable there, up to here */
     octo_index stored; /* equal to ours and stored there (octo_wal_stored), as last told */
     octo_index next;   /* first entry to send; above match, at most last + 1 */
     octo_time_ns sent_at;
-    octo_time_ns heard_at; /* This is the time of its last response in this term, or 0. */
-    enum octo_peer_mode mode;
+    octo_time_ns heard_at;   /* This is the time of its last response in this term, or 0. */
     uint32_t inflight_first; /* ring of the last indexes of messages under way */
     uint32_t inflight_count;
     struct octo_peer_snapshot snapshot; /* SNAPSHOT */
@@ -55,6 +55,7 @@ struct octo_peer {
     bool probe_sent;    /* PROBE, SNAPSHOT: wait for the answer or for the next heartbeat */
     bool heard;         /* since the last heartbeat round */
     bool heartbeat_due; /* in this step */
+    bool near;          /* the last round of `chased` took no longer than an election time-out */
     struct octo_confirm_response told; /* its answer to the latest confirm round that it answered in
                                           this term; formats 0: none yet */
     octo_time_ns told_at; /* when that came; before: since when it is heard and has been asked */
@@ -64,7 +65,8 @@ struct octo_peer {
      * beginning. */
     octo_index chased;
     octo_time_ns chased_at;
-    bool near; /* the last round took no longer than an election time-out */
+    uint64_t match_round; /* `match` last rose in this round. */
+    octo_index forgotten; /* If this is not 0, the peer was rolled back from this `match`. */
 };
 
 /* Log time at a leader: `time` when its own clock showed `at`. */
@@ -150,8 +152,12 @@ struct octo_raft {
     enum octo_role role;
     octo_node_id leader; /* of the present term, 0 if unknown */
     octo_index commit;
-    octo_index durable; /* octo_wal_durable when last looked at */
-    octo_index stored;  /* octo_wal_stored likewise */
+    /* Every leader of this or a later term holds the entries up to this index. It is 0, or an index
+     * that the log has, and may be above `commit` after a boot. */
+    octo_index known_commit;
+    enum octo_err fatal; /* If this is not OK, the node halts in this step. */
+    octo_index durable;  /* octo_wal_durable when last looked at */
+    octo_index stored;   /* octo_wal_stored likewise */
 
     /* Anyone but a leader. */
     octo_time_ns election_at;  /* when to campaign */
@@ -221,6 +227,9 @@ void octo_raft_init(struct octo_raft *raft, const struct octo_config *config, st
  * the state, which is as of *applied; that pointer is the node's, too. */
 void octo_raft_start(struct octo_raft *raft, struct octo_step *step, uint64_t seed,
                      const struct octo_members *members, const octo_index *applied);
+
+/* octo_raft_commit_recall takes what an earlier incarnation knew, right after octo_raft_start. */
+void octo_raft_commit_recall(struct octo_raft *raft, const struct octo_commit_record *record);
 
 /* octo_raft_halt ends all activity for good. */
 void octo_raft_halt(struct octo_raft *raft, struct octo_step *step);

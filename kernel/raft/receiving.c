@@ -10,7 +10,7 @@
 
 void octo_raft_receiving(struct octo_raft *raft, struct octo_step *step, octo_node_id from)
 {
-    if (from == 0 || from == raft->config->node_id)
+    if (from == 0 || from == raft->config->node_id || octo_raft_rollback_ignores(raft, from))
         return;
     if (raft->role == OCTO_ROLE_LEADER && from == octo_raft_id(raft, octo_slot(from))) {
         octo_step_mark(step, OCTO_MARK_RECEIVING);

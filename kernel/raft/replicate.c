@@ -204,6 +204,10 @@ void octo_raft_peers_send(struct octo_raft *raft, struct octo_step *step)
         struct octo_peer *peer = &raft->peers[__builtin_ctz(others) - 1];
         if (peer->mode == OCTO_PEER_REPLICATE && peer->next > last && !peer->heartbeat_due)
             continue; /* nearly always: it has been sent all */
+        if (peer->forgotten != 0) {
+            octo_raft_rollback_tell(raft, step, peer);
+            continue;
+        }
         if (!next_in_memory(raft, peer) && !octo_wal_past_has(raft->wal, peer->next)) {
             if (peer->mode != OCTO_PEER_SNAPSHOT)
                 octo_raft_peer_mode_set(peer, OCTO_PEER_SNAPSHOT);
@@ -247,6 +251,7 @@ void octo_raft_peer_matched(struct octo_raft *raft, struct octo_peer *peer, octo
         peer->match = index;
         raft->count_due = true;
         window_free(raft, peer);
+        peer->match_round = raft->round;
     }
     peer->next = octo_max_u64(peer->next, peer->match + 1);
 }

@@ -162,7 +162,12 @@
  *
  * A follower that does not know how much it has lost sends the index OCTO_FLOOR_UNKNOWN to its
  * leader, with a number in `chain` that is unique to its incarnation. The leader answers with
- * LOG_END. Older releases ignore the request, because no log has that index. */
+ * LOG_END. Older releases ignore the request, because no log has that index.
+ *
+ * With the index OCTO_FETCH_ROLLED_BACK, a leader tells a follower to halt: it has acknowledged the
+ * index in `chain`, and has lost it since. Older releases ignore this for the same reason, whereas
+ * they would close the connection on a message of an unknown type. */
+#define OCTO_FETCH_ROLLED_BACK OCTO_WIRE_NUMBER_MAX
 #define OCTO_MESSAGE_FETCH_REQUEST_FIELDS(F) \
     F(u64, index, 1, OCTO_WIRE_NUMBER_MAX)   \
     F(u64, chain, 0, UINT64_MAX)

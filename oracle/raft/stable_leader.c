@@ -75,8 +75,10 @@ static void lead_given_up(struct octo_oracles *oracles, const struct oracle_step
     uint32_t heard = 1u << node->id;
 
     node->yields = yields;
+    /* A leader ignores a node that it finds to be rolled back. */
     for (octo_node_id id = 1; id <= oracles->config.node_count; id++)
-        heard |= within(oracles, step, node->answered[id]) ? 1u << id : 0;
+        heard |=
+            within(oracles, step, node->answered[id]) && !oracles->nodes[id].wiped ? 1u << id : 0;
     if ((members->voters & 1u << node->id) == 0)
         return; /* it has removed itself */
     if (!disk && oracle_majority(members, heard))

@@ -69,6 +69,8 @@ static void put_nodes(struct octo_buffer *out, const struct octo_server *server,
             put_number(out, "match", report->nodes[slot - 1].match);
             put_number(out, "inflight", report->nodes[slot - 1].inflight);
             put_text(out, "disk", admin_disk_text(report->nodes[slot - 1].disk));
+            if (report->nodes[slot - 1].rolled_back)
+                octo_put(out, "\"rolled_back\":true,");
         }
         put_end(out, '}');
         octo_put(out, ",");

@@ -128,6 +128,10 @@ struct octo_owner {
 bool octo_directory_owner(const struct octo_storage *storage, const char *directory,
                           struct octo_owner *owner) OCTO_MUST_USE;
 
+/* octo_directory_commit reads the file `commit`, and returns false if it is missing or short. */
+bool octo_directory_commit(const struct octo_storage *storage, const char *directory,
+                           uint8_t bytes[OCTO_COMMIT_FILE_BYTES]) OCTO_MUST_USE;
+
 /* octo_directory_cluster returns the identity of the cluster of a node whose settings say
  * cluster_id. It differs from that number if the directory was restored under it. */
 uint64_t octo_directory_cluster(const struct octo_storage *storage, const char *directory,

@@ -26,6 +26,18 @@ bool octo_directory_owner(const struct octo_storage *storage, const char *direct
            octo_limits_decode(identity + 40, &owner->limits) == OCTO_ERR_OK;
 }
 
+bool octo_directory_commit(const struct octo_storage *storage, const char *directory,
+                           uint8_t bytes[OCTO_COMMIT_FILE_BYTES])
+{
+    struct octo_buffer out = {.capacity = OCTO_COMMIT_FILE_BYTES};
+    struct octo_path path;
+
+    out.bytes = bytes;
+    return storage->calls->read(storage->context, octo_path_in(&path, directory, "commit"), &out) ==
+               OCTO_ERR_OK &&
+           out.size == OCTO_COMMIT_FILE_BYTES;
+}
+
 /* The upper half of a restored cluster's identity depends only on the settings. */
 static uint64_t upper_half(uint64_t cluster_id)
 {

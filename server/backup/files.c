@@ -71,7 +71,8 @@ enum octo_err octo_path_publish(const struct octo_storage *storage, const char *
 
 static bool is_node_file(const char *name)
 {
-    static const char *const prefixes[] = {"identity", "vote", "main-", "recovery-", "snapshot-"};
+    static const char *const prefixes[] = {"identity",  "vote",      "main-",
+                                           "recovery-", "snapshot-", "commit"};
 
     for (uint32_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
         if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)

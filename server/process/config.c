@@ -91,6 +91,7 @@ void octo_server_config(const struct octo_shim_options *options,
     config->check_quorum = true;
     config->limits_from_log = true;
     config->gathers = true;
+    config->detects_rollback = true;
     config->batches_overlap = true;
 }
 

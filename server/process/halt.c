@@ -1,8 +1,8 @@
 #include "server/process/halt.h"
 
-#define REPLACE                                                                               \
-    "The other nodes go on without it. Do not format it under the same id: it has forgotten " \
-    "its votes. Bring its own directory back, or restore a backup on all nodes."
+#define REPLACE                                                                                \
+    "Replace the node: octoctl members remove, then add. Never initialize it again under the " \
+    "same id, and never start it on a copy of its directory: it would have forgotten its votes."
 
 static const struct {
     enum octo_err reason;
@@ -10,9 +10,8 @@ static const struct {
 } table[] = {
     {OCTO_ERR_UNFORMATTED,
      {"the directory holds no data of a node",
-      "If this node is new: octoctl init. If it has run "
-      "before, its data are gone or mounted elsewhere: look "
-      "for them first. " REPLACE,
+      "If this node is new: octoctl init. If it has run before, check that its volume is mounted. "
+      "Otherwise its data are gone. " REPLACE,
       false}},
     {OCTO_ERR_CLUSTER,
      {"the directory belongs to a node of another cluster",
@@ -57,6 +56,17 @@ static const struct {
     {OCTO_ERR_DAMAGED,
      {"both copies of acknowledged entries are damaged, and no mark says how many there were",
       "octo-wal explain DIRECTORY says what is lost. " REPLACE, false}},
+    {OCTO_ERR_ROLLED_BACK,
+     {"the node has lost entries that it acknowledged: its directory is an older copy, or was "
+      "initialized again",
+      REPLACE, false}},
+    {OCTO_ERR_COMMIT_CONFLICT,
+     {"the leader lacks committed entries, because another node was rolled back or initialized "
+      "again",
+      "Acknowledged writes are missing from the cluster, and this directory still has them: keep "
+      "it. Either restore all nodes from it (octoctl recover), or accept the loss and replace this "
+      "node (octoctl members remove, then add).",
+      false}},
     {OCTO_ERR_IO,
      {"the disk does not answer, or answers with errors",
       "Look at the kernel's log (dmesg) and at the disk's health (smartctl). The node tries again "

@@ -52,7 +52,9 @@ bool server_kernel_boot(struct octo_server *server)
     kernel->halted = OCTO_ERR_OK;
     kernel->booted = server->now;
     server_random(server, seed, sizeof seed);
-    struct octo_event event = {.kind = OCTO_EVENT_BOOT, .boot = {.seed = octo_get_u64(seed)}};
+    struct octo_event event = {
+        .kind = OCTO_EVENT_BOOT,
+        .boot = {.seed = octo_get_u64(seed), .commit = &server->commit_file.saved}};
     server_kernel_step(server, &event);
     return true;
 }
@@ -69,6 +71,8 @@ static void trace_follow(struct octo_server *server, const struct octo_trace *tr
         server->diagnostics.due = server->now;
     if (trace->kind == OCTO_TRACE_SNAPSHOT_FAILED)
         admin_snapshots_failed(&server->admin.snapshots, (enum octo_err) - (int)trace->words[1]);
+    if (trace->kind == OCTO_TRACE_COMMIT)
+        server->commit_file.commit_term = trace->words[2];
     /* A replaced entry may bring other members under the same index. */
     if (trace->kind == OCTO_TRACE_READY || trace->kind == OCTO_TRACE_MEMBERS ||
         trace->kind == OCTO_TRACE_TRUNCATE || trace->kind == OCTO_TRACE_SNAPSHOT_INSTALLED)
@@ -140,6 +144,8 @@ void server_disk_done(struct octo_server *server, const struct octo_event *compl
     octo_assert(server->kernel.disk_pending > 0);
     server->kernel.disk_pending--;
     server->diagnostics.disk_active = server->now;
+    if (commit_file_completed(server, &event))
+        return;
     octo_meter_completed(&server->meter, server->now, event.disk.id, event.disk.result);
     server_kernel_step(server, &event);
 }

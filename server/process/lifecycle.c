@@ -51,6 +51,7 @@ static enum octo_err boot(struct octo_server *server, const struct octo_server_e
         (void)snprintf(why, OCTO_SHIM_WHY_BYTES, "the kernel does not take this configuration");
         return OCTO_ERR_RANGE;
     }
+    commit_file_load(server, event->opened.commit);
     if (server_kernel_boot(server))
         return OCTO_ERR_OK;
     (void)snprintf(why, OCTO_SHIM_WHY_BYTES, "the system has no %zu MiB of memory for the node",
@@ -206,6 +207,7 @@ static void stop_continue(struct octo_server *server, bool host_busy)
             hands_over(server) || server_admin_forward_deadline(server) != OCTO_NEVER)
             return;
         server_peers_close(server);
+        commit_file_flush(server);
         if (server->kernel.disk_pending > 0)
             return;
     }
@@ -219,7 +221,7 @@ void server_lifecycle_turn(struct octo_server *server, bool host_busy)
 
     if (life->stopping)
         stop_continue(server, host_busy);
-    else if (life->opening || !life->started)
+    else if (life->opening || !life->started || commit_file_halt_unsaved(server))
         return;
     else if (server->kernel.halted != OCTO_ERR_OK && life->restart_at == OCTO_NEVER)
         halted(server);

@@ -53,6 +53,12 @@ static const struct {
     {OCTO_TRACE_SNAPSHOT_SAVED, OCTO_SHIM_INFO, ""},
     {OCTO_TRACE_SNAPSHOT_FAILED, OCTO_SHIM_WARNING, ""},
     {OCTO_TRACE_SNAPSHOT_INSTALLED, OCTO_SHIM_INFO, ""},
+    {OCTO_TRACE_ROLLED_BACK, OCTO_SHIM_ERROR,
+     " why=\"the node has lost entries that it acknowledged: its directory is an older copy, or "
+     "was "
+     "initialized again\" do=\"Remove the node, and add it again with an empty directory.\""},
+    {OCTO_TRACE_COMMIT_CONFLICT, OCTO_SHIM_ERROR,
+     " why=\"the leader's log lacks entries that this node knows to be committed\""},
     {OCTO_TRACE_SLOW_APPLY, OCTO_SHIM_WARNING,
      " do=\"Split the command, or raise election-timeout: the node is silent while it applies.\""},
 };

@@ -10,6 +10,7 @@
 #include "server/peers/names.h"
 #include "server/peers/port.h"
 #include "server/process/diagnostics.h"
+#include "server/process/commit_file.h"
 #include "server/server.h"
 
 /* This is the kernel's present incarnation. */
@@ -55,6 +56,7 @@ struct octo_server {
 
     struct server_lifecycle life;
     struct server_kernel kernel;
+    struct server_commit_file commit_file;
     struct octo_gateway *gateway;
     octo_time_ns gateway_due;
     uint32_t leader_guess; /* This slot is asked for the leader while the kernel cannot know it. */

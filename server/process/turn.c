@@ -90,6 +90,7 @@ bool server_turn(struct octo_server *server, bool host_busy)
     if (server->gateway_due == OCTO_NEVER)
         server->gateway_due = octo_gateway_deadline(server->gateway, server->now);
     server_diagnostics_turn(server);
+    commit_file_turn(server);
     server_lifecycle_turn(server, host_busy);
     return again;
 }
@@ -102,6 +103,7 @@ octo_time_ns server_deadline(const struct octo_server *server)
         due = octo_min_u64(due, server->kernel.deadline);
     if (server->setup.redis)
         due = octo_min_u64(due, server->redis.sweep_at);
+    due = octo_min_u64(due, commit_file_deadline(server));
     due = octo_min_u64(due, server_peers_deadline(server));
     due = octo_min_u64(due, server_diagnostics_deadline(server));
     due = octo_min_u64(due, server_port_deadline(server));

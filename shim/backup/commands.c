@@ -56,6 +56,13 @@ bool octo_owner_of(const char *directory, struct octo_owner *owner)
     return octo_directory_owner(octo_system_storage(&system, NULL, 0), directory, owner);
 }
 
+bool octo_commit_file_of(const char *directory, uint8_t bytes[OCTO_COMMIT_FILE_BYTES])
+{
+    struct octo_system_storage system;
+
+    return octo_directory_commit(octo_system_storage(&system, NULL, 0), directory, bytes);
+}
+
 uint64_t octo_cluster_of(const char *directory, uint64_t cluster_id)
 {
     struct octo_system_storage system;

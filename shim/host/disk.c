@@ -69,6 +69,8 @@ void octo_host_disk_open(struct octo_host *host, struct octo_server_event *opene
     }
     opened->opened.identified = octo_owner_of(directory, &owner);
     opened->opened.founders = owner.nodes;
+    if (octo_commit_file_of(directory, host->commit_file))
+        opened->opened.commit = host->commit_file;
     host->disk_poll = calloc(1, sizeof *host->disk_poll);
     octo_assert(host->disk_poll != NULL);
     const int error =

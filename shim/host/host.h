@@ -34,7 +34,8 @@ struct octo_host {
     _Atomic octo_node_id peers[OCTO_NODES_MAX];
 
     struct octo_posixdisk *disk;
-    uv_poll_t *disk_poll; /* It frees itself when it is closed. */
+    uv_poll_t *disk_poll;                        /* It frees itself when it is closed. */
+    uint8_t commit_file[OCTO_COMMIT_FILE_BYTES]; /* The event OPENED points to this. */
     uint32_t disk_pending;
     struct octo_sockets sockets;
     struct octo_look_up *look_ups;

@@ -170,6 +170,7 @@ void damage_inject(struct octo_world *world, const struct octo_plan_line *line)
         world->engine->storage->rot_inject(world, line);
 }
 
+/* A rollback uses the same budget as the loss of a disk, and may leave nothing of it. */
 bool damage_possible(const struct octo_world *world, enum octo_fault kind)
 {
     uint32_t any = 0;
@@ -179,7 +180,7 @@ bool damage_possible(const struct octo_world *world, enum octo_fault kind)
         if (world->schedule.lived[id] < WINDOWS_ENOUGH)
             continue;
         any++;
-        impaired += ledger_impaired(world, id);
+        impaired += ledger_impaired(world, id) && world->faults[OCTO_FAULT_OPERATOR_ROLLBACK] == 0;
     }
     if (kind == OCTO_FAULT_DISK_ROT || kind == OCTO_FAULT_DISK_UNREADABLE)
         return any >= 1;

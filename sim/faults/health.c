@@ -38,7 +38,7 @@ static bool harmless(enum octo_fault fault)
            fault == OCTO_FAULT_CLOCK_DRIFT || fault == OCTO_FAULT_CLIENT_CRASH ||
            fault == OCTO_FAULT_CLIENT_DUPLICATE ||
            (fault >= OCTO_FAULT_PARTITION_SYMMETRIC && fault <= OCTO_FAULT_PARTITION_CLIENTS) ||
-           (fault >= OCTO_FAULT_OPERATOR_GROW && fault <= OCTO_FAULT_OPERATOR_MISTAKE);
+           (fault >= OCTO_FAULT_OPERATOR_GROW && fault <= OCTO_FAULT_OPERATOR_ROLLBACK);
 }
 
 void health_fault(struct octo_world *world, enum octo_fault fault, octo_node_id a, octo_node_id b,

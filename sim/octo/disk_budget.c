@@ -49,6 +49,7 @@ bool budget_allows(const struct octo_world *world, octo_node_id id, struct octo_
         return ledger_impaired(world, id) && !lies_in(world, id, OCTO_FILE_VOTE);
     case OCTO_FILE_NONE:
     case OCTO_FILE_IDENTITY:
+    case OCTO_FILE_COMMIT:
         break;
     }
     return false;

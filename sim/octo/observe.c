@@ -93,6 +93,21 @@ __attribute__((noinline)) static void repairs_judge(struct octo_world *world, oc
     }
 }
 
+/* Within the fault budget, only a node whose disk counts as lost can have been rolled back. */
+static void rollback_judge(struct octo_world *world, octo_node_id id,
+                           const struct octo_trace *trace)
+{
+    const octo_node_id node =
+        octo_oracles_node(replicas_of(world)->oracles, (octo_node_id)trace->words[0]);
+
+    if (world->options.unbounded ||
+        (trace->kind == OCTO_TRACE_ROLLED_BACK && (world->ledger.out >> node & 1) != 0))
+        return;
+    world_break(world, OCTO_PROPERTY_LIVENESS, "n%u accuses n%u wrongly: %s", id, node,
+                octo_trace_text((enum octo_trace_kind)trace->kind));
+    world->over = true;
+}
+
 void replica_traced(struct octo_world *world, octo_node_id id, const struct octo_trace *trace)
 {
     struct octo_host_node *const host = &world->hosts[id];
@@ -106,6 +121,8 @@ void replica_traced(struct octo_world *world, octo_node_id id, const struct octo
         crash_elected(world, id, trace->words[2]);
     } else if (trace->kind == OCTO_TRACE_TRUNCATE) {
         crash_truncated(world, id, trace->words[0]);
+    } else if (trace->kind == OCTO_TRACE_ROLLED_BACK || trace->kind == OCTO_TRACE_COMMIT_CONFLICT) {
+        rollback_judge(world, id, trace);
     }
 }
 

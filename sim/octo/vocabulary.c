@@ -23,13 +23,16 @@ const char *vocabulary_file(uint32_t kind)
 const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
 {
     static const char *const settings[DETAILS_NAMED] = {
-        NULL,           "encrypted",       "batching",           "host-names",
-        "password",     "follower-reads",  "priorities",         "idle-timeout",
-        "few-clients",  "few-forwards",    "few-sessions",       "little-memory",
-        "short-queues", "short-pipelines", "obsolete-addresses", "lanes"};
+        NULL,           "encrypted",       "batching",
+        "host-names",   "password",        "follower-reads",
+        "priorities",   "idle-timeout",    "few-clients",
+        "few-forwards", "few-sessions",    "little-memory",
+        "short-queues", "short-pipelines", "obsolete-addresses",
+        "lanes",        "short-sessions",  "full-together"};
     static const char *const actions[DETAILS_NAMED] = {NULL, "query", "mistake", "without-faults"};
     static const char *const client[DETAILS_NAMED] = {
-        NULL, "habits", "greeting", "extra-commands", "leaves", "stale-read", "stays"};
+        NULL,     "habits",     "greeting", "extra-commands",
+        "leaves", "stale-read", "stays",    "long-result"};
 
     if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_INTRUDER)
         return "intruder";
@@ -48,7 +51,7 @@ const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
 static struct plan_form operator_form(uint8_t detail)
 {
     static const char *const words[] = {
-        "grow shrink replace transfer restart backup restore recover", "status snapshot",
+        "grow shrink replace transfer restart backup restore recover rollback", "status snapshot",
         "hang-up add duplicate member transfer malformed flood"};
 
     if (detail >= sizeof words / sizeof *words)

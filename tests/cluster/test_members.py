@@ -137,6 +137,65 @@ class Members(unittest.TestCase):
         cluster.leader()
         self.shows(1, 2, 4)
 
+    def halts(self, node, why):
+        """The node halts, and halts again after a restart."""
+        for count in (1, 2):
+            self.cluster.start(node)
+            self.assertEqual(self.cluster.processes.pop(node).wait(60), 1)
+            self.assertEqual(len(re.findall(f"halted .*{why}", self.cluster.log(node))), count)
+
+    def write(self, *keys):
+        with self.cluster.client(self.cluster.leader()) as client:
+            for key in keys:
+                self.cluster.wait(lambda: client("SET", key, "v"), "a write")
+
+    def test_a_rolled_back_node_halts_and_is_replaced(self):
+        cluster = self.begin()
+        cluster.end(3, signal.SIGTERM)
+        shutil.copytree(self.place(3), self.path / "older")
+        leader = cluster.leader()
+        cluster.start(3)
+        self.write("k")
+        commit = cluster.status(leader)["commit"]
+        cluster.wait(lambda: cluster.status(leader)["nodes"][2]["match"] >= commit, "an acknowledgement")
+        cluster.end(3)
+        shutil.rmtree(self.place(3))
+        (self.path / "older").rename(self.place(3))
+        self.halts(3, "older copy")
+        self.assertIn("rolled-back node=3", cluster.log(leader))
+        row = cluster.status(leader)["nodes"][2]
+        self.assertEqual((row["match"], row["rolled_back"]), (0, True))
+        self.at_leader("members", "remove", 3)
+        self.same_machine(4, 3)
+        self.join(4, knows=1)
+        self.shows(1, 2, 4)
+
+    def test_committed_entries_are_not_dropped(self):
+        cluster = self.begin()
+        cluster.end(3, signal.SIGTERM)
+        self.write("a", "b", "kept")
+        commit = cluster.status(cluster.leader())["commit"]
+        cluster.wait(lambda: cluster.status(1)["commit"] >= commit, "the commit at node 1")
+        cluster.end(2)
+        term = cluster.status(1)["term"]
+        cluster.end(1, signal.SIGTERM)
+        shutil.rmtree(self.place(2))
+        cluster.control("init", "--config", cluster.config(2))
+        (self.place(3) / "commit").write_bytes(b"damaged" * 10)
+        cluster.start(2, 3)
+        # Node 1 would depose a leader of a term below its own.
+        while cluster.status(cluster.leader())["term"] <= term:
+            self.at_leader("transfer")
+        self.halts(1, "lacks committed entries")
+        cluster.stop()
+        cluster.control("recover", self.place(1), "-o", self.path / "kept")
+        for node in (1, 2, 3):
+            shutil.rmtree(self.place(node))
+            cluster.control("restore", "--config", cluster.config(node), self.path / "kept")
+        cluster.start(1, 2, 3)
+        with cluster.client(cluster.leader()) as client:
+            self.assertEqual(cluster.wait(lambda: client("GET", "kept"), "a read"), b"v")
+
     def test_three_five_seven_three(self):
         cluster = self.begin()
         with self.load(2):

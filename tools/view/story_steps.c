@@ -155,6 +155,7 @@ static const struct form forms[] = {
     {"operator-backup", NULL, STEP_OPERATOR, NULL, NULL, "the operator takes a backup"},
     {"operator-restore", NULL, STEP_OPERATOR, NULL, NULL, "the operator restores a backup"},
     {"operator-recover", NULL, STEP_OPERATOR, NULL, NULL, "the operator recovers from the remaining nodes"},
+    {"operator-rollback", NULL, STEP_OPERATOR, NULL, NULL, "the operator starts a node on an older directory"},
     {"operator-mistake", NULL, STEP_OPERATOR, NULL, NULL, "the operator makes a mistake"},
     {"partition-flapping", NULL, STEP_PARTITION, NULL, NULL, "{Cut}, on and off{Until}"},
     {"partition-", NULL, STEP_PARTITION, NULL, NULL, "{Cut}{Until}"},

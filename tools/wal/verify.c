@@ -90,6 +90,7 @@ static const char *entry_text(const struct survey *survey, const struct file_ent
         return segment_text(survey, entry);
     case OCTO_FILE_SNAPSHOT:
         return snapshot_text(survey, entry->number);
+    case OCTO_FILE_COMMIT:
     case OCTO_FILE_NONE:
         break;
     }

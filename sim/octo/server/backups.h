@@ -19,6 +19,12 @@ void backups_while_down(struct octo_world *world, octo_node_id machine);
 /* backups_erase empties the directory of a machine that is down. */
 void backups_erase(struct octo_world *world, octo_node_id machine);
 
+/* backups_copy_take copies the durable image of a machine's directory. backups_copy_end replaces
+ * the directory of a machine that is down with that copy, unless `machine` is 0, and discards the
+ * copy. No command may run in between. */
+void backups_copy_take(struct octo_world *world, octo_node_id machine);
+void backups_copy_end(struct octo_world *world, octo_node_id machine);
+
 /* backups_take makes a backup of a machine. `least` is the node's answer to "snapshot", or 0 if the
  * node is stopped. backups_recover makes one from a set of stopped machines. They return false if
  * the command has failed, which it may do only on a damaged or empty disk. */

@@ -42,7 +42,8 @@ static bool may_pass(enum octo_err halt)
 static bool needs_operator(enum octo_err halt)
 {
     return halt == OCTO_ERR_UNFORMATTED || halt == OCTO_ERR_CLUSTER || halt == OCTO_ERR_IDENTITY ||
-           halt == OCTO_ERR_VOTE_UNKNOWN || halt == OCTO_ERR_DAMAGED;
+           halt == OCTO_ERR_VOTE_UNKNOWN || halt == OCTO_ERR_DAMAGED ||
+           halt == OCTO_ERR_ROLLED_BACK;
 }
 
 void contract_kernel_stepped(struct machine *machine, const struct octo_event *event,
@@ -132,8 +133,9 @@ static void restart_judge(struct machine *machine)
     const struct process *const process = &machine->process;
     struct contract *const contract = &machine->process.contract;
 
-    if (contract->halt == OCTO_ERR_OK || process->disk_busy > 0 ||
-        replicas_of(machine->world)->nodes[machine->id].node != NULL ||
+    /* A node that was rolled back exits only when its disk has recorded that. */
+    if (contract->halt == OCTO_ERR_OK || contract->halt == OCTO_ERR_ROLLED_BACK ||
+        process->disk_busy > 0 || replicas_of(machine->world)->nodes[machine->id].node != NULL ||
         machine->opened.due != OCTO_NEVER || machine->listened.due != OCTO_NEVER)
         return;
     if (contract->restartable == 0)

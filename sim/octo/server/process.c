@@ -64,7 +64,9 @@ static void on_opened(struct octo_world *world, void *context)
         .opened = {.status = process->open_failed ? OCTO_ERR_IO : OCTO_ERR_OK,
                    .why = process->open_failed ? "the directory cannot be opened" : "",
                    .identified = true,
-                   .founders = process->settings.founders},
+                   .founders = process->settings.founders,
+                   .commit = octo_simdisk_durable_sector(
+                       machine->host->disk, (struct octo_file){.kind = OCTO_FILE_COMMIT}, 0)},
     };
 
     if (machine_defers(machine, &machine->opened))
@@ -232,7 +234,10 @@ static void kernel_step(void *context, struct octo_node *node, struct octo_event
 
     if (event->kind == OCTO_EVENT_BOOT)
         event->boot.format = !machine->host->formatted;
-    replica_kernel_step(machine->host, node, event, effects);
+    if (machine->rollback.active)
+        rollback_kernel_step(machine->world, machine->id, node, event, effects);
+    else
+        replica_kernel_step(machine->host, node, event, effects);
     step_leave_if_ended(machine);
     contract_kernel_stepped(machine, event, effects);
     OBSERVERS_NOTIFY(machine->world, kernel_stepped, machine->id, event, effects);

@@ -17,6 +17,7 @@
 
 #include "sim/octo/replicas.h"
 #include "sim/octo/server/heap.h"
+#include "sim/octo/server/rollback.h"
 #include "sim/octo/server/socket.h"
 
 #define ITEM_TIMER             OCTO_ITEM_ENGINE /* The token is the offset of a timer in the world. */
@@ -111,6 +112,7 @@ struct machine {
     struct machine_settings settings;
     struct heap heap;
     struct process process;
+    struct rollback rollback;
     struct connection **connections; /* The index is the number of a connection. */
     uint32_t connection_capacity;
     enum order order;     /* The operator's latest order takes effect when `ordered` fires. */

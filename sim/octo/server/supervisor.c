@@ -149,7 +149,7 @@ void supervisor_start(struct octo_world *world, octo_node_id id)
     terminate_draw(machine);
     if (machine->host->formatted)
         backups_while_down(world, id);
-    else
+    else if (!machine->rollback.active)
         backups_init(world, id);
     process_begin(machine);
 }
@@ -171,6 +171,8 @@ void supervisor_exited(struct machine *machine)
 
     if (status == OCTO_EXIT_STOPPED && !world_calm(world))
         pause = machine->down_ns;
+    if (status == OCTO_EXIT_HALTED && machine->rollback.active)
+        machine->rollback.halt = machine->process.exit.exit.reason;
     contract_exited(machine);
     if (world->over)
         return;

@@ -119,8 +119,8 @@ static enum octo_err on_list(void *context, const char *directory,
     uint32_t numbers[LISTED_MAX];
     char name[PATH_BYTES];
 
-    for (uint32_t i = 0; place.disk != NULL && i < OCTO_FILE_SNAPSHOT; i++) {
-        place.file.kind = (uint8_t)(1 + (backups->bits % 5 + i) % OCTO_FILE_SNAPSHOT);
+    for (uint32_t i = 0; place.disk != NULL && i < OCTO_FILE_COMMIT; i++) {
+        place.file.kind = (uint8_t)(1 + (backups->bits % OCTO_FILE_COMMIT + i) % OCTO_FILE_COMMIT);
         const uint32_t count = files_list(backups, &place, numbers);
         for (uint32_t at = 0; at < count; at++) {
             place.file.number = numbers[backups->bits % 2 == 0 ? at : count - 1 - at];

@@ -18,7 +18,7 @@ void files_name(char name[PATH_BYTES], struct octo_file file)
 {
     const char *kind = octo_file_kind_text((enum octo_file_kind)file.kind);
 
-    if (file.number == 0 && file.kind <= OCTO_FILE_VOTE)
+    if (file.number == 0 && (file.kind <= OCTO_FILE_VOTE || file.kind == OCTO_FILE_COMMIT))
         (void)snprintf(name, PATH_BYTES, "%s", kind);
     else
         (void)snprintf(name, PATH_BYTES, "%s-%010u", kind, file.number);
@@ -30,7 +30,7 @@ static struct octo_file name_read(const char *name)
     struct octo_file file = {.number = dash != NULL ? (uint32_t)strtoul(dash + 1, NULL, 10) : 0};
     char written[PATH_BYTES];
 
-    for (file.kind = OCTO_FILE_IDENTITY; file.kind <= OCTO_FILE_SNAPSHOT; file.kind++) {
+    for (file.kind = OCTO_FILE_IDENTITY; file.kind <= OCTO_FILE_COMMIT; file.kind++) {
         files_name(written, file);
         if (strcmp(written, name) == 0)
             return file;
@@ -151,7 +151,7 @@ uint32_t files_count(struct backups *backups, octo_node_id machine)
     uint32_t numbers[LISTED_MAX];
     uint32_t count = 0;
 
-    for (place.file.kind = OCTO_FILE_IDENTITY; place.file.kind <= OCTO_FILE_SNAPSHOT;
+    for (place.file.kind = OCTO_FILE_IDENTITY; place.file.kind <= OCTO_FILE_COMMIT;
          place.file.kind++)
         count += files_list(backups, &place, numbers);
     return count;
@@ -255,6 +255,7 @@ void files_wipe(struct backups *backups, octo_node_id machine)
     char directory[PATH_BYTES];
 
     octo_simdisk_wipe(place.disk, &place.host);
+    machine_of(backups->world, machine)->rollback = (struct rollback){.active = false};
     (void)files_directory(directory, machine);
     for (struct plain_file *file = backups->files; file < backups->files + PLAIN_FILES_MAX; file++)
         if (files_name_in(file, directory) != NULL)

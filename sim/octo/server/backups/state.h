@@ -4,6 +4,7 @@
  *     calls.c      the table of host functions
  *     commands.c   runs a command with faults; init
  *     take.c       backup and recover
+ *     copy.c       copies a whole directory, and puts it back
  *     restore.c    chooses the new cluster, restores it, and begins a new history
  *
  * Machine n has the directory "/nN", which is a mount point. The files of a kernel lie on simulated
@@ -52,6 +53,7 @@ struct backups {
     struct pool pool;
     struct plain_file files[PLAIN_FILES_MAX];
     struct octo_simdisk *scratch;    /* This holds the copy of a stopped node. */
+    bool copied;                     /* It is in use for backups_copy_take. */
     uint64_t cluster_id;             /* The configuration files say this. */
     uint32_t down_takes;             /* This counts the backups of backups_while_down. */
     uint64_t draws;                  /* This counts the random numbers of all commands. */

@@ -333,7 +333,7 @@ void backups_while_down(struct octo_world *world, octo_node_id machine)
 
     if (!world->drawing.on[OCTO_FAULT_OPERATOR_BACKUP] || world->machine != &octo_machine_kv ||
         !operator_on_duty(world) || (world->ledger.out >> machine & 1) != 0 ||
-        backups_of(world)->down_takes == DOWN_TAKES_MAX ||
+        backups_of(world)->down_takes == DOWN_TAKES_MAX || backups_of(world)->copied ||
         !world_chance(world, &key, DOWN_PPM, false, &bits))
         return;
     struct backups *backups = backups_of(world);

@@ -14,7 +14,7 @@
 #define FAULTLESS_PPM 600000u /* This share of the runs without faults has an operator. */
 
 #define KIND_FIRST OCTO_FAULT_OPERATOR_GROW
-#define KIND_LAST  OCTO_FAULT_OPERATOR_MISTAKE
+#define KIND_LAST  OCTO_FAULT_OPERATOR_ROLLBACK
 
 enum { CHOICE_KIND = 300, CHOICE_MACHINE, CHOICE_DELAY };
 enum { TIMER_WINDOW = 0x6f700001, TIMER_WORK };
@@ -29,6 +29,7 @@ static const struct {
     {OCTO_FAULT_OPERATOR_REPLACE, 16}, {OCTO_FAULT_OPERATOR_TRANSFER, 8},
     {OCTO_FAULT_OPERATOR_RESTART, 4},  {OCTO_FAULT_OPERATOR_BACKUP, 4},
     {OCTO_FAULT_OPERATOR_RESTORE, 1},  {OCTO_FAULT_OPERATOR_RECOVER, 1},
+    {OCTO_FAULT_OPERATOR_ROLLBACK, 5},
 };
 
 #define PROCEDURE_COUNT (sizeof procedures / sizeof *procedures)
@@ -89,6 +90,8 @@ static bool allowed(const struct octo_world *world, enum octo_fault kind)
 {
     if (kind == OCTO_FAULT_OPERATOR_RESTART)
         return !world->stage.begun;
+    if (kind == OCTO_FAULT_OPERATOR_ROLLBACK)
+        return !world->stage.drawn;
     return (kind != OCTO_FAULT_OPERATOR_RESTORE && kind != OCTO_FAULT_OPERATOR_RECOVER) ||
            (!world->stage.drawn && world->machine == &octo_machine_kv);
 }

@@ -267,6 +267,30 @@ static void recover_plan(struct octo_world *world, struct procedure *procedure)
     step(procedure, STEP_RESTORE, 0);
 }
 
+/* A follower is started on an older directory, halts, and is replaced if there is a spare. */
+static void rollback_plan(struct octo_world *world, struct procedure *procedure)
+{
+    const uint32_t followers =
+        machines_members(world) & ~world->ledger.out & ~(1u << replicas_leader(world));
+    const uint32_t impaired = followers & world->ledger.impaired;
+    const octo_node_id old = pick(procedure, CHOICE_MACHINE, impaired != 0 ? impaired : followers);
+    const octo_node_id spare = pick(procedure, CHOICE_SPARE, machines_spare(world));
+
+    if (old == 0 || !machines_survive(world, 0, 0, 1u << old))
+        return;
+    step(procedure, STEP_COPY, old);
+    step(procedure, STEP_PAUSE, 0);
+    step(procedure, one_in(procedure, CHOICE_VARIANT, 2) ? STEP_STOP : STEP_KILL, old);
+    step(procedure, STEP_ROLL_BACK, old);
+    step(procedure, STEP_AWAIT_HALT, old);
+    if (spare == 0)
+        return;
+    procedure->newcomer = newcomer_of(world, spare);
+    step(procedure, STEP_REMOVE, old);
+    step(procedure, STEP_STOP, old);
+    join_plan(world, procedure, spare, 0);
+}
+
 void procedure_plan(struct octo_world *world, struct procedure *procedure)
 {
     static void (*const plans[])(struct octo_world *, struct procedure *) = {
@@ -278,6 +302,7 @@ void procedure_plan(struct octo_world *world, struct procedure *procedure)
         [OCTO_FAULT_OPERATOR_BACKUP] = backup_plan,
         [OCTO_FAULT_OPERATOR_RESTORE] = restore_plan,
         [OCTO_FAULT_OPERATOR_RECOVER] = recover_plan,
+        [OCTO_FAULT_OPERATOR_ROLLBACK] = rollback_plan,
     };
 
     plans[procedure->kind](world, procedure);

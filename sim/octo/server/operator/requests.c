@@ -136,7 +136,7 @@ bool request_send(struct octo_world *world, const struct command *command)
     static const struct socket_handler handler = {on_connected, on_received, on_closed};
     const octo_node_id machine = command->machine;
 
-    if (machine == 0 || cluster_server(world, machine) == NULL)
+    if (machine == 0 || cluster_server(world, machine) == NULL || rollback_active(world, machine))
         return false;
     struct request made = {.next = operator_of(world)->processes[machine].requests,
                            .command = *command,

@@ -21,6 +21,7 @@
 
 #include "sim/octo/replicas.h"
 #include "sim/octo/server/cluster.h"
+#include "sim/octo/server/rollback.h"
 
 #define OPERATOR_POLL_NS     (20 * OCTO_MS) /* The operator looks this often while it waits. */
 #define OPERATOR_STEPS_MAX   (5u * OCTO_SIM_NODES_MAX + 8u)
@@ -144,7 +145,10 @@ struct request {
     S(PAUSE, "pause")                                                                            \
     S(BACKUP, "backup")                                                                          \
     S(RECOVER, "recover") /* make a backup from the disks of the survivors */                    \
-    S(RESTORE, "restore")
+    S(RESTORE, "restore")                                                                        \
+    S(COPY, "copy the directory")                                                                \
+    S(ROLL_BACK, "roll back") /* start the machine on that copy, or initialize it again */       \
+    S(AWAIT_HALT, "await the halt")
 
 enum step_kind {
 #define STEP_ENUM(name, text) STEP_##name,
@@ -190,7 +194,7 @@ struct process_watch {
     /* While it stops, its kernel leads, is handing over, or has given the result of that. */
     bool leads, hands_over, handed_over;
     octo_time_ns hand_over_clock; /* It may ask for the next hand-over at this time, or later. */
-    octo_node_id suspect; /* The peer table has been wrong about this node since a time. */
+    octo_node_id suspect;         /* The peer table has been wrong about this node since a time. */
     octo_time_ns suspect_since;
 };
 

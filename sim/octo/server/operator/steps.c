@@ -17,7 +17,8 @@ enum {
     CHOICE_PAUSE,
     CHOICE_COMMAND,
     CHOICE_STRAY,
-    CHOICE_VIA
+    CHOICE_VIA,
+    CHOICE_INITIALIZED
 };
 
 enum progress {
@@ -286,6 +287,43 @@ static enum progress restore(struct octo_world *world, const struct procedure *p
     return PROGRESS_DONE;
 }
 
+/* ---- Rollbacks ------------------------------------------------------------------------------- */
+
+static bool initializes(const struct procedure *procedure)
+{
+    return operator_bits(procedure->bits, CHOICE_INITIALIZED) % 3 == 0;
+}
+
+static enum progress roll_back(struct octo_world *world, struct procedure *procedure,
+                               octo_node_id machine)
+{
+    if ((world->ledger.out >> machine & 1) != 0 || !machines_survive(world, 0, 0, 1u << machine) ||
+        !rollback_begin(world, machine, initializes(procedure))) {
+        rollback_cancel(world);
+        return PROGRESS_ABANDONED;
+    }
+    start(world, procedure, 1u << machine);
+    return PROGRESS_DONE;
+}
+
+/* The node has to halt again after a restart. If the witness is lost, the node is taken away. */
+static enum progress halt_await(struct octo_world *world, struct procedure *procedure,
+                                octo_node_id machine)
+{
+    const bool taken = (procedure->held >> machine & 1) != 0;
+
+    if (!taken && rollback_halted(world, machine)) {
+        if (procedure->tries++ == 0)
+            cluster_start(world, machine);
+        return procedure->tries > 1 ? PROGRESS_DONE : PROGRESS_WAITS;
+    }
+    if ((!taken && rollback_witnessed(world, machine)) ||
+        kill_machine(world, procedure, machine) == PROGRESS_WAITS)
+        return PROGRESS_WAITS;
+    rollback_abandon(world, machine);
+    return PROGRESS_DONE;
+}
+
 /* ---- The procedure --------------------------------------------------------------------------- */
 
 static enum progress step_run(struct octo_world *world, struct procedure *procedure,
@@ -344,6 +382,13 @@ static enum progress step_run(struct octo_world *world, struct procedure *proced
                    : PROGRESS_ABANDONED;
     case STEP_RESTORE:
         return restore(world, procedure);
+    case STEP_COPY:
+        return rollback_copy(world, machine, initializes(procedure)) ? PROGRESS_DONE
+                                                                     : PROGRESS_ABANDONED;
+    case STEP_ROLL_BACK:
+        return roll_back(world, procedure, machine);
+    case STEP_AWAIT_HALT:
+        return halt_await(world, procedure, machine);
     case STEP_COUNT:
         break;
     }
@@ -414,10 +459,10 @@ void procedure_continue(struct octo_world *world)
         step_begin(world, procedure);
         if (procedure_runs(procedure))
             continue;
-        if (progress == PROGRESS_DONE)
-            record_fault(world, procedure->kind, 0, 0, procedure->window);
-        else
+        if (progress != PROGRESS_DONE)
             text_request(world, 0, "operator", "abandons %s", octo_fault_text(procedure->kind));
+        else if (procedure->kind != OCTO_FAULT_OPERATOR_ROLLBACK) /* That counts as it happens. */
+            record_fault(world, procedure->kind, 0, 0, procedure->window);
         start(world, procedure, procedure->held & machines_members(world));
         procedure->held = 0;
     }

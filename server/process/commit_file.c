@@ -1,0 +1,173 @@
+#include "server/process/state.h"
+
+#define OPERATION_ID (1ull << 63) /* The kernel's operations never have this bit. */
+
+static bool halt_lasts(enum octo_err halt)
+{
+    return halt == OCTO_ERR_ROLLED_BACK || halt == OCTO_ERR_COMMIT_CONFLICT;
+}
+
+/* ---- The format ------------------------------------------------------------------------------ */
+
+static uint64_t checksum(const struct octo_config *config, const uint8_t *bytes)
+{
+    const uint64_t seed =
+        octo_format_seed(config->cluster_id, config->node_id, OCTO_FILE_COMMIT, 0);
+
+    return octo_hash(bytes + 16, OCTO_COMMIT_FILE_BYTES - 16, seed ^ octo_get_u64(bytes));
+}
+
+static void encode(const struct octo_config *config, const struct octo_commit_record *record,
+                   uint8_t *bytes)
+{
+    octo_put_u32(bytes, OCTO_COMMIT_FILE_MAGIC);
+    octo_put_u32(bytes + 4, OCTO_COMMIT_FILE_VERSION);
+    octo_put_u64(bytes + 16, record->index);
+    octo_put_u64(bytes + 24, record->chain);
+    octo_put_u64(bytes + 32, record->term);
+    octo_put_u64(bytes + 40, (uint64_t) - (int64_t)record->halt);
+    octo_put_u64(bytes + 8, checksum(config, bytes));
+}
+
+void commit_file_load(struct octo_server *server, const uint8_t *bytes)
+{
+    struct server_commit_file *file = &server->commit_file;
+
+    octo_assert(file->doing == OCTO_DISK_NONE);
+    *file = (struct server_commit_file){.operations = 0};
+    if (bytes == NULL || octo_get_u32(bytes) != OCTO_COMMIT_FILE_MAGIC ||
+        octo_get_u32(bytes + 4) != OCTO_COMMIT_FILE_VERSION ||
+        octo_get_u64(bytes + 8) != checksum(&server->kernel.config, bytes))
+        return;
+    const enum octo_err halt = (enum octo_err) - (int)octo_get_u16(bytes + 40);
+    file->saved = (struct octo_commit_record){.index = octo_get_u64(bytes + 16),
+                                              .chain = octo_get_u64(bytes + 24),
+                                              .term = octo_get_u64(bytes + 32),
+                                              .halt = halt_lasts(halt) ? halt : OCTO_ERR_OK};
+}
+
+/* ---- When to save ---------------------------------------------------------------------------- */
+
+bool commit_file_halt_unsaved(const struct octo_server *server)
+{
+    return halt_lasts(server->kernel.halted) && server->commit_file.saved.halt == OCTO_ERR_OK;
+}
+
+/* The next boot ignores a record whose entry it does not find. A shutdown completes all writes. */
+static octo_index index_to_save(const struct octo_server *server)
+{
+    const struct octo_node_view *view = &server->kernel.view;
+
+    return server->life.stopping ? view->commit : octo_min_u64(view->commit, view->durable);
+}
+
+/* A halt is saved with a sync of the directory. That waits for the kernel's operations, because a
+ * failed sync would also drop the names that they make. */
+static bool save_wanted(const struct octo_server *server)
+{
+    const struct server_commit_file *file = &server->commit_file;
+
+    if (file->doing != OCTO_DISK_NONE)
+        return false;
+    if (commit_file_halt_unsaved(server))
+        return server->kernel.disk_pending == 0;
+    return server_kernel_runs(server) && file->commit_term != 0 &&
+           index_to_save(server) > file->saved.index &&
+           index_to_save(server) >= server->kernel.view.base;
+}
+
+octo_time_ns commit_file_deadline(const struct octo_server *server)
+{
+    return save_wanted(server) ? server->commit_file.save_at : OCTO_NEVER;
+}
+
+/* ---- Saving ---------------------------------------------------------------------------------- */
+
+static void submit(struct octo_server *server, enum octo_disk_kind kind)
+{
+    struct server_commit_file *file = &server->commit_file;
+    struct octo_disk_op op = {.id = OPERATION_ID | ++file->operations, .kind = (uint8_t)kind};
+
+    if (kind != OCTO_DISK_DIR_SYNC)
+        op.file.kind = OCTO_FILE_COMMIT;
+    if (kind == OCTO_DISK_WRITE) {
+        op.data = file->bytes;
+        op.length = sizeof file->bytes;
+    }
+    file->doing = kind;
+    server->kernel.disk_pending++;
+    server_emit(server, &(struct octo_server_effect){.kind = OCTO_SERVER_DISK, .disk = &op});
+}
+
+static struct octo_commit_record record_to_save(const struct octo_server *server)
+{
+    const struct server_commit_file *file = &server->commit_file;
+    struct octo_commit_record record = file->saved;
+    struct octo_entry entry = {.chain = server->kernel.view.base_chain};
+
+    if (commit_file_halt_unsaved(server)) {
+        record.halt = server->kernel.halted;
+        return record;
+    }
+    record.index = index_to_save(server);
+    const bool found = octo_node_entry(server->kernel.node, record.index, &entry);
+    octo_assert(found || record.index == server->kernel.view.base);
+    record.chain = entry.chain;
+    record.term = file->commit_term;
+    return record;
+}
+
+void commit_file_flush(struct octo_server *server)
+{
+    struct server_commit_file *file = &server->commit_file;
+
+    if (!save_wanted(server))
+        return;
+    file->saving = record_to_save(server);
+    encode(&server->kernel.config, &file->saving, file->bytes);
+    /* CREATE also restores a name that a failed sync of the directory has dropped. */
+    submit(server,
+           file->created && file->saving.halt == OCTO_ERR_OK ? OCTO_DISK_WRITE : OCTO_DISK_CREATE);
+}
+
+void commit_file_turn(struct octo_server *server)
+{
+    if (server->now >= server->commit_file.save_at)
+        commit_file_flush(server);
+}
+
+/* A failed save is repeated after the pause, but it does not delay a shutdown. */
+static void save_end(struct octo_server *server, enum octo_err result)
+{
+    struct server_commit_file *file = &server->commit_file;
+
+    file->doing = OCTO_DISK_NONE;
+    file->created = result == OCTO_ERR_OK;
+    if (result == OCTO_ERR_OK || server->life.stopping)
+        file->saved = file->saving;
+    file->save_at = server->now + server->kernel.config.election_timeout_ns;
+    if (result != OCTO_ERR_OK)
+        server_log(server, file->saving.halt != OCTO_ERR_OK ? OCTO_SHIM_ERROR : OCTO_SHIM_DEBUG,
+                   "commit-not-saved", "error=\"%s\"", octo_err_text(result));
+}
+
+bool commit_file_completed(struct octo_server *server, const struct octo_event *completion)
+{
+    const struct server_commit_file *file = &server->commit_file;
+
+    if ((completion->disk.id & OPERATION_ID) == 0)
+        return false;
+    if (completion->disk.result != OCTO_ERR_OK)
+        save_end(server, completion->disk.result);
+    else if (file->doing == OCTO_DISK_CREATE)
+        submit(server, OCTO_DISK_WRITE);
+    else if (file->doing == OCTO_DISK_WRITE && completion->disk.length < sizeof file->bytes)
+        save_end(server, OCTO_ERR_IO);
+    else if (file->doing == OCTO_DISK_WRITE)
+        submit(server, OCTO_DISK_SYNC);
+    else if (file->doing == OCTO_DISK_SYNC && file->saving.halt != OCTO_ERR_OK)
+        submit(server, OCTO_DISK_DIR_SYNC);
+    else
+        save_end(server, OCTO_ERR_OK);
+    return true;
+}
