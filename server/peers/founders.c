@@ -79,6 +79,10 @@ bool server_founders_admit(struct octo_server *server, const struct octo_transpo
         *peer = (struct server_dissenter){.node = message->node, .founders = founders};
     if (message->lane == OCTO_LANE_REQUEST &&
         server_introduction_decode(message->bytes, message->size, &members)) {
+        /* The transport knows only slots and keys. A node that has joined with the slot and the key
+         * of a founder passes for that founder until its introduction says otherwise. */
+        if (founders == 0 && octo_members_find(&members, message->node) == 0)
+            return true;
         peer->members_hash = members_hash(&members);
         peer->lists_self = octo_members_find(&members, server->options.node_id) != 0;
         server->membership.founders.undecided |= octo_members_bit(slot);

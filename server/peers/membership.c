@@ -44,7 +44,9 @@ static void introduce(struct octo_server *server)
 
     octo_node_members(server->kernel.node, &members);
     const uint32_t size = 1 + octo_members_encode(&members, frame + 1);
-    const uint32_t due = members.index == 0 ? 0 : server->membership.to_introduce;
+    /* A new node's log may still name its predecessor in the slot, for which it would pass. */
+    const bool informed = members.index != 0 && members.id_last >= server->options.node_id;
+    const uint32_t due = informed ? server->membership.to_introduce : 0;
     server->membership.to_introduce = 0;
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
         const octo_node_id id = octo_server_peer(server, slot);
