@@ -155,15 +155,19 @@ static octo_time_ns grace_ns(const struct octo_world *world)
 
 /* ---- Coverage -------------------------------------------------------------------------------- */
 
-/* Where nothing fails, a leader leads until it is restarted, or is to hand over. */
+/* Where nothing fails, a leader leads until it is restarted, is asked to hand over,
+ * or hands over to a node with a higher priority. */
 static bool leaders_changed(const struct octo_world *world)
 {
+    uint64_t counts[OCTO_MARK_COUNT];
     uint64_t faults = 0;
 
     for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++)
         faults += world->faults[i] + world->drawing.on[i];
+    marks(world, counts);
     return faults == 0 && world->options.tuning.set == 0 &&
-           world->elections > 1 + world->restarts + replicas_of(world)->lead_asks;
+           world->elections > 1 + world->restarts + replicas_of(world)->lead_asks +
+                                  counts[OCTO_MARK_TRANSFER_PREFERRED];
 }
 
 static bool check_coverage(struct octo_world *world)

@@ -177,4 +177,5 @@ void backups_erase(struct octo_world *world, octo_node_id machine)
 {
     files_wipe(backups_of(world), machine);
     world->hosts[machine].formatted = false;
+    world->schedule.lived[machine] = 0; /* The machine may stay spare, with no disk to damage. */
 }

@@ -342,7 +342,13 @@ static void request_deadline_judge(struct octo_world *world, const struct reques
 
     if (stopping(world, machine))
         return;
-    if (machine_overdue(world, machine, request->owed, time_allowed(world, request))) {
+    /* A node that is the only voter may be waiting for the look-up of its name, to open its port.
+     */
+    const bool resolves = request->command.verb == VERB_ADD && request->executor == 0 &&
+                          request->answer_bytes == 0 && world->drawing.look_up_ppm > 0;
+    const octo_time_ns owed =
+        octo_max_u64(request->owed, resolves ? world->availability.health.node_until[machine] : 0);
+    if (machine_overdue(world, machine, owed, time_allowed(world, request))) {
         request_fail(world, request, "has not %s after %" PRIu64 " ms, although it could",
                      request->answer_bytes == 0 ? "answered" : "closed the connection",
                      (uint64_t)((world->now - request->owed) / OCTO_MS));
