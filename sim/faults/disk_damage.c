@@ -177,7 +177,8 @@ bool damage_possible(const struct octo_world *world, enum octo_fault kind)
     uint32_t impaired = 0;
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (world->schedule.lived[id] < WINDOWS_ENOUGH)
+        /* A host that was taken out of service may have left before the kind was forced. */
+        if (world->schedule.lived[id] < WINDOWS_ENOUGH || world->hosts[id].held)
             continue;
         any++;
         impaired += ledger_impaired(world, id) && world->faults[OCTO_FAULT_OPERATOR_ROLLBACK] == 0;

@@ -98,7 +98,8 @@ void exit_judge(struct octo_world *world, octo_node_id machine,
     const bool has_time =
         cluster_stop_requests(world, machine) == 1 &&
         host_clock(world, machine) < process->stopping_clock + timeout_ms * OCTO_MS;
-    const bool alone = machines_members(world) == 1u << machine;
+    /* The only voter leads even before it has opened its port for peers. */
+    const bool alone = machines_voters(world) == 1u << machine;
     /* A node that cannot start says so even if it was asked to stop. */
     if (exit->exit.status == OCTO_EXIT_HALTED)
         stop_fail(world, machine, "exits with status 1");
