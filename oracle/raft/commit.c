@@ -88,6 +88,9 @@ static bool would_vote(const struct oracle_log *candidate, const struct oracle_n
 {
     const struct oracle_point own = oracle_floor_position(voter, oracle_image_log(voter));
 
+    /* Its next boot finds the log gone, and it then votes for no log that ends in its term. */
+    if (voter->log_erased)
+        return false;
     return oracle_position_reaches(oracle_log_term(candidate, candidate->last), candidate->last,
                                    own.term, own.index);
 }

@@ -123,6 +123,19 @@ static uint32_t weight_of(const struct octo_world *world, uint32_t number)
     return procedures[number].weight;
 }
 
+/* A procedure that a scenario requires several times is forced once the clients' time is over, as
+ * other faults are. Returns PROCEDURE_COUNT if there is none. */
+static uint32_t procedure_overdue(const struct octo_world *world)
+{
+    for (uint32_t i = 0; world->now >= world->drawing.faults_end_ns && i < PROCEDURE_COUNT; i++) {
+        const enum octo_fault kind = procedures[i].kind;
+        const uint64_t required = world_required(world, kind);
+        if (weight_of(world, i) > 0 && required > 1 && world->faults[kind] < required)
+            return i;
+    }
+    return PROCEDURE_COUNT;
+}
+
 static void procedure_decide(struct octo_world *world, uint64_t window)
 {
     const struct octo_key key = {
@@ -134,13 +147,15 @@ static void procedure_decide(struct octo_world *world, uint64_t window)
         total += weight_of(world, i);
     /* With few kinds on, the rare ones stay rare. */
     const uint64_t ppm = (uint64_t)PROCEDURE_PPM * octo_min_u64(total, 16) / 16;
-    if (total == 0 || !world_chance(world, &key, (uint32_t)ppm, false, &bits))
+    const uint32_t overdue = procedure_overdue(world);
+    if (total == 0 || !world_chance(world, &key, (uint32_t)ppm, overdue < PROCEDURE_COUNT, &bits))
         return;
     uint32_t drawn = 0;
     for (uint64_t left = octo_range(operator_bits(bits, CHOICE_KIND), total);
          left >= weight_of(world, drawn); drawn++)
         left -= weight_of(world, drawn);
-    const uint64_t chosen = world_value(world, VALUE_HOW, drawn);
+    const uint64_t chosen =
+        world_value(world, VALUE_HOW, overdue < PROCEDURE_COUNT ? overdue : drawn);
     if (allowed(world, procedures[chosen].kind))
         procedure_begin(world, procedures[chosen].kind, window, bits);
 }
