@@ -11,9 +11,9 @@ faults:
   kill: on
   partition-minority: on
 schedule:
-  window: 100ms
-  crash-rate: 5%
-  partition-rate: 5%
+  window: 400ms              # a new member takes up to three seconds, and faults last for at most 120 more windows
+  crash-rate: 15%
+  partition-rate: 15%
 consensus:
   voters: 1
 require:
