@@ -8,6 +8,7 @@
 #include "fuzz/replay.h"
 #include "server/gateway/frames.h"
 #include "server/gateway/gateway.h"
+#include "tests/unit/heap.h"
 
 #include <stdlib.h>
 
@@ -298,7 +299,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                  .attempt_ns = OCTO_SECOND,
                                                  .session_idle_ns = OCTO_SECOND};
     const struct octo_gateway_host host = {
-        .context = &run, .send = send_frame, .done = done, .query = query};
+        .context = &run, .heap = TEST_HEAP, .send = send_frame, .done = done, .query = query};
 
     run.gateway = octo_gateway_create(&options, &host);
     octo_assert(run.gateway != NULL);

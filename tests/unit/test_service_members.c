@@ -96,8 +96,9 @@ Test(service_members, a_change_that_needs_a_stopped_node_has_to_be_forced)
     newcomer_make(&newcomer, &nodes);
     struct octo_shim_node *node = &newcomer.both[1];
     SOON(octo_shim_add(first, node, &node->id, why, sizeof why) == OCTO_ERR_OK)
-    cr_assert_eq(octo_shim_change_with(first, OCTO_MEMBERS_PROMOTE, 2, OCTO_SHIM_FORCE, why, sizeof why),
-                 OCTO_ERR_TIMED_OUT, "the leader has lost its majority: %s", why);
+    cr_assert_eq(
+        octo_shim_change_with(first, OCTO_MEMBERS_PROMOTE, 2, OCTO_SHIM_FORCE, why, sizeof why),
+        OCTO_ERR_TIMED_OUT, "the leader has lost its majority: %s", why);
     struct octo_service *two = newcomer_start(&newcomer, &nodes, NULL);
     SOON(of(two).voters == (1u << 1 | 1u << 2) && of(two).leader != 0)
     octo_service_free(one);
