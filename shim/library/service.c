@@ -16,6 +16,7 @@
 #define REQUESTS_MOST  100000u
 #define KEPT_BYTES     4096u /* of a command: the room for a longer one is given back */
 #define METRICS_NS     (10 * OCTO_MS)
+#define IDLE_TURN_MS   50u
 
 struct request {
     struct request *next; /* free, or waiting for the loop */
@@ -32,6 +33,7 @@ struct octo_service {
     struct request *requests; /* requests_max of them */
     pthread_t thread;
     uv_async_t wake;
+    uv_timer_t idle; /* This refreshes the metrics of a node that has nothing else to do. */
 
     /* The loop's alone. */
     octo_node_id leader;
@@ -360,6 +362,11 @@ static void on_wake(uv_async_t *handle)
     (void)handle;
 }
 
+static void on_idle(uv_timer_t *timer)
+{
+    (void)timer;
+}
+
 /* ---- The end --------------------------------------------------------------------------------- */
 
 static void end(struct octo_service *service)
@@ -460,6 +467,8 @@ static enum octo_err start(struct octo_service *service, char *why, size_t why_b
     (void)snprintf(why, why_bytes, "no memory");
     if (!memory_take(service) || uv_async_init(&host->loop, &service->wake, on_wake) != 0)
         return OCTO_ERR_FULL;
+    (void)uv_timer_init(&host->loop, &service->idle);
+    (void)uv_timer_start(&service->idle, on_idle, IDLE_TURN_MS, IDLE_TURN_MS);
     enum octo_err err = OCTO_ERR_OK;
     if (service->options.rpc != NULL)
         err = octo_rpc_desk_open(service, host, service->options.rpc, why, why_bytes);
