@@ -255,7 +255,7 @@ bool octo_oracles_rotten(struct octo_oracles *oracles, octo_node_id node, uint64
 void octo_oracles_wiped(struct octo_oracles *oracles, octo_node_id id);
 /* octo_oracles_log_erased reports that a node that is down loses all files of its log. The node is
  * impaired from then on. */
-void octo_oracles_log_erased(struct octo_oracles *oracles, octo_node_id node);
+void octo_oracles_log_erased(struct octo_oracles *oracles, octo_node_id id);
 
 /* octo_oracles_invoke reports the start of a client operation. Operations are numbered 0, 1, 2, ...
  * across the whole world. Times are those of the world, and the order of the calls defines the

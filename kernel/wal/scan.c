@@ -265,7 +265,10 @@ static void scan_end(struct octo_wal *wal, struct octo_step *step)
 
     if (wal->segments.count > 0) {
         const struct wal_segment *segment = &wal->segments.items[last];
-        whole = segment->topics == WAL_BOTH && end <= segment->bytes && !segment->blind;
+        /* A record proves that the name of its segment is durable, and so does formatting. After
+         * the loss of a whole log, an empty segment may be left from a boot that failed. */
+        const bool durable = scan->used || !wal->boot.in_use;
+        whole = durable && segment->topics == WAL_BOTH && end <= segment->bytes && !segment->blind;
         wal->flush.append_offset = (uint32_t)end;
     }
     octo_wal_segments_begin(wal, last, whole);

@@ -85,11 +85,11 @@ void octo_oracles_wiped(struct octo_oracles *oracles, octo_node_id id)
     node->predicted.valid = false;
 }
 
-void octo_oracles_log_erased(struct octo_oracles *oracles, octo_node_id node)
+void octo_oracles_log_erased(struct octo_oracles *oracles, octo_node_id id)
 {
-    octo_oracles_impaired(oracles, node, true);
-    octo_oracles_damaged(oracles, node);
-    oracles->nodes[node].log_erased = true;
+    octo_oracles_impaired(oracles, id, true);
+    octo_oracles_damaged(oracles, id);
+    oracles->nodes[id].log_erased = true;
 }
 
 /* The log lacks what was acknowledged: from now on that is owed. */
@@ -127,6 +127,11 @@ void oracle_floor_ready(struct octo_oracles *oracles, const struct oracle_step *
     struct oracle_node *node = step->node;
     const struct octo_node_view *view = &step->view;
 
+    /* Entries can be durable before their term is. The node has then told nobody of them, and a
+     * floor at the end of its last promised term covers all that it has acknowledged. */
+    if (node->log_erased && node->acked_term > node->promised &&
+        oracle_position_reaches(view->floor_term, view->floor_index, node->promised, node->acked))
+        oracle_promise_move(oracles, node, node->log.base.index);
     node->log_erased = false;
     if (node->wiped && (node->promised != 0 || node->acked != 0)) {
         oracle_break(oracles, OCTO_PROPERTY_DURABLE_ACK,

@@ -183,10 +183,10 @@ __attribute__((noinline)) static const struct octo_effects *renumber(
     return copy;
 }
 
-/* Returns the time that the scenario charges for the commands that a step has applied so far. */
+/* Returns the virtual time for the commands that a step has applied so far. */
 static octo_time_ns apply_time(const struct octo_world *world, const struct octo_effects *effects)
 {
-    const octo_time_ns each = world->options.tuning.values[OCTO_TUNE_APPLY_TIME];
+    const octo_time_ns each = replicas_of(world)->apply_ns;
     octo_time_ns time = 0;
 
     for (uint32_t i = 0; each != 0 && effects != NULL && i < effects->count; i++) {

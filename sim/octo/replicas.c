@@ -70,6 +70,7 @@ bool replicas_configure(struct octo_world *world)
     world->engine_state = replicas;
     config_make(&world->options, &replicas->config);
     replicas_draw(world);
+    replicas->apply_ns = world->options.tuning.values[OCTO_TUNE_APPLY_TIME];
     if (churn_on(world))
         replicas->config.members_max = world->options.node_count;
     return true;

@@ -59,6 +59,7 @@ struct octo_replicas {
     struct octo_images images;   /* The oracles read the durable state of disks through this. */
     struct octo_effects effects; /* This has space for the effects of any one step. */
     const struct octo_effects *stepping; /* A kernel is writing to this, or it is NULL. */
+    octo_time_ns apply_ns;               /* Applying one command takes this virtual time. */
 
     struct kernel_engine *kernel;          /* This is the state of sim/octo/kernel/, or NULL. */
     struct server_engine *server;          /* This is the state of sim/octo/server/, or NULL. */

@@ -15,8 +15,9 @@ const char *vocabulary_file(uint32_t kind)
     return octo_file_kind_text((enum octo_file_kind)kind);
 }
 
-#define DETAILS_NAMED   32u
-#define DETAIL_INTRUDER 64u
+#define DETAILS_NAMED     32u
+#define DETAIL_INTRUDER   64u
+#define DETAIL_LOG_ERASED 65u
 
 /* The names are in the order of enum unusual, enum operator_decision and enum connection_detail in
  * sim/octo/server/, from 1. */
@@ -28,7 +29,8 @@ const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
         "priorities",   "idle-timeout",    "few-clients",
         "few-forwards", "few-sessions",    "little-memory",
         "short-queues", "short-pipelines", "obsolete-addresses",
-        "lanes",        "short-sessions",  "full-together"};
+        "lanes",        "short-sessions",  "full-together",
+        "slow-links",   "slow-apply"};
     static const char *const actions[DETAILS_NAMED] = {NULL, "query", "mistake", "without-faults"};
     static const char *const client[DETAILS_NAMED] = {
         NULL,     "habits",     "greeting", "extra-commands",
@@ -36,6 +38,8 @@ const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
 
     if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_INTRUDER)
         return "intruder";
+    if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_LOG_ERASED)
+        return "log-erased";
     if (detail >= DETAILS_NAMED)
         return NULL;
     if (purpose == OCTO_DECIDE_SERVER)

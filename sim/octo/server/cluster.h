@@ -85,6 +85,9 @@ void socket_close(struct octo_world *world, struct socket *socket, enum socket_e
  */
 bool cluster_speaks_redis(const struct octo_world *world);
 
+/* cluster_has_obsolete_addresses returns true if every name resolves to a wrong address first. */
+bool cluster_has_obsolete_addresses(const struct octo_world *world);
+
 /* This receives the ANSWER, whose bytes are valid during the call. `answer` is NULL if the process
  * crashed first, which leaves the outcome unknown. */
 typedef void call_handler(struct octo_world *world, void *context,

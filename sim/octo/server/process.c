@@ -291,8 +291,7 @@ static bool turn_postponed(struct machine *machine)
 {
     const struct octo_world *const world = machine->world;
 
-    if (world->options.tuning.values[OCTO_TUNE_APPLY_TIME] == 0 ||
-        world->now > machine->host->paused_until)
+    if (replicas_of(world)->apply_ns == 0 || world->now > machine->host->paused_until)
         return false;
     host_timer_set(machine->host, machine->host->paused_until + 1);
     return true;

@@ -60,6 +60,8 @@ enum unusual {
     UNUSUAL_LANES,
     UNUSUAL_SHORT_SESSIONS,
     UNUSUAL_FULL_TOGETHER,
+    UNUSUAL_SLOW_LINKS,
+    UNUSUAL_SLOW_APPLY,
 };
 
 struct addresses {
@@ -147,6 +149,21 @@ static void connections_draw(struct octo_world *world)
     servers->peer_buffer_bytes =
         (uint32_t)swarm_scaled(world, ITEM_PEER_BUFFER, 8 * KIB, 256 * KIB);
     servers->client_buffer_bytes = (uint32_t)swarm_scaled(world, ITEM_CLIENT_BUFFER, 512, 64 * KIB);
+}
+
+/* The largest request takes a link up to an election timeout. A command takes up to a sixteenth of
+ * that to apply, so a burst of them outlasts it. */
+static void slowness_draw(struct octo_world *world)
+{
+    struct octo_replicas *const replicas = replicas_of(world);
+    const octo_time_ns election_ns = replicas->config.election_timeout_ns;
+    uint64_t bits;
+
+    if (world->drawing.bandwidth_bytes == 0 && in_swarm(world, UNUSUAL_SLOW_LINKS, 32, &bits))
+        world->drawing.bandwidth_bytes = (REQUEST_BYTES * OCTO_SECOND / election_ns)
+                                         << octo_range(bits, 5);
+    if (replicas->apply_ns == 0 && in_swarm(world, UNUSUAL_SLOW_APPLY, 32, &bits))
+        replicas->apply_ns = election_ns / 16 >> octo_range(bits, 4);
 }
 
 /* ---- Options and sizes ----------------------------------------------------------------------- */
@@ -262,6 +279,7 @@ void settings_draw(struct octo_world *world)
     servers->redis =
         world->machine == &octo_machine_kv && !swarm_chance(world, ITEM_LIBRARY, 200000);
     connections_draw(world);
+    slowness_draw(world);
     options_draw(world, options);
     sizes_draw(world, options, &servers->sizes);
 
@@ -377,6 +395,11 @@ uint32_t cluster_founders(const struct octo_world *world)
 bool cluster_speaks_redis(const struct octo_world *world)
 {
     return servers_of(world)->redis;
+}
+
+bool cluster_has_obsolete_addresses(const struct octo_world *world)
+{
+    return servers_of(world)->obsolete_addresses;
 }
 
 const struct octo_server_sizes *cluster_sizes(const struct octo_world *world)

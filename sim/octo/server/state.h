@@ -20,10 +20,12 @@
 #include "sim/octo/server/rollback.h"
 #include "sim/octo/server/socket.h"
 
-#define ITEM_TIMER             OCTO_ITEM_ENGINE /* The token is the offset of a timer in the world. */
-#define OBSERVERS_MAX          4u
-#define SERVER_DETAIL_INTRUDER 64u /* The other details of SERVER decisions are in settings.c. */
-#define PEER_PORT              7000u
+#define ITEM_TIMER               OCTO_ITEM_ENGINE /* The token is the offset of a timer in the world. */
+#define OBSERVERS_MAX            4u
+/* The other details of SERVER decisions are in settings.c. */
+#define SERVER_DETAIL_INTRUDER   64u
+#define SERVER_DETAIL_LOG_ERASED 65u
+#define PEER_PORT                7000u
 
 /* This is a connection of a process, from ADOPT, LOOK_UP or CONNECT until CLOSE or CLOSED. */
 struct connection {

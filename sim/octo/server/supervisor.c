@@ -1,10 +1,12 @@
 /* This starts and ends the processes of a machine, as a service manager and an operator do. */
 #include "sim/octo/server/backups.h"
 #include "sim/octo/server/state.h"
+#include "sim/octo/storage.h"
 
 #define RESTART_NS     (50 * OCTO_MS) /* The supervisor restarts a process after this long. */
 #define RESTART_HALTED (2 * OCTO_SECOND)
 #define LIFE_WINDOWS   16u /* A fault's SIGTERM comes within this many windows of the start. */
+#define LOG_ERASED_PPM 100000u
 
 /* ---- Addresses ------------------------------------------------------------------------------- */
 
@@ -138,6 +140,24 @@ void supervisor_create(struct machine *machine)
     timer_init(&machine->terminated, on_terminated, machine, 0x500u + machine->id);
 }
 
+/* In the default mix, a node that may lose data sometimes comes back without its log files. */
+static void log_erase_draw(const struct machine *machine)
+{
+    struct octo_world *const world = machine->world;
+    const struct octo_key key = {.purpose = OCTO_DECIDE_SERVER,
+                                 .detail = SERVER_DETAIL_LOG_ERASED,
+                                 .actor = (uint8_t)machine->id,
+                                 .incarnation = machine->host->incarnation};
+    uint64_t bits;
+
+    if (world->options.faults == OCTO_SIM_FAULTS_SWARM && !world_calm(world) &&
+        world->drawing.on[OCTO_FAULT_DISK_ROT_DOUBLE] && machine->host->formatted &&
+        !machine->rollback.active && (world->ledger.out & 1u << machine->id) == 0 &&
+        budget_allows_double(world, machine->id) &&
+        world_chance(world, &key, LOG_ERASED_PPM, false, &bits))
+        world->engine->storage->erase_log(world, machine->id);
+}
+
 void supervisor_start(struct octo_world *world, octo_node_id id)
 {
     struct machine *const machine = machine_of(world, id);
@@ -151,6 +171,7 @@ void supervisor_start(struct octo_world *world, octo_node_id id)
         backups_while_down(world, id);
     else if (!machine->rollback.active)
         backups_init(world, id);
+    log_erase_draw(machine);
     process_begin(machine);
 }
 

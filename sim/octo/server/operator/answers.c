@@ -173,7 +173,8 @@ static bool refusal_founded(struct octo_world *world, const struct request *requ
     if (request->answer.code == OCTO_ERR_IDENTITY)
         return newcomer_conflict(world, &command->newcomer, &members) != 0;
     /* A single node opens its peer port only now, which may fail. */
-    return request->answer.code == OCTO_ERR_RANGE && operator_of(world)->faults_on &&
+    return request->answer.code == OCTO_ERR_RANGE &&
+           (operator_of(world)->faults_on || cluster_has_obsolete_addresses(world)) &&
            octo_members_count(octo_members_all(&members)) == 1;
 }
 

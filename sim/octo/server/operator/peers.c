@@ -5,9 +5,25 @@
  * each window, because the server may have missed a change.
  */
 #include "sim/octo/server/operator/state.h"
+#include "sim/octo/server/state.h"
 
-/* Returns a member that the table lacks, although the node's own log describes it and the cluster
- * has committed that. A leader that has removed itself is needed until it has handed over. */
+/* The membership that a restore begins with has no addresses. Only the settings describe its nodes.
+ */
+static bool described(const struct octo_world *world, octo_node_id machine,
+                      const struct octo_member *member)
+{
+    const struct machine_settings *settings = &machine_of(world, machine)->process.settings;
+
+    for (uint32_t i = 0; i < settings->options.node_count; i++) {
+        if (settings->nodes[i].id == member->id)
+            return true;
+    }
+    return member->about_size != 0;
+}
+
+/* Returns a member that the table lacks, although the node's own log or settings describe it and
+ * the cluster has committed that. A leader that has removed itself is needed until it has handed
+ * over. */
 static octo_node_id peer_missing(const struct octo_world *world, octo_node_id machine,
                                  const struct octo_members *own, octo_node_id leader)
 {
@@ -18,6 +34,7 @@ static octo_node_id peer_missing(const struct octo_world *world, octo_node_id ma
         const octo_node_id id = own->items[slot - 1].id;
         if (id != 0 && id == committed->items[slot - 1].id &&
             octo_server_peer(server, slot) != id &&
+            described(world, machine, &own->items[slot - 1]) &&
             slot != octo_slot(replicas_of(world)->ids[machine]))
             return id;
     }
