@@ -170,6 +170,16 @@ static bool leaders_changed(const struct octo_world *world)
                                   counts[OCTO_MARK_TRANSFER_PREFERRED];
 }
 
+/* A seed may give its servers so few sessions that processes which crash early leave none free. */
+static bool sessions_ran_out(const struct octo_world *world)
+{
+    uint64_t counts[OCTO_MARK_COUNT];
+
+    marks(world, counts);
+    return replicas_of(world)->server != NULL && world->options.tuning.set == 0 &&
+           world->crashes > 0 && counts[OCTO_MARK_SESSIONS_FULL] > 0;
+}
+
 static bool check_coverage(struct octo_world *world)
 {
     const struct octo_clients *clients = world->clients;
@@ -181,7 +191,7 @@ static bool check_coverage(struct octo_world *world)
         world_break(world, OCTO_PROPERTY_BOUNDED,
                     "nothing failed, and %u leaders were elected, with %u restarts of nodes",
                     world->elections, world->restarts);
-    else if (clients->acked == 0 &&
+    else if (clients->acked == 0 && !sessions_ran_out(world) &&
              world->options.operations > replicas_of(world)->config.sessions_max)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no operation was ever acknowledged");
     else if (reads >= EXPECTED_READS && clients->reads_answered == 0)
