@@ -224,7 +224,10 @@ static void snapshot_judge(struct octo_world *world, const struct request *reque
     const struct answer *answer = &request->answer;
 
     if (!answer->ok) {
-        if (undisturbed(world, request))
+        /* A snapshot begins with a read, for which the clients may leave no place. */
+        const bool crowded =
+            answer->busy && cluster_sizes(world)->forwarded_max <= 4 * world->clients->count;
+        if (!crowded && undisturbed(world, request))
             request_fail(world, request, "reports an error, although nothing has failed");
     } else if (answer->value >
                octo_oracles_saved(operator_oracles(world), machine, &replicas_of(world)->images)) {
@@ -302,6 +305,7 @@ void answer_judge(struct octo_world *world, struct request *request, const char 
     answer->code = (enum octo_err)answer_number(text, "code", OCTO_ERR_OK);
     answer->leader = (octo_node_id)answer_number(text, "leader", 0);
     answer->value = (uint64_t)value;
+    answer->busy = strstr(text, octo_fate_text(OCTO_FATE_BUSY)) != NULL;
     request->settled = answer->ok || answer->code != OCTO_ERR_TIMED_OUT;
     if (!well_formed(text))
         request_fail(world, request, "answers with invalid JSON");

@@ -77,6 +77,7 @@ struct command {
 
 struct answer {
     bool ok;
+    bool busy;          /* The error says that too many requests wait at the leader. */
     enum octo_err code; /* This is OK if an error has no code. */
     octo_node_id leader;
     uint64_t value; /* This is the new ID, the snapshot's index, or the applied index. */
