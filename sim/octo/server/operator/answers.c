@@ -226,7 +226,7 @@ static void snapshot_judge(struct octo_world *world, const struct request *reque
     if (!answer->ok) {
         /* A snapshot begins with a read, for which the clients may leave no place. */
         const bool crowded =
-            answer->busy && cluster_sizes(world)->forwarded_max <= 4 * world->clients->count;
+            answer->busy && cluster_sizes(world)->forwarded_max <= 4 * world->drawing.client_count;
         if (!crowded && undisturbed(world, request))
             request_fail(world, request, "reports an error, although nothing has failed");
     } else if (answer->value >
