@@ -44,7 +44,7 @@ REFUSED = [
     (HEAD + "transport: noise\nconsensus:\n  voters: 3\n  successors: 50%\n",
      "goes without 'transport'"),
     (HEAD + "nodes: 3\nconsensus:\n  voters: 3\n  successors: 50%\n", "more 'nodes' than 'voters'"),
-    (HEAD + "steps:\n  - at 3s stpo n2\n", "slow disk or step clock, not 'stpo'"),
+    (HEAD + "steps:\n  - at 3s stpo n2\n", "slow disk, erase log or step clock, not 'stpo'"),
     (HEAD + "steps:\n  - at 3s stop\n", ":4: a step wants a node of the scenario"),
     (HEAD + "nodes: 3\nsteps:\n  - at 3s stop n4\n", "leader, follower or all, not 'n4'"),
     (HEAD + "steps:\n  - at 3s stop n4\nnodes: 3\n", "leader, follower or all, not 'n4'"),

@@ -57,7 +57,8 @@ bool rollback_copy(struct octo_world *world, octo_node_id machine, bool initiali
     if (initialized ? cluster_settings(world, machine)->founders == 1
                     : octo_members_count(members.voters) == 1 || members.index > view.durable)
         return false;
-    rollback_of(world, machine)->last = initialized ? 0 : view.last;
+    /* A boot from the copy may be able to read the entries that a recovering node has given up. */
+    rollback_of(world, machine)->last = initialized ? 0 : octo_max_u64(view.last, view.floor_index);
     if (!initialized) {
         text_request(world, machine, "operator", "copies the directory");
         backups_copy_take(world, machine);
