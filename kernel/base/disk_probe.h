@@ -39,10 +39,25 @@ static inline struct octo_disk_op octo_probe_op(const struct octo_config *config
     return op;
 }
 
-/* octo_probe_answered: a read of nothing, or of a file that is not there, needs no disk. */
-static inline bool octo_probe_answered(const struct octo_event *event)
+struct octo_probes {
+    uint32_t number; /* This selects the place of the next probe. */
+    bool unanswered; /* The latest probe has failed. */
+};
+
+/* octo_probe_condemns takes the result of a probe. It returns true if the sector counts as damaged,
+ * and false if it gets another try.
+ *
+ * The first answer after a failed probe may only mean that an outage has ended. The sector must
+ * then fail once more, and the same place must answer again. */
+static inline bool octo_probe_condemns(struct octo_probes *probes, const struct octo_event *event)
 {
-    return event->disk.result == OCTO_ERR_OK && event->disk.length > 0;
+    /* A read of nothing, or of a missing file, needs no disk. */
+    const bool answered = event->disk.result == OCTO_ERR_OK && event->disk.length > 0;
+    const bool returned = answered && probes->unanswered;
+
+    probes->unanswered = !answered;
+    probes->number += !returned;
+    return answered && !returned;
 }
 
 #endif

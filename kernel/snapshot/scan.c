@@ -1,6 +1,5 @@
 /* Reading a snapshot file from its beginning: every block is verified, and restored if that is what
  * it is read for. */
-#include "kernel/base/disk_probe.h"
 #include "kernel/snapshot/state.h"
 
 enum octo_err octo_snapshot_scan_begin(struct octo_snapshots *snapshots, struct octo_step *step,
@@ -42,7 +41,7 @@ void octo_snapshot_scan_drive(struct octo_snapshots *snapshots, struct octo_step
     }
     scan->asked = op.length;
     if (scan->probing)
-        op = octo_probe_op(snapshots->config, &op, scan->probes);
+        op = octo_probe_op(snapshots->config, &op, scan->probes.number);
     octo_snapshot_submit(snapshots, step, op);
 }
 
@@ -160,8 +159,7 @@ static enum octo_scan_verdict probed(struct octo_snapshots *snapshots, struct oc
     struct octo_snapshot_scan *scan = &snapshots->scan;
 
     scan->probing = false;
-    scan->probes++;
-    if (!octo_probe_answered(event)) {
+    if (!octo_probe_condemns(&scan->probes, event)) {
         (void)octo_snapshot_retry(snapshots, step);
         return OCTO_SCAN_GOES_ON;
     }

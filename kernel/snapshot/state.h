@@ -2,6 +2,7 @@
 #ifndef OCTO_KERNEL_SNAPSHOT_STATE_H
 #define OCTO_KERNEL_SNAPSHOT_STATE_H
 
+#include "kernel/base/disk_probe.h"
 #include "kernel/base/hash.h"
 #include "kernel/snapshot/codec.h"
 #include "kernel/snapshot/snapshot.h"
@@ -66,7 +67,7 @@ struct octo_snapshot_scan {
     bool probing;      /* the present operation asks whether the disk answers at all */
     uint32_t asked;    /* bytes, by the present one */
     uint32_t failures; /* of reads, in a row */
-    uint32_t probes;
+    struct octo_probes probes;
     uint32_t have;   /* bytes in `stored` */
     uint32_t block;  /* number of the next one */
     uint64_t offset; /* in the file, of the first byte in `stored` */

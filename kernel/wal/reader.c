@@ -8,8 +8,6 @@
  * elsewhere: as zeros, which its owner takes for damage. */
 #include "kernel/wal/wal_state.h"
 
-#include "kernel/base/disk_probe.h"
-
 #define INTO_BYTES_MIN 4096u /* less is not worth sparing its copy */
 
 void octo_wal_reader_start(struct wal_reader *reader, struct octo_file file, uint64_t offset,
@@ -77,7 +75,7 @@ void octo_wal_reader_drive(struct octo_step *step, struct wal_reader *reader)
     struct octo_disk_op op = read_op(step, reader);
     reader->asked = op.length;
     if (reader->probing)
-        op = octo_probe_op(step->config, &op, reader->probes);
+        op = octo_probe_op(step->config, &op, reader->probes.number);
     reader->op = octo_step_disk(step, &op);
 }
 
@@ -130,9 +128,8 @@ void octo_wal_reader_completion(struct octo_step *step, struct wal_reader *reade
     reader->op = 0;
     if (reader->probing) { /* if there is no answer, the sector has another try, and so on */
         reader->probing = false;
-        reader->probes++;
         reader->retry_at = step->now + step->config->disk_retry_ns;
-        if (octo_probe_answered(event))
+        if (octo_probe_condemns(&reader->probes, event))
             sector_give_up(step, reader);
         return;
     }

@@ -26,6 +26,7 @@
 #ifndef OCTO_KERNEL_WAL_WAL_STATE_H
 #define OCTO_KERNEL_WAL_WAL_STATE_H
 
+#include "kernel/base/disk_probe.h"
 #include "kernel/format.h"
 #include "kernel/wal/record.h"
 #include "kernel/wal/wal.h"
@@ -62,7 +63,7 @@ struct wal_reader {
     uint32_t have;
     uint32_t asked;    /* bytes, by the operation that is outstanding */
     uint32_t failures; /* in a row */
-    uint32_t probes;
+    struct octo_probes probes;
     uint64_t offset;
     uint64_t op; /* outstanding, 0 if none */
     octo_time_ns retry_at;

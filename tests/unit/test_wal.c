@@ -6,6 +6,7 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
+#include "kernel/base/disk_probe.h"
 #include "kernel/format.h"
 #include "tests/unit/wal_world.h"
 
@@ -574,4 +575,18 @@ Test(wal, unreadable_and_unknown)
     world_settle(world);
     cr_assert(octo_wal_stage(world->wal) == OCTO_WAL_READY);
     free(world);
+}
+
+Test(wal, the_end_of_an_outage_condemns_no_sector)
+{
+    const struct octo_event answer = {.disk = {.result = OCTO_ERR_OK, .length = 512}};
+    const struct octo_event error = {.disk = {.result = OCTO_ERR_IO}};
+    struct octo_probes probes = {.number = 0};
+
+    cr_assert(octo_probe_condemns(&probes, &answer), "the disk has never been silent");
+    cr_assert_not(octo_probe_condemns(&probes, &error));
+    const uint32_t place = probes.number;
+    cr_assert_not(octo_probe_condemns(&probes, &answer), "the disk has only just returned");
+    cr_assert_eq(probes.number, place, "the other places may be unreadable for good");
+    cr_assert(octo_probe_condemns(&probes, &answer));
 }
