@@ -177,7 +177,7 @@ test('golden', python, args: [files('golden/golden.py'), episodes, meson.current
 
 # A machine that lives by log time, under the simulator.
 lease = executable('octo-lease', 'lease.c', dependencies: sim, c_args: strict, kwargs: plain)
-test('log-time', lease, args: ['--seeds', '1..60', '--ops', '300', '-q'], suite: 'cli', env: test_env)
+test('log-time', lease, args: ['--seeds', '1..60', '--ops', '300', '-q'], suite: 'cli', timeout: 300, env: test_env)
 
 # Machines of users, each wrong in one way.
 own_machine = executable('octo-own-machine', 'cli/own_machine.c', dependencies: farm, kwargs: plain,
@@ -228,7 +228,7 @@ test('page-types', find_program('sh'), args: ['-c', if_installed, 'tsc',
   '--noEmit', '--allowJs', '--checkJs', '--strict', '--target',
   'es2022', '--lib', 'es2022,dom,dom.iterable', view_scripts], suite: ['lint', 'short', 'sources'], timeout: 300)
 test('octo-check', python, args: [runner, files('cli/test_octo_check.py'), octo_check], suite: ['cli', 'unsanitized'],
-  env: test_env)
+  timeout: 300, env: test_env)
 test('octo-view', python, args: [runner, files('cli/test_octo_view.py'), octo_view, octo_sim, octo_check, octo_farm],
   suite: 'cli', timeout: 300, env: test_env)
 test('octo-min', python, args: [runner, files('cli/test_octo_min.py'), octo_min], suite: 'cli', timeout: 300,

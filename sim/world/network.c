@@ -261,7 +261,8 @@ octo_time_ns network_late(struct octo_world *world, struct octo_key *key, uint32
 {
     uint64_t bits = 0;
     const struct octo_drawing *const drawing = &world->drawing;
-    const octo_time_ns wait = bandwidth_wait(world, key, size) + stage_late(world, key->actor);
+    const octo_time_ns wait =
+        bandwidth_wait(world, key, size) + stage_late(world, endpoint(key->actor));
     if (!network_strikes(world, key, OCTO_DECIDE_MESSAGE_DELAYED, drawing->delay_ppm, &bits))
         return wait;
     const octo_time_ns delay =
@@ -328,7 +329,7 @@ static octo_time_ns usual_of(const struct octo_world *world, const struct octo_k
          seed_strikes(&stem, OCTO_DECIDE_MESSAGE_DUPLICATED, type, drawing->duplicate_ppm) ||
          seed_strikes(&stem, OCTO_DECIDE_MESSAGE_CORRUPTED, type, drawing->corrupt_ppm)))
         return 0;
-    return stage_late(world, key->actor) +
+    return stage_late(world, endpoint(key->actor)) +
            network_latency_of(world, key,
                               octo_stem_seeded(&stem, OCTO_DECIDE_MESSAGE_LATENCY, type));
 }
