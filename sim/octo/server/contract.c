@@ -133,9 +133,11 @@ static void restart_judge(struct machine *machine)
     const struct process *const process = &machine->process;
     struct contract *const contract = &machine->process.contract;
 
-    /* A node that was rolled back exits only when its disk has recorded that. */
+    /* A node that was rolled back exits only when its disk has recorded that. The kernels on an
+     * older directory are not observed, so their restarts are not either. */
     if (contract->halt == OCTO_ERR_OK || contract->halt == OCTO_ERR_ROLLED_BACK ||
-        process->disk_busy > 0 || replicas_of(machine->world)->nodes[machine->id].node != NULL ||
+        machine->rollback.active || process->disk_busy > 0 ||
+        replicas_of(machine->world)->nodes[machine->id].node != NULL ||
         machine->opened.due != OCTO_NEVER || machine->listened.due != OCTO_NEVER)
         return;
     if (contract->restartable == 0)

@@ -57,8 +57,7 @@ bool rollback_copy(struct octo_world *world, octo_node_id machine, bool initiali
     if (initialized ? cluster_settings(world, machine)->founders == 1
                     : octo_members_count(members.voters) == 1 || members.index > view.durable)
         return false;
-    /* A boot from the copy may be able to read the entries that a recovering node has given up. */
-    rollback_of(world, machine)->last = initialized ? 0 : octo_max_u64(view.last, view.floor_index);
+    rollback_of(world, machine)->last = initialized ? 0 : view.last;
     if (!initialized) {
         text_request(world, machine, "operator", "copies the directory");
         backups_copy_take(world, machine);
@@ -89,8 +88,10 @@ bool rollback_begin(struct octo_world *world, octo_node_id machine, bool initial
     world->hosts[machine].ailed = true;
     octo_oracles_impaired(replicas_of(world)->oracles, machine, true);
     octo_oracles_wiped(replicas_of(world)->oracles, machine);
-    const struct rollback begun = {true, rollback->witness, rollback->term, rollback->last,
-                                   OCTO_ERR_OK};
+    const struct rollback begun = {.active = true,
+                                   .witness = rollback->witness,
+                                   .term = rollback->term,
+                                   .last = rollback->last};
     if (initialized)
         backups_erase(world, machine);
     else
@@ -127,8 +128,14 @@ static bool hears(const struct octo_world *world, octo_node_id machine,
 
 static void step_judge(struct machine *machine, const struct octo_node_view *view)
 {
-    const struct rollback *rollback = &machine->rollback;
+    struct rollback *rollback = &machine->rollback;
 
+    /* The copy may hold more than the node had in use, such as a snapshot that it was about to
+     * install, or entries that it had failed to read. */
+    if (!rollback->booted && view->role == OCTO_ROLE_FOLLOWER) {
+        rollback->booted = true;
+        rollback->last = octo_max_u64(rollback->last, view->last);
+    }
     if (rollback->halt == OCTO_ERR_ROLLED_BACK && view->role != OCTO_ROLE_HALTED)
         BREACH(machine, DURABLE_ACK, "n%u was halted as rolled back, and a restart clears that",
                machine->id);

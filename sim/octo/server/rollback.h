@@ -11,6 +11,7 @@
 
 struct rollback {
     bool active;
+    bool booted;          /* The node has been ready on the older directory. */
     octo_node_id witness; /* This machine leads `term`. */
     octo_term term;
     octo_index last;    /* The log of the older directory ends here at most. */

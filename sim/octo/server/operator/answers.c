@@ -157,8 +157,13 @@ static bool refusal_founded(struct octo_world *world, const struct request *requ
     struct octo_node_view view;
     struct octo_members members;
 
+    /* A single node opens its peer port only for its first addition, which may fail. */
+    const bool cannot_listen =
+        command->verb == VERB_ADD && request->answer.code == OCTO_ERR_RANGE &&
+        (operator_of(world)->faults_on || cluster_has_obsolete_addresses(world));
+
     if (!serves(world, command->machine))
-        return request->answer.code == OCTO_ERR_NOT_READY;
+        return request->answer.code == OCTO_ERR_NOT_READY || cannot_listen;
     if (command->verb != VERB_ADD)
         return false;
     octo_node_look(machine_kernel(world, command->machine), &view);
@@ -172,10 +177,7 @@ static bool refusal_founded(struct octo_world *world, const struct request *requ
                request->may_close;
     if (request->answer.code == OCTO_ERR_IDENTITY)
         return newcomer_conflict(world, &command->newcomer, &members) != 0;
-    /* A single node opens its peer port only now, which may fail. */
-    return request->answer.code == OCTO_ERR_RANGE &&
-           (operator_of(world)->faults_on || cluster_has_obsolete_addresses(world)) &&
-           octo_members_count(octo_members_all(&members)) == 1;
+    return cannot_listen && octo_members_count(octo_members_all(&members)) == 1;
 }
 
 static void change_judge(struct octo_world *world, const struct request *request)
