@@ -14,14 +14,16 @@ static uint64_t id_of(const struct octo_gateway *gateway, const struct caller *c
     return (uint64_t)caller->generation << 32 | (uint64_t)(caller - gateway->callers);
 }
 
-/* Returns a free caller, or 0. One that was used before keeps its generation. */
+/* Returns a free caller, or 0. One that was used before keeps its generation. The first generation
+ * is random, because the leader may still answer the requests of this node's previous process. */
 static uint32_t caller_take(struct octo_gateway *gateway, enum caller_list list)
 {
     const uint32_t touched = gateway->callers_in.touched;
     const uint32_t number = lists_take(&gateway->callers_in, list);
 
     if (number > touched)
-        gateway->callers[number] = (struct caller){.phase = PHASE_NONE};
+        gateway->callers[number] = (struct caller){
+            .phase = PHASE_NONE, .generation = (uint32_t)octo_mix(gateway->options.seed)};
     return number;
 }
 

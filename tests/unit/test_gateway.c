@@ -1,6 +1,7 @@
 /* The gateways of three nodes over a mock of their cluster: frames are lost, late and doubled,
  * leaders change and forget, and every request's fate has to be true. */
 #include "heap.h"
+#include "server/gateway/frames.h"
 #include "server/gateway/gateway.h"
 
 #include <criterion/criterion.h>
@@ -520,4 +521,73 @@ Test(gateway, frames_that_make_no_sense_are_refused)
         cr_assert_eq(counts->frames_refused - refused, !frames[i].good, "frame %u", i);
     }
     world_free();
+}
+
+/* ---- Restarts -------------------------------------------------------------------------------- */
+
+struct process {
+    struct octo_gateway *gateway;
+    uint8_t answer[ANSWER_HEADER_BYTES]; /* This answers its latest request. */
+    uint32_t ended;
+};
+
+static bool process_send(void *context, octo_node_id to, const uint8_t *bytes, uint32_t size)
+{
+    struct process *process = context;
+    struct answer answer;
+    struct ask ask;
+
+    cr_assert_eq(to, 2);
+    cr_assert_eq(frame_decode(bytes, size, &ask, &answer), 1);
+    answer_encode(&(struct answer){.id = ask.id, .attempt = ask.attempt}, process->answer);
+    return true;
+}
+
+static void process_done(void *context, void *caller, enum octo_fate fate, const uint8_t *result,
+                         uint32_t size)
+{
+    struct process *process = context;
+
+    (void)caller;
+    (void)result;
+    (void)size;
+    cr_assert_eq(fate, OCTO_FATE_DONE);
+    process->ended++;
+}
+
+/* Starts a process of node 1, which forwards one read to node 2. */
+static void process_start(struct process *process, uint64_t seed)
+{
+    static const uint8_t command[1];
+    const struct octo_gateway_options options = {.node_id = 1,
+                                                 .seed = seed,
+                                                 .callers_max = 1,
+                                                 .asks_max = 1,
+                                                 .command_bytes_max = sizeof command,
+                                                 .result_bytes_max = 8,
+                                                 .timeout_ns = OCTO_SECOND,
+                                                 .attempt_ns = OCTO_SECOND};
+    const struct octo_gateway_host host = {
+        .context = process, .heap = TEST_HEAP, .send = process_send, .done = process_done};
+
+    *process = (struct process){.gateway = octo_gateway_create(&options, &host)};
+    cr_assert_not_null(process->gateway);
+    octo_gateway_leader(process->gateway, 0, 2);
+    octo_gateway_begin(
+        process->gateway, octo_gateway_attach(process->gateway, process), 0,
+        &(struct octo_gateway_request){.command = command, .size = sizeof command, .reads = true});
+}
+
+Test(gateway, an_answer_to_the_previous_process_is_ignored)
+{
+    struct process before, after;
+
+    process_start(&before, 1);
+    octo_gateway_free(before.gateway);
+    process_start(&after, 2);
+    octo_gateway_received(after.gateway, 0, 2, before.answer, sizeof before.answer);
+    cr_assert_eq(after.ended, 0);
+    octo_gateway_received(after.gateway, 0, 2, after.answer, sizeof after.answer);
+    cr_assert_eq(after.ended, 1);
+    octo_gateway_free(after.gateway);
 }
