@@ -200,7 +200,7 @@ static void window_begin(struct octo_world *world)
 
     schedule->window++;
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        schedule->lived[id] += has_data(world, id);
+        schedule->lived[id] += !world_calm(world) && has_data(world, id);
     for (uint32_t i = 0; i < FAMILIES; i++) {
         if (world_calm(world) || !family_decide(world, &families[i], bits[i], kinds[i]))
             continue;
