@@ -8,7 +8,6 @@
 #include "fuzz/replay.h"
 #include "server/gateway/frames.h"
 #include "server/gateway/gateway.h"
-#include "tests/unit/heap.h"
 
 #include <stdlib.h>
 
@@ -77,6 +76,16 @@ static uint8_t *piece(struct input *input, uint32_t most, uint32_t *size)
 }
 
 /* ---- The gateway's host ---------------------------------------------------------------------- */
+
+static void *resize(void *context, void *block, size_t old_size, size_t size)
+{
+    (void)context;
+    (void)old_size;
+    if (size > 0)
+        return realloc(block, size);
+    free(block);
+    return NULL;
+}
 
 static bool send_frame(void *context, octo_node_id to, const uint8_t *bytes, uint32_t size)
 {
@@ -298,8 +307,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                  .timeout_ns = TIMEOUT,
                                                  .attempt_ns = OCTO_SECOND,
                                                  .session_idle_ns = OCTO_SECOND};
-    const struct octo_gateway_host host = {
-        .context = &run, .heap = TEST_HEAP, .send = send_frame, .done = done, .query = query};
+    const struct octo_gateway_host host = {.context = &run,
+                                           .heap = {.resize = resize},
+                                           .send = send_frame,
+                                           .done = done,
+                                           .query = query};
 
     run.gateway = octo_gateway_create(&options, &host);
     octo_assert(run.gateway != NULL);
