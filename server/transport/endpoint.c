@@ -3,7 +3,10 @@
 
 #include <sodium.h>
 
-/* Under AddressSanitizer a gap that nobody may touch lies behind every buffer. */
+/* A gap lies behind every buffer, and AddressSanitizer reports any access to it. All builds have
+ * the gaps, because the size of an allocation selects its faults in a simulation. */
+#define GAP_BYTES 64u
+
 #if defined(__has_feature)
 #if __has_feature(address_sanitizer)
 #define ENDPOINT_POISONS 1
@@ -14,11 +17,9 @@
 #endif
 #if defined(ENDPOINT_POISONS)
 #include <sanitizer/asan_interface.h>
-#define GAP_BYTES          64u
 #define POISON(at, size)   __asan_poison_memory_region((at), (size))
 #define UNPOISON(at, size) __asan_unpoison_memory_region((at), (size))
 #else
-#define GAP_BYTES          0u
 #define POISON(at, size)   ((void)(at), (void)(size))
 #define UNPOISON(at, size) ((void)(at), (void)(size))
 #endif
