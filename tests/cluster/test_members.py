@@ -84,6 +84,12 @@ class Members(unittest.TestCase):
         cluster.start(node)
         self.at_leader("members", "promote", node)
 
+    def remove_running(self, node):
+        """Removes a running node, which then exits by itself."""
+        self.at_leader("members", "remove", node)
+        self.assertEqual(self.cluster.processes[node].wait(60), 0)
+        del self.cluster.processes[node]
+
     def shows(self, *voters):
         for node in self.cluster.nodes():
             self.cluster.wait(lambda: re.findall(r"^ +(\d+)  (\w+)", self.octoctl("members", self.place(node)).stdout, re.M)
@@ -205,10 +211,9 @@ class Members(unittest.TestCase):
             self.shows(1, 2, 3, 4, 5, 6, 7)
             for node in (1, 3, 4, 5):  # each leads when it is removed
                 self.at_leader("transfer", node)
-                self.at_leader("members", "remove", node)
+                self.remove_running(node)
                 cluster.wait(lambda: cluster.status(2)["leader"] not in (0, node), "another leader")
                 self.served()
-                self.assertEqual(cluster.end(node, signal.SIGTERM), 0)
             self.shows(2, 6, 7)
 
     def test_who_was_away_follows_a_leader_that_it_never_knew(self):
@@ -225,7 +230,7 @@ class Members(unittest.TestCase):
             self.assertIn(b"master_port:%d" % cluster.ports[4], client("INFO", "replication"))
 
     def test_numbers_go_on_beyond_the_slots(self):
-        """Node 18 has the slot of node 3, and its machine; node 31 that of node 1, which runs on."""
+        """Node 18 has the slot of node 3, and its machine; node 31 has the slot of node 1."""
         cluster = self.begin()
         self.machine(4)
 
@@ -244,10 +249,9 @@ class Members(unittest.TestCase):
             self.join(18, knows=2)
             self.at_leader("transfer", 18)
             spend(range(19, 31))
-            self.at_leader("members", "remove", 1)
+            self.remove_running(1)
             self.join(31, knows=18)
             self.at_leader("transfer", 31)
-            cluster.end(1)
             self.shows(31, 2, 18)
         cluster.stop()
         done = self.octoctl("recover", self.place(1), self.place(18), "-o", self.path / "left")
