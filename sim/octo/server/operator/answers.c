@@ -157,13 +157,12 @@ static bool refusal_founded(struct octo_world *world, const struct request *requ
     struct octo_node_view view;
     struct octo_members members;
 
-    /* A single node opens its peer port only for its first addition, which may fail. */
-    const bool cannot_listen =
-        command->verb == VERB_ADD && request->answer.code == OCTO_ERR_RANGE &&
-        (operator_of(world)->faults_on || cluster_has_obsolete_addresses(world));
-
+    /* A node that started alone opens its peer port only when it needs it, which may fail. */
+    if (command->verb == VERB_ADD && request->answer.code == OCTO_ERR_RANGE &&
+        (operator_of(world)->faults_on || cluster_has_obsolete_addresses(world)))
+        return true;
     if (!serves(world, command->machine))
-        return request->answer.code == OCTO_ERR_NOT_READY || cannot_listen;
+        return request->answer.code == OCTO_ERR_NOT_READY;
     if (command->verb != VERB_ADD)
         return false;
     octo_node_look(machine_kernel(world, command->machine), &view);
@@ -177,7 +176,7 @@ static bool refusal_founded(struct octo_world *world, const struct request *requ
                request->may_close;
     if (request->answer.code == OCTO_ERR_IDENTITY)
         return newcomer_conflict(world, &command->newcomer, &members) != 0;
-    return cannot_listen && octo_members_count(octo_members_all(&members)) == 1;
+    return false;
 }
 
 static void change_judge(struct octo_world *world, const struct request *request)
