@@ -220,6 +220,35 @@ static bool round_begin(struct octo_gateway *gateway, struct octo_event *event)
     return true;
 }
 
+/* The newest commands go first, because their callers will wait the longest for an answer. */
+static void held_release(struct octo_gateway *gateway, octo_time_ns now)
+{
+    uint32_t previous;
+
+    gateway->counts.asks_expired += forget_if(gateway, 0, now);
+    for (uint32_t at = gateway->asks_in.heads[DESK_READY].last; at != 0; at = previous) {
+        previous = gateway->asks_in.links[at].previous;
+        lists_move(&gateway->asks_in, at, DESK_READY);
+    }
+}
+
+void octo_gateway_backlog(struct octo_gateway *gateway, octo_time_ns now, octo_index last,
+                          octo_index applied)
+{
+    /* The log is shorter than before if this node has stopped leading. */
+    if (applied >= gateway->backlog.index || last < gateway->backlog.index) {
+        if (gateway->backlog.draining)
+            held_release(gateway, now);
+        gateway->backlog.draining = false;
+        gateway->backlog.index = last;
+        gateway->backlog.since = now;
+    } else if (!gateway->backlog.draining &&
+               now >= gateway->backlog.since + gateway->options.timeout_ns) {
+        gateway->backlog.draining = true;
+        gateway->backlog.index = last;
+    }
+}
+
 /* The kernel copies a command: its bytes go with the next event, not with the answer. */
 static void command_give(struct octo_gateway *gateway, struct desk_ask *ask)
 {
@@ -237,7 +266,7 @@ bool octo_gateway_event(struct octo_gateway *gateway, struct octo_event *event)
 
     octo_deallocate(&gateway->host.heap, gateway->given, gateway->given_bytes);
     gateway->given = NULL;
-    if (number == 0)
+    if (number == 0 || gateway->backlog.draining)
         return round_begin(gateway, event);
     const struct ask *ask = &gateway->asks[number].ask;
     lists_move(&gateway->asks_in, number, DESK_KERNEL);

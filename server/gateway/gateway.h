@@ -120,6 +120,13 @@ octo_time_ns octo_gateway_deadline(const struct octo_gateway *gateway, octo_time
 
 /* ---- The kernel ------------------------------------------------------------------------------ */
 
+/* octo_gateway_backlog reports the last index of the kernel's log and the applied index. Both are 0
+ * unless the node leads. If an entry has waited for a whole request timeout, the log grows faster
+ * than it is applied, and every new command would time out too. The gateway then holds commands
+ * back until the log has drained, and drops those whose callers give up meanwhile. */
+void octo_gateway_backlog(struct octo_gateway *gateway, octo_time_ns now, octo_index last,
+                          octo_index applied);
+
 /* octo_gateway_event gives the next event for the node's kernel (kind and its struct; not `now`,
  * not `wall`); false: there is none. The bytes in it are valid until the next call. */
 bool octo_gateway_event(struct octo_gateway *gateway, struct octo_event *event) OCTO_MUST_USE;

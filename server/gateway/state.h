@@ -77,6 +77,11 @@ struct octo_gateway {
     uint32_t given_bytes;
     uint64_t rounds[ROUNDS_MAX]; /* ids of READ events; 0: none under way */
     uint64_t last_round;
+    struct {
+        octo_index index; /* This was the end of the log at `since`. */
+        octo_time_ns since;
+        bool draining; /* Commands are held back until `index` is applied. */
+    } backlog;
     octo_time_ns swept; /* when the desk was last looked through for what expired */
 
     uint8_t *frame; /* scratch: a header, and the longest command or result */

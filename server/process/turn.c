@@ -45,7 +45,11 @@ static bool requests_step(struct octo_server *server)
 {
     struct octo_event event;
     bool any = false;
+    const struct octo_node_view *view = &server->kernel.view;
+    const bool leads = server_kernel_runs(server) && view->role == OCTO_ROLE_LEADER;
 
+    octo_gateway_backlog(server->gateway, server->now, leads ? view->last : 0,
+                         leads ? view->applied : 0);
     while (octo_gateway_event(server->gateway, &event)) {
         any = true;
         if (server_kernel_runs(server))

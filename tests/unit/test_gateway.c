@@ -591,3 +591,55 @@ Test(gateway, an_answer_to_the_previous_process_is_ignored)
     cr_assert_eq(after.ended, 1);
     octo_gateway_free(after.gateway);
 }
+
+static void command_forward(struct octo_gateway *gateway, octo_time_ns now, uint64_t session)
+{
+    const struct ask ask = {
+        .kind = ASK_COMMAND, .id = session, .patience_ms = 1000, .session = session, .sequence = 1};
+    uint8_t frame[ASK_HEADER_BYTES + 1] = {0};
+
+    ask_encode(&ask, frame);
+    octo_gateway_received(gateway, now, 2, frame, sizeof frame);
+}
+
+/* Returns the session of the next command for the kernel, or 0. */
+static uint64_t command_next(struct octo_gateway *gateway)
+{
+    struct octo_event event;
+
+    return octo_gateway_event(gateway, &event) ? event.request.client : 0;
+}
+
+Test(gateway, an_overloaded_leader_drains_its_log_and_drops_abandoned_commands)
+{
+    const struct octo_gateway_options options = {.node_id = 1,
+                                                 .callers_max = 1,
+                                                 .asks_max = 8,
+                                                 .asks_bytes_max = 8,
+                                                 .timeout_ns = OCTO_SECOND};
+    struct octo_gateway *gateway =
+        octo_gateway_create(&options, &(struct octo_gateway_host){.heap = TEST_HEAP});
+
+    octo_gateway_backlog(gateway, 0, 100, 10);
+    octo_gateway_backlog(gateway, 999 * OCTO_MS, 200, 50);
+    command_forward(gateway, 999 * OCTO_MS, FIRST + 1);
+    cr_assert_eq(command_next(gateway), FIRST + 1);
+
+    octo_gateway_backlog(gateway, 1000 * OCTO_MS, 201, 50);
+    for (uint64_t i = 2; i <= 4; i++)
+        command_forward(gateway, 500 * i * OCTO_MS, FIRST + i);
+    octo_gateway_backlog(gateway, 2100 * OCTO_MS, 202, 200);
+    cr_assert_eq(command_next(gateway), 0);
+    octo_gateway_backlog(gateway, 2200 * OCTO_MS, 202, 201);
+    cr_assert_eq(command_next(gateway), FIRST + 4);
+    cr_assert_eq(command_next(gateway), FIRST + 3);
+    cr_assert_eq(command_next(gateway), 0);
+
+    /* A node that has stopped leading holds nothing back, so that callers are redirected. */
+    octo_gateway_backlog(gateway, 4000 * OCTO_MS, 300, 201);
+    command_forward(gateway, 4000 * OCTO_MS, FIRST + 5);
+    cr_assert_eq(command_next(gateway), 0);
+    octo_gateway_backlog(gateway, 4001 * OCTO_MS, 0, 0);
+    cr_assert_eq(command_next(gateway), FIRST + 5);
+    octo_gateway_free(gateway);
+}
