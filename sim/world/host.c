@@ -63,9 +63,15 @@ static inline octo_time_ns clock_now(const struct octo_world *world,
            gained(world->now - host->clock_away_since, host->clock_away_ppm);
 }
 
-octo_time_ns host_clock(const struct octo_world *world, octo_node_id id)
+/* Two negative drifts are rounded separately, which could take the clock back by a nanosecond. */
+octo_time_ns host_clock(struct octo_world *world, octo_node_id id)
 {
-    return clock_now(world, &world->hosts[id]);
+    struct octo_host_node *const host = &world->hosts[id];
+    const octo_time_ns clock = clock_now(world, host);
+
+    if (clock + 1 != host->clock_shown)
+        host->clock_shown = clock;
+    return host->clock_shown;
 }
 
 void host_clock_away(struct octo_world *world, octo_node_id id, int64_t ppm)

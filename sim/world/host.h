@@ -32,6 +32,7 @@ struct octo_host_node {
     int32_t clock_drift_ppm;
     int64_t clock_away_ppm; /* A runaway clock has had this extra drift since clock_away_since. */
     octo_time_ns clock_away_since;
+    octo_time_ns clock_shown;       /* This is the latest reading. */
     int64_t clock_steps_ns;         /* This is the sum of the steps of the wall clock. */
     octo_time_ns clock_window_end;  /* The next step is decided after this time. */
     uint64_t clock_rate;            /* The clock counts this much in a million nanoseconds. */
@@ -91,7 +92,7 @@ octo_node_id host_leader(const struct octo_world *world);
 
 /* host_clock returns the monotonic clock of a node. host_wall returns its wall clock for that
  * reading, or 0 if it has none; the wall clock may step at this call. */
-octo_time_ns host_clock(const struct octo_world *world, octo_node_id id);
+octo_time_ns host_clock(struct octo_world *world, octo_node_id id);
 octo_time_ns host_wall(struct octo_world *world, const struct octo_host_node *host,
                        octo_time_ns clock);
 /* host_clock_reaches returns the virtual time at which the node's clock shows `deadline`. It is
