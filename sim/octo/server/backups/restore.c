@@ -294,10 +294,22 @@ static bool mistakes_check(struct backups *backups, const struct wanted *wanted,
                            octo_node_id machine, uint64_t bits)
 {
     const octo_node_id other = cluster_settings(backups->world, machine)->nodes[0].id;
+    struct octo_members saved;
     struct restoring restoring;
 
+    octo_prefix_members(replicas_of(backups->world)->oracles, &backups->latest.prefix,
+                        backups->latest.index, &saved);
+    if (saved.outgoing != 0) {
+        const struct octo_members joint = saved;
+        octo_members_finish(&joint, &saved);
+    }
+    /* Naming the backup's only voter names all of its voters, which keeps its learners. */
+    const bool founds =
+        other == wanted->ids[machine] || (wanted->source != OCTO_FOUNDERS_OPTIONS &&
+                                          octo_members_find(&saved, other) == saved.voters &&
+                                          octo_members_find(&saved, wanted->ids[machine]) != 0);
     files_wipe(backups, machine);
-    for (uint32_t kind = 0; kind < DAMAGE_KINDS + (other != wanted->ids[machine]); kind++) {
+    for (uint32_t kind = 0; kind < DAMAGE_KINDS + !founds; kind++) {
         restoring_init(backups, wanted, machine, &restoring);
         if (kind < DAMAGE_KINDS) {
             copy_damage(backups, copy_make(backups), kind, backups_bits(bits, kind));
