@@ -170,15 +170,6 @@ static bool leaders_changed(const struct octo_world *world)
                                   counts[OCTO_MARK_TRANSFER_PREFERRED];
 }
 
-/* A server's client does not repeat a refused command. Crashes can therefore use up all operations
- * of a default seed while there is no leader or no free session. The cause of each refusal is
- * judged. */
-static bool may_refuse_all(const struct octo_world *world)
-{
-    return replicas_of(world)->server != NULL && world->options.tuning.set == 0 &&
-           world->crashes > 0;
-}
-
 static bool check_coverage(struct octo_world *world)
 {
     const struct octo_clients *clients = world->clients;
@@ -190,7 +181,7 @@ static bool check_coverage(struct octo_world *world)
         world_break(world, OCTO_PROPERTY_BOUNDED,
                     "nothing failed, and %u leaders were elected, with %u restarts of nodes",
                     world->elections, world->restarts);
-    else if (clients->acked == 0 && !may_refuse_all(world) &&
+    else if (clients->acked == 0 &&
              world->options.operations > replicas_of(world)->config.sessions_max)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no operation was ever acknowledged");
     else if (reads >= EXPECTED_READS && clients->reads_answered == 0)

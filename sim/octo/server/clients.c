@@ -233,6 +233,11 @@ static bool operations_held_back(const struct octo_world *world)
     if (clients->acked > 0 || clients->script != NULL || world->stage.begun ||
         clients->begun + (operations + 9) / 10 < operations)
         return false;
+    /* The sessions of crashed nodes may fill a small table until they expire. */
+    const octo_time_ns full = server_clients_of(world)->refusals.sessions_full;
+    if (clients->begun + 1 == operations && full != 0 &&
+        world->now < full + replicas_of(world)->config.session_idle_ns)
+        return true;
     /* A new cluster serves once its second entry has set the limits. */
     return (operations > 1 && !world_rests(world)) || replicas_leader(world) == 0 ||
            octo_oracles_committed(replicas_of(world)->oracles) < 2 ||

@@ -85,8 +85,8 @@ void socket_close(struct octo_world *world, struct socket *socket, enum socket_e
  */
 bool cluster_speaks_redis(const struct octo_world *world);
 
-/* cluster_has_obsolete_addresses returns true if every name resolves to a wrong address first. */
-bool cluster_has_obsolete_addresses(const struct octo_world *world);
+/* cluster_peer_port_open returns true while the process of a machine listens for peers. */
+bool cluster_peer_port_open(const struct octo_world *world, octo_node_id id);
 
 /* This receives the ANSWER, whose bytes are valid during the call. `answer` is NULL if the process
  * crashed first, which leaves the outcome unknown. */

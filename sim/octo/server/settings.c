@@ -397,11 +397,6 @@ bool cluster_speaks_redis(const struct octo_world *world)
     return servers_of(world)->redis;
 }
 
-bool cluster_has_obsolete_addresses(const struct octo_world *world)
-{
-    return servers_of(world)->obsolete_addresses;
-}
-
 const struct octo_server_sizes *cluster_sizes(const struct octo_world *world)
 {
     return &servers_of(world)->sizes;

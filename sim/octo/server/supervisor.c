@@ -33,6 +33,11 @@ bool machine_listens(const struct octo_world *world, octo_node_id id, enum octo_
            (port != OCTO_PORT_PEER || process->settings.address_of == address);
 }
 
+bool cluster_peer_port_open(const struct octo_world *world, octo_node_id id)
+{
+    return (machine_of(world, id)->process.ports >> OCTO_PORT_PEER & 1) != 0;
+}
+
 /* ---- Signals --------------------------------------------------------------------------------- */
 
 static void terminate(struct machine *machine)

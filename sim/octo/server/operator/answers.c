@@ -159,7 +159,7 @@ static bool refusal_founded(struct octo_world *world, const struct request *requ
 
     /* A node that started alone opens its peer port only when it needs it, which may fail. */
     if (command->verb == VERB_ADD && request->answer.code == OCTO_ERR_RANGE &&
-        (operator_of(world)->faults_on || cluster_has_obsolete_addresses(world)))
+        !cluster_peer_port_open(world, command->machine))
         return true;
     if (!serves(world, command->machine))
         return request->answer.code == OCTO_ERR_NOT_READY;
