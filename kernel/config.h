@@ -161,6 +161,10 @@ struct octo_config {
      * that it acknowledged, and with COMMIT_CONFLICT when the leader lacks committed entries. The
      * host should make both halts permanent (struct octo_commit_record). */
     bool detects_rollback;
+
+    /* If this is set, the node reports OCTO_FORMATS_VERSIONS, and uses the messages and entries of
+     * that level with nodes that report it too. It requires members_max. */
+    bool versions;
 };
 
 #define OCTO_LEASE_DRIFT_MAX  200000u

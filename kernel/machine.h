@@ -46,6 +46,11 @@ struct octo_machine_context {
     /* apply may add the number of keys or other items that it has visited. The node uses this only
      * to bound the work of one step (apply_keys_max in kernel/config.h). */
     uint64_t keys;
+    /* This is the version in force, from version_oldest to `version` of struct octo_machine. It is
+     * the same on every node that applies the same command, and it never decreases. Every function
+     * must behave exactly as the code of that version did. In restore it is the version in which
+     * the snapshot was written. */
+    uint32_t version;
 };
 
 /* This is an output buffer for a result or a snapshot. The callee writes at most `capacity` bytes
@@ -120,6 +125,11 @@ struct octo_machine {
     /* usage reports statistics for operators: the number of items in the state, such as keys, and
      * the bytes of allocator memory that they occupy. It may be NULL. */
     void (*usage)(const struct octo_machine_context *context, uint64_t *things, uint64_t *bytes);
+
+    /* This is the oldest version that this code can run as: while context->version is older than
+     * `version`, it gives the results, snapshots and digests of that version. 0 means that it can
+     * only run as `version`. */
+    uint32_t version_oldest;
 };
 
 /* octo_machine_kv is the built-in key-value state machine (SET, GET, DEL, CAS, APPEND). */

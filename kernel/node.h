@@ -140,6 +140,10 @@ uint64_t octo_entry_chain(uint64_t previous, const struct octo_entry *entry);
  * `applied` still describes the previous state. */
 uint64_t octo_node_digest(const struct octo_node *node, const struct octo_machine *machine);
 
+/* octo_node_machine_version returns the state machine's version in force as of `applied`. It is
+ * meaningful only while the node is readable. */
+uint32_t octo_node_machine_version(const struct octo_node *node);
+
 /* octo_node_readable returns true if the state machine can be queried. It returns false while the
  * node is STARTING or HALTED, and while it restores a leader's snapshot. */
 bool octo_node_readable(const struct octo_node *node);

@@ -89,6 +89,7 @@ static bool machine_make(struct replay *replay, struct octo_arena *scratch)
         return false;
     replay->context.allocator =
         octo_allocator_init(region, replay->oracles->limits.machine_memory_bytes);
+    replay->context.version = config->machine->version;
     return config->machine->init(&replay->context) == OCTO_ERR_OK;
 }
 

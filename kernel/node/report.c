@@ -24,6 +24,11 @@ void octo_node_tell(const struct octo_node *node, const struct octo_machine *mac
     }
 }
 
+uint32_t octo_node_machine_version(const struct octo_node *node)
+{
+    return node->machine.version;
+}
+
 bool octo_node_removed(const struct octo_node *node, octo_node_id id)
 {
     return octo_raft_removed(&node->raft, id);

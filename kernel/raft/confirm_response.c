@@ -1,13 +1,20 @@
 /* CONFIRM_RESPONSE: yes, in this term; and what the leader may want to know of us. */
 #include "kernel/raft/parts.h"
 
+static uint32_t own_formats(const struct octo_config *config)
+{
+    if (config->members_max == 0)
+        return OCTO_FORMATS_CHUNKS;
+    return config->versions ? OCTO_FORMATS_VERSIONS : OCTO_FORMATS_MEMBERS;
+}
+
 void octo_raft_tell(const struct octo_raft *raft, const struct octo_step *step,
                     struct octo_confirm_response *told)
 {
     const struct octo_config *config = raft->config;
 
     told->wall = step->wall;
-    told->formats = config->members_max != 0 ? OCTO_FORMATS_MEMBERS : OCTO_FORMATS_CHUNKS;
+    told->formats = own_formats(config);
     told->sessions_max = config->sessions_max;
     told->result_bytes_max = config->result_bytes_max;
     told->machine_memory_bytes = config->machine_memory_bytes;
@@ -50,6 +57,19 @@ uint32_t octo_raft_outdated(const struct octo_raft *raft)
     for (uint32_t slot = 1; slot <= octo_config_slots(raft->config); slot++)
         silent |= raft->peers[slot - 1].told.formats == 0 ? octo_raft_bit(slot) : 0;
     return silent & octo_raft_others(raft);
+}
+
+bool octo_raft_all_report(const struct octo_raft *raft, uint32_t formats)
+{
+    const uint32_t others = octo_raft_others(raft);
+
+    if (raft->role != OCTO_ROLE_LEADER || own_formats(raft->config) < formats)
+        return false;
+    for (uint32_t slot = 1; others >> slot != 0; slot++) {
+        if ((others & octo_raft_bit(slot)) != 0 && raft->peers[slot - 1].told.formats < formats)
+            return false;
+    }
+    return true;
 }
 
 void octo_raft_confirm_count(struct octo_raft *raft, struct octo_step *step)

@@ -328,6 +328,10 @@ uint32_t octo_raft_eligible(const struct octo_raft *raft);
  * leader knows. They read no entries but NOOP and COMMAND. */
 uint32_t octo_raft_outdated(const struct octo_raft *raft);
 
+/* octo_raft_all_report returns true if this node leads, and it and every other member, including
+ * learners, have reported at least this OCTO_FORMATS_* level in this term. */
+bool octo_raft_all_report(const struct octo_raft *raft, uint32_t formats);
+
 /* octo_raft_time is log time by now (`now` on the node's clock) at a leader whose log time runs;
  * else 0. */
 octo_time_ns octo_raft_time(const struct octo_raft *raft, octo_time_ns now);

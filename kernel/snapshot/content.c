@@ -120,6 +120,7 @@ static enum octo_err state_clear(struct octo_snapshots *snapshots, const struct 
         octo_allocator_init(content->machine_memory, limits->machine_memory_bytes);
     content->machine->time = 0;
     content->machine->due = 0;
+    content->machine->version = step->effects->machine->version;
     return step->effects->machine->init(content->machine);
 }
 

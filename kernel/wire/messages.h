@@ -197,6 +197,7 @@
  * - `wall` is its wall clock in ns since 1970, or 0 if it has none.
  * - `formats` is the newest set of entry and snapshot formats that it can read. 1 is the base set,
  *   OCTO_FORMATS_CHUNKS adds CHUNK_REQUEST, and OCTO_FORMATS_MEMBERS also adds membership changes.
+ *   OCTO_FORMATS_VERSIONS adds the messages above code 22 and the entries above kind 9.
  * - The next four fields are its configured capacity, or 0 if it does not report it.
  * - `disk` is an enum octo_disk_state. */
 #define OCTO_MESSAGE_CONFIRM_RESPONSE_FIELDS(F) \
@@ -228,8 +229,9 @@
     F(u32, priority, 0, UINT32_MAX)     \
     F(u8, able, 0, 1)
 
-#define OCTO_FORMATS_CHUNKS  2u
-#define OCTO_FORMATS_MEMBERS 3u
+#define OCTO_FORMATS_CHUNKS   2u
+#define OCTO_FORMATS_MEMBERS  3u
+#define OCTO_FORMATS_VERSIONS 4u
 
 /* With a LEASE_REQUEST, the leader asks a follower to promise not to vote for some time. `round`
  * numbers these requests within a term, starting at 1. */

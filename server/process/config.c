@@ -92,6 +92,7 @@ void octo_server_config(const struct octo_shim_options *options,
     config->limits_from_log = true;
     config->gathers = true;
     config->detects_rollback = true;
+    config->versions = true;
     config->batches_overlap = true;
 }
 

@@ -501,6 +501,7 @@ bool guard_create(struct octo_world *world)
     guard->guarded = (struct octo_machine){
         .name = machine->name,
         .version = machine->version,
+        .version_oldest = machine->version_oldest,
         .init = guarded_init,
         .apply = guarded_apply,
         .query = machine->query != NULL ? guarded_query : NULL,
