@@ -4,7 +4,7 @@ _octod()
     local word=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]}
     COMPREPLY=()
     case $previous in
-    -c | --config | --key-file | --password-file | --second-password-file)
+    -c | --config | --key-file | --password-file | --second-password-file | --tls-certificate | --tls-key)
         mapfile -t COMPREPLY < <(compgen -f -- "$word")
         return
         ;;
@@ -22,7 +22,7 @@ _octod()
         ;;
     esac
     mapfile -t COMPREPLY < <(compgen -W '--config --cluster-id --node-id --directory --client-listen --node-listen --metrics-listen --key-file --keys
-        --password-file --second-password-file
+        --password-file --second-password-file --tls-certificate --tls-key
         --memory-bytes --sessions-max --clients-max --request-bytes-max --output-bytes-max
         --request-timeout --idle-timeout --election-timeout --priority --never-leads --lease-drift
         --follower-reads --joins --stop-timeout --log-level --log-format -c -h --help

@@ -31,8 +31,9 @@ log. A node that is removed from the cluster does the same. Killing a node does
 not lose any acknowledged write.
 
 SIGHUP makes the node read its configuration again. It applies the passwords,
-the peers' public keys, *log-level* and *log-format*; the other settings need a
-restart. If the configuration has an error, the node logs _not-reloaded_ and changes nothing.
+the TLS certificate, the peers' public keys, *log-level* and *log-format*; the
+other settings need a restart.
+If the configuration has an error, the node logs _not-reloaded_ and changes nothing.
 
 The node reports its start and its shutdown to a service manager that sets
 _NOTIFY_SOCKET_, and feeds the watchdog that _WATCHDOG_USEC_ announces.
@@ -91,6 +92,13 @@ follows as the next argument or after *=*.
 *--second-password-file* _FILE_
 	A file with another password that _AUTH_ accepts. Use it while you rotate the
 	password.
+
+*--tls-certificate* _FILE_
+	A PEM file with the node's certificate chain. If it is set, the client port
+	speaks only TLS. SIGHUP reloads it and its key.
+
+*--tls-key* _FILE_
+	A PEM file with the unencrypted private key of that certificate.
 
 *--memory-bytes* _SIZE_
 	The memory limit for keys and values, from 1MiB to 1GiB. The default is

@@ -110,6 +110,11 @@ struct octo_shim_options {
     /* Clients may send this password in place of `password`, which lets you rotate it. It may be
      * NULL, and must be if `password` is. */
     const char *second_password;
+
+    /* If these are set, the client port speaks only TLS 1.2 or 1.3. They name PEM files with the
+     * node's certificate chain and its unencrypted private key. Set both or neither. */
+    const char *tls_certificate;
+    const char *tls_key;
 };
 
 /* octo_shim_defaults clears the options and sets all defaults that are documented above. */

@@ -193,9 +193,9 @@ typedef bool octo_shim_reload(void *context, struct octo_shim_options *options, 
                               size_t why_bytes);
 
 /* octo_shim_serve is octo_shim_run with a reaction to SIGHUP: it calls `reader`, and applies the
- * options password, second_password, log_level and log_json, and the peers' keys in `nodes`. If
- * they are invalid, it logs the error and keeps the old ones. With a `reader` of NULL, SIGHUP is
- * only logged.
+ * options password, second_password, tls_certificate, tls_key, log_level and log_json, and the
+ * peers' keys in `nodes`. If they are invalid, it logs the error and keeps the old ones. With a
+ * `reader` of NULL, SIGHUP is only logged.
  *
  * Both functions report to a service manager that sets NOTIFY_SOCKET, as sd_notify(3) describes. */
 int octo_shim_serve(const struct octo_shim_options *options, octo_shim_reload *reader,

@@ -163,7 +163,7 @@ if posixdisk_sources.length() > 0 and get_option('b_sanitize') == 'none'
   test('posixdisk-threads', posixdisk_threads, suite: ['unit', 'short', 'timed'], timeout: 120,
     args: meson.current_build_dir() / 'posixdisk_threads.directory')
   service_threads = executable('service_threads', 'threads/service_threads.c', shim_sources, posixdisk_sources,
-    include_directories: root, dependencies: [server, vfs, libuv, threads],
+    include_directories: root, dependencies: [server, vfs, libuv, tls, threads],
     c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="0"', '-fsanitize=thread'], link_args: '-fsanitize=thread',
     override_options: ['b_lto=false'])
   test('service-threads', python, args: [files('cli/on_free_ports.py'), service_threads],
@@ -271,6 +271,10 @@ if shim_sources.length() > 0
     timeout: 900, env: test_env, priority: 1)
   test('metrics', python, args: [runner, files('cli/test_metrics.py'), octod, octoctl], suite: ['cli', 'timed'],
     timeout: 300, env: test_env)
+  if tls.found()
+    test('tls', python, args: [runner, files('cli/test_tls.py'), octod, octoctl], suite: ['cli', 'timed'], timeout: 300,
+      env: test_env)
+  endif
   test('octod-names', python, args: [runner, files('cli/test_names.py'), octod, octoctl], suite: ['cli', 'timed'],
     timeout: 120, env: test_env)
   test('octod-unit', python, args: [runner, files('cli/test_unit.py'), octod_unit, octod, octoctl], suite: ['cli', 'timed'],

@@ -7,8 +7,8 @@ static const char about[] =
     "Runs one node of a cluster that Redis clients use as if it were one server: any node takes "
     "any\n"
     "command, what was acknowledged survives the loss of a minority of the nodes, and GET never\n"
-    "answers what is out of date. SIGTERM stops it in order. SIGHUP reloads the passwords and the\n"
-    "log settings.\n";
+    "answers what is out of date. SIGTERM stops it in order. SIGHUP reloads the passwords, the\n"
+    "TLS certificate and the log settings.\n";
 
 static const char notes[] =
     "A file of settings, for the first of three nodes:\n"

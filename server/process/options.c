@@ -213,6 +213,8 @@ static enum octo_err listening_check(const struct octo_shim_options *options,
          strlen(options->second_password) > PASSWORD_BYTES))
         return complain(complaint, "second-password: it has 1 .. %u bytes, and needs a first one",
                         PASSWORD_BYTES);
+    if ((options->tls_certificate == NULL) != (options->tls_key == NULL))
+        return complain(complaint, "tls-certificate: it must be set together with tls-key");
     if (options->password == NULL && !octo_address_loopback(&address))
         return complain(complaint,
                         "client-listen: %s can be reached from other machines, so that a password "

@@ -367,6 +367,8 @@ enum octo_err octo_host_open(struct octo_host *host, bool redis, uint32_t caller
 {
     if (!octo_restore_ended(host->options.directory, why, why_bytes))
         return OCTO_ERR_UNFORMATTED;
+    if (!octo_sockets_certify(host, &host->options, why, why_bytes))
+        return OCTO_ERR_RANGE;
     const enum octo_err err = server_start(host, redis, callers_max, why, why_bytes);
     if (err != OCTO_ERR_OK)
         return err;

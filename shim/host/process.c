@@ -61,10 +61,13 @@ static void reload(const struct process *process)
 
     merged.password = fresh.password;
     merged.second_password = fresh.second_password;
+    merged.tls_certificate = fresh.tls_certificate;
+    merged.tls_key = fresh.tls_key;
     merged.log_level = fresh.log_level;
     merged.nodes = fresh.nodes;
     merged.node_count = fresh.node_count;
-    if (!read || octo_shim_check(&merged, why, sizeof why) != OCTO_ERR_OK) {
+    if (!read || octo_shim_check(&merged, why, sizeof why) != OCTO_ERR_OK ||
+        !octo_sockets_certify(process->host, &merged, why, sizeof why)) {
         octo_log(OCTO_SHIM_ERROR, "not-reloaded", "why=%s",
                  octo_log_quote(why, strlen(why), quoted));
         return;

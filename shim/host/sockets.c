@@ -24,6 +24,8 @@ struct octo_socket {
     };
     enum octo_port port;
     octo_connection connection; /* This is 0 before ADOPT, and after the socket is closed. */
+    struct octo_tls *tls;       /* This is NULL for a plain connection. */
+    bool tls_writing;           /* The server waits for the session's output to drain. */
     uv_write_t write;
     uv_connect_t connect;
     uint32_t write_bytes;
@@ -57,7 +59,10 @@ static struct octo_socket *socket_create(struct octo_host *host, enum octo_port 
 
 static void on_closed(uv_handle_t *handle)
 {
-    free(handle->data);
+    struct octo_socket *socket = handle->data;
+
+    octo_tls_free(socket->tls);
+    free(socket);
 }
 
 static void socket_close(struct octo_socket *socket)
@@ -65,6 +70,8 @@ static void socket_close(struct octo_socket *socket)
     if (socket->connection != 0)
         host_of(socket)->sockets.table[socket->connection] = NULL;
     socket->connection = 0;
+    if (socket->tls != NULL)
+        octo_tls_end(socket->tls);
     uv_close(&socket->handle, on_closed); /* This also cancels a connect or a write. */
 }
 
@@ -164,18 +171,35 @@ static void on_buffer(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
                     socket->port == OCTO_PORT_PEER ? OCTO_SOCKET_READ_BYTES : CLIENT_READ_BYTES);
 }
 
+static void socket_received(struct octo_socket *socket, const uint8_t *bytes, uint32_t size)
+{
+    socket_step(socket, (struct octo_server_event){.kind = OCTO_SERVER_RECEIVED,
+                                                   .received = {.bytes = bytes, .size = size}});
+}
+
+_Static_assert(OCTO_SOCKET_READ_BYTES > 2 * CLIENT_READ_BYTES + OCTO_TLS_RECORD_BYTES,
+               "decrypted bytes follow the encrypted ones in the read buffer");
+
 static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
 {
-    const struct octo_server_event event = {.kind = OCTO_SERVER_RECEIVED,
-                                            .received = {.bytes = (const uint8_t *)buffer->base,
-                                                         .size = size > 0 ? (uint32_t)size : 0}};
+    struct octo_socket *socket = stream->data;
+    uint8_t *bytes = (uint8_t *)buffer->base;
+    struct octo_buffer plain = {.bytes = bytes, .size = size > 0 ? (uint32_t)size : 0};
+    int error = size < 0 ? (int)size : 0;
 
-    if (size == UV_EOF)
+    if (size > 0 && socket->tls != NULL) {
+        plain = (struct octo_buffer){.bytes = bytes + CLIENT_READ_BYTES,
+                                     .capacity = OCTO_SOCKET_READ_BYTES - CLIENT_READ_BYTES};
+        error = octo_tls_read(socket->tls, bytes, (uint32_t)size, &plain);
+    }
+    if (plain.size > 0)
+        socket_received(socket, plain.bytes, plain.size);
+    if (error == UV_EOF) {
         (void)uv_read_stop(stream);
-    if (size > 0 || size == UV_EOF)
-        socket_step(stream->data, event);
-    else if (size < 0)
-        socket_broken(stream->data, (int)size);
+        socket_received(socket, bytes, 0);
+    } else if (error != 0) {
+        socket_broken(socket, error);
+    }
 }
 
 static bool read_start(struct octo_socket *socket)
@@ -183,8 +207,34 @@ static bool read_start(struct octo_socket *socket)
     return uv_read_start(&socket->stream, on_buffer, on_read) == 0;
 }
 
+static void socket_written(struct octo_socket *socket, int status)
+{
+    if (status != 0)
+        socket_broken(socket, status);
+    else
+        socket_step(socket, (struct octo_server_event){.kind = OCTO_SERVER_WRITTEN,
+                                                       .written = {.size = socket->write_bytes}});
+}
+
+static void on_tls_drained(uv_stream_t *stream, int status)
+{
+    struct octo_socket *socket = stream->data;
+    const bool awaited = socket->tls_writing;
+
+    socket->tls_writing = false;
+    if (awaited || status != 0)
+        socket_written(socket, status);
+}
+
 static bool connection_begin(struct octo_socket *socket)
 {
+    struct octo_tls_identity *identity = host_of(socket)->sockets.identity;
+
+    if (socket->port == OCTO_PORT_CLIENT && identity != NULL) {
+        socket->tls = octo_tls_accept(identity, &socket->stream, on_tls_drained);
+        if (socket->tls == NULL)
+            return false;
+    }
     if (socket->port != OCTO_PORT_ADMIN)
         (void)uv_tcp_nodelay(&socket->tcp, 1);
     if (socket->port == OCTO_PORT_CLIENT)
@@ -194,13 +244,17 @@ static bool connection_begin(struct octo_socket *socket)
 
 static void on_written(uv_write_t *request, int status)
 {
-    struct octo_socket *socket = request->handle->data;
+    socket_written(request->handle->data, status);
+}
 
-    if (status != 0)
-        socket_broken(socket, status);
-    else
-        socket_step(socket, (struct octo_server_event){.kind = OCTO_SERVER_WRITTEN,
-                                                       .written = {.size = socket->write_bytes}});
+static void socket_write_tls(struct octo_socket *socket, const uint8_t *bytes, uint32_t size)
+{
+    const int error = octo_tls_write(socket->tls, bytes, &size, ++socket->writes > WRITES_MAX);
+
+    socket->write_bytes = size;
+    socket->tls_writing = error == UV_EAGAIN;
+    if (error != UV_EAGAIN)
+        socket_complete(socket, error == 0 ? OCTO_SERVER_WRITTEN : OCTO_SERVER_CLOSED);
 }
 
 static void socket_write(struct octo_socket *socket, const uint8_t *bytes, uint32_t size)
@@ -326,6 +380,24 @@ int octo_sockets_listen(struct octo_host *host, enum octo_port port, const char 
     return error;
 }
 
+bool octo_sockets_certify(struct octo_host *host, const struct octo_shim_options *options,
+                          char *why, size_t why_bytes)
+{
+    if ((options->tls_certificate == NULL) != (host->options.tls_certificate == NULL)) {
+        (void)snprintf(why, why_bytes, "tls-certificate: turning TLS on or off needs a restart");
+        return false;
+    }
+    if (options->tls_certificate == NULL)
+        return true;
+    struct octo_tls_identity *identity =
+        octo_tls_load(options->tls_certificate, options->tls_key, why, why_bytes);
+    if (identity == NULL)
+        return false;
+    octo_tls_release(host->sockets.identity);
+    host->sockets.identity = identity;
+    return true;
+}
+
 /* ---- Effects --------------------------------------------------------------------------------- */
 
 void octo_sockets_execute(struct octo_host *host, const struct octo_server_effect *effect)
@@ -347,7 +419,9 @@ void octo_sockets_execute(struct octo_host *host, const struct octo_server_effec
         socket_number(sockets, socket_create(host, OCTO_PORT_PEER), connection);
     }
     struct octo_socket *socket = sockets->table[connection];
-    if (effect->kind == OCTO_SERVER_WRITE)
+    if (effect->kind == OCTO_SERVER_WRITE && socket->tls != NULL)
+        socket_write_tls(socket, effect->write.bytes, effect->write.size);
+    else if (effect->kind == OCTO_SERVER_WRITE)
         socket_write(socket, effect->write.bytes, effect->write.size);
     else if (effect->kind == OCTO_SERVER_CONNECT)
         socket_connect(socket, effect->dial.address);
@@ -378,5 +452,6 @@ void octo_sockets_free(struct octo_host *host)
 {
     if (host->sockets.directory >= 0)
         close(host->sockets.directory);
+    octo_tls_release(host->sockets.identity);
     free(host->sockets.table);
 }

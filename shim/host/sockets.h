@@ -3,6 +3,7 @@
 #define OCTO_SHIM_HOST_SOCKETS_H
 
 #include "server/server.h"
+#include "shim/host/tls.h"
 
 #include <uv.h>
 
@@ -19,6 +20,7 @@ struct octo_sockets {
     /* These have a completion that the server has not seen yet, oldest first. */
     struct octo_socket *first, *last;
     int directory; /* The control socket is in this open directory. It is -1 if there is none. */
+    struct octo_tls_identity *identity; /* This is NULL unless clients use TLS. */
     uint8_t bytes[OCTO_SOCKET_READ_BYTES];
 };
 
@@ -26,6 +28,11 @@ struct octo_sockets {
  * address. */
 int octo_sockets_listen(struct octo_host *host, enum octo_port port, const char *address, char *why,
                         size_t why_bytes) OCTO_MUST_USE;
+
+/* octo_sockets_certify loads the certificate for new client connections, if the options name one.
+ * After an error the previous certificate stays in use. */
+bool octo_sockets_certify(struct octo_host *host, const struct octo_shim_options *options,
+                          char *why, size_t why_bytes) OCTO_MUST_USE;
 
 /* octo_sockets_execute executes one of the effects UNLISTEN .. CLOSE, except LOOK_UP. */
 void octo_sockets_execute(struct octo_host *host, const struct octo_server_effect *effect);

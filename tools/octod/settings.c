@@ -36,6 +36,10 @@ const struct command_flag settings_flags[] = {
         "its first line is what clients must tell (AUTH)"),
     ROW("second-password-file", 0, "FILE", COMMAND_TEXT, second_password_file, 0, 0,
         "another password that AUTH accepts, while you rotate the first"),
+    ROW("tls-certificate", 0, "FILE", COMMAND_TEXT, tls_certificate, 0, 0,
+        "a PEM certificate chain; clients must then use TLS (rediss://)"),
+    ROW("tls-key", 0, "FILE", COMMAND_TEXT, tls_key, 0, 0,
+        "the PEM private key of that certificate"),
     ROW("memory-bytes", 0, "SIZE", COMMAND_SIZE, memory_bytes, MIB, 1024 * MIB,
         "for keys and values (default 256MiB)"),
     ROW("sessions-max", 0, "N", COMMAND_NUMBER, sessions_max, 16, 1000000,
@@ -220,6 +224,8 @@ static void options_fill(struct settings *settings)
     options->node_id = (octo_node_id)settings->node_id;
     options->nodes = settings->nodes;
     options->key_file = settings->key_file;
+    options->tls_certificate = settings->tls_certificate;
+    options->tls_key = settings->tls_key;
     options->client_listen = settings->client_listen;
     options->node_listen = settings->node_listen;
     options->metrics_listen = settings->metrics_listen;
@@ -242,6 +248,7 @@ static void options_fill(struct settings *settings)
 /* The paths that stood on the line; NULL: did not. */
 struct line_paths {
     const char *directory, *key_file, *keys, *password_file, *second_password_file;
+    const char *tls_certificate, *tls_key;
 };
 
 static bool paths_settle(const struct command *command, struct settings *settings,
@@ -257,7 +264,10 @@ static bool paths_settle(const struct command *command, struct settings *setting
            path_settle(command, settings, line->password_file, &settings->password_file,
                        settings->paths[3]) &&
            path_settle(command, settings, line->second_password_file,
-                       &settings->second_password_file, settings->paths[4]);
+                       &settings->second_password_file, settings->paths[4]) &&
+           path_settle(command, settings, line->tls_certificate, &settings->tls_certificate,
+                       settings->paths[5]) &&
+           path_settle(command, settings, line->tls_key, &settings->tls_key, settings->paths[6]);
 }
 
 enum command_verdict settings_read(const struct command *command, int argc, char **argv,
@@ -273,8 +283,13 @@ enum command_verdict settings_read(const struct command *command, int argc, char
         command_complain(command, "wants --config FILE; see --help");
         return COMMAND_REFUSED;
     }
-    const struct line_paths line = {settings->directory, settings->key_file, settings->keys,
-                                    settings->password_file, settings->second_password_file};
+    const struct line_paths line = {settings->directory,
+                                    settings->key_file,
+                                    settings->keys,
+                                    settings->password_file,
+                                    settings->second_password_file,
+                                    settings->tls_certificate,
+                                    settings->tls_key};
     if (!command_load(command, settings->config, &settings->entries) ||
         !command_settle(command, &settings->entries, settings))
         return COMMAND_REFUSED;

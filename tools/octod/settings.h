@@ -16,6 +16,7 @@ extern const uint32_t settings_flag_count;
 struct settings {
     const char *config; /* the file */
     const char *directory, *key_file, *keys, *password_file, *second_password_file;
+    const char *tls_certificate, *tls_key;
     const char *client_listen, *node_listen, *metrics_listen, *log_level, *log_format;
     uint64_t cluster_id, node_id;
     uint64_t memory_bytes, sessions_max, clients_max, request_bytes_max, output_bytes_max;
@@ -27,7 +28,7 @@ struct settings {
     struct octo_shim_options options;
     struct octo_shim_node nodes[OCTO_NODES_MAX];
     struct entries entries;
-    char paths[5][SETTINGS_PATH_BYTES];
+    char paths[7][SETTINGS_PATH_BYTES];
     char password[SETTINGS_PASSWORD_BYTES], second_password[SETTINGS_PASSWORD_BYTES];
 };
 

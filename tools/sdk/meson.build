@@ -22,7 +22,7 @@ if shim_sources.length() > 0
   public_headers += ['shim/fate.h', 'shim/journal/journal.h', 'shim/local.h', 'shim/node.h', 'shim/rpc.h',
     'shim/service.h', 'shim/ship.h', 'shim/shim.h', 'shim/transport/transport.h']
   sdk += {'octo': [[shim_lib, posixdisk_lib],
-    ['octo-kernel', 'libuv', 'libsodium'], 'a replicated node on real disks and sockets']}
+    ['octo-kernel', 'libuv', 'libsodium'] + (tls.found() ? ['gnutls'] : []), 'a replicated node on real disks and sockets']}
 endif
 
 foreach header : public_headers

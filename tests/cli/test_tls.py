@@ -1,0 +1,114 @@
+#!/usr/bin/env python3
+"""Tests TLS on the client port of a real node.
+
+usage: test_tls.py octod octoctl [unittest arguments]
+"""
+import os
+import pathlib
+import random
+import signal
+import socket
+import ssl
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from octo_cluster import Client, Cluster, Failure
+
+OCTOD = OCTOCTL = ""
+
+
+class Tls(unittest.TestCase):
+    def setUp(self):
+        self.path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.certify("first")
+        self.install("first.crt", "first.key")
+        self.cluster = Cluster(OCTOD, OCTOCTL, self.path, 1, "tls-certificate: tls.crt\ntls-key: tls.key\n")
+        self.addCleanup(self.cluster.stop)
+
+    def certify(self, name):
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                        "-subj", f"/CN={name}", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", f"{name}.key",
+                        "-out", f"{name}.crt"], cwd=self.path, check=True, capture_output=True)
+
+    def install(self, certificate, key):
+        (self.path / "tls.crt").write_bytes((self.path / certificate).read_bytes())
+        (self.path / "tls.key").write_bytes((self.path / key).read_bytes())
+
+    def start(self):
+        self.cluster.start()
+        self.cluster.leader()
+
+    def client(self, trusted="first", version=ssl.TLSVersion.TLSv1_3):
+        context = ssl.create_default_context(cafile=self.path / f"{trusted}.crt")
+        context.maximum_version = version
+        client = self.enterContext(Client(self.cluster.ports[1], 60))
+        client.socket = context.wrap_socket(client.socket, server_hostname="127.0.0.1", suppress_ragged_eofs=False)
+        return client
+
+    def reload(self, event):
+        before = self.cluster.log(1).count(event)
+        self.cluster.processes[1].send_signal(signal.SIGHUP)
+        self.cluster.wait(lambda: self.cluster.log(1).count(event) > before, event)
+
+    def test_large_replies_wait_for_a_slow_reader(self):
+        self.start()
+        value = random.Random(1).randbytes(60000)
+        for version in ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3:
+            client = self.client(version=version)
+            self.assertEqual(client("SET", "key", value), b"OK")
+            client.socket.sendall(Client.encode("GET", "key") * 200 + Client.encode("QUIT"))
+            self.assertEqual(self.client()("STRLEN", "key"), len(value))
+            for _ in range(200):
+                self.assertTrue(client.receive() == value)
+            self.assertEqual(client.receive(), b"OK")
+            self.assertEqual(client.socket.recv(1), b"")  # This raises an error without close_notify.
+        self.client().socket.unwrap().close()
+        self.assertEqual(self.cluster.end(1, signal.SIGTERM), 0)
+
+    def test_other_protocols_are_refused(self):
+        self.start()
+        good = self.client()
+        with self.cluster.client(1) as plain, self.assertRaisesRegex(Failure, "expects TLS"):
+            plain("PING")
+        for seed in range(50):
+            with socket.create_connection(("127.0.0.1", self.cluster.ports[1]), 60) as stranger:
+                stranger.sendall(b"\x16\x03\x01\x00\x40" + random.Random(seed).randbytes(seed * 3))
+        altered = self.client()
+        self.assertEqual(altered("PING"), b"PONG")
+        os.write(altered.socket.fileno(), b"\x17\x03\x03\x00\x20" + bytes(32))
+        with self.assertRaises(OSError):
+            altered.receive()
+        self.assertEqual(good("INCR", "n"), 1)
+        self.cluster.wait(lambda: self.cluster.status(1)["clients"]["connections"] == 1, "one connection")
+
+    def test_sighup_reloads_the_certificate(self):
+        self.start()
+        old = self.client()
+        self.certify("second")
+        self.install("second.crt", "first.key")
+        self.reload("not-reloaded")
+        self.assertEqual(self.client()("PING"), b"PONG")
+        self.install("second.crt", "second.key")
+        self.reload(" reloaded")
+        self.assertEqual(self.client("second")("PING"), b"PONG")
+        with self.assertRaises(ssl.SSLCertVerificationError):
+            self.client("first")
+        self.assertEqual(old("INCR", "n"), 1)
+        self.assertEqual(self.cluster.end(1, signal.SIGTERM), 0)
+
+    def test_bad_files_are_named(self):
+        (self.path / "text").write_text("not a certificate\n")
+        for flag, name, message in (("--tls-key", "missing", "tls-key: .*missing: no such file"),
+                                    ("--tls-certificate", "keys", "keys is not a file"),
+                                    ("--tls-certificate", "text", "text and .*tls.key are not a certificate")):
+            done = subprocess.run([OCTOD, "--config", self.cluster.config(1), flag, self.path / name], text=True,
+                                  capture_output=True, timeout=60)
+            self.assertEqual(done.returncode, 2)
+            self.assertRegex(done.stderr, message)
+
+
+if __name__ == "__main__":
+    OCTOD, OCTOCTL = sys.argv[1:3]
+    unittest.main(argv=[sys.argv[0], *sys.argv[3:]])
