@@ -22,6 +22,7 @@ from report import CORES, ROOT, Check, Report, end_idle_commands, run
 UNTYPED = {"sim/scenario/embed.py", "tools/lint/headers.py", "tools/lint/kernel_purity.py", "tools/octo-bugs",
            "tools/octo-min-table"}
 KNOWN_SEEDS = "tests/bugs/known-seeds.txt"
+PREVIOUS = "d4d2257"  # the latest release
 SHORT_SEEDS = 100  # for each cluster size
 TIMED_JOBS = CORES + 1  # tests of real processes mostly wait
 
@@ -270,6 +271,27 @@ def cluster(scope: Scope) -> None:
             sys.executable, "tests/run.py", f"tests/cluster/{script}", build.folder, *flags.split()]))
 
 
+def previous(scope: Scope) -> None:
+    """real clusters with nodes of the previous release, which is built from the history"""
+    folder = ROOT / f"build-check-{PREVIOUS}"
+    source = folder / "source"
+    if run(["git", "cat-file", "-e", PREVIOUS]).returncode != 0:
+        scope.report.skip("the previous release", f"this checkout lacks the commit {PREVIOUS}")
+        return
+    if not (folder / "build.ninja").exists():
+        source.mkdir(parents=True, exist_ok=True)
+        run(["git", "archive", "--output", folder / "source.tar", PREVIOUS])
+        run(["tar", "-xf", folder / "source.tar", "-C", source])
+        run(["meson", "setup", folder, source, "--buildtype=plain", "-Doptimization=1", "-Dtests=false"])
+    if not scope.report.check(Check(f"{PREVIOUS} is built", ["ninja", "-C", folder])):
+        return
+    RELEASE.make(scope.report, "all")
+    tests = [[str(path.relative_to(ROOT))] for path in sorted(ROOT.glob("tests/cluster/test_previous_*.py"))]
+    for script, *cases in [*tests, ["tests/cluster/test_members.py", "Members.test_rolling_upgrade"]]:
+        scope.report.check(Check(f"beside {PREVIOUS}: {script}", [
+            "env", f"OCTO_PREVIOUS={folder}", sys.executable, "tests/run.py", script, RELEASE.folder, *cases]))
+
+
 def recipes(scope: Scope) -> None:
     """the farm's recipes for GNU parallel and Slurm, each with a killed shard"""
     RELEASE.make(scope.report, "tools/octo-farm")
@@ -319,4 +341,4 @@ def run_postponed(scope: Scope) -> None:
 Stage = Callable[[Scope], None]
 FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, docs, example,
                      bench]
-LONG: list[Stage] = [matrix, soak, hunts, sweeps, recipes, aarch64, cluster]
+LONG: list[Stage] = [matrix, soak, hunts, sweeps, previous, recipes, aarch64, cluster]
