@@ -8,6 +8,10 @@ _octo_min()
         mapfile -t COMPREPLY < <(compgen -W 'kernel server any' -- "$word")
         return
         ;;
+    --file-system)
+        mapfile -t COMPREPLY < <(compgen -W 'posix sqlite ext4 prefix' -- "$word")
+        return
+        ;;
     --faults)
         mapfile -t COMPREPLY < <(compgen -W 'swarm none all disk' -- "$word")
         return
@@ -21,7 +25,7 @@ _octo_min()
         ;;
     esac
     if [[ $word == -* ]]; then
-        mapfile -t COMPREPLY < <(compgen -W '--seed --host --scenario --nodes --ops --faults --io-errors --crash-cycles --unbounded --html --same-seed --jobs --for --json --version
+        mapfile -t COMPREPLY < <(compgen -W '--seed --host --scenario --nodes --ops --faults --io-errors --crash-cycles --file-system --unbounded --html --same-seed --jobs --for --json --version
             -o --output -q --quiet -h --help' -- "$word")
     else
         mapfile -t COMPREPLY < <(compgen -f -- "$word")

@@ -16,6 +16,10 @@ _octo_sim()
         mapfile -t COMPREPLY < <(compgen -W '1 2 3 4 5 6 7 8 9 10 11 12 13 14 15' -- "$word")
         return
         ;;
+    --file-system)
+        mapfile -t COMPREPLY < <(compgen -W 'posix sqlite ext4 prefix' -- "$word")
+        return
+        ;;
     --scenario)
         mapfile -t COMPREPLY < <(compgen -W "$(octo-sim --list-scenarios 2>/dev/null |
             cut -d ' ' -f 1)" -- "$word"; compgen -f -X '!*.yaml' -- "$word")
@@ -30,6 +34,6 @@ _octo_sim()
         ;;
     esac
     mapfile -t COMPREPLY < <(compgen -W '--seed --seeds --keep-going --host --scenario --list-scenarios --nodes --ops --faults --io-errors
-        --crash-cycles --machine-memory --unbounded --trace --html --record --replay --strict --until --dump --check-determinism --json -q --quiet -h --help --version' -- "$word")
+        --crash-cycles --machine-memory --file-system --unbounded --trace --html --record --replay --strict --until --dump --check-determinism --json -q --quiet -h --help --version' -- "$word")
 }
 complete -F _octo_sim octo-sim

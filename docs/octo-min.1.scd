@@ -50,7 +50,7 @@ longer does what was recorded. _docs/plans.md_ describes the format.
 
 Flags cannot be abbreviated. A value follows as the next word or after *=*.
 
-*--seed*, *--scenario*, *--host*, *--nodes*, *--ops*, *--faults*, *--io-errors*, *--crash-cycles*, *--unbounded*
+*--seed*, *--scenario*, *--host*, *--nodes*, *--ops*, *--faults*, *--io-errors*, *--crash-cycles*, *--file-system*, *--unbounded*
 	Select the run to minimize, as in *octo-sim*(1). They cannot be combined with
 	a plan. The minimized run has the same host as the given one.
 

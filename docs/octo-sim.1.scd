@@ -113,6 +113,11 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	Crash and restart every node at least _N_ times, extending the run as needed:
 	1 to 100.
 
+*--file-system* _PROFILE_
+	Select what a power loss may do to the files of your own engine: *posix*,
+	*sqlite*, *ext4* or *prefix*. The default is the engine's choice. Octo's own
+	nodes are not affected.
+
 *--machine-memory* _SIZE_
 	Give the state machine on every node at least this much memory: 64KiB to
 	256MiB. Without this flag it gets at least 64 KiB.

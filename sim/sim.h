@@ -12,6 +12,7 @@
 
 #include "kernel/kernel.h"
 #include "oracle/oracle.h"
+#include "sim/files.h"
 #include "sim/machine_tests.h"
 #include "sim/rpc_tests.h"
 #include "vfs/vfs.h"
@@ -289,6 +290,8 @@ struct octo_sim_tuning {
      * required_marks and most_marks. */
     uint32_t required_own[OCTO_OWN_MARKS_MAX];
     uint32_t most_own[OCTO_OWN_MARKS_MAX];
+    /* This replaces the profile of an engine's files. It does not affect Octo's own nodes. */
+    enum octo_fs_profile file_system;
 };
 
 /* A fault mix selects the enabled kinds of fault. The table lists (name, value, text). */

@@ -36,6 +36,7 @@ unit_tests = {
   'decision': sim,
   'drawing': sim,
   'engine': sim,
+  'files': sim,
   'lull': sim,
   'gateway': [hook, server],
   'server_peer_table': [hook, server],

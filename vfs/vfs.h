@@ -109,6 +109,8 @@ struct octo_disk_question {
      * changes of the directory entry from 0, oldest first. A rename counts as a change of its
      * target. */
     uint64_t occurrence;
+    /* This identifies a file of sim/files.h, in place of `file`. The simulated disk leaves it 0. */
+    uint64_t path;
 };
 
 /* These are the callbacks from a disk to its host. The struct is passed with each call and is never

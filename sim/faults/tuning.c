@@ -46,6 +46,7 @@ bool tuning_ok(const struct octo_sim_tuning *tuning)
     if ((uint32_t)tuning->crash_target > OCTO_SIM_TARGET_TURN ||
         (uint32_t)tuning->disk_target > OCTO_SIM_TARGET_TURN ||
         (uint32_t)tuning->partition_target > OCTO_SIM_TARGET_TURN ||
+        (uint32_t)tuning->file_system >= OCTO_FS_PROFILE_COUNT ||
         (tuning->node_counts & ~((2u << OCTO_SIM_NODES_MAX) - 2)) != 0 ||
         (tuning->unjudged & ~OCTO_PROPERTIES_OPTIONAL) != 0)
         return false;

@@ -102,6 +102,15 @@ static bool machine_memory(struct sim_program *program, const char *value)
     return false;
 }
 
+static bool file_system(struct sim_program *program, const char *value)
+{
+    if (octo_fs_profile_parse(value, &program->arguments.options.tuning.file_system))
+        return true;
+    sim_complain(program, "--file-system wants " OCTO_FS_PROFILE_NAMES ", not '%s'",
+                 quote(value).text);
+    return false;
+}
+
 static bool file_name(const struct sim_program *program, const struct line *line, const char **path)
 {
     *path = line->value;
@@ -157,6 +166,9 @@ static bool flag_take(struct sim_program *program, const struct line *line, uint
     case FLAG_MACHINE_MEMORY:
         *given |= GIVEN_RUN;
         return machine_memory(program, line->value);
+    case FLAG_FILE_SYSTEM:
+        *given |= GIVEN_RUN;
+        return file_system(program, line->value);
     case FLAG_TRACE:
         return file_name(program, line, &arguments->trace);
     case FLAG_HTML:

@@ -31,6 +31,8 @@
       "damage knows no budget: judged is only that no node lies, crashes or diverges")             \
     F(MACHINE_MEMORY, "machine-memory", "SIZE", 0,                                                 \
       "the machine has at least so much for its state: 64KiB to 256MiB (default 64KiB)")           \
+    F(FILE_SYSTEM, "file-system", "PROFILE", 0,                                                    \
+      "what a power loss may do to the files of your own engine: " OCTO_FS_PROFILE_NAMES)          \
     F(TRACE, "trace", "FILE", 0,                                                                   \
       "write one line a transition; - is standard output (the report then goes to standard "       \
       "error)")                                                                                    \

@@ -155,6 +155,8 @@ void sim_replay_text(const struct sim_program *program, const struct octo_sim_op
         command_measure_text(COMMAND_BYTES, memory, word, sizeof word);
         line_add(&line, " --machine-memory %s", word);
     }
+    if (options->tuning.file_system != usual.tuning.file_system)
+        line_add(&line, " --file-system %s", octo_fs_profile_text(options->tuning.file_system));
     /* A server is always named, and named last: see SIM_REPLAY_SERVER. */
     usual.unbounded = options->unbounded;
     if (octo_sim_host_narrow(&usual, error))

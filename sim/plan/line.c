@@ -1,6 +1,7 @@
 /* One line of a plan as text: docs/plans.md. */
 #include <stdarg.h>
 
+#include "sim/files/words.h"
 #include "sim/plan/parse.h"
 #include "sim/plan/vocabulary.h"
 #include "sim/world/world.h"
@@ -38,7 +39,7 @@ static bool among_nodes(const struct octo_key *key)
 static bool is_disk(const struct octo_key *key)
 {
     return key->purpose == OCTO_DECIDE_DISK || key->purpose == OCTO_DECIDE_CRASH_AT_IO ||
-           key->purpose == OCTO_DECIDE_READ_BACK_ROT;
+           key->purpose == OCTO_DECIDE_READ_BACK_ROT || key->purpose == OCTO_DECIDE_FILE_KEPT;
 }
 
 /* The names of the two words of an identity. A line may also call them `of` and `at`. */
@@ -113,6 +114,8 @@ static const char *detail_word(const struct octo_key *key, uint8_t detail)
         word = among_nodes(key) ? vocabulary_message(detail) : packet_word(detail);
     else if (key->purpose == OCTO_DECIDE_DISK)
         word = octo_disk_chance_text((enum octo_disk_chance_kind)detail);
+    else if (is_disk(key) && detail >= FS_DETAIL)
+        word = fs_detail_text(detail);
     else if (key->purpose == OCTO_DECIDE_CRASH_AT_IO)
         word = octo_disk_kind_text((enum octo_disk_kind)detail);
     else if (key->purpose == OCTO_DECIDE_CRASH)
@@ -179,8 +182,11 @@ static void put_identity(struct plan_text *text, const struct octo_plan_line *li
     const uint32_t kind = (uint32_t)(key->identity[0] >> 32);
     const uint32_t number = (uint32_t)key->identity[0];
     const char *file = vocabulary_file(kind);
+    char path[FS_TAG_BYTES];
 
-    if ((is_disk(key) || line->timed) && kind != 0 && strcmp(file, "unknown") != 0)
+    if (is_disk(key) && (key->identity[0] & FS_TAG_BIT) != 0)
+        plan_put(text, " path=%s", fs_tag_text(key->identity[0], path));
+    else if ((is_disk(key) || line->timed) && kind != 0 && strcmp(file, "unknown") != 0)
         plan_put(text, number == 0 ? " %s=%s" : " %s=%s.%u", names->first, file, number);
     else if (key->identity[0] != 0)
         plan_put(text, " %s=%" PRIu64, names->first, key->identity[0]);
@@ -333,6 +339,10 @@ static bool file_parse(const char *word, uint64_t *identity)
 static bool identity_parse(const char *name, const char *text, struct octo_key *key, bool *known)
 {
     *known = true;
+    if (is_disk(key) && strcmp(name, "path") == 0) {
+        key->identity[0] = fs_tag(text);
+        return true;
+    }
     for (size_t i = 0; i < NAMES; i++) {
         if (strcmp(name, all_names[i].first) == 0)
             return plan_number(text, 10, UINT64_MAX, &key->identity[0]) ||

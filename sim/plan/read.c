@@ -192,6 +192,10 @@ static int header_parse(const char *text, struct octo_plan *plan, char error[OCT
         return octo_sim_host_parse(value, &options->host) && options->host != OCTO_SIM_HOST_DRAWN
                    ? 1
                    : (plan_refuse(error, value, "host wants kernel or server"), -1);
+    if (is_header(text, "file-system"))
+        return octo_fs_profile_parse(value, &options->tuning.file_system)
+                   ? 1
+                   : (plan_refuse(error, value, "file-system wants " OCTO_FS_PROFILE_NAMES), -1);
     if (is_header(text, "unbounded")) {
         options->unbounded = strcmp(value, "1") == 0;
         return options->unbounded ? 1 : (plan_refuse(error, value, "unbounded wants 1"), -1);

@@ -131,6 +131,8 @@ bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build
     if (options->tuning.values[OCTO_TUNE_MACHINE_MEMORY] != 0)
         fprintf(file, "machine-memory %" PRIu64 "\n",
                 options->tuning.values[OCTO_TUNE_MACHINE_MEMORY]);
+    if (options->tuning.file_system != OCTO_FS_DEFAULT)
+        fprintf(file, "file-system %s\n", octo_fs_profile_text(options->tuning.file_system));
     fprintf(file, "base %s\n", plan_base_text(plan->base));
     if (plan->luck != 0)
         fprintf(file, "luck %" PRIu64 "\n", plan->luck);

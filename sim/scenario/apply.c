@@ -173,6 +173,13 @@ static bool set_rot_target(const struct apply *apply)
     return true;
 }
 
+static bool set_file_system(const struct apply *apply)
+{
+    return octo_fs_profile_parse(apply->entry->value,
+                                 &apply->scenario->options.tuning.file_system) ||
+           value_refuse(apply, OCTO_FS_PROFILE_NAMES);
+}
+
 static bool set_excused(const struct apply *apply)
 {
     return value_small_number(apply, UNIT_PPM, 0, 1000000, &apply->scenario->excused_max_ppm);
@@ -301,6 +308,7 @@ static const struct {
     {"schedule", "disk-target", set_disk_target},
     {"schedule", "partition-target", set_partition_target},
     {"schedule", "rot-target", set_rot_target},
+    {"disk", "file-system", set_file_system},
     {"consensus", "pre-vote", set_pre_vote},
     {"consensus", "check-quorum", set_check_quorum},
     {"ceilings", "excused", set_excused},

@@ -174,7 +174,7 @@ static struct octo_key question_key(const struct octo_world *world, octo_node_id
         .actor = (uint8_t)id,
         .target = question->op,
         .incarnation = world->hosts[id].incarnation,
-        .identity = {file_word(question->file), question->occurrence},
+        .identity = {file_word(question->file) | question->path, question->occurrence},
     };
 }
 

@@ -168,7 +168,7 @@ class Usage(unittest.TestCase):
             self.assertRegex(done.stdout, rf"(?s)Exit status.*\b{word} ")
         self.assertEqual(help_flags(), {
             "--seed", "--seeds", "--keep-going", "--scenario", "--list-scenarios", "--host", "--nodes", "--ops", "--faults",
-            "--io-errors", "--crash-cycles", "--machine-memory", "--unbounded", "--trace", "--html", "--record", "--replay", "--strict",
+            "--io-errors", "--crash-cycles", "--machine-memory", "--file-system", "--unbounded", "--trace", "--html", "--record", "--replay", "--strict",
             "--until", "--dump", "--check-determinism", "--json", "--quiet", "--help", "--version"})
 
     def test_version(self):

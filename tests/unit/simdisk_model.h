@@ -137,7 +137,7 @@ static uint64_t answer(const struct octo_disk_question *question)
 static uint64_t expect(enum octo_disk_chance_kind kind, struct octo_file file, uint8_t op,
                        uint64_t occurrence)
 {
-    const struct octo_disk_question question = {kind, file, op, occurrence};
+    const struct octo_disk_question question = {kind, file, op, occurrence, 0};
     m->expected_count++;
     check(kind != OCTO_CHANCE_NONE, "a kind");
     return answer(&question);

@@ -62,8 +62,9 @@ static int words_split(char *line, char *words[WORDS_MAX])
 /* A database may come from anywhere. Its commands may select a run, and do nothing else. */
 static bool is_harmless(char *const *words, int count)
 {
-    static const char *const flags[] = {"--scenario", "--seed",      "--nodes",        "--ops",
-                                        "--faults",   "--io-errors", "--crash-cycles", "--host"};
+    static const char *const flags[] = {"--scenario",     "--seed",   "--nodes",
+                                        "--ops",          "--faults", "--io-errors",
+                                        "--crash-cycles", "--host",   "--file-system"};
     for (int i = 1; i < count; i++) {
         if (strcmp(words[i], "--unbounded") == 0)
             continue;

@@ -68,6 +68,7 @@ static uint64_t clock_ms(void)
     F(FAULTS, "faults", "MIX", 0, "swarm (default); none; all; disk: as octo-sim has it")          \
     F(IO_ERRORS, "io-errors", "PERCENT", 0, "as octo-sim has it: 1 to 50")                         \
     F(CRASH_CYCLES, "crash-cycles", "N", 0, "as octo-sim has it: 1 to 100")                        \
+    F(FILE_SYSTEM, "file-system", "PROFILE", 0, "as octo-sim has it: " OCTO_FS_PROFILE_NAMES)      \
     F(UNBOUNDED, "unbounded", "", 0, "as octo-sim has it")                                         \
     F(OUTPUT, "output", "PLAN", 'o', "write the plan there, not to standard output")               \
     F(HTML, "html", "FILE", 0, "write the shortest plan's run as a page to look at")               \
@@ -162,6 +163,10 @@ static void flag_take(struct arguments *arguments, const struct line *line, bool
         break;
     case FLAG_CRASH_CYCLES:
         options->crash_cycles = (uint32_t)number(line, 1, 100);
+        break;
+    case FLAG_FILE_SYSTEM:
+        if (!octo_fs_profile_parse(line->value, &options->tuning.file_system))
+            refuse("--file-system wants " OCTO_FS_PROFILE_NAMES ", not '%.60s'", line->value);
         break;
     case FLAG_UNBOUNDED:
         options->unbounded = true;

@@ -8,6 +8,7 @@ public_headers = [
   'kernel/trace.h', 'kernel/rpc/rpc.h', 'kernel/ship/ship.h', 'kernel/transport.h', 'kernel/wire/messages.h', 'kernel/wire/wire.h',
   'server/backup/metadata.h', 'server/options.h', 'server/outcome.h', 'server/transport/transport.h',
   'oracle/oracle.h', 'sim/decision.h', 'sim/machine_tests.h', 'sim/plan.h', 'sim/rpc_tests.h', 'sim/scenario.h', 'sim/sim.h',
+  'sim/files.h',
   'tools/farm/farm.h', 'vfs/vfs.h',
 ]
 sdk = {

@@ -1,0 +1,141 @@
+/* These are the disks of an engine's nodes (sim/engine.h). docs/engine-disks.md is the guide.
+ *
+ * Each node has a file system of its own, which is empty at first and survives crashes. An engine
+ * without a file format can use the record log at the end of this header instead.
+ *
+ *     int fd = octo_fs_open(at, "state.tmp", OCTO_FS_O_CREATE | OCTO_FS_O_TRUNCATE);
+ *     octo_fs_write(at, fd, bytes, size, 0);
+ *     octo_fs_sync(at, fd);
+ *     octo_fs_close(at, fd);
+ *     octo_fs_rename(at, "state.tmp", "state");
+ *     octo_fs_sync_directory(at, ".");
+ */
+#ifndef OCTO_SIM_FILES_H
+#define OCTO_SIM_FILES_H
+
+#include "kernel/base.h"
+
+OCTO_C_BEGIN
+
+struct octo_at;
+
+/* A profile says what a power loss may do to changes that have not been synced. Each profile allows
+ * less than the one before it. */
+enum octo_fs_profile {
+    OCTO_FS_DEFAULT = 0, /* This selects OCTO_FS_POSIX. */
+    /* Changes persist in any order. A write may be torn at any byte, and may leave garbage in all
+     * sectors that it touches. A new name needs a sync of its directory. */
+    OCTO_FS_POSIX = 1,
+    /* This is what SQLite assumes: the same, but a write harms no byte outside its range. */
+    OCTO_FS_SQLITE = 2,
+    /* This is ext4 with data=ordered. Sectors are atomic, names and truncations persist in order,
+     * an append exposes only its own data, and a sync of a file covers its name. */
+    OCTO_FS_EXT4 = 3,
+    /* All changes persist in order, and the last one may end at a sector boundary. */
+    OCTO_FS_PREFIX = 4,
+    OCTO_FS_PROFILE_COUNT,
+};
+
+/* octo_fs_profile_text returns the name of a profile as a static string. octo_fs_profile_parse
+ * looks a profile up by name. If there is none, it returns false and leaves *profile unchanged. */
+const char *octo_fs_profile_text(enum octo_fs_profile profile);
+bool octo_fs_profile_parse(const char *word, enum octo_fs_profile *profile) OCTO_MUST_USE;
+#define OCTO_FS_PROFILE_NAMES "posix, sqlite, ext4 or prefix"
+
+#define OCTO_FS_SECTOR_BYTES   512u
+#define OCTO_FS_PATH_BYTES     192u        /* A path is shorter than this. */
+#define OCTO_FS_OPEN_MAX       256u        /* A node can have this many open files. */
+#define OCTO_FS_FILE_BYTES_MAX (64u << 20) /* Holes count, and take memory like data. */
+
+/* ---- Blocking calls ----
+ *
+ * A call returns a negative errno value if it fails. It takes no virtual time. The power can fail
+ * during any call that changes or syncs something: the call then does not return, and the node is
+ * discarded with its stack and its heap.
+ *
+ * Paths are relative to the root, with or without a leading "/". A call with a path may fail with:
+ * - ENOENT: The file, or a directory on the way to it, does not exist.
+ * - ENOTDIR or EISDIR: It is a file where a directory is needed, or the reverse.
+ * - ENAMETOOLONG: The path has OCTO_FS_PATH_BYTES or more.
+ * - EINVAL: The path is NULL or contains "..".
+ * A call with a descriptor fails with EBADF if that is not open, and with EINVAL if `size` is not 0
+ * but the buffer is NULL.
+ *
+ * EIO, ENOSPC and short reads or writes occur only if the engine claims to survive them. */
+
+#define OCTO_FS_O_CREATE    (1u << 0) /* Create the file if it does not exist. */
+#define OCTO_FS_O_EXCLUSIVE (1u << 1) /* Fail with EEXIST if it exists. */
+#define OCTO_FS_O_TRUNCATE  (1u << 2) /* Set its size to 0. */
+
+/* octo_fs_open opens a file for reading and writing, and returns a descriptor above 0. That stays
+ * valid across renames and unlinks, until it is closed or the node stops. Further errors are
+ * EMFILE, and EINVAL for an unknown flag. octo_fs_close syncs nothing. */
+int octo_fs_open(struct octo_at *at, const char *path, unsigned flags);
+int octo_fs_close(struct octo_at *at, int fd);
+
+/* octo_fs_read and octo_fs_write work like pread and pwrite, and return the number of bytes. A read
+ * ends at the end of the file. A write beyond OCTO_FS_FILE_BYTES_MAX fails with EFBIG. */
+int64_t octo_fs_read(struct octo_at *at, int fd, void *buffer, size_t size, uint64_t offset);
+int64_t octo_fs_write(struct octo_at *at, int fd, const void *data, size_t size, uint64_t offset);
+
+/* octo_fs_truncate sets the size, and fills new space with zeros. It may fail with EFBIG. */
+int octo_fs_truncate(struct octo_at *at, int fd, uint64_t size);
+
+/* octo_fs_size and octo_fs_stat return the size of a file in bytes. */
+int64_t octo_fs_size(struct octo_at *at, int fd);
+int64_t octo_fs_stat(struct octo_at *at, const char *path);
+
+/* octo_fs_sync makes the content and the size of a file durable, like fsync. After EIO, the
+ * unsynced writes may stay readable although no later sync makes them durable, as on Linux.
+ * octo_fs_sync_directory makes the names in a directory durable. The root is ".". */
+int octo_fs_sync(struct octo_at *at, int fd);
+int octo_fs_sync_directory(struct octo_at *at, const char *path);
+
+/* octo_fs_rename is atomic. A file replaces an existing file. A directory fails with EEXIST if the
+ * target exists, and with EINVAL if it is the root or contains the target. */
+int octo_fs_rename(struct octo_at *at, const char *path, const char *target);
+int octo_fs_unlink(struct octo_at *at, const char *path);
+
+/* octo_fs_mkdir may fail with EEXIST. octo_fs_rmdir may fail with ENOTEMPTY, and with EINVAL for
+ * the root. */
+int octo_fs_mkdir(struct octo_at *at, const char *path);
+int octo_fs_rmdir(struct octo_at *at, const char *path);
+
+/* octo_fs_list writes the names in a directory in strcmp order, each with its '\0'. It returns the
+ * bytes that all of them need. If that is more than `size`, the later names are left out. */
+int64_t octo_fs_list(struct octo_at *at, const char *path, char *names, size_t size);
+
+/* ---- Asynchronous calls ---- */
+
+/* Each comment lists the members of a request that the operation uses. */
+enum octo_fs_op {
+    OCTO_FS_OPEN = 1,       /* path, flags */
+    OCTO_FS_CLOSE,          /* fd */
+    OCTO_FS_READ,           /* fd, buffer, size, offset */
+    OCTO_FS_WRITE,          /* fd, data, size, offset */
+    OCTO_FS_TRUNCATE,       /* fd, and the new size in offset */
+    OCTO_FS_SIZE,           /* fd */
+    OCTO_FS_STAT,           /* path */
+    OCTO_FS_SYNC,           /* fd */
+    OCTO_FS_SYNC_DIRECTORY, /* path */
+    OCTO_FS_RENAME,         /* path, target */
+    OCTO_FS_UNLINK,         /* path */
+    OCTO_FS_MKDIR,          /* path */
+    OCTO_FS_RMDIR,          /* path */
+    OCTO_FS_LIST,           /* path, buffer, size */
+};
+
+struct octo_fs_request {
+    enum octo_fs_op op;
+    int fd;
+    unsigned flags;
+    const char *path, *target;
+    void *buffer;
+    const void *data;
+    size_t size;
+    uint64_t offset;
+};
+
+OCTO_C_END
+
+#endif
