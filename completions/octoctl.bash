@@ -4,7 +4,7 @@ _octoctl()
     local word=${COMP_WORDS[COMP_CWORD]}
     COMPREPLY=()
     if [ "$COMP_CWORD" -eq 1 ]; then
-        mapfile -t COMPREPLY < <(compgen -W 'keygen init status stop transfer campaign members snapshot backup restore recover wal --help --version' -- "$word")
+        mapfile -t COMPREPLY < <(compgen -W 'keygen init status stop transfer campaign upgrade members snapshot backup restore recover wal --help --version' -- "$word")
         return
     fi
     case ${COMP_WORDS[1]} in
@@ -41,7 +41,7 @@ _octoctl()
             mapfile -t COMPREPLY < <(compgen -d -- "$word")
         fi
         ;;
-    status | stop | transfer | campaign | snapshot)
+    status | stop | transfer | campaign | upgrade | snapshot)
         if [[ $word == -* ]]; then
             mapfile -t COMPREPLY < <(compgen -W '--json --require-leader --help' -- "$word")
         else

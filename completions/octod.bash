@@ -25,7 +25,7 @@ _octod()
         --password-file --second-password-file --tls-certificate --tls-key
         --memory-bytes --sessions-max --clients-max --request-bytes-max --output-bytes-max
         --request-timeout --idle-timeout --election-timeout --priority --never-leads --lease-drift
-        --follower-reads --joins --stop-timeout --log-level --log-format -c -h --help
+        --follower-reads --defer-upgrade --joins --stop-timeout --log-level --log-format -c -h --help
         --version' -- "$word")
 }
 complete -F _octod octod

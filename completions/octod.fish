@@ -24,6 +24,7 @@ complete -c octod -l priority -x -d 'of nodes that can lead, the one with the hi
 complete -c octod -l never-leads -d 'this node votes and keeps the data, and never leads'
 complete -c octod -l lease-drift -x -d 'the leader reads without asking: clocks gain or lose at most so many millionths'
 complete -c octod -l follower-reads -d 'reads are answered by this node, whoever leads'
+complete -c octod -l defer-upgrade -d 'keep the version of the data until octoctl upgrade'
 complete -c octod -l joins -d 'octoctl init: the node joins a cluster that runs'
 complete -c octod -l stop-timeout -x -d 'a stop takes no longer than this'
 complete -c octod -l log-level -x -a 'error warning info debug' -d 'error, warning, info'

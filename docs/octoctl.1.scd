@@ -20,6 +20,8 @@ octoctl - set up, inspect and administer the nodes of an Octo cluster
 
 *octoctl campaign* _DIR_
 
+*octoctl upgrade* _DIR_
+
 *octoctl snapshot* _DIR_...
 
 *octoctl backup* _DIR_ *-o* _FILE_
@@ -94,6 +96,13 @@ directory, _DIR_.
 	Make the node start an election immediately, provided that no leader has been
 	heard from for an election timeout. It still needs a majority of the votes to
 	win.
+
+*upgrade*
+	Raise the state machine's version in force to that of the members' code, and
+	wait until that is committed. Any node can be asked. The command fails, and
+	names the members, if some run older code or do not answer. Afterwards, no
+	node can be rolled back. Without the setting *defer-upgrade*, the cluster
+	does this by itself.
 
 *snapshot*
 	Make running nodes take a snapshot, and wait until it is durable.

@@ -160,6 +160,12 @@ follows as the next argument or after *=*.
 	Set the option on all nodes, because a node without it grants no lease. A
 	node with it does not vote for one election timeout after it starts.
 
+*--defer-upgrade*
+	Keep the state machine's version in force until *octoctl upgrade* raises it,
+	so that nodes can be rolled back until then. It is enough that one member
+	sets this. By default, the version rises as soon as every member runs the
+	newer release.
+
 *--follower-reads*
 	Serve the reads of this node's clients locally, even when it is a follower.
 	The reads remain linearizable, because the node first obtains a read index

@@ -163,8 +163,11 @@ struct octo_config {
     bool detects_rollback;
 
     /* If this is set, the node reports OCTO_FORMATS_VERSIONS, and uses the messages and entries of
-     * that level with nodes that report it too. It requires members_max. */
+     * that level with nodes that report it too. It requires members_max. Without it, the state
+     * machine always runs as its oldest version. */
     bool versions;
+    /* If any member sets this, the state machine's version rises only after an UPGRADE event. */
+    bool defers_upgrade;
 };
 
 #define OCTO_LEASE_DRIFT_MAX  200000u

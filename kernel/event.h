@@ -119,6 +119,9 @@ enum octo_event_kind {
      * host on whose links a message can take longer than a heartbeat interval should report this
      * at about that interval. Otherwise large entries cause elections. */
     OCTO_EVENT_RECEIVING = 12,
+    /* An operator asks the leader to raise the state machine's version, even if that is deferred.
+     * octo_node_versions shows the outcome. */
+    OCTO_EVENT_UPGRADE = 13,
 };
 
 struct octo_event {

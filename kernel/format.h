@@ -14,6 +14,7 @@ OCTO_C_BEGIN
 
 #define OCTO_RECORD_MAGIC        0x5254434fu /* "OCTR" */
 #define OCTO_RECORD_VERSION      2u
+#define OCTO_VERSION_ENTRY_BYTES 4u /* This is the size of the command of a VERSION entry. */
 /* The header is followed by the command, which is padded with zeros to a multiple of 8 bytes. */
 #define OCTO_RECORD_HEADER_BYTES 72u
 #define OCTO_RECORD_ENTRY        1u
@@ -39,6 +40,8 @@ static inline uint64_t octo_segment_place(uint32_t segment, uint64_t offset)
 /* A snapshot has this version if it contains nothing that the first release cannot read. */
 #define OCTO_SNAPSHOT_VERSION_MIN  1u
 #define OCTO_SNAPSHOT_MEMBERS      3u /* A snapshot that records the membership has this version. */
+/* This is added to version 2 or 3 if the header records the state machine's version in force. */
+#define OCTO_SNAPSHOT_VERSIONED    2u
 #define OCTO_SNAPSHOT_HEADER_BYTES 64u
 #define OCTO_BLOCK_MAGIC           0x4254434fu /* "OCTB" */
 #define OCTO_BLOCK_HEADER_BYTES    32u

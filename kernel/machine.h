@@ -46,10 +46,11 @@ struct octo_machine_context {
     /* apply may add the number of keys or other items that it has visited. The node uses this only
      * to bound the work of one step (apply_keys_max in kernel/config.h). */
     uint64_t keys;
-    /* This is the version in force, from version_oldest to `version` of struct octo_machine. It is
-     * the same on every node that applies the same command, and it never decreases. Every function
-     * must behave exactly as the code of that version did. In restore it is the version in which
-     * the snapshot was written. */
+    /* This is the version in force, which is at most `version` of struct octo_machine. It is the
+     * same on every node that applies the same command. It rises between two calls, without
+     * notice, once every member runs newer code. Until then, apply, query, snapshot and digest must
+     * behave exactly as the code of that version did. restore is given the version in which the
+     * snapshot was written, which may be older than version_oldest. init must not depend on it. */
     uint32_t version;
 };
 
@@ -73,7 +74,9 @@ struct octo_workload {
 
 struct octo_machine {
     const char *name; /* This short name, made of [a-z0-9-], appears in help texts and reports. */
-    uint32_t version; /* This is the version of the command and snapshot formats. */
+    /* This is the version of the code. Raise it whenever a result, the snapshot or the digest
+     * changes, and see version_oldest. */
+    uint32_t version;
 
     /* init creates an empty state. It returns OCTO_ERR_FULL if the allocator is too small. */
     enum octo_err (*init)(struct octo_machine_context *context);
@@ -127,10 +130,22 @@ struct octo_machine {
     void (*usage)(const struct octo_machine_context *context, uint64_t *things, uint64_t *bytes);
 
     /* This is the oldest version that this code can run as: while context->version is older than
-     * `version`, it gives the results, snapshots and digests of that version. 0 means that it can
-     * only run as `version`. */
+     * `version`, it gives the results, snapshots and digests of that version. A node can then be
+     * rolled back until the version rises. 0 selects `version`. A new cluster starts in this
+     * version, so a later release must not lower it.
+     *
+     * While the version in force is older than this, a node still applies the log, but writes its
+     * snapshots in this version, and leaves the clients to members with older code. */
     uint32_t version_oldest;
 };
+
+/* octo_machine_oldest returns the oldest version that the state machine can run as. */
+static inline uint32_t octo_machine_oldest(const struct octo_machine *machine)
+{
+    const uint32_t oldest = machine->version_oldest;
+
+    return oldest != 0 && oldest < machine->version ? oldest : machine->version;
+}
 
 /* octo_machine_kv is the built-in key-value state machine (SET, GET, DEL, CAS, APPEND). */
 extern const struct octo_machine octo_machine_kv;

@@ -83,16 +83,17 @@ void octo_node_look(const struct octo_node *node, struct octo_node_view *view);
 /* The table lists the kinds of log entry. A NOOP starts a leader's term, and a COMMAND carries a
  * client's command. The kinds from TIMED on also carry their log time. A leader writes them if its
  * host has a wall clock. */
-#define OCTO_ENTRIES(E)                                                                      \
-    E(NOOP, 1, "no-op")                                                                      \
-    E(COMMAND, 2, "command")                                                                 \
-    E(TIMED, 3, "timed")     /* a command that opens its session implicitly, like COMMAND */ \
-    E(CALL, 4, "call")       /* a command in an explicitly opened session */                 \
-    E(OPEN, 5, "open")       /* opens the session with the ID OCTO_CLIENT_OPENED + index */  \
-    E(CLOSE, 6, "close")     /* closes a session */                                          \
-    E(LIMITS, 7, "limits")   /* sets the replicated limits (docs/formats.md, "Limits") */    \
-    E(TICK, 8, "tick")       /* only advances log time, because a timer is due */            \
-    E(MEMBERS, 9, "members") /* sets the membership (kernel/members.h) */
+#define OCTO_ENTRIES(E)                                                                       \
+    E(NOOP, 1, "no-op")                                                                       \
+    E(COMMAND, 2, "command")                                                                  \
+    E(TIMED, 3, "timed")      /* a command that opens its session implicitly, like COMMAND */ \
+    E(CALL, 4, "call")        /* a command in an explicitly opened session */                 \
+    E(OPEN, 5, "open")        /* opens the session with the ID OCTO_CLIENT_OPENED + index */  \
+    E(CLOSE, 6, "close")      /* closes a session */                                          \
+    E(LIMITS, 7, "limits")    /* sets the replicated limits (docs/formats.md, "Limits") */    \
+    E(TICK, 8, "tick")        /* only advances log time, because a timer is due */            \
+    E(MEMBERS, 9, "members")  /* sets the membership (kernel/members.h) */                    \
+    E(VERSION, 10, "version") /* sets the state machine's version in force */
 
 enum octo_entry_kind {
 #define OCTO_ENTRY_ENUM(name, value, text) OCTO_ENTRY_##name = (value),
@@ -143,6 +144,28 @@ uint64_t octo_node_digest(const struct octo_node *node, const struct octo_machin
 /* octo_node_machine_version returns the state machine's version in force as of `applied`. It is
  * meaningful only while the node is readable. */
 uint32_t octo_node_machine_version(const struct octo_node *node);
+
+/* This describes the versions of the state machine (kernel/machine.h) as a node knows them. */
+struct octo_node_versions {
+    uint32_t in_force;
+    /* After a halt with OLD_MACHINE, this is the version that the log or the snapshot needs. */
+    uint32_t needed;
+    /* The node's code cannot run as the version in force, and members with older code may exist.
+     * The host should not answer clients from its state, not even stale reads. */
+    bool withholds;
+    /* An UPGRADE event is being executed. Afterwards, `outcome` is one of the following:
+     * - OK: the version in force is that of the code of every member.
+     * - OLD_RELEASE: the members in `blocking` run older code, or report no version.
+     * - NOT_CONNECTED: the members in `blocking` did not answer within two election timeouts.
+     * - NOT_LEADER: the node does not lead. If it did at first, the version may still rise.
+     * - TIMED_OUT: the log did not take the entry within that time. */
+    bool upgrading;
+    enum octo_err outcome;
+    uint32_t blocking; /* This is a set of members (kernel/members.h). */
+};
+
+/* octo_node_versions fills `versions`. It is cheap and may be called after any step. */
+void octo_node_versions(const struct octo_node *node, struct octo_node_versions *versions);
 
 /* octo_node_readable returns true if the state machine can be queried. It returns false while the
  * node is STARTING or HALTED, and while it restores a leader's snapshot. */

@@ -169,11 +169,16 @@ struct octo_trace {
       "slot-taken-over") /* a new member reused the slot of one that this leader removed */        \
     M(READ_BACK_OTHER_COPY, "read-back-other-copy") /* read-back used the other log copy */        \
     M(READ_BACK_FAILED, "read-back-failed")         /* neither log copy had the entry */           \
-    M(CHANGE_UNSAFE, "change-unsafe") /* the resulting voters lacked a majority or a leader */     \
-    M(FLOOR_LEARNED, "floor-learned") /* the leader bounded a loss of unknown extent */            \
-    M(RECEIVING, "receiving")         /* a partly received message counted as a sign of life */    \
-    M(APPLY_LIMITED, "apply-limited") /* bytes, keys or time ended the applying in a step */       \
-    M(APPLY_SLOW, "apply-slow")       /* one entry took longer than apply_ns_max */
+    M(CHANGE_UNSAFE, "change-unsafe")   /* the resulting voters lacked a majority or a leader */   \
+    M(FLOOR_LEARNED, "floor-learned")   /* the leader bounded a loss of unknown extent */          \
+    M(RECEIVING, "receiving")           /* a partly received message counted as a sign of life */  \
+    M(APPLY_LIMITED, "apply-limited")   /* bytes, keys or time ended the applying in a step */     \
+    M(APPLY_SLOW, "apply-slow")         /* one entry took longer than apply_ns_max */              \
+    M(VERSION_RAISED, "version-raised") /* the state machine's version in force rose */            \
+    M(VERSION_BLOCKED, "version-blocked") /* a member's older code kept the version down */        \
+    M(VERSION_ASKED, "version-asked")     /* an operator's request ended a deferral */             \
+    M(VERSION_YIELDED, "version-yielded") /* a leader handed over to a member with older code */   \
+    M(SNAPSHOT_OLDER, "snapshot-older")   /* newer code restored a snapshot of an older version */
 
 enum octo_mark {
 #define OCTO_MARK_ENUM(name, text) OCTO_MARK_##name,

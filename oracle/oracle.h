@@ -106,6 +106,8 @@ struct octo_oracles_config {
     uint32_t reads_max; /* This is the same value as in octo_config. */
     /* This is the election timeout of octo_config. With 0, steady-lead is not checked. */
     octo_time_ns election_ns;
+    /* If this is not NULL, the cluster begins with this older code of the state machine. */
+    const struct octo_machine *previous;
 };
 
 /* The oracles read durable images through these callbacks. The struct is passed with each call and

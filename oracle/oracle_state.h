@@ -158,7 +158,8 @@ struct oracle_committed {
     uint32_t size;
     octo_time_ns time;                  /* log time; 0 if its kind carries none */
     const struct oracle_reply *replies; /* by nodes that had applied up to here; the last first */
-    bool restored; /* A backup up to this entry was restored, which has ended all sessions. */
+    uint32_t version; /* This version of the state machine is in force after the entry. */
+    bool restored;    /* A backup up to this entry was restored, which has ended all sessions. */
 };
 
 /* oracle_entry_commands: whether entries of this kind hold a client's command. */
@@ -306,6 +307,26 @@ static inline struct oracle_committed *oracle_committed_at(const struct octo_ora
                                                            octo_index index)
 {
     return oracle_table_at(&oracles->committed, index - 1);
+}
+
+/* oracle_version_at returns the state machine's version in force after a committed entry, or before
+ * the first entry if `index` is 0. */
+static inline uint32_t oracle_version_at(const struct octo_oracles *oracles, octo_index index)
+{
+    const struct octo_oracles_config *config = &oracles->config;
+
+    if (index != 0)
+        return oracle_committed_at(oracles, index)->version;
+    return octo_machine_oldest(config->previous != NULL ? config->previous : config->machine);
+}
+
+/* oracle_version_set fills in the version of an entry that has just been added as committed. */
+static inline void oracle_version_set(const struct octo_oracles *oracles, octo_index index)
+{
+    struct oracle_committed *entry = oracle_committed_at(oracles, index);
+
+    entry->version = entry->kind == OCTO_ENTRY_VERSION ? octo_get_u32(entry->command)
+                                                       : oracle_version_at(oracles, index - 1);
 }
 
 /* oracle_committed_is: the log with this chain at index is the committed one. */

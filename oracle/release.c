@@ -3,7 +3,7 @@
 #include "oracle/oracle_state.h"
 
 const struct octo_release octo_release_present = {
-    .entry_last = OCTO_ENTRY_MEMBERS,
+    .entry_last = OCTO_ENTRY_VERSION,
     .bytes = octo_node_bytes,
     .init = octo_node_init,
     .step = octo_node_step,

@@ -89,7 +89,7 @@ static bool machine_make(struct replay *replay, struct octo_arena *scratch)
         return false;
     replay->context.allocator =
         octo_allocator_init(region, replay->oracles->limits.machine_memory_bytes);
-    replay->context.version = config->machine->version;
+    replay->context.version = oracle_version_at(replay->oracles, 0);
     return config->machine->init(&replay->context) == OCTO_ERR_OK;
 }
 
@@ -316,6 +316,7 @@ static void commands_apply(struct replay *replay, const struct octo_arena *scrat
             oracle_sessions_clear(&replay->sessions);
         if (command->kind == OCTO_ENTRY_LIMITS)
             machine_grow(replay);
+        replay->context.version = command->version;
         answers_judge(replay, i);
         if (scratch != NULL && !oracles->stopped)
             oracle_snapshot_replayed(oracles, &replay->context, i, &snapshot, *scratch);

@@ -28,7 +28,8 @@ static struct oracle_saved *saved_at(struct octo_oracles *oracles, octo_index in
 static bool snapshots_equal(const struct oracle_snapshot *a, const struct oracle_snapshot *b)
 {
     return a->sessions_bytes == b->sessions_bytes && a->sessions_hash == b->sessions_hash &&
-           a->machine_bytes == b->machine_bytes && a->machine_hash == b->machine_hash;
+           (a->machine_version != b->machine_version ||
+            (a->machine_bytes == b->machine_bytes && a->machine_hash == b->machine_hash));
 }
 
 /* Judges the durable snapshot of a node by what is committed and by other nodes' ones. */
@@ -39,12 +40,11 @@ static void snapshot_judge(struct octo_oracles *oracles, const struct oracle_nod
 
     if (index == 0 || !oracle_committed_is(oracles, index, snapshot->at.chain) ||
         oracle_committed_at(oracles, index)->term != snapshot->at.term ||
-        snapshot->machine_version != oracles->config.machine->version) {
+        snapshot->in_force != oracle_version_at(oracles, index)) {
         oracle_break(oracles, OCTO_PROPERTY_SNAPSHOT_EQUALS_PREFIX,
                      "n%u's snapshot %u says that it is of index %" PRIu64 " (term %" PRIu64
                      ", machine version %u), which is not what the cluster committed",
-                     node->id, snapshot->number, index, snapshot->at.term,
-                     snapshot->machine_version);
+                     node->id, snapshot->number, index, snapshot->at.term, snapshot->in_force);
         return;
     }
     struct oracle_saved *saved = saved_at(oracles, index);
@@ -235,7 +235,9 @@ static void replayed_judge(struct octo_oracles *oracles, const struct octo_machi
                          snapshot->at.index);
         return;
     }
-    if (machine_snapshot(oracles->config.machine, context, &out) &&
+    struct octo_machine_context written = *context;
+    written.version = snapshot->machine_version;
+    if (machine_snapshot(oracles->config.machine, &written, &out) &&
         out.size == snapshot->machine_bytes &&
         oracle_hash(out.bytes, out.size, 0) == snapshot->machine_hash)
         return;

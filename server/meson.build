@@ -6,6 +6,7 @@ server_sources = files(
   'admin/metrics.c',
   'admin/snapshots.c',
   'admin/status.c',
+  'admin/upgrade.c',
   'backup/backup.c',
   'backup/backup_file.c',
   'backup/directory.c',

@@ -115,6 +115,10 @@ struct octo_shim_options {
      * node's certificate chain and its unencrypted private key. Set both or neither. */
     const char *tls_certificate;
     const char *tls_key;
+
+    /* If any member sets this, the state machine's version rises only after octo_shim_upgrade, so
+     * nodes can be rolled back until then. Otherwise it rises when all members run newer code. */
+    bool defer_upgrade;
 };
 
 /* octo_shim_defaults clears the options and sets all defaults that are documented above. */

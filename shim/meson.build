@@ -9,6 +9,7 @@ if posixdisk_sources.length() > 0
     'control/request.c',
     'control/snapshot.c',
     'control/transfer.c',
+  'control/upgrade.c',
     'host/disk.c',
     'host/host.c',
     'host/lanes.c',

@@ -120,6 +120,20 @@ enum octo_err octo_shim_change_with(const char *directory, enum octo_members_cha
                                     octo_node_id id, uint32_t flags, char *why,
                                     size_t why_bytes) OCTO_MUST_USE;
 
+/* octo_shim_upgrade asks the cluster of the node running in `directory` to raise the state
+ * machine's version in force to that of the members' code, and waits until that is committed. It is
+ * needed only with the option defer_upgrade. Any node passes the request to the leader. On success,
+ * *version is the version in force, which may be unchanged. The errors are:
+ * - OLD_RELEASE: members run older code than others, or report no version. `why` names them.
+ * - NOT_CONNECTED: members did not answer. `why` names them.
+ * - NOT_LEADER: the node cannot reach a leader.
+ * - TIMED_OUT: the leader has changed or cannot write. The version may have risen or not.
+ * - NOT_FOUND: no node is running there.
+ * - NOT_READY: the node is starting or stopping.
+ * - IO, FULL: see octo_shim_ask. */
+enum octo_err octo_shim_upgrade(const char *directory, uint32_t *version, char *why,
+                                size_t why_bytes) OCTO_MUST_USE;
+
 /* octo_shim_backup writes the state of the node in `directory` to `file`, replacing any existing
  * file, and fills *told. If the node is running, the backup contains all commands that were
  * acknowledged before the call. If it is stopped, the backup contains everything in its log. The
@@ -207,6 +221,7 @@ int octo_shim_serve(const struct octo_shim_options *options, octo_shim_reload *r
  * - "snapshot" takes a snapshot of all acknowledged commands and replies when it is durable.
  * - "transfer" or "transfer N" replies when another node is the leader or the transfer has failed.
  * - "campaign" asks the node to start an election.
+ * - "upgrade" asks the leader to raise the state machine's version.
  * - "stop" replies immediately. The node has ended once its pid file is gone.
  *
  * The errors are:

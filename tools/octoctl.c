@@ -23,6 +23,7 @@ static const char usage[] =
     "       octoctl members DIR [add|promote N|demote N|remove N]\n"
     "                                      shows who belongs to the cluster, or changes it\n"
     "       octoctl campaign DIR           has a node stand for election, if nobody leads\n"
+    "       octoctl upgrade DIR            raises the state machine's version, if it is deferred\n"
     "       octoctl snapshot DIR...        has them take snapshots\n"
     "       octoctl backup DIR -o FILE     copies a node's state into a file\n"
     "       octoctl restore --config FILE BACKUP\n"
@@ -240,6 +241,7 @@ int main(int argc, char **argv)
                     {"stop", stop},
                     {"transfer", octoctl_transfer},
                     {"campaign", octoctl_campaign},
+                    {"upgrade", octoctl_upgrade},
                     {"members", octoctl_members},
                     {"snapshot", octoctl_snapshot},
                     {"backup", octoctl_backup},

@@ -31,6 +31,8 @@ static inline bool octo_entry_ok(const struct octo_entry *entry)
         return !client && !sequence && entry->size == OCTO_LIMITS_BYTES;
     case OCTO_ENTRY_MEMBERS:
         return !client && !sequence && entry->size >= OCTO_MEMBERS_HEADER_BYTES;
+    case OCTO_ENTRY_VERSION:
+        return !client && !sequence && entry->size == OCTO_VERSION_ENTRY_BYTES;
     }
     return false;
 }

@@ -143,6 +143,7 @@ static void entry_apply(struct octo_node *node, struct octo_step *step,
     case OCTO_ENTRY_CALL: {
         const struct octo_outcome outcome = command_apply(node, step, entry);
         node->work.bytes += (uint64_t)entry->size + outcome.size;
+        node->version.used = true;
         if (awaited)
             octo_step_reply(step, entry->client, entry->sequence, outcome.status, 0, outcome.result,
                             outcome.size);
@@ -157,6 +158,9 @@ static void entry_apply(struct octo_node *node, struct octo_step *step,
         break;
     case OCTO_ENTRY_MEMBERS:
         octo_node_members_apply(node, step, entry);
+        break;
+    case OCTO_ENTRY_VERSION:
+        octo_node_version_apply(node, step, entry);
         break;
     }
 }
@@ -206,8 +210,10 @@ enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step)
         struct octo_entry entry;
         const bool found = octo_log_entry(log, node->applied + 1, &entry);
         octo_assert(found);
-        const enum octo_err err =
-            entry.kind == OCTO_ENTRY_LIMITS ? limits_judge(node, &entry) : OCTO_ERR_OK;
+        const enum octo_err err = entry.kind == OCTO_ENTRY_LIMITS ? limits_judge(node, &entry)
+                                  : entry.kind == OCTO_ENTRY_VERSION
+                                      ? octo_node_version_judge(node, step, &entry)
+                                      : OCTO_ERR_OK;
         if (err != OCTO_ERR_OK)
             return err;
         const octo_time_ns before = clock;

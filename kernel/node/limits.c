@@ -95,7 +95,9 @@ void octo_node_limits_consider(struct octo_node *node, struct octo_step *step)
     const octo_time_ns end = octo_limits_none(present, &node->config)
                                  ? node->limits_asked + node->config.election_timeout_ns
                                  : OCTO_NEVER;
-    if (!limits_told(node, step->now < end, &room)) {
+    /* The first limits admit the clients, whose commands should find the newest version. */
+    const bool held = end != OCTO_NEVER && step->now < end && node->upgrade.awaited;
+    if (held || !limits_told(node, step->now < end, &room)) {
         octo_step_deadline(step, end);
         return;
     }

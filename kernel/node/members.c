@@ -70,6 +70,19 @@ static uint32_t learners_behind(const struct octo_node *node, const struct octo_
     return behind;
 }
 
+/* A release that reports no version can read neither a VERSION entry nor the snapshots after it,
+ * and so never catches up. */
+static bool learners_outdated(const struct octo_node *node, uint32_t learners)
+{
+    for (uint32_t slot = 1; node->version.recorded && learners >> slot != 0; slot++) {
+        const uint32_t formats = node->raft.peers[slot - 1].told.formats;
+        if ((learners & octo_members_bit(slot)) != 0 && formats != 0 &&
+            formats < OCTO_FORMATS_VERSIONS)
+            return true;
+    }
+    return false;
+}
+
 /* Decides whether the cluster would work with the voters of `next`. After a refusal, *nodes is the
  * set of members that cause it. `round` is as for octo_raft_responsive. */
 static enum octo_err voters_judge(const struct octo_node *node, const struct octo_members *next,
@@ -81,7 +94,7 @@ static enum octo_err voters_judge(const struct octo_node *node, const struct oct
 
     *nodes = learners_behind(node, next) | (promoted & ~responsive);
     if (*nodes != 0)
-        return OCTO_ERR_BEHIND;
+        return learners_outdated(node, *nodes) ? OCTO_ERR_OLD_RELEASE : OCTO_ERR_BEHIND;
     if (!octo_members_majority(next, responsive)) {
         *nodes = octo_members_voting(next) & ~responsive;
         return OCTO_ERR_NO_MAJORITY;

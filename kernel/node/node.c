@@ -92,6 +92,7 @@ enum octo_err octo_node_init(void *block, size_t size, const struct octo_config 
         .wanted = &made->wanted,
         .members = &made->members,
         .newer = &made->newer,
+        .version = &made->version,
     };
     made->snapshots = octo_snapshots_init(&made->config, &content, &arena);
     octo_raft_init(&made->raft, &made->config, made->wal, made->snapshots, &arena);
@@ -184,6 +185,9 @@ static void node_event(struct octo_node *node, struct octo_step *step,
         break;
     case OCTO_EVENT_MEMBERS:
         octo_node_change(node, step, event);
+        break;
+    case OCTO_EVENT_UPGRADE:
+        octo_node_upgrade(node, step);
         break;
     case OCTO_EVENT_RECEIVING:
         octo_raft_receiving(&node->raft, step, event->receiving.from);
@@ -309,6 +313,8 @@ void octo_node_step(struct octo_node *node, const struct octo_event *event,
         node_halt(node, &step, err);
         return;
     }
+    if (node->config.versions)
+        octo_node_versions_consider(node, &step);
     octo_node_limits_consider(node, &step);
     octo_node_members_consider(node, &step);
     octo_node_time_tick(node, &step);

@@ -59,7 +59,7 @@ static enum octo_err read_refusal(const struct octo_node *node, const struct oct
                                   const struct octo_event *event)
 {
     const struct octo_raft *raft = &node->raft;
-    const bool follows = event->read.anywhere && octo_raft_read_can(raft, step);
+    const bool follows = event->read.anywhere && !raft->withholds && octo_raft_read_can(raft, step);
 
     if (event->read.id == 0)
         return OCTO_ERR_RANGE;
@@ -69,6 +69,8 @@ static enum octo_err read_refusal(const struct octo_node *node, const struct oct
         return OCTO_ERR_NOT_LEADER;
     if (octo_limits_none(octo_sessions_limits(node->sessions), &node->config))
         return OCTO_ERR_NOT_READY; /* how long an answer may be is not said yet */
+    if (raft->withholds)
+        return OCTO_ERR_NOT_READY;
     if (node->reads_count == reads_max(&node->config))
         return OCTO_ERR_FULL;
     /* Its log had no room for the entry that opens its term: it knows no read index. */

@@ -15,6 +15,8 @@ static enum octo_err node_refusal(const struct octo_node *node)
         return OCTO_ERR_NOT_READY;
     if (node->raft.role != OCTO_ROLE_LEADER)
         return OCTO_ERR_NOT_LEADER;
+    if (node->raft.withholds)
+        return OCTO_ERR_NOT_READY;
     return octo_limits_none(octo_sessions_limits(node->sessions), &node->config)
                ? OCTO_ERR_NOT_READY
                : OCTO_ERR_OK;

@@ -37,6 +37,18 @@ struct octo_apply_work {
     bool spent; /* A limit is reached. */
 };
 
+/* This is a leader's progress towards a VERSION entry (versions.c). */
+struct octo_upgrade {
+    octo_time_ns poll_until;
+    octo_time_ns wait_until; /* A new leader waits this long for its first poll; 0: it is over. */
+    octo_index index;        /* This is the last VERSION entry that it appended in this term. */
+    bool awaited;            /* It is waiting now. */
+    bool yielded;            /* It has tried to hand over in this poll. */
+    bool requested;          /* The rest is as in struct octo_node_versions. */
+    enum octo_err outcome;
+    uint32_t blocking;
+};
+
 struct octo_node {
     struct octo_config config;
     struct octo_limits limits;   /* in force before the first entry; later: octo_sessions_limits */
@@ -76,6 +88,8 @@ struct octo_node {
     octo_index snapshot_next;  /* octo_node_snapshot_next as last computed */
     struct octo_handover handover;
     struct octo_change_probe probe;
+    struct octo_version_state version;
+    struct octo_upgrade upgrade;
 };
 
 /* node_time.c. octo_node_time_apply: log time is that of an entry which is about to be applied;
@@ -125,6 +139,16 @@ void octo_node_refuse(struct octo_step *step, enum octo_err err, enum octo_event
 
 /* octo_node_limits_consider has a leader raise the limits when every node has room for more. */
 void octo_node_limits_consider(struct octo_node *node, struct octo_step *step);
+
+/* octo_node_version_judge returns OLD_MACHINE if the code cannot apply a VERSION entry, and
+ * octo_node_version_apply applies one. octo_node_upgrade takes an UPGRADE event.
+ * octo_node_versions_consider runs after applying, if config.versions is set. */
+enum octo_err octo_node_version_judge(struct octo_node *node, const struct octo_step *step,
+                                      const struct octo_entry *entry) OCTO_MUST_USE;
+void octo_node_version_apply(struct octo_node *node, struct octo_step *step,
+                             const struct octo_entry *entry);
+void octo_node_upgrade(struct octo_node *node, const struct octo_step *step);
+void octo_node_versions_consider(struct octo_node *node, struct octo_step *step);
 
 /* octo_node_change takes a MEMBERS event. octo_node_members_apply: so does an entry. _consider,
  * after what is committed was applied, has a leader go on with a change: a joint state is finished,

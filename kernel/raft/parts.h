@@ -216,6 +216,11 @@ void octo_raft_fetch_request(struct octo_raft *raft, struct octo_step *step,
 enum octo_err octo_raft_fetch_response(struct octo_raft *raft, struct octo_step *step,
                                        const struct octo_message *message) OCTO_MUST_USE;
 
+/* version.c */
+void octo_raft_version_request(struct octo_raft *raft, struct octo_step *step,
+                               const struct octo_message *message);
+void octo_raft_version_response(struct octo_raft *raft, const struct octo_message *message);
+
 /* log_end.c: a follower asks while it needs to, the leader answers, and the follower takes that. */
 void octo_raft_log_end_ask(struct octo_raft *raft, struct octo_step *step);
 void octo_raft_log_end_answer(struct octo_raft *raft, struct octo_step *step,

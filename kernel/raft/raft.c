@@ -250,6 +250,12 @@ enum octo_err octo_raft_message(struct octo_raft *raft, struct octo_step *step,
         return octo_raft_chunk_request(raft, step, message);
     case OCTO_MESSAGE_CHUNK_RESPONSE:
         return octo_raft_chunk_response(raft, step, message);
+    case OCTO_MESSAGE_VERSION_REQUEST:
+        octo_raft_version_request(raft, step, message);
+        return OCTO_ERR_OK;
+    case OCTO_MESSAGE_VERSION_RESPONSE:
+        octo_raft_version_response(raft, message);
+        return OCTO_ERR_OK;
     case OCTO_MESSAGE_LOG_END:
         return octo_raft_log_end(raft, step, message);
     case OCTO_MESSAGE_NONE:
@@ -357,9 +363,11 @@ void octo_raft_limits(const struct octo_config *config, uint64_t *items, uint64_
     const uint64_t traces = 22; /* two each of TERM, ROLE, VOTE_RECEIVED, APPEND, CONFIRMED,
                                    MEMBERS; three of COMMIT; one each of TRUNCATE, DURABLE, READY;
                                    some to spare */
+    const uint64_t polls = config->versions ? peers + 1 : 0;
 
-    *items += sends + requests + answers + traces;
-    *bytes += sends * config->message_bytes_max + (requests + answers) * OCTO_RAFT_SMALL_BYTES;
+    *items += sends + requests + answers + polls + traces;
+    *bytes +=
+        sends * config->message_bytes_max + (requests + answers + polls) * OCTO_RAFT_SMALL_BYTES;
 }
 
 static void follower_check(const struct octo_raft *raft)

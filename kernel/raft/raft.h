@@ -128,6 +128,16 @@ struct octo_asked {
     octo_index index;
 };
 
+/* A leader polls the members for the versions of their state machines' code (version.c). The sets
+ * have one bit for each slot, and belong to the current poll. */
+struct octo_version_poll {
+    octo_term term;
+    uint64_t round; /* The poll began with this confirm round. */
+    uint32_t asked, answered, deferring;
+    octo_node_id ids[OCTO_NODES_MAX]; /* [slot - 1]: the member that answered */
+    uint32_t versions[OCTO_NODES_MAX];
+};
+
 /* Whom a leader would hand over to for its priority. */
 struct octo_preferred {
     octo_node_id id; /* 0: nobody */
@@ -190,6 +200,9 @@ struct octo_raft {
     uint64_t log_end_number;   /* This identifies the incarnation in requests for LOG_END. */
     octo_time_ns log_end_at;   /* The next such request is not sent before this time. */
     octo_time_ns receiving_at; /* The same holds for the next report of a message in transit. */
+    octo_term leader_version_term; /* The leader of this term has told its version. */
+    uint32_t leader_version;
+    bool withholds; /* See struct octo_node_versions. A follower then asks not to be made leader. */
 
     /* Leader. */
     octo_time_ns heartbeat_at;
@@ -211,6 +224,7 @@ struct octo_raft {
     struct octo_transfer transfer;
     struct octo_preferred preferred;
     struct octo_lease lease;
+    struct octo_version_poll poll;
     uint32_t asked_by;                       /* bit slot = that follower waits for a read index */
     struct octo_asked asked[OCTO_NODES_MAX]; /* [slot - 1] */
     struct octo_peer peers[OCTO_NODES_MAX];  /* [slot - 1] */
@@ -331,6 +345,24 @@ uint32_t octo_raft_outdated(const struct octo_raft *raft);
 /* octo_raft_all_report returns true if this node leads, and it and every other member, including
  * learners, have reported at least this OCTO_FORMATS_* level in this term. */
 bool octo_raft_all_report(const struct octo_raft *raft, uint32_t formats);
+
+/* octo_raft_poll_begin starts a new poll of the members' versions, and octo_raft_poll_send asks
+ * those that have become ready for the question. Both are for leaders. */
+void octo_raft_poll_begin(struct octo_raft *raft);
+void octo_raft_poll_send(struct octo_raft *raft, struct octo_step *step);
+
+/* This is the state of the current poll. The sets contain only other members. */
+struct octo_poll_result {
+    uint32_t silent;          /* These have not answered yet. */
+    uint32_t unversioned;     /* These run a release that reports no version. */
+    uint32_t lowest, highest; /* This is the range of the versions, including the leader's. */
+    bool deferred;
+};
+
+struct octo_poll_result octo_raft_poll_result(const struct octo_raft *raft, uint32_t own_version);
+
+/* octo_raft_poll_below returns the other members that have reported a version below `version`. */
+uint32_t octo_raft_poll_below(const struct octo_raft *raft, uint32_t version);
 
 /* octo_raft_time is log time by now (`now` on the node's clock) at a leader whose log time runs;
  * else 0. */

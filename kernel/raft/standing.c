@@ -4,7 +4,8 @@
 
 static bool unusual(const struct octo_raft *raft)
 {
-    return raft->config->priority != 0 || raft->config->never_leads || raft->told_unable;
+    return raft->config->priority != 0 || raft->config->never_leads || raft->told_unable ||
+           raft->withholds;
 }
 
 void octo_raft_standing_due(struct octo_raft *raft, struct octo_step *step)
@@ -12,7 +13,7 @@ void octo_raft_standing_due(struct octo_raft *raft, struct octo_step *step)
     if (raft->role != OCTO_ROLE_FOLLOWER || raft->leader == 0 || !unusual(raft) ||
         step->now < raft->standing_at)
         return;
-    const bool able = octo_raft_able(raft);
+    const bool able = octo_raft_able(raft) && !raft->withholds;
     struct octo_message message = {
         .type = OCTO_MESSAGE_STANDING,
         .term = octo_raft_term(raft),

@@ -12,7 +12,7 @@ enum {
     HEADER_TERM = 32,
     HEADER_CHAIN = 40,
     HEADER_MACHINE = 48,
-    HEADER_ZERO = 52,
+    HEADER_IN_FORCE = 52,
     HEADER_TIME = 56,
     HEADER_BYTES = 64,
 };
@@ -50,6 +50,11 @@ void octo_snapshot_header_encode(uint8_t *at, uint64_t cluster,
     at[HEADER_VERSION] = header->members ? OCTO_SNAPSHOT_MEMBERS
                          : header->first ? OCTO_SNAPSHOT_VERSION_MIN
                                          : OCTO_SNAPSHOT_VERSION;
+    if (header->versioned) {
+        octo_assert(!header->first);
+        at[HEADER_VERSION] += OCTO_SNAPSHOT_VERSIONED;
+        octo_put_u32(at + HEADER_IN_FORCE, header->in_force);
+    }
     octo_put_u64(at + HEADER_CLUSTER, cluster);
     octo_put_u64(at + HEADER_INDEX, header->position.index);
     octo_put_u64(at + HEADER_TERM, header->position.term);
@@ -79,7 +84,7 @@ enum octo_err octo_snapshot_header_decode(const uint8_t *at, uint64_t cluster,
     if (!all_zero(at + HEADER_VERSION + 1, 3))
         return OCTO_ERR_MALFORMED;
     if (at[HEADER_VERSION] < OCTO_SNAPSHOT_VERSION_MIN ||
-        at[HEADER_VERSION] > OCTO_SNAPSHOT_MEMBERS)
+        at[HEADER_VERSION] > OCTO_SNAPSHOT_MEMBERS + OCTO_SNAPSHOT_VERSIONED)
         return OCTO_ERR_VERSION;
     if (octo_get_u64(at + HEADER_CLUSTER) != cluster)
         return OCTO_ERR_CLUSTER;
@@ -89,15 +94,19 @@ enum octo_err octo_snapshot_header_decode(const uint8_t *at, uint64_t cluster,
         .chain = octo_get_u64(at + HEADER_CHAIN),
         .time = octo_get_u64(at + HEADER_TIME),
     };
-    if (position.index == 0 || position.term == 0 ||
-        !all_zero(at + HEADER_ZERO, HEADER_TIME - HEADER_ZERO) ||
+    const bool versioned = at[HEADER_VERSION] > OCTO_SNAPSHOT_MEMBERS;
+    const uint32_t machine_version = octo_get_u32(at + HEADER_MACHINE);
+    const uint32_t in_force = octo_get_u32(at + HEADER_IN_FORCE);
+    if (position.index == 0 || position.term == 0 || in_force > (versioned ? machine_version : 0) ||
         (at[HEADER_VERSION] == 1 && position.time != 0) || position.time > OCTO_FORMAT_NUMBER_MAX)
         return OCTO_ERR_MALFORMED;
     header->position = position;
-    header->machine_version = octo_get_u32(at + HEADER_MACHINE);
-    header->version = at[HEADER_VERSION];
-    header->first = at[HEADER_VERSION] == OCTO_SNAPSHOT_VERSION_MIN;
-    header->members = at[HEADER_VERSION] == OCTO_SNAPSHOT_MEMBERS;
+    header->machine_version = machine_version;
+    header->in_force = versioned ? in_force : machine_version;
+    header->versioned = versioned;
+    header->version = (uint8_t)(at[HEADER_VERSION] - (versioned ? OCTO_SNAPSHOT_VERSIONED : 0));
+    header->first = header->version == OCTO_SNAPSHOT_VERSION_MIN;
+    header->members = header->version == OCTO_SNAPSHOT_MEMBERS;
     return OCTO_ERR_OK;
 }
 

@@ -11,8 +11,11 @@
 
 struct octo_snapshot_header {
     struct octo_position position; /* of the last entry applied */
-    uint32_t machine_version;
-    uint8_t version; /* decoded: of the file's format, 1 to 3 */
+    uint32_t machine_version;      /* The state machine's bytes are in this version. */
+    /* If `versioned` is not set, the version in force is machine_version. */
+    uint32_t in_force;
+    bool versioned;
+    uint8_t version; /* decoded: of the file's content, 1 to 3 */
     bool first;      /* as the first release has it: version 1 */
     bool members;    /* the content says who the members are: version 3 */
 };

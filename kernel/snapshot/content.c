@@ -8,6 +8,62 @@ void octo_snapshot_stream_begin(struct octo_snapshots *snapshots)
     octo_hash_begin(&snapshots->hash);
 }
 
+/* ---- Versions ------------------------------------------------------------------------------ */
+
+uint32_t octo_snapshot_version_written(const struct octo_snapshots *snapshots,
+                                       const struct octo_step *step)
+{
+    return (uint32_t)octo_max_u64(snapshots->content.machine->version,
+                                  octo_machine_oldest(step->effects->machine));
+}
+
+enum octo_err octo_snapshot_version_judge(const struct octo_snapshots *snapshots,
+                                          const struct octo_step *step,
+                                          const struct octo_snapshot_header *header)
+{
+    const struct octo_machine *machine = step->effects->machine;
+    const bool newer = header->machine_version > machine->version;
+
+    if (!snapshots->config->versions)
+        return newer || header->in_force < octo_machine_oldest(machine) ? OCTO_ERR_VERSION
+                                                                        : OCTO_ERR_OK;
+    if (!newer)
+        return OCTO_ERR_OK;
+    snapshots->content.version->needed = header->machine_version;
+    return OCTO_ERR_OLD_MACHINE;
+}
+
+static bool machine_read(struct octo_snapshots *snapshots, const struct octo_step *step,
+                         struct octo_buffer *out)
+{
+    struct octo_machine_context *context = snapshots->content.machine;
+    const uint32_t in_force = context->version;
+
+    context->version = octo_snapshot_version_written(snapshots, step);
+    const bool ended = step->effects->machine->snapshot(context, &snapshots->stream.cursor, out);
+    context->version = in_force;
+    return ended;
+}
+
+static enum octo_err machine_write(struct octo_snapshots *snapshots, const struct octo_step *step,
+                                   const uint8_t *raw, uint32_t size, bool last)
+{
+    const struct octo_snapshot_header *header = &snapshots->scan.header;
+    const struct octo_snapshot_content *content = &snapshots->content;
+    const struct octo_machine *machine = step->effects->machine;
+
+    content->machine->version = header->machine_version;
+    const enum octo_err err = machine->restore(content->machine, raw, size, last);
+    content->machine->version = header->in_force;
+    content->version->recorded = header->versioned;
+    content->version->used = true;
+    /* The first release's format has no place for a second version. */
+    *content->newer = *content->newer || header->in_force < octo_machine_oldest(machine);
+    if (last && header->machine_version < machine->version)
+        step->marks[OCTO_MARK_SNAPSHOT_OLDER]++;
+    return err;
+}
+
 /* ---- Out ----------------------------------------------------------------------------------- */
 
 /* The part MEMBERS; none if they are those that the cluster was formatted with. */
@@ -69,7 +125,7 @@ static bool part_read(struct octo_snapshots *snapshots, const struct octo_step *
     case OCTO_SNAPSHOT_PART_SESSIONS:
         return octo_sessions_snapshot(sessions, newer ? 2 : 1, &stream->cursor, out);
     case OCTO_SNAPSHOT_PART_MACHINE:
-        return step->effects->machine->snapshot(snapshots->content.machine, &stream->cursor, out);
+        return machine_read(snapshots, step, out);
     case OCTO_SNAPSHOT_PART_END:
         break;
     }
@@ -120,7 +176,8 @@ static enum octo_err state_clear(struct octo_snapshots *snapshots, const struct 
         octo_allocator_init(content->machine_memory, limits->machine_memory_bytes);
     content->machine->time = 0;
     content->machine->due = 0;
-    content->machine->version = step->effects->machine->version;
+    content->machine->version = octo_machine_oldest(step->effects->machine);
+    *content->version = (struct octo_version_state){.recorded = false};
     return step->effects->machine->init(content->machine);
 }
 
@@ -231,7 +288,7 @@ static enum octo_err part_write(struct octo_snapshots *snapshots, const struct o
             stream->part = OCTO_SNAPSHOT_PART_MACHINE;
         return sessions_take(snapshots, raw, *used);
     case OCTO_SNAPSHOT_PART_MACHINE:
-        return step->effects->machine->restore(snapshots->content.machine, raw, size, false);
+        return machine_write(snapshots, step, raw, size, false);
     case OCTO_SNAPSHOT_PART_END:
         break;
     }
@@ -257,5 +314,5 @@ enum octo_err octo_snapshot_stream_write(struct octo_snapshots *snapshots,
     if (stream->part != OCTO_SNAPSHOT_PART_MACHINE)
         return OCTO_ERR_MALFORMED;
     stream->part = OCTO_SNAPSHOT_PART_END;
-    return step->effects->machine->restore(snapshots->content.machine, raw, 0, true);
+    return machine_write(snapshots, step, raw, 0, true);
 }

@@ -136,8 +136,7 @@ static enum octo_err first_check(const struct octo_snapshots *snapshots,
         return err;
     if (!octo_position_equal(&header.position, &chunk->position))
         return OCTO_ERR_MALFORMED;
-    return header.machine_version == step->effects->machine->version ? OCTO_ERR_OK
-                                                                     : OCTO_ERR_VERSION;
+    return octo_snapshot_version_judge(snapshots, step, &header);
 }
 
 /* Whether it is this file that is being received. */
@@ -166,6 +165,8 @@ enum octo_err octo_snapshots_receive(struct octo_snapshots *snapshots, struct oc
         return OCTO_ERR_VERSION;
     if (chunk->offset == 0) {
         const enum octo_err err = first_check(snapshots, step, chunk);
+        if (err == OCTO_ERR_OLD_MACHINE) /* The node could never catch up. */
+            octo_snapshot_fail(snapshots, err);
         if (err != OCTO_ERR_OK)
             return err;
     }

@@ -74,9 +74,9 @@ static enum octo_scan_verdict header_read(struct octo_snapshots *snapshots, stru
 
     *err = octo_snapshot_header_decode(snapshots->stored, snapshots->config->cluster_id,
                                        &scan->header);
-    if (*err == OCTO_ERR_OK && scan->header.machine_version != step->effects->machine->version)
-        *err = OCTO_ERR_VERSION;
-    if (*err == OCTO_ERR_VERSION)
+    if (*err == OCTO_ERR_OK)
+        *err = octo_snapshot_version_judge(snapshots, step, &scan->header);
+    if (*err == OCTO_ERR_VERSION || *err == OCTO_ERR_OLD_MACHINE)
         return OCTO_SCAN_REFUSED;
     if (*err != OCTO_ERR_OK)
         return damage(snapshots);

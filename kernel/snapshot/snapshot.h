@@ -23,6 +23,13 @@
 
 struct octo_snapshots; /* complete in kernel/snapshot/state.h */
 
+/* This complements machine->version, the version in force. */
+struct octo_version_state {
+    bool recorded;   /* A VERSION entry has set it. */
+    bool used;       /* The state has been restored, or a command has been applied. */
+    uint32_t needed; /* This is the version that caused the error OLD_MACHINE. */
+};
+
 /* What a snapshot is of. The pointers are the node's, into its block (K2). */
 struct octo_snapshot_content {
     struct octo_machine_context *machine;
@@ -33,6 +40,7 @@ struct octo_snapshot_content {
     struct octo_limits *wanted;       /* set when there is no room for them: what was needed */
     struct octo_members *members;     /* as of `applied`, like the state */
     bool *newer; /* an entry was applied that the first release cannot read; likewise */
+    struct octo_version_state *version;
 };
 
 size_t octo_snapshots_bytes(const struct octo_config *config);
@@ -55,8 +63,9 @@ enum octo_snapshots_stage {
 enum octo_snapshots_stage octo_snapshots_stage(const struct octo_snapshots *snapshots);
 
 /* octo_snapshots_reason: IO: the disk cannot be read. VERSION: of a format, or of a machine, that
- * this code does not know. ROOM_SESSIONS, ROOM_RESULTS, ROOM_MEMORY: this node has less room than
- * the limits in force. FULL, MALFORMED: machine or sessions refuse what is intact. */
+ * this code does not know. OLD_MACHINE: see octo_snapshot_version_judge. ROOM_SESSIONS,
+ * ROOM_RESULTS, ROOM_MEMORY: this node has less room than the limits in force. FULL, MALFORMED:
+ * machine or sessions refuse what is intact. */
 enum octo_err octo_snapshots_reason(const struct octo_snapshots *snapshots);
 
 /* octo_snapshots_completion takes a DISK event; false if the operation is not of this module. */

@@ -207,6 +207,15 @@ bool octo_snapshot_stream_read(struct octo_snapshots *snapshots, const struct oc
 enum octo_err octo_snapshot_stream_write(struct octo_snapshots *snapshots,
                                          const struct octo_step *step, const uint8_t *raw,
                                          uint32_t size, bool last) OCTO_MUST_USE;
+/* octo_snapshot_version_written returns the version in which the machine writes a snapshot now.
+ * octo_snapshot_version_judge returns OLD_MACHINE if a snapshot is newer than the machine's code.
+ * Without config.versions, it returns VERSION unless the code can run as that version. */
+uint32_t octo_snapshot_version_written(const struct octo_snapshots *snapshots,
+                                       const struct octo_step *step);
+enum octo_err octo_snapshot_version_judge(const struct octo_snapshots *snapshots,
+                                          const struct octo_step *step,
+                                          const struct octo_snapshot_header *header) OCTO_MUST_USE;
+
 /* octo_snapshot_state_clear makes machine and sessions empty. */
 enum octo_err octo_snapshot_state_clear(struct octo_snapshots *snapshots,
                                         const struct octo_step *step) OCTO_MUST_USE;

@@ -61,9 +61,13 @@ void octo_snapshots_take(struct octo_snapshots *snapshots, struct octo_step *ste
 static void header_make(struct octo_snapshots *snapshots, const struct octo_step *step)
 {
     struct octo_snapshot_job *job = &snapshots->job;
+    const uint32_t in_force = snapshots->content.machine->version;
+    const uint32_t written = octo_snapshot_version_written(snapshots, step);
     const struct octo_snapshot_header header = {
         .position = job->position,
-        .machine_version = step->effects->machine->version,
+        .machine_version = written,
+        .in_force = in_force,
+        .versioned = snapshots->content.version->recorded || written != in_force,
         .first = !*snapshots->content.newer,
         .members = snapshots->content.members->index != 0,
     };

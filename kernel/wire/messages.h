@@ -58,7 +58,9 @@
     M(READ_INDEX_RESPONSE, read_index_response, 19)     \
     M(CHUNK_REQUEST, chunk_request, 20)                 \
     M(CHUNK_RESPONSE, chunk_response, 21)               \
-    M(LOG_END, log_end, 22)
+    M(LOG_END, log_end, 22)                             \
+    M(VERSION_REQUEST, version_request, 23)             \
+    M(VERSION_RESPONSE, version_response, 24)
 
 /* In a PRE_VOTE_REQUEST, the header carries the term in which the sender would campaign. The
  * receiver must not adopt that term. */
@@ -232,6 +234,20 @@
 #define OCTO_FORMATS_CHUNKS   2u
 #define OCTO_FORMATS_MEMBERS  3u
 #define OCTO_FORMATS_VERSIONS 4u
+
+/* With a VERSION_REQUEST, the leader tells the version of its state machine's code, and asks for
+ * the receiver's. `round` is the confirm round in which the receiver reported
+ * OCTO_FORMATS_VERSIONS. */
+#define OCTO_MESSAGE_VERSION_REQUEST_FIELDS(F) \
+    F(u64, round, 1, UINT64_MAX)               \
+    F(u32, version, 0, UINT32_MAX)
+
+/* In a VERSION_RESPONSE, `defers` means that the sender wants only an operator to raise the version
+ * in force. */
+#define OCTO_MESSAGE_VERSION_RESPONSE_FIELDS(F) \
+    F(u64, round, 1, UINT64_MAX)                \
+    F(u32, version, 0, UINT32_MAX)              \
+    F(u8, defers, 0, 1)
 
 /* With a LEASE_REQUEST, the leader asks a follower to promise not to vote for some time. `round`
  * numbers these requests within a term, starting at 1. */

@@ -230,6 +230,8 @@ static bool fields_ok(const struct octo_message *message)
     case OCTO_MESSAGE_LEASE_RESPONSE:
     case OCTO_MESSAGE_READ_INDEX_REQUEST:
     case OCTO_MESSAGE_READ_INDEX_RESPONSE:
+    case OCTO_MESSAGE_VERSION_REQUEST:
+    case OCTO_MESSAGE_VERSION_RESPONSE:
     case OCTO_MESSAGE_LOG_END:
         break;
     }
@@ -294,7 +296,7 @@ enum octo_err octo_entry_decode(const uint8_t *bytes, uint32_t size, struct octo
     const uint32_t kind = octo_get_u32(bytes + ENTRY_KIND); /* with the three zeros above it */
     if (payload > size - OCTO_WIRE_ENTRY_BYTES)
         return OCTO_ERR_TRUNCATED;
-    if (kind < OCTO_ENTRY_NOOP || kind > OCTO_ENTRY_MEMBERS)
+    if (kind < OCTO_ENTRY_NOOP || kind > OCTO_ENTRY_VERSION)
         return OCTO_ERR_MALFORMED;
     if (payload < octo_entry_payload((enum octo_entry_kind)kind, 0))
         return OCTO_ERR_MALFORMED;
@@ -472,6 +474,10 @@ static octo_index main_index(const struct octo_message *message)
         return message->read_index_request.number;
     case OCTO_MESSAGE_READ_INDEX_RESPONSE:
         return message->read_index_response.number;
+    case OCTO_MESSAGE_VERSION_REQUEST:
+        return message->version_request.round;
+    case OCTO_MESSAGE_VERSION_RESPONSE:
+        return message->version_response.round;
     case OCTO_MESSAGE_LOG_END:
         return message->log_end.last_index;
     case OCTO_MESSAGE_STANDING:
@@ -559,6 +565,10 @@ const char *octo_message_type_text(enum octo_message_type type)
         return "read-index-request";
     case OCTO_MESSAGE_READ_INDEX_RESPONSE:
         return "read-index-response";
+    case OCTO_MESSAGE_VERSION_REQUEST:
+        return "version-request";
+    case OCTO_MESSAGE_VERSION_RESPONSE:
+        return "version-response";
     case OCTO_MESSAGE_LOG_END:
         return "log-end";
     }

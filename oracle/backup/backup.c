@@ -100,6 +100,7 @@ static struct octo_oracles *heir_create(const struct octo_oracles *oracles,
         *entry = *prefix_at(oracles, &backup->prefix, index);
         entry->commit_term = 0;
         entry->replies = NULL;
+        oracle_version_set(heir, index);
         heir->time = octo_max_u64(heir->time, entry->time);
         *(struct oracle_position *)oracle_table_at(&heir->positions, index - 1) =
             (struct oracle_position){.term = entry->term, .chain = entry->chain};

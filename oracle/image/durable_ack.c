@@ -281,6 +281,8 @@ static bool message_promises(const struct octo_effect *effect)
     case OCTO_MESSAGE_READ_INDEX_RESPONSE:
     case OCTO_MESSAGE_CHUNK_REQUEST:
     case OCTO_MESSAGE_CHUNK_RESPONSE:
+    case OCTO_MESSAGE_VERSION_REQUEST:
+    case OCTO_MESSAGE_VERSION_RESPONSE:
     case OCTO_MESSAGE_LOG_END:
         break;
     }

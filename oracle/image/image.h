@@ -162,7 +162,8 @@ struct oracle_snapshot {
     uint32_t number;   /* 0: there is none */
     uint64_t checksum; /* of the file's header: with the number, it stands for the content */
     struct oracle_point at;
-    uint32_t machine_version;
+    uint32_t machine_version; /* The state machine's bytes are in this version. */
+    uint32_t in_force;
     uint64_t sessions_bytes;
     uint64_t sessions_hash;
     uint64_t machine_bytes;

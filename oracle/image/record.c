@@ -215,13 +215,15 @@ static uint32_t time_bytes(uint8_t kind)
 
 static bool payload_valid(uint8_t kind, uint32_t size)
 {
-    if (kind < OCTO_ENTRY_NOOP || kind > OCTO_ENTRY_MEMBERS || size < time_bytes(kind))
+    if (kind < OCTO_ENTRY_NOOP || kind > OCTO_ENTRY_VERSION || size < time_bytes(kind))
         return false;
     const uint32_t command = size - time_bytes(kind);
     if (kind == OCTO_ENTRY_COMMAND || kind == OCTO_ENTRY_TIMED || kind == OCTO_ENTRY_CALL)
         return true;
     if (kind == OCTO_ENTRY_MEMBERS)
         return command >= 16;
+    if (kind == OCTO_ENTRY_VERSION)
+        return command == 4;
     return command == (kind == OCTO_ENTRY_LIMITS ? 24 : 0);
 }
 

@@ -28,7 +28,7 @@ static bool header_read(struct oracle_reader *reader, struct oracle_snapshot *sn
     const struct octo_oracles_config *config = &reader->oracles->config;
     const uint8_t *at = oracle_reader_bytes(reader, 0, OCTO_SNAPSHOT_HEADER_BYTES);
 
-    if (octo_get_u32(at) != OCTO_SNAPSHOT_MAGIC || at[4] < 1 || at[4] > 3)
+    if (octo_get_u32(at) != OCTO_SNAPSHOT_MAGIC || at[4] < 1 || at[4] > 5)
         return false;
     if (at[5] != 0 || octo_get_u16(at + 6) != 0)
         return false;
@@ -37,13 +37,15 @@ static bool header_read(struct oracle_reader *reader, struct oracle_snapshot *sn
         return false;
     if (octo_get_u64(at + 16) != config->cluster_id)
         return false;
-    if (octo_get_u32(at + 52) != 0 || (at[4] == 1 && octo_get_u64(at + 56) != 0))
+    if (octo_get_u32(at + 52) > (at[4] > 3 ? octo_get_u32(at + 48) : 0) ||
+        (at[4] == 1 && octo_get_u64(at + 56) != 0))
         return false;
     *snapshot = (struct oracle_snapshot){
         .number = reader->file.number,
         .checksum = octo_get_u64(at + 8),
         .at = {octo_get_u64(at + 24), octo_get_u64(at + 32), octo_get_u64(at + 40)},
         .machine_version = octo_get_u32(at + 48),
+        .in_force = octo_get_u32(at + (at[4] > 3 ? 52 : 48)),
     };
     return true;
 }

@@ -259,6 +259,7 @@ static bool committed_add(struct octo_oracles *oracles, const struct oracle_step
         .time = entry.time,
     };
     oracles->committed_count = index;
+    oracle_version_set(oracles, index);
     oracle_time_committed(oracles, index, &entry);
     if (oracle_entry_commands(entry.kind))
         client_committed(oracles, entry.client, entry.sequence);

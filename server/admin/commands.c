@@ -157,6 +157,7 @@ void server_admin_turn(struct octo_server *server)
 {
     const struct octo_node_view *view = &server->kernel.view;
 
+    admin_upgrade_turn(server);
     if (server->admin.count == 0)
         return;
     admin_snapshots_turn(&server->admin.snapshots, server->now, view);
@@ -212,6 +213,8 @@ static bool leader_command(struct octo_server *server, struct admin_connection *
 
     if (lead_parse(connection->line, &event))
         lead_begin(server, connection, &event);
+    else if (strcmp(connection->line, "upgrade") == 0)
+        admin_upgrade_begin(server, connection);
     else if (admin_change_parse(connection))
         admin_change_begin(server, connection);
     else
@@ -256,7 +259,7 @@ bool admin_execute(struct octo_server *server, struct admin_connection *connecti
         return true;
     answer_error(server, connection,
                  "requests are: status, snapshot, stop, transfer, campaign, add, promote, demote, "
-                 "remove");
+                 "remove, upgrade");
     return true;
 }
 

@@ -17,6 +17,7 @@ enum admin_state {
     ADMIN_AWAITS_PORT, /* A node that was alone must listen for peers before it adds one. */
     ADMIN_AWAITS_MEMBERS,
     ADMIN_AWAITS_FORWARD, /* The leader has the command. */
+    ADMIN_AWAITS_UPGRADE,
     ADMIN_WRITING,
 };
 
@@ -46,6 +47,7 @@ struct server_admin {
     uint32_t count;
     uint64_t last_token;
     struct admin_snapshots snapshots;
+    uint64_t version_logged; /* This is 1 + the version in force, as far as it has been logged. */
 };
 
 void server_admin_init(struct octo_server *server);
@@ -89,6 +91,15 @@ void admin_change_begin(struct octo_server *server, struct admin_connection *con
 /* admin_change_refuse answers with the kernel's refusal, and names the nodes that are its cause. */
 void admin_change_refuse(struct octo_server *server, struct admin_connection *connection,
                          const struct octo_effect *effect);
+
+/* members.c. admin_put_nodes appends "node 2" or "nodes 2, 3" for a set of members. */
+void admin_put_nodes(const struct octo_server *server, struct octo_buffer *out, uint32_t nodes);
+
+/* upgrade.c. admin_versions returns zeros if there is no kernel. admin_upgrade_begin executes the
+ * command `upgrade`. admin_upgrade_turn answers it, and logs the version in force. */
+struct octo_node_versions admin_versions(const struct octo_server *server);
+void admin_upgrade_begin(struct octo_server *server, struct admin_connection *connection);
+void admin_upgrade_turn(struct octo_server *server);
 
 /* status.c. admin_status appends the node's status as a JSON object. admin_disk_text names the
  * state of a disk, such as "full". */

@@ -137,28 +137,36 @@ void admin_change_begin(struct octo_server *server, struct admin_connection *con
     server_kernel_step(server, &event);
 }
 
-void admin_change_refuse(struct octo_server *server, struct admin_connection *connection,
-                         const struct octo_effect *effect)
+void admin_put_nodes(const struct octo_server *server, struct octo_buffer *out, uint32_t nodes)
 {
-    const enum octo_err status = effect->members.status;
-    const uint32_t nodes = effect->members.nodes;
-    const char *separator = octo_members_count(nodes) == 1 ? ": node " : ": nodes ";
-    char why[OCTO_SHIM_WHY_BYTES];
+    const char *separator = octo_members_count(nodes) == 1 ? "node " : "nodes ";
     struct octo_members members;
-    int size = snprintf(why, sizeof why, "%s", octo_err_text(status));
 
     octo_node_members(server->kernel.node, &members);
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
         if ((nodes & octo_members_bit(slot)) == 0)
             continue;
-        size += snprintf(why + size, sizeof why - (size_t)size, "%s%u", separator,
-                         members.items[slot - 1].id);
+        octo_put(out, "%s%u", separator, members.items[slot - 1].id);
         separator = ", ";
     }
-    if (nodes != 0)
-        (void)snprintf(why + size, sizeof why - (size_t)size, " %s (--force overrides this check)",
-                       status == OCTO_ERR_BEHIND        ? "lagged behind or did not respond"
-                       : status == OCTO_ERR_NO_MAJORITY ? "did not respond, or had a bad disk"
-                                                        : "may not lead, or did not respond");
+}
+
+void admin_change_refuse(struct octo_server *server, struct admin_connection *connection,
+                         const struct octo_effect *effect)
+{
+    const enum octo_err status = effect->members.status;
+    char why[OCTO_SHIM_WHY_BYTES] = "";
+    struct octo_buffer out = {.bytes = (uint8_t *)why, .capacity = sizeof why - 1};
+
+    octo_put(&out, "%s", octo_err_text(status));
+    if (effect->members.nodes != 0) {
+        octo_put(&out, ": ");
+        admin_put_nodes(server, &out, effect->members.nodes);
+        octo_put(&out, " %s (--force overrides this check)",
+                 status == OCTO_ERR_BEHIND        ? "lagged behind or did not respond"
+                 : status == OCTO_ERR_NO_MAJORITY ? "did not respond, or had a bad disk"
+                 : status == OCTO_ERR_OLD_RELEASE ? "cannot read the cluster's log"
+                                                  : "may not lead, or did not respond");
+    }
     admin_refuse(server, connection, status, effect->members.leader, why);
 }

@@ -225,6 +225,10 @@ void octo_server_metrics_page(const struct octo_server *server, struct octo_buff
                            "1; the version and the cluster are in the labels.");
     octo_put(out, "octo_build_info{version=\"%s\",cluster=\"%" PRIu64 "\",node=\"%u\"} 1\n",
              OCTO_VERSION, server->options.cluster_id, server->options.node_id);
+    octo_put_gauge(out, "octo_machine_version", admin_versions(server).in_force,
+                   "The state machine's version in force.");
+    octo_put_gauge(out, "octo_machine_code_version", server->machine->version,
+                   "The newest version of the state machine that this program can run.");
     put_role(out, &server->kernel.view);
     octo_put_metric_header(out, "octo_log_time_ahead_seconds", "gauge",
                            "How far the cluster's time is ahead of this node's clock.");

@@ -209,6 +209,9 @@ void admin_status(const struct octo_server *server, struct octo_buffer *out)
     put_number(out, "commit", view->commit);
     put_number(out, "applied", view->applied);
     put_number(out, "snapshot", view->snapshot);
+    put_text(out, "machine", server->machine->name);
+    put_number(out, "machine_version", admin_versions(server).in_force);
+    put_number(out, "machine_code_version", server->machine->version);
     put_number(out, "lost_below", view->floor_index);
     put_number(out, "uptime_ms", (server->now - server->life.began) / OCTO_MS);
     put_number(out, "restarts", server->life.restarts);

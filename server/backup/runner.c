@@ -16,6 +16,7 @@ void octo_runner_init(struct octo_runner *runner, const struct octo_storage *sto
                                    .directory = options->directory,
                                    .effects = {.machine = octo_shim_machine(options)}};
     octo_server_config(options, &sizes, &runner->config);
+    runner->config.defers_upgrade = true; /* Only a running cluster raises the version. */
 }
 
 static enum octo_err memory_take(struct octo_runner *runner)
@@ -129,8 +130,10 @@ void octo_runner_advance(struct octo_runner *runner, octo_time_ns until)
 
 enum octo_err octo_runner_explain(const struct octo_runner *runner, enum octo_err reason)
 {
-    const struct octo_halt halt = octo_halt_explain(reason);
+    struct octo_halt halt = octo_halt_explain(reason);
+    char happened[OCTO_HALT_TEXT_BYTES];
 
+    octo_halt_name_versions(&halt, runner->node, runner->effects.machine, happened);
     return octo_storage_fail(runner->storage, reason, "%s: %s. %s", runner->directory,
                              halt.happened, halt.todo);
 }

@@ -83,6 +83,7 @@ void octo_server_config(const struct octo_shim_options *options,
     config->priority = options->priority;
     config->never_leads = options->never_leads;
     config->lease_drift_ppm = options->lease_drift_ppm;
+    config->defers_upgrade = options->defer_upgrade;
 
     config->members_max = OCTO_NODES_MAX;
     config->sector_bytes = OCTO_SERVER_SECTOR_BYTES;

@@ -1,5 +1,7 @@
 #include "server/process/halt.h"
 
+#include <stdio.h>
+
 #define REPLACE                                                                                \
     "Replace the node: octoctl members remove, then add. Never initialize it again under the " \
     "same id, and never start it on a copy of its directory: it would have forgotten its votes."
@@ -29,6 +31,11 @@ static const struct {
     {OCTO_ERR_VERSION,
      {"the data were written by a newer version of octod",
       "Start that version, or a newer one, on this directory.", false}},
+    {OCTO_ERR_OLD_MACHINE,
+     {"the data need a newer version of the state machine than this program has",
+      "Start the newer program on this directory. Once the version has risen, a node cannot be "
+      "rolled back.",
+      false}},
     {OCTO_ERR_RANGE,
      {"the data were written with other limits than the configuration has",
       "Set memory-bytes, request-bytes-max and sessions-max as they were, or "
@@ -90,4 +97,20 @@ struct octo_halt octo_halt_explain(enum octo_err reason)
     return (struct octo_halt){
         octo_err_text(reason),
         "octo-wal explain DIRECTORY says more. The node tries again by itself.", true};
+}
+
+void octo_halt_name_versions(struct octo_halt *halt, const struct octo_node *node,
+                             const struct octo_machine *machine, char text[OCTO_HALT_TEXT_BYTES])
+{
+    struct octo_node_versions versions = {.needed = 0};
+
+    if (node != NULL)
+        octo_node_versions(node, &versions);
+    if (versions.needed == 0)
+        return;
+    (void)snprintf(
+        text, OCTO_HALT_TEXT_BYTES,
+        "the data need version %u of the state machine %.40s, and this program has version %u",
+        versions.needed, machine->name, machine->version);
+    halt->happened = text;
 }

@@ -2,7 +2,7 @@
 #ifndef OCTO_SERVER_PROCESS_HALT_H
 #define OCTO_SERVER_PROCESS_HALT_H
 
-#include "kernel/kernel.h"
+#include "kernel/node.h"
 
 struct octo_halt {
     const char *happened; /* in words that need no knowledge of Octo's inside */
@@ -12,5 +12,12 @@ struct octo_halt {
 
 /* octo_halt_explain says what a HALT effect with this reason means; static. */
 struct octo_halt octo_halt_explain(enum octo_err reason);
+
+#define OCTO_HALT_TEXT_BYTES 160u
+
+/* If `node`, which may be NULL, has halted with OLD_MACHINE, octo_halt_name_versions writes a
+ * description with both versions to `text`, and points halt->happened to it. */
+void octo_halt_name_versions(struct octo_halt *halt, const struct octo_node *node,
+                             const struct octo_machine *machine, char text[OCTO_HALT_TEXT_BYTES]);
 
 #endif

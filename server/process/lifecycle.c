@@ -96,10 +96,12 @@ static void restart_schedule(struct octo_server *server)
 static void halted(struct octo_server *server)
 {
     struct server_lifecycle *life = &server->life;
-    const struct octo_halt halt = octo_halt_explain(server->kernel.halted);
+    struct octo_halt halt = octo_halt_explain(server->kernel.halted);
     const char *directory = server->options.directory;
     char text[OCTO_LOG_QUOTE_BYTES];
+    char happened[OCTO_HALT_TEXT_BYTES];
 
+    octo_halt_name_versions(&halt, server->kernel.node, server->machine, happened);
     life->halt_reason = server->kernel.halted;
     life->halt_wall = server->wall;
     server_log(server, OCTO_SHIM_ERROR, "halted", "directory=%s reason=\"%s\" do=\"%s\" restart=%s",

@@ -86,7 +86,8 @@ static void on_query(void *context, const uint8_t *command, uint32_t size,
 bool server_read_stale(struct octo_server *server, const uint8_t *command, uint32_t size,
                        struct octo_buffer *result)
 {
-    if (!server_kernel_runs(server) || !octo_node_readable(server->kernel.node))
+    if (!server_kernel_runs(server) || !octo_node_readable(server->kernel.node) ||
+        admin_versions(server).withholds)
         return false;
     *result = (struct octo_buffer){.bytes = server->stale_result,
                                    .capacity = server->kernel.config.result_bytes_max};

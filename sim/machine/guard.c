@@ -42,7 +42,8 @@ struct stream {
 struct guard {
     const struct octo_machine *machine;
     struct octo_machine guarded;
-    uint64_t digests[NODES]; /* of each node's state */
+    uint64_t digests[NODES];  /* of each node's state */
+    uint32_t versions[NODES]; /* The digests were computed in these versions. */
     bool known[NODES];
     struct stream out[NODES], in[NODES];
     struct {
@@ -204,7 +205,8 @@ static uint64_t guarded_digest(const struct octo_machine_context *context)
 /* The digest of the state of the node whose step it is. */
 static uint64_t digest_of_node(struct guard *guard, const struct octo_machine_context *context)
 {
-    if (!guard->known[place.node]) {
+    if (!guard->known[place.node] || guard->versions[place.node] != context->version) {
+        guard->versions[place.node] = context->version;
         guard->digests[place.node] = guarded_digest(context);
         guard->known[place.node] = true;
     }
@@ -364,8 +366,9 @@ void guard_answered(struct octo_world *world, octo_node_id id, const struct octo
     if (world->guard == NULL)
         return;
     (void)enter("query", command->bytes, command->size);
-    world->guard->diverged =
-        !models_read(&world->guard->own.models, state->index, state->time, command, answer, why);
+    world->guard->diverged = !models_read(
+        &world->guard->own.models, state,
+        octo_node_machine_version(replicas_of(world)->nodes[id].node), command, answer, why);
     if (world->guard->diverged)
         fail("%.440s; a read on n%u, of entries up to %" PRIu64, why, id, state->index);
     leave();
@@ -403,7 +406,7 @@ static bool guarded_snapshot(const struct octo_machine_context *context, uint64_
     leave();
     stream_add(stream, out->bytes, out->size);
     if (done) {
-        guard->saved[guard->saved_count % SAVED].hash = stream->hash;
+        guard->saved[guard->saved_count % SAVED].hash = stream->hash ^ context->version;
         guard->saved[guard->saved_count % SAVED].digest = stream->digest;
         guard->saved[guard->saved_count % SAVED].due = stream->due;
         guard->saved_count++;
@@ -417,7 +420,7 @@ static void restored_judge(struct guard *guard, const struct octo_machine_contex
     const struct stream *stream = &guard->in[place.node];
 
     for (uint32_t i = 0; i < SAVED && i < guard->saved_count; i++) {
-        if (guard->saved[i].hash != stream->hash)
+        if (guard->saved[i].hash != (stream->hash ^ context->version))
             continue;
         const uint64_t digest = digest_of_node(guard, context);
         if (digest == guard->saved[i].digest) {
@@ -501,7 +504,8 @@ bool guard_create(struct octo_world *world)
     guard->guarded = (struct octo_machine){
         .name = machine->name,
         .version = machine->version,
-        .version_oldest = machine->version_oldest,
+        /* Bare kernels never raise the version, so they begin with the newest. */
+        .version_oldest = replicas_of(world)->config.versions ? machine->version_oldest : 0,
         .init = guarded_init,
         .apply = guarded_apply,
         .query = machine->query != NULL ? guarded_query : NULL,

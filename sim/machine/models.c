@@ -135,6 +135,7 @@ static void models_due(struct models *models, uint64_t entry, octo_time_ns time)
         for (struct model *model = models->first[i]; model != NULL; model = model->next) {
             if (model->context.due != 0 && model->context.due <= time) {
                 model->context.time = time;
+                model->context.version = models->version;
                 model->entry = entry;
                 models->expected.size = 0;
                 guard_calls(CALL);
@@ -156,6 +157,7 @@ bool models_apply(struct models *models, uint64_t entry, const struct octo_appli
     if (models->machine == NULL || entry <= models->entry)
         return true;
     models->entry = entry;
+    models->version = applied->context->version;
     models_due(models, entry, applied->context->time);
     if (applied->command == NULL)
         return true;
@@ -163,6 +165,7 @@ bool models_apply(struct models *models, uint64_t entry, const struct octo_appli
     if (model == NULL)
         return no_memory(why);
     model->context.time = applied->context->time;
+    model->context.version = models->version;
     model->entry = entry;
     models->expected.size = 0;
     guard_calls(CALL);
@@ -173,7 +176,7 @@ bool models_apply(struct models *models, uint64_t entry, const struct octo_appli
 
 /* What falls due does so by an entry: until then the machine does not show it (kernel/machine.h),
  * and the model may not know that. */
-bool models_read(struct models *models, octo_index index, octo_time_ns time,
+bool models_read(struct models *models, const struct octo_read_state *state, uint32_t version,
                  const struct octo_buffer *command, const struct octo_buffer *result,
                  char why[OCTO_WHY_BYTES])
 {
@@ -182,10 +185,12 @@ bool models_read(struct models *models, octo_index index, octo_time_ns time,
     struct model *model = model_of(models, command->bytes, command->size);
     if (model == NULL)
         return no_memory(why);
-    if (model->entry > 2 * index + 1 || (model->context.due != 0 && model->context.due <= time))
+    if (model->entry > 2 * state->index + 1 ||
+        (model->context.due != 0 && model->context.due <= state->time))
         return true;
     struct octo_machine_context context = model->context;
-    context.time = time;
+    context.time = state->time;
+    context.version = version;
     models->expected.size = 0;
     guard_calls(CALL);
     if (models->machine->query != NULL)

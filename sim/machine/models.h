@@ -25,6 +25,7 @@ struct models {
     struct model **first;               /* by the hash of the part */
     octo_time_ns due;                   /* of the one that wants to be called first; 0: none */
     uint64_t entry;                     /* the last one that any replica has applied */
+    uint32_t version;                   /* in force at that entry */
     struct octo_buffer expected;        /* what the model says */
 };
 
@@ -36,11 +37,11 @@ bool models_create(struct octo_world *world, const struct octo_machine_tests *te
                    const struct octo_machine *machine, struct models *models) OCTO_MUST_USE;
 
 /* models_apply: a replica has applied an entry; the first one to do so has the model do it, too.
- * models_read: one whose state holds the entries up to index answers a read at log time `time`; it
+ * models_read: a replica in that state, with that version in force, answers a read; it
  * is not judged where the model has gone on meanwhile. False: `why` says how they differ. */
 bool models_apply(struct models *models, uint64_t entry, const struct octo_applied *applied,
                   char why[OCTO_WHY_BYTES]) OCTO_MUST_USE;
-bool models_read(struct models *models, octo_index index, octo_time_ns time,
+bool models_read(struct models *models, const struct octo_read_state *state, uint32_t version,
                  const struct octo_buffer *command, const struct octo_buffer *result,
                  char why[OCTO_WHY_BYTES]) OCTO_MUST_USE;
 

@@ -36,6 +36,7 @@ static uint64_t event_chain(uint64_t hash, const struct octo_event *event)
     case OCTO_EVENT_READ:
         return record_chain(hash, event->read.id, 0);
     case OCTO_EVENT_SNAPSHOT:
+    case OCTO_EVENT_UPGRADE:
         return hash;
     case OCTO_EVENT_TRANSFER:
     case OCTO_EVENT_CAMPAIGN:

@@ -155,6 +155,9 @@ static void line_event(const struct octo_world *world, octo_node_id id,
     case OCTO_EVENT_CAMPAIGN:
         text_begin(world, id, "campaign", &line);
         break;
+    case OCTO_EVENT_UPGRADE:
+        text_begin(world, id, "upgrade", &line);
+        break;
     case OCTO_EVENT_RECEIVING:
         text_begin(world, id, "receiving", &line);
         text_add(&line, "n%u",

@@ -23,14 +23,28 @@ const char *vocabulary_file(uint32_t kind)
  * sim/octo/server/, from 1. */
 const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
 {
-    static const char *const settings[DETAILS_NAMED] = {
-        NULL,           "encrypted",       "batching",
-        "host-names",   "password",        "follower-reads",
-        "priorities",   "idle-timeout",    "few-clients",
-        "few-forwards", "few-sessions",    "little-memory",
-        "short-queues", "short-pipelines", "obsolete-addresses",
-        "lanes",        "short-sessions",  "full-together",
-        "slow-links",   "slow-apply"};
+    static const char *const settings[DETAILS_NAMED] = {NULL,
+                                                        "encrypted",
+                                                        "batching",
+                                                        "host-names",
+                                                        "password",
+                                                        "follower-reads",
+                                                        "priorities",
+                                                        "idle-timeout",
+                                                        "few-clients",
+                                                        "few-forwards",
+                                                        "few-sessions",
+                                                        "little-memory",
+                                                        "short-queues",
+                                                        "short-pipelines",
+                                                        "obsolete-addresses",
+                                                        "lanes",
+                                                        "short-sessions",
+                                                        "full-together",
+                                                        "slow-links",
+                                                        "slow-apply",
+                                                        [30] = "raises-version",
+                                                        [31] = "upgrade"};
     static const char *const actions[DETAILS_NAMED] = {NULL, "query", "mistake", "without-faults"};
     static const char *const client[DETAILS_NAMED] = {
         NULL,     "habits",     "greeting", "extra-commands",

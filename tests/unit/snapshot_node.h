@@ -20,6 +20,7 @@ struct node {
     struct octo_limits wanted;
     struct octo_members members;
     bool newer;
+    struct octo_version_state version;
     struct octo_machine_context machine;
     uint8_t *memory;
     struct octo_sessions *sessions;
@@ -81,6 +82,7 @@ static inline struct node *node_new(struct snapdisk *disk)
         .wanted = &node->wanted,
         .members = &node->members,
         .newer = &node->newer,
+        .version = &node->version,
     };
     node->limits = octo_limits_of(config);
     node->snapshots = octo_snapshots_init(config, &content, &arena);

@@ -548,6 +548,10 @@ Test(wire, peek_names_a_message)
                 index = message.timeout_now.last_index;
             if (types[t] == OCTO_MESSAGE_TRANSFER_VOTE_REQUEST)
                 index = message.transfer_vote_request.last_index;
+            if (types[t] == OCTO_MESSAGE_VERSION_REQUEST)
+                index = message.version_request.round;
+            if (types[t] == OCTO_MESSAGE_VERSION_RESPONSE)
+                index = message.version_response.round;
             if (types[t] == OCTO_MESSAGE_LOG_END)
                 index = message.log_end.last_index;
             if (types[t] == OCTO_MESSAGE_CHUNK_REQUEST)

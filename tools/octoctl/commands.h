@@ -17,6 +17,7 @@ bool directories_parse(const struct command *command, int argc, char **argv, voi
 int octoctl_snapshot(int argc, char **argv);
 int octoctl_transfer(int argc, char **argv);
 int octoctl_campaign(int argc, char **argv);
+int octoctl_upgrade(int argc, char **argv);
 int octoctl_members(int argc, char **argv);
 int octoctl_backup(int argc, char **argv);
 int octoctl_restore(int argc, char **argv);

@@ -68,6 +68,8 @@ const struct command_flag settings_flags[] = {
         "octoctl init: the node joins a cluster that runs (octoctl members)"),
     ROW("follower-reads", 0, "", COMMAND_SWITCH, follower_reads, 0, 0,
         "reads are answered by this node, whoever leads"),
+    ROW("defer-upgrade", 0, "", COMMAND_SWITCH, defer_upgrade, 0, 0,
+        "the data keep their version, so that nodes can be rolled back, until octoctl upgrade"),
     ROW("stop-timeout", 0, "TIME", COMMAND_DURATION, stop_timeout_ns, 100 * OCTO_MS,
         600 * OCTO_SECOND, "a stop takes no longer than this (default 5s)"),
     ROW("log-level", 0, "LEVEL", COMMAND_TEXT, log_level, 0, 0,
@@ -242,6 +244,7 @@ static void options_fill(struct settings *settings)
     options->never_leads = settings->never_leads;
     options->lease_drift_ppm = (uint32_t)settings->lease_drift_ppm;
     options->follower_reads = settings->follower_reads;
+    options->defer_upgrade = settings->defer_upgrade;
     options->joins = settings->joins;
 }
 

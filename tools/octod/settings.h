@@ -21,7 +21,7 @@ struct settings {
     uint64_t cluster_id, node_id;
     uint64_t memory_bytes, sessions_max, clients_max, request_bytes_max, output_bytes_max;
     uint64_t priority, lease_drift_ppm;
-    bool never_leads, follower_reads, joins;
+    bool never_leads, follower_reads, joins, defer_upgrade;
     uint64_t request_timeout_ns, idle_timeout_ns, election_timeout_ns, stop_timeout_ns;
 
     /* What the options point at. */

@@ -57,6 +57,17 @@ static void halt_tell(FILE *out, const json_t *halt)
                 remedy != NULL ? remedy : "");
 }
 
+/* This line appears only during an upgrade. */
+static void version_tell(FILE *out, const json_t *object)
+{
+    const json_int_t in_force = json_integer_value(json_object_get(object, "machine_version"));
+    const json_int_t code = json_integer_value(json_object_get(object, "machine_code_version"));
+
+    if (in_force != code && json_integer_value(json_object_get(object, "applied")) != 0)
+        fprintf(out, "      has version %lld of the state machine; version %lld is in force\n",
+                (long long)code, (long long)in_force);
+}
+
 bool status_row(FILE *out, const char *answer)
 {
     json_t *object = json_loads(answer, JSON_REJECT_DUPLICATES, NULL);
@@ -71,6 +82,7 @@ bool status_row(FILE *out, const char *answer)
                 number(object, "applied").bytes,
                 number(json_object_get(object, "clients"), "connections").bytes,
                 peers(object).bytes);
+        version_tell(out, object);
         halt_tell(out, json_object_get(object, "last_halt"));
     }
     json_decref(object);

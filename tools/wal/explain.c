@@ -94,7 +94,7 @@ static void tell_snapshot(const struct survey *survey, FILE *out)
 static void tell_entries(const struct survey *survey, FILE *out)
 {
     const struct log *log = &survey->log;
-    uint64_t counts[OCTO_ENTRY_MEMBERS + 1] = {0};
+    uint64_t counts[OCTO_ENTRY_VERSION + 1] = {0};
     uint64_t time = survey->snapshot != NULL ? survey->snapshot->time : 0;
     const char *kinds = "";
 
@@ -102,7 +102,7 @@ static void tell_entries(const struct survey *survey, FILE *out)
         counts[log->slots[i].kind]++;
         time = octo_max_u64(time, log->slots[i].time);
     }
-    for (uint32_t kind = OCTO_ENTRY_NOOP; kind <= OCTO_ENTRY_MEMBERS; kind++) {
+    for (uint32_t kind = OCTO_ENTRY_NOOP; kind <= OCTO_ENTRY_VERSION; kind++) {
         if (counts[kind] > 0)
             kinds = text_of("%s%s%llu %s", kinds, kinds[0] == '\0' ? "" : ", ", wide(counts[kind]),
                             octo_entry_kind_text((enum octo_entry_kind)kind));

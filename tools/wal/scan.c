@@ -23,6 +23,8 @@ static bool payload_ok(uint8_t kind, uint32_t size)
         return size == OCTO_LOG_TIME_BYTES + OCTO_LIMITS_BYTES;
     case OCTO_ENTRY_MEMBERS:
         return size >= OCTO_LOG_TIME_BYTES + OCTO_MEMBERS_HEADER_BYTES;
+    case OCTO_ENTRY_VERSION:
+        return size == OCTO_LOG_TIME_BYTES + OCTO_VERSION_ENTRY_BYTES;
     }
     return false;
 }

@@ -38,9 +38,12 @@ static bool header_ok(struct walk *walk, uint64_t cluster)
     const uint64_t before = at[4] == 1 ? 0 : octo_get_u64(at);
     if (octo_get_u64(at + 8) != octo_hash(at + 16, 48, octo_mix(snapshot->cluster) ^ before))
         return bad(walk, "the header's checksum does not match");
-    if (at[4] < OCTO_SNAPSHOT_VERSION_MIN || at[4] > OCTO_SNAPSHOT_MEMBERS)
+    if (at[4] < OCTO_SNAPSHOT_VERSION_MIN ||
+        at[4] > OCTO_SNAPSHOT_MEMBERS + OCTO_SNAPSHOT_VERSIONED)
         return bad(walk, "a version that this program does not know");
-    if (!content_zeros(file, 5, 3) || !content_zeros(file, 52, at[4] == 1 ? 12 : 4))
+    if (!content_zeros(file, 5, 3) ||
+        (at[4] <= OCTO_SNAPSHOT_MEMBERS ? !content_zeros(file, 52, at[4] == 1 ? 12 : 4)
+                                        : octo_get_u32(at + 52) > octo_get_u32(at + 48)))
         return bad(walk, "the header is not as the format says");
     snapshot->headed = true;
     snapshot->position =

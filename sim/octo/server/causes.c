@@ -293,8 +293,11 @@ static void kernel_stepped(struct octo_world *world, octo_node_id machine,
     const bool frees = event->kind == OCTO_EVENT_REQUEST
                            ? event->request.frees
                            : event->kind == OCTO_EVENT_SESSION && event->session.frees;
+    struct octo_node_versions versions = {.withholds = false};
 
-    if (node == NULL || !octo_node_readable(node))
+    if (node != NULL)
+        octo_node_versions(node, &versions);
+    if (node == NULL || !octo_node_readable(node) || versions.withholds)
         troubles->readable_since = OCTO_NEVER;
     else if (troubles->readable_since == OCTO_NEVER)
         troubles->readable_since = world->now;

@@ -62,6 +62,7 @@ enum unusual {
     UNUSUAL_FULL_TOGETHER,
     UNUSUAL_SLOW_LINKS,
     UNUSUAL_SLOW_APPLY,
+    UNUSUAL_RAISES = 30,
 };
 
 struct addresses {
@@ -193,6 +194,8 @@ static void options_draw(struct octo_world *world, struct octo_shim_options *opt
     options->lease_drift_ppm = config->lease_drift_ppm;
     options->follower_reads =
         replicas->near_reads_ppm > 0 || in_swarm(world, UNUSUAL_FOLLOWER_READS, 6, &bits);
+    /* Every seed raises the version, but a plan does so only if it says so. */
+    options->defer_upgrade = !unusual(world, UNUSUAL_RAISES, 1, &bits);
     if (unusual(world, UNUSUAL_PASSWORD, 4, &bits))
         options->password = PASSWORD;
     if (in_swarm(world, UNUSUAL_IDLE_TIMEOUT, 8, &bits))
