@@ -24,6 +24,7 @@ _octod()
     mapfile -t COMPREPLY < <(compgen -W '--config --cluster-id --node-id --directory --client-listen --node-listen --metrics-listen --key-file --keys
         --password-file --second-password-file --tls-certificate --tls-key
         --memory-bytes --sessions-max --clients-max --request-bytes-max --output-bytes-max
+        --session-timeout
         --request-timeout --idle-timeout --election-timeout --priority --never-leads --lease-drift
         --follower-reads --defer-upgrade --joins --stop-timeout --log-level --log-format -c -h --help
         --version' -- "$word")

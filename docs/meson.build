@@ -3,6 +3,7 @@ foreach folder, files_of_it : {'docs': '*.md', 'examples': '*.c'}
   install_data(run_command('sh', '-c', 'ls "$1"/' + files_of_it, 'sh', meson.project_source_root() / folder,
     check: true).stdout().strip().split('\n'), install_dir: manual / folder, install_tag: 'doc')
 endforeach
+install_data('../examples/queue_worker.py', install_dir: manual / 'examples', install_tag: 'doc')
 install_data(scenario_files, install_dir: manual / 'scenarios', install_tag: 'doc')
 
 scdoc = find_program('scdoc', required: get_option('man'))

@@ -108,8 +108,7 @@ follows as the next argument or after *=*.
 *--sessions-max* _N_
 	The maximum number of sessions (client connections that write) in the whole
 	cluster. The default is 16384. A higher value takes effect once every node
-	has it. A session that has not written for three times _request-timeout_ can
-	be evicted in favour of a new one.
+	has it. A session from *SESSION* counts too. See _session-timeout_.
 
 *--clients-max* _N_
 	The maximum number of client connections to this node. The default is 10000.
@@ -126,6 +125,13 @@ follows as the next argument or after *=*.
 *--request-timeout* _TIME_
 	The time within which every request gets a reply, even if the reply is that
 	the outcome is unknown. The default is 10s.
+
+*--session-timeout* _TIME_
+	A session expires when it has had no write for this long. This is how long a
+	client can repeat a command with *ONCE*, and how long the sessions of a node
+	that was killed stay in the table. The cluster uses the lowest value of its
+	nodes. The range is _request-timeout_ to 24h. The default is 30s, or three
+	times _request-timeout_ if that is longer.
 
 *--idle-timeout* _TIME_
 	Disconnect a client that has sent nothing for this long. By default, idle

@@ -6,5 +6,6 @@ if shim_sources.length() > 0
   log_example = executable('log', 'log.c', dependencies: shim, c_args: strict, kwargs: plain)
   lease_example = executable('lease', 'lease.c', dependencies: [shim, sim], c_args: strict, kwargs: plain)
   ship_example = executable('ship', 'ship.c', dependencies: [shim, sim], c_args: strict + ['-D_GNU_SOURCE'], kwargs: plain)
+  queue_example = executable('queue', 'queue.c', dependencies: [shim, sim], c_args: strict, kwargs: plain)
   requests = executable('requests', 'requests.c', dependencies: [shim, sim], c_args: strict, kwargs: plain)
 endif

@@ -119,6 +119,11 @@ struct octo_shim_options {
     /* If any member sets this, the state machine's version rises only after octo_shim_upgrade, so
      * nodes can be rolled back until then. Otherwise it rises when all members run newer code. */
     bool defer_upgrade;
+
+    /* A session expires when it has had no write for this long (request_timeout_ms .. 24 hours).
+     * This is how long a client can repeat a command with ONCE. The cluster uses the lowest value
+     * of its nodes. 0 selects 30000, or three request timeouts if that is longer. */
+    uint32_t session_timeout_ms;
 };
 
 /* octo_shim_defaults clears the options and sets all defaults that are documented above. */

@@ -181,6 +181,10 @@ enum octo_server_effect_kind {
     /* This is the last effect. Every CALL has had its ANSWER. The host closes all connections, and
      * waits for its disk operations before it frees the server. Later events are ignored. */
     OCTO_SERVER_EXIT,
+
+    /* The node has applied entries or a snapshot. Like LEADER, this is for a host that makes CALLs,
+     * and comes at most once in a TURN. */
+    OCTO_SERVER_APPLIED,
 };
 
 enum octo_exit {
@@ -196,6 +200,7 @@ struct octo_server_effect {
     union {
         const struct octo_disk_op *disk;
         enum octo_port port; /* This is set for UNLISTEN. */
+        octo_index applied;  /* This is the index of the last applied entry. */
         struct {
             const struct octo_address *address;
             octo_node_id node; /* The server expects this peer there. */
@@ -295,8 +300,9 @@ struct octo_server_setup {
     const struct octo_transport *transport; /* NULL selects octo_transport_noise. */
     uint8_t random[32];                     /* All of the server's randomness derives from this. */
     uint64_t process_id;
-    bool redis;           /* The server has a port for Redis clients. Otherwise it takes CALLs. */
-    uint32_t callers_max; /* This limits the client connections, or the CALLs in flight. */
+    bool redis;           /* The server has a port for Redis clients. */
+    uint32_t callers_max; /* This limits the connections to that port. It is 0 without the port. */
+    uint32_t calls_max;   /* This limits the CALLs in flight. It is 0 if the host makes none. */
     uint32_t lanes; /* The host uses these lanes: 1u << OCTO_LANE_RPC, 1u << OCTO_LANE_SHIP. */
     bool silent;    /* The server emits no LOG. */
 
@@ -349,6 +355,7 @@ struct octo_server_view {
     uint32_t connected;           /* Bit n stands for the peer in slot n. */
     uint32_t calls, disk_pending; /* These count what is in flight. */
     uint32_t restarts;
+    uint32_t waits; /* This counts the clients that are parked in AWAIT. */
 };
 
 void octo_server_look(const struct octo_server *server, struct octo_server_view *view);

@@ -57,13 +57,25 @@ struct octo_service_options {
     /* This enables bulk data transfers between nodes (shim/ship.h). */
     const struct octo_ships_options *ships;
     const struct octo_rpc_options *rpc; /* This enables RPCs between nodes (shim/rpc.h). */
+
+    /* If this is set, the node also serves Redis clients at client_listen, as octod does. They
+     * reach your state machine with PROPOSE and QUERY (docs/remote.md). The node keeps 256 of the
+     * process's file descriptors free, and accepts fewer than clients_max connections if it has to.
+     */
+    bool listen;
+
+    /* applied is called when this node has applied the log up to `index`, whichever node or client
+     * proposed the entries. One call may cover many entries or a snapshot, and not every entry is a
+     * command. The index rises with each call. An OCTO_QUERY_STALE that begins afterwards sees
+     * these entries, unless the node has restarted after a disk error meanwhile. */
+    void (*applied)(void *context, octo_index index);
 };
 
 /* octo_service_start starts the node in node->directory, which octo_shim_format must have formatted
- * with the same state machine. The options for Redis clients are ignored: client_listen, password,
- * clients_max, output_bytes_max and idle_timeout_ms. Everything that *node points to must stay
- * valid until octo_service_free. `options` is copied and may be NULL. *started is set before the
- * first callback.
+ * with the same state machine. Without `listen`, the options for Redis clients are ignored:
+ * client_listen, the passwords, the TLS files, clients_max, output_bytes_max and idle_timeout_ms.
+ * Everything that *node points to must stay valid until octo_service_free. `options` is copied and
+ * may be NULL. *started is set before the first callback.
  *
  * After an error, nothing is running, *started is NULL, and `why` describes the problem. The errors
  * are:

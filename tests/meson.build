@@ -309,6 +309,10 @@ transport_peer = executable('transport-peer', 'cli/transport_peer.c', dependenci
 debian_python = find_program('/usr/bin/python3', 'python3')
 test('transport-interop', debian_python, args: [runner, files('cli/test_transport.py'), transport_peer],
   suite: ['cli', 'timed'], timeout: 300, env: test_env)
+if shim_sources.length() > 0
+  test('remote', debian_python, args: [runner, files('cli/test_remote.py'), octod, octoctl, queue_example],
+    suite: ['cli', 'timed'], timeout: 300, env: test_env)
+endif
 if host_machine.system() == 'linux'
   resp_server = executable('octo-resp-server', 'cli/resp_server.c', dependencies: server, kwargs: plain,
     c_args: strict + ['-D_GNU_SOURCE'])

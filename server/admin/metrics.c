@@ -166,7 +166,10 @@ static void put_clients(struct octo_buffer *out, const struct octo_server *serve
     const struct octo_gateway_counts *counts = octo_gateway_counts(server->gateway);
 
     if (server->setup.redis)
-        put_connections(out, &server->redis.protocol.facts, counts->callers);
+        put_connections(out, &server->redis.protocol.facts, server->redis.count);
+    if (server->setup.redis)
+        octo_put_gauge(out, "octo_clients_awaiting", server->waits.count,
+                       "Clients that wait for a change with AWAIT.");
     octo_put_gauge(out, "octo_requests_waiting", counts->busy, "Requests of clients on their way.");
     octo_put_metric_header(
         out, "octo_requests_total", "counter",

@@ -93,7 +93,7 @@ static void put_clients(struct octo_buffer *out, const struct octo_server *serve
     const struct octo_gateway_counts *counts = octo_gateway_counts(server->gateway);
 
     octo_put(out, "\"clients\":{");
-    put_number(out, "connections", counts->callers);
+    put_number(out, "connections", server->setup.redis ? server->redis.count : counts->callers);
     if (server->setup.redis) {
         const struct octo_resp_facts *facts = &server->redis.protocol.facts;
         put_number(out, "connections_max", facts->clients_max);

@@ -13,7 +13,7 @@ struct server_call {
 bool server_calls_create(struct octo_server *server)
 {
     struct server_calls *calls = &server->calls;
-    const uint32_t count = server->setup.callers_max;
+    const uint32_t count = server->setup.calls_max;
 
     calls->slots = octo_allocate(&server->setup.allocator, count * sizeof *calls->slots);
     if (calls->slots == NULL)
@@ -28,7 +28,7 @@ bool server_calls_create(struct octo_server *server)
 void server_calls_free(struct octo_server *server)
 {
     octo_deallocate(&server->setup.allocator, server->calls.slots,
-                    server->setup.callers_max * sizeof *server->calls.slots);
+                    server->setup.calls_max * sizeof *server->calls.slots);
 }
 
 static void answer(const struct octo_server *server, void *token, enum octo_fate fate,
@@ -53,6 +53,13 @@ void server_calls_done(struct octo_server *server, struct server_call *call, enu
     server->calls.free = call;
     server->calls.pending--;
     answer(server, call->token, fate, result, size);
+}
+
+bool server_calls_own(const struct octo_server *server, const void *caller)
+{
+    const uintptr_t offset = (uintptr_t)caller - (uintptr_t)server->calls.slots;
+
+    return offset < server->setup.calls_max * sizeof *server->calls.slots;
 }
 
 void *server_calls_token(const struct server_call *call)
@@ -104,7 +111,7 @@ void server_calls_begin(struct octo_server *server, const struct octo_server_eve
                                                  .reads = reads,
                                                  .frees = kind == OCTO_CALL_WRITE_FREES};
 
-    octo_assert(!server->setup.redis);
+    octo_assert(server->setup.calls_max > 0);
     memset(event->call.command - prefix, 0, prefix);
     if (server->life.stopping)
         refuse(server, event->call.token, OCTO_FATE_NOT_READY);
@@ -114,6 +121,19 @@ void server_calls_begin(struct octo_server *server, const struct octo_server_eve
         forward(server, event->call.token, &request);
 }
 
+/* A kernel that restarts applies its log again. The program hears only of entries that are new. */
+static void applied_report(struct octo_server *server)
+{
+    const octo_index applied = server->kernel.view.applied;
+
+    if (applied <= server->calls.applied || !server_kernel_runs(server) ||
+        !octo_node_readable(server->kernel.node))
+        return;
+    server->calls.applied = applied;
+    server_emit(server,
+                &(struct octo_server_effect){.kind = OCTO_SERVER_APPLIED, .applied = applied});
+}
+
 void server_calls_turn(struct octo_server *server)
 {
     const struct octo_node_view *view = &server->kernel.view;
@@ -121,6 +141,7 @@ void server_calls_turn(struct octo_server *server)
     const octo_node_id leader = knows ? view->leader : 0;
     struct server_calls *calls = &server->calls;
 
+    applied_report(server);
     if (leader == calls->leader && (leader == 0 || view->term == calls->term))
         return;
     calls->leader = leader;

@@ -8,11 +8,12 @@
 struct server_call;
 
 struct server_calls {
-    struct server_call *slots; /* There are setup.callers_max, or none for Redis clients. */
+    struct server_call *slots; /* There are setup.calls_max. */
     struct server_call *free;
     uint32_t pending;
     octo_node_id leader; /* The program was last told of this leader and term. */
     octo_term term;
+    octo_index applied; /* The program was last told of this entry. */
 };
 
 bool server_calls_create(struct octo_server *server) OCTO_MUST_USE;
@@ -22,6 +23,8 @@ void server_calls_begin(struct octo_server *server, const struct octo_server_eve
 /* server_calls_done takes the gateway's outcome. */
 void server_calls_done(struct octo_server *server, struct server_call *call, enum octo_fate fate,
                        const uint8_t *result, uint32_t size);
+/* server_calls_own returns true if a caller of the gateway is a call. */
+bool server_calls_own(const struct octo_server *server, const void *caller);
 void *server_calls_token(const struct server_call *call);
 void server_calls_turn(struct octo_server *server);
 /* server_calls_abort answers all calls in flight, because the server exits. */

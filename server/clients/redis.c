@@ -8,6 +8,7 @@ struct redis_client {
     struct octo_resp *resp; /* This is NULL if the slot is free. */
     struct redis_client *next_free, *next_dirty;
     octo_caller caller;
+    struct server_wait wait;
     uint32_t position; /* This is that of the request in flight. */
     octo_time_ns heard;
     octo_time_ns linger_until; /* This is OCTO_NEVER unless the connection is closing. */
@@ -39,6 +40,7 @@ static void sweep_schedule(struct octo_server *server)
 
 static void client_release(struct octo_server *server, struct redis_client *client)
 {
+    server_wait_cancel(server, &client->wait);
     octo_gateway_detach(server->gateway, client->caller, server->now);
     octo_resp_release(client->resp);
     client->resp = NULL;
@@ -62,7 +64,8 @@ static enum octo_resp_fate resp_outcome(enum octo_fate fate)
         return OCTO_RESP_DONE;
     case OCTO_FATE_FORGOTTEN:
         return OCTO_RESP_FORGOTTEN;
-    case OCTO_FATE_NONE:
+    case OCTO_GATEWAY_SESSION_GONE:
+        return OCTO_RESP_SESSION_GONE;
     case OCTO_FATE_UNKNOWN:
         return OCTO_RESP_UNKNOWN;
     case OCTO_FATE_NO_LEADER:
@@ -96,6 +99,12 @@ static bool requests_begin(struct octo_server *server, struct redis_client *clie
             octo_resp_answer(client->resp, OCTO_RESP_NOT_READY, NULL, 0);
         } else if (stale) {
             octo_resp_answer(client->resp, OCTO_RESP_DONE, result.bytes, result.size);
+        } else if (request.awaits) {
+            client->waiting = true;
+            client->position = request.position;
+            if (client->ended)
+                request.wait_ms = 0;
+            server_wait_begin(server, &client->wait, client, client->caller, &request);
         } else {
             client->waiting = true;
             client->position = request.position;
@@ -103,7 +112,10 @@ static bool requests_begin(struct octo_server *server, struct redis_client *clie
                                &(struct octo_gateway_request){.command = request.command,
                                                               .size = request.size,
                                                               .reads = request.reads,
-                                                              .frees = request.frees});
+                                                              .frees = request.frees,
+                                                              .opens = request.opens,
+                                                              .session = request.session,
+                                                              .sequence = request.sequence});
         }
     }
     return any;
@@ -113,6 +125,8 @@ void server_redis_done(struct octo_server *server, struct redis_client *client, 
                        const uint8_t *result, uint32_t size)
 {
     octo_assert(client->waiting);
+    if (server_wait_parks(server, &client->wait, fate, result, size))
+        return;
     client->waiting = false;
     client->heard = server->now;
     octo_resp_answer(client->resp, resp_outcome(fate), result, size);
@@ -203,6 +217,7 @@ void server_redis_turn(struct octo_server *server)
     struct server_redis *redis = &server->redis;
 
     server_info_refresh(server);
+    server_waits_turn(server);
     while (redis->dirty != NULL) {
         struct redis_client *client = redis->dirty;
         redis->dirty = client->next_dirty;
@@ -280,6 +295,7 @@ static void received(struct octo_server *server, struct redis_client *client,
 {
     if (event->received.size == 0) {
         client->ended = true;
+        server_wait_shorten(server, &client->wait); /* Most likely, the client is gone. */
     } else {
         client->heard = server->now;
         octo_resp_receive(client->resp, event->received.bytes, event->received.size);
@@ -364,6 +380,10 @@ bool server_redis_create(struct octo_server *server)
                                   .calls_max = server->sizes.pipeline_max,
                                   .waiting_bytes = server->sizes.client_input_bytes,
                                   .output_bytes_max = server->options.output_bytes_max};
+    redis->protocol.cluster_id = server->options.cluster_id;
+    redis->protocol.own.machine = server->machine != &octo_machine_kv;
+    redis->protocol.own.queries = server->machine->query != NULL;
+    redis->protocol.own.command_bytes_max = server->options.request_bytes_max;
     server_redis_passwords(server, &server->options);
     server_info_peers(server);
     redis->slots = octo_allocate_raw(&server->setup.allocator,

@@ -27,6 +27,12 @@ static uint32_t caller_take(struct octo_gateway *gateway, enum caller_list list)
     return number;
 }
 
+/* The client holds the session of this request, so the gateway neither replaces nor closes it. */
+static bool is_foreign(const struct caller *caller)
+{
+    return caller->request.opens || caller->request.session != 0;
+}
+
 static struct ask ask_of(const struct octo_gateway *gateway, const struct caller *caller,
                          octo_time_ns now)
 {
@@ -55,6 +61,10 @@ static struct ask ask_of(const struct octo_gateway *gateway, const struct caller
         ask.kind = ASK_CLOSE;
         ask.session = caller->session;
         break;
+    }
+    if (caller->request.session != 0) {
+        ask.session = caller->request.session;
+        ask.sequence = caller->request.sequence;
     }
     return ask;
 }
@@ -176,7 +186,7 @@ static void finish(struct octo_gateway *gateway, struct caller *caller, enum oct
 /* Time is up, or no attempt will help. */
 static void fail(struct octo_gateway *gateway, struct caller *caller, enum octo_fate fate)
 {
-    const bool writes = caller->phase == PHASE_ASKING && !caller->request.reads;
+    const bool writes = caller->phase != PHASE_OPENING && !caller->request.reads;
 
     give_up(caller);
     finish(gateway, caller, writes && caller->doubt ? OCTO_FATE_UNKNOWN : fate, NULL);
@@ -192,9 +202,15 @@ static void answered(struct octo_gateway *gateway, octo_time_ns now, struct call
         finish(gateway, caller, OCTO_FATE_DONE, answer);
         return;
     }
+    gateway->counts.sessions_opened++;
+    if (caller->request.opens) {
+        uint8_t id[8];
+        octo_put_u64(id, answer->session);
+        finish(gateway, caller, OCTO_FATE_DONE, &(struct answer){.result = id, .size = sizeof id});
+        return;
+    }
     caller->session = answer->session;
     caller->sequence = 0;
-    gateway->counts.sessions_opened++;
     phase_begin(gateway, now, caller, caller->connection == NULL ? PHASE_CLOSING : PHASE_ASKING);
 }
 
@@ -204,6 +220,10 @@ static void session_gone(struct octo_gateway *gateway, octo_time_ns now, struct 
 {
     if (caller->phase == PHASE_CLOSING) {
         finish(gateway, caller, OCTO_FATE_DONE, NULL);
+        return;
+    }
+    if (is_foreign(caller)) {
+        fail(gateway, caller, OCTO_GATEWAY_SESSION_GONE);
         return;
     }
     desk_clear(gateway, caller);
@@ -313,6 +333,12 @@ void octo_gateway_detach(struct octo_gateway *gateway, octo_caller number, octo_
     caller->connection = NULL;
     gateway->counts.callers--;
     gateway->counts.busy -= list == CALLERS_BUSY;
+    if (is_foreign(caller)) {
+        if (caller->phase != PHASE_NONE)
+            desk_clear(gateway, caller);
+        caller->phase = PHASE_NONE;
+        caller->request = (struct octo_gateway_request){.command = NULL};
+    }
     if (caller->phase == PHASE_OPENING)
         return; /* closed as soon as it is open */
     if (caller->phase == PHASE_ASKING)
@@ -342,6 +368,14 @@ void octo_gateway_begin(struct octo_gateway *gateway, octo_caller number, octo_t
     if (request->size > gateway->options.command_bytes_max) {
         caller->phase = PHASE_ASKING;
         finish(gateway, caller, OCTO_FATE_TOO_LARGE, NULL);
+        return;
+    }
+    if (is_foreign(caller)) {
+        octo_assert(!request->reads);
+        phase_begin(gateway, now, caller,
+                    request->opens           ? PHASE_OPENING
+                    : request->sequence != 0 ? PHASE_ASKING
+                                             : PHASE_CLOSING);
         return;
     }
     phase_begin(gateway, now, caller,

@@ -135,10 +135,16 @@ void desk_ask(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
     if (former != 0 && (ask->kind == ASK_OPEN || ask->kind == ASK_CLOSE) &&
         lists_in(&gateway->asks_in, former) == DESK_KERNEL) {
         gateway->asks[former].ask = *ask;
+        gateway->asks[former].from = from;
         gateway->asks[former].expires = now + ask->patience_ms * OCTO_MS;
         return;
     }
-    if (former != 0)
+    /* A client has repeated its request on another connection. The first one may still wait, and is
+     * told to ask again. */
+    if (former != 0 && ask->kind == ASK_COMMAND &&
+        (gateway->asks[former].from != from || gateway->asks[former].ask.id != ask->id))
+        settle(gateway, now, former, (struct answer){.status = OCTO_ERR_FULL, .doubt = true});
+    else if (former != 0)
         forget(gateway, former);
     const uint32_t number =
         lists_take(&gateway->asks_in, ask->kind == ASK_READ ? DESK_GATHERED : DESK_READY);
@@ -164,7 +170,8 @@ void desk_forget(struct octo_gateway *gateway, const struct ask *ask)
 {
     const uint32_t number = find(gateway, key_of(ask, gateway->options.node_id));
 
-    if (number != 0 && gateway->asks[number].from == gateway->options.node_id)
+    if (number != 0 && gateway->asks[number].from == gateway->options.node_id &&
+        gateway->asks[number].ask.id == ask->id)
         forget(gateway, number);
 }
 

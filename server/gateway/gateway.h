@@ -92,7 +92,19 @@ struct octo_gateway_request {
     uint32_t size;
     bool reads; /* the machine's query answers it */
     bool frees; /* it only frees space: there is some for it on a full disk */
+
+    /* A client may hold a session itself, and use it at any node. With `opens`, there is no
+     * command, and the result is a new session as a u64. With `session`, the command is sent under
+     * that session and `sequence` in place of the caller's own. If `sequence` is 0, there is no
+     * command, and the session is closed. */
+    bool opens;
+    octo_client_id session;
+    uint64_t sequence;
 };
+
+/* `done` gets this in place of an outcome if the request's `session` does not exist. No attempt of
+ * this request has taken effect. */
+#define OCTO_GATEWAY_SESSION_GONE OCTO_FATE_NONE
 
 /* octo_gateway_begin carries a request for a caller, which must have none on its way. */
 void octo_gateway_begin(struct octo_gateway *gateway, octo_caller number, octo_time_ns now,

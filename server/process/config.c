@@ -7,10 +7,19 @@
 #define MESSAGE_EXTRA 512u /* A message needs this beside a command (kernel/config.h). */
 #define HEARTBEATS    5u   /* With this many in an election timeout, two may be lost. */
 
-/* A session lasts for this many request timeouts after its last request, and no request is retried
- * for longer than one. A client that returns later gets a new session without noticing. A longer
- * time would let the sessions of a killed node fill the table. */
-#define SESSION_TIMEOUTS 3u
+/* A longer default would let the sessions of a killed node fill the table. A session must outlast
+ * the retries of a request, so the default grows with a very long request timeout. */
+#define SESSION_TIMEOUT_MS 30000u
+#define SESSION_TIMEOUTS   3u
+
+static octo_time_ns session_timeout_ns(const struct octo_shim_options *options)
+{
+    if (options->session_timeout_ms != 0)
+        return options->session_timeout_ms * OCTO_MS;
+    return octo_max_u64(SESSION_TIMEOUT_MS,
+                        (uint64_t)SESSION_TIMEOUTS * options->request_timeout_ms) *
+           OCTO_MS;
+}
 
 static struct octo_config kernel_sizes(const struct octo_shim_options *options)
 {
@@ -48,7 +57,7 @@ static struct octo_config kernel_sizes(const struct octo_shim_options *options)
         .machine_memory_bytes = memory,
         .machine_memory_first =
             octo_shim_machine(options) == &octo_machine_kv ? 0 : OCTO_MACHINE_MEMORY_FIRST,
-        .session_idle_ns = (octo_time_ns)SESSION_TIMEOUTS * options->request_timeout_ms * OCTO_MS,
+        .session_idle_ns = session_timeout_ns(options),
     };
 }
 

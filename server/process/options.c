@@ -10,6 +10,8 @@
 #define PASSWORD_BYTES     512u
 #define MACHINE_NAME_BYTES 64u
 
+#define SESSION_TIMEOUT_MOST (24u * 3600u * 1000u)
+
 /* The least that a node is told to have room for. */
 #define MEMORY_LEAST   MIB
 #define SESSIONS_LEAST 16u
@@ -97,6 +99,7 @@ static enum octo_err bounds_check(const struct octo_shim_options *options,
         {"request-bytes-max", options->request_bytes_max, REQUEST_LEAST, 16 * MIB},
         {"output-bytes-max", options->output_bytes_max, 65536, UINT32_MAX},
         {"request-timeout-ms", options->request_timeout_ms, 100, 3600000},
+        {"session-timeout-ms", options->session_timeout_ms, 0, SESSION_TIMEOUT_MOST},
         {"election-timeout-ms", options->election_timeout_ms, 50, 60000},
         {"stop-timeout-ms", options->stop_timeout_ms, 100, 600000},
         {"priority", options->priority, 0, 1000},
@@ -110,6 +113,12 @@ static enum octo_err bounds_check(const struct octo_shim_options *options,
                             (unsigned long long)bounds[i].value,
                             (unsigned long long)bounds[i].least,
                             (unsigned long long)bounds[i].most);
+    if (options->session_timeout_ms != 0 &&
+        options->session_timeout_ms < options->request_timeout_ms)
+        return complain(complaint,
+                        "session-timeout-ms: %u is less than request-timeout-ms, %u, so a session "
+                        "could expire during a request",
+                        options->session_timeout_ms, options->request_timeout_ms);
     /* Or the answer to one GET closed the connection of who had not read the last one yet. */
     if (options->output_bytes_max < 2ull * options->request_bytes_max)
         return complain(

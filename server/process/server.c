@@ -40,7 +40,7 @@ static void on_done(void *context, void *caller, enum octo_fate fate, const uint
         return;
     }
     server->meter.fates[fate]++;
-    if (server->setup.redis)
+    if (!server_calls_own(server, caller))
         server_redis_done(server, caller, fate, result, size);
     else
         server_calls_done(server, caller, fate, result, size);
@@ -57,7 +57,7 @@ static void on_attempted(void *context, void *caller, const struct octo_gateway_
 
     if (admin_snapshots_own(&server->admin.snapshots, caller))
         return;
-    if (server->setup.redis)
+    if (!server_calls_own(server, caller))
         server_redis_identify(server, caller, &attempt);
     else
         attempt.token = server_calls_token(caller);
@@ -102,7 +102,7 @@ static bool gateway_create(struct octo_server *server)
     const struct octo_config *config = &server->kernel.config;
     struct octo_gateway_options options = {
         .node_id = config->node_id,
-        .callers_max = server->setup.callers_max + ADMIN_SNAPSHOTS_MAX,
+        .callers_max = server->setup.callers_max + server->setup.calls_max + ADMIN_SNAPSHOTS_MAX,
         .asks_max = server->sizes.forwarded_max,
         .asks_bytes_max = server->sizes.forwarded_bytes_max,
         .command_bytes_max = config->command_bytes_max,
@@ -150,7 +150,8 @@ struct octo_server *octo_server_create(const struct octo_server_setup *setup)
     server->stale_result =
         octo_allocate_raw(&setup->allocator, server->kernel.config.result_bytes_max);
     if (server->stale_result == NULL || !gateway_create(server) ||
-        !(setup->redis ? server_redis_create(server) : server_calls_create(server))) {
+        (setup->redis && !server_redis_create(server)) ||
+        (setup->calls_max > 0 && !server_calls_create(server))) {
         octo_server_free(server);
         return NULL;
     }
@@ -312,6 +313,7 @@ void octo_server_look(const struct octo_server *server, struct octo_server_view 
     *view = (struct octo_server_view){.kernel = server->kernel.view,
                                       .meter = &server->meter,
                                       .calls = server->calls.pending,
+                                      .waits = server->waits.count,
                                       .disk_pending = server->kernel.disk_pending,
                                       .restarts = server->life.restarts};
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {

@@ -5,6 +5,7 @@
 #include "server/admin/commands.h"
 #include "server/clients/calls.h"
 #include "server/clients/redis.h"
+#include "server/clients/waits.h"
 #include "server/peers/connections.h"
 #include "server/peers/membership.h"
 #include "server/peers/names.h"
@@ -62,6 +63,7 @@ struct octo_server {
     uint32_t leader_guess; /* This slot is asked for the leader while the kernel cannot know it. */
     uint8_t *stale_result; /* This has kernel.config.result_bytes_max bytes. */
     struct server_redis redis;
+    struct server_waits waits;
     struct server_calls calls;
     struct server_peers peers;
     struct server_membership membership;

@@ -84,7 +84,7 @@ bool server_turn(struct octo_server *server, bool host_busy)
     server_shutdown_turn(server);
     if (server->setup.redis)
         server_redis_turn(server);
-    else
+    if (server->setup.calls_max > 0)
         server_calls_turn(server);
     bool again = requests_step(server);
     again = timer_step(server) || again;
@@ -107,6 +107,7 @@ octo_time_ns server_deadline(const struct octo_server *server)
         due = octo_min_u64(due, server->kernel.deadline);
     if (server->setup.redis)
         due = octo_min_u64(due, server->redis.sweep_at);
+    due = octo_min_u64(due, server_waits_deadline(server));
     due = octo_min_u64(due, commit_file_deadline(server));
     due = octo_min_u64(due, server_peers_deadline(server));
     due = octo_min_u64(due, server_diagnostics_deadline(server));

@@ -9,6 +9,7 @@
 
 #include "kernel/kernel.h"
 #include "server/resp/parser.h"
+#include "server/resp/remote.h"
 
 #define RESP_LABEL_BYTES 256u /* of a name that the client gives itself, its end included */
 
@@ -75,6 +76,7 @@ struct octo_resp {
     uint32_t flight;            /* enum resp_flight */
     bool cut;                   /* they go in runs of one kind: the disk is full */
     struct resp_multi multi;
+    struct resp_remote remote;
     struct resp_block rest;
     size_t rest_used;
 
@@ -99,5 +101,12 @@ bool resp_client_held(const struct octo_resp *client);
  * drops the calls that were gathered. */
 void resp_flow_read(struct octo_resp *client, struct resp_piece *piece);
 void resp_flow_clear(struct octo_resp *client);
+
+/* resp_flow_command takes the command that the parser has read. It returns false if the command has
+ * to wait for earlier ones. */
+bool resp_flow_command(struct octo_resp *client) OCTO_MUST_USE;
+
+/* resp_fate_text returns the error that reports an outcome. */
+const char *resp_fate_text(enum octo_resp_fate fate);
 
 #endif

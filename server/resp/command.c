@@ -14,33 +14,38 @@ struct known {
 };
 
 /* The commands at position 0, 1, 2 ... */
-static struct known known_at(uint32_t position)
+static struct known known_at(const struct octo_resp *client, uint32_t position)
 {
     uint32_t calls = 0;
 
-    for (; octo_kv_call_at(calls) != NULL; calls++) {
+    for (; !client->server->own.machine && octo_kv_call_at(calls) != NULL; calls++) {
         const struct octo_kv_call_info *call = octo_kv_call_at(calls);
         if (calls == position)
             return (struct known){call->name, call->arity, call};
     }
-    const struct resp_here *here = resp_here_at(position - calls);
-    return here == NULL ? (struct known){0} : (struct known){here->name, here->arity, NULL};
+    for (uint32_t at = 0; resp_here_at(at) != NULL; at++) {
+        const struct resp_here *here = resp_here_at(at);
+        if (resp_here_offered(client, here) && calls++ == position)
+            return (struct known){here->name, here->arity, NULL};
+    }
+    return (struct known){0};
 }
 
-static struct known known_named(struct octo_kv_argument name)
+static struct known known_named(const struct octo_resp *client, struct octo_kv_argument name)
 {
     uint32_t position = 0;
 
-    while (known_at(position).name != NULL && !resp_word_is(name, known_at(position).name))
+    while (known_at(client, position).name != NULL &&
+           !resp_word_is(name, known_at(client, position).name))
         position++;
-    return known_at(position);
+    return known_at(client, position);
 }
 
-static uint32_t known_count(void)
+static uint32_t known_count(const struct octo_resp *client)
 {
     uint32_t count = 0;
 
-    while (known_at(count).name != NULL)
+    while (known_at(client, count).name != NULL)
         count++;
     return count;
 }
@@ -93,19 +98,19 @@ static void put_details(struct octo_resp *client, const struct known *known)
 
 static void info(struct octo_resp *client, struct resp_words *words)
 {
-    const uint32_t count = known_count();
+    const uint32_t count = known_count(client);
 
     if (words->left > 0) {
         resp_put_array(client, words->left);
         while (words->left > 0) {
-            const struct known known = known_named(resp_words_next(words));
+            const struct known known = known_named(client, resp_words_next(words));
             put_details(client, &known);
         }
         return;
     }
     resp_put_array(client, count);
     for (uint32_t i = 0; i < count; i++) {
-        const struct known known = known_at(i);
+        const struct known known = known_at(client, i);
         put_details(client, &known);
     }
 }
@@ -167,17 +172,17 @@ static void put_docs(struct octo_resp *client, const struct known *known)
 static void docs(struct octo_resp *client, struct resp_words *words)
 {
     struct resp_words again = *words;
-    uint32_t count = words->left == 0 ? known_count() : 0;
+    uint32_t count = words->left == 0 ? known_count(client) : 0;
 
     for (; again.left > 0;)
-        count += known_named(resp_words_next(&again)).name != NULL;
+        count += known_named(client, resp_words_next(&again)).name != NULL;
     resp_put_map(client, count);
     for (uint32_t i = 0; words->left == 0 && i < count; i++) {
-        const struct known known = known_at(i);
+        const struct known known = known_at(client, i);
         put_docs(client, &known);
     }
     while (words->left > 0) {
-        const struct known known = known_named(resp_words_next(words));
+        const struct known known = known_named(client, resp_words_next(words));
         if (known.name != NULL)
             put_docs(client, &known);
     }
@@ -188,7 +193,7 @@ static void docs(struct octo_resp *client, struct resp_words *words)
 static void count(struct octo_resp *client, struct resp_words *words)
 {
     (void)words;
-    resp_put_integer(client, known_count());
+    resp_put_integer(client, known_count(client));
 }
 
 /* LIST, LIST FILTERBY PATTERN pattern; the other filters of Redis match nothing here. */
@@ -208,18 +213,18 @@ static void list(struct octo_resp *client, struct resp_words *words)
         if (!resp_word_is(by, "pattern"))
             pattern.size = 0;
     }
-    for (uint32_t i = 0; known_at(i).name != NULL; i++)
-        matching += resp_glob(pattern, known_at(i).name);
+    for (uint32_t i = 0; known_at(client, i).name != NULL; i++)
+        matching += resp_glob(pattern, known_at(client, i).name);
     resp_put_array(client, matching);
-    for (uint32_t i = 0; known_at(i).name != NULL; i++) {
-        if (resp_glob(pattern, known_at(i).name))
-            resp_put_text(client, known_at(i).name);
+    for (uint32_t i = 0; known_at(client, i).name != NULL; i++) {
+        if (resp_glob(pattern, known_at(client, i).name))
+            resp_put_text(client, known_at(client, i).name);
     }
 }
 
 static void getkeys(struct octo_resp *client, struct resp_words *words)
 {
-    const struct known known = known_named(resp_words_next(words));
+    const struct known known = known_named(client, resp_words_next(words));
     const uint32_t arguments = words->left;
 
     if (known.name == NULL) {

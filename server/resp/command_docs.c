@@ -89,11 +89,28 @@ static arguments HELLO_MORE = {
 static arguments HELLO = {
     {.name = "arguments", .type = "block", .optional = true, .parts = HELLO_MORE}, {0}};
 
+static arguments SESSION = {
+    {.name = "session", .type = "string", .optional = true, .token = "CLOSE"}, {0}};
+static arguments ONCE = {{.name = "session", .type = "string"},
+                         {.name = "sequence", .type = "integer"},
+                         {.name = "command", .type = "string", .multiple = true},
+                         {0}};
+static arguments AWAIT = {{.name = "tag", .type = "string"},
+                          {.name = "milliseconds", .type = "integer"},
+                          {.name = "command", .type = "string", .multiple = true},
+                          {0}};
+static arguments PROPOSE = {
+    {.name = "command", .type = "string"},
+    {.name = "frees", .type = "pure-token", .optional = true, .token = "FREES"},
+    {0}};
+static arguments QUERY = {{.name = "command", .type = "string"}, {0}};
+
 /* ---- Commands -------------------------------------------------------------------------------- */
 
 static const struct resp_docs DOCS[] = {
     {"append", "2.0.0", "string", "Append a value to a key", KEY_VALUE},
     {"auth", "1.0.0", "connection", "Tell the password", AUTH},
+    {"await", "1.0.0", "generic", "Wait until the reply to a read changes", AWAIT},
     {"client", "2.4.0", "connection", "Commands about client connections", NULL},
     {"command", "2.8.13", "server", "Details about the commands", NULL},
     {"config", "2.0.0", "server", "Read parameters", NULL},
@@ -120,17 +137,21 @@ static const struct resp_docs DOCS[] = {
     {"mget", "1.0.0", "string", "Get the values of all the given keys", KEYS},
     {"mset", "1.0.1", "string", "Set several keys to several values, all at once", PAIRS},
     {"multi", "1.2.0", "transactions", "Begin a transaction", NULL},
+    {"once", "1.0.0", "generic", "Execute a command at most once under a request ID", ONCE},
     {"persist", "2.2.0", "generic", "Remove the expiry of a key", KEY},
     {"pexpire", "2.6.0", "generic", "Set a key's time to live in milliseconds", PEXPIRE},
     {"ping", "1.0.0", "connection", "Ping the node", MAYBE_MESSAGE},
+    {"propose", "1.0.0", "generic", "Apply a command to a service's state machine", PROPOSE},
     {"psetex", "2.6.0", "string", "Set a value that expires after milliseconds", PSETEX},
     {"pttl", "2.6.0", "generic", "Get a key's time to live in milliseconds", KEY},
+    {"query", "1.0.0", "generic", "Read from a service's state machine", QUERY},
     {"quit", "1.0.0", "connection", "Close the connection", NULL},
     {"readonly", "3.0.0", "cluster", "Allow stale reads on this connection", NULL},
     {"readwrite", "3.0.0", "cluster", "End what READONLY began", NULL},
     {"reset", "6.2.0", "connection", "Make the connection as it was at first", NULL},
     {"scan", "2.8.0", "generic", "Go through the keys", SCAN},
     {"select", "1.0.0", "connection", "Choose the database: there is 0 only", INDEX},
+    {"session", "1.0.0", "generic", "Open or close a session for ONCE", SESSION},
     {"set", "1.0.0", "string", "Set the value of a key", SET},
     {"setex", "2.0.0", "string", "Set a value that expires after seconds", SETEX},
     {"setnx", "1.0.0", "string", "Set the value of a key that does not exist", KEY_VALUE},

@@ -76,6 +76,8 @@ bool octo_resp_take(struct octo_resp *client, struct octo_resp_request *request)
         .frees = sent->spares && !sent->reads,
         .stale = sent->reads && client->stale,
     };
+    if (client->remote.kind != RESP_REMOTE_NONE)
+        resp_remote_request(client, request);
     return true;
 }
 
@@ -124,13 +126,13 @@ static void call_refuse(struct octo_resp *client, const struct octo_kv_call_info
     resp_multi_refused(client);
 }
 
-/* The command that the parser has read. false: it has to wait. */
-static bool command_do(struct octo_resp *client)
+bool resp_flow_command(struct octo_resp *client)
 {
     const struct resp_parser *parser = &client->parser;
     const struct octo_kv_call_info *info =
-        parser->name_size > RESP_NAME_MAX ? NULL
-                                          : octo_kv_call_named(parser->name, parser->name_size);
+        parser->name_size > RESP_NAME_MAX || client->server->own.machine
+            ? NULL
+            : octo_kv_call_named(parser->name, parser->name_size);
 
     if (client->mute == RESP_MUTE_NEXT)
         client->mute = RESP_MUTE_THIS;
@@ -196,11 +198,12 @@ void resp_flow_read(struct octo_resp *client, struct resp_piece *piece)
     while (more && client->flight == RESP_FLIGHT_NONE && client->closing == OCTO_RESP_OPEN) {
         switch (command_parse(client, piece)) {
         case RESP_PARSE_COMMAND:
-            more = command_do(client);
+            more = resp_flow_command(client);
             if (more)
                 command_over(client);
             /* A transaction goes alone, and so does what is muted. */
             more = more && client->mute != RESP_MUTE_THIS && !client->multi.executing;
+            more = more && client->remote.kind == RESP_REMOTE_NONE;
             break;
         case RESP_PARSE_ERROR:
             more = false;
@@ -222,7 +225,7 @@ void resp_flow_read(struct octo_resp *client, struct resp_piece *piece)
 
 /* ---- Answers --------------------------------------------------------------------------------- */
 
-static const char *fate_text(enum octo_resp_fate fate)
+const char *resp_fate_text(enum octo_resp_fate fate)
 {
     switch (fate) {
 #define FATE_CASE(name, value, text) \
@@ -248,9 +251,9 @@ static uint32_t refuse(struct octo_resp *client, const char *why)
  * longer fit, so only the first call of a pipeline is certain. */
 static uint32_t forgotten(struct octo_resp *client)
 {
-    resp_put_error(client, fate_text(OCTO_RESP_FORGOTTEN));
+    resp_put_error(client, resp_fate_text(OCTO_RESP_FORGOTTEN));
     for (uint32_t i = 1; i < client->sent.calls; i++)
-        resp_put_error(client, fate_text(OCTO_RESP_UNKNOWN));
+        resp_put_error(client, resp_fate_text(OCTO_RESP_UNKNOWN));
     return client->sent.calls;
 }
 
@@ -287,7 +290,7 @@ static uint32_t cut(struct octo_resp *client)
 {
     client->cut = true;
     client->sent = batch_next(client);
-    return client->sent.spares ? 0 : refuse(client, fate_text(OCTO_RESP_DISK_FULL));
+    return client->sent.spares ? 0 : refuse(client, resp_fate_text(OCTO_RESP_DISK_FULL));
 }
 
 static void gathered_skip(struct octo_resp *client, uint32_t calls)
@@ -342,14 +345,17 @@ void octo_resp_answer(struct octo_resp *client, enum octo_resp_fate fate, const 
     client->flight = RESP_FLIGHT_NONE;
     if (client->closing != OCTO_RESP_OPEN)
         return;
-    if (fate == OCTO_RESP_DONE)
+    if (client->remote.kind != RESP_REMOTE_NONE && resp_remote_reply(client, fate, result, size))
+        answered = client->sent.calls;
+    else if (fate == OCTO_RESP_DONE)
         answered = pass_on(client, result, size);
     else if (fate == OCTO_RESP_DISK_FULL && !client->cut && !client->multi.executing)
         answered = cut(client);
     else if (fate == OCTO_RESP_FORGOTTEN && !client->multi.executing)
         answered = forgotten(client);
     else
-        answered = refuse(client, fate_text(fate));
+        answered = refuse(client, resp_fate_text(fate));
+    client->remote = (struct resp_remote){.kind = RESP_REMOTE_NONE};
     gathered_skip(client, answered);
     if (client->gathered.calls > 0)
         batch_send(client, batch_next(client));

@@ -101,28 +101,38 @@ static void unwatch(struct octo_resp *client, struct resp_words *words)
 
 static const struct resp_here TABLE[] = {
     {"auth", -2, RESP_HERE_STRANGER, resp_auth},
+    {"await", -4, RESP_HERE_AT_ONCE, resp_await},
     {"client", -2, 0, resp_client},
     {"command", -1, 0, resp_command},
     {"config", -2, 0, resp_config},
-    {"discard", 1, RESP_HERE_AT_ONCE, resp_discard},
+    {"discard", 1, RESP_HERE_AT_ONCE | RESP_HERE_KV, resp_discard},
     {"echo", 2, 0, echo},
-    {"exec", 1, RESP_HERE_AT_ONCE, resp_exec},
+    {"exec", 1, RESP_HERE_AT_ONCE | RESP_HERE_KV, resp_exec},
     {"hello", -1, RESP_HERE_STRANGER, resp_hello},
     {"info", -1, 0, resp_info},
-    {"multi", 1, RESP_HERE_AT_ONCE, resp_multi},
+    {"multi", 1, RESP_HERE_AT_ONCE | RESP_HERE_KV, resp_multi},
+    {"once", -4, RESP_HERE_AT_ONCE, resp_once},
     {"ping", -1, 0, ping},
+    {"propose", -2, 0, resp_propose},
+    {"query", 2, 0, resp_query},
     {"quit", -1, RESP_HERE_STRANGER | RESP_HERE_AT_ONCE, quit},
     {"readonly", 1, 0, readonly},
     {"readwrite", 1, 0, readwrite},
     {"reset", 1, RESP_HERE_STRANGER | RESP_HERE_AT_ONCE, resp_reset},
     {"select", 2, 0, select_database},
-    {"unwatch", 1, 0, unwatch},
-    {"watch", -2, RESP_HERE_AT_ONCE, watch},
+    {"session", -1, RESP_HERE_AT_ONCE, resp_session},
+    {"unwatch", 1, RESP_HERE_KV, unwatch},
+    {"watch", -2, RESP_HERE_AT_ONCE | RESP_HERE_KV, watch},
 };
 
 const struct resp_here *resp_here_at(uint32_t position)
 {
     return position < LENGTH(TABLE) ? &TABLE[position] : NULL;
+}
+
+bool resp_here_offered(const struct octo_resp *client, const struct resp_here *here)
+{
+    return !client->server->own.machine || (here->flags & RESP_HERE_KV) == 0;
 }
 
 static bool arity_ok(const struct resp_here *here, uint32_t words)
@@ -171,7 +181,7 @@ static bool refuse(struct octo_resp *client, const struct resp_here *here, struc
 {
     const struct resp_parser *parser = &client->parser;
 
-    if (here == NULL)
+    if (here == NULL || !resp_here_offered(client, here))
         unknown(client, words);
     else if (!arity_ok(here, parser->arguments + 1))
         resp_put_errorf(client, "ERR wrong number of arguments for '%s' command", here->name);

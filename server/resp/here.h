@@ -29,8 +29,12 @@ struct resp_here {
     void (*run)(struct octo_resp *client, struct resp_words *words);
 };
 
-#define RESP_HERE_STRANGER 1u /* also before the password */
-#define RESP_HERE_AT_ONCE  2u /* also between MULTI and EXEC */
+#define RESP_HERE_STRANGER 1u   /* also before the password */
+#define RESP_HERE_AT_ONCE  2u   /* also between MULTI and EXEC */
+#define RESP_HERE_KV       128u /* only with the state machine `kv` */
+
+/* resp_here_offered returns false for a command that the server's state machine cannot execute. */
+bool resp_here_offered(const struct octo_resp *client, const struct resp_here *here);
 
 /* resp_here answers the command that the parser has read, or says what is wrong with it. */
 void resp_here(struct octo_resp *client);

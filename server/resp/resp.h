@@ -93,6 +93,14 @@ struct octo_resp_server {
     uint8_t password_salt[OCTO_RESP_SALT_BYTES];
     uint8_t password_hashes[2][OCTO_RESP_HASH_BYTES]; /* They are equal if there is one password. */
 
+    uint64_t cluster_id; /* Session IDs are valid only in the cluster that issued them. */
+    /* With a user's state machine, PROPOSE and QUERY take the place of the commands about keys. */
+    struct {
+        bool machine;
+        bool queries;               /* The state machine has a query function. */
+        uint32_t command_bytes_max; /* This limits the argument of PROPOSE and QUERY. */
+    } own;
+
     /* Kept by the connections; all 0 at first. */
     struct octo_resp *first;
     uint64_t last_id;
@@ -125,7 +133,8 @@ void octo_resp_release(struct octo_resp *client);
  * It may be called while octo_resp_reading says false: then they are kept, too. */
 void octo_resp_receive(struct octo_resp *client, const uint8_t *bytes, size_t size);
 
-/* A command for the machine `kv`. */
+/* A command for the state machine. A read of a user's state machine begins with an extra zero byte.
+ */
 struct octo_resp_request {
     const uint8_t *command; /* unchanged until octo_resp_answer or octo_resp_release */
     uint32_t size;          /* at most limits.command_bytes_max */
@@ -134,7 +143,21 @@ struct octo_resp_request {
     bool frees;             /* it writes only to free space: for a full disk's reserve */
     bool stale; /* with reads: the connection asked for stale reads (READONLY): any node's state
                    will do */
+
+    /* SESSION and ONCE set these, as in struct octo_gateway_request. */
+    bool opens;
+    octo_client_id session;
+    uint64_t sequence;
+    /* AWAIT sets these: the host repeats the read for wait_ms while its result has this tag. */
+    bool awaits;
+    uint32_t wait_ms;
+    uint64_t tag;
 };
+
+#define OCTO_RESP_WAIT_MS_MAX 3600000u
+
+/* octo_resp_tag returns the hash by which a client of AWAIT knows a result. It is never 0. */
+uint64_t octo_resp_tag(const uint8_t *result, uint32_t size);
 
 /* octo_resp_take gives the next request for the cluster, once; false: there is none, one is on its
  * way already, or the client has to read first: ask again after octo_resp_written, too. */

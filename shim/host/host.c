@@ -11,11 +11,16 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #define TURNS_MAX   16u           /* After this many turns in a row, the loop polls its sockets. */
 #define TURNS_NS    (5 * OCTO_MS) /* This limits their time, so that heartbeats are read. */
 #define CLOSE_TURNS 100           /* The loop gets this many milliseconds to close its handles. */
+
+/* Descriptors that are not for clients: the disk's files, other nodes, the loop's own. */
+#define DESCRIPTORS_KEPT  256u
+#define DESCRIPTORS_LEAST 16u
 
 /* ---- Effects --------------------------------------------------------------------------------- */
 
@@ -79,6 +84,7 @@ static void execute(void *context, const struct octo_server_effect *effect)
         break;
     case OCTO_SERVER_ANSWER:
     case OCTO_SERVER_LEADER:
+    case OCTO_SERVER_APPLIED:
     case OCTO_SERVER_STOPPING:
         if (host->program.effect != NULL)
             host->program.effect(host->program.context, effect);
@@ -256,15 +262,36 @@ struct octo_host *octo_host_create(const struct octo_shim_options *options, char
     return host;
 }
 
-static enum octo_err server_start(struct octo_host *host, bool redis, uint32_t callers_max,
+uint32_t octo_host_clients_fit(const struct octo_host *host, char *why, size_t why_bytes)
+{
+    struct rlimit limit = {.rlim_cur = 1024};
+
+    (void)getrlimit(RLIMIT_NOFILE, &limit);
+    if (limit.rlim_cur < DESCRIPTORS_KEPT + DESCRIPTORS_LEAST) {
+        (void)snprintf(why, why_bytes,
+                       "the process may open %llu files; a node needs %u (ulimit -n, LimitNOFILE=)",
+                       (unsigned long long)limit.rlim_cur, DESCRIPTORS_KEPT + DESCRIPTORS_LEAST);
+        return 0;
+    }
+    const uint32_t fit =
+        (uint32_t)octo_min_u64(limit.rlim_cur - DESCRIPTORS_KEPT, host->options.clients_max);
+    if (fit < host->options.clients_max)
+        octo_log(OCTO_SHIM_WARNING, "fewer-clients",
+                 "clients-max=%u wanted=%u why=\"the process may open %llu files (ulimit -n)\"",
+                 fit, host->options.clients_max, (unsigned long long)limit.rlim_cur);
+    return fit;
+}
+
+static enum octo_err server_start(struct octo_host *host, uint32_t clients_max, uint32_t calls_max,
                                   char *why, size_t why_bytes)
 {
     struct octo_server_setup setup = {.options = &host->options,
                                       .allocator = octo_system_heap,
                                       .process_id = (uint64_t)getpid(),
                                       .stopwatch = octo_stopwatch,
-                                      .redis = redis,
-                                      .callers_max = callers_max,
+                                      .redis = clients_max > 0,
+                                      .callers_max = clients_max,
+                                      .calls_max = calls_max,
                                       .lanes = octo_tenants_lanes(host)};
     struct octo_server_event event = {.kind = OCTO_SERVER_START};
 
@@ -362,14 +389,16 @@ static void started_log(const struct octo_host *host, bool redis)
 
 /* The directory is locked before anything that others can see, because another process may have it.
  */
-enum octo_err octo_host_open(struct octo_host *host, bool redis, uint32_t callers_max, char *why,
-                             size_t why_bytes)
+enum octo_err octo_host_open(struct octo_host *host, uint32_t clients_max, uint32_t calls_max,
+                             char *why, size_t why_bytes)
 {
+    const bool redis = clients_max > 0;
+
     if (!octo_restore_ended(host->options.directory, why, why_bytes))
         return OCTO_ERR_UNFORMATTED;
-    if (!octo_sockets_certify(host, &host->options, why, why_bytes))
+    if (redis && !octo_sockets_certify(host, &host->options, why, why_bytes))
         return OCTO_ERR_RANGE;
-    const enum octo_err err = server_start(host, redis, callers_max, why, why_bytes);
+    const enum octo_err err = server_start(host, clients_max, calls_max, why, why_bytes);
     if (err != OCTO_ERR_OK)
         return err;
     if ((redis && octo_sockets_listen(host, OCTO_PORT_CLIENT, host->options.client_listen, why,

@@ -15,7 +15,7 @@ struct octo_host_program {
     void *context;
     /* This delivers the program's calls. It returns true while a shutdown has to wait. */
     bool (*turn)(void *context);
-    /* This takes the effects ANSWER, LEADER and STOPPING. */
+    /* This takes the effects ANSWER, LEADER, APPLIED and STOPPING. */
     void (*effect)(void *context, const struct octo_server_effect *effect);
 };
 
@@ -57,10 +57,15 @@ struct octo_host {
 struct octo_host *octo_host_create(const struct octo_shim_options *options, char *why,
                                    size_t why_bytes) OCTO_MUST_USE;
 
+/* octo_host_clients_fit returns clients_max, or less if the process may not open as many files. It
+ * returns 0 if there are too few descriptors for a node. */
+uint32_t octo_host_clients_fit(const struct octo_host *host, char *why, size_t why_bytes);
+
 /* octo_host_open starts the server and opens its ports. The loop may then run until `ended` is set.
- * The errors are those of octo_service_start. */
-enum octo_err octo_host_open(struct octo_host *host, bool redis, uint32_t callers_max, char *why,
-                             size_t why_bytes) OCTO_MUST_USE;
+ * With a clients_max of 0, there is no port for clients. The errors are those of
+ * octo_service_start. */
+enum octo_err octo_host_open(struct octo_host *host, uint32_t clients_max, uint32_t calls_max,
+                             char *why, size_t why_bytes) OCTO_MUST_USE;
 
 /* octo_host_close closes all sockets and the directory. octo_host_free follows it. */
 void octo_host_close(struct octo_host *host);

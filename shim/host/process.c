@@ -9,34 +9,14 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-/* Descriptors that are not for clients: the disk's files, other nodes, the loop's own. */
-#define DESCRIPTORS_KEPT  256u
-#define DESCRIPTORS_LEAST 16u
-
-/* ---- Clients --------------------------------------------------------------------------------- */
-
-/* How many clients there are descriptors for; 0: too few for a node. */
-static uint32_t clients_fit(const struct octo_host *host, char *why, size_t why_bytes)
+static void descriptors_raise(void)
 {
-    struct rlimit limit = {.rlim_cur = 1024};
+    struct rlimit limit;
 
-    (void)getrlimit(RLIMIT_NOFILE, &limit);
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
+        return;
     limit.rlim_cur = limit.rlim_max;
     (void)setrlimit(RLIMIT_NOFILE, &limit);
-    (void)getrlimit(RLIMIT_NOFILE, &limit);
-    if (limit.rlim_cur < DESCRIPTORS_KEPT + DESCRIPTORS_LEAST) {
-        (void)snprintf(why, why_bytes,
-                       "the process may open %llu files; a node needs %u (ulimit -n, LimitNOFILE=)",
-                       (unsigned long long)limit.rlim_cur, DESCRIPTORS_KEPT + DESCRIPTORS_LEAST);
-        return 0;
-    }
-    const uint32_t fit =
-        (uint32_t)octo_min_u64(limit.rlim_cur - DESCRIPTORS_KEPT, host->options.clients_max);
-    if (fit < host->options.clients_max)
-        octo_log(OCTO_SHIM_WARNING, "fewer-clients",
-                 "clients-max=%u wanted=%u why=\"the process may open %llu files (ulimit -n)\"",
-                 fit, host->options.clients_max, (unsigned long long)limit.rlim_cur);
-    return fit;
 }
 
 /* ---- Signals and the service manager --------------------------------------------------------- */
@@ -129,16 +109,17 @@ static void name_await(struct octo_host *host, const char *address)
 static bool start(struct process *process, char *why, size_t why_bytes)
 {
     struct octo_host *host = process->host;
-    const uint32_t clients_max = clients_fit(host, why, why_bytes);
     const uint64_t watchdog_ms = octo_watchdog_ms();
 
+    descriptors_raise();
+    const uint32_t clients_max = octo_host_clients_fit(host, why, why_bytes);
     if (clients_max == 0)
         return false;
     name_await(host, host->options.client_listen);
     name_await(host, host->options.metrics_listen);
     signals_take(process);
     host->program.effect = on_effect;
-    if (octo_host_open(host, true, clients_max, why, why_bytes) != OCTO_ERR_OK)
+    if (octo_host_open(host, clients_max, 0, why, why_bytes) != OCTO_ERR_OK)
         return false;
     if (watchdog_ms != 0) {
         (void)uv_timer_init(&host->loop, &process->watchdog);

@@ -346,6 +346,9 @@ static void on_effect(void *context, const struct octo_server_effect *effect)
         if (service->options.leader != NULL)
             service->options.leader(service->options.context, effect->leader.node,
                                     effect->leader.term);
+    } else if (effect->kind == OCTO_SERVER_APPLIED) {
+        if (service->options.applied != NULL)
+            service->options.applied(service->options.context, effect->applied);
     } else {
         octo_assert(effect->kind == OCTO_SERVER_STOPPING);
         service->stopping = true;
@@ -474,8 +477,13 @@ static enum octo_err start(struct octo_service *service, char *why, size_t why_b
         err = octo_rpc_desk_open(service, host, service->options.rpc, why, why_bytes);
     if (err == OCTO_ERR_OK && service->options.ships != NULL)
         err = octo_ships_open(service, host, service->options.ships, why, why_bytes);
+    uint32_t clients_max = 0;
+    if (err == OCTO_ERR_OK && service->options.listen) {
+        clients_max = octo_host_clients_fit(host, why, why_bytes);
+        err = clients_max > 0 ? OCTO_ERR_OK : OCTO_ERR_RANGE;
+    }
     if (err == OCTO_ERR_OK)
-        err = octo_host_open(host, false, service->options.requests_max, why, why_bytes);
+        err = octo_host_open(host, clients_max, service->options.requests_max, why, why_bytes);
     if (err != OCTO_ERR_OK || service->options.own_loop)
         return err;
     if (pthread_create(&service->thread, NULL, run, service) == 0)

@@ -156,8 +156,26 @@ Test(shim_options, sessions_outlive_requests)
         octo_shim_config(&options, &config);
         cr_assert_eq(octo_config_check(&config), OCTO_ERR_OK);
         cr_assert_geq(config.session_idle_ns, 2 * timeouts_ms[i] * OCTO_MS);
-        cr_assert_leq(config.session_idle_ns, 4 * timeouts_ms[i] * OCTO_MS);
+        cr_assert_eq(config.session_idle_ns, octo_max_u64(30000, 3 * timeouts_ms[i]) * OCTO_MS);
     }
+}
+
+Test(shim_options, the_session_timeout_is_a_setting)
+{
+    struct octo_shim_options options = usual();
+    struct octo_config config;
+    char why[OCTO_SHIM_WHY_BYTES];
+
+    options.request_timeout_ms = 2000;
+    options.session_timeout_ms = 2000;
+    cr_assert_eq(octo_shim_check(&options, why, sizeof why), OCTO_ERR_OK);
+    octo_shim_config(&options, &config);
+    cr_assert_eq(config.session_idle_ns, 2 * OCTO_SECOND);
+    options.session_timeout_ms = 1999;
+    cr_assert_eq(octo_shim_check(&options, why, sizeof why), OCTO_ERR_RANGE);
+    cr_assert_not_null(strstr(why, "session-timeout-ms: 1999 is less than"));
+    options.session_timeout_ms = 24 * 3600 * 1000 + 1;
+    cr_assert_eq(octo_shim_check(&options, why, sizeof why), OCTO_ERR_RANGE);
 }
 
 Test(shim_options, the_kernel_takes_every_size_that_may_be_asked_for)

@@ -53,6 +53,8 @@ const struct command_flag settings_flags[] = {
     ROW("request-timeout", 0, "TIME", COMMAND_DURATION, request_timeout_ns, 100 * OCTO_MS,
         3600 * OCTO_SECOND,
         "a client is answered within this, if only that the outcome is not known (default 10s)"),
+    ROW("session-timeout", 0, "TIME", COMMAND_DURATION, session_timeout_ns, 100 * OCTO_MS,
+        24 * 3600 * OCTO_SECOND, "a session without a write expires after this (default 30s)"),
     ROW("idle-timeout", 0, "TIME", COMMAND_DURATION, idle_timeout_ns, OCTO_SECOND,
         86400 * OCTO_SECOND, "a client that says nothing is disconnected (default: never)"),
     ROW("election-timeout", 0, "TIME", COMMAND_DURATION, election_timeout_ns, 50 * OCTO_MS,
@@ -237,6 +239,7 @@ static void options_fill(struct settings *settings)
     options->request_bytes_max = (uint32_t)settings->request_bytes_max;
     options->output_bytes_max = settings->output_bytes_max;
     options->request_timeout_ms = (uint32_t)(settings->request_timeout_ns / OCTO_MS);
+    options->session_timeout_ms = (uint32_t)(settings->session_timeout_ns / OCTO_MS);
     options->idle_timeout_ms = (uint32_t)(settings->idle_timeout_ns / OCTO_MS);
     options->election_timeout_ms = (uint32_t)(settings->election_timeout_ns / OCTO_MS);
     options->stop_timeout_ms = (uint32_t)(settings->stop_timeout_ns / OCTO_MS);

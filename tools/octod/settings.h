@@ -23,6 +23,7 @@ struct settings {
     uint64_t priority, lease_drift_ppm;
     bool never_leads, follower_reads, joins, defer_upgrade;
     uint64_t request_timeout_ns, idle_timeout_ns, election_timeout_ns, stop_timeout_ns;
+    uint64_t session_timeout_ns;
 
     /* What the options point at. */
     struct octo_shim_options options;

@@ -207,6 +207,7 @@ static void execute(struct machine *machine, const struct octo_server_effect *ef
         monitor_lane(machine, effect);
         return;
     case OCTO_SERVER_LEADER:
+    case OCTO_SERVER_APPLIED:
     case OCTO_SERVER_PEERS:
     case OCTO_SERVER_LOG:
         return;
@@ -392,7 +393,8 @@ static struct octo_server *server_create(struct machine *machine)
         .transport = &servers->monitored,
         .process_id = 1000 + machine->host->incarnation,
         .redis = servers->redis,
-        .callers_max = options->clients_max,
+        .callers_max = servers->redis ? options->clients_max : 0,
+        .calls_max = servers->redis ? 0 : options->clients_max,
         .lanes = servers->lanes,
         .kernel_step = kernel_step,
         .kernel_query = kernel_query,

@@ -189,6 +189,7 @@ static void options_draw(struct octo_world *world, struct octo_shim_options *opt
     options->election_timeout_ms = election_ms;
     options->request_timeout_ms =
         (uint32_t)swarm_scaled(world, ITEM_REQUEST_TIMEOUT, 2 * election_ms, 20 * election_ms);
+    options->session_timeout_ms = 3 * options->request_timeout_ms;
     options->stop_timeout_ms =
         (uint32_t)swarm_scaled(world, ITEM_STOP_TIMEOUT, election_ms, 10 * election_ms);
     options->lease_drift_ppm = config->lease_drift_ppm;
