@@ -23,10 +23,11 @@ void octo_raft_yield_reset(struct octo_raft *raft, const struct octo_step *step)
     raft->progress = 0;
 }
 
-/* Rises while the next entry comes nearer to being committed. Who has it already does not count. */
+/* Rises while the next commit comes nearer. A node that has that entry already does not count. A
+ * new leader commits nothing before its no-op (section 5.4.2). */
 static uint64_t progress_of(const struct octo_raft *raft)
 {
-    const octo_index next = raft->commit + 1;
+    const octo_index next = octo_max_u64(raft->commit + 1, raft->term_first);
     uint64_t progress = octo_min_u64(octo_wal_durable(raft->wal), next);
 
     for (uint32_t i = 0; i < octo_config_slots(raft->config); i++)
@@ -71,7 +72,10 @@ void octo_raft_yield_consider(struct octo_raft *raft, struct octo_step *step)
     const octo_time_ns timeout = raft->config->election_timeout_ns;
     const enum octo_disk_state disk = octo_wal_disk_state(raft->wal);
     const bool good = disk == OCTO_DISK_STATE_GOOD;
-    const bool serves = good && gets_on(raft);
+    /* Until its no-op is committed it may be the only one that can be elected; and that commit may
+     * be all that its full log needs. */
+    const bool needed = disk == OCTO_DISK_STATE_FULL && raft->commit < raft->term_first;
+    const bool serves = (good || needed) && gets_on(raft);
 
     octo_assert(raft->role == OCTO_ROLE_LEADER);
     if (serves || step->now - raft->serves_at >= SILENT_TO * timeout) {
@@ -81,9 +85,6 @@ void octo_raft_yield_consider(struct octo_raft *raft, struct octo_step *step)
     }
     if (good && step->now - raft->serves_at < timeout)
         return;
-    /* Until its no-op is committed it may be the only one that can be elected; and that commit may
-     * be all that its full log needs. */
-    const bool needed = disk == OCTO_DISK_STATE_FULL && raft->commit < raft->term_first;
     if (!good && !needed && octo_members_majority(&raft->members, able(raft, step, false))) {
         octo_step_mark(step, OCTO_MARK_STEPPED_DOWN_DISK);
         octo_raft_follow(raft, step, 0);

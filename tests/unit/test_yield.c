@@ -184,6 +184,35 @@ Test(yield, a_leader_that_cannot_serve_falls_silent_if_others_may_do_better)
     }
 }
 
+/* Node 2 acknowledges one old entry in each election timeout, and node 3 is down. */
+Test(yield, a_new_leader_keeps_sending_while_its_majority_catches_up)
+{
+    for (int full = 0; full <= 1; full++) {
+        struct bench *bench = bench_new(1, 3);
+        const octo_time_ns timeout = bench->config.election_timeout_ns;
+        struct octo_message request;
+
+        bench->config.log_entries_max = full ? 16 : bench->config.log_entries_max;
+        bench->config.log_keep_entries = 0;
+        bench->config.snapshot_entries = 0;
+        bench_boot(bench);
+        bench_settle(bench);
+        bench_append(bench, &(struct bench_append){2, 1, 0, 0, 0, "111111111111111"});
+        bench_settle(bench);
+        bench_lead(bench);
+        const octo_time_ns began = bench->now;
+        for (octo_time_ns heard = began; bench->now < began + 10 * timeout;) {
+            bench_forget(bench);
+            bench_ack(bench, 2, bench_view(bench).term, 1 + (bench->now - began) / timeout);
+            bench_timer(bench);
+            if (bench_sent(bench, OCTO_MESSAGE_APPEND_REQUEST, 2, &request) > 0)
+                heard = bench->now;
+            cr_assert_lt(bench->now - heard, timeout, "full: %d", full);
+        }
+        bench_free(bench);
+    }
+}
+
 Test(yield, who_asks_for_votes_answers_a_silent_leader_and_goes_on)
 {
     struct bench *bench = bench_open(2, 3);
