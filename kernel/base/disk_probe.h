@@ -41,23 +41,23 @@ static inline struct octo_disk_op octo_probe_op(const struct octo_config *config
 
 struct octo_probes {
     uint32_t number; /* This selects the place of the next probe. */
-    bool unanswered; /* The latest probe has failed. */
+    bool answered;   /* The latest probe has succeeded, and the sector has not been read since. */
 };
 
 /* octo_probe_condemns takes the result of a probe. It returns true if the sector counts as damaged,
  * and false if it gets another try.
  *
- * The first answer after a failed probe may only mean that an outage has ended. The sector must
- * then fail once more, and the same place must answer again. */
+ * The first answer may only mean that an outage has ended. The sector must then fail once more, and
+ * the same place must answer again. */
 static inline bool octo_probe_condemns(struct octo_probes *probes, const struct octo_event *event)
 {
     /* A read of nothing, or of a missing file, needs no disk. */
     const bool answered = event->disk.result == OCTO_ERR_OK && event->disk.length > 0;
-    const bool returned = answered && probes->unanswered;
+    const bool condemns = answered && probes->answered;
 
-    probes->unanswered = !answered;
-    probes->number += !returned;
-    return answered && !returned;
+    probes->answered = answered && !condemns;
+    probes->number += !probes->answered;
+    return condemns;
 }
 
 #endif

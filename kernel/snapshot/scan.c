@@ -185,6 +185,7 @@ enum octo_scan_verdict octo_snapshot_scan_completion(struct octo_snapshots *snap
     }
     snapshots->failures = 0;
     scan->failures = 0;
+    scan->probes.answered = false;
     const uint32_t length = (uint32_t)octo_min_u64(event->disk.length, scan->asked);
     if (length == 0) /* only that proves that the file ends */
         return damage(snapshots);

@@ -128,9 +128,10 @@ void octo_wal_reader_completion(struct octo_step *step, struct wal_reader *reade
     reader->op = 0;
     if (reader->probing) { /* if there is no answer, the sector has another try, and so on */
         reader->probing = false;
-        reader->retry_at = step->now + step->config->disk_retry_ns;
         if (octo_probe_condemns(&reader->probes, event))
             sector_give_up(step, reader);
+        else if (!reader->probes.answered)
+            reader->retry_at = step->now + step->config->disk_retry_ns;
         return;
     }
     if (err == OCTO_ERR_NOT_FOUND) {
@@ -149,6 +150,7 @@ void octo_wal_reader_completion(struct octo_step *step, struct wal_reader *reade
     reader->have += length;
     reader->failures = 0;
     reader->behind = false;
+    reader->probes.answered = false;
     reader->ended = length == 0 || reader->list;
     reader->active = !reader->ended && reader->have < reader->want;
 }

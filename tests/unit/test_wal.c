@@ -583,7 +583,7 @@ Test(wal, the_end_of_an_outage_condemns_no_sector)
     const struct octo_event error = {.disk = {.result = OCTO_ERR_IO}};
     struct octo_probes probes = {.number = 0};
 
-    cr_assert(octo_probe_condemns(&probes, &answer), "the disk has never been silent");
+    cr_assert_not(octo_probe_condemns(&probes, &answer), "the outage ended before this probe");
     cr_assert_not(octo_probe_condemns(&probes, &error));
     const uint32_t place = probes.number;
     cr_assert_not(octo_probe_condemns(&probes, &answer), "the disk has only just returned");
