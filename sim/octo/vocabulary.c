@@ -43,12 +43,13 @@ const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
                                                         "full-together",
                                                         "slow-links",
                                                         "slow-apply",
+                                                        [27] = "listens",
                                                         [30] = "raises-version",
                                                         [31] = "upgrade"};
     static const char *const actions[DETAILS_NAMED] = {NULL, "query", "mistake", "without-faults"};
     static const char *const client[DETAILS_NAMED] = {
-        NULL,     "habits",     "greeting", "extra-commands",
-        "leaves", "stale-read", "stays",    "long-result"};
+        NULL,    "habits",      "greeting",          "extra-commands", "leaves",       "stale-read",
+        "stays", "long-result", [16] = "request-id", [17] = "repeats", [18] = "awaits"};
 
     if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_INTRUDER)
         return "intruder";

@@ -1,6 +1,6 @@
 /* A server that refuses a command, lets it time out or drops its connection must have a cause. This
  * file notes the possible causes as they happen, and judges by them. */
-#include "sim/octo/server/client_state.h"
+#include "sim/octo/server/remote.h"
 
 #define PPM                1000000u
 /* A server looks at its deadlines every 10 ms, and its host may be slow to write the reply. */
@@ -311,6 +311,7 @@ static void kernel_stepped(struct octo_world *world, octo_node_id machine,
                                                        effect->trace.kind == OCTO_TRACE_MEMBERS))
             clients->refusals.unsteady = world->now;
     }
+    watcher_stepped(world, machine, effects);
     if (event->kind == OCTO_EVENT_REQUEST || event->kind == OCTO_EVENT_SESSION)
         outcome_proposed(world, machine, event);
 }

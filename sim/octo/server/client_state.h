@@ -4,11 +4,13 @@
  *     library_calls.c      clients that use the library's calls
  *     redis_connection.c   the connections of Redis clients, and the replies that they expect
  *     redis_commands.c     what Redis clients send
+ *     remote.h             request IDs, AWAIT, and the Redis clients of a user's state machine
  *     outcomes.c           what the oracles are told
  *     causes.c             whether a refusal, a timeout or a dropped connection has a cause
  *
- * A client has one operation at a time, and never sends a write again. Several clients share a
- * Redis connection, like the threads of a program, so that their commands form a pipeline.
+ * A client has one operation at a time, and sends a write again only with a request ID. Several
+ * clients share a Redis connection, like the threads of a program, so that their commands form a
+ * pipeline.
  */
 #ifndef OCTO_SIM_OCTO_SERVER_CLIENT_STATE_H
 #define OCTO_SIM_OCTO_SERVER_CLIENT_STATE_H
@@ -18,8 +20,9 @@
 #include "sim/octo/server/state.h"
 #include "sim/workload/clients.h"
 
-#define NO_CLIENT     UINT32_MAX
-#define REDIS_CROWDED "-ERR max number of clients reached\r\n"
+#define REDIS_TAG_BYTES 16u
+#define NO_CLIENT       UINT32_MAX
+#define REDIS_CROWDED   "-ERR max number of clients reached\r\n"
 
 /* These are the details of CLIENT_CONNECTION decisions. Plans contain the numbers. */
 enum connection_detail {
@@ -30,6 +33,10 @@ enum connection_detail {
     CONNECTION_STALE = 5,  /* A read of the library is a stale one. */
     CONNECTION_STAYS = 6,  /* The client stays with a node that has failed it. */
     CONNECTION_LONG = 7,   /* A write with a long result precedes an operation. */
+
+    CONNECTION_ONCE = 16,   /* An operation has a request ID, or the client opens a session. */
+    CONNECTION_REPEAT = 17, /* The client loses the reply to that, or does not wait for it. */
+    CONNECTION_WATCH = 18,  /* Another connection waits for the result of a read to change. */
 };
 
 /* This is a command whose outcome a client is waiting for. */
@@ -43,6 +50,12 @@ struct sent {
     bool reads, frees, too_large;
     bool tried_reserve; /* Since then, its connection has had a request that only frees space. */
     bool turned_away;   /* The server has refused its connection. */
+
+    enum { REMOTE_NONE = 0, REMOTE_OPEN, REMOTE_CLOSE, REMOTE_ONCE, REMOTE_AWAIT } remote;
+    octo_client_id session; /* These three describe an attempt with a request ID. */
+    uint64_t sequence;
+    uint32_t attempt;
+    bool session_gone; /* The reply was SESSIONGONE, for which there is no enum octo_fate. */
 };
 
 struct server_client {
@@ -75,6 +88,9 @@ struct server_clients {
     struct pool pool;
     uint32_t sharing; /* This many clients share a connection. */
     uint32_t extra_ppm, ending_ppm, stale_ppm, long_ppm;
+    uint32_t once_ppm, watch_ppm;
+    struct request_ids *request_ids; /* Each client has one. */
+    struct watcher *watcher;
     struct redis_connection **current; /* Each group of clients sends on this connection. */
     struct redis_connection *open;     /* This lists all connections, including those that end. */
     struct library_call *free_calls;
@@ -151,6 +167,10 @@ void library_send(struct octo_world *world, uint32_t number);
 void library_abandon(struct octo_world *world, uint32_t number);
 /* library_attempted notes an attempt for a call, and returns the number of its command. */
 uint32_t library_attempted(struct octo_world *world, const struct octo_server_attempt *attempt);
+/* operation_identify tells a recording under which session and sequence number an operation is
+ * sent. */
+void operation_identify(struct octo_world *world, const struct sent *sent,
+                        const struct octo_server_attempt *attempt);
 /* library_reader returns a client that waits for this read, or NO_CLIENT. */
 uint32_t library_reader(const struct octo_world *world, const uint8_t *command, uint32_t size);
 
@@ -165,6 +185,7 @@ struct expected {
     uint32_t echo_at; /* The reply of EXEC has `text` at this position, unless `text` is empty. */
     char text[24];    /* The reply begins with this. */
     struct sent sent; /* This is set for COMMAND and EXEC. */
+    bool bulk; /* The result is a bulk string, or the reply is `text` if that is not empty. */
 };
 
 /* A connection stays in the arena after it is closed, because the server may still execute it. */
@@ -192,12 +213,19 @@ struct redis_connection {
     uint8_t protocol, muted;
     bool stale, inlined;
 
+    struct remote_command *remote; /* See remote.h. */
+    bool watches;                  /* It is a watcher's. */
+    octo_time_ns wait_ns;          /* A reply may take this much longer. */
+    char tag[REDIS_TAG_BYTES + 1]; /* The latest reply to AWAIT had this. */
+
     struct expected *first, *last;
     struct octo_buffer input; /* This holds an incomplete reply. */
 };
 
 /* redis_send sends the client's operation, as soon as its group has a connection. */
 void redis_send(struct octo_world *world, uint32_t number);
+/* redis_open connects to the client's target. */
+struct redis_connection *redis_open(struct octo_world *world, uint32_t number);
 /* redis_close closes a connection. Its pending commands have an unknown outcome. */
 void redis_close(struct octo_world *world, struct redis_connection *connection,
                  enum socket_ending ending);
@@ -216,5 +244,7 @@ struct expected *redis_expect(struct octo_world *world, struct redis_connection 
  * and may end the connection after it. */
 void redis_greet(struct octo_world *world, struct redis_connection *connection);
 void redis_write(struct octo_world *world, struct redis_connection *connection, uint32_t number);
+/* redis_translate returns an operation as Redis commands, or an empty buffer if it cannot. */
+struct octo_buffer redis_translate(struct octo_world *world, const struct octo_buffer *command);
 
 #endif

@@ -1,5 +1,5 @@
 /* The life of a client: it thinks, sends an operation to a node, and waits for the outcome. */
-#include "sim/octo/server/client_state.h"
+#include "sim/octo/server/remote.h"
 #include "sim/workload/user_commands.h"
 
 #define PAUSE_NS     (20 * OCTO_MS) /* A client waits this long after a failure, or twice as long. */
@@ -130,7 +130,9 @@ void client_command_ended(struct octo_world *world, uint32_t number, enum octo_f
 void client_refused(struct octo_world *world, uint32_t number, enum octo_fate reason)
 {
     state_of(world, number)->commands = 1;
-    client_command_ended(world, number, reason, NULL, 0);
+    /* An earlier attempt with a request ID may have taken effect. */
+    client_command_ended(world, number, once_repeats(world, number) ? OCTO_FATE_NONE : reason, NULL,
+                         0);
 }
 
 /* ---- Sending --------------------------------------------------------------------------------- */
@@ -190,7 +192,8 @@ static void operation_send(struct octo_world *world, uint32_t number)
     client->attempt++;
     client->state = CLIENT_WAITING;
     client_timer(world, number, OCTO_NEVER);
-    if (cluster_speaks_redis(world))
+    /* If a user's service listens, every other client is remote. */
+    if (cluster_speaks_redis(world) || (cluster_listens(world) && number % 2 == 0))
         redis_send(world, number);
     else
         library_send(world, number);
@@ -326,6 +329,11 @@ static void habits_draw(struct octo_world *world, struct server_clients *clients
     clients->extra_ppm = rate_of(octo_mix(bits + 1), 6000);
     clients->ending_ppm = rate_of(octo_mix(bits + 2), 4000);
     clients->stale_ppm = rate_of(octo_mix(bits + 3), 10000);
+    /* A scenario that counts operations or sessions can rely on the absence of these. */
+    if (world->options.faults == OCTO_SIM_FAULTS_SWARM) {
+        clients->once_ppm = rate_of(octo_mix(bits + 16), 20000);
+        clients->watch_ppm = rate_of(octo_mix(bits + 17), 4000);
+    }
     /* A small session table also has little space for results. */
     if (replicas_of(world)->config.sessions_max <= SESSIONS_FEW)
         clients->long_ppm = LONG_PPM;
@@ -365,6 +373,7 @@ bool server_clients_create(struct octo_world *world)
         client_timer(world, number, client_first_start(world, number));
     }
     causes_create(world);
+    remote_create(world);
     return octo_outcome_enable(replicas_of(world)->oracles, cluster_speaks_redis(world));
 }
 
@@ -372,6 +381,7 @@ bool server_clients_restart(struct octo_world *world)
 {
     struct server_clients *clients = server_clients_of(world);
 
+    once_restart(world);
     while (clients->open != NULL)
         redis_close(world, clients->open, SOCKET_RESET);
     return octo_outcome_enable(replicas_of(world)->oracles, cluster_speaks_redis(world));

@@ -81,9 +81,10 @@ void socket_close(struct octo_world *world, struct socket *socket, enum socket_e
 
 /* ---- Library calls --------------------------------------------------------------------------- */
 
-/* cluster_speaks_redis returns true if the servers have CLIENT ports, and false if they take calls.
- */
+/* cluster_speaks_redis returns true if the servers are like octod, and false if they take calls.
+ * cluster_listens returns true if they have CLIENT ports, which a user's service may have too. */
 bool cluster_speaks_redis(const struct octo_world *world);
+bool cluster_listens(const struct octo_world *world);
 
 /* cluster_peer_port_open returns true while the process of a machine listens for peers. */
 bool cluster_peer_port_open(const struct octo_world *world, octo_node_id id);

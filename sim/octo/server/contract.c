@@ -108,6 +108,17 @@ static void parting_judge(struct machine *machine)
                machine->id);
 }
 
+static void applied_judge(struct machine *machine, octo_index applied)
+{
+    struct octo_node_view view;
+
+    octo_node_look(octo_server_kernel(machine->process.server), &view);
+    if (applied != view.applied || applied <= machine->process.contract.applied)
+        BREACH(machine, OUTCOME, "n%u tells its program of an entry that is not newly applied",
+               machine->id);
+    machine->process.contract.applied = applied;
+}
+
 void contract_emitted(struct machine *machine, const struct octo_server_effect *effect)
 {
     struct process *const process = &machine->process;
@@ -124,6 +135,8 @@ void contract_emitted(struct machine *machine, const struct octo_server_effect *
         process->contract.listen_pending = true;
     else if (effect->kind == OCTO_SERVER_LEADER)
         process->contract.leader = effect->leader.node;
+    else if (effect->kind == OCTO_SERVER_APPLIED)
+        applied_judge(machine, effect->applied);
     else if (effect->kind == OCTO_SERVER_STOPPING)
         process->contract.stop_by =
             process->now + process->settings.options.stop_timeout_ms * OCTO_MS;
@@ -152,7 +165,7 @@ static void restart_judge(struct machine *machine)
 static void shutdown_judge(struct machine *machine)
 {
     const struct process *const process = &machine->process;
-    const bool done = !cluster_speaks_redis(machine->world) && process->disk_busy == 0 &&
+    const bool done = !cluster_listens(machine->world) && process->disk_busy == 0 &&
                       process->calls == NULL && !operator_delays_stop(machine->world, machine->id);
 
     if (done || process->contract.hurried || process->now >= process->contract.stop_by)
@@ -264,6 +277,10 @@ static const char *process_restless(const struct machine *machine)
     if (!cluster_speaks_redis(machine->world) && machine->host->ready_seen &&
         replica_look(machine->world, machine->id, &view) && view.leader != process->contract.leader)
         return "has not told its program which node leads";
+    if (!cluster_speaks_redis(machine->world) && machine->host->ready_seen &&
+        replica_look(machine->world, machine->id, &view) &&
+        view.applied > process->contract.applied)
+        return "has not told its program of the applied entries";
     for (uint32_t i = 0; wrong == NULL && i < machine->connection_capacity; i++)
         wrong = connection_restless(machine->connections[i]);
     return wrong;

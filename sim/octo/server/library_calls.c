@@ -79,19 +79,27 @@ static void call_answered(struct octo_world *world, void *context,
     clients->free_calls = call;
 }
 
+/* The minimizer finds an operation in the trace by its session and sequence number. */
+void operation_identify(struct octo_world *world, const struct sent *sent,
+                        const struct octo_server_attempt *attempt)
+{
+    struct octo_plan *recorder = world->seeded ? NULL : plan_recorder();
+
+    if (recorder == NULL || recorder->form != OCTO_PLAN_OPERATIONS || attempt->sequence == 0 ||
+        sent->client == NO_CLIENT ||
+        world->clients->clients[sent->client].operation != sent->operation)
+        return;
+    const uint32_t line = world->clients->clients[sent->client].recorded;
+    recorder->lines[line].key.identity[0] = attempt->session;
+    recorder->lines[line].key.identity[1] = attempt->sequence;
+}
+
 uint32_t library_attempted(struct octo_world *world, const struct octo_server_attempt *attempt)
 {
     struct library_call *call = cluster_call_context(attempt->token);
-    struct octo_plan *recorder = world->seeded ? NULL : plan_recorder();
 
     call->attempted_at = world->now;
-    /* The minimizer finds an operation in the trace by its session and sequence number. */
-    if (recorder != NULL && recorder->form == OCTO_PLAN_OPERATIONS && attempt->sequence != 0 &&
-        call->sent.client != NO_CLIENT) {
-        const uint32_t line = world->clients->clients[call->sent.client].recorded;
-        recorder->lines[line].key.identity[0] = attempt->session;
-        recorder->lines[line].key.identity[1] = attempt->sequence;
-    }
+    operation_identify(world, &call->sent, attempt);
     return call->sent.number;
 }
 

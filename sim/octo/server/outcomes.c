@@ -1,6 +1,6 @@
 /* This file tells the oracles what clients and servers do. */
 #include "sim/machine/guard.h"
-#include "sim/octo/server/client_state.h"
+#include "sim/octo/server/remote.h"
 #include "sim/plan/table.h"
 
 static struct octo_oracles *oracles_of(const struct octo_world *world)
@@ -35,6 +35,8 @@ void server_clients_attempted(struct octo_world *world, octo_node_id machine,
             connection->freed_at = world->now;
         connection->in_request = !connection->has_muted;
         seen.connection = connection->number;
+        if (attempt->command != NULL)
+            remote_attempted(world, connection, attempt, &seen);
     } else {
         seen.number = library_attempted(world, attempt);
     }
@@ -82,6 +84,7 @@ void server_clients_query(struct octo_world *world, octo_node_id machine,
     }
     guard_answered(world, machine, &state, &asked, result);
     octo_outcome_queried(oracles_of(world), machine, &state, command, size, result);
+    watcher_queried(world, machine, &asked, result);
     guard_node(guarded);
 }
 
@@ -90,6 +93,8 @@ void outcome_proposed(struct octo_world *world, octo_node_id machine,
 {
     if (request->kind == OCTO_EVENT_REQUEST)
         octo_outcome_proposed(oracles_of(world), world->events, machine, request);
+    else if (request->session.close != 0)
+        once_closes(world, machine, request->session.close);
     else if (request->session.token != 0 && !request->session.frees &&
              request->session.token == server_clients_of(world)->freeing_token)
         world_break(world, OCTO_PROPERTY_OUTCOME,
@@ -143,17 +148,23 @@ struct sent outcome_sent(struct octo_world *world, uint32_t number,
 void outcome_told(struct octo_world *world, const struct sent *sent, enum octo_fate outcome,
                   const uint8_t *result, uint32_t size)
 {
+    text_request(world, sent->machine, "outcome", "operation=%u %s", sent->operation,
+                 sent->session_gone          ? "session-gone"
+                 : outcome == OCTO_FATE_NONE ? "no-reply"
+                                             : octo_fate_word(outcome));
+    if (outcome != OCTO_FATE_NONE && outcome != OCTO_FATE_DONE)
+        cause_judge(world, sent, outcome);
+    if (sent->remote != REMOTE_NONE && sent->remote != REMOTE_AWAIT &&
+        !once_told(world, sent, &outcome, result, size))
+        return;
     const enum octo_outcome_kind kind = outcome == OCTO_FATE_DONE        ? OCTO_OUTCOME_ANSWERED
                                         : outcome == OCTO_FATE_FORGOTTEN ? OCTO_OUTCOME_FORGOTTEN
                                                                          : OCTO_OUTCOME_REFUSED;
-
-    text_request(world, sent->machine, "outcome", "operation=%u %s", sent->operation,
-                 outcome == OCTO_FATE_NONE ? "no-reply" : octo_fate_word(outcome));
-    if (outcome != OCTO_FATE_NONE && outcome != OCTO_FATE_DONE)
-        cause_judge(world, sent, outcome);
     if (outcome != OCTO_FATE_NONE && outcome != OCTO_FATE_UNKNOWN)
         octo_outcome_told(oracles_of(world), world->events, sent->number, kind, result, size);
     verdict_follow(world);
+    if (sent->remote == REMOTE_AWAIT)
+        watcher_told(world, sent, outcome, result, size);
     if (sent->client != NO_CLIENT)
         client_command_ended(world, sent->client, outcome, result, size);
 }

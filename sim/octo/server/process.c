@@ -73,7 +73,7 @@ static void on_opened(struct octo_world *world, void *context)
         return;
     if (process->ports == 0 && !process->stopping)
         process->ports =
-            1u << OCTO_PORT_ADMIN | (cluster_speaks_redis(world) ? 1u << OCTO_PORT_CLIENT : 0);
+            1u << OCTO_PORT_ADMIN | (cluster_listens(world) ? 1u << OCTO_PORT_CLIENT : 0);
     process_deliver(machine, &event);
 }
 
@@ -392,8 +392,8 @@ static struct octo_server *server_create(struct machine *machine)
         .allocator = heap_interface(&machine->heap),
         .transport = &servers->monitored,
         .process_id = 1000 + machine->host->incarnation,
-        .redis = servers->redis,
-        .callers_max = servers->redis ? options->clients_max : 0,
+        .redis = servers->listens,
+        .callers_max = servers->listens ? options->clients_max : 0,
         .calls_max = servers->redis ? 0 : options->clients_max,
         .lanes = servers->lanes,
         .kernel_step = kernel_step,

@@ -291,6 +291,11 @@ static struct octo_buffer operation_translate(struct writer *writer,
     return none;
 }
 
+struct octo_buffer redis_translate(struct octo_world *world, const struct octo_buffer *command)
+{
+    return operation_translate(&(struct writer){.clients = server_clients_of(world)}, command);
+}
+
 /* ---- The state of a connection --------------------------------------------------------------- */
 
 static const char *password_of(const struct writer *writer)
@@ -325,7 +330,8 @@ static void intrude(struct writer *writer, const char *password)
         (void)snprintf(command, sizeof command, "HELLO 3 AUTH default x%s", password);
     if (how <= 3)
         say(writer, command, "-WRONGPASS ");
-    say(writer, refused[draw(writer, sizeof refused / sizeof refused[0])], "-NOAUTH ");
+    const char *denied = refused[draw(writer, sizeof refused / sizeof refused[0])];
+    say(writer, cluster_speaks_redis(writer->world) ? denied : "PROPOSE no", "-NOAUTH ");
 }
 
 static void authenticate(struct writer *writer)

@@ -1,5 +1,5 @@
 /* A connection of Redis clients. It knows which reply each command must get, and compares. */
-#include "sim/octo/server/client_state.h"
+#include "sim/octo/server/remote.h"
 
 #include <stdio.h>
 
@@ -274,13 +274,46 @@ static void crowded_out(struct octo_world *world, struct redis_connection *conne
     redis_close(world, connection, SOCKET_CLOSE);
 }
 
+/* Takes the result from the reply to a command of docs/remote.md, or to any other. */
+static bool result_take(struct redis_connection *connection, struct reply reply,
+                        struct octo_buffer *result)
+{
+    static const char tagged[] = "*2\r\n$16\r\n";
+    const uint32_t skipped = sizeof tagged - 1 + REDIS_TAG_BYTES + 2;
+    const struct expected *expected = connection->first;
+
+    if (expected->sent.remote == REMOTE_AWAIT) {
+        if (!begins_with(reply, tagged))
+            return false;
+        memcpy(connection->tag, reply.bytes + sizeof tagged - 1, REDIS_TAG_BYTES);
+        reply = (struct reply){reply.bytes + skipped, reply.size - skipped};
+    }
+    if (!expected->bulk)
+        return result_make(result, expected, reply);
+    result->size = 0;
+    if (expected->text[0] != '\0')
+        return begins_with(reply, expected->text);
+    const uint8_t *body = (const uint8_t *)memchr(reply.bytes, '\n', reply.size) + 1;
+    const uint32_t left = (uint32_t)(reply.bytes + reply.size - body);
+    if (reply.bytes[0] != '$' || left < 2 || left - 2 > result->capacity)
+        return false;
+    result->size = left - 2;
+    memcpy(result->bytes, body, result->size);
+    return true;
+}
+
 static void reply_judge(struct octo_world *world, struct redis_connection *connection,
                         struct reply reply)
 {
     struct octo_buffer *result = &server_clients_of(world)->result;
-    const struct expected *expected = connection->first;
-    const enum octo_fate outcome = outcome_of(reply);
+    struct expected *expected = connection->first;
+    enum octo_fate outcome = outcome_of(reply);
 
+    if (expected != NULL && expected->sent.remote == REMOTE_ONCE &&
+        begins_with(reply, "-SESSIONGONE ")) {
+        expected->sent.session_gone = true;
+        outcome = OCTO_FATE_NONE;
+    }
     if (!connection->replied && begins_with(reply, REDIS_CROWDED))
         crowded_out(world, connection);
     else if (expected == NULL || expected->kind == EXPECT_END)
@@ -289,7 +322,7 @@ static void reply_judge(struct octo_world *world, struct redis_connection *conne
         text_judge(world, connection, reply);
     else if (outcome != OCTO_FATE_DONE)
         expected_end(world, connection, outcome, NULL);
-    else if (result_make(result, expected, reply))
+    else if (result_take(connection, reply, result))
         expected_end(world, connection, outcome, result);
     else
         reply_wrong(world, connection, reply, "that does not fit its command");
@@ -379,7 +412,7 @@ static octo_time_ns reply_limit_ns(struct octo_world *world,
     const octo_time_ns limit = cause_limit_ns(world, connection->machine);
     const bool again = server_clients_of(world)->refusals.no_space != 0;
 
-    return limit * (1u + connection->first->muted) * (again ? 2 : 1);
+    return limit * (1u + connection->first->muted) * (again ? 2 : 1) + connection->wait_ns;
 }
 
 static void reply_overdue(struct octo_world *world, struct redis_connection *connection)
@@ -424,25 +457,33 @@ static void on_timer(struct octo_world *world, void *context)
 
 /* ---- Sending --------------------------------------------------------------------------------- */
 
+static void operation_write(struct octo_world *world, struct redis_connection *connection,
+                            uint32_t number)
+{
+    if (!remote_write(world, connection, number))
+        redis_write(world, connection, number);
+}
+
 static void on_connected(struct octo_world *world, void *context)
 {
     struct redis_connection *connection = context;
 
     connection->connected = true;
     wait_begin(world, connection);
-    redis_greet(world, connection);
+    if (!connection->watches)
+        redis_greet(world, connection);
     for (uint32_t number = queued_next(world, connection, 0); number != NO_CLIENT;
          number = queued_next(world, connection, number + 1)) {
         if (connection->ends)
             client_postpone(world, number);
         else
-            redis_write(world, connection, number);
+            operation_write(world, connection, number);
     }
     if (connection->ends && connection->first == NULL)
         redis_close(world, connection, SOCKET_CLOSE);
 }
 
-static struct redis_connection *connection_open(struct octo_world *world, uint32_t number)
+struct redis_connection *redis_open(struct octo_world *world, uint32_t number)
 {
     static const struct socket_handler handler = {on_connected, on_received, on_closed};
     struct server_clients *clients = server_clients_of(world);
@@ -476,7 +517,7 @@ void redis_send(struct octo_world *world, uint32_t number)
     struct redis_connection **current = &clients->current[group_of(world, number)];
 
     if (*current == NULL && client_machine_choose(world, number))
-        *current = connection_open(world, number);
+        *current = redis_open(world, number);
     if (*current == NULL) {
         client_postpone(world, number);
         return;
@@ -484,5 +525,5 @@ void redis_send(struct octo_world *world, uint32_t number)
     clients->clients[number].connection = *current;
     world->clients->clients[number].target = (*current)->machine;
     if ((*current)->connected)
-        redis_write(world, *current, number);
+        operation_write(world, *current, number);
 }

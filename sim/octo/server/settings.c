@@ -62,6 +62,7 @@ enum unusual {
     UNUSUAL_FULL_TOGETHER,
     UNUSUAL_SLOW_LINKS,
     UNUSUAL_SLOW_APPLY,
+    UNUSUAL_LISTENS = 27,
     UNUSUAL_RAISES = 30,
 };
 
@@ -282,6 +283,9 @@ void settings_draw(struct octo_world *world)
     rates_draw(world);
     servers->redis =
         world->machine == &octo_machine_kv && !swarm_chance(world, ITEM_LIBRARY, 200000);
+    uint64_t bits;
+    servers->listens = servers->redis || (world->machine != &octo_machine_kv &&
+                                          in_swarm(world, UNUSUAL_LISTENS, 3, &bits));
     connections_draw(world);
     slowness_draw(world);
     options_draw(world, options);
@@ -399,6 +403,11 @@ uint32_t cluster_founders(const struct octo_world *world)
 bool cluster_speaks_redis(const struct octo_world *world)
 {
     return servers_of(world)->redis;
+}
+
+bool cluster_listens(const struct octo_world *world)
+{
+    return servers_of(world)->listens;
 }
 
 const struct octo_server_sizes *cluster_sizes(const struct octo_world *world)

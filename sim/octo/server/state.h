@@ -75,6 +75,7 @@ struct contract {
     bool eventful;            /* Something rare has happened since the last wait. */
     bool hurried;             /* The server got a SIGTERM during its shutdown. */
     octo_node_id leader;      /* The latest effect LEADER named this node. */
+    octo_index applied;       /* The latest effect APPLIED named this entry. */
     uint32_t wakes;           /* This counts the times that the process has stopped waiting. */
     uint32_t idle_turns;      /* This many TURNs in a row had no effect and did not wait. */
 };
@@ -128,7 +129,7 @@ struct server_engine {
     const struct octo_transport *transport; /* This is Noise, or `plain`. */
     struct octo_transport plain;
     struct octo_transport monitored; /* The servers use this, which passes on to `transport`. */
-    bool redis;
+    bool redis, listens;
     bool names;              /* The addresses of peers are host names. */
     bool obsolete_addresses; /* Each name has an obsolete address before the right one. */
     bool name_server_lost;   /* Each look-up takes look_up_failover_ns, even after healing. */
