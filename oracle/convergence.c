@@ -102,7 +102,9 @@ void oracle_convergence(struct octo_oracles *oracles, const struct octo_node *co
             return;
         if (digest == NULL)
             continue;
-        const uint64_t own = oracles->nodes[id].release->digest(node, oracles->config.machine);
+        const struct octo_machine *code = oracles->nodes[id].machine;
+        const uint64_t own =
+            oracles->nodes[id].release->digest(node, code != NULL ? code : oracles->config.machine);
         if (own != *digest)
             digest_broken(oracles, id, own);
     }

@@ -236,6 +236,17 @@ extern const struct octo_release octo_release_present;
 void octo_oracles_release(struct octo_oracles *oracles, octo_node_id node,
                           const struct octo_release *release);
 
+/* octo_oracles_machine declares the code of the state machine with which a node starts from now on.
+ * It must stay valid. The default is that of the configuration. */
+void octo_oracles_machine(struct octo_oracles *oracles, octo_node_id node,
+                          const struct octo_machine *machine);
+
+/* octo_oracles_version returns the state machine's version in force after the committed entry at
+ * `index`, or before the first entry if that is 0. octo_oracles_versioned returns the index of the
+ * first VERSION entry if it was committed before any command, and otherwise 0. */
+uint32_t octo_oracles_version(const struct octo_oracles *oracles, octo_index index);
+octo_index octo_oracles_versioned(const struct octo_oracles *oracles);
+
 /* octo_oracles_damaged reports silent corruption on the disk of a node that is down or starting.
  * The oracles then stop using the image to predict the node's state after recovery. */
 void octo_oracles_damaged(struct octo_oracles *oracles, octo_node_id node);

@@ -61,10 +61,11 @@ struct oracle_asked {
 
 struct oracle_node {
     const struct octo_release *release;
-    octo_node_id id;   /* its number */
-    octo_node_id name; /* the id in its messages and files */
-    bool stray;        /* It takes itself for a founder by mistake. */
-    bool ready;        /* READY was seen in this incarnation */
+    const struct octo_machine *machine; /* NULL stands for that of the configuration. */
+    octo_node_id id;                    /* its number */
+    octo_node_id name;                  /* the id in its messages and files */
+    bool stray;                         /* It takes itself for a founder by mistake. */
+    bool ready;                         /* READY was seen in this incarnation */
 
     /* Of this incarnation, as of the last step. */
     octo_term term;

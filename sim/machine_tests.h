@@ -131,6 +131,16 @@ struct octo_machine_tests {
      * store commands as text alone, so they survive a change of the encoding. Without it, plans
      * store the bytes as well (docs/plans.md). */
     bool (*parse)(const char *text, struct octo_buffer *command);
+
+    /* This is the previous release of the state machine. It must have the same name, a lower
+     * version, and snapshots. Most simulated servers then begin with it, and are upgraded one by
+     * one under faults. Some are rolled back, if the state machine's version_oldest allows that.
+     * Both releases must give the same results, digests and snapshots until the version rises.
+     *
+     * Clients send the same commands to both, and the model sees the version in its context.
+     * `invariant` and `reached` are not called for the previous release, whose state may have
+     * another layout. */
+    const struct octo_machine *previous;
 };
 
 /* octo_machine_tests_use registers the tests for all worlds that are created afterwards. NULL

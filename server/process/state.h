@@ -109,7 +109,12 @@ void server_random(struct octo_server *server, void *bytes, size_t size);
  * for the server's own read (server/admin/snapshots.h). */
 static inline uint32_t server_read_prefix_bytes(const struct octo_server *server)
 {
-    return server->machine == &octo_machine_kv ? 0 : OCTO_CALL_HEADROOM_BYTES;
+    const struct octo_machine *machine = server->machine;
+
+    /* The simulator runs copies of the key-value store that have other version numbers. */
+    return machine->name == octo_machine_kv.name && machine->query == octo_machine_kv.query
+               ? 0
+               : OCTO_CALL_HEADROOM_BYTES;
 }
 
 /* server_read_stale answers a read from the state that this node has, and returns false if it has

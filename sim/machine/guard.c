@@ -4,6 +4,7 @@
  * ends the step at once, as a broken assert does: nobody goes on with a machine that is broken. */
 #include "sim/machine/guard.h"
 #include "sim/machine/due.h"
+#include "sim/machine/previous.h"
 #include "sim/machine/user_checks.h"
 #include "sim/octo/replicas.h"
 #include "sim/world/trap.h"
@@ -28,6 +29,7 @@ struct outcome {
     uint64_t result_hash;
     uint64_t event;
     octo_node_id node;
+    uint32_t code; /* This is the version of the node's code. */
     uint32_t size;
     uint8_t result[RESULT_BYTES]; /* if it is no longer */
 };
@@ -74,6 +76,8 @@ const struct guard_place *guard_place(void)
 void guard_enter(struct octo_world *world)
 {
     place = (struct guard_place){.world = world};
+    if (world != NULL && world->guard != NULL) /* A failure may have left a call. */
+        guard_code(NULL);
     failure[0] = '\0';
     ended = false;
     trap_call_end();
@@ -263,6 +267,25 @@ static void applied_text(struct guard *guard, const struct outcome *outcome)
     text_judge();
 }
 
+/* Both releases have applied the entry, so the older one's version was in force. */
+static void releases_judge(struct guard *guard, const struct outcome *a, const struct outcome *b)
+{
+    const struct outcome *older = a->code < b->code ? a : b;
+    const struct outcome *newer = a->code < b->code ? b : a;
+
+    if (a->before == b->before && a->after == b->after && a->result_hash == b->result_hash)
+        return;
+    guard->diverged = true;
+    fail("version %u must behave as version %u until it is in force, but %s; version %u: %s; "
+         "version %u: %s; entry %" PRIu64 " on n%u and n%u",
+         newer->code, older->code,
+         a->before != b->before             ? "has another digest before a command"
+         : a->result_hash != b->result_hash ? "gives another result"
+                                            : "has another digest after a command",
+         older->code, outcome_text(older).text, newer->code, outcome_text(newer).text, a->entry / 2,
+         older->node, newer->node);
+}
+
 /* Replicas in one state make one state and one result of a command. */
 static void outcome_judge(struct guard *guard, const struct outcome *outcome)
 {
@@ -277,6 +300,8 @@ static void outcome_judge(struct guard *guard, const struct outcome *outcome)
         fail("the state of n%u before entry %" PRIu64 " differs from that of n%u at event %" PRIu64,
              outcome->node, outcome->entry / 2, first->node, first->event);
     }
+    if (first->entry == outcome->entry && first->code != outcome->code && outcome->entry > 1)
+        releases_judge(guard, first, outcome);
     if (first->entry != outcome->entry || first->before != outcome->before) {
         if (first->entry < outcome->entry)
             *first = *outcome;
@@ -342,6 +367,7 @@ static void guarded_apply(struct octo_machine_context *context, const uint8_t *c
             .result_hash = command == NULL ? 0 : octo_hash(result->bytes, result->size, 0),
             .event = world->events,
             .node = place.node,
+            .code = guard->machine->version,
         };
         applied_judge(guard, &outcome, context, result);
     }
@@ -442,6 +468,11 @@ static enum octo_err guarded_restore(struct octo_machine_context *context, const
     struct stream *stream = &guard->in[place.node];
     const enum octo_err err = guard->machine->restore(context, bytes, size, last);
 
+    if (err != OCTO_ERR_OK && replicas_of(place.world)->rollout.on)
+        fail("the code of version %u refuses a snapshot that was written as version %u: restore "
+             "says '%s' on n%u to the %u bytes after the first %" PRIu64,
+             guard->machine->version, context->version, octo_err_text(err), place.node, size,
+             stream->bytes);
     if (err != OCTO_ERR_OK) /* every block was verified before */
         fail("the machine refuses its own snapshot: restore says '%s' on n%u to the %u bytes after "
              "the first %" PRIu64 "%s",
@@ -521,6 +552,14 @@ bool guard_create(struct octo_world *world)
     return own_create(world, machine, &guard->own);
 }
 
+void guard_code(const struct octo_machine *machine)
+{
+    struct guard *guard = place.world->guard;
+
+    guard->machine = machine != NULL ? machine : place.world->machine;
+    guard->own.foreign = machine != NULL;
+}
+
 const struct octo_machine_tests *guard_tests(const struct octo_world *world)
 {
     return world->guard != NULL ? world->guard->own.tests : NULL;
@@ -538,8 +577,10 @@ void guard_ask(struct octo_world *world, const struct octo_client *client, uint6
 void guard_verdict(const struct octo_world *world, struct octo_verdict *verdict)
 {
     *verdict = *world->engine->checks->verdict(world);
-    if (world->guard != NULL)
-        due_explain(&world->guard->due, world->guard->diverged, verdict);
+    if (world->guard == NULL)
+        return;
+    due_explain(&world->guard->due, world->guard->diverged, verdict);
+    previous_explain(world, verdict);
 }
 
 void guard_marks(const struct octo_world *world, uint64_t marks[OCTO_OWN_MARKS_MAX])

@@ -26,6 +26,9 @@ const struct guard_place *guard_place(void);
 bool guard_create(struct octo_world *world) OCTO_MUST_USE;
 const struct octo_machine *guard_machine(const struct octo_world *world);
 
+/* guard_code makes guard_machine call other code, or the world's state machine again if NULL. */
+void guard_code(const struct octo_machine *machine);
+
 /* guard_tests are those that the world's machine is tested by; NULL: none. guard_ask has their
  * client ask. */
 const struct octo_machine_tests *guard_tests(const struct octo_world *world);

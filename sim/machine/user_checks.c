@@ -109,7 +109,7 @@ bool own_create(struct octo_world *world, const struct octo_machine *machine, st
 
 void own_before(struct own *own, const struct octo_machine_context *context)
 {
-    if (own->tests != NULL && own->tests->before_bytes > 0)
+    if (own->tests != NULL && own->tests->before_bytes > 0 && !own->foreign)
         memcpy(own->before, context->state, own->tests->before_bytes);
 }
 
@@ -130,6 +130,8 @@ bool own_judge(struct own *own, uint64_t entry, struct octo_applied *applied,
 
     if (tests == NULL)
         return true;
+    if (own->foreign)
+        return models_apply(&own->models, entry, applied, why);
     applied->before = tests->before_bytes > 0 ? own->before : NULL;
     marks_count(own, applied);
     guard_calls("'invariant'");

@@ -22,6 +22,7 @@ const struct own_text *own_line(struct own_text *text);
 struct own {
     const struct octo_machine_tests *tests;
     void *before; /* tests->before_bytes */
+    bool foreign; /* The replica runs the previous release, whose state the tests cannot read. */
     struct models models;
     uint64_t marks[OCTO_OWN_MARKS_MAX];
 };

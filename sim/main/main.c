@@ -1,4 +1,5 @@
 /* octo_sim_main: the whole program octo-sim, for any machine. */
+#include "sim/machine/previous.h"
 #include "sim/main/arguments.h"
 #include "sim/main/crash.h"
 #include "sim/main/determinism.h"
@@ -90,7 +91,13 @@ int octo_sim_main(int argc, char **argv, const struct octo_machine *machine)
                                   .argv = argv,
                                   .machine = machine,
                                   .out = stdout};
+    const char *unfit = previous_unfit(machine);
     int tool_status;
+
+    if (unfit != NULL) {
+        sim_complain(&program, "%s", unfit);
+        return SIM_EXIT_USAGE;
+    }
     if (tool_run(&program, argc, argv, &tool_status))
         return tool_status;
     if (!sim_arguments_parse(&program, argc, argv))

@@ -129,7 +129,9 @@ void replica_traced(struct octo_world *world, octo_node_id id, const struct octo
 /* A node whose disk is sound, and who lost nothing with it, has no reason to stop. */
 static void halt_judge(struct octo_world *world, octo_node_id id, enum octo_err reason)
 {
-    if (world->hosts[id].ailed)
+    /* The operator judges the halts of an upgrade. */
+    if (world->hosts[id].ailed ||
+        (reason == OCTO_ERR_OLD_MACHINE && replicas_of(world)->rollout.on))
         return;
     octo_oracles_break(replicas_of(world)->oracles, OCTO_PROPERTY_LIVENESS, world->events,
                        "n%u halts, although nothing ever ailed its disk: %s", id,

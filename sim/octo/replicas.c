@@ -94,6 +94,7 @@ static bool oracles_make(struct octo_world *world)
         .unjudged = world->options.tuning.unjudged | replicas_unjudged(world),
         .reads_max = config->reads_max,
         .election_ns = config->election_timeout_ns,
+        .previous = replicas->rollout.on ? &replicas->rollout.previous : NULL,
     };
     replicas->oracles = octo_oracles_create(&world->arena, &oracles);
     if (replicas->oracles == NULL)
@@ -133,6 +134,15 @@ bool replicas_create(struct octo_world *world)
 }
 
 /* ---- Queries --------------------------------------------------------------------------------- */
+
+const struct octo_machine *replica_machine(const struct octo_world *world, octo_node_id id)
+{
+    const struct rollout *rollout = &replicas_of(world)->rollout;
+
+    if (!rollout->on)
+        return guard_machine(world);
+    return (rollout->running >> id & 1) != 0 ? &rollout->next : &rollout->previous;
+}
 
 bool replica_look(const struct octo_world *world, octo_node_id id, struct octo_node_view *view)
 {

@@ -52,6 +52,18 @@ struct client_locks {
 
 enum { LEAD_TRANSFERS, LEAD_CAMPAIGNS }; /* These index lead_asked_ns. */
 
+/* In some worlds of servers, the state machine gets a new release (server/operator/rollout.c). Sets
+ * of machines have bit n set for machine n. */
+struct rollout {
+    bool on, begun;
+    bool asked; /* The operator has sent the command `upgrade`. */
+    uint64_t bits;
+    struct octo_machine previous, next;
+    uint32_t running; /* The latest process of these machines had the next release. */
+    /* A machine ran the next release until this time. It is 0 if it never has. */
+    octo_time_ns ran_until[OCTO_SIM_NODES_MAX + 1];
+};
+
 struct octo_replicas {
     struct octo_config config;                    /* This applies to all, except for node_id. */
     struct replica nodes[OCTO_SIM_NODES_MAX + 1]; /* Index 0 is unused. */
@@ -88,6 +100,7 @@ struct octo_replicas {
     octo_index catch_up_to;     /* This was committed when the clients had finished, or it is 0. */
     uint64_t unreadable_before; /* Boots had given up this many sectors when faults stopped. */
     struct client_locks locks;
+    struct rollout rollout;
 };
 
 static inline struct octo_replicas *replicas_of(const struct octo_world *world)
@@ -119,6 +132,9 @@ size_t replicas_bytes(const struct octo_sim_options *options);
  * creates the guard, the oracles and world->clients. Both return false if the arena is full. */
 bool replicas_configure(struct octo_world *world) OCTO_MUST_USE;
 bool replicas_create(struct octo_world *world) OCTO_MUST_USE;
+
+/* replica_machine returns the state machine as the node's latest process calls it. */
+const struct octo_machine *replica_machine(const struct octo_world *world, octo_node_id id);
 
 /* ---- Kernel steps (observe.c, storage.c) ----------------------------------------------------- */
 

@@ -295,6 +295,13 @@ static void dump_disk(struct dump *dump, const struct octo_simdisk *disk)
     }
 }
 
+static const struct octo_machine *unguarded_machine(const struct octo_world *world, octo_node_id id)
+{
+    const bool previous = replica_machine(world, id) == &replicas_of(world)->rollout.previous;
+
+    return previous && world->guard != NULL ? guard_tests(world)->previous : world->machine;
+}
+
 static void dump_node(const struct octo_world *world, octo_node_id id,
                       const struct octo_watch *watch)
 {
@@ -310,7 +317,7 @@ static void dump_node(const struct octo_world *world, octo_node_id id,
             " commit=%" PRIu64 " applied=%" PRIu64 " digest=%016" PRIx64,
             octo_role_text(view.role), view.term, octo_oracles_node(replicas->oracles, view.vote),
             octo_oracles_node(replicas->oracles, view.leader), view.last, view.durable, view.commit,
-            view.applied, replica->release->digest(replica->node, world->machine));
+            view.applied, replica->release->digest(replica->node, unguarded_machine(world, id)));
         dump_line(&dump);
         dump_entries(&dump, replica, view.last);
     }

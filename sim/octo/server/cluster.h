@@ -118,6 +118,9 @@ struct machine_settings {
 
 struct machine_settings *cluster_settings(struct octo_world *world, octo_node_id machine);
 
+/* cluster_defers_upgrade returns that option of a machine's settings. */
+bool cluster_defers_upgrade(const struct octo_world *world, octo_node_id machine);
+
 /* cluster_node describes a node by the numbers (1 .. 255) of its addresses and its key pair. The
  * strings stay valid. */
 struct octo_shim_node cluster_node(struct octo_world *world, octo_node_id id, uint8_t address_of,

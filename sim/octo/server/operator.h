@@ -23,6 +23,9 @@ bool operator_at_rest(const struct octo_world *world, char *why, size_t size);
 /* operator_healing_began is called when a fault-free interval or the healing phase begins. */
 void operator_healing_began(struct octo_world *world);
 
+/* operator_process_begins is called before a process starts with the machine's settings. */
+void operator_process_begins(struct octo_world *world, octo_node_id machine);
+
 /* operator_unmet is the `unmet` of struct octo_engine. */
 const char *operator_unmet(const struct octo_world *world);
 

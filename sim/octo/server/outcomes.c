@@ -68,7 +68,7 @@ void server_clients_query(struct octo_world *world, octo_node_id machine,
                           struct octo_buffer *result)
 {
     static const struct octo_machine watcher = {.query = query_watched};
-    struct watched_query query = {.result = *result, .machine = guard_machine(world)};
+    struct watched_query query = {.result = *result, .machine = replica_machine(world, machine)};
     const struct octo_buffer asked = {.bytes = (uint8_t *)(uintptr_t)command, .size = size};
     const octo_node_id guarded = guard_place()->node;
     struct octo_node_view view;

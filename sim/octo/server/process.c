@@ -1,6 +1,7 @@
 /* The event loop of a simulated process (server/server.h), its directory and its library calls. */
 #include "sim/machine/guard.h"
 #include "sim/octo/server/clients.h"
+#include "sim/octo/server/operator.h"
 #include "sim/octo/server/state.h"
 
 #define OPEN_FAILS_AGAIN_PPM 600000u
@@ -416,6 +417,7 @@ void process_begin(struct machine *machine)
 
     *process = (struct process){.settings = machine->settings};
     process->settings.options.nodes = process->settings.nodes;
+    operator_process_begins(machine->world, machine->id);
     process->server = server_create(machine);
     if (process->server != NULL) {
         process_deliver(machine, &event);

@@ -395,6 +395,11 @@ struct machine_settings *cluster_settings(struct octo_world *world, octo_node_id
     return &machine_of(world, machine)->settings;
 }
 
+bool cluster_defers_upgrade(const struct octo_world *world, octo_node_id machine)
+{
+    return machine_of(world, machine)->settings.options.defer_upgrade;
+}
+
 uint32_t cluster_founders(const struct octo_world *world)
 {
     return churn_voters(world);

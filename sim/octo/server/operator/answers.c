@@ -294,10 +294,10 @@ static bool well_formed(const char *text)
 void answer_judge(struct octo_world *world, struct request *request, const char *text)
 {
     static const char *const results[] = {
-        [VERB_MALFORMED] = "error", [VERB_STATUS] = "applied",  [VERB_SNAPSHOT] = "snapshot",
-        [VERB_STOP] = "stopping",   [VERB_TRANSFER] = "leader", [VERB_CAMPAIGN] = "leader",
-        [VERB_ADD] = "last",        [VERB_PROMOTE] = "last",    [VERB_DEMOTE] = "last",
-        [VERB_REMOVE] = "last"};
+        [VERB_MALFORMED] = "error", [VERB_STATUS] = "applied",         [VERB_SNAPSHOT] = "snapshot",
+        [VERB_STOP] = "stopping",   [VERB_TRANSFER] = "leader",        [VERB_CAMPAIGN] = "leader",
+        [VERB_ADD] = "last",        [VERB_PROMOTE] = "last",           [VERB_DEMOTE] = "last",
+        [VERB_REMOVE] = "last",     [VERB_UPGRADE] = "machine_version"};
     const enum verb verb = request->command.verb;
     struct answer *answer = &request->answer;
     const int64_t value = answer_number(text, results[verb], -1);
@@ -316,6 +316,8 @@ void answer_judge(struct octo_world *world, struct request *request, const char 
         status_judge(world, request, text);
     else if (verb == VERB_SNAPSHOT)
         snapshot_judge(world, request);
+    else if (verb == VERB_UPGRADE)
+        rollout_judge(world, request);
     else if (verb == VERB_STOP)
         stop_note(world, request->command.machine);
     else if (request->shadowed || forwarding_failed(world, request))

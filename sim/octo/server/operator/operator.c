@@ -73,6 +73,7 @@ void operator_configure(struct octo_world *world)
     /* The models of a user's clients cannot go back to a backup. */
     if (world->machine != &octo_machine_kv)
         on[OCTO_FAULT_OPERATOR_RESTORE] = on[OCTO_FAULT_OPERATOR_RECOVER] = false;
+    rollout_configure(world);
     /* Spare machines are there to be used. */
     if (usual && churn_on(world) && !on[OCTO_FAULT_OPERATOR_GROW] &&
         (faultless || faults_on(world)))
@@ -198,6 +199,9 @@ static void on_window(struct octo_world *world, void *context)
     if (operator_on_duty(world)) {
         state->inspected = 0;
         state->tidy = false;
+        if (!procedure_runs(&state->procedure) && rollout_due(world))
+            procedure_begin(world, OCTO_FAULT_OPERATOR_RESTART, window,
+                            replicas_of(world)->rollout.bits);
         if (!procedure_runs(&state->procedure))
             procedure_decide(world, window);
         query_decide(world, window);
@@ -281,6 +285,8 @@ bool operator_at_rest(const struct octo_world *world, char *why, size_t size)
                        procedure->waits ? "no answer" : octo_err_text(procedure->answer.code));
     else if (state->active && !state->tidy)
         (void)snprintf(why, size, "the operator is still starting or stopping nodes");
+    else if (!rollout_at_rest(world))
+        (void)snprintf(why, size, "all members run the new code, but the version does not rise");
     else if (state->active && uninspected(world) != 0)
         (void)snprintf(why, size, "%s", state->inspection);
     else
@@ -328,6 +334,7 @@ bool operator_create(struct octo_world *world)
     if (cluster_founders(world) == 1) /* The settings of a single node have no public key. */
         memset(cluster_settings(world, 1)->nodes[0].public_key, 0, OCTO_SHIM_KEY_BYTES);
     replicas->successors = state->active; /* The ID of an absent member is no machine's number. */
+    rollout_create(world);
     timer_init(&state->window_timer, on_window, state, TIMER_WINDOW);
     timer_init(&state->work_timer, on_work, state, TIMER_WORK);
     cluster_observe(world, &requests_observer);

@@ -188,11 +188,59 @@ static void transfer_plan(struct octo_world *world, struct procedure *procedure)
         step(procedure, STEP_TRANSFER, one_in(procedure, CHOICE_LEADER, 3) ? 0 : to);
 }
 
+static void reinstall_plan(struct procedure *procedure, enum step_kind install,
+                           octo_node_id machine)
+{
+    step(procedure, install, machine);
+    step(procedure, STEP_STOP, machine);
+    step(procedure, STEP_START, machine);
+    step(procedure, STEP_CATCH_UP, machine);
+}
+
+/* One machine may be rolled back and upgraded again, before or after the last one is upgraded. It
+ * may be too late for that, and then the node must halt. The same holds for the spare machines. */
+static void rollout_plan(struct octo_world *world, struct procedure *procedure)
+{
+    const uint32_t members = machines_members(world);
+    const bool reversible = rollout_reversible(world);
+    const octo_node_id turn = one_in(procedure, CHOICE_AWAY, 3) || !reversible
+                                  ? 0
+                                  : pick(procedure, CHOICE_AWAY_MACHINE, members);
+    const octo_node_id back = pick(procedure, CHOICE_MACHINE, members & ((2u << turn) - 1));
+    bool deferred = false;
+
+    replicas_of(world)->rollout.begun = true;
+    if (!reversible || one_in(procedure, CHOICE_SPARE, 2))
+        step(procedure, STEP_INSTALL_NEXT, 0);
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        if ((members >> machine & 1) == 0)
+            continue;
+        deferred = deferred || cluster_defers_upgrade(world, machine);
+        reinstall_plan(procedure, STEP_INSTALL_NEXT, machine);
+        if (machine == turn)
+            reinstall_plan(procedure, STEP_INSTALL_PREVIOUS, back);
+        if (machine == turn && one_in(procedure, CHOICE_VARIANT, 3))
+            step(procedure, STEP_TRY_UPGRADE, 0);
+    }
+    if (turn != 0) {
+        step(procedure, STEP_PAUSE, 0);
+        reinstall_plan(procedure, STEP_INSTALL_NEXT, back);
+    }
+    if (deferred) {
+        step(procedure, STEP_PAUSE, 0);
+        step(procedure, STEP_UPGRADE, 0);
+    }
+}
+
 /* This is the rolling restart of an upgrade. Half of the time it is cut down to one machine. */
 static void restart_plan(struct octo_world *world, struct procedure *procedure)
 {
     uint32_t machines = machines_members(world);
 
+    if (rollout_due(world)) {
+        rollout_plan(world, procedure);
+        return;
+    }
     if (one_in(procedure, CHOICE_VARIANT, 2))
         machines = 1u << pick_or_leader(world, procedure, machines);
     for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {

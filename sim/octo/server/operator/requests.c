@@ -80,7 +80,7 @@ static void line_write(struct octo_world *world, const struct command *command, 
     static const char *const verbs[] = {
         [VERB_STATUS] = "status",     [VERB_SNAPSHOT] = "snapshot", [VERB_STOP] = "stop",
         [VERB_TRANSFER] = "transfer", [VERB_CAMPAIGN] = "campaign", [VERB_PROMOTE] = "promote",
-        [VERB_DEMOTE] = "demote",     [VERB_REMOVE] = "remove"};
+        [VERB_DEMOTE] = "demote",     [VERB_REMOVE] = "remove",     [VERB_UPGRADE] = "upgrade"};
     const struct newcomer *newcomer = &command->newcomer;
     char key[OCTO_KEY_TEXT_BYTES];
 
@@ -127,7 +127,7 @@ static void crowd_note(struct octo_world *world, octo_node_id machine)
 /* A node that is alone opens its peer port for the first "add", and looks up its name for that. */
 static bool waits_for_others(const struct octo_world *world, const struct command *command)
 {
-    return command->verb == VERB_SNAPSHOT ||
+    return command->verb == VERB_SNAPSHOT || command->verb == VERB_UPGRADE ||
            (command->verb == VERB_ADD && machines_members(world) == 1u << command->machine);
 }
 

@@ -161,6 +161,7 @@ void results_stepped(struct octo_world *world, octo_node_id machine, const struc
                       event->kind == OCTO_EVENT_CAMPAIGN;
     struct octo_node_view view;
 
+    rollout_stepped(world, machine, effects);
     if (!asks && !stops && process->requests == NULL && state->forwarded == NULL)
         return;
     octo_node_look(machine_kernel(world, machine), &view);

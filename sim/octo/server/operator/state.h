@@ -11,6 +11,7 @@
  *     answers.c      judges the answers to commands
  *     stops.c        judges orderly stops
  *     status.c       judges the answers to "status"
+ *     rollout.c      rolls out a new release of the state machine, and judges its version
  *     peers.c        judges the servers' peer tables
  *
  * A "machine" is a host of the world, and has one node ID for life. Sets of machines have bit n set
@@ -24,7 +25,7 @@
 #include "sim/octo/server/rollback.h"
 
 #define OPERATOR_POLL_NS     (20 * OCTO_MS) /* The operator looks this often while it waits. */
-#define OPERATOR_STEPS_MAX   (5u * OCTO_SIM_NODES_MAX + 8u)
+#define OPERATOR_STEPS_MAX   (5u * OCTO_SIM_NODES_MAX + 24u)
 #define OPERATOR_ALIAS_BYTES 24u
 #define OPERATOR_LINE_BYTES  320u /* This is more than a server accepts. */
 
@@ -45,6 +46,7 @@ enum verb {
     VERB_STATUS,
     VERB_SNAPSHOT,
     VERB_STOP,
+    VERB_UPGRADE,
     VERB_TRANSFER,
     VERB_CAMPAIGN,
     VERB_ADD,
@@ -147,6 +149,10 @@ struct request {
     S(BACKUP, "backup")                                                                          \
     S(RECOVER, "recover") /* make a backup from the disks of the survivors */                    \
     S(RESTORE, "restore")                                                                        \
+    S(INSTALL_NEXT, "install the next release")                                                  \
+    S(INSTALL_PREVIOUS, "install the previous release")                                          \
+    S(TRY_UPGRADE, "try to upgrade") /* send "upgrade" once */                                   \
+    S(UPGRADE, "upgrade")                                                                        \
     S(COPY, "copy the directory")                                                                \
     S(ROLL_BACK, "roll back") /* start the machine on that copy, or initialize it again */       \
     S(AWAIT_HALT, "await the halt")
@@ -307,6 +313,30 @@ void mistake_decide(struct octo_world *world, uint64_t window, uint64_t number,
  * true once no machine is initialized wrongly. */
 void stray_decide(struct octo_world *world, octo_node_id machine, uint64_t bits);
 bool stray_corrected(struct octo_world *world);
+
+/* ---- rollout.c ------------------------------------------------------------------------------- */
+
+/* rollout_configure decides whether the world has an upgrade, and rollout_create installs the
+ * previous release. rollout_due returns true if the procedure should begin now. */
+void rollout_configure(struct octo_world *world);
+void rollout_create(struct octo_world *world);
+bool rollout_due(const struct octo_world *world);
+
+/* rollout_reversible returns true if the next release can run as the previous version. */
+bool rollout_reversible(const struct octo_world *world);
+
+/* rollout_install selects the release for a machine's next process. */
+void rollout_install(struct octo_world *world, octo_node_id machine, bool next);
+
+/* rollout_possible returns true if every member runs the next release, and will be able to say so.
+ */
+bool rollout_possible(const struct octo_world *world);
+
+/* These judge a kernel's step, the answer to "upgrade", and the version at the end of a run. */
+void rollout_stepped(struct octo_world *world, octo_node_id machine,
+                     const struct octo_effects *effects);
+void rollout_judge(struct octo_world *world, const struct request *request);
+bool rollout_at_rest(const struct octo_world *world);
 
 /* ---- machines.c ------------------------------------------------------------------------------ */
 

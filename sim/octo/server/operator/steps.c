@@ -324,6 +324,33 @@ static enum progress halt_await(struct octo_world *world, struct procedure *proc
     return PROGRESS_DONE;
 }
 
+/* ---- Upgrades -------------------------------------------------------------------------------- */
+
+/* Machine 0 stands for those that are no members. */
+static enum progress install(struct octo_world *world, octo_node_id machine, bool next)
+{
+    const uint32_t machines = machine != 0 ? 1u << machine : ~machines_members(world);
+
+    text_request(world, machine, "operator", "installs the %s release", next ? "next" : "previous");
+    for (octo_node_id each = 1; each <= world->options.node_count; each++) {
+        if ((machines >> each & 1) != 0)
+            rollout_install(world, each, next);
+    }
+    return PROGRESS_DONE;
+}
+
+static enum progress upgrade(struct octo_world *world, struct procedure *procedure, bool once)
+{
+    const struct command command = {.verb = VERB_UPGRADE};
+
+    replicas_of(world)->rollout.asked = true;
+    if (once || !rollout_possible(world))
+        return ask_once(world, procedure, command);
+    if (succeeded(procedure) && procedure->answer.value == replicas_of(world)->rollout.next.version)
+        return PROGRESS_DONE;
+    return ask(world, procedure, command);
+}
+
 /* ---- The procedure --------------------------------------------------------------------------- */
 
 static enum progress step_run(struct octo_world *world, struct procedure *procedure,
@@ -382,6 +409,12 @@ static enum progress step_run(struct octo_world *world, struct procedure *proced
                    : PROGRESS_ABANDONED;
     case STEP_RESTORE:
         return restore(world, procedure);
+    case STEP_INSTALL_NEXT:
+    case STEP_INSTALL_PREVIOUS:
+        return install(world, machine, kind == STEP_INSTALL_NEXT);
+    case STEP_TRY_UPGRADE:
+    case STEP_UPGRADE:
+        return upgrade(world, procedure, kind == STEP_TRY_UPGRADE);
     case STEP_COPY:
         return rollback_copy(world, machine, initializes(procedure)) ? PROGRESS_DONE
                                                                      : PROGRESS_ABANDONED;
