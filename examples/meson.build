@@ -3,6 +3,7 @@ if shim_sources.length() > 0
   counter_node = executable('counter-node', 'counter.c', dependencies: shim, c_args: strict + ['-DNODE'], kwargs: plain)
   node = executable('node', 'node.c', dependencies: [shim, sim], c_args: strict, kwargs: plain)
   bank = executable('bank', 'bank.c', dependencies: [shim, sim], c_args: strict, kwargs: plain)
+  bank2 = executable('bank2', 'bank2.c', dependencies: [shim, sim], c_args: strict, kwargs: plain)
   log_example = executable('log', 'log.c', dependencies: shim, c_args: strict, kwargs: plain)
   lease_example = executable('lease', 'lease.c', dependencies: [shim, sim], c_args: strict, kwargs: plain)
   ship_example = executable('ship', 'ship.c', dependencies: [shim, sim], c_args: strict + ['-D_GNU_SOURCE'], kwargs: plain)

@@ -288,6 +288,9 @@ if shim_sources.length() > 0
     timeout: 300, env: test_env)
   test('examples', python, args: [runner, files('cli/test_examples.py'), log_example, bank, counter_node, node], suite: ['cli', 'timed'], timeout: 300,
     env: test_env)
+  tally = executable('octo-tally', 'cli/tally.c', dependencies: shim, c_args: strict, kwargs: plain)
+  test('upgrade-machine', python, args: [runner, files('cli/test_upgrade.py'), tally, bank, bank2, octoctl],
+    suite: ['cli', 'timed'], timeout: 600, env: test_env)
   test('ship-files', python, args: [runner, files('cli/test_ship.py'), ship_example, octoctl], suite: ['cli', 'timed'],
     timeout: 600, env: test_env)
   test('same-kernel', python, args: [runner, files('cli/test_same_kernel.py'), meson.project_build_root(),

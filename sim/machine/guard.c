@@ -277,13 +277,13 @@ static void releases_judge(struct guard *guard, const struct outcome *a, const s
         return;
     guard->diverged = true;
     fail("version %u must behave as version %u until it is in force, but %s; version %u: %s; "
-         "version %u: %s; entry %" PRIu64 " on n%u and n%u",
+         "version %u: %s; entry %" PRIu64 " on n%u",
          newer->code, older->code,
          a->before != b->before             ? "has another digest before a command"
          : a->result_hash != b->result_hash ? "gives another result"
                                             : "has another digest after a command",
          older->code, outcome_text(older).text, newer->code, outcome_text(newer).text, a->entry / 2,
-         older->node, newer->node);
+         b->node);
 }
 
 /* Replicas in one state make one state and one result of a command. */

@@ -109,7 +109,8 @@ void previous_explain(const struct octo_world *world, struct octo_verdict *verdi
 
     if (!rollout->on || used == 0 ||
         (property != OCTO_PROPERTY_NO_LOST_WRITE && property != OCTO_PROPERTY_LINEARIZABLE &&
-         property != OCTO_PROPERTY_CONVERGENCE && property != OCTO_PROPERTY_SNAPSHOT_EQUALS_PREFIX))
+         property != OCTO_PROPERTY_CONVERGENCE && property != OCTO_PROPERTY_BACKUP &&
+         property != OCTO_PROPERTY_SNAPSHOT_EQUALS_PREFIX))
         return;
     (void)snprintf(verdict->why + used, sizeof verdict->why - used,
                    " (does version %u behave exactly as version %u until it is in force?)",

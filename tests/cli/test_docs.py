@@ -27,7 +27,7 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BLOCK = re.compile(r"^(?:<!-- ([a-z ]+): (\S+) -->\n)?```(\w*)\n(.*?)^```$", re.M | re.S)
 COMMAND = re.compile(r"^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)", re.M)
 NUMBER = re.compile(r" *\b[0-9a-f]{12,}\b| *\d+")
-EXAMPLES = ("bank", "counter", "lease", "node", "requests", "ship")
+EXAMPLES = ("bank", "bank2", "counter", "lease", "node", "requests", "ship")
 SIMULATORS = ("octo-sim", "octo-min", "octo-farm")
 
 

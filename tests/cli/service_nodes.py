@@ -1,0 +1,132 @@
+"""Programs that are nodes and answer each line of their standard input, for tests of upgrades."""
+import json
+import pathlib
+import subprocess
+import tempfile
+import threading
+import time
+import unittest
+
+from octo_cluster import assert_no_crash, free_port_of
+
+
+class Nodes(unittest.TestCase):
+    """Subclasses set `octoctl`, and `data`, the folder in which the programs keep their directories."""
+
+    octoctl = data = None
+
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.home = pathlib.Path(folder.name)
+        self.port = free_port_of(3)
+        self.nodes = {}
+        self.addCleanup(lambda: [self.stop(node, kill=True) for node in list(self.nodes)])
+
+    def launch(self, node, *words):
+        with open(self.home / f"{node}.log", "a", encoding="utf-8") as log:
+            self.nodes[node] = subprocess.Popen(list(map(str, words)), cwd=self.home, text=True, stderr=log,
+                                                stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+
+    def stop(self, node, kill=False):
+        program = self.nodes.pop(node)
+        if kill:
+            program.kill()
+        program.communicate(timeout=60)
+        assert_no_crash(program.returncode, self.home / f"{node}.log")
+
+    def log(self, node):
+        return (self.home / f"{node}.log").read_text()
+
+    def ask(self, node, line):
+        program = self.nodes[node]
+        program.stdin.write(line + "\n")
+        program.stdin.flush()
+        return program.stdout.readline().strip()
+
+    def place(self, node):
+        return f"{self.data}/{node}"
+
+    def control(self, *words):
+        return subprocess.run([self.octoctl, *map(str, words)], cwd=self.home, text=True, capture_output=True,
+                              stdin=subprocess.DEVNULL, timeout=120)
+
+    def status(self, node):
+        done = self.control("status", "--json", self.place(node))
+        return json.loads(done.stdout) if done.returncode == 0 else {}
+
+    def wait(self, condition, what):
+        end = time.monotonic() + 60
+        while not (value := condition()):
+            if time.monotonic() > end:
+                self.fail(f"not within a minute: {what}\n" +
+                          "".join(f"{path.name}:\n{path.read_text()[-2000:]}" for path in self.home.glob("*.log")))
+            time.sleep(0.05)
+        return value
+
+    def succeeds(self, *words):
+        """Repeats a command, because the leader may change on a loaded host."""
+        return self.wait(lambda: (done := self.control(*words)).returncode == 0 and done.stdout, str(words))
+
+    def in_force(self, version):
+        self.wait(lambda: all(self.status(node).get("machine_version") == version for node in self.nodes),
+                  f"version {version} is in force")
+
+
+class BankRollout(Nodes):
+    """The last chapter of docs/tutorial.md. Subclasses set `bank` and `bank2`."""
+
+    data = "bank-data"
+    bank = bank2 = None
+
+    def roll_out(self):
+        """Upgrades three nodes while all that run make payments."""
+        locks = {node: threading.Lock() for node in (1, 2, 3)}
+        answers = []
+        done = threading.Event()
+
+        def pay(node):
+            while not done.is_set():
+                with locks[node]:
+                    answers.append(self.ask(node, f"{len(answers) % 8} {(len(answers) + node) % 8} 1"))
+                done.wait(0.005)
+
+        def served():
+            wanted = len(answers) + 30
+            self.wait(lambda: len(answers) >= wanted, "payments")
+
+        def restart(node, program):
+            with locks[node]:
+                self.stop(node)
+                self.launch(node, program, node, self.port)
+                self.wait(lambda: self.ask(node, "") == "800", f"node {node} serves")
+            served()
+
+        for node in locks:
+            self.launch(node, self.bank, node, self.port)
+        self.wait(lambda: all(self.ask(node, "") == "800" for node in locks), "a leader")
+        clients = [threading.Thread(target=pay, args=(node,)) for node in locks]
+        for client in clients:
+            client.start()
+        try:
+            served()
+            self.succeeds("snapshot", self.place(1))
+            restart(1, self.bank2)
+            self.succeeds("snapshot", self.place(1))
+            restart(1, self.bank)  # Version 1 reads what version 2 has written.
+            restart(1, self.bank2)
+            restart(2, self.bank2)
+            with locks[1]:
+                self.assertEqual(self.ask(1, "freeze 7"), "0")
+            self.assertEqual(self.status(1)["machine_version"], 1)
+            restart(3, self.bank2)
+            self.in_force(2)
+            served()
+        finally:
+            done.set()
+            for client in clients:
+                client.join()
+        receipts = sorted(int(answer) for answer in answers if answer != "0")
+        self.assertEqual(receipts, list(range(1, len(receipts) + 1)), "each payment took effect once")
+        self.assertEqual([self.ask(1, "freeze 7"), self.ask(2, "7 0 0"), self.ask(3, "")], ["1", "0", "800"])
+        self.assertEqual([self.ask(3, "thaw 7"), self.ask(2, "7 0 0")], ["1", str(len(receipts) + 1)])

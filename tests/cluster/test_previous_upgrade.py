@@ -1,0 +1,146 @@
+#!/usr/bin/env python3
+"""The state machine's version does not rise beside a node of the previous release, which reports no version.
+
+usage: OCTO_PREVIOUS=BUILD test_previous_upgrade.py BUILD [unittest arguments]
+"""
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from rig import Cluster, Programs, free_ports  # This also makes tests/cli importable.
+from service_nodes import BankRollout
+
+BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
+NEW, OLD = Programs(BUILD), Programs(pathlib.Path(os.environ["OCTO_PREVIOUS"]).resolve())
+
+
+class Octod(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory(prefix="octo-upgrade-")
+        self.addCleanup(folder.cleanup)
+        self.cluster = Cluster(OLD.path("octod"), OLD.path("octoctl"), folder.name)
+        self.addCleanup(self.cluster.stop)
+        self.cluster.start()
+        self.writes = 0
+        self.write(1)
+
+    def place(self, node):
+        return self.cluster.path / f"n{node}"
+
+    def octoctl(self, *words):
+        return subprocess.run([NEW.path("octoctl"), *map(str, words)], stdin=subprocess.DEVNULL, capture_output=True,
+                              text=True, timeout=90)
+
+    def succeeds(self, *words):
+        return self.cluster.wait(lambda: (done := self.octoctl(*words)).returncode == 0 and done.stdout, str(words), 60)
+
+    def write(self, node):
+        """Writes a key through the node, and waits until it has applied that."""
+        def attempt():
+            with self.cluster.client(node) as client:
+                return client("SET", f"key{self.writes}", "value") and client("DBSIZE") == self.writes
+        self.writes += 1
+        self.cluster.wait(attempt, f"a write at node {node}", 60)
+        commit = self.cluster.status(self.cluster.leader())["commit"]
+        self.cluster.wait(lambda: self.cluster.status(node)["applied"] >= commit, f"node {node} has caught up", 60)
+
+    def start(self, node, programs, *flags):
+        if node in self.cluster.processes:
+            self.assertEqual(self.cluster.end(node, signal.SIGTERM), 0)
+        self.cluster.octod = programs.path("octod")
+        self.cluster.start(node, flags=flags)
+
+    def restart(self, node, programs, *flags):
+        self.start(node, programs, *flags)
+        self.write(node)
+
+    def lead(self, node):
+        def leads():
+            self.octoctl("transfer", self.place(self.cluster.leader()), node)
+            return self.cluster.leader() == node
+        self.cluster.wait(leads, f"node {node} leads", 60)
+
+    def join(self, node, programs, leader):
+        """Adds a learner, which lists the leader in its settings."""
+        cluster = self.cluster
+        cluster.ports[node], cluster.node_ports[node] = free_ports(2)
+        cluster.control("keygen", cluster.path / "keys" / str(node))
+        self.succeeds("members", self.place(leader), "add", f"127.0.0.1:{cluster.node_ports[node]}",
+                      cluster.path / "keys" / f"{node}.pub")
+        cluster.config(node).write_text(
+            f"cluster-id: 4711\nnode-id: {node}\ndirectory: n{node}\nkey-file: keys/{node}\nmemory-bytes: 16MiB\n"
+            f"client-listen: 127.0.0.1:{cluster.ports[node]}\nnodes:\n" +
+            "".join(f"  {n}: 127.0.0.1:{cluster.node_ports[n]}\n" for n in (leader, node)))
+        cluster.control("init", "--config", cluster.config(node), "--joins")
+        self.start(node, programs)
+
+    def needs_snapshot(self, node, programs):
+        """Makes the others drop their logs while the node is down."""
+        self.assertEqual(self.cluster.end(node, signal.SIGTERM), 0)
+        others = dict(self.releases)
+        del others[node]
+        self.write(min(others))
+        for other in others:
+            self.succeeds("snapshot", self.place(other))
+        for other in others:
+            self.start(other, others[other])
+        self.write(min(others))
+        before = self.cluster.log(node).count("snapshot-installed")
+        self.restart(node, programs)
+        self.assertGreater(self.cluster.log(node).count("snapshot-installed"), before)
+
+    def test_a_mixed_cluster_exchanges_snapshots_and_is_rolled_back(self):
+        self.releases = {1: NEW, 2: OLD, 3: OLD}
+        self.needs_snapshot(1, NEW)
+        self.restart(2, NEW)
+        self.releases[2] = NEW
+        self.needs_snapshot(3, OLD)
+        self.lead(1)
+        self.cluster.wait(lambda: "older code runs on node 3" in self.octoctl("upgrade", self.place(1)).stderr,
+                          "a refusal", 60)
+        self.assertIn("reports no version", self.octoctl("upgrade", self.place(3)).stderr)
+        self.assertEqual(self.cluster.status(1)["machine_version"], 1)
+        for node in (1, 2):
+            self.restart(node, OLD)
+
+    def test_a_deferred_upgrade_is_rolled_back(self):
+        for node in (1, 2, 3):
+            self.restart(node, NEW, "--defer-upgrade")
+        for node in (1, 2, 3):
+            self.succeeds("snapshot", self.place(node))
+            self.assertEqual(self.cluster.status(node)["machine_version"], 1)
+        for node in (1, 2, 3):
+            self.restart(node, OLD)
+
+    def test_the_previous_release_is_refused_after_the_upgrade(self):
+        cluster = self.cluster
+        for node in (1, 2, 3):
+            self.restart(node, NEW)
+        for node in (1, 2, 3):  # A snapshot follows the entry that sets the version.
+            cluster.wait(lambda: cluster.status(node)["snapshot"] > 0, f"node {node} has a snapshot", 60)
+            self.assertEqual(cluster.status(node)["machine_version"], cluster.status(node)["machine_code_version"])
+        self.start(3, OLD)
+        self.assertEqual(cluster.processes.pop(3).wait(60), 1)
+        self.assertIn("written by a newer version of octod", cluster.log(3))
+        self.restart(3, NEW)
+        self.lead(1)
+        self.join(4, OLD, leader=1)
+        cluster.wait(lambda: "node 4 cannot read the cluster's log" in
+                     self.octoctl("members", self.place(1), "promote", 4).stderr, "a refusal", 60)
+        self.restart(4, NEW)
+        self.succeeds("members", self.place(1), "promote", 4)
+
+
+class Bank(BankRollout):
+    octoctl, bank, bank2 = NEW.path("octoctl"), OLD.build / "examples/bank", BUILD / "examples/bank2"
+
+    def test_is_rolled_out_under_load(self):
+        self.roll_out()
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
