@@ -381,7 +381,7 @@ bool server_redis_create(struct octo_server *server)
                                   .waiting_bytes = server->sizes.client_input_bytes,
                                   .output_bytes_max = server->options.output_bytes_max};
     redis->protocol.cluster_id = server->options.cluster_id;
-    redis->protocol.own.machine = server->machine != &octo_machine_kv;
+    redis->protocol.own.machine = !server_has_kv(server);
     redis->protocol.own.queries = server->machine->query != NULL;
     redis->protocol.own.command_bytes_max = server->options.request_bytes_max;
     server_redis_passwords(server, &server->options);

@@ -105,16 +105,19 @@ static inline uint32_t server_connection_index(octo_connection connection)
 /* server_random fills at most 64 bytes with values that derive from the setup's. */
 void server_random(struct octo_server *server, void *bytes, size_t size);
 
+/* server_has_kv returns true if the state machine is the key-value store. The simulator runs copies
+ * of it that have other version numbers. */
+static inline bool server_has_kv(const struct octo_server *server)
+{
+    return server->machine->name == octo_machine_kv.name &&
+           server->machine->query == octo_machine_kv.query;
+}
+
 /* A read of a user's state machine begins with this many zero bytes, so that it cannot be mistaken
  * for the server's own read (server/admin/snapshots.h). */
 static inline uint32_t server_read_prefix_bytes(const struct octo_server *server)
 {
-    const struct octo_machine *machine = server->machine;
-
-    /* The simulator runs copies of the key-value store that have other version numbers. */
-    return machine->name == octo_machine_kv.name && machine->query == octo_machine_kv.query
-               ? 0
-               : OCTO_CALL_HEADROOM_BYTES;
+    return server_has_kv(server) ? 0 : OCTO_CALL_HEADROOM_BYTES;
 }
 
 /* server_read_stale answers a read from the state that this node has, and returns false if it has
