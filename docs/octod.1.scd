@@ -18,6 +18,9 @@ stale reads with _READONLY_.
 Redis client libraries work for string commands and _MULTI_ transactions. Lock
 and rate-limit libraries need server-side scripts, and do not work.
 
+With a request ID (*SESSION* and *ONCE*), a client can repeat a write at any node,
+and it takes effect at most once. *AWAIT* waits until a key changes.
+
 Nodes authenticate each other with the keys that *octoctl keygen* generates.
 Each node's data directory must be created once with *octoctl init*.
 
@@ -257,3 +260,4 @@ $ octod --config /etc/octo/octod.yaml
 
 *octoctl*(1), *octo-load*(1), *octo-wal*(1), *redis-cli*(1).
 @manual@/docs/commands.md and @manual@/docs/clients.md list the supported commands.
+@manual@/docs/remote.md describes *SESSION*, *ONCE* and *AWAIT*.

@@ -2,7 +2,7 @@
  *
  * An input is a byte of flags, one for the size of pieces, one for what becomes of requests, and
  * what the client sends. Flags: 1 RESP3; 2 a password is set; 4 it has been told; 8 small limits;
- * 16 results are the input's own bytes.
+ * 16 results are the input's own bytes; 32 the state machine is a user's.
  *
  * Whatever comes, every request is a command that the machine can read, memory stays within the
  * limits, and the output is whole replies. Cut into other pieces, and answered at other times, the
@@ -20,7 +20,7 @@
 #define OUTPUT_BYTES (8u << 20)
 #define MEMORY_MAX   (32u << 20)
 
-enum { RESP3 = 1, PASSWORD = 2, TOLD = 4, SMALL = 8, RAW = 16 };
+enum { RESP3 = 1, PASSWORD = 2, TOLD = 4, SMALL = 8, RAW = 16, OWN = 32 };
 
 struct run {
     struct octo_resp_server server;
@@ -71,18 +71,38 @@ static uint32_t execute(const struct octo_resp_request *request, uint8_t *result
     return (uint32_t)size;
 }
 
+/* A user's state machine returns its command. Every session has the same ID. */
+static uint32_t request_execute(const struct run *run, const struct octo_resp_request *request,
+                                uint8_t *result)
+{
+    octo_assert(request->session == 0 ||
+                (request->session > OCTO_CLIENT_OPENED && !request->reads));
+    octo_assert(!request->awaits || (request->reads && request->wait_ms <= OCTO_RESP_WAIT_MS_MAX));
+    if (request->size == 0) {
+        octo_assert(request->opens || (request->session != 0 && request->sequence == 0));
+        octo_put_u64(result, OCTO_CLIENT_OPENED + 1);
+        return request->opens ? 8 : 0;
+    }
+    if (!run->server.own.machine)
+        return execute(request, result);
+    octo_assert(!request->reads || request->command[0] == 0);
+    octo_assert(request->size - request->reads <= run->server.own.command_bytes_max);
+    memcpy(result, request->command, request->size);
+    return request->size;
+}
+
 static void answer(struct run *run)
 {
     static uint8_t result[RESULT_BYTES];
     struct octo_resp_request request;
 
     while (octo_resp_take(run->client, &request)) {
-        const uint32_t size = execute(&request, result);
+        const uint32_t size = request_execute(run, &request, result);
         const bool refused = (run->fates & 1) != 0;
         run->fates >>= 1;
         if (refused)
             octo_resp_answer(run->client, OCTO_RESP_DISK_FULL, NULL, 0);
-        else if (run->raw != NULL)
+        else if (run->raw != NULL && !request.opens)
             octo_resp_answer(run->client, OCTO_RESP_DONE, run->raw, (uint32_t)run->raw_size);
         else
             octo_resp_answer(run->client, OCTO_RESP_DONE, result, size);
@@ -109,6 +129,9 @@ static void start(struct run *run, uint8_t flags)
     static const char hello[] = "HELLO 3\r\n";
 
     run->server.memory = (struct octo_resp_memory){run, resize};
+    run->server.own.machine = (flags & OWN) != 0;
+    run->server.own.queries = (flags & RESP3) != 0;
+    run->server.own.command_bytes_max = 300;
     if ((flags & SMALL) != 0)
         run->server.limits = (struct octo_resp_limits){.command_bytes_max = 512,
                                                        .calls_max = 3,
@@ -229,6 +252,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 /* ---- Seeds ----------------------------------------------------------------------------------- */
 
+#define SESSION "1-b8ad7ac4cab25ac8" /* This is the reply to SESSION. */
+
 void fuzz_seeds(const char *directory)
 {
     static const struct {
@@ -251,6 +276,12 @@ void fuzz_seeds(const char *directory)
         {"small", "080500",
          "*2\r\n$3\r\nget\r\n$600\r\nabc\r\nget a\r\nget b\r\nget c\r\nget d\r\n"},
         {"full", "0c0505", "set a b\r\ndel a\r\nget a\r\nset c d\r\nquit\r\n"},
+        {"once", "000500",
+         "session\r\nget a\r\nonce " SESSION " 1 incr a\r\nmulti\r\nget a\r\nonce " SESSION
+         " 2 exec\r\nawait 1f 5 mget a b\r\nsession close " SESSION "\r\n"},
+        {"own", "210500",
+         "propose x frees\r\nquery y\r\nonce " SESSION
+         " 1 propose z\r\nawait 0 0 query y\r\nget a\r\ncommand\r\n"},
         {"raw", "100500", "get a\r\n"},
         {"protocol", "000100", "*1\r\n$-5\r\n"},
     };

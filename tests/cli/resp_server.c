@@ -87,6 +87,10 @@ static void answer(struct program *program, struct octo_resp *resp)
 
     while (octo_resp_take(resp, &request)) {
         struct octo_buffer *result = &program->result;
+        if (request.opens || request.session != 0) { /* There is no cluster to keep sessions. */
+            octo_resp_answer(resp, OCTO_RESP_SESSIONS_FULL, NULL, 0);
+            continue;
+        }
         result->size = 0;
         program->machine.time = clock_of(CLOCK_REALTIME);
         if (request.reads)

@@ -643,3 +643,50 @@ Test(gateway, an_overloaded_leader_drains_its_log_and_drops_abandoned_commands)
     cr_assert_eq(command_next(gateway), FIRST + 5);
     octo_gateway_free(gateway);
 }
+
+static void outcome_keep(void *context, void *caller, enum octo_fate fate, const uint8_t *result,
+                         uint32_t size)
+{
+    (void)context;
+    (void)result;
+    (void)size;
+    *(enum octo_fate *)caller = fate;
+}
+
+/* The leader keeps one request for a session and a sequence number. */
+Test(gateway, two_connections_with_one_request_id_both_get_the_answer)
+{
+    static const uint8_t command[1];
+    const struct octo_gateway_request request = {
+        .command = command, .size = sizeof command, .session = FIRST + 1, .sequence = 7};
+    const struct octo_effect reply = {.kind = OCTO_EFFECT_REPLY,
+                                      .reply = {.client = FIRST + 1, .sequence = 7}};
+    const struct octo_gateway_options options = {.node_id = 1,
+                                                 .callers_max = 3,
+                                                 .asks_max = 8,
+                                                 .command_bytes_max = sizeof command,
+                                                 .timeout_ns = OCTO_SECOND,
+                                                 .attempt_ns = OCTO_SECOND};
+    struct octo_gateway *gateway = octo_gateway_create(
+        &options, &(struct octo_gateway_host){.heap = TEST_HEAP, .done = outcome_keep});
+    enum octo_fate outcomes[3] = {0};
+    octo_caller callers[3];
+
+    octo_gateway_leader(gateway, 0, 1);
+    for (uint32_t i = 0; i < 3; i++) {
+        callers[i] = octo_gateway_attach(gateway, &outcomes[i]);
+        octo_gateway_begin(gateway, callers[i], 0, &request);
+        cr_assert_eq(command_next(gateway), FIRST + 1);
+    }
+    octo_gateway_detach(gateway, callers[0], 0); /* This must not drop the others' request. */
+    octo_gateway_effect(gateway, 0, &reply);
+    cr_assert_eq(outcomes[2], OCTO_FATE_DONE);
+    octo_gateway_tick(gateway, OCTO_GATEWAY_TICK_NS);
+    cr_assert_eq(command_next(gateway), FIRST + 1);
+    octo_gateway_effect(gateway, OCTO_GATEWAY_TICK_NS, &reply);
+    cr_assert_eq(outcomes[1], OCTO_FATE_DONE);
+    cr_assert_eq(outcomes[0], OCTO_FATE_NONE);
+    octo_gateway_tick(gateway, 10 * OCTO_SECOND);
+    cr_assert_eq(octo_gateway_counts(gateway)->waiting, 0); /* Nobody closes the session. */
+    octo_gateway_free(gateway);
+}

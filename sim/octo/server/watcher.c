@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 #define LOOKS_PER_ELECTION 4u
-#define LOOKS_UNREADY      (4u * LOOKS_PER_ELECTION)
+#define LOOKS_UNREADY      (3u * LOOKS_PER_ELECTION)
 #define LONG_WAIT_MS       600000u
 
 struct watcher {
@@ -89,7 +89,7 @@ void watcher_consider(struct octo_world *world, uint32_t number, const struct oc
     memcpy(watcher->command.bytes, read->bytes, read->size);
     watcher->command.size = read->size;
     watcher->bits = bits;
-    watcher->looks_left = 1 + (uint32_t)octo_range(bits, 2ull * LOOKS_UNREADY);
+    watcher->looks_left = 1 + (uint32_t)octo_range(bits, 3ull * LOOKS_UNREADY);
     watcher->left = false;
     memcpy(watcher->tag, "0", 2);
     if (options->password != NULL) {
@@ -243,7 +243,8 @@ static void on_look(struct octo_world *world, void *context)
 
     if (machine->process.server != NULL)
         server_judge(world, watcher, machine);
-    if (--watcher->looks_left == 0)
+    /* It stays to see what the server does without a leader. */
+    if (watcher->looks_unready == 0 && --watcher->looks_left == 0)
         leave(world, watcher);
     else
         timer_set(world, &watcher->timer, world->now + election_ns(world) / LOOKS_PER_ELECTION);
