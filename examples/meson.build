@@ -10,3 +10,4 @@ if shim_sources.length() > 0
   queue_example = executable('queue', 'queue.c', dependencies: [shim, sim], c_args: strict, kwargs: plain)
   requests = executable('requests', 'requests.c', dependencies: [shim, sim], c_args: strict, kwargs: plain)
 endif
+primary_backup = executable('primary-backup', 'engines/primary-backup.c', dependencies: sim, c_args: strict, kwargs: plain)

@@ -67,7 +67,8 @@ OCTO_C_BEGIN
     D(OPEN, "open")                           /* whether a data directory fails to open */       \
     D(OPERATOR, "operator")                   /* a procedure or a mistake of the operator */     \
     D(CLIENT_CONNECTION, "client-connection") /* how a client of a server uses its connection */ \
-    D(FILE_KEPT, "file-kept")                 /* an unsynced change survives a power loss */
+    D(FILE_KEPT, "file-kept")                 /* an unsynced change survives a power loss */     \
+    D(ENGINE, "engine")                       /* an action or a restart of a user's engine */
 
 enum octo_decision {
     OCTO_DECIDE_NONE = 0,
@@ -105,6 +106,7 @@ enum octo_crash_detail {
     OCTO_CRASH_TRUNCATED = 17,  /* The node is overwriting truncated entries. */
     OCTO_CRASH_OUTLASTS = 18,   /* The crashed node stays down until the next term has begun. */
     OCTO_CRASH_TERMINATED = 19, /* The process of a server gets SIGTERM. */
+    OCTO_CRASH_MOMENT = 20,     /* The node of an engine has called octo_moment. */
 };
 
 /* These details identify the bytes on a connection of a server, by the end that writes them. */

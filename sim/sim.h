@@ -243,8 +243,9 @@ enum octo_sim_who {
     OCTO_SIM_ALL = 1u << 13,
 };
 
-#define OCTO_SIM_STEPS_MAX   64u
-#define OCTO_SIM_STEP_MAX_NS (600 * OCTO_SECOND)
+#define OCTO_SIM_ENGINE_VALUES 32u
+#define OCTO_SIM_STEPS_MAX     64u
+#define OCTO_SIM_STEP_MAX_NS   (600 * OCTO_SECOND)
 
 struct octo_sim_step {
     /* These are virtual times. If `until` is 0, the step lasts until the healing phase. */
@@ -292,6 +293,9 @@ struct octo_sim_tuning {
     uint32_t most_own[OCTO_OWN_MARKS_MAX];
     /* This replaces the profile of an engine's files. It does not affect Octo's own nodes. */
     enum octo_fs_profile file_system;
+    /* These hold the section `engine` of a scenario. Their encoding is private. */
+    uint32_t engine_set;
+    uint64_t engine_values[OCTO_SIM_ENGINE_VALUES];
 };
 
 /* A fault mix selects the enabled kinds of fault. The table lists (name, value, text). */
@@ -349,7 +353,8 @@ void octo_sim_transport_use(const struct octo_transport *transport);
 /* octo_sim_transport returns the registered transport, or NULL if there is none. */
 const struct octo_transport *octo_sim_transport(void);
 
-/* octo_sim_options_default returns seed 1, 5 nodes, 1000 operations and the swarm mix. */
+/* octo_sim_options_default returns seed 1, 5 nodes, 1000 operations and the swarm mix. An engine
+ * (sim/engine.h) has its own numbers of nodes and operations. */
 struct octo_sim_options octo_sim_options_default(void);
 
 /* octo_sim_options_seed sets the seed. If tuning.node_counts is nonzero, it also selects node_count
@@ -454,6 +459,10 @@ struct octo_sim_result {
      * command or, if the plan gives the command, by its bytes. Otherwise it is 0. */
     uint64_t culprit;
     struct octo_sim_availability availability;
+    /* These are 0 except for an engine (sim/engine.h). engine_causes is the set of enum
+     * octo_survives that occurred, with bit 24 + n for action n. engine_checks is a set of the
+     * checks that were used, in a private encoding. */
+    uint32_t engine_causes, engine_checks;
 };
 
 /* octo_world_result fills *result with the verdict and the statistics so far. */

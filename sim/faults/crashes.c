@@ -19,7 +19,8 @@ static bool power_chosen(const struct octo_world *world, uint64_t bits)
 static bool may_crash(const struct octo_world *world, octo_node_id id)
 {
     const struct octo_host_node *host = &world->hosts[id];
-    return host->up && (host->ready_seen || world->drawing.on[OCTO_FAULT_CRASH_IN_RECOVERY]);
+    return host->up && (host->ready_seen || world->drawing.on[OCTO_FAULT_CRASH_IN_RECOVERY]) &&
+           host_may_crash(world, id);
 }
 
 octo_time_ns crash_down(const struct octo_world *world, uint64_t bits)
@@ -248,7 +249,7 @@ void crash_inject(struct octo_world *world, const struct octo_plan_line *line)
 {
     const octo_node_id id = line->key.actor;
 
-    if (!world->hosts[id].up)
+    if (!world->hosts[id].up || !host_may_crash(world, id))
         return;
     const bool epochs = world->engine->epoch != NULL;
     const uint64_t epoch = epochs ? world->engine->epoch(world, id) : 0;
@@ -290,7 +291,8 @@ void crash_again(struct octo_world *world, uint32_t window, uint64_t token)
     const octo_node_id id = (octo_node_id)(token >> 8 & 0xff);
     const struct octo_host_node *host = &world->hosts[id];
 
-    if (!host->up || host->ready_seen || host->incarnation != (uint32_t)(token >> 16))
+    if (!host->up || host->ready_seen || host->incarnation != (uint32_t)(token >> 16) ||
+        !host_may_crash(world, id))
         return;
     const struct octo_key key = {
         .purpose = OCTO_DECIDE_CRASH,

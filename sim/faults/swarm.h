@@ -56,6 +56,8 @@ struct octo_drawing {
     uint32_t founders;        /* This many nodes begin the cluster. The default is all. */
     bool members_change;      /* The members change at random, so no majority is fixed. */
     octo_time_ns election_ns; /* Nodes replace a silent leader after about this long. */
+    bool ordered;             /* No datagram overtakes another on its link. */
+    bool whole_pauses;        /* No pause ends early, so nothing overtakes what it has put off. */
 };
 
 /* ---- Drawing (swarm.c) ----------------------------------------------------------------------- */

@@ -1,23 +1,38 @@
 /* This selects the engine that runs a world, and the transport between its nodes. */
+#include "sim/engine/node.h"
 #include "sim/octo/replicas.h"
 
 #define HOST_SALT  0x686f73746b696e64ull /* "hostkind" */
 #define SERVER_PPM 550000u               /* This share of the drawn hosts are servers. */
 
+struct octo_sim_options octo_sim_options_default(void)
+{
+    const struct octo_engine *const user = user_engine();
+
+    return (struct octo_sim_options){.seed = 1,
+                                     .node_count = user != NULL ? user->nodes : 5,
+                                     .operations = user != NULL ? user->operations : 1000,
+                                     .faults = OCTO_SIM_FAULTS_SWARM};
+}
+
 enum octo_sim_host octo_sim_host_of(const struct octo_sim_options *options)
 {
+    if (user_engine() != NULL)
+        return OCTO_SIM_HOST_KERNEL;
     if (options->host != OCTO_SIM_HOST_DRAWN)
         return options->host;
     return octo_strikes(octo_mix(options->seed ^ HOST_SALT), SERVER_PPM) ? OCTO_SIM_HOST_SERVER
                                                                          : OCTO_SIM_HOST_KERNEL;
 }
 
-static const struct octo_engine *engine_for(enum octo_sim_host host)
+static const struct world_engine *engine_for(enum octo_sim_host host)
 {
+    if (user_engine() != NULL)
+        return &user_engine_plain;
     return host == OCTO_SIM_HOST_KERNEL ? &octo_engine_kernel : &octo_engine_server;
 }
 
-const struct octo_engine *engine_of(const struct octo_sim_options *options)
+const struct world_engine *engine_of(const struct octo_sim_options *options)
 {
     return engine_for(octo_sim_host_of(options));
 }

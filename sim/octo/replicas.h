@@ -108,14 +108,14 @@ static inline struct octo_replicas *replicas_of(const struct octo_world *world)
     return world->engine_state;
 }
 
-extern const struct octo_engine octo_engine_kernel;
-extern const struct octo_engine octo_engine_server;
+extern const struct world_engine octo_engine_kernel;
+extern const struct world_engine octo_engine_server;
 
 extern const struct octo_engine_checks replicas_checks;
 extern const struct octo_engine_storage replicas_storage;
 extern const struct octo_engine_text replicas_text;
 
-/* Both engines have these members of struct octo_engine in common. */
+/* Both engines have these members of struct world_engine in common. */
 #define REPLICAS_ENGINE_MEMBERS                                                   \
     .leader = replicas_leader, .epoch = replica_term, .checks = &replicas_checks, \
     .storage = &replicas_storage, .text = &replicas_text

@@ -1,12 +1,37 @@
 /* These are the words and decisions of Octo's engines in a plan (docs/plans.md). */
 #include "sim/plan/vocabulary.h"
 
+#include "sim/engine/registry.h"
+
 const char vocabulary_message_first[] = "term";
 const char vocabulary_message_second[] = "index";
 const char vocabulary_founders[] = "voters";
 
+bool vocabulary_is_users(void)
+{
+    return user_engine() != NULL;
+}
+
+static const char *user_detail(uint8_t detail)
+{
+    static const char *const names[ENGINE_ACTION] = {[ENGINE_REORDERING] = "reordering",
+                                                     [ENGINE_QUEUE_KEPT] = "writes-kept",
+                                                     [ENGINE_RESTART] = "restart"};
+
+    if (detail < ENGINE_ACTION)
+        return names[detail];
+    return user_engine() != NULL && detail < ENGINE_ACTION + OCTO_ENGINE_ACTIONS_MAX
+               ? user_engine()->actions[detail - ENGINE_ACTION]
+               : NULL;
+}
+
 const char *vocabulary_message(uint8_t type)
 {
+    if (user_engine() != NULL)
+        return type >= 1 && type <= OCTO_ENGINE_MESSAGES_MAX &&
+                       user_engine()->messages[type - 1] != NULL
+                   ? user_engine()->messages[type - 1]
+                   : "unknown";
     return octo_message_type_text((enum octo_message_type)type);
 }
 
@@ -51,6 +76,8 @@ const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
         NULL,    "habits",      "greeting",          "extra-commands", "leaves",       "stale-read",
         "stays", "long-result", [16] = "request-id", [17] = "repeats", [18] = "awaits"};
 
+    if (purpose == OCTO_DECIDE_ENGINE)
+        return user_detail(detail);
     if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_INTRUDER)
         return "intruder";
     if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_LOG_ERASED)
@@ -93,6 +120,8 @@ struct plan_form vocabulary_form(uint8_t purpose, uint8_t detail)
     switch (purpose) {
     case OCTO_DECIDE_OPERATOR:
         return operator_form(detail);
+    case OCTO_DECIDE_ENGINE:
+        return (struct plan_form){.random = detail != ENGINE_REORDERING};
     /* These happen or do not, and have no parameters. */
     case OCTO_DECIDE_SECTOR:
     case OCTO_DECIDE_SNAPSHOT:

@@ -66,7 +66,7 @@ static const struct names *names_of(const struct octo_key *key)
     if (is_stream(key))
         return &all_names[6];
     if (is_message(key))
-        return &all_names[among_nodes(key) ? 1 : 2];
+        return &all_names[!among_nodes(key) ? 2 : vocabulary_is_users() ? 0 : 1];
     if (client || (key->purpose == OCTO_DECIDE_CLIENT_CONNECTION && key->actor != 0))
         return &all_names[2];
     if (is_disk(key))
@@ -92,6 +92,8 @@ static const char *crash_word(uint8_t detail)
         return "outlasts";
     case OCTO_CRASH_TERMINATED:
         return "terminated";
+    case OCTO_CRASH_MOMENT:
+        return "moment";
     default:
         return NULL;
     }

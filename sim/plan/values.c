@@ -265,6 +265,7 @@ static struct plan_form crash_form(uint8_t detail)
     case OCTO_CRASH_FORMAT:
     case OCTO_CRASH_ELECTED:
     case OCTO_CRASH_TRUNCATED:
+    case OCTO_CRASH_MOMENT:
         return form(V(AFTER) | V(DOWN), NULL);
     default:
         return (struct plan_form){.random = detail != OCTO_CRASH_OUTLASTS};

@@ -8,6 +8,9 @@
 /* These name the two identity words of a message between nodes, and VALUE_FOUNDERS. */
 extern const char vocabulary_message_first[], vocabulary_message_second[], vocabulary_founders[];
 
+/* vocabulary_is_users returns true if a user's engine runs, whose messages lack those names. */
+bool vocabulary_is_users(void);
+
 /* These return the name of a type of message and of a kind of file, or "unknown". */
 const char *vocabulary_message(uint8_t type);
 const char *vocabulary_file(uint32_t kind);

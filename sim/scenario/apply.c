@@ -1,5 +1,6 @@
 /* Entries to a scenario: which keys there are, what each wants, and what it sets. */
 #include "sim/scenario/apply.h"
+#include "sim/engine/registry.h"
 #include "sim/scenario/values.h"
 
 #include <assert.h>
@@ -279,12 +280,31 @@ static bool set_judged(const struct apply *apply, enum octo_property property)
 
     if (!value_switch(apply, &on))
         return false;
-    if (!on && (OCTO_PROPERTIES_OPTIONAL >> property & 1) == 0)
-        return value_refuse(apply, "on: other oracles rest on it");
+    if (((uint64_t)OCTO_PROPERTIES_OPTIONAL >> property & 1) == 0)
+        return on || value_refuse(apply, "on: other oracles rest on it");
     *unjudged &= ~(1u << property);
     if (!on)
         *unjudged |= 1u << property;
     return true;
+}
+
+/* The section `engine` has the tunables and the actions of a user's engine. */
+static bool set_engine(const struct apply *apply, uint32_t setting)
+{
+    struct octo_sim_tuning *tuning = &apply->scenario->options.tuning;
+    uint64_t *const value = &tuning->engine_values[setting];
+    bool on = false;
+
+    tuning->engine_set |= 1u << setting;
+    if (setting < SETTING_ACTIONS)
+        return value_number(apply, UNIT_COUNT, user_engine()->tunables[setting].least,
+                            user_engine()->tunables[setting].most, value);
+    if (setting < SETTING_REORDERING)
+        return strcmp(apply->entry->value, "off") == 0 ||
+               value_number(apply, UNIT_NS, OCTO_MS, 600 * OCTO_SECOND, value);
+    const bool valid = value_switch(apply, &on);
+    *value = on;
+    return valid;
 }
 
 /* ---- Which key is it ---------------------------------------------------------------------------
@@ -326,7 +346,7 @@ static const struct {
 static const char *const sections[] = {"faults",     "schedule",    "network",  "disk",
                                        "clock",      "clients",     "workload", "storage",
                                        "oracles",    "require",     "ceilings", "consensus",
-                                       "slow-links", "lossy-links", "steps"};
+                                       "slow-links", "lossy-links", "steps",    "engine"};
 
 #define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 
@@ -342,6 +362,10 @@ static const char *candidate(const char *section, size_t number)
     for (size_t i = 0; i < OCTO_TUNE_COUNT; i++) {
         if (strcmp(tune_keys[i].section, section) == 0 && left-- == 0)
             return tune_keys[i].key;
+    }
+    for (uint32_t i = 0; strcmp(section, "engine") == 0 && i < SETTING_COUNT; i++) {
+        if (user_setting(i) != NULL && left-- == 0)
+            return user_setting(i);
     }
     if (section[0] == '\0')
         return left < COUNT_OF(sections) ? sections[left] : NULL;
@@ -408,6 +432,10 @@ static bool apply_setting(const struct apply *apply)
     for (uint32_t i = 1; i < OCTO_PROPERTY_COUNT && oracles; i++) {
         if (strcmp(entry->key, octo_property_text((enum octo_property)i)) == 0)
             return set_judged(apply, (enum octo_property)i);
+    }
+    for (uint32_t i = 0; strcmp(entry->section, "engine") == 0 && i < SETTING_COUNT; i++) {
+        if (user_setting(i) != NULL && strcmp(entry->key, user_setting(i)) == 0)
+            return set_engine(apply, i);
     }
     for (uint32_t i = 0; require && require_name(i) != NULL; i++) {
         if (strcmp(entry->key, require_name(i)) == 0)

@@ -1,5 +1,5 @@
 /* The names of the hosts, and the settings that only one of them supports. */
-#include "sim/scenario.h"
+#include "sim/engine/registry.h"
 
 #include <stdio.h>
 
@@ -82,6 +82,11 @@ bool octo_sim_host_narrow(struct octo_sim_options *options, char error[OCTO_SCEN
     static const enum octo_sim_host hosts[] = {OCTO_SIM_HOST_KERNEL, OCTO_SIM_HOST_SERVER};
     enum octo_sim_host host = options->host;
 
+    if (user_engine() != NULL) {
+        const bool fits = user_options_fit(options, error);
+        options->host = fits ? OCTO_SIM_HOST_KERNEL : host;
+        return fits;
+    }
     for (size_t i = 0; i < COUNT_OF(hosts); i++) {
         const char *setting = setting_for(options, hosts[i]);
         if (setting == NULL || host == hosts[i])

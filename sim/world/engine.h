@@ -1,4 +1,5 @@
-/* An engine is the system that a world runs. This interface is private to sim/.
+/* An engine is the system that a world runs. This interface is private to sim/. sim/engine/
+ * implements it for the public interface, sim/engine.h.
  *
  * The world owns virtual time, the event queue, decisions, links, clocks, disks and the fault
  * schedule. It knows a node only as a numbered host that is up, paused or down. The engine owns the
@@ -37,6 +38,8 @@ struct octo_engine_checks {
     bool (*check_coverage)(struct octo_world *world);
     /* marks returns how often each coverage probe was reached. */
     void (*marks)(const struct octo_world *world, uint64_t counts[OCTO_MARK_COUNT]);
+    /* result fills in the members of *result that only this engine knows, such as own_marks. */
+    void (*result)(const struct octo_world *world, struct octo_sim_result *result);
     /* describe writes the state of the nodes, for the end of a liveness message. */
     void (*describe)(const struct octo_world *world, char *text, size_t size);
 
@@ -92,7 +95,7 @@ struct octo_engine_text {
     void (*dump)(const struct octo_world *world, octo_node_id id, const struct octo_watch *watch);
 };
 
-struct octo_engine {
+struct world_engine {
     /* ---- Creation. A result of false means that the arena is full. ---- */
 
     /* bytes returns the memory that the engine needs in addition to the world's own. */
@@ -105,6 +108,8 @@ struct octo_engine {
     /* survives says whether the world may inject a kind of fault. It is optional; the default is
      * every kind. A kind that is on has to occur, or the run is vacuous. */
     bool (*survives)(const struct octo_world *world, enum octo_fault fault);
+    /* may_crash is optional. It says whether the engine claims to survive a crash of a node now. */
+    bool (*may_crash)(const struct octo_world *world, octo_node_id id);
 
     /* ---- Processes ---- */
 
@@ -169,7 +174,7 @@ struct octo_engine {
 };
 
 /* engine_of returns the engine that options->host selects, or NULL if there is none. */
-const struct octo_engine *engine_of(const struct octo_sim_options *options);
+const struct world_engine *engine_of(const struct octo_sim_options *options);
 
 /* engine_tuning_ok checks the settings of a scenario that only the engines understand. */
 bool engine_tuning_ok(const struct octo_sim_tuning *tuning);

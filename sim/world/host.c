@@ -303,6 +303,11 @@ void host_stop(struct octo_world *world, octo_node_id id, bool power_loss)
     host_crash(world, id, power_loss, power_loss ? OCTO_FAULT_POWER_LOSS : OCTO_FAULT_KILL);
 }
 
+bool host_may_crash(const struct octo_world *world, octo_node_id id)
+{
+    return world->engine->may_crash == NULL || world->engine->may_crash(world, id);
+}
+
 bool host_excused(const struct octo_world *world, octo_node_id id)
 {
     return world->hosts[id].halted && ledger_impaired(world, id);
@@ -356,7 +361,8 @@ octo_time_ns host_late(const struct octo_world *world)
  */
 void host_resume(struct octo_world *world, octo_node_id id)
 {
-    world->hosts[id].paused = false;
+    if (!world->drawing.whole_pauses || !host_is_paused(world, id))
+        world->hosts[id].paused = false;
 }
 
 octo_node_id host_leader(const struct octo_world *world)

@@ -83,6 +83,8 @@ bool host_defers(struct octo_world *world, octo_node_id id, const struct octo_it
 /* host_late returns the time at which the last deferred item of any pause is delivered. */
 octo_time_ns host_late(const struct octo_world *world);
 
+/* host_may_crash returns false if the engine does not claim to survive a crash of the node now. */
+bool host_may_crash(const struct octo_world *world, octo_node_id id);
 /* host_excused returns true for an impaired node that has halted. The cluster does not need it. */
 bool host_excused(const struct octo_world *world, octo_node_id id);
 /* host_leader returns the engine's leader, or 0 if there is none or the engine has no leaders. */

@@ -35,6 +35,8 @@ struct octo_network {
     /* When the link from a to b has sent all that was given to it; only with a limited bandwidth.
      */
     octo_time_ns busy_until[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
+    /* With drawing.ordered, the last datagram from a to b arrives at this time. */
+    octo_time_ns last_arrival[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
     uint16_t cuts[OCTO_SIM_NODES_MAX + 1]; /* bit b of cuts[a]: nothing passes from a to b */
     struct network_name sending, arriving; /* for the trace's text alone */
 };
@@ -288,6 +290,16 @@ static inline uint32_t stow(struct octo_world *world, uint8_t channel, const str
     return number;
 }
 
+static inline void arrival_queue(struct octo_world *world, const struct octo_key *key,
+                                 octo_time_ns when, uint32_t slot)
+{
+    if (world->drawing.ordered) {
+        octo_time_ns *const last = &world->network->last_arrival[key->actor][key->target];
+        when = *last = octo_max_u64(when, *last + 1);
+    }
+    world_at(world, when, OCTO_ITEM_MESSAGE, slot, 0);
+}
+
 /* One copy goes on its way. */
 static void launch(struct octo_world *world, uint8_t channel, struct octo_key *key,
                    const uint8_t *bytes, uint32_t size)
@@ -304,7 +316,7 @@ static void launch(struct octo_world *world, uint8_t channel, struct octo_key *k
 
     key->purpose = OCTO_DECIDE_MESSAGE_LATENCY;
     const octo_time_ns when = world->now + late + network_latency(world, key);
-    world_at(world, when, OCTO_ITEM_MESSAGE, number, 0);
+    arrival_queue(world, key, when, number);
 }
 
 static inline bool seed_strikes(const struct octo_key_stem *stem, enum octo_decision purpose,
@@ -370,7 +382,7 @@ void network_carry(struct octo_world *world, uint8_t channel, struct octo_key ke
     }
     const uint32_t number = stow(world, channel, &key, bytes, size);
     if (number != SLOT_NONE)
-        world_at(world, world->now + usual, OCTO_ITEM_MESSAGE, number, 0);
+        arrival_queue(world, &key, world->now + usual, number);
 }
 
 static void arrive(struct octo_world *world, const struct network_slot *slot)

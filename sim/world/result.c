@@ -37,6 +37,8 @@ void octo_world_result(const struct octo_world *world, struct octo_sim_result *r
     memcpy(result->faults, world->faults, sizeof result->faults);
     world_marks(world, result->marks);
     guard_marks(world, result->own_marks);
+    if (world->engine->checks->result != NULL)
+        world->engine->checks->result(world, result);
     memcpy(result->share_ns, world->share_ns, sizeof result->share_ns);
 }
 

@@ -125,6 +125,8 @@ static bool required_judge(const struct octo_world *world, bool exceeded, struct
     world_marks(world, result.marks);
     memset(result.own_marks, 0, sizeof result.own_marks);
     guard_marks(world, result.own_marks);
+    if (world->engine->checks->result != NULL)
+        world->engine->checks->result(world, &result);
     for (uint32_t i = 0; i < REQUIRED_COUNT; i++) {
         const struct required required = required_at(world, &result, i);
         const uint64_t limit = exceeded ? required.most - 1 : required.least;

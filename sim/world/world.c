@@ -23,12 +23,6 @@
 #define ITEMS_PER_OPERATION 100ull  /* and 40 for each node */
 #define ITEMS_PER_SECOND    5000ull /* while faults last, for each node */
 
-struct octo_sim_options octo_sim_options_default(void)
-{
-    return (struct octo_sim_options){
-        .seed = 1, .node_count = 5, .operations = 1000, .faults = OCTO_SIM_FAULTS_SWARM};
-}
-
 void octo_sim_options_seed(struct octo_sim_options *options, uint64_t seed)
 {
     uint32_t counts[OCTO_SIM_NODES_MAX];
@@ -51,7 +45,7 @@ static bool options_ok(const struct octo_sim_options *options)
            tuning_ok(&options->tuning);
 }
 
-size_t world_bytes(const struct octo_engine *engine, const struct octo_sim_options *options)
+size_t world_bytes(const struct world_engine *engine, const struct octo_sim_options *options)
 {
     if (engine == NULL || !options_ok(options))
         return 0;
@@ -81,7 +75,7 @@ static bool parts_make(struct octo_world *world)
     return world->engine->create(world);
 }
 
-struct octo_world *world_create(void *block, size_t size, const struct octo_engine *engine,
+struct octo_world *world_create(void *block, size_t size, const struct world_engine *engine,
                                 const struct octo_sim_options *options,
                                 const struct octo_plan *plan, const struct octo_machine *machine)
 {
@@ -146,7 +140,7 @@ static void life_dispatch(struct octo_world *world, const struct octo_item *item
     } else if (item->kind == OCTO_ITEM_RESUME) {
         if (host->up && host->paused && !host_is_paused(world, id))
             host_resume(world, id);
-    } else if (host->up && meant && !world_calm(world)) {
+    } else if (host->up && meant && !world_calm(world) && host_may_crash(world, id)) {
         host_stop(world, id, true);
     }
 }

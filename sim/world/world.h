@@ -31,7 +31,7 @@ struct octo_world {
     struct octo_arena arena; /* This covers the whole block, including this struct. */
     struct octo_sim_options options;
     struct octo_drawing drawing;
-    const struct octo_engine *engine;
+    const struct world_engine *engine;
     void *engine_state;
     const struct octo_machine *machine;
 
@@ -81,8 +81,8 @@ struct octo_world {
 
 /* world_bytes and world_create are octo_world_bytes and octo_world_create for a given engine.
  * `plan` may be NULL. */
-size_t world_bytes(const struct octo_engine *engine, const struct octo_sim_options *options);
-struct octo_world *world_create(void *block, size_t size, const struct octo_engine *engine,
+size_t world_bytes(const struct world_engine *engine, const struct octo_sim_options *options);
+struct octo_world *world_create(void *block, size_t size, const struct world_engine *engine,
                                 const struct octo_sim_options *options,
                                 const struct octo_plan *plan,
                                 const struct octo_machine *machine) OCTO_MUST_USE;

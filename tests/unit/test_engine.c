@@ -282,7 +282,7 @@ static const struct octo_engine_checks counter_checks = {.verdict = counter_verd
 static const struct octo_engine_storage counter_storage = {.durable = NULL};
 static const struct octo_engine_text counter_text = {.label = NULL};
 
-static const struct octo_engine counter_engine = {
+static const struct world_engine counter_engine = {
     .bytes = counter_bytes,
     .configure = counter_configure,
     .create = counter_create,

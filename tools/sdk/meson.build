@@ -9,6 +9,7 @@ public_headers = [
   'server/backup/metadata.h', 'server/options.h', 'server/outcome.h', 'server/transport/transport.h',
   'oracle/oracle.h', 'sim/decision.h', 'sim/machine_tests.h', 'sim/plan.h', 'sim/rpc_tests.h', 'sim/scenario.h', 'sim/sim.h',
   'sim/files.h',
+  'sim/engine.h', 'sim/engine_checks.h',
   'tools/farm/farm.h', 'vfs/vfs.h',
 ]
 sdk = {

@@ -333,7 +333,7 @@ static const char *engine_unmet(const struct octo_world *world)
     return rpc_vacuous(world) ? "no node's request was ever answered by another node" : NULL;
 }
 
-const struct octo_engine octo_engine_kernel = {
+const struct world_engine octo_engine_kernel = {
     REPLICAS_ENGINE_MEMBERS,
     .bytes = engine_bytes,
     .configure = replicas_configure,

@@ -82,7 +82,7 @@ static bool engine_at_rest(const struct octo_world *world, char *why, size_t siz
            contract_at_rest(world, why, size);
 }
 
-const struct octo_engine octo_engine_server = {
+const struct world_engine octo_engine_server = {
     REPLICAS_ENGINE_MEMBERS,
     .bytes = engine_bytes,
     .configure = engine_configure,

@@ -26,7 +26,7 @@ void operator_healing_began(struct octo_world *world);
 /* operator_process_begins is called before a process starts with the machine's settings. */
 void operator_process_begins(struct octo_world *world, octo_node_id machine);
 
-/* operator_unmet is the `unmet` of struct octo_engine. */
+/* operator_unmet is the `unmet` of struct world_engine. */
 const char *operator_unmet(const struct octo_world *world);
 
 /* operator_expects_halt returns true if a mistake of the operator explains why a process halts. */

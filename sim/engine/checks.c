@@ -1,0 +1,96 @@
+/* These are the assertions of sim/engine_checks.h. */
+#include "sim/engine/node.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#define PROMISE_SALT 2u /* This keeps the keys of promises apart from those of agreements. */
+
+static struct user_engine *check_used(struct octo_at *at, enum engine_check check,
+                                      const char *function)
+{
+    octo_at_check(at, function);
+    user_of(at->world)->checks |= 1u << check;
+    return user_of(at->world);
+}
+
+void octo_always(struct octo_at *at, bool holds, const char *name)
+{
+    (void)check_used(at, CHECK_ALWAYS, __func__);
+    if (!holds)
+        octo_at_break(at, OCTO_PROPERTY_ALWAYS, "%s; this does not hold on n%u", name, at->id);
+}
+
+void octo_fail(struct octo_at *at, const char *name, const char *format, ...)
+{
+    char details[OCTO_WHY_BYTES];
+    va_list list;
+
+    (void)check_used(at, CHECK_ALWAYS, __func__);
+    va_start(list, format);
+    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang-tidy 14 overlooks va_start. */
+    (void)vsnprintf(details, sizeof details, format, list);
+    va_end(list);
+    octo_at_break(at, OCTO_PROPERTY_ALWAYS, "%s; this does not hold on n%u: %s", name, at->id,
+                  details);
+}
+
+void octo_sometimes(struct octo_at *at, bool holds, const char *name)
+{
+    struct user_engine *const user = check_used(at, CHECK_SOMETIMES, __func__);
+    const char *const *const names = user->table->sometimes;
+
+    for (uint32_t i = 0; i < OCTO_ENGINE_SOMETIMES_MAX && names[i] != NULL; i++) {
+        if (strcmp(names[i], name) == 0) {
+            user->sometimes[i] += holds;
+            return;
+        }
+    }
+    octo_at_break(at, OCTO_PROPERTY_ASSERT, "'%s' is not in `sometimes` of the engine", name);
+}
+
+/* A fact is the value, and event << 8 | node of the first report. */
+void octo_agree(struct octo_at *at, const char *what, uint64_t place, uint64_t value)
+{
+    struct user_engine *const user = check_used(at, CHECK_AGREEMENT, __func__);
+    uint64_t *const fact = word_map_at(at, &user->facts, name_hash(what), place);
+
+    at->world->hash = record_chain(at->world->hash, place, value);
+    if (fact[1] == 0) {
+        fact[0] = value;
+        fact[1] = at->world->events << 8 | at->id;
+    } else if (fact[0] != value) {
+        octo_at_break(at, OCTO_PROPERTY_AGREEMENT,
+                      "%s %" PRIu64 " has two values; n%u reports %" PRIu64
+                      ", but n%u reported %" PRIu64 " in event %" PRIu64,
+                      what, place, at->id, value, (uint8_t)fact[1], fact[0], fact[1] >> 8);
+    }
+}
+
+/* A fact is the position, and the event of the promise. */
+static uint64_t *promise_of(struct octo_at *at, const char *what)
+{
+    return word_map_at(at, &user_of(at->world)->facts, name_hash(what) ^ PROMISE_SALT, at->id);
+}
+
+void octo_promise(struct octo_at *at, const char *what, uint64_t position)
+{
+    octo_at_check(at, __func__);
+    uint64_t *const fact = promise_of(at, what);
+    fact[0] = position;
+    fact[1] = at->world->events;
+}
+
+void octo_recovered(struct octo_at *at, const char *what, uint64_t position)
+{
+    octo_at_check(at, __func__);
+    const uint64_t *const fact = promise_of(at, what);
+    if (fact[1] != 0)
+        user_of(at->world)->checks |= 1u << CHECK_PROMISES;
+    if (position < fact[0])
+        octo_at_break(at, OCTO_PROPERTY_DURABLE_ACK,
+                      "n%u recovers %s up to %" PRIu64 ", but had promised %" PRIu64
+                      "; that was in event %" PRIu64,
+                      at->id, what, position, fact[0], fact[1]);
+}

@@ -1,0 +1,71 @@
+/* This is what the rest of the simulator knows of a user's engine. It is private to sim/ and to the
+ * minimizer. A process runs either that engine or Octo's own. */
+#ifndef OCTO_SIM_ENGINE_REGISTRY_H
+#define OCTO_SIM_ENGINE_REGISTRY_H
+
+#include "sim/engine.h"
+#include "sim/sim.h"
+
+/* user_engine returns the registered engine with its defaults filled in, or NULL. user_model
+ * returns its model, which is zeroed if it has none. */
+const struct octo_engine *user_engine(void);
+const struct octo_model *user_model(void);
+
+/* user_survives returns whether the engine claims to survive a kind of fault. */
+bool user_survives(enum octo_fault fault);
+
+/* user_options_fit returns false, and says why, if the options ask for something that the engine
+ * does not have or does not claim to survive. */
+bool user_options_fit(const struct octo_sim_options *options,
+                      char error[OCTO_SCENARIO_ERROR_BYTES]) OCTO_MUST_USE;
+
+/* These are the indexes of tuning.engine_values. user_setting returns the key of one in a scenario,
+ * or NULL if the engine has none there. */
+enum user_setting {
+    SETTING_TUNABLES = 0,
+    SETTING_ACTIONS = OCTO_ENGINE_TUNABLES_MAX, /* The value is a mean interval. 0 is off. */
+    SETTING_REORDERING = SETTING_ACTIONS + OCTO_ENGINE_ACTIONS_MAX,
+    SETTING_COUNT,
+};
+const char *user_setting(uint32_t setting);
+
+/* These are the details of ENGINE decisions. */
+enum user_decision {
+    ENGINE_REORDERING = 1,
+    ENGINE_QUEUE_KEPT = 2, /* Queued writes of the Raft store survive a crash. */
+    ENGINE_RESTART = 3,
+    ENGINE_ACTION = 8, /* Each action adds its index. */
+};
+
+/* The table lists the bits of octo_sim_result.engine_checks, as (name, text, what turns it on). */
+#define ENGINE_CHECKS(C)                                         \
+    C(ALWAYS, "always", "octo_always")                           \
+    C(SOMETIMES, "sometimes", "octo_sometimes")                  \
+    C(AGREEMENT, "agreement", "octo_agree")                      \
+    C(LINEARIZABLE, "linearizability", "a model with `apply`")   \
+    C(AUDIT, "lost-writes", "a model with `apply` and `audit`")  \
+    C(PROMISES, "promises", "octo_promise and octo_recovered")   \
+    C(PROGRESS, "progress", "`request`, `pending` or octo_role") \
+    C(CONVERGENCE, "convergence", "`digest`")                    \
+    C(LEAKS, "leaks", "`stop`")                                  \
+    C(RAFT_LEADERS, "raft-leaders", "octo_raft_state")           \
+    C(RAFT_VOTES, "raft-votes", "octo_raft_voted")               \
+    C(RAFT_LOGS, "raft-logs", "octo_raft_appended")              \
+    C(RAFT_DISKS, "raft-disks", "octo_raft_synced and octo_raft_voters")
+
+enum engine_check {
+#define ENGINE_CHECK_ENUM(name, text, how) CHECK_##name,
+    ENGINE_CHECKS(ENGINE_CHECK_ENUM)
+#undef ENGINE_CHECK_ENUM
+        CHECK_COUNT,
+};
+
+/* octo_sim_result.engine_causes has the bits of enum octo_survives, and from this one on a bit for
+ * each action. user_causes_text lists their names, or writes "none". */
+#define CAUSE_ACTIONS     24u
+#define CAUSES_TEXT_BYTES 640u
+const char *user_causes_text(uint32_t causes, char text[CAUSES_TEXT_BYTES]);
+/* user_cause_of returns the bit of enum octo_survives to which a fault belongs, or 0. */
+uint32_t user_cause_of(enum octo_fault fault);
+
+#endif

@@ -1,0 +1,172 @@
+/* This is the table through which the world runs a user's engine, as it runs Octo's own two. */
+#include "sim/engine/history.h"
+
+#include "sim/workload/clients.h"
+#include "sim/world/network.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define MESSAGES_IN_FLIGHT 256u /* The address space has room for so many of the largest size. */
+
+static size_t bytes(const struct octo_sim_options *options)
+{
+    const struct octo_engine *const table = user_engine();
+
+    /* Capacities are rounded up to powers of two, and freed blocks wait before they are reused. */
+    return user_nodes_bytes(options) + 4 * (size_t)table->heap_bytes_max * options->node_count +
+           MESSAGES_IN_FLIGHT * (size_t)table->message_bytes_max;
+}
+
+static bool create(struct octo_world *world)
+{
+    struct user_engine *const user = user_of(world);
+
+    /* The minimizer tries smaller clusters without asking. */
+    if (world->options.node_count < user->table->nodes_min ||
+        world->options.node_count > user->table->nodes_max)
+        world->over = true;
+    user->heap = user_heap_create(&world->arena);
+    network_reserve(world, user->table->message_bytes_max);
+    user_ticks_begin(world);
+    return user->heap != NULL && user_nodes_create(world) && user_requests_create(world);
+}
+
+static bool survives(const struct octo_world *world, enum octo_fault fault)
+{
+    (void)world;
+    return user_survives(fault);
+}
+
+static void item(struct octo_world *world, const struct octo_item *due)
+{
+    if (due->kind == OCTO_ITEM_CLIENT || due->kind == ITEM_REQUEST || due->kind == ITEM_REPLY)
+        user_requests_item(world, due);
+    else if (due->kind == ITEM_TICK)
+        user_ticks_item(world, due->token);
+    else if (due->kind == ITEM_AUDIT)
+        user_audit_item(world);
+    else
+        user_nodes_item(world, due);
+}
+
+static octo_node_id leader(const struct octo_world *world)
+{
+    const struct octo_at *latest = NULL;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const struct octo_at *const at = &user_of(world)->nodes[id];
+        if (at->leads && (latest == NULL || at->epoch > latest->epoch))
+            latest = at;
+    }
+    return latest != NULL ? latest->id : 0;
+}
+
+static uint64_t epoch(const struct octo_world *world, octo_node_id id)
+{
+    return user_of(world)->nodes[id].epoch;
+}
+
+/* ---- Checks ---------------------------------------------------------------------------------- */
+
+static const struct octo_verdict *verdict(const struct octo_world *world)
+{
+    return &user_of(world)->verdict;
+}
+
+static void violated(struct octo_world *world, enum octo_property property, const char *why)
+{
+    struct octo_verdict *const first = &user_of(world)->verdict;
+
+    octo_at_forget();
+    world->over = true;
+    if (first->property != OCTO_PROPERTY_NONE)
+        return;
+    first->property = property;
+    first->event = world->events;
+    (void)snprintf(first->why, sizeof first->why, "%s", why);
+    for (char *at = first->why; *at != '\0'; at++) { /* Plans and JSON quote the signature. */
+        if (*at == '"' || *at == '\\' || (unsigned char)*at < ' ')
+            *at = *at == '"' ? '\'' : ' ';
+    }
+}
+
+static void undecided(struct octo_world *world, const char *why)
+{
+    struct octo_verdict *const first = &user_of(world)->verdict;
+
+    world->over = true;
+    first->undecided = true;
+    (void)snprintf(first->undecided_why, sizeof first->undecided_why, "%s", why);
+}
+
+static bool check_end(struct octo_world *world, bool rests)
+{
+    (void)rests;
+    return user_heap_check(world) &&
+           ((world->options.tuning.unjudged >> OCTO_PROPERTY_LINEARIZABLE & 1) != 0 ||
+            user_history_check(world));
+}
+
+static uint64_t progress(struct octo_world *world)
+{
+    return user_of(world)->phase + user_of(world)->history->audited;
+}
+
+static void result(const struct octo_world *world, struct octo_sim_result *out)
+{
+    const struct user_engine *const user = user_of(world);
+
+    memcpy(out->own_marks, user->sometimes, sizeof out->own_marks);
+    out->engine_checks = user->checks;
+    out->engine_causes = user->causes;
+    for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
+        if (world->faults[fault] != 0 && fault != OCTO_FAULT_CLOCK_OFFSET &&
+            fault != OCTO_FAULT_CLOCK_DRIFT)
+            out->engine_causes |= user_cause_of(fault);
+    }
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        out->engine_causes |= world->hosts[id].clock_steps_ns != 0 ? OCTO_SURVIVES_CLOCK_JUMPS : 0;
+}
+
+/* ---- Text ------------------------------------------------------------------------------------ */
+
+static bool label(const struct octo_world *world, octo_node_id id, struct text_line *line)
+{
+    const struct octo_at *const at = &user_of(world)->nodes[id];
+
+    if (at->host->up)
+        text_add(line, "%c%5" PRIu64, at->leads ? 'L' : 'F', at->epoch);
+    return at->host->up;
+}
+
+static void dump(const struct octo_world *world, octo_node_id id, const struct octo_watch *watch)
+{
+    const struct octo_at *const at = &user_of(world)->nodes[id];
+    struct text_line line = {.size = 0};
+
+    text_add(&line, "  epoch=%" PRIu64 " leads=%d ready=%d heap=%" PRIu64, at->epoch, at->leads,
+             at->host->ready_seen, at->heap_bytes);
+    text_dump(world, watch, &line);
+}
+
+static const struct octo_engine_checks checks = {.verdict = verdict,
+                                                 .violated = violated,
+                                                 .undecided = undecided,
+                                                 .check_end = check_end,
+                                                 .healing_began = user_audit_begin,
+                                                 .progress = progress,
+                                                 .result = result};
+static const struct octo_engine_storage storage = {.durable = NULL};
+static const struct octo_engine_text text = {.label = label, .dump = dump};
+
+/* Nodes have many timers and disks of their own, so `timer` and `disk_done` are never called. */
+#define USER_ENGINE_MEMBERS                                                                    \
+    .bytes = bytes, .configure = user_configure, .create = create, .survives = survives,       \
+    .may_crash = octo_at_may_crash, .start = user_nodes_start, .stop = user_nodes_stop,        \
+    .receive = user_message_receive, .item = item, .clients_continue = user_requests_continue, \
+    .clients_waiting = clients_waiting, .at_rest = user_audit_at_rest, .checks = &checks,      \
+    .storage = &storage, .text = &text
+
+const struct world_engine user_engine_plain = {USER_ENGINE_MEMBERS};
+const struct world_engine user_engine_led = {USER_ENGINE_MEMBERS, .leader = leader, .epoch = epoch};
