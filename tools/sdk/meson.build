@@ -41,3 +41,37 @@ if get_option('b_lto')
   meson.add_install_script(python, files('remove_lto.py'), get_option('libdir'), sdk_archives, '--', cc.cmd_array(),
     install_tag: 'devel')
 endif
+
+# A shared library is linked from the objects of the archives. It exports only what the public headers declare, so it
+# must contain all the code that it needs. Name: its packages, and what they link.
+sdk_shared = {
+  'octo-kernel': [['octo-kernel'], [server, vfs]],
+  'octo-sim': [['octo-kernel', 'octo-sim', 'octo-farm'], [farm]],
+}
+if shim_sources.length() > 0
+  sdk_shared += {'octo': [['octo-kernel', 'octo'], [shim]]}
+endif
+public_header_files = []
+foreach header : public_headers
+  public_header_files += files('../..' / header)
+endforeach
+soversion = fs.read('abi.txt').split()[1]
+exports = custom_target('exports', input: public_header_files, output: 'exports.map',
+  command: [python, files('interface.py'), 'exports', '@OUTPUT@', '@INPUT@'])
+sdk_libraries = []
+foreach name, parts : get_option('b_staticpic') ? sdk_shared : {}
+  archives = []
+  foreach package : parts[0]
+    archives += sdk[package][0]
+  endforeach
+  # There is no libNAME.so, because -lNAME would then stop choosing the archive. The host of a bare kernel defines
+  # octo_assert_failed. With gcc, link-time optimization is left out: it would take as long again as for octo-sim.
+  sdk_libraries += shared_library(name, link_whole: archives, dependencies: parts[1], name_suffix: 'so.' + soversion,
+    link_args: ['-Wl,--version-script=' + exports.full_path(), '-Wl,-Bsymbolic-functions'] + plain['link_args'],
+    override_options: (cc.get_id() == 'gcc' ? ['b_lto=false'] : []) + (name == 'octo-kernel' ? ['b_lundef=false'] : []),
+    link_depends: exports, install: true, install_tag: 'shared')
+  install_symlink('lib@0@-shared.so'.format(name), pointing_to: 'lib@0@.so.@1@'.format(name, soversion),
+    install_dir: get_option('libdir'), install_tag: 'shared')
+  pkgconfig.generate(name: name + '-shared', description: sdk[name][2] + ' (shared library)', subdirs: 'octo',
+    libraries: ['-L${libdir}', '-l@0@-shared'.format(name)])
+endforeach
