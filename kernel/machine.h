@@ -2,9 +2,9 @@
  *
  * A state machine is a deterministic function from (state, command) to (state, result). The kernel
  * calls it on every node with the committed commands, in log order. It must not use a clock,
- * randomness, an address as a value, or any memory other than that of its allocator. These rules
- * let it run in the simulator, allow whole worlds to be copied, and keep all replicas identical,
- * byte for byte.
+ * randomness, an address as a value, or a global variable that changes. These rules let it run in
+ * the simulator and keep all replicas identical, byte for byte. Its memory normally comes from its
+ * allocator. A state machine that also uses another heap must release that in `destroy`.
  *
  * Do not use the result of octo_alloc to decide whether a command fits. Whether an allocation
  * succeeds depends on all earlier allocations, and a replica that was restored from a snapshot has
@@ -15,6 +15,17 @@
  * replicated, so they are the same on every node that applies the same command. They may grow from
  * one command to the next, but never shrink (kernel/limits.h). restore starts with the values that
  * the snapshot recorded.
+ *
+ * These are the sizes in bytes that a state machine must cope with. Rely only on `capacity`.
+ *
+ *                            in the simulator           on a node of libocto
+ *     command                1 .. 4096                  1 .. request_bytes_max
+ *     capacity for a result  2048 .. 4608               at least request_bytes_max
+ *     a whole snapshot block 480 .. 8160                65536
+ *
+ * snapshot is offered the rest of the current block, which may be a single byte. If it writes
+ * nothing and returns false, it is offered a whole block next, and then it must make progress. A
+ * record that cannot be split must therefore have at most OCTO_SNAPSHOT_RECORD_MAX bytes.
  */
 #ifndef OCTO_KERNEL_MACHINE_H
 #define OCTO_KERNEL_MACHINE_H
@@ -22,6 +33,8 @@
 #include "kernel/memory.h"
 
 OCTO_C_BEGIN
+
+#define OCTO_SNAPSHOT_RECORD_MAX 480u
 
 /* The kernel passes this context to every function of the state machine. */
 struct octo_machine_context {
@@ -137,6 +150,13 @@ struct octo_machine {
      * While the version in force is older than this, a node still applies the log, but writes its
      * snapshots in this version, and leaves the clients to members with older code. */
     uint32_t version_oldest;
+
+    /* destroy releases what a state holds outside its allocator, such as a database handle or a C++
+     * container. It is called once for each successful init: when the node stops or halts, before a
+     * snapshot replaces the state, and for every copy that a backup or the simulator has made. The
+     * state may be partly restored. The allocator is still valid, and its blocks need not be freed.
+     * It may be NULL. */
+    void (*destroy)(struct octo_machine_context *context);
 };
 
 /* octo_machine_oldest returns the oldest version that the state machine can run as. */

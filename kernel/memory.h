@@ -2,8 +2,10 @@
  * owns, and a free-list allocator for the state machine.
  *
  * Neither clears memory or requests more from the system. Both return NULL when they are exhausted.
- * Under AddressSanitizer, the free bytes of an allocator are poisoned, so unpoison a region before
- * copying all of it.
+ *
+ * If the program runs under AddressSanitizer or valgrind's memcheck, the bytes of an allocator that
+ * are not allocated are poisoned, even if Octo was built without these tools. Call
+ * octo_memory_unpoison before you copy, unmap or otherwise reuse a whole region.
  */
 #ifndef OCTO_KERNEL_MEMORY_H
 #define OCTO_KERNEL_MEMORY_H
@@ -46,6 +48,26 @@ struct octo_allocator {
  * sizeof(struct octo_allocator) and less than 2 GiB. */
 struct octo_allocator *octo_allocator_init(void *region, uint32_t size);
 
+#define OCTO_SPARSE_FACTOR    4u
+#define OCTO_SPARSE_BYTES_MAX (16u << 20)
+
+/* octo_allocator_init_sparse works like octo_allocator_init, but leaves gaps between the blocks, so
+ * that a memory checker sees every overflow. The same allocations succeed, and the members have the
+ * same values. The region must have OCTO_SPARSE_FACTOR bytes for each byte of `size`, which must
+ * never exceed OCTO_SPARSE_BYTES_MAX. */
+struct octo_allocator *octo_allocator_init_sparse(void *region, uint32_t size);
+
+/* A sparse allocator is too small for blocks of the last size, so that list holds a mark. */
+#define OCTO_SPARSE_MARK 1u
+
+/* octo_allocator_span returns the offset from the allocator below which all its blocks lie. */
+static inline size_t octo_allocator_span(const struct octo_allocator *allocator)
+{
+    const bool sparse = allocator->free_list[OCTO_ALLOCATOR_CLASSES - 1] == OCTO_SPARSE_MARK;
+
+    return (size_t)allocator->used * (sparse ? OCTO_SPARSE_FACTOR : 1);
+}
+
 /* octo_allocator_grow extends the region in place to `size` bytes. The caller must own that memory,
  * and `size` must not be less than the current size. */
 void octo_allocator_grow(struct octo_allocator *allocator, uint32_t size);
@@ -56,6 +78,12 @@ void *octo_alloc(struct octo_allocator *allocator, uint32_t size) OCTO_MUST_USE;
 
 /* octo_free frees a block from octo_alloc. `size` must be the size with which it was allocated. */
 void octo_free(struct octo_allocator *allocator, void *block, uint32_t size);
+
+/* octo_memory_checked returns true if the program runs under AddressSanitizer or memcheck. */
+bool octo_memory_checked(void);
+
+/* octo_memory_unpoison tells these tools that `size` bytes at `at` may be accessed. */
+void octo_memory_unpoison(const void *at, size_t size);
 
 OCTO_C_END
 

@@ -31,6 +31,10 @@ size_t octo_node_bytes(const struct octo_config *config);
 enum octo_err octo_node_init(void *block, size_t size, const struct octo_config *config,
                              struct octo_node **node) OCTO_MUST_USE;
 
+/* octo_node_destroy calls machine->destroy if the node has a state. Call it before the block is
+ * freed or initialized again. Afterwards the node must not be stepped or queried. */
+void octo_node_destroy(struct octo_node *node, const struct octo_machine *machine);
+
 /* octo_node_step delivers one event and fills `effects`. It is the only way for input to reach a
  * node (invariant K1). The same state and event always give the same new state and effects. It
  * never allocates memory. After a HALT effect, the node ignores all events, and the host must stop

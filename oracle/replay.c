@@ -93,6 +93,17 @@ static bool machine_make(struct replay *replay, struct octo_arena *scratch)
     return config->machine->init(&replay->context) == OCTO_ERR_OK;
 }
 
+/* This destroys the state of a replay that has been made, and returns its digest if wanted. */
+static void machine_end(struct replay *replay, uint64_t *digest)
+{
+    const struct octo_machine *machine = replay->oracles->config.machine;
+
+    if (digest != NULL)
+        *digest = machine->digest(&replay->context);
+    if (machine->destroy != NULL)
+        machine->destroy(&replay->context);
+}
+
 /* Files the reads by the index that answered them. */
 static bool reads_make(struct replay *replay, struct octo_arena *scratch)
 {
@@ -338,6 +349,7 @@ static void different_judge(struct octo_oracles *oracles, const struct replay *o
             return;
         again.suspect = once->different;
         commands_apply(&again, NULL);
+        machine_end(&again, NULL);
         if (!again.explained)
             continue;
         oracle_break(
@@ -491,9 +503,9 @@ bool oracle_replay(struct octo_oracles *oracles, struct octo_arena scratch, uint
         return false;
     }
     commands_apply(&replay, &scratch);
+    machine_end(&replay, oracles->stopped ? NULL : digest);
     if (oracles->stopped)
         return false;
-    *digest = oracles->config.machine->digest(&replay.context);
     if (replay.different != NOBODY)
         different_judge(oracles, &replay, scratch);
     if (!oracles->stopped)
@@ -510,7 +522,9 @@ octo_index oracle_replay_again(struct octo_oracles *oracles, struct octo_arena s
         if (!replay_make(&again, oracles, (enum oracle_rule)rule, &room))
             return 0;
         commands_apply(&again, NULL);
-        if (again.repeated != 0 && oracles->config.machine->digest(&again.context) == digest)
+        uint64_t found;
+        machine_end(&again, &found);
+        if (again.repeated != 0 && found == digest)
             return again.repeated;
     }
     return 0;
@@ -528,8 +542,8 @@ bool oracle_machine_steady(struct octo_oracles *oracles)
             !replay_make(&replay, oracles, ORACLE_ONCE, &scratch))
             return true;
         commands_apply(&replay, NULL);
-        seen[i] =
-            octo_mix(replay.sessions.results ^ oracles->config.machine->digest(&replay.context));
+        machine_end(&replay, &seen[i]);
+        seen[i] = octo_mix(replay.sessions.results ^ seen[i]);
     }
     return seen[0] == seen[1];
 }

@@ -70,6 +70,18 @@ struct octo_applied {
 
 #define OCTO_OWN_MARKS_MAX 32u
 
+/* In a quarter of the seeds, clients truncate, alter or extend some of their commands, as faulty
+ * real clients do. apply, query and reads must survive them, and all replicas must still agree. */
+enum octo_malformed {
+    /* The tests never see such a command. The clients send them only near the end of a run, and
+     * from the first one on, `invariant`, `reached` and the model are no longer called. */
+    OCTO_MALFORMED_UNCHECKED = 0,
+    OCTO_MALFORMED_NEVER = 1, /* The state machine trusts its callers, so none is sent. */
+    /* The tests accept any bytes as a command. Malformed ones are sent throughout a run, and are
+     * checked like all others. */
+    OCTO_MALFORMED_CHECKED = 2,
+};
+
 struct octo_machine_tests {
     size_t size; /* Set this to the size of the struct. Later versions may add members. */
 
@@ -141,6 +153,19 @@ struct octo_machine_tests {
      * `invariant` and `reached` are not called for the previous release, whose state may have
      * another layout. */
     const struct octo_machine *previous;
+
+    /* This selects whether clients send malformed commands. `ask` is told that the outcome of such
+     * an operation is indeterminate. */
+    enum octo_malformed malformed;
+
+    /* A run fails if a replica has more than four times as much memory allocated as one that is
+     * restored from its snapshot, plus this many bytes. 0 selects 8 KiB, and UINT32_MAX disables
+     * the check. */
+    uint32_t memory_slack_bytes;
+
+    /* Under AddressSanitizer and valgrind, the simulator leaves gaps between the blocks of
+     * octo_alloc. Set this if the state machine relies on blocks being adjacent. */
+    bool memory_dense;
 };
 
 /* octo_machine_tests_use registers the tests for all worlds that are created afterwards. NULL

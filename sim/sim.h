@@ -391,6 +391,11 @@ void octo_world_run(struct octo_world *world, uint64_t until);
 /* octo_world_over returns true if the run has finished or a property was violated. */
 bool octo_world_over(const struct octo_world *world);
 
+/* octo_world_destroy calls `destroy` (kernel/machine.h) for all states that still exist. Call it
+ * before octo_world_result, which then reports a failure of those calls too. Afterwards the world
+ * must not be stepped or dumped. A second call does nothing. The caller still owns the block. */
+void octo_world_destroy(struct octo_world *world);
+
 /* octo_world_used returns the high-water mark of the world: the number of bytes in use, counted
  * from the start of the block. */
 size_t octo_world_used(const struct octo_world *world);
@@ -398,7 +403,8 @@ size_t octo_world_used(const struct octo_world *world);
 /* octo_world_save copies the world to `copy`, which must hold octo_world_used bytes. */
 void octo_world_save(const struct octo_world *world, void *copy);
 /* octo_world_restore restores a copy of `used` bytes. `world` must be the address from which the
- * copy was saved. The restored world continues exactly as the saved one would have. */
+ * copy was saved. The restored world continues exactly as the saved one would have, provided that
+ * the state machine keeps its whole state in its allocator. */
 void octo_world_restore(struct octo_world *world, const void *copy, size_t used);
 
 /* An excuse is a condition that the liveness oracle tolerates. Excuses are counted and reported.

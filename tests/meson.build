@@ -187,6 +187,14 @@ test('own-machine', python, args: [runner, files('cli/test_own_machine.py'), own
   shim_sources.length() > 0 ? lease_example : 'none', octo_sim], suite: ['cli', 'unsanitized'], timeout: 300,
   env: test_env, priority: 1)
 
+if shim_sources.length() > 0
+  heap_machine = executable('octo-heap-machine', 'cli/heap_machine.c', dependencies: [shim, sim], kwargs: plain,
+    c_args: strict)
+  sql_machine = executable('octo-sql-machine', 'cli/sql_machine.c', dependencies: farm, kwargs: plain, c_args: strict)
+  test('heaps', python, args: [runner, files('cli/test_heaps.py'), heap_machine, sql_machine],
+    suite: ['cli', 'unsanitized'], timeout: 600, env: test_env)
+endif
+
 # Programs and files of earlier releases. The programs are frozen, so their warnings could not be fixed.
 if shim_sources.length() > 0
   released = [executable('released-1b6dbea-counter', 'released/1b6dbea/counter.c', dependencies: sim, c_args: '-w',
@@ -300,7 +308,7 @@ endif
 as_built = get_option('b_sanitize') == 'none' ? [] : ['-fsanitize=' + get_option('b_sanitize')]
 test('installed', python, args: [runner, files('cli/test_installed.py'), meson.project_build_root(), get_option('prefix'),
   find_program('meson').full_path(), files('lease.c'), cc.cmd_array(), as_built], suite: ['cli', 'unsanitized'],
-  depends: sdk_archives, env: test_env, timeout: 900, is_parallel: false)
+  depends: [sdk_archives, sdk_libraries], env: test_env, timeout: 900, is_parallel: false)
 wal_directory = executable('octo-wal-directory', 'cli/wal_directory.c', wal_host, kwargs: plain,
   dependencies: [kernel, dependency('liblz4')], c_args: ['-D_GNU_SOURCE'])
 test('octo-wal', python, args: [runner, files('cli/test_octo_wal.py'), octo_wal, wal_directory,
@@ -339,6 +347,8 @@ test('kernel-purity', python, args: [files('../tools/lint/kernel_purity.py'), ke
 # The one exception: octo_transport_init has always initialized libsodium for its callers. No result depends on that.
 test('server-purity', python, args: [files('../tools/lint/kernel_purity.py'), server_lib, '--server', kernel_lib,
   '--allow', 'sodium_init'], suite: 'lint', depends: [server_lib, kernel_lib])
+test('binary-interface', python, args: [files('../tools/sdk/interface.py'), 'check', public_header_files],
+  suite: ['lint', 'sources'])
 test('lints', python, args: [runner, files('cli/test_lint.py')], suite: ['lint', 'sources'], is_parallel: false)
 test('headers', python, args: [files('../tools/lint/headers.py'), meson.project_source_root(),
   cc.cmd_array()], suite: ['lint', 'sources'], timeout: 120, is_parallel: false)

@@ -1,29 +1,20 @@
 /* The arena and the recycling allocator.
  *
- * Under AddressSanitizer everything that is not handed out is poisoned. Whoever copies or clears a
- * block as a whole (world_save) unpoisons it first; what an arena or allocator hands out is always
- * unpoisoned again, so that a reused block begins clean. */
+ * Under a memory checker, every byte of an allocator that is not handed out is poisoned. Whoever
+ * copies or clears a block as a whole (world_save) unpoisons it first. What an arena or allocator
+ * hands out is always unpoisoned again, so that a reused block begins clean.
+ *
+ * A sparse allocator keeps the same accounts as a dense one, but a block of n bytes at offset x has
+ * the 4n bytes at 4x. It alternates between two places in them, each with a gap behind it:
+ *
+ *     4x               4x + n + 16
+ *     | first place |  | second place |            |
+ *
+ * An overflow therefore never reaches a neighbour, and a pointer to a freed block stays invalid
+ * when that block is allocated the next time. */
 #include "kernel/memory.h"
 
-#if defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define MEMORY_POISONS 1
-#endif
-#endif
-#if defined(__SANITIZE_ADDRESS__)
-#define MEMORY_POISONS 1
-#endif
-
-#if defined(MEMORY_POISONS)
-/* From <sanitizer/asan_interface.h>; the kernel includes freestanding headers only. */
-void __asan_poison_memory_region(const volatile void *at, size_t size);
-void __asan_unpoison_memory_region(const volatile void *at, size_t size);
-#define POISON(at, size)   __asan_poison_memory_region((at), (size))
-#define UNPOISON(at, size) __asan_unpoison_memory_region((at), (size))
-#else
-#define POISON(at, size)   ((void)(at), (void)(size))
-#define UNPOISON(at, size) ((void)(at), (void)(size))
-#endif
+#include "kernel/base/poison.h"
 
 #define ARENA_ALIGNMENT 64u
 
@@ -32,8 +23,24 @@ void __asan_unpoison_memory_region(const volatile void *at, size_t size);
 /* The first block begins on a cache line, as the region of a node does. */
 #define ALLOCATOR_BYTES 128u
 
+#define LAST_CLASS (OCTO_ALLOCATOR_CLASSES - 1)
+
 _Static_assert(sizeof(struct octo_allocator) <= ALLOCATOR_BYTES, "the header fits");
 _Static_assert(ALLOCATOR_BYTES % BLOCK_BYTES_MIN == 0, "blocks stay aligned");
+
+_Static_assert(OCTO_SPARSE_BYTES_MAX < BLOCK_BYTES_MIN << LAST_CLASS, "the last list is unused");
+
+bool octo_memory_checked(void)
+{
+    const uint8_t byte = 0;
+
+    return __asan_poison_memory_region != NULL || memcheck(MEMCHECK_DEFINED, &byte, 1) != 0;
+}
+
+void octo_memory_unpoison(const void *at, size_t size)
+{
+    unpoison(at, size, MEMCHECK_DEFINED);
+}
 
 void octo_arena_init(struct octo_arena *arena, void *base, size_t size)
 {
@@ -56,7 +63,7 @@ void *octo_arena_alloc(struct octo_arena *arena, size_t size)
         return NULL;
     uint8_t *block = arena->base + arena->used;
     arena->used += rounded;
-    UNPOISON(block, rounded);
+    octo_memory_unpoison(block, rounded);
     return block;
 }
 
@@ -67,19 +74,37 @@ struct octo_allocator *octo_allocator_init(void *region, uint32_t size)
     octo_assert(size >= sizeof(struct octo_allocator));
     octo_assert(size < REGION_MAX);
     struct octo_allocator *allocator = region;
-    UNPOISON(region, sizeof *allocator);
+    octo_memory_unpoison(region, sizeof *allocator);
     memset(allocator, 0, sizeof *allocator);
     allocator->size = size;
     allocator->used = (uint32_t)octo_min_u64(ALLOCATOR_BYTES, size);
-    POISON((uint8_t *)region + allocator->used, size - allocator->used);
+    poison((uint8_t *)region + allocator->used, size - allocator->used);
     return allocator;
+}
+
+struct octo_allocator *octo_allocator_init_sparse(void *region, uint32_t size)
+{
+    octo_assert(size <= OCTO_SPARSE_BYTES_MAX);
+    struct octo_allocator *allocator = octo_allocator_init(region, size);
+    allocator->free_list[LAST_CLASS] = OCTO_SPARSE_MARK;
+    poison((uint8_t *)region + size, (size_t)(OCTO_SPARSE_FACTOR - 1) * size);
+    return allocator;
+}
+
+/* Returns how many bytes of the region stand for one byte of the allocator's size. */
+static size_t spread_of(const struct octo_allocator *allocator)
+{
+    return allocator->free_list[LAST_CLASS] == OCTO_SPARSE_MARK ? OCTO_SPARSE_FACTOR : 1;
 }
 
 void octo_allocator_grow(struct octo_allocator *allocator, uint32_t size)
 {
+    const size_t spread = spread_of(allocator);
+
     octo_assert(size >= allocator->size);
     octo_assert(size < REGION_MAX);
-    POISON((uint8_t *)allocator + allocator->size, size - allocator->size);
+    octo_assert(spread == 1 || size <= OCTO_SPARSE_BYTES_MAX);
+    poison((uint8_t *)allocator + spread * allocator->size, spread * (size - allocator->size));
     allocator->size = size;
 }
 
@@ -92,6 +117,14 @@ static uint32_t class_of(uint32_t size)
     return class;
 }
 
+/* A free block holds the offset of the next one, and is poisoned except while that is accessed. */
+static void link_copy(void *to, const void *from, const void *block)
+{
+    octo_memory_unpoison(block, sizeof(uint32_t));
+    memcpy(to, from, sizeof(uint32_t));
+    poison(block, BLOCK_BYTES_MIN);
+}
+
 void *octo_alloc(struct octo_allocator *allocator, uint32_t size)
 {
     octo_assert(size > 0);
@@ -101,20 +134,30 @@ void *octo_alloc(struct octo_allocator *allocator, uint32_t size)
         return NULL;
     const uint32_t block_bytes = BLOCK_BYTES_MIN << class;
     uint8_t *const base = (uint8_t *)allocator;
-    uint32_t offset = allocator->free_list[class];
+    size_t offset = allocator->free_list[class];
+    if (offset == OCTO_SPARSE_MARK)
+        return NULL;
     if (offset != 0) {
-        UNPOISON(base + offset, block_bytes);
-        memcpy(&allocator->free_list[class], base + offset, sizeof(uint32_t));
+        link_copy(&allocator->free_list[class], base + offset, base + offset);
     } else {
         if (block_bytes > allocator->size - allocator->used)
             return NULL;
-        offset = allocator->used;
+        offset = octo_allocator_span(allocator);
         allocator->used += block_bytes;
-        UNPOISON(base + offset, block_bytes);
     }
     allocator->in_use += block_bytes;
-    octo_assert(offset + block_bytes <= allocator->used);
+    octo_assert(offset + block_bytes <= octo_allocator_span(allocator));
+    unpoison(base + offset, size, MEMCHECK_UNDEFINED);
     return base + offset;
+}
+
+/* In a sparse allocator, only the first place of a block is a multiple of 64. */
+static uint32_t other_place(uint32_t offset, uint32_t block_bytes)
+{
+    const uint32_t distance = block_bytes + BLOCK_BYTES_MIN;
+
+    return offset % (OCTO_SPARSE_FACTOR * BLOCK_BYTES_MIN) == 0 ? offset + distance
+                                                                : offset - distance;
 }
 
 void octo_free(struct octo_allocator *allocator, void *block, uint32_t size)
@@ -127,12 +170,17 @@ void octo_free(struct octo_allocator *allocator, void *block, uint32_t size)
     octo_assert((uintptr_t)block > (uintptr_t)allocator);
     const uintptr_t distance = (uintptr_t)block - (uintptr_t)allocator;
     octo_assert(distance % BLOCK_BYTES_MIN == 0);
-    octo_assert(distance < allocator->used);
-    octo_assert(block_bytes <= allocator->used - distance);
+    octo_assert(distance < octo_allocator_span(allocator));
+    octo_assert(block_bytes <= octo_allocator_span(allocator) - distance);
     octo_assert(block_bytes <= allocator->in_use);
-    const uint32_t offset = (uint32_t)distance;
-    memcpy(block, &allocator->free_list[class], sizeof(uint32_t));
+    const bool block_is_not_freed_twice = !poisoned(block);
+    octo_assert(block_is_not_freed_twice);
+    poison(block, block_bytes);
+    const uint32_t offset = spread_of(allocator) == 1
+                                ? (uint32_t)distance
+                                : other_place((uint32_t)distance, block_bytes);
+    uint8_t *const place = (uint8_t *)allocator + offset;
+    link_copy(place, &allocator->free_list[class], place);
     allocator->free_list[class] = offset;
     allocator->in_use -= block_bytes;
-    POISON(block, block_bytes);
 }

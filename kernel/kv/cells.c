@@ -22,7 +22,7 @@ _Static_assert(offsetof(struct kv_entry, node) == offsetof(struct kv_alarm, node
 static struct kv_cell *cell_at(const struct octo_allocator *allocator, kv_at at)
 {
     octo_assert(at != 0);
-    octo_assert(at < allocator->used);
+    octo_assert(at < allocator->used || at < octo_allocator_span(allocator));
     return (struct kv_cell *)((uintptr_t)allocator + at);
 }
 

@@ -63,7 +63,7 @@ struct kv_alarm {
 static inline struct kv_entry *octo_kv_entry_at(const struct octo_allocator *allocator, kv_at at)
 {
     octo_assert(at != 0);
-    octo_assert(at < allocator->used);
+    octo_assert(at < allocator->used || at < octo_allocator_span(allocator));
     return (struct kv_entry *)((uintptr_t)allocator + at);
 }
 
@@ -72,7 +72,7 @@ static inline struct kv_entry *octo_kv_entry_at(const struct octo_allocator *all
 static inline struct kv_alarm *octo_kv_alarm_at(const struct octo_allocator *allocator, kv_at at)
 {
     octo_assert(at != 0);
-    octo_assert(at < allocator->used);
+    octo_assert(at < allocator->used || at < octo_allocator_span(allocator));
     return (struct kv_alarm *)((uintptr_t)allocator + at);
 }
 

@@ -103,6 +103,11 @@ enum octo_err octo_node_init(void *block, size_t size, const struct octo_config 
     return OCTO_ERR_OK;
 }
 
+void octo_node_destroy(struct octo_node *node, const struct octo_machine *machine)
+{
+    octo_snapshots_state_destroy(node->snapshots, machine);
+}
+
 /* The step's last words: what is due on the disk, and when to come back. */
 static void node_disk(struct octo_node *node, struct octo_step *step)
 {

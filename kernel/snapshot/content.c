@@ -157,6 +157,16 @@ bool octo_snapshot_stream_read(struct octo_snapshots *snapshots, const struct oc
 
 /* ---- In ------------------------------------------------------------------------------------ */
 
+void octo_snapshots_state_destroy(struct octo_snapshots *snapshots,
+                                  const struct octo_machine *machine)
+{
+    const bool exists = snapshots->state_exists;
+
+    snapshots->state_exists = false;
+    if (exists && machine->destroy != NULL)
+        machine->destroy(snapshots->content.machine);
+}
+
 /* Everything empty, under these limits. */
 static enum octo_err state_clear(struct octo_snapshots *snapshots, const struct octo_step *step,
                                  const struct octo_limits *limits)
@@ -172,13 +182,16 @@ static enum octo_err state_clear(struct octo_snapshots *snapshots, const struct 
     octo_members_first(content->members, snapshots->config->node_count);
     *content->newer = false;
     octo_sessions_clear(content->sessions, limits);
+    octo_snapshots_state_destroy(snapshots, step->effects->machine);
     content->machine->allocator =
         octo_allocator_init(content->machine_memory, limits->machine_memory_bytes);
     content->machine->time = 0;
     content->machine->due = 0;
     content->machine->version = octo_machine_oldest(step->effects->machine);
     *content->version = (struct octo_version_state){.recorded = false};
-    return step->effects->machine->init(content->machine);
+    const enum octo_err made = step->effects->machine->init(content->machine);
+    snapshots->state_exists = made == OCTO_ERR_OK;
+    return made;
 }
 
 enum octo_err octo_snapshot_state_clear(struct octo_snapshots *snapshots,

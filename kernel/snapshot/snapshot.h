@@ -192,4 +192,8 @@ const struct octo_snapshot_chunk *octo_snapshots_chunk(const struct octo_snapsho
  * him begin anew. */
 bool octo_snapshots_sending(const struct octo_snapshots *snapshots, octo_time_ns now);
 
+/* octo_snapshots_state_destroy ends the state machine's state, if there is one. */
+void octo_snapshots_state_destroy(struct octo_snapshots *snapshots,
+                                  const struct octo_machine *machine);
+
 #endif

@@ -126,6 +126,7 @@ struct octo_snapshots {
     struct octo_hash_stream hash; /* of the raw bytes written or read */
     const struct octo_config *config;
     struct octo_snapshot_content content;
+    bool state_exists; /* init has succeeded, and destroy has not been called */
     enum octo_snapshots_stage stage;
     enum octo_err reason;
     enum octo_snapshot_news news;

@@ -59,6 +59,8 @@ void octo_runner_close(struct octo_runner *runner)
     const struct octo_effects *effects = &runner->effects;
 
     runner->storage->calls->disk_close(runner->storage->context); /* Writes refer to the block. */
+    if (runner->node != NULL)
+        octo_node_destroy(runner->node, effects->machine);
     octo_release_block(heap, runner->block, octo_node_bytes(&runner->config));
     octo_release_block(heap, effects->bytes, effects->bytes_capacity);
     octo_deallocate(heap, effects->items, effects->capacity * sizeof *effects->items);
@@ -94,9 +96,11 @@ void octo_runner_boot(struct octo_runner *runner, bool format)
     struct octo_event event = {
         .kind = OCTO_EVENT_BOOT,
         .boot = {.seed = storage->calls->random(storage->context), .format = format}};
+
+    if (runner->node != NULL)
+        octo_node_destroy(runner->node, runner->effects.machine);
     const enum octo_err err = octo_node_init(runner->block, octo_node_bytes(&runner->config),
                                              &runner->config, &runner->node);
-
     octo_assert(err == OCTO_ERR_OK);
     octo_assert(runner->disk_busy == 0);
     runner->halted = OCTO_ERR_OK;

@@ -8,8 +8,10 @@ void server_kernel_release(struct octo_server *server)
     const struct octo_heap *heap = &server->setup.allocator;
     struct server_kernel *kernel = &server->kernel;
 
-    if (kernel->node != NULL)
+    if (kernel->node != NULL) {
         octo_meter_ended(&server->meter, octo_node_marks(kernel->node));
+        octo_node_destroy(kernel->node, server->machine);
+    }
     octo_release_block(heap, kernel->block, kernel->block_bytes);
     octo_release_block(heap, kernel->effects.bytes, kernel->effects.bytes_capacity);
     octo_deallocate(heap, kernel->effects.items,

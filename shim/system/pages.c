@@ -1,23 +1,9 @@
 #include "shim/system/pages.h"
 
+#include "kernel/kernel.h"
+
 #include <stdlib.h>
 #include <sys/mman.h>
-
-/* What is free in a block is poisoned under AddressSanitizer (kernel/memory.h), and the
- * next mapping there may be a thread's stack. */
-#if defined(__SANITIZE_ADDRESS__)
-#define SANITIZED 1
-#elif defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define SANITIZED 1
-#endif
-#endif
-#ifdef SANITIZED
-void __asan_unpoison_memory_region(const volatile void *at, size_t size);
-#define UNPOISON(at, size) __asan_unpoison_memory_region((at), (size))
-#else
-#define UNPOISON(at, size) ((void)0)
-#endif
 
 void *octo_pages_take(size_t size, bool dense)
 {
@@ -35,7 +21,7 @@ void octo_pages_free(void *block, size_t size)
 {
     if (block == NULL)
         return;
-    UNPOISON(block, size);
+    octo_memory_unpoison(block, size); /* The next mapping here may be a stack. */
     munmap(block, size);
 }
 

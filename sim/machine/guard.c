@@ -5,8 +5,11 @@
 #include "sim/machine/guard.h"
 #include "sim/machine/due.h"
 #include "sim/machine/previous.h"
+#include "sim/machine/growth.h"
+#include "sim/machine/states.h"
 #include "sim/machine/user_checks.h"
 #include "sim/octo/replicas.h"
+#include "sim/workload/malformed.h"
 #include "sim/world/trap.h"
 
 #include <inttypes.h>
@@ -39,6 +42,7 @@ struct stream {
     uint64_t hash, bytes;
     uint64_t digest;  /* out: of the state that it is of */
     octo_time_ns due; /* likewise */
+    struct growth_sample memory;
 };
 
 struct guard {
@@ -48,14 +52,13 @@ struct guard {
     uint32_t versions[NODES]; /* The digests were computed in these versions. */
     bool known[NODES];
     struct stream out[NODES], in[NODES];
-    struct {
-        uint64_t hash, digest;
-        octo_time_ns due;
-    } saved[SAVED];
+    struct stream saved[SAVED];
     uint32_t saved_count;
     uint64_t hash;
     struct own own;
     struct due_notes due;
+    struct growth growth;
+    struct states states;
     bool diverged; /* the failure is a wrong state or result */
     struct outcome outcomes[OUTCOMES];
     struct {
@@ -180,6 +183,11 @@ static inline void leave(void)
     trap_call_end();
 }
 
+void guard_returns(void)
+{
+    leave();
+}
+
 void guard_rpc_begin(const char *name)
 {
     call_begin(name);
@@ -219,6 +227,7 @@ static uint64_t digest_of_node(struct guard *guard, const struct octo_machine_co
 
 static enum octo_err guarded_init(struct octo_machine_context *context)
 {
+    states_begin(place.world, place.world->guard->machine, context);
     struct guard *guard = enter("init", NULL, 0);
     const enum octo_err err = guard->machine->init(context);
 
@@ -228,6 +237,7 @@ static enum octo_err guarded_init(struct octo_machine_context *context)
              context->allocator->size);
     if (err != OCTO_ERR_OK)
         fail("init fails: %s", octo_err_text(err));
+    states_returned(&guard->states, context);
     leave();
     guard->known[place.node] = false;
     due_reset(&guard->due, place.node);
@@ -353,12 +363,16 @@ static void guarded_apply(struct octo_machine_context *context, const uint8_t *c
     (void)enter("apply", command, size);
     if (place.node != 0)
         own_before(&guard->own, context);
+    states_call(&guard->states, context);
     guard->machine->apply(context, command, size, result);
+    states_returned(&guard->states, context);
     result_judge("apply", result);
     if (place.node != 0) {
         guard->known[place.node] = false;
         const uint64_t after = digest_of_node(guard, context);
         (void)enter("apply", command, size);
+        if (after != before)
+            malformed_took_effect(place.world, command, size);
         struct outcome outcome = {
             .entry = 2 * entry_index() + (command != NULL),
             .before = before ^ octo_mix(context->time),
@@ -410,6 +424,11 @@ static void stream_add(struct stream *stream, const uint8_t *bytes, uint32_t siz
     stream->bytes += size;
 }
 
+static struct growth_sample memory_of(const struct octo_machine_context *context)
+{
+    return (struct growth_sample){place.world->events, place.node, context->allocator->in_use};
+}
+
 static bool guarded_snapshot(const struct octo_machine_context *context, uint64_t *cursor,
                              struct octo_buffer *out)
 {
@@ -432,10 +451,9 @@ static bool guarded_snapshot(const struct octo_machine_context *context, uint64_
     leave();
     stream_add(stream, out->bytes, out->size);
     if (done) {
-        guard->saved[guard->saved_count % SAVED].hash = stream->hash ^ context->version;
-        guard->saved[guard->saved_count % SAVED].digest = stream->digest;
-        guard->saved[guard->saved_count % SAVED].due = stream->due;
-        guard->saved_count++;
+        stream->hash ^= context->version;
+        stream->memory = memory_of(context);
+        guard->saved[guard->saved_count++ % SAVED] = *stream;
     }
     return done;
 }
@@ -450,6 +468,7 @@ static void restored_judge(struct guard *guard, const struct octo_machine_contex
             continue;
         const uint64_t digest = digest_of_node(guard, context);
         if (digest == guard->saved[i].digest) {
+            growth_note(&guard->growth, guard->saved[i].memory, memory_of(context));
             due_restored(&guard->due, place.node, place.world->events, guard->saved[i].due,
                          context);
             return;
@@ -466,8 +485,10 @@ static enum octo_err guarded_restore(struct octo_machine_context *context, const
 {
     struct guard *guard = enter("restore", NULL, 0);
     struct stream *stream = &guard->in[place.node];
-    const enum octo_err err = guard->machine->restore(context, bytes, size, last);
 
+    states_call(&guard->states, context);
+    const enum octo_err err = guard->machine->restore(context, bytes, size, last);
+    states_returned(&guard->states, context);
     if (err != OCTO_ERR_OK && replicas_of(place.world)->rollout.on)
         fail("the code of version %u refuses a snapshot that was written as version %u: restore "
              "says '%s' on n%u to the %u bytes after the first %" PRIu64,
@@ -547,9 +568,20 @@ bool guard_create(struct octo_world *world)
         .sample = guarded_sample,
         .reads = machine->reads != NULL ? guarded_reads : NULL,
         .usage = machine->usage,
+        .destroy = states_destroy,
     };
     world->guard = guard;
-    return own_create(world, machine, &guard->own);
+    return states_create(world, &guard->states) && own_create(world, machine, &guard->own);
+}
+
+struct states *guard_states(const struct octo_world *world)
+{
+    return &world->guard->states;
+}
+
+struct own *guard_own(const struct octo_world *world)
+{
+    return &world->guard->own;
 }
 
 void guard_code(const struct octo_machine *machine)
@@ -581,6 +613,8 @@ void guard_verdict(const struct octo_world *world, struct octo_verdict *verdict)
         return;
     due_explain(&world->guard->due, world->guard->diverged, verdict);
     previous_explain(world, verdict);
+    if (world->over)
+        growth_judge(&world->guard->growth, world->events, verdict);
 }
 
 void guard_marks(const struct octo_world *world, uint64_t marks[OCTO_OWN_MARKS_MAX])

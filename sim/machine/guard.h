@@ -40,8 +40,14 @@ void guard_ask(struct octo_world *world, const struct octo_client *client, uint6
 void guard_enter(struct octo_world *world);
 void guard_node(octo_node_id id);
 
-/* guard_calls: what is called now, for the command that the machine is at: a part of its tests. */
+/* guard_calls: what is called now, for the command that the machine is at: a part of its tests.
+ * guard_returns: no call is running any more. */
 void guard_calls(const char *name);
+void guard_returns(void);
+
+/* These return parts of the guard, which the world must have. */
+struct states *guard_states(const struct octo_world *world);
+struct own *guard_own(const struct octo_world *world);
 
 /* guard_rpc_begin and guard_rpc_end surround a callback of sim/rpc_tests.h, so that a crash in it
  * gets a verdict. A failed octo_assert in it still breaks the property `assert`. */

@@ -3,6 +3,7 @@
 #include "sim/machine/guard.h"
 #include "sim/machine/user_checks.h"
 #include "sim/octo/replicas.h"
+#include "sim/workload/malformed.h"
 
 #include <stdio.h>
 
@@ -46,6 +47,20 @@ bool models_create(struct octo_world *world, const struct octo_machine_tests *te
     memset(models->first, 0, BUCKETS * sizeof *models->first);
     models->memory = octo_allocator_init(memory, bytes);
     return true;
+}
+
+void models_destroy(struct models *models)
+{
+    if (models->machine == NULL || models->machine->destroy == NULL)
+        return;
+    for (uint32_t i = 0; i < BUCKETS; i++) {
+        while (models->first[i] != NULL) {
+            struct model *model = models->first[i];
+            models->first[i] = model->next;
+            guard_calls("destroy of " CALL);
+            models->machine->destroy(&model->context);
+        }
+    }
 }
 
 /* ---- Parts ------------------------------------------------------------------------------------
@@ -180,7 +195,7 @@ bool models_read(struct models *models, const struct octo_read_state *state, uin
                  const struct octo_buffer *command, const struct octo_buffer *result,
                  char why[OCTO_WHY_BYTES])
 {
-    if (models->machine == NULL)
+    if (models->machine == NULL || malformed_sent(guard_place()->world))
         return true;
     struct model *model = model_of(models, command->bytes, command->size);
     if (model == NULL)

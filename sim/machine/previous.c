@@ -1,6 +1,7 @@
 #include "sim/machine/previous.h"
 
 #include "sim/machine/guard.h"
+#include "sim/machine/states.h"
 #include "sim/octo/replicas.h"
 
 #include <stdio.h>
@@ -95,6 +96,7 @@ struct octo_machine previous_guarded(void)
     machine.snapshot = previous_snapshot;
     machine.restore = previous_restore;
     machine.digest = previous_digest;
+    machine.destroy = states_destroy;
     return machine;
 }
 

@@ -2,7 +2,7 @@
  * so it cannot tell two bugs apart. The symptom adds what is stable for one bug and likely to
  * differ for another: the kind of the command, and how the result differs from that of the model.
  */
-#include "sim/workload/clients.h"
+#include "sim/workload/malformed.h"
 #include "sim/world/trap.h"
 
 #include <ctype.h>
@@ -40,6 +40,9 @@ static uint64_t command_kind(const struct octo_world *world, bool *has_text)
     const char *end = text;
     uint64_t hash = 0;
 
+    *has_text = false;
+    if (malformed_hidden(world, world->culprit.bytes, world->culprit.size))
+        return UINT64_MAX;
     if (!trap_text_reached(world)) /* else `text` would crash again */
         end += plan_command_text(NULL, world->machine, world->culprit, text);
     *has_text = end > at;

@@ -1,6 +1,7 @@
 #include "sim/machine/user_checks.h"
 
 #include "sim/machine/guard.h"
+#include "sim/workload/malformed.h"
 #include "sim/world/trap.h"
 
 #include <stdio.h>
@@ -81,13 +82,15 @@ struct own_text own_say(const struct octo_machine_tests *tests, const uint8_t *c
         (void)snprintf(own.text, sizeof own.text, "what fell due");
         return own;
     }
-    if (tests != NULL && tests->text != NULL &&
+    const bool hidden = malformed_hidden(guard_place()->world, command, size);
+    if (!hidden && tests != NULL && tests->text != NULL &&
         trap_text(guard_place()->world, tests, &asked, &answer, &out)) {
         octo_assert(out.size <= out.capacity);
         own.text[out.size] = '\0';
         return *own_line(&own);
     }
-    const size_t words = hex_add(own.text, sizeof own.text, command, size);
+    size_t words = (size_t)snprintf(own.text, sizeof own.text, "%s", hidden ? "malformed " : "");
+    words += hex_add(own.text + words, sizeof own.text - words, command, size);
     if (result != NULL) {
         memcpy(own.text + words, " -> ", 5);
         (void)hex_add(own.text + words + 4, sizeof own.text - words - 4, result, result_size);
@@ -128,7 +131,7 @@ bool own_judge(struct own *own, uint64_t entry, struct octo_applied *applied,
 {
     const struct octo_machine_tests *tests = own->tests;
 
-    if (tests == NULL)
+    if (tests == NULL || malformed_sent(guard_place()->world))
         return true;
     if (own->foreign)
         return models_apply(&own->models, entry, applied, why);

@@ -5,21 +5,6 @@
 #include <sys/mman.h>
 #include <time.h>
 
-#if defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define BLOCK_POISONS 1
-#endif
-#endif
-#if defined(__SANITIZE_ADDRESS__)
-#define BLOCK_POISONS 1
-#endif
-#if defined(BLOCK_POISONS)
-#include <sanitizer/asan_interface.h>
-#define UNPOISON(at, size) ASAN_UNPOISON_MEMORY_REGION((at), (size))
-#else
-#define UNPOISON(at, size) ((void)(at), (void)(size))
-#endif
-
 #define DECOY_BYTES ((size_t)7 << 20)
 #define STACK_BYTES 65536u
 
@@ -54,7 +39,7 @@ void sim_block_unmap(struct sim_block *block)
 {
     if (block->base == NULL)
         return;
-    UNPOISON(block->base, block->size);
+    octo_memory_unpoison(block->base, block->size);
     (void)munmap(block->base, block->size);
     block->base = NULL;
 }
@@ -63,7 +48,7 @@ void sim_block_fill(const struct sim_block *block, uint8_t pattern, size_t bytes
 {
     if (bytes > block->size)
         bytes = block->size;
-    UNPOISON(block->base, bytes);
+    octo_memory_unpoison(block->base, bytes);
     memset(block->base, pattern, bytes);
 }
 

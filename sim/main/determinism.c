@@ -2,6 +2,7 @@
 
 #include "sim/machine/guard.h"
 #include "sim/main/crash.h"
+#include "sim/main/process.h"
 #include "sim/plan.h"
 #include "sim/world/trap.h"
 
@@ -73,12 +74,16 @@ static bool runner_step(struct runner *runner)
         sim_stack_fill(runner->pattern);
     runner->steps++;
     runner->capture.size = 0;
-    return octo_world_step(runner->world);
+    if (octo_world_step(runner->world))
+        return true;
+    octo_world_destroy(runner->world);
+    return false;
 }
 
 static void runner_end(struct runner *runner)
 {
     octo_world_watch(runner->world, NULL);
+    octo_world_destroy(runner->world);
 }
 
 /* ---- What is compared -------------------------------------------------------------------------
@@ -264,7 +269,7 @@ static bool witness_start(const struct sim_program *program, struct witness *wit
         (void)snprintf(text, sizeof text, "%d %" PRIu64 " %" PRIxPTR, ends[1], options->seed,
                        (uintptr_t)block->base);
         (void)setenv(WITNESS_VARIABLE, text, 1);
-        (void)execv("/proc/self/exe", program->argv);
+        sim_exec_again(program->argv);
         /* Without /proc the child goes on as it is: still another process at another address. */
         FILE *pipe = fdopen(ends[1], "wb");
         _exit(pipe == NULL ? SIM_EXIT_HARNESS
@@ -344,7 +349,8 @@ static bool first_and_second(const struct sim_program *program,
             sim_complain(program, "the second process ended without its result");
             good = false;
         } else if (!results_equal(&outcome->result, &result) ||
-                   outcome->result.used_bytes != result.used_bytes) {
+                   /* valgrind may not follow into the second process: sim/machine/states.h */
+                   (outcome->result.used_bytes != result.used_bytes && !octo_memory_checked())) {
             results_differ(difference, "second process", &outcome->result, &result);
         }
     }
@@ -384,14 +390,20 @@ static bool first_lines(const struct sim_program *program, const struct octo_sim
 
 static bool third(const struct sim_program *program, const struct octo_sim_options *options,
                   const struct sim_block *block, const struct history *history,
-                  const struct sim_outcome *outcome, struct sim_difference *difference)
+                  struct sim_outcome *outcome, struct sim_difference *difference)
 {
+    const size_t heap_before = sim_heap_used();
     const size_t middle = history->count / 2, beyond = middle + (history->count - middle) / 2;
     struct moment moment = {0};
     if (!runner_begin(program, &here, block, options, PATTERN_THIRD))
         return false;
     bool equal = compare_steps(history, 0, middle, &moment);
-    if (equal) {
+    /* The simulator itself takes nothing from the heap during a run. */
+    outcome->outside = here.world->guard != NULL &&
+                       (program->machine->destroy != NULL || sim_heap_used() != heap_before);
+    if (equal && outcome->outside) {
+        equal = compare_steps(history, middle, history->count, &moment);
+    } else if (equal) {
         const size_t used = octo_world_used(here.world);
         void *copy = malloc(used);
         if (copy == NULL) {
@@ -409,15 +421,15 @@ static bool third(const struct sim_program *program, const struct octo_sim_optio
         free(copy);
     }
     bool good = true;
+    const char *const where = outcome->outside ? "third run" : "run saved and restored midway";
     if (!equal) {
-        difference_set(difference, "run saved and restored midway",
-                       &history->moments[here.steps - 1], &moment);
+        difference_set(difference, where, &history->moments[here.steps - 1], &moment);
         good = first_lines(program, options, block, difference);
     } else {
         struct octo_sim_result result;
         octo_world_result(here.world, &result);
         if (!results_equal(&outcome->result, &result))
-            results_differ(difference, "run saved and restored midway", &outcome->result, &result);
+            results_differ(difference, where, &outcome->result, &result);
     }
     runner_end(&here);
     return good;
@@ -473,6 +485,7 @@ static bool fourth(const struct sim_program *program, struct octo_plan *recordin
     }
     if (good) {
         octo_world_run(world, UINT64_MAX);
+        octo_world_destroy(world);
         octo_world_result(world, &result);
         if (outcome->result.verdict.property == OCTO_PROPERTY_NON_VACUOUS)
             result.verdict = outcome->result.verdict; /* no matter in a plan: docs/plans.md */

@@ -4,7 +4,7 @@
  *   2  in another process (executed anew, so that code and stack lie elsewhere too), in a block at
  *      another address, over memory and stack filled with another pattern
  *   3  here, over a third pattern: saved midway, run on, the block scribbled over, restored, and
- *      run to the end
+ *      run to the end; if the machine has state outside the world, without saving and restoring
  *   4  here, as a replay of what was recorded, written as a text and read again
  *
  * The first three are compared after every event, the last one by its result and hash. */

@@ -23,6 +23,7 @@ bool sim_outcome_make(struct sim_outcome *outcome, const struct sim_block *block
     if (world == NULL)
         return false;
     octo_world_run(world, UINT64_MAX);
+    octo_world_destroy(world);
     sim_outcome_take(outcome, world, options, sim_clock_ns() - begin);
     return true;
 }

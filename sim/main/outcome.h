@@ -24,6 +24,7 @@ struct sim_outcome {
     uint64_t wall_ns;
     bool stopped;  /* by --until: the run would go on */
     bool compared; /* --check-determinism: all runs were equal */
+    bool outside;  /* --check-determinism: the machine has a heap of its own */
     /* Why a replay did not do what its plan says; empty: it did, or the run is no replay. */
     char stale[OCTO_PLAN_LINE_BYTES + OCTO_PLAN_ERROR_BYTES + 2];
     bool only_stale; /* --strict: the plan is stale, and nothing else is wrong */

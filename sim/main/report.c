@@ -148,6 +148,14 @@ void sim_report_run(const struct sim_program *program, const struct sim_outcome 
     if (outcome->compared)
         fprintf(program->out, "  %-*s runs are equal after every event, and so is the replay\n",
                 LABEL_COLUMNS, "determinism");
+    if (outcome->compared && outcome->outside)
+        fprintf(program->out,
+                "  %-*s the machine's state is outside the world (%s), so no world was restored "
+                "from a copy\n",
+                LABEL_COLUMNS, "",
+                program->machine->destroy != NULL
+                    ? "it has a destroy"
+                    : "it uses the heap, and has no destroy to free it");
     fprintf(program->out, "  %-*s %016llx\n", LABEL_COLUMNS, "trace hash",
             (unsigned long long)result->hash);
 }

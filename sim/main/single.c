@@ -125,6 +125,8 @@ static enum sim_exit run(const struct sim_program *program, const struct sim_blo
     }
     sim_watching_begin(watching, world, plan);
     octo_world_run(world, arguments->until);
+    if (arguments->dump == 0)
+        octo_world_destroy(world);
     const uint64_t wall_ns = sim_clock_ns() - begin;
     octo_world_watch(world, NULL);
     octo_plan_record(NULL);
@@ -154,6 +156,7 @@ static enum sim_exit run(const struct sim_program *program, const struct sim_blo
         plan_report(program, world, plan, &outcome);
     if (arguments->dump != 0)
         dump(program, world);
+    octo_world_destroy(world);
     if (!is_expected(plan, &outcome))
         sim_crash_raise(signal);
     return sim_outcome_exit(&outcome);

@@ -3,6 +3,7 @@
 
 #include "sim/machine/guard.h"
 #include "sim/machine/models.h"
+#include "sim/machine/states.h"
 #include "sim/workload/clients.h"
 
 #define CLUSTER_SALT 0x6f63746f2d73696dull /* "octo-sim" */
@@ -57,7 +58,7 @@ size_t replicas_bytes(const struct octo_sim_options *options)
     const size_t models = memory_given(options) ? MODELS_MAX * (size_t)config.machine_memory_bytes +
                                                       models_bytes(&config)
                                                 : 0;
-    return options->node_count * octo_node_bytes(&config) + models;
+    return options->node_count * octo_node_bytes(&config) + models + states_bytes(options, &config);
 }
 
 bool replicas_configure(struct octo_world *world)

@@ -110,6 +110,17 @@ static const char *word_at(const char *words, uint64_t index, size_t *length)
     return words;
 }
 
+static const char *const change_words[] = {[PLAN_CHANGE_TRUNCATE] = "truncate:",
+                                           [PLAN_CHANGE_SET] = "set:",
+                                           [PLAN_CHANGE_EXTEND] = "extend:"};
+
+static void change_put(struct plan_text *text, uint64_t change)
+{
+    plan_put(text, "%s%u", change_words[plan_change_kind(change)], plan_change_number(change));
+    if (plan_change_kind(change) == PLAN_CHANGE_SET)
+        plan_put(text, ":%02x", (unsigned)(change & 0xff));
+}
+
 static void value_put(struct plan_text *text, const uint8_t *data,
                       const struct octo_plan_line *line, enum plan_value name)
 {
@@ -146,6 +157,9 @@ static void value_put(struct plan_text *text, const uint8_t *data,
         break;
     case PLAN_TYPE_LINKS:
         links_put(text, line);
+        break;
+    case PLAN_TYPE_CHANGE:
+        change_put(text, value);
         break;
     case PLAN_TYPE_BYTES:
         bytes_put(text, plan_line_bytes(data, line, name));
@@ -277,6 +291,23 @@ static bool bytes_parse(const char *text, bool hex, struct octo_buffer *out)
     return text[quoted] == '\0';
 }
 
+/* Reads "truncate:3", "set:0:ff" or "extend:8". */
+static bool change_parse(const char *text, uint64_t most, uint64_t *change)
+{
+    for (enum plan_change kind = PLAN_CHANGE_TRUNCATE; kind <= PLAN_CHANGE_EXTEND; kind++) {
+        const size_t length = strlen(change_words[kind]);
+        char *end;
+        if (strncmp(text, change_words[kind], length) != 0 || !isdigit((unsigned char)text[length]))
+            continue;
+        const uint64_t number = strtoull(text + length, &end, 10);
+        const bool sets = kind == PLAN_CHANGE_SET;
+        const int byte = !sets ? 0 : *end == ':' ? hex_byte(end + 1) : -1;
+        *change = plan_change(kind, (uint32_t)number, (uint8_t)byte);
+        return byte >= 0 && end[sets ? 3 : 0] == '\0' && number <= most && (sets || number > 0);
+    }
+    return false;
+}
+
 static bool scalar_parse(const char *text, const struct plan_value_info *info, const char *words,
                          uint64_t *value)
 {
@@ -297,6 +328,8 @@ static bool scalar_parse(const char *text, const struct plan_value_info *info, c
         good = rest != NULL && *rest == '\0' && (set & 1) == 0 &&
                (info->type == PLAN_TYPE_NODES || strchr(text, '+') == NULL);
         *value = good && info->type == PLAN_TYPE_NODE ? (uint64_t)__builtin_ctz(set) : set;
+    } else if (info->type == PLAN_TYPE_CHANGE) {
+        good = change_parse(text, info->most, value);
     } else if (info->type == PLAN_TYPE_FLAG) {
         *value = strcmp(text, "yes") == 0 || strcmp(text, "true") == 0;
         good = *value != 0 || strcmp(text, "no") == 0 || strcmp(text, "false") == 0;
@@ -325,6 +358,7 @@ static bool value_refuse(const char *text, const struct plan_value_info *info, c
         [PLAN_TYPE_NODE] = "a node, n1 to n15",
         [PLAN_TYPE_NODES] = "nodes such as n1+n3",
         [PLAN_TYPE_LINKS] = "links such as n1+n2/n3 or n1>n2,n1>clients",
+        [PLAN_TYPE_CHANGE] = "truncate:SIZE, set:OFFSET:ff or extend:SIZE",
         [PLAN_TYPE_BYTES] = "pairs of hexadecimal digits or a string in double quotes",
         [PLAN_TYPE_TEXT] = "a string in double quotes",
     };

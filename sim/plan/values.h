@@ -24,10 +24,11 @@ enum plan_type {
     PLAN_TYPE_FLAG,
     PLAN_TYPE_WORD, /* an index into the words of the line's form */
     PLAN_TYPE_NODE,
-    PLAN_TYPE_NODES, /* bit n is node n */
-    PLAN_TYPE_LINKS, /* see plan_line_links */
-    PLAN_TYPE_BYTES, /* offset << 32 | size, in the data of the plan */
-    PLAN_TYPE_TEXT,  /* likewise */
+    PLAN_TYPE_NODES,  /* bit n is node n */
+    PLAN_TYPE_LINKS,  /* see plan_line_links */
+    PLAN_TYPE_CHANGE, /* see plan_change */
+    PLAN_TYPE_BYTES,  /* offset << 32 | size, in the data of the plan */
+    PLAN_TYPE_TEXT,   /* likewise */
 };
 
 /* Symbol, name in a plan, type, least, most. */
@@ -64,6 +65,7 @@ enum plan_type {
     V(READ, "read", FLAG, 0, 1)                                         \
     V(COMMAND, "command", TEXT, 0, PLAN_TEXT_BYTES - 1)                 \
     V(BYTES, "bytes", BYTES, 0, PLAN_COMMAND_BYTES)                     \
+    V(MALFORMED, "malformed", CHANGE, 0, PLAN_COMMAND_BYTES)            \
     V(RESULT, "result", BYTES, 0, PLAN_RESULT_BYTES)                    \
     V(REPEAT, "repeat", NUMBER, 1,                                      \
       PLAN_OPERATIONS_MAX) /* only in the text: the reader copies the line */
@@ -119,6 +121,28 @@ bool plan_line_set_bytes(struct octo_plan *plan, struct octo_plan_line *line, en
 static inline bool plan_line_has_command(const struct octo_plan_line *line)
 {
     return plan_line_has(line, VALUE_COMMAND) || plan_line_has(line, VALUE_BYTES);
+}
+
+/* A change makes a command malformed. It is never 0, and its lowest byte is `byte`. */
+enum plan_change {
+    PLAN_CHANGE_TRUNCATE = 1, /* keeps `number` bytes */
+    PLAN_CHANGE_SET = 2,      /* stores `byte` at the offset `number` */
+    PLAN_CHANGE_EXTEND = 3,   /* appends `number` bytes 0xff */
+};
+
+static inline uint64_t plan_change(enum plan_change kind, uint32_t number, uint8_t byte)
+{
+    return (uint64_t)kind << 40 | (uint64_t)number << 8 | byte;
+}
+
+static inline enum plan_change plan_change_kind(uint64_t change)
+{
+    return (enum plan_change)(change >> 40);
+}
+
+static inline uint32_t plan_change_number(uint64_t change)
+{
+    return (uint32_t)(change >> 8);
 }
 
 /* plan_timed_line begins the line of a fault that is injected at a given time. */

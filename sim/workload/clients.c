@@ -1,4 +1,5 @@
 /* This creates the clients, paces them and counts their operations. The engine makes them act. */
+#include "sim/workload/malformed.h"
 #include "sim/workload/user_commands.h"
 
 #define BURST_SPREAD_NS (OCTO_MS / 2)
@@ -22,7 +23,7 @@ bool clients_create(struct octo_world *world, uint32_t command_bytes, uint32_t r
     clients->command.capacity = command_bytes;
     clients->answer.capacity = result_bytes;
     world->clients = clients;
-    return script_create(world) && asking_create(world);
+    return script_create(world) && asking_create(world) && malformed_create(world);
 }
 
 uint32_t clients_force_from(const struct octo_world *world)

@@ -76,10 +76,11 @@ struct octo_clients {
     struct octo_buffer command; /* scratch: the command that a request carries */
     struct octo_buffer answer;  /* scratch: what a node answers to a read */
     struct client_command commands[CLIENT_COMMANDS]; /* by operation */
-    struct asking *asking; /* user_commands.c; NULL: the machine's sample makes commands */
-    bool reads_off;        /* Every command has to take the write path. */
-    bool generating;       /* the workload is making a command for a recording */
-    struct script *script; /* commands.c; NULL: the plan has no `op` lines */
+    struct asking *asking;       /* user_commands.c; NULL: the machine's sample makes commands */
+    bool reads_off;              /* Every command has to take the write path. */
+    bool generating;             /* the workload is making a command for a recording */
+    struct malformed *malformed; /* malformed.c; NULL: the machine is not a user's */
+    struct script *script;       /* commands.c; NULL: the plan has no `op` lines */
 };
 
 static inline struct octo_key client_key(const struct octo_world *world, uint32_t number,

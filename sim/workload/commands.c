@@ -4,6 +4,7 @@
 #include "sim/workload/user_commands.h"
 #include "sim/machine/guard.h"
 #include "sim/plan/table.h"
+#include "sim/workload/malformed.h"
 
 /* The progress of the `op` lines. Each client performs its own lines in order. */
 struct script {
@@ -17,8 +18,8 @@ struct script {
 
 /* ---- Generated commands ---------------------------------------------------------------------- */
 
-struct octo_buffer clients_command(const struct octo_world *world, uint32_t operation,
-                                   uint64_t random, uint64_t choice)
+static struct octo_buffer command_make(const struct octo_world *world, uint32_t operation,
+                                       uint64_t random, uint64_t choice)
 {
     struct octo_buffer command = world->clients->command;
     if (asking_kept(world, operation, &command))
@@ -42,6 +43,14 @@ struct octo_buffer clients_command(const struct octo_world *world, uint32_t oper
         memmove(kept->bytes, command.bytes, command.size);
     }
     return command;
+}
+
+struct octo_buffer clients_command(const struct octo_world *world, uint32_t operation,
+                                   uint64_t random, uint64_t choice)
+{
+    const struct octo_buffer command = command_make(world, operation, random, choice);
+
+    return world->clients->malformed != NULL ? malformed_apply(world, operation, command) : command;
 }
 
 /* Decides whether the command is a Redis command. On the calm base it is not. */
@@ -88,13 +97,13 @@ static void command_record(struct octo_world *world, uint32_t index, struct plan
 static uint32_t operation_record(const struct octo_world *world, uint32_t number, bool calls)
 {
     const struct client *client = &world->clients->clients[number];
-    const bool given = client->given != NULL && client->given->command.bytes != NULL;
     const enum octo_plan_form form = plan_recorder()->form;
     struct octo_plan_line line = {.key = client_key(world, number, OCTO_DECIDE_CLIENT_COMMAND),
                                   .bits = client->random,
                                   .at_ns = world->now};
 
-    if (form == OCTO_PLAN_BITS && !given && line.bits == octo_base_seeded(0, &line.key))
+    if (form == OCTO_PLAN_BITS && client->given == NULL &&
+        line.bits == octo_base_seeded(0, &line.key))
         return PLAN_NO_LINE; /* as on the calm base */
     if (form == OCTO_PLAN_OPERATIONS) {
         line.key.purpose = OCTO_PLAN_OP;
@@ -209,16 +218,20 @@ struct octo_buffer workload_begin(struct octo_world *world, uint32_t number)
     world->clients->generating = records;
     asking_begins(world, number);
     const struct octo_buffer command =
-        clients_command(world, client->operation, client->random, client->choice);
+        command_make(world, client->operation, client->random, client->choice);
     world->clients->generating = false;
-    client->reads = read_decide(world, number, &command);
+    const struct octo_buffer sent = malformed_begin(world, client, command);
+    const uint64_t change = malformed_change(world, client->operation);
+    if (change != 0 && client->recorded != PLAN_NO_LINE) /* first, because `reads` may fail */
+        plan_line_set(&plan_recorder()->lines[client->recorded], VALUE_MALFORMED, change);
+    client->reads = read_decide(world, number, &sent);
     if (world->plan != NULL && world->guard != NULL)
-        client->command_hash = octo_hash(command.bytes, command.size, 0);
+        client->command_hash = octo_hash(sent.bytes, sent.size, 0);
     if (client->given != NULL)
         given_check(world, client);
     if (client->recorded != PLAN_NO_LINE)
         operation_describe(world, client, &command);
-    return command;
+    return sent;
 }
 
 void workload_answered(struct octo_world *world, uint32_t number, const uint8_t *result,

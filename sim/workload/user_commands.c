@@ -4,6 +4,7 @@
 
 #include "sim/machine/guard.h"
 #include "sim/plan/table.h"
+#include "sim/workload/malformed.h"
 
 struct kept {
     uint8_t *bytes; /* NULL: the command is generated from its random words */
@@ -84,6 +85,8 @@ void asking_begins(struct octo_world *world, uint32_t number)
     }
     if (asking->askers == NULL)
         return;
+    if (malformed_accepted(world))
+        asking_forgets(world, number);
     struct asker *asker = &asking->askers[number];
     const struct kept *last = &asking->operations[asker->operation];
     const bool asked = asker->ended != OCTO_ASKED_NOTHING;
@@ -131,7 +134,8 @@ void asking_ended(struct octo_world *world, uint32_t number, enum octo_asked end
     const struct asking *asking = world->clients->asking;
 
     if (asking == NULL || asking->askers == NULL ||
-        asking->askers[number].ended == OCTO_ASKED_NOTHING)
+        asking->askers[number].ended == OCTO_ASKED_NOTHING ||
+        malformed_change(world, asking->askers[number].operation) != 0)
         return;
     struct asker *asker = &asking->askers[number];
     asker->ended = ended;

@@ -1,7 +1,6 @@
 /* This creates a world in one block, steps it item by item, and copies it. */
 #include "sim/machine/guard.h"
 #include "sim/world/network.h"
-#include "sim/world/poison.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -306,13 +305,13 @@ size_t octo_world_used(const struct octo_world *world)
 
 void octo_world_save(const struct octo_world *world, void *copy)
 {
-    UNPOISON(world, world->arena.used);
+    octo_memory_unpoison(world, world->arena.used);
     memcpy(copy, world, world->arena.used);
 }
 
 void octo_world_restore(struct octo_world *world, const void *copy, size_t used)
 {
-    UNPOISON(world, used); /* what lies beyond is unpoisoned when the arena hands it out again */
+    octo_memory_unpoison(world, used); /* The arena unpoisons the rest when it hands that out. */
     memcpy(world, copy, used);
     octo_assert(world->arena.base == (uint8_t *)world);
     octo_assert(world->arena.used == used);

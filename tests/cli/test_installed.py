@@ -5,6 +5,7 @@ usage: test_installed.py BUILD PREFIX MESON LEASE_C COMPILER...
 
 The compiler's words are those for the programs; they bring the sanitizers' flags when Octo was built with them.
 """
+import ctypes
 import os
 import pathlib
 import re
@@ -17,6 +18,9 @@ import unittest
 
 BUILD, PREFIX, MESON, LEASE, *COMPILER = sys.argv[1:]
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+SANITIZERS = [word for word in COMPILER if word.startswith("-fsanitize")]
+SOVERSION = (ROOT / "tools/sdk/abi.txt").read_text().split()[1]
+MEMORY_FAULTS = ("slack", "neighbour", "freed", "reused")  # of heap_machine.c
 NODE = """#include <shim/shim.h>
 #include <stdio.h>
 int main(void)
@@ -42,16 +46,22 @@ def run(*words, **options):
     return subprocess.run(list(map(str, words)), capture_output=True, text=True, **options)
 
 
+def trace_hash(done):
+    assert done.returncode == 0, done.stdout + done.stderr
+    return re.search(r"trace hash +(\w+)", done.stdout)[1]
+
+
 class Installed(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.folder = tempfile.TemporaryDirectory()
         cls.home = pathlib.Path(cls.folder.name)
-        done = run(MESON, "install", "-C", BUILD, "--no-rebuild", "--quiet", "--tags", "devel,doc",
+        done = run(MESON, "install", "-C", BUILD, "--no-rebuild", "--quiet", "--tags", "devel,doc,shared",
                    "--destdir", cls.home / "root")
         assert done.returncode == 0, done.stdout + done.stderr
         cls.prefix = cls.home / "root" / PREFIX.lstrip("/")
         cls.pkgconfig = next(cls.prefix.rglob("octo-sim.pc")).parent
+        cls.libdir = cls.pkgconfig.parent
 
     @classmethod
     def tearDownClass(cls):
@@ -72,6 +82,20 @@ class Installed(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         return program
 
+    def run_shared(self, *words, **variables):
+        return run(*words, env={**os.environ, "LD_LIBRARY_PATH": str(self.libdir), **variables})
+
+    def headers(self):
+        return sorted((self.prefix / "include/octo").rglob("*.h"))
+
+    def declared(self):
+        """The words of the installed headers, without comments and the tags of types."""
+        text = re.sub(r"/\*.*?\*/|\b(?:struct|enum) \w+", " ", "".join(path.read_text() for path in self.headers()), flags=re.S)
+        return set(re.findall(r"\bocto_\w+", text))
+
+    def defined(self, *words):
+        return set(run("nm", "--defined-only", "--extern-only", "--format=just-symbols", *words).stdout.split())
+
     def test_machine_becomes_a_simulator(self):
         program = self.build(pathlib.Path(LEASE).read_text(), "octo-sim")
         done = run(program, "--seeds", "1..5", "--ops", "200")
@@ -85,11 +109,11 @@ class Installed(unittest.TestCase):
 
     def test_examples_become_programs(self):
         examples = next(self.prefix.rglob("examples/node.c")).parent
-        self.assertEqual({path.name for path in examples.iterdir()},
-                         {path.name for path in (ROOT / "examples").glob("*.c")}, "all are installed")
-        for example in sorted(examples.iterdir()):
+        self.assertEqual({path.name for path in examples.glob("*.*")},
+                         {path.name for path in (ROOT / "examples").glob("*.*")} - {"meson.build"}, "all are installed")
+        for example in sorted(examples.glob("*.c")):
             with self.subTest(example=example.name):
-                text = example.read_text()
+                text = re.sub(r'#include "(\w+\.c)"', lambda name: (examples / name[1]).read_text(), example.read_text())
                 packages = ["octo-sim"] * ('"sim/' in text) + ["octo"] * ('"shim/' in text)
                 program = self.build(text, *packages)
                 self.build(text, *reversed(packages))
@@ -120,7 +144,7 @@ class Installed(unittest.TestCase):
         self.assertEqual([name for name in sorted(named) if not (manual / name).exists()], [])
 
     def test_every_header_compiles_alone(self):
-        headers = sorted((self.prefix / "include/octo").rglob("*.h"))
+        headers = self.headers()
         self.assertGreater(len(headers), 20)
         for compiler, language, standard in (("cc", "c", "-std=c11"), ("c++", "c++", "-std=c++11")):
             with self.subTest(language):
@@ -142,11 +166,142 @@ class Installed(unittest.TestCase):
 
     @unittest.skipUnless(shutil.which("c++"), "no C++ compiler")
     def test_program_in_cpp(self):
-        sanitizers = [word for word in COMPILER if word.startswith("-fsanitize")]
-        program = self.build(FROM_CPP, "octo-sim", compiler=("c++", *sanitizers), suffix=".cc")
+        program = self.build(FROM_CPP, "octo-sim", compiler=("c++", *SANITIZERS), suffix=".cc")
         self.assertEqual(run(program, "--seed", "1", "--ops", "50", "-q").returncode, 0)
-        program = self.build(FARM, "octo-farm", compiler=("c++", *sanitizers), suffix=".cc")
+        program = self.build(FARM, "octo-farm", compiler=("c++", *SANITIZERS), suffix=".cc")
         self.assertEqual(run(program, "--scenario", "basic-3", "--seeds", "1..1", "-q").returncode, 0)
+
+    @unittest.skipUnless(shutil.which("c++"), "no C++ compiler")
+    def test_every_header_links_from_cpp(self):
+        """A function that is declared outside of extern "C" would be looked for under another name."""
+        packages = sorted(path.stem for path in self.pkgconfig.glob("*.pc") if not path.stem.endswith("-shared"))
+        names = sorted(self.declared() & self.defined(*self.libdir.glob("libocto*.a")))
+        self.assertGreater(len(names), 300)
+        text = "".join(f'#include "{header}"\n' for header in self.headers())
+        text += "const void *volatile sink;\nint main() {\n"
+        text += "".join(f"    sink = reinterpret_cast<const void *>(&{name});\n" for name in names) + "}\n"
+        done = run(self.build(text, *packages, compiler=("c++", *SANITIZERS), suffix=".cc"))
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    @unittest.skipUnless(shutil.which("c++"), "no C++ compiler")
+    def test_example_in_cpp(self):
+        """LeakSanitizer checks that every container is destroyed."""
+        program = self.build((ROOT / "examples/names.cpp").read_text(), "octo-sim", suffix=".cc",
+                             compiler=("c++", "-std=c++17", "-Wall", "-Wextra", "-Werror", "-fsanitize=address", *SANITIZERS))
+        done = run(program, "--seeds", "1..8", "--ops", "200", "-q")
+        self.assertEqual((done.returncode, done.stdout + done.stderr), (0, ""))
+        done = run(program, "--seed", "3", "--ops", "100", "--check-determinism")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertIn("state is outside the world", done.stdout)
+
+    # ---- Memory checkers
+
+    def run_stack(self, *command, fault=""):
+        return run(*command, "--seed", "3", "--nodes", "3", "--ops", "100", env={**os.environ, "HEAP_FAULT": fault})
+
+    def test_address_sanitizer_sees_into_blocks(self):
+        source = (ROOT / "tests/cli/heap_machine.c").read_text()
+        hashed = trace_hash(self.run_stack(self.build(source, "octo-sim", "octo")))
+        program = self.build(source, "octo-sim", "octo", compiler=(*COMPILER, "-fsanitize=address"))
+        self.assertEqual(trace_hash(self.run_stack(program)), hashed)
+        for fault in MEMORY_FAULTS:
+            self.assertRegex(self.run_stack(program, fault=fault).stdout, r"sanitizer error: use-after-poison\) in apply", fault)
+        self.assertIn("block_is_not_freed_twice", self.run_stack(program, fault="twice").stdout)
+        # Memory that a world or a node has poisoned is used again without a false report.
+        for fault, *words in (("heap", "--seeds", "1..6", "--ops", "200", "--faults", "all"),
+                              ("", "--seed", "2", "--ops", "100", "--check-determinism"),
+                              ("asserts", "min", "--seed", "1", "--ops", "20", "--for", "2s")):
+            done = run(program, *words, env={**os.environ, "HEAP_FAULT": fault})
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            self.assertNotIn("Sanitizer", done.stderr)
+
+    @unittest.skipIf(SANITIZERS, "a sanitizer cannot run under valgrind")
+    @unittest.skipUnless(shutil.which("valgrind"), "valgrind is not installed")
+    def test_valgrind_sees_into_blocks(self):
+        program = self.build((ROOT / "tests/cli/heap_machine.c").read_text(), "octo-sim", "octo")
+        valgrind = ("valgrind", "--quiet", "--error-exitcode=9", "--exit-on-first-error=yes", program)
+        done = self.run_stack(*valgrind)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(trace_hash(done), trace_hash(self.run_stack(program)))
+        for fault in MEMORY_FAULTS:
+            done = self.run_stack(*valgrind, fault=fault)
+            self.assertNotEqual(done.returncode, 0, fault)
+            self.assertRegex(done.stderr, r"Invalid write of size \d\n.* at .*: (push|pop|scratch_use) ", fault)
+
+    # ---- Shared libraries
+
+    def test_shared_libraries_export_the_public_names(self):
+        libraries = sorted(self.libdir.glob("libocto*.so.*"))
+        self.assertEqual([path.name for path in libraries],
+                         [f"lib{name}.so.{SOVERSION}" for name in ("octo-kernel", "octo-sim", "octo")])
+        for library in libraries:
+            self.assertIn(f"soname: [{library.name}]", run("readelf", "--dynamic", library).stdout)
+        archives = [self.libdir / f"lib{name}.a" for name in ("octo-kernel", "octo-sim", "octo-farm", "octo")]
+        self.assertEqual(self.defined("--dynamic", *libraries), self.declared() & self.defined(*archives))
+
+    def test_programs_link_statically_unless_they_ask(self):
+        source = (ROOT / "examples/lease.c").read_text()
+        program = self.build(source, "octo-sim", "octo")
+        self.assertNotIn("libocto", run("readelf", "--dynamic", program).stdout)
+        hashed = trace_hash(run(program, "--seed", "2", "--ops", "100"))
+        program = self.build(source, "octo-sim-shared", "octo-shared")
+        self.assertIn(f"[libocto-sim.so.{SOVERSION}]", run("readelf", "--dynamic", program).stdout)
+        self.assertEqual(trace_hash(self.run_shared(program, "--seed", "2", "--ops", "100")), hashed)
+        self.assertIn("two clients hold one lock", self.run_shared(program, "--seeds", "1..10", LEASE_BUG="1").stdout)
+        self.assertIn("directory", self.run_shared(self.build(NODE, "octo-shared")).stdout)
+        done = self.run_shared(self.build(FARM, "octo-sim-shared"), "--scenario", "basic-3", "--seeds", "1..1", "-q")
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    @unittest.skipIf(SANITIZERS, "a sanitizer must be loaded before Python")
+    def test_example_in_python(self):
+        example = next(self.prefix.rglob("examples/stock.py"))
+        done = self.run_shared(sys.executable, example, "--seeds", "1..6", "--nodes", "3", "--ops", "100")
+        self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
+        self.assertIn("6 runs", done.stdout)
+        done = self.run_shared(sys.executable, example, "--seed", "1", "--ops", "50", "--check-determinism")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        done = self.run_shared(sys.executable, example, "--seeds", "1..20", "--nodes", "3", "--ops", "300", STOCK_BUG="1")
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertIn("does not come back from its own snapshot", done.stdout)
+
+        # Its structs are those of the header.
+        text = example.read_text()
+        structs = {"c": ctypes}
+        exec(text[text.index("class Context"):text.index("CONTEXT, BUFFER")], structs)
+        facts = [f"sizeof(struct octo_machine) == {ctypes.sizeof(structs['Machine'])}"]
+        for name, tag in ("Context", "octo_machine_context"), ("Buffer", "octo_buffer"), ("Machine", "octo_machine"):
+            facts += [f"offsetof(struct {tag}, {member}) == {getattr(structs[name], member).offset}"
+                      for member, _ in structs[name]._fields_]
+        self.build(FROM_CPP + "".join(f'_Static_assert({fact}, "update stock.py");\n' for fact in facts), "octo-sim")
+
+    def test_changed_layout_raises_the_soname(self):
+        include, record = self.home / "changed", self.home / "abi.txt"
+        shutil.copytree(self.prefix / "include/octo", include)
+        record.write_text("soname 7\n")
+
+        def check(*words):
+            return run(sys.executable, ROOT / "tools/sdk/interface.py", "check", "--root", include, "--record", record,
+                       *words, include / "sim/sim.h")
+
+        def edit(header, old, new):
+            text = (include / header).read_text()
+            self.assertIn(old, text)
+            (include / header).write_text(text.replace(old, new))
+
+        self.assertIn(".so.7\n", check("--update").stdout)
+        edit("kernel/machine.h", "/* digest returns", "/* digest gives")
+        self.assertEqual(check().returncode, 0)
+        edit("kernel/machine.h", "OCTO_C_END", "void octo_new(void);\nOCTO_C_END")
+        self.assertEqual(check().returncode, 1)
+        self.assertEqual(check("--update").stdout, "new: octo_new\nthe soname ends in .so.7\n")
+        for number, (name, *change) in enumerate((
+                ("struct octo_buffer", "kernel/machine.h", "uint32_t capacity;", "uint64_t capacity;"),
+                ("struct octo_allocator", "kernel/memory.h", "CLASSES 24u", "CLASSES 25u"),
+                ("enum octo_kv_op", "kernel/machine.h", "OCTO_KV_SET = 1", "OCTO_KV_SET = 9"),
+                ("octo_new", "kernel/machine.h", "octo_new(void)", "octo_new(int)")), 8):
+            edit(*change)
+            self.assertEqual(check().returncode, 1)
+            self.assertEqual(check("--update").stdout, f"changed or removed: {name}\nthe soname ends in .so.{number}\n")
 
 
 if __name__ == "__main__":

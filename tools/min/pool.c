@@ -5,6 +5,7 @@
  * more CPU time than the original run; the load on the host decides nothing. */
 #include "tools/min/min.h"
 
+#include "sim/main/block.h"
 #include "sim/main/isolate.h"
 
 #include <errno.h>
@@ -100,6 +101,7 @@ static bool replay_in(void *block, size_t bytes, const struct octo_plan *plan, u
         return false;
     octo_world_watch(world, watch);
     octo_world_run(world, events);
+    octo_world_destroy(world);
     octo_world_watch(world, NULL);
     octo_world_result(world, result);
     return true;
@@ -170,7 +172,7 @@ bool min_run(const struct octo_plan *plan, const struct octo_machine *machine, u
         return false;
     traps_find(&(struct probe){plan, machine, events, watch != NULL, block, bytes, NULL});
     const bool ran = replay_in(block, bytes, plan, events, machine, watch, result);
-    (void)munmap(block, bytes);
+    sim_block_unmap(&(struct sim_block){.base = block, .size = bytes});
     return ran;
 }
 
@@ -186,13 +188,14 @@ bool min_record(const struct octo_plan *from, const struct octo_machine *machine
     struct octo_world *world = octo_world_create_planned(block, bytes, from, machine);
     if (world != NULL) {
         octo_world_run(world, UINT64_MAX);
+        octo_world_destroy(world);
         octo_plan_record_end(plan, world);
         struct octo_sim_result result;
         octo_world_result(world, &result);
         replay_take(&result, replay);
     }
     octo_plan_record(NULL);
-    (void)munmap(block, bytes);
+    sim_block_unmap(&(struct sim_block){.base = block, .size = bytes});
     return world != NULL;
 }
 

@@ -1,6 +1,8 @@
 /* This is the engine of bare kernels: it starts and steps them, and executes their effects. */
 #include "sim/octo/kernel/engine.h"
 
+#include "sim/machine/states.h"
+
 #include "sim/octo/kernel/rpc.h"
 #include "sim/octo/kernel/shipping.h"
 #include "sim/octo/kernel/streams.h"
@@ -238,7 +240,10 @@ static void engine_start(struct octo_world *world, octo_node_id id)
 
 static void engine_stop(struct octo_world *world, octo_node_id id, bool power_loss)
 {
+    const struct kernel_host *const own = &kernel_of(world)->hosts[id];
+
     replica_end(world, id);
+    (void)states_discard(world, own->block, own->block_bytes);
     rpc_stop(world, id);
     streams_stop(world, id, power_loss);
     shipping_stop(world, id, power_loss);

@@ -2,6 +2,7 @@
  * the same way in every run. It detects overruns, double frees, wrong sizes and leaks. */
 #include "sim/octo/server/heap.h"
 
+#include "sim/machine/states.h"
 #include "sim/octo/server/state.h"
 #include "sim/world/poison.h"
 
@@ -142,7 +143,7 @@ static struct heap_region *region_create(struct heap *heap, size_t size)
 static void region_give(struct heap_region *region)
 {
     region->used = false;
-    UNPOISON(region->bytes, region->size);
+    octo_memory_unpoison(region->bytes, region->size);
     memset(region->bytes, FREED, octo_min_u64(region->size, PATTERN_BYTES));
     POISON(region->bytes, region->size);
 }
@@ -160,7 +161,7 @@ static void *reserve(void *context, size_t size, bool dense)
     if (region == NULL)
         region = region_create(heap, size);
     region->used = true;
-    UNPOISON(region->bytes, size);
+    octo_memory_unpoison(region->bytes, size);
     return region->bytes;
 }
 
@@ -174,6 +175,8 @@ static void release(void *context, void *block, size_t size)
     const bool block_is_reserved = region != NULL && region->used;
     octo_assert(block_is_reserved);
     octo_assert(region->size == size);
+    const bool state_is_destroyed = states_discard(heap->host->world, block, size) == 0;
+    octo_assert(state_is_destroyed);
     region_give(region);
 }
 
@@ -194,6 +197,7 @@ size_t heap_discard(struct heap *heap)
         if (!region->used)
             continue;
         bytes += region->size;
+        (void)states_discard(heap->host->world, region->bytes, region->size);
         region_give(region);
     }
     heap->allocations = heap->failures = 0;
