@@ -181,6 +181,9 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	  another pattern;
 	. in this process again, with the state saved midway, overwritten and restored.
 
+	If the state machine has a heap of its own, the third execution is not saved
+	and restored, and the report says that the state is outside the world.
+
 	The check stops at the first event after which two executions differ, and
 	prints both trace lines. Finally it replays the plan recorded by the first
 	execution, which must produce the same trace hash.

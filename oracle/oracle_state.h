@@ -238,6 +238,7 @@ struct octo_oracles {
     struct octo_limits limits; /* in force before the first entry */
     struct octo_verdict verdict;
     bool asking;        /* whether the machine is to blame: no replay breaks anything */
+    size_t replay_used; /* A running replay has the arena up to here. It is 0 if none runs. */
     bool stopped;       /* broke, or out of memory: nothing is looked at any more */
     uint64_t event;     /* the one being judged */
     octo_term led;      /* the highest term that was led */

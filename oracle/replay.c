@@ -13,6 +13,7 @@ struct replay {
 
     struct octo_machine_context context;
     struct octo_buffer result;
+    size_t outer_used; /* oracles->replay_used before this replay began */
 
     struct oracle_sessions sessions;
     uint32_t *operations; /* open addressing by (client, sequence): number + 1 */
@@ -90,7 +91,11 @@ static bool machine_make(struct replay *replay, struct octo_arena *scratch)
     replay->context.allocator =
         octo_allocator_init(region, replay->oracles->limits.machine_memory_bytes);
     replay->context.version = oracle_version_at(replay->oracles, 0);
-    return config->machine->init(&replay->context) == OCTO_ERR_OK;
+    if (config->machine->init(&replay->context) != OCTO_ERR_OK)
+        return false;
+    replay->outer_used = replay->oracles->replay_used;
+    replay->oracles->replay_used = scratch->used;
+    return true;
 }
 
 /* This destroys the state of a replay that has been made, and returns its digest if wanted. */
@@ -102,6 +107,7 @@ static void machine_end(struct replay *replay, uint64_t *digest)
         *digest = machine->digest(&replay->context);
     if (machine->destroy != NULL)
         machine->destroy(&replay->context);
+    replay->oracles->replay_used = replay->outer_used;
 }
 
 /* Files the reads by the index that answered them. */
@@ -537,6 +543,8 @@ bool oracle_machine_steady(struct octo_oracles *oracles)
     for (uint32_t i = 0; i < 2; i++) {
         struct octo_arena scratch = *oracles->arena;
         struct replay replay;
+        /* The failure may have come from a replay whose state is yet to be destroyed. */
+        scratch.used = octo_max_u64(scratch.used, oracles->replay_used);
         /* The second machine stands elsewhere: what looks at addresses shows it. */
         if ((i == 1 && octo_arena_alloc(&scratch, 4096) == NULL) ||
             !replay_make(&replay, oracles, ORACLE_ONCE, &scratch))

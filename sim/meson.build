@@ -31,6 +31,7 @@ sim_sources = files(
   'machine/due.c',
   'machine/growth.c',
   'machine/guard.c',
+  'machine/guard_snapshots.c',
   'machine/kv_text.c',
   'machine/models.c',
   'machine/previous.c',

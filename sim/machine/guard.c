@@ -2,12 +2,8 @@
  *
  * A machine's functions have no argument that is ours, so what runs is known by thread. A breach
  * ends the step at once, as a broken assert does: nobody goes on with a machine that is broken. */
-#include "sim/machine/guard.h"
-#include "sim/machine/due.h"
+#include "sim/machine/guard_state.h"
 #include "sim/machine/previous.h"
-#include "sim/machine/growth.h"
-#include "sim/machine/states.h"
-#include "sim/machine/user_checks.h"
 #include "sim/octo/replicas.h"
 #include "sim/workload/malformed.h"
 #include "sim/world/trap.h"
@@ -16,56 +12,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define NODES        (OCTO_SIM_NODES_MAX + 1)
-#define OUTCOMES     1024u /* entries that replicas are compared by: the newest ones */
-#define APPLIED      64u   /* entries of one step whose text is kept */
-#define RESULT_BYTES 64u
-#define SAVED        64u
-#define HASH_BASIS   0xcbf29ce484222325ull
-#define HASH_PRIME   0x100000001b3ull
 #define EFFECTS_BACK 8u
-
-/* What the first replica made of an entry. */
-struct outcome {
-    uint64_t entry;         /* 2 * index, and + 1 but for what fell due before it; 0: none */
-    uint64_t before, after; /* digests */
-    uint64_t result_hash;
-    uint64_t event;
-    octo_node_id node;
-    uint32_t code; /* This is the version of the node's code. */
-    uint32_t size;
-    uint8_t result[RESULT_BYTES]; /* if it is no longer */
-};
-
-/* A snapshot on its way out of the machine, or into it. */
-struct stream {
-    uint64_t hash, bytes;
-    uint64_t digest;  /* out: of the state that it is of */
-    octo_time_ns due; /* likewise */
-    struct growth_sample memory;
-};
-
-struct guard {
-    const struct octo_machine *machine;
-    struct octo_machine guarded;
-    uint64_t digests[NODES];  /* of each node's state */
-    uint32_t versions[NODES]; /* The digests were computed in these versions. */
-    bool known[NODES];
-    struct stream out[NODES], in[NODES];
-    struct stream saved[SAVED];
-    uint32_t saved_count;
-    uint64_t hash;
-    struct own own;
-    struct due_notes due;
-    struct growth growth;
-    struct states states;
-    bool diverged; /* the failure is a wrong state or result */
-    struct outcome outcomes[OUTCOMES];
-    struct {
-        octo_index index;
-        char text[OWN_TEXT_BYTES + 32];
-    } applied[APPLIED];
-};
 
 static _Thread_local struct guard_place place;
 static _Thread_local char failure[OCTO_WHY_BYTES]; /* "": none */
@@ -100,8 +47,7 @@ static struct own_text command_text(void)
     return own_say(octo_machine_tests(), place.command, place.size, NULL, 0);
 }
 
-/* Ends the step. */
-__attribute__((format(printf, 1, 2))) static _Noreturn void fail(const char *format, ...)
+_Noreturn void guard_fail(const char *format, ...)
 {
     va_list list;
 
@@ -119,8 +65,8 @@ static _Noreturn void fail_trapped(const char *why)
     if (place.node != 0)
         (void)snprintf(node, sizeof node, "; on n%u", place.node);
     if (place.command != NULL)
-        fail("%s%s; the command: %s", why, node, command_text().text);
-    fail("%s%s", why, node);
+        guard_fail("%s%s; the command: %s", why, node, command_text().text);
+    guard_fail("%s%s", why, node);
 }
 
 /* `text` has just been called for the trace. Within another failure's message, a crash in `text`
@@ -198,14 +144,14 @@ void guard_rpc_end(void)
     trap_call_end();
 }
 
-static void result_judge(const char *call, const struct octo_buffer *result)
+void guard_result_judge(const char *call, const struct octo_buffer *result)
 {
     if (result->size > result->capacity)
-        fail("%s writes %u bytes where %u fit (command %s)", call, result->size, result->capacity,
-             command_text().text);
+        guard_fail("%s writes %u bytes where %u fit (command %s)", call, result->size,
+                   result->capacity, command_text().text);
 }
 
-static uint64_t guarded_digest(const struct octo_machine_context *context)
+uint64_t guarded_digest(const struct octo_machine_context *context)
 {
     const struct guard *guard = enter("digest", NULL, 0);
     const uint64_t digest = guard->machine->digest(context);
@@ -214,8 +160,7 @@ static uint64_t guarded_digest(const struct octo_machine_context *context)
     return digest;
 }
 
-/* The digest of the state of the node whose step it is. */
-static uint64_t digest_of_node(struct guard *guard, const struct octo_machine_context *context)
+uint64_t guard_node_digest(struct guard *guard, const struct octo_machine_context *context)
 {
     if (!guard->known[place.node] || guard->versions[place.node] != context->version) {
         guard->versions[place.node] = context->version;
@@ -232,11 +177,11 @@ static enum octo_err guarded_init(struct octo_machine_context *context)
     const enum octo_err err = guard->machine->init(context);
 
     if (err == OCTO_ERR_FULL)
-        fail("the machine's memory is too small for init: it has %u bytes in this run, "
-             "and --machine-memory gives it more",
-             context->allocator->size);
+        guard_fail("the machine's memory is too small for init: it has %u bytes in this run, "
+                   "and --machine-memory gives it more",
+                   context->allocator->size);
     if (err != OCTO_ERR_OK)
-        fail("init fails: %s", octo_err_text(err));
+        guard_fail("init fails: %s", octo_err_text(err));
     states_returned(&guard->states, context);
     leave();
     guard->known[place.node] = false;
@@ -286,14 +231,14 @@ static void releases_judge(struct guard *guard, const struct outcome *a, const s
     if (a->before == b->before && a->after == b->after && a->result_hash == b->result_hash)
         return;
     guard->diverged = true;
-    fail("version %u must behave as version %u until it is in force, but %s; version %u: %s; "
-         "version %u: %s; entry %" PRIu64 " on n%u",
-         newer->code, older->code,
-         a->before != b->before             ? "has another digest before a command"
-         : a->result_hash != b->result_hash ? "gives another result"
-                                            : "has another digest after a command",
-         older->code, outcome_text(older).text, newer->code, outcome_text(newer).text, a->entry / 2,
-         b->node);
+    guard_fail("version %u must behave as version %u until it is in force, but %s; version %u: %s; "
+               "version %u: %s; entry %" PRIu64 " on n%u",
+               newer->code, older->code,
+               a->before != b->before             ? "has another digest before a command"
+               : a->result_hash != b->result_hash ? "gives another result"
+                                                  : "has another digest after a command",
+               older->code, outcome_text(older).text, newer->code, outcome_text(newer).text,
+               a->entry / 2, b->node);
 }
 
 /* Replicas in one state make one state and one result of a command. */
@@ -307,8 +252,9 @@ static void outcome_judge(struct guard *guard, const struct outcome *outcome)
     if (guard->due.lost.node != 0 && place.command != NULL && outcome->entry > 1 &&
         first->entry == outcome->entry && first->before != outcome->before) {
         guard->diverged = true;
-        fail("the state of n%u before entry %" PRIu64 " differs from that of n%u at event %" PRIu64,
-             outcome->node, outcome->entry / 2, first->node, first->event);
+        guard_fail("the state of n%u before entry %" PRIu64
+                   " differs from that of n%u at event %" PRIu64,
+                   outcome->node, outcome->entry / 2, first->node, first->event);
     }
     if (first->entry == outcome->entry && first->code != outcome->code && outcome->entry > 1)
         releases_judge(guard, first, outcome);
@@ -320,11 +266,11 @@ static void outcome_judge(struct guard *guard, const struct outcome *outcome)
     if (first->result_hash == outcome->result_hash && first->after == outcome->after)
         return;
     guard->diverged = true;
-    fail("the machine is not deterministic: from one state, entry %" PRIu64
-         " gave n%u: %s, and the state %016" PRIx64 " (event %" PRIu64
-         "); and n%u: %s, and the state %016" PRIx64,
-         outcome->entry / 2, first->node, outcome_text(first).text, first->after, first->event,
-         outcome->node, outcome_text(outcome).text, outcome->after);
+    guard_fail("the machine is not deterministic: from one state, entry %" PRIu64
+               " gave n%u: %s, and the state %016" PRIx64 " (event %" PRIu64
+               "); and n%u: %s, and the state %016" PRIx64,
+               outcome->entry / 2, first->node, outcome_text(first).text, first->after,
+               first->event, outcome->node, outcome_text(outcome).text, outcome->after);
 }
 
 static void applied_judge(struct guard *guard, struct outcome *outcome,
@@ -347,10 +293,10 @@ static void applied_judge(struct guard *guard, struct outcome *outcome,
     else if (place.command == NULL &&
              !due_overdue(&guard->due, place.node, context,
                           outcome->before != (outcome->after ^ octo_mix(context->time)), why))
-        fail("%s", why);
+        guard_fail("%s", why);
     guard->diverged = !own_judge(&guard->own, outcome->entry, &applied, why);
     if (guard->diverged)
-        fail("%.440s; entry %" PRIu64 " on n%u", why, outcome->entry / 2, place.node);
+        guard_fail("%.440s; entry %" PRIu64 " on n%u", why, outcome->entry / 2, place.node);
 }
 
 static void guarded_apply(struct octo_machine_context *context, const uint8_t *command,
@@ -358,7 +304,7 @@ static void guarded_apply(struct octo_machine_context *context, const uint8_t *c
 {
     const struct octo_world *world = place.world;
     struct guard *guard = world->guard;
-    const uint64_t before = place.node != 0 ? digest_of_node(guard, context) : 0;
+    const uint64_t before = place.node != 0 ? guard_node_digest(guard, context) : 0;
 
     (void)enter("apply", command, size);
     if (place.node != 0)
@@ -366,10 +312,10 @@ static void guarded_apply(struct octo_machine_context *context, const uint8_t *c
     states_call(&guard->states, context);
     guard->machine->apply(context, command, size, result);
     states_returned(&guard->states, context);
-    result_judge("apply", result);
+    guard_result_judge("apply", result);
     if (place.node != 0) {
         guard->known[place.node] = false;
-        const uint64_t after = digest_of_node(guard, context);
+        const uint64_t after = guard_node_digest(guard, context);
         (void)enter("apply", command, size);
         if (after != before)
             malformed_took_effect(place.world, command, size);
@@ -394,7 +340,7 @@ static void guarded_query(const struct octo_machine_context *context, const uint
     const struct guard *guard = enter("query", command, size);
 
     guard->machine->query(context, command, size, result);
-    result_judge("query", result);
+    guard_result_judge("query", result);
     leave();
 }
 
@@ -410,103 +356,8 @@ void guard_answered(struct octo_world *world, octo_node_id id, const struct octo
         &world->guard->own.models, state,
         octo_node_machine_version(replicas_of(world)->nodes[id].node), command, answer, why);
     if (world->guard->diverged)
-        fail("%.440s; a read on n%u, of entries up to %" PRIu64, why, id, state->index);
+        guard_fail("%.440s; a read on n%u, of entries up to %" PRIu64, why, id, state->index);
     leave();
-}
-
-/* ---- Snapshots ---------------------------------------------------------------------------------
- */
-
-static void stream_add(struct stream *stream, const uint8_t *bytes, uint32_t size)
-{
-    for (uint32_t i = 0; i < size; i++)
-        stream->hash = (stream->hash ^ bytes[i]) * HASH_PRIME;
-    stream->bytes += size;
-}
-
-static struct growth_sample memory_of(const struct octo_machine_context *context)
-{
-    return (struct growth_sample){place.world->events, place.node, context->allocator->in_use};
-}
-
-static bool guarded_snapshot(const struct octo_machine_context *context, uint64_t *cursor,
-                             struct octo_buffer *out)
-{
-    struct guard *guard = place.world->guard;
-    struct stream *stream = &guard->out[place.node];
-    const uint64_t from = *cursor;
-
-    if (from == 0)
-        *stream = (struct stream){
-            .hash = HASH_BASIS, .digest = guarded_digest(context), .due = context->due};
-    (void)enter("snapshot", NULL, 0);
-    const bool done = guard->machine->snapshot(context, cursor, out);
-    result_judge("snapshot", out);
-    const bool idle = !done && out->size == 0 && *cursor == from;
-    if (idle && out->capacity >=
-                    octo_block_raw_bytes(replicas_of(place.world)->config.snapshot_chunk_bytes))
-        fail("snapshot does not get on: at cursor %" PRIu64 " it writes nothing into %u bytes, and "
-             "does not say that it is done",
-             from, out->capacity);
-    leave();
-    stream_add(stream, out->bytes, out->size);
-    if (done) {
-        stream->hash ^= context->version;
-        stream->memory = memory_of(context);
-        guard->saved[guard->saved_count++ % SAVED] = *stream;
-    }
-    return done;
-}
-
-/* Where its bytes are known, so is the state that they are of. */
-static void restored_judge(struct guard *guard, const struct octo_machine_context *context)
-{
-    const struct stream *stream = &guard->in[place.node];
-
-    for (uint32_t i = 0; i < SAVED && i < guard->saved_count; i++) {
-        if (guard->saved[i].hash != (stream->hash ^ context->version))
-            continue;
-        const uint64_t digest = digest_of_node(guard, context);
-        if (digest == guard->saved[i].digest) {
-            growth_note(&guard->growth, guard->saved[i].memory, memory_of(context));
-            due_restored(&guard->due, place.node, place.world->events, guard->saved[i].due,
-                         context);
-            return;
-        }
-        fail("the machine does not come back from its own snapshot as it was: n%u restores %" PRIu64
-             " bytes and has the digest %016" PRIx64 "; the state that wrote them had %016" PRIx64
-             " (is a field left out by snapshot or restore?)",
-             place.node, stream->bytes, digest, guard->saved[i].digest);
-    }
-}
-
-static enum octo_err guarded_restore(struct octo_machine_context *context, const uint8_t *bytes,
-                                     uint32_t size, bool last)
-{
-    struct guard *guard = enter("restore", NULL, 0);
-    struct stream *stream = &guard->in[place.node];
-
-    states_call(&guard->states, context);
-    const enum octo_err err = guard->machine->restore(context, bytes, size, last);
-    states_returned(&guard->states, context);
-    if (err != OCTO_ERR_OK && replicas_of(place.world)->rollout.on)
-        fail("the code of version %u refuses a snapshot that was written as version %u: restore "
-             "says '%s' on n%u to the %u bytes after the first %" PRIu64,
-             guard->machine->version, context->version, octo_err_text(err), place.node, size,
-             stream->bytes);
-    if (err != OCTO_ERR_OK) /* every block was verified before */
-        fail("the machine refuses its own snapshot: restore says '%s' on n%u to the %u bytes after "
-             "the first %" PRIu64 "%s",
-             octo_err_text(err), place.node, size, stream->bytes,
-             last && size == 0 ? " (the last piece may be empty)"
-             : last            ? ", the last piece"
-                               : " (a piece may end anywhere)");
-    leave();
-    guard->known[place.node] = false;
-    stream_add(stream, bytes, size);
-    if (last)
-        restored_judge(guard, context);
-    return err;
 }
 
 /* ---- The others --------------------------------------------------------------------------------
@@ -526,7 +377,7 @@ static void guarded_sample(const struct octo_workload *workload, uint64_t random
     const struct guard *guard = enter("sample", NULL, 0);
 
     guard->machine->sample(workload, random, choice, command);
-    result_judge("sample", command);
+    guard_result_judge("sample", command);
     leave();
 }
 
@@ -602,7 +453,7 @@ void guard_ask(struct octo_world *world, const struct octo_client *client, uint6
 {
     (void)enter("ask", NULL, 0);
     guard_tests(world)->ask(client, random, command);
-    result_judge("ask", command);
+    guard_result_judge("ask", command);
     leave();
 }
 

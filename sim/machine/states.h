@@ -12,7 +12,7 @@
 
 #include "sim/world/world.h"
 
-/* Beside those of the nodes: one of an oracle, one of a backup command, and a spare. */
+/* Beside those of the nodes: two of the oracles, and one of a backup command. */
 #define STATES_EXTRA 3u
 
 struct machine_state {

@@ -146,6 +146,9 @@ static bool stack_snapshot(const struct octo_machine_context *context, uint64_t 
     memset(out->bytes, 0, out->size = OCTO_SNAPSHOT_RECORD_MAX);
     octo_put_u64(out->bytes, stack->outside != NULL ? *stack->outside : 0);
     octo_put_u32(out->bytes + 8, depth);
+    /* The oracles find this in the middle of a replay, and start two more to explain it. */
+    if (fault("heap-history"))
+        out->bytes[OCTO_SNAPSHOT_RECORD_MAX - 1] = (uint8_t)inits;
     for (const struct item *item = stack->top; item != NULL; item = item->below)
         octo_put_u64(out->bytes + 8 + (size_t)8 * depth--, item->number);
     return true;

@@ -129,6 +129,11 @@ class Destroy(Case):
         for words in ("--until", "2000"), ("--until", "2000", "--dump", "1"), ("--ops", "100", "--dump", "1"):
             self.balanced(self.passes("heap", "--seed", "1", *words), 5)
 
+    def test_states_of_failing_runs_end(self):
+        done = self.run_with("heap-history", "--seed", "1", "--nodes", "1", "--ops", "600", "--faults", "none")
+        self.assertIn("broken: snapshot-equals-prefix", done.stdout)
+        self.balanced(done, 4)
+
     def test_real_node_backup_and_restore(self):
         with socket.socket() as free:
             free.bind(("127.0.0.1", 0))

@@ -140,6 +140,53 @@ Test(memory, allocator_works_in_a_copy)
     free(region);
 }
 
+/* The same calls succeed in both, and sparse blocks neither touch nor come back at once. */
+Test(memory, sparse_allocator_keeps_the_same_accounts)
+{
+    const uint32_t size = 16 * 1024;
+    uint8_t *regions[] = {block_new(size), block_new(OCTO_SPARSE_FACTOR * size)};
+    struct octo_allocator *dense = octo_allocator_init(regions[0], size / 2);
+    struct octo_allocator *sparse = octo_allocator_init_sparse(regions[1], size / 2);
+    struct {
+        uint8_t *dense, *sparse;
+        uint32_t size;
+    } pieces[PIECES] = {{0}};
+    uint64_t state = 1;
+    uint32_t refused = 0;
+
+    for (uint32_t step = 0; step < 5000; step++) {
+        const uint32_t i = draw_below(&state, PIECES);
+        uint8_t *const freed = pieces[i].sparse;
+        if (step == 2500) {
+            octo_allocator_grow(dense, size);
+            octo_allocator_grow(sparse, size);
+        }
+        if (freed != NULL) {
+            octo_free(dense, pieces[i].dense, pieces[i].size);
+            octo_free(sparse, freed, pieces[i].size);
+        }
+        pieces[i].size = 16u << draw_below(&state, 6);
+        pieces[i].dense = octo_alloc(dense, pieces[i].size);
+        uint8_t *const at = pieces[i].sparse = octo_alloc(sparse, pieces[i].size);
+        cr_assert((at == NULL) == (pieces[i].dense == NULL) && sparse->used == dense->used &&
+                  sparse->in_use == dense->in_use);
+        refused += at == NULL;
+        if (at == NULL)
+            continue;
+        bool apart = at != freed && at + pieces[i].size <= regions[1] + octo_allocator_span(sparse);
+        for (uint32_t j = 0; j < PIECES; j++)
+            apart = apart && (j == i || pieces[j].sparse == NULL ||
+                              pieces[j].sparse + pieces[j].size + 16 <= at ||
+                              at + pieces[i].size + 16 <= pieces[j].sparse);
+        cr_assert(apart, "step %u", step);
+        memset(at, 1, pieces[i].size);
+    }
+    cr_assert_gt(refused, 0);
+    cr_assert_null(octo_alloc(sparse, 16u << (OCTO_ALLOCATOR_CLASSES - 1)));
+    free(regions[0]);
+    free(regions[1]);
+}
+
 Test(memory, smallest_region_is_always_full)
 {
     uint8_t *region = block_new(192);

@@ -1,0 +1,106 @@
+/* A state that is restored from a snapshot is compared with the state that wrote it. */
+#include "sim/machine/guard_state.h"
+#include "sim/octo/replicas.h"
+
+#include <inttypes.h>
+
+#define HASH_PRIME 0x100000001b3ull
+
+static void stream_add(struct stream *stream, const uint8_t *bytes, uint32_t size)
+{
+    for (uint32_t i = 0; i < size; i++)
+        stream->hash = (stream->hash ^ bytes[i]) * HASH_PRIME;
+    stream->bytes += size;
+}
+
+static struct growth_sample memory_of(const struct octo_machine_context *context)
+{
+    return (struct growth_sample){guard_place()->world->events, guard_place()->node,
+                                  context->allocator->in_use};
+}
+
+bool guarded_snapshot(const struct octo_machine_context *context, uint64_t *cursor,
+                      struct octo_buffer *out)
+{
+    struct guard *guard = guard_place()->world->guard;
+    struct stream *stream = &guard->out[guard_place()->node];
+    const uint64_t from = *cursor;
+
+    if (from == 0)
+        *stream = (struct stream){
+            .hash = HASH_BASIS, .digest = guarded_digest(context), .due = context->due};
+    guard_calls("snapshot");
+    const bool done = guard->machine->snapshot(context, cursor, out);
+    guard_result_judge("snapshot", out);
+    const bool idle = !done && out->size == 0 && *cursor == from;
+    if (idle &&
+        out->capacity >=
+            octo_block_raw_bytes(replicas_of(guard_place()->world)->config.snapshot_chunk_bytes))
+        guard_fail("snapshot does not get on: at cursor %" PRIu64
+                   " it writes nothing into %u bytes, and "
+                   "does not say that it is done",
+                   from, out->capacity);
+    guard_returns();
+    stream_add(stream, out->bytes, out->size);
+    if (done) {
+        stream->hash ^= context->version;
+        stream->memory = memory_of(context);
+        guard->saved[guard->saved_count++ % SAVED] = *stream;
+    }
+    return done;
+}
+
+/* Where its bytes are known, so is the state that they are of. */
+static void restored_judge(struct guard *guard, const struct octo_machine_context *context)
+{
+    const struct stream *stream = &guard->in[guard_place()->node];
+
+    for (uint32_t i = 0; i < SAVED && i < guard->saved_count; i++) {
+        if (guard->saved[i].hash != (stream->hash ^ context->version))
+            continue;
+        const uint64_t digest = guard_node_digest(guard, context);
+        if (digest == guard->saved[i].digest) {
+            growth_note(&guard->growth, guard->saved[i].memory, memory_of(context));
+            due_restored(&guard->due, guard_place()->node, guard_place()->world->events,
+                         guard->saved[i].due, context);
+            return;
+        }
+        guard_fail(
+            "the machine does not come back from its own snapshot as it was: n%u restores %" PRIu64
+            " bytes and has the digest %016" PRIx64 "; the state that wrote them had %016" PRIx64
+            " (is a field left out by snapshot or restore?)",
+            guard_place()->node, stream->bytes, digest, guard->saved[i].digest);
+    }
+}
+
+enum octo_err guarded_restore(struct octo_machine_context *context, const uint8_t *bytes,
+                              uint32_t size, bool last)
+{
+    struct guard *guard = guard_place()->world->guard;
+    struct stream *stream = &guard->in[guard_place()->node];
+
+    guard_calls("restore");
+    states_call(&guard->states, context);
+    const enum octo_err err = guard->machine->restore(context, bytes, size, last);
+    states_returned(&guard->states, context);
+    if (err != OCTO_ERR_OK && replicas_of(guard_place()->world)->rollout.on)
+        guard_fail(
+            "the code of version %u refuses a snapshot that was written as version %u: restore "
+            "says '%s' on n%u to the %u bytes after the first %" PRIu64,
+            guard->machine->version, context->version, octo_err_text(err), guard_place()->node,
+            size, stream->bytes);
+    if (err != OCTO_ERR_OK) /* every block was verified before */
+        guard_fail(
+            "the machine refuses its own snapshot: restore says '%s' on n%u to the %u bytes after "
+            "the first %" PRIu64 "%s",
+            octo_err_text(err), guard_place()->node, size, stream->bytes,
+            last && size == 0 ? " (the last piece may be empty)"
+            : last            ? ", the last piece"
+                              : " (a piece may end anywhere)");
+    guard_returns();
+    guard->known[guard_place()->node] = false;
+    stream_add(stream, bytes, size);
+    if (last)
+        restored_judge(guard, context);
+    return err;
+}
