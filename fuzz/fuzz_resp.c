@@ -282,6 +282,7 @@ void fuzz_seeds(const char *directory)
         {"own", "210500",
          "propose x frees\r\nquery y\r\nonce " SESSION
          " 1 propose z\r\nawait 0 0 query y\r\nget a\r\ncommand\r\n"},
+        {"muted", "000500", "multi\r\nclient reply skip\r\nping\r\nexec\r\nping\r\n"},
         {"raw", "100500", "get a\r\n"},
         {"protocol", "000100", "*1\r\n$-5\r\n"},
     };

@@ -98,6 +98,7 @@ static void changes_check(struct octo_server *server)
     while (waits->unchecked > 0 && queries < CHECK_QUERIES && bytes < CHECK_BYTES) {
         struct server_wait *wait = waits->first;
         struct octo_buffer result = {.size = 0};
+        octo_assert(wait != NULL); /* `unchecked` never exceeds `count`. */
         waits->unchecked--;
         list_remove(waits, wait);
         if (wait->checked != waits->applied) {

@@ -180,7 +180,9 @@ static void reply(struct octo_resp *client, struct resp_words *words)
 {
     const struct octo_kv_argument word = resp_words_next(words);
 
-    if (resp_word_is(word, "on")) {
+    if (client->multi.here_count > 0) { /* The reply of EXEC would lack elements. */
+        resp_put_error(client, "ERR CLIENT REPLY inside MULTI is not allowed");
+    } else if (resp_word_is(word, "on")) {
         client->mute = RESP_MUTE_NONE;
         resp_put_ok(client);
     } else if (resp_word_is(word, "off")) {
