@@ -56,7 +56,8 @@ enum { LEAD_TRANSFERS, LEAD_CAMPAIGNS }; /* These index lead_asked_ns. */
  * of machines have bit n set for machine n. */
 struct rollout {
     bool on, begun;
-    bool asked; /* The operator has sent the command `upgrade`. */
+    bool appended; /* A leader has appended the entry that raises the version. */
+    bool asked;    /* The operator has sent the command `upgrade`. */
     uint64_t bits;
     struct octo_machine previous, next;
     uint32_t running; /* The latest process of these machines had the next release. */

@@ -222,6 +222,15 @@ static void rollout_plan(struct octo_world *world, struct procedure *procedure)
         if (machine == turn && one_in(procedure, CHOICE_VARIANT, 3))
             step(procedure, STEP_TRY_UPGRADE, 0);
     }
+    if (turn == 0 && reversible && !deferred) { /* The rollback comes just too late. */
+        const octo_node_id late = pick(procedure, CHOICE_MACHINE, members);
+        step(procedure, STEP_AWAIT_RISE, 0);
+        step(procedure, STEP_INSTALL_PREVIOUS, late);
+        step(procedure, STEP_KILL, late);
+        step(procedure, STEP_START, late);
+        step(procedure, STEP_CATCH_UP, late);
+        reinstall_plan(procedure, STEP_INSTALL_NEXT, late);
+    }
     if (turn != 0) {
         step(procedure, STEP_PAUSE, 0);
         reinstall_plan(procedure, STEP_INSTALL_NEXT, back);

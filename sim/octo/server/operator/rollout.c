@@ -139,6 +139,8 @@ static void rise_judge(struct octo_world *world, octo_node_id leader,
     const octo_time_ns poll_ns = 2 * replicas_of(world)->config.election_timeout_ns;
     struct octo_members members;
 
+    rollout_of(world)->appended = true;
+    operator_wake(world, world->now);
     octo_node_members(kernel, &members);
     for (uint32_t i = 0; i < OCTO_NODES_MAX && !world->over; i++) {
         const octo_node_id id = members.items[i].id;

@@ -151,6 +151,7 @@ struct request {
     S(RESTORE, "restore")                                                                        \
     S(INSTALL_NEXT, "install the next release")                                                  \
     S(INSTALL_PREVIOUS, "install the previous release")                                          \
+    S(AWAIT_RISE, "await the rise")  /* until a leader appends it, or for a while */             \
     S(TRY_UPGRADE, "try to upgrade") /* send "upgrade" once */                                   \
     S(UPGRADE, "upgrade")                                                                        \
     S(COPY, "copy the directory")                                                                \

@@ -412,6 +412,9 @@ static enum progress step_run(struct octo_world *world, struct procedure *proced
     case STEP_INSTALL_NEXT:
     case STEP_INSTALL_PREVIOUS:
         return install(world, machine, kind == STEP_INSTALL_NEXT);
+    case STEP_AWAIT_RISE:
+        return replicas_of(world)->rollout.appended ? PROGRESS_DONE
+                                                    : pause_for_elections(world, procedure);
     case STEP_TRY_UPGRADE:
     case STEP_UPGRADE:
         return upgrade(world, procedure, kind == STEP_TRY_UPGRADE);
