@@ -40,6 +40,7 @@ subdir('shim')
 
 meson.override_dependency('octo-kernel', kernel)
 meson.override_dependency('octo-sim', sim)
+meson.override_dependency('octo-quic', quic)
 if shim_sources.length() > 0
   meson.override_dependency('octo', shim)
 endif

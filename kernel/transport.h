@@ -283,6 +283,11 @@ struct octo_transport {
      */
     enum octo_err (*allow)(struct octo_endpoint *endpoint, octo_time_ns now,
                            const struct octo_transport_peer *peers, uint32_t peer_count);
+
+    /* standby closes the connections that the endpoint has dialled to a set of nodes, given as bits
+     * 1u << id, and does not dial them until a later call leaves them out. It still accepts their
+     * connections. Only a server that also uses QUIC needs this member. (*) */
+    void (*standby)(struct octo_endpoint *endpoint, octo_time_ns now, uint32_t nodes);
 };
 
 /* octo_transport_send sends a kernel message in the appropriate lane and returns the errors of

@@ -4,6 +4,7 @@ server_sources = files(
   'admin/forward.c',
   'admin/members.c',
   'admin/metrics.c',
+  'admin/quic_metrics.c',
   'admin/snapshots.c',
   'admin/status.c',
   'admin/upgrade.c',
@@ -30,8 +31,10 @@ server_sources = files(
   'peers/connections.c',
   'peers/founders.c',
   'peers/membership.c',
+  'peers/messages.c',
   'peers/names.c',
   'peers/port.c',
+  'peers/quic.c',
   'peers/table.c',
   'process/commit_file.c',
   'process/config.c',
@@ -74,3 +77,22 @@ server_sources = files(
 server_lib = static_library('octo-server', server_sources, include_directories: root,
   c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())], dependencies: kernel)
 server = declare_dependency(link_with: server_lib, dependencies: kernel)
+
+# QUIC does no I/O either, but its libraries use the heap, so it is an archive apart.
+quic_packages = ['libngtcp2', 'libngtcp2_crypto_gnutls', 'gnutls']
+quic_needs = []
+has_quic = true
+foreach name, version : {'libngtcp2': '>=0.12.1', 'libngtcp2_crypto_gnutls': '>=0.12.1', 'gnutls': '>=3.7.5'}
+  quic_needs += dependency(name, version: version, required: get_option('quic'))
+  has_quic = has_quic and quic_needs[-1].found()
+endforeach
+quic_sources = files('quic/connection.c', 'quic/endpoint.c', 'quic/frames.c', 'quic/handshake.c', 'quic/lanes.c',
+  'quic/listener.c', 'quic/peers.c', 'quic/tls.c')
+if not has_quic
+  quic_packages = []
+  quic_needs = []
+  quic_sources = files('quic/absent.c')
+endif
+quic_lib = static_library('octo-quic-endpoint', quic_sources, include_directories: root,
+  c_args: strict + ['-D_GNU_SOURCE'], dependencies: [kernel, quic_needs])
+quic = declare_dependency(link_with: [quic_lib, server_lib], dependencies: [server, quic_needs])

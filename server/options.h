@@ -22,6 +22,11 @@ enum octo_shim_level {
     OCTO_SHIM_DEBUG = 4,
 };
 
+enum octo_shim_transport {
+    OCTO_SHIM_TCP = 0,
+    OCTO_SHIM_QUIC = 1,
+};
+
 /* This describes a node of the cluster to the other nodes. All addresses are strings of the form
  * HOST:PORT, with an IPv6 address in brackets. */
 struct octo_shim_node {
@@ -124,6 +129,11 @@ struct octo_shim_options {
      * This is how long a client can repeat a command with ONCE. The cluster uses the lowest value
      * of its nodes. 0 selects 30000, or three request timeouts if that is longer. */
     uint32_t session_timeout_ms;
+
+    /* With QUIC, the node also listens at the UDP port of node_listen, and uses QUIC with each peer
+     * that answers there. It uses TCP with the others. If Octo was built without QUIC, such a node
+     * does not start. The default is TCP alone. */
+    enum octo_shim_transport transport;
 };
 
 /* octo_shim_defaults clears the options and sets all defaults that are documented above. */

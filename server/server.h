@@ -27,6 +27,7 @@
 #include "server/process/halt.h"
 #include "server/process/meter.h"
 #include "server/process/options.h"
+#include "server/quic/quic.h"
 
 struct octo_server;
 
@@ -58,6 +59,12 @@ static inline enum octo_port octo_connection_port(octo_connection connection)
     return (enum octo_port)(connection % OCTO_PORT_COUNT);
 }
 
+/* octo_udp_address_of converts a numeric address, and returns false for any other.
+ * octo_udp_address_text writes HOST:PORT, and returns `text`. */
+bool octo_udp_address_of(const struct octo_address *address,
+                         struct octo_udp_address *udp) OCTO_MUST_USE;
+const char *octo_udp_address_text(const struct octo_udp_address *udp, char text[OCTO_END_BYTES]);
+
 /* ---- Events ---------------------------------------------------------------------------------- */
 
 enum octo_server_event_kind {
@@ -82,6 +89,8 @@ enum octo_server_event_kind {
     OCTO_SERVER_CALL,   /* The program makes a request. The effect ANSWER completes it. */
     OCTO_SERVER_RELOAD, /* The operator has changed the passwords, the peers' keys or the log level.
                          */
+
+    OCTO_SERVER_DATAGRAM, /* A datagram has arrived at the UDP port for peers. */
 };
 
 enum octo_call_kind {
@@ -118,6 +127,7 @@ struct octo_server_event {
              * cannot be read. */
             const uint8_t *commit;
         } opened;
+        const struct octo_datagram *datagram;
         const struct octo_event *disk; /* This is the kernel's OCTO_EVENT_DISK. */
         struct {
             const uint8_t *secret; /* This is the node's private key, or NULL after an error. */
@@ -185,6 +195,9 @@ enum octo_server_effect_kind {
     /* The node has applied entries or a snapshot. Like LEADER, this is for a host that makes CALLs,
      * and comes at most once in a TURN. */
     OCTO_SERVER_APPLIED,
+
+    /* Send a datagram, or lose it. With QUIC, LISTEN and UNLISTEN include the UDP port. */
+    OCTO_SERVER_SEND,
 };
 
 enum octo_exit {
@@ -199,8 +212,9 @@ struct octo_server_effect {
     octo_connection connection; /* This is set for ADOPT .. CLOSE. */
     union {
         const struct octo_disk_op *disk;
-        enum octo_port port; /* This is set for UNLISTEN. */
-        octo_index applied;  /* This is the index of the last applied entry. */
+        const struct octo_datagram *datagram; /* This is set for SEND. */
+        enum octo_port port;                  /* This is set for UNLISTEN. */
+        octo_index applied;                   /* This is the index of the last applied entry. */
         struct {
             const struct octo_address *address;
             octo_node_id node; /* The server expects this peer there. */
@@ -298,6 +312,7 @@ struct octo_server_setup {
     const struct octo_server_sizes *sizes; /* NULL selects the production sizes. */
     struct octo_heap allocator;
     const struct octo_transport *transport; /* NULL selects octo_transport_noise. */
+    const struct octo_quic *quic;           /* This is required if the options select QUIC. */
     uint8_t random[32];                     /* All of the server's randomness derives from this. */
     uint64_t process_id;
     bool redis;           /* The server has a port for Redis clients. */

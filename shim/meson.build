@@ -18,6 +18,7 @@ if posixdisk_sources.length() > 0
     'host/resolver.c',
     'host/sockets.c',
     'host/system_metrics.c',
+    'host/udp.c',
     'journal/journal.c',
     'journal/start.c',
     'library/local.c',
@@ -46,5 +47,5 @@ if posixdisk_sources.length() > 0
   shim_lib = static_library('octo-shim', shim_sources, include_directories: root,
     c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
     dependencies: [libuv, tls, posixdisk])
-  shim = declare_dependency(link_with: shim_lib, dependencies: [server, posixdisk, libuv, tls])
+  shim = declare_dependency(link_with: shim_lib, dependencies: [quic, server, posixdisk, libuv, tls])
 endif

@@ -87,6 +87,7 @@ sim_sources = files(
   'octo/server/clients.c',
   'octo/server/connection.c',
   'octo/server/contract.c',
+  'octo/server/datagrams.c',
   'octo/server/engine.c',
   'octo/server/heap.c',
   'octo/server/intruder.c',

@@ -325,6 +325,13 @@ enum octo_sim_host {
     OCTO_SIM_HOST_DRAWN = 2,  /* The seed decides. A little over half of the seeds run servers. */
 };
 
+/* This selects the servers that use QUIC with their peers (docs/quic.md). */
+enum octo_sim_quic {
+    OCTO_SIM_QUIC_OFF = 0,
+    OCTO_SIM_QUIC_ALL = 1,
+    OCTO_SIM_QUIC_MIXED = 2, /* The seed selects TCP or QUIC at each start of a process. */
+};
+
 struct octo_sim_options {
     uint64_t seed;
     uint32_t node_count; /* The range is 1 .. OCTO_SIM_NODES_MAX. */
@@ -343,7 +350,17 @@ struct octo_sim_options {
     /* Messages between nodes go through octo_sim_transport, over simulated byte streams. */
     bool transport;
     enum octo_sim_host host;
+    /* Any value but OFF needs the host SERVER and octo_sim_quic_use. Such a world keeps its
+     * connections on the process's heap until its block is used for another world of servers, and
+     * it must not be saved or restored. Its trace depends on the versions of ngtcp2 and GnuTLS. */
+    enum octo_sim_quic quic;
 };
+
+/* octo_sim_quic_use registers octo_quic_transport() of server/quic/quic.h, under the same rules as
+ * octo_sim_transport_use. octo_sim_quic returns it, or NULL if there is none. */
+struct octo_quic;
+void octo_sim_quic_use(const struct octo_quic *quic);
+const struct octo_quic *octo_sim_quic(void);
 
 /* octo_sim_transport_use registers the transport for all worlds that set options.transport. Call it
  * before any other simulator function, for example with &octo_transport_noise. The transport must

@@ -164,7 +164,7 @@ if posixdisk_sources.length() > 0 and get_option('b_sanitize') == 'none'
   test('posixdisk-threads', posixdisk_threads, suite: ['unit', 'short', 'timed'], timeout: 120,
     args: meson.current_build_dir() / 'posixdisk_threads.directory')
   service_threads = executable('service_threads', 'threads/service_threads.c', shim_sources, posixdisk_sources,
-    include_directories: root, dependencies: [server, vfs, libuv, tls, threads],
+    include_directories: root, dependencies: [quic, server, vfs, libuv, tls, threads],
     c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="0"', '-fsanitize=thread'], link_args: '-fsanitize=thread',
     override_options: ['b_lto=false'])
   test('service-threads', python, args: [files('cli/on_free_ports.py'), service_threads],

@@ -8,10 +8,10 @@ if get_option('b_lto') and not get_option('b_pie') and get_option('b_sanitize') 
 endif
 optional_fixed = lto_all ? {'link_args': fixed} : plain
 
-octo_sim = executable('octo-sim', 'octo-sim.c', dependencies: sim, c_args: strict, link_args: fixed,
+octo_sim = executable('octo-sim', 'octo-sim.c', dependencies: [sim, quic], c_args: strict, link_args: fixed,
   install: true)
 
-octo_min = executable('octo-min', 'octo-min.c', dependencies: sim, c_args: strict, kwargs: optional_fixed,
+octo_min = executable('octo-min', 'octo-min.c', dependencies: [sim, quic], c_args: strict, kwargs: optional_fixed,
   install: true)
 
 octo_view = executable('octo-view', 'octo-view.c', dependencies: [view, command],
@@ -92,7 +92,7 @@ farm_lib = static_library('octo-farm',
   dependencies: [sim, sqlite, xxhash], c_args: strict + ['-D_GNU_SOURCE'])
 farm = declare_dependency(link_with: farm_lib, dependencies: [sim, sqlite, xxhash,
   cc.find_library('m', required: false)])
-octo_farm = executable('octo-farm', 'octo-farm.c', dependencies: farm, c_args: strict, kwargs: optional_fixed,
+octo_farm = executable('octo-farm', 'octo-farm.c', dependencies: [farm, quic], c_args: strict, kwargs: optional_fixed,
   install: true)
 
 # A node of a real cluster, and what people do to it.

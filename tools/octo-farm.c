@@ -1,11 +1,13 @@
 /* octo-farm: the farm with the built-in key-value machine. */
 #include "tools/farm/farm.h"
 
+#include "server/quic/quic.h"
 #include "server/transport/transport.h"
 #include "sim/sim.h"
 
 int main(int argc, char **argv)
 {
     octo_sim_transport_use(&octo_transport_noise);
+    octo_sim_quic_use(octo_quic_transport());
     return octo_farm_main(argc, argv, &octo_machine_kv);
 }

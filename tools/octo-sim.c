@@ -1,10 +1,12 @@
 /* octo-sim: the simulator with the built-in key-value machine. */
 #include "sim/sim.h"
 
+#include "server/quic/quic.h"
 #include "server/transport/transport.h"
 
 int main(int argc, char **argv)
 {
     octo_sim_transport_use(&octo_transport_noise);
+    octo_sim_quic_use(octo_quic_transport());
     return octo_sim_main(argc, argv, &octo_machine_kv);
 }

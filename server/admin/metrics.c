@@ -130,7 +130,8 @@ static void put_transport(struct octo_buffer *out, const struct octo_server *ser
 {
     if (server->peers.endpoint == NULL)
         return;
-    const struct octo_transport_counts *counts = server_peers_counts(server);
+    struct octo_transport_counts sum;
+    const struct octo_transport_counts *counts = server_peers_counts(server, &sum);
     counter(out, "octo_peer_messages_sent_total", counts->messages_sent,
             "Messages to other nodes.");
     counter(out, "octo_peer_messages_received_total", counts->messages_received,
@@ -243,6 +244,7 @@ void octo_server_metrics_page(const struct octo_server *server, struct octo_buff
             "How often the node began anew within the process, after its disk had failed.");
     put_peers(out, server, &report);
     put_transport(out, server);
+    server_quic_metrics(server, out);
     put_clients(out, server);
     put_state(out, server, &report);
     put_disk(out, server, &report);

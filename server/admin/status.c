@@ -116,8 +116,11 @@ static void put_transport(struct octo_buffer *out, const struct octo_server *ser
 {
     if (server->peers.endpoint == NULL)
         return;
-    const struct octo_transport_counts *counts = server_peers_counts(server);
+    struct octo_transport_counts sum;
+    const struct octo_transport_counts *counts = server_peers_counts(server, &sum);
     octo_put(out, "\"transport\":{");
+    if (server->peers.quic.endpoint != NULL)
+        put_number(out, "quic_peers", octo_members_count(server->peers.quic.carried));
     put_number(out, "messages_sent", counts->messages_sent);
     put_number(out, "messages_received", counts->messages_received);
     put_number(out, "messages_dropped", counts->messages_dropped);

@@ -1,6 +1,5 @@
 #include "server/base/text.h"
 #include "server/process/state.h"
-#include "server/transport/transport.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -138,8 +137,6 @@ static void dial_begin(struct octo_server *server, struct peer_connection *conne
     }
 }
 
-static void transport_events(struct octo_server *server);
-
 void server_peers_resolved(struct octo_server *server, const struct octo_server_event *event)
 {
     const uint32_t slot = server_connection_index(event->connection);
@@ -147,7 +144,8 @@ void server_peers_resolved(struct octo_server *server, const struct octo_server_
     server_name_resolved(server, event, address_of(server, octo_server_peer(server, slot)));
     if (server->peers.endpoint == NULL)
         return;
-    transport_events(server); /* They may close some of these connections. */
+    server_quic_dial(server, slot);
+    server_peers_stream_events(server); /* They may close some of these connections. */
     for (uint32_t i = 0; i < server->peers.count; i++) {
         struct peer_connection *connection = &server->peers.connections[i];
         if (connection->node == 0 || octo_slot(connection->node) != slot)
@@ -169,63 +167,9 @@ static void refusal_log(const struct octo_server *server, const struct octo_tran
 {
     const struct peer_connection *connection = &server->peers.connections[event->stream];
     const bool gone = connection->state == PEER_CLOSED && event->node != 0;
-    char key[OCTO_KEY_TEXT_BYTES];
-    char detail[OCTO_KEY_TEXT_BYTES + 8] = "";
 
-    if (event->refusal == OCTO_REFUSAL_STRANGER || event->refusal == OCTO_REFUSAL_WRONG_KEY) {
-        octo_key_text(OCTO_KEY_PUBLIC, event->key, key);
-        (void)snprintf(detail, sizeof detail, " key=%s", key);
-    } else if (event->detail != 0) {
-        (void)snprintf(detail, sizeof detail, " says=%llu", (unsigned long long)event->detail);
-    }
-    server_log(server, OCTO_SHIM_WARNING, "node-refused",
-               "reason=%s address=%s node=%u%s why=\"%s\"", octo_refusal_word(event->refusal),
-               gone ? address_of(server, event->node) : connection->remote, event->node, detail,
-               octo_refusal_text(event->refusal));
-}
-
-static void lane_changed(struct octo_server *server, const struct octo_transport_event *event)
-{
-    const bool up = event->kind == OCTO_TRANSPORT_UP;
-
-    server->peers.lane_changed = true;
-    if (event->lane != OCTO_LANE_KERNEL) {
-        server_emit(server, &(struct octo_server_effect){
-                                .kind = OCTO_SERVER_LANE_STATE,
-                                .lane = {.lane = event->lane, .node = event->node, .up = up}});
-        return;
-    }
-    server_log(server, up ? OCTO_SHIM_INFO : OCTO_SHIM_WARNING, up ? "node-up" : "node-down",
-               "node=%u", event->node);
-    if (up) {
-        server_membership_connected(server, event->node);
-        return;
-    }
-    server->peers.current &= ~octo_members_bit(octo_slot(event->node));
-    octo_gateway_lost(server->gateway, server->now, event->node);
-    server_admin_lost(server, event->node);
-}
-
-static void deliver(struct octo_server *server, const struct octo_transport_event *event)
-{
-    struct octo_event message = {.kind = OCTO_EVENT_MESSAGE,
-                                 .message = {.bytes = event->bytes, .size = event->size}};
-
-    if (event->tag != 0)
-        server->peers.current |= octo_members_bit(octo_slot(event->node));
-    if (event->lane == OCTO_LANE_KERNEL || event->lane == OCTO_LANE_BULK)
-        server_kernel_step(server, &message);
-    else if (event->lane != OCTO_LANE_REQUEST)
-        server_emit(server, &(struct octo_server_effect){.kind = OCTO_SERVER_LANE_MESSAGE,
-                                                         .lane = {.lane = event->lane,
-                                                                  .node = event->node,
-                                                                  .bytes = event->bytes,
-                                                                  .size = event->size}});
-    else if (event->size > 0 &&
-             (event->bytes[0] == SERVER_FRAME_COMMAND || event->bytes[0] == SERVER_FRAME_ANSWER))
-        server_admin_frame(server, event->node, event->bytes, event->size);
-    else if (!server_membership_frame(server, event->node, event->bytes, event->size))
-        octo_gateway_received(server->gateway, server->now, event->node, event->bytes, event->size);
+    server_peers_refused(server, event,
+                         gone ? address_of(server, event->node) : connection->remote);
 }
 
 static void mark_dirty(struct server_peers *peers, struct peer_connection *connection)
@@ -237,7 +181,7 @@ static void mark_dirty(struct server_peers *peers, struct peer_connection *conne
     peers->dirty = connection;
 }
 
-static void transport_events(struct octo_server *server)
+void server_peers_stream_events(struct octo_server *server)
 {
     struct server_peers *peers = &server->peers;
     struct octo_transport_event event;
@@ -259,20 +203,17 @@ static void transport_events(struct octo_server *server)
         case OCTO_TRANSPORT_WRITE:
             mark_dirty(peers, &peers->connections[event.stream]);
             break;
-        case OCTO_TRANSPORT_UP:
-        case OCTO_TRANSPORT_DOWN:
-            lane_changed(server, &event);
-            break;
-        case OCTO_TRANSPORT_MESSAGE:
-            if (server_founders_admit(server, &event))
-                deliver(server, &event);
-            break;
         case OCTO_TRANSPORT_REFUSED:
             refusal_log(server, &event);
             break;
+        case OCTO_TRANSPORT_MESSAGE:
+            server_quic_bypassed(server, octo_slot(event.node));
+            server_peers_report(server, &event);
+            break;
+        case OCTO_TRANSPORT_UP:
+        case OCTO_TRANSPORT_DOWN:
         case OCTO_TRANSPORT_RECEIVING:
-            server_kernel_step(server, &(struct octo_event){.kind = OCTO_EVENT_RECEIVING,
-                                                            .receiving = {.from = event.node}});
+            server_peers_report(server, &event);
             break;
         }
     }
@@ -306,7 +247,7 @@ static void received(struct octo_server *server, struct peer_connection *connect
             server->peers.endpoint, server->now, stream_of(server, connection), bytes, size);
         bytes += used;
         size -= used;
-        transport_events(server);
+        server_peers_stream_events(server);
     }
 }
 
@@ -317,7 +258,7 @@ static void accepted(struct octo_server *server, const char *remote)
     const uint64_t source =
         octo_hash(remote, port == NULL ? strlen(remote) : (size_t)(port - remote), 0) | 1;
 
-    transport_events(server); /* They may free a stream. */
+    server_peers_stream_events(server); /* They may free a stream. */
     const octo_stream stream =
         server->setup.transport->accept(server->peers.endpoint, server->now, source);
     if (stream == OCTO_STREAM_NONE)
@@ -363,7 +304,7 @@ void server_peers_event(struct octo_server *server, const struct octo_server_eve
         accepted(server, event->accepted.remote);
     else
         connection_event(server, event);
-    transport_events(server);
+    server_peers_stream_events(server);
 }
 
 bool server_peers_turn(struct octo_server *server)
@@ -373,7 +314,8 @@ bool server_peers_turn(struct octo_server *server)
     if (peers->endpoint == NULL)
         return false;
     peers->lane_changed = false;
-    transport_events(server);
+    server_quic_turn(server);
+    server_peers_stream_events(server);
     while (peers->dirty != NULL) {
         while (peers->dirty != NULL) {
             struct peer_connection *connection = peers->dirty;
@@ -381,64 +323,9 @@ bool server_peers_turn(struct octo_server *server)
             connection->dirty = false;
             connection_write(server, connection);
         }
-        transport_events(server);
+        server_peers_stream_events(server);
     }
     return peers->lane_changed;
-}
-
-/* ---- For the other parts --------------------------------------------------------------------- */
-
-static bool knows(const struct server_peers *peers, octo_node_id node)
-{
-    return peers->endpoint != NULL && node != 0 && peers->ids[octo_slot(node)] == node;
-}
-
-void server_peers_send(struct octo_server *server, octo_node_id to, const uint8_t *message,
-                       uint32_t size)
-{
-    if (knows(&server->peers, to))
-        (void)octo_transport_send(server->setup.transport, server->peers.endpoint, server->now,
-                                  octo_slot(to), message, size);
-}
-
-enum octo_err octo_server_send(struct octo_server *server, octo_time_ns now, octo_node_id to,
-                               enum octo_lane lane, const uint8_t *bytes, uint32_t size)
-{
-    if (server->peers.endpoint == NULL)
-        return OCTO_ERR_NOT_READY;
-    if (!knows(&server->peers, to))
-        return OCTO_ERR_RANGE;
-    /* The transport's time must not run backwards in the rest of a step. */
-    if (server->effects == NULL)
-        server->now = octo_max_u64(server->now, now);
-    return server->setup.transport->send(server->peers.endpoint, server->now, octo_slot(to), lane,
-                                         bytes, size);
-}
-
-bool server_peers_up(const struct octo_server *server, octo_node_id node)
-{
-    return knows(&server->peers, node) &&
-           server->setup.transport->up(server->peers.endpoint, octo_slot(node), OCTO_LANE_KERNEL);
-}
-
-bool server_peers_current(const struct octo_server *server, octo_node_id node)
-{
-    return server_peers_up(server, node) &&
-           (server->peers.current & octo_members_bit(octo_slot(node))) != 0;
-}
-
-octo_time_ns server_peers_deadline(const struct octo_server *server)
-{
-    const struct octo_endpoint *endpoint = server->peers.endpoint;
-
-    return endpoint == NULL ? OCTO_NEVER : server->setup.transport->deadline(endpoint);
-}
-
-const struct octo_transport_counts *server_peers_counts(const struct octo_server *server)
-{
-    const struct octo_endpoint *endpoint = server->peers.endpoint;
-
-    return endpoint == NULL ? NULL : server->setup.transport->counts(endpoint);
 }
 
 /* ---- The allow-list, and the transport's lifetime -------------------------------------------- */
@@ -469,6 +356,7 @@ static void allow(struct octo_server *server, bool newcomers)
         server->setup.transport->allow(server->peers.endpoint, server->now, allowed, count);
 
     octo_assert(err == OCTO_ERR_OK); /* The peer table has no key twice. */
+    server_quic_allow(server, allowed, count);
 }
 
 /* Two steps close the connections of a slot's former node, even if its successor has the same key.
@@ -528,7 +416,9 @@ enum octo_err server_peers_create(struct octo_server *server,
 
     memcpy(config.secret, secret, sizeof config.secret);
     server_random(server, config.random, sizeof config.random);
-    const enum octo_err err = endpoint_create(server, &config);
+    enum octo_err err = endpoint_create(server, &config);
+    if (err == OCTO_ERR_OK)
+        err = server_quic_create(server, &config);
     sodium_memzero(&config, sizeof config);
     if (err != OCTO_ERR_OK)
         server_peers_free(server);
@@ -541,6 +431,7 @@ void server_peers_close(struct octo_server *server)
 
     if (peers->endpoint == NULL)
         return;
+    server_quic_close(server);
     server_emit(server,
                 &(struct octo_server_effect){.kind = OCTO_SERVER_UNLISTEN, .port = OCTO_PORT_PEER});
     for (uint32_t i = 0; i < peers->count; i++)
@@ -552,6 +443,7 @@ void server_peers_free(struct octo_server *server)
 {
     struct server_peers *peers = &server->peers;
 
+    server_quic_free(server);
     octo_release_block(&server->setup.allocator, peers->block, peers->block_bytes);
     octo_deallocate(&server->setup.allocator, peers->connections,
                     peers->count * sizeof *peers->connections);

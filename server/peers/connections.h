@@ -2,7 +2,7 @@
 #ifndef OCTO_SERVER_PEERS_CONNECTIONS_H
 #define OCTO_SERVER_PEERS_CONNECTIONS_H
 
-#include "server/server.h"
+#include "server/peers/quic.h"
 
 /* The first byte of a frame in the REQUEST lane gives its kind. The lower values are the gateway's.
  * The kinds from REMOVED on go only to peers for which server_peers_current is true. */
@@ -29,6 +29,7 @@ struct server_peers {
     /* The transport knows nodes by their slots. These arrays are indexed by slot. */
     octo_node_id ids[OCTO_NODES_MAX + 1];
     octo_time_ns log_at[OCTO_NODES_MAX + 1]; /* The next failure to connect is logged then. */
+    struct server_quic quic;
 };
 
 /* server_peers_create starts the transport, which then dials the peers. The errors are IDENTITY, if
@@ -54,7 +55,18 @@ void server_peers_send(struct octo_server *server, octo_node_id to, const uint8_
 bool server_peers_up(const struct octo_server *server, octo_node_id node);
 /* server_peers_current returns true if a peer is up and has reported that it knows all frames. */
 bool server_peers_current(const struct octo_server *server, octo_node_id node);
-/* server_peers_counts returns NULL if there is no transport. */
-const struct octo_transport_counts *server_peers_counts(const struct octo_server *server);
+/* server_peers_counts adds up the counters of both transports, and returns `sum`. There must be an
+ * endpoint. */
+const struct octo_transport_counts *server_peers_counts(const struct octo_server *server,
+                                                        struct octo_transport_counts *sum);
+
+/* server_peers_stream_events processes the events of the transport over TCP. */
+void server_peers_stream_events(struct octo_server *server);
+
+/* These take events of either transport, in which `node` is an ID and not a slot.
+ * server_peers_report takes UP, DOWN, MESSAGE and RECEIVING. */
+void server_peers_report(struct octo_server *server, const struct octo_transport_event *event);
+void server_peers_refused(const struct octo_server *server,
+                          const struct octo_transport_event *event, const char *remote);
 
 #endif

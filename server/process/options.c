@@ -104,6 +104,7 @@ static enum octo_err bounds_check(const struct octo_shim_options *options,
         {"stop-timeout-ms", options->stop_timeout_ms, 100, 600000},
         {"priority", options->priority, 0, 1000},
         {"lease-drift", options->lease_drift_ppm, 0, OCTO_LEASE_DRIFT_MAX},
+        {"transport", options->transport, OCTO_SHIM_TCP, OCTO_SHIM_QUIC},
         {"log-level", options->log_level, OCTO_SHIM_ERROR, OCTO_SHIM_DEBUG},
     };
 

@@ -242,6 +242,9 @@ static bool dispatch(struct octo_server *server, const struct octo_server_event 
     case OCTO_SERVER_CLOSED:
         connection_event(server, octo_connection_port(event->connection), event);
         break;
+    case OCTO_SERVER_DATAGRAM:
+        server_quic_received(server, event->datagram);
+        break;
     case OCTO_SERVER_RELOAD:
         reload(server, event->reload);
         break;

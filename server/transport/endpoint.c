@@ -32,7 +32,7 @@
 /* ---- Limits and memory
  * ----------------------------------------------------------------------- */
 
-static struct octo_transport_config filled(const struct octo_transport_config *config)
+struct octo_transport_config transport_config_filled(const struct octo_transport_config *config)
 {
     struct octo_transport_config full = *config;
     const uint64_t queue = 4ull * (config->message_bytes_max + QUEUE_HEADER_BYTES);
@@ -41,12 +41,12 @@ static struct octo_transport_config filled(const struct octo_transport_config *c
     full.unproven_max = config->unproven_max != 0 ? config->unproven_max : 32;
     full.handshake_ns = config->handshake_ns != 0 ? config->handshake_ns : 5 * OCTO_SECOND;
     full.silence_ns = config->silence_ns != 0 ? config->silence_ns : 4 * OCTO_SECOND;
-    full.redial_ns = config->redial_ns != 0 ? config->redial_ns : OCTO_SECOND;
+    full.redial_ns = config->redial_ns != 0 ? config->redial_ns : TRANSPORT_REDIAL_NS;
     full.lanes |= LANES_ALWAYS;
     return full;
 }
 
-static bool peers_ok(const struct octo_transport_config *config)
+bool transport_peers_ok(const struct octo_transport_config *config)
 {
     static const uint8_t zeros[NOISE_KEY_BYTES];
     if (config->peer_count > OCTO_TRANSPORT_PEERS_MAX)
@@ -66,7 +66,7 @@ static bool peers_ok(const struct octo_transport_config *config)
 
 static bool config_ok(const struct octo_transport_config *config)
 {
-    const struct octo_transport_config full = filled(config);
+    const struct octo_transport_config full = transport_config_filled(config);
     return config->cluster_id != 0 && config->node_id >= 1 && config->node_id <= OCTO_NODES_MAX &&
            config->message_bytes_max >= MESSAGE_BYTES_MIN &&
            config->message_bytes_max <= MESSAGE_BYTES_MAX &&
@@ -74,7 +74,7 @@ static bool config_ok(const struct octo_transport_config *config)
            full.unproven_max <= UNPROVEN_MAX && full.handshake_ns < OCTO_NEVER / 4 &&
            full.silence_ns >= SILENCE_MIN_NS && full.silence_ns < OCTO_NEVER / 4 / BULK_PATIENCE &&
            full.redial_ns < OCTO_NEVER / 4 && (config->lanes & ~LANES_WANTED) == 0 &&
-           (config->later & ~((2u << OCTO_NODES_MAX) - 2)) == 0 && peers_ok(config);
+           (config->later & ~((2u << OCTO_NODES_MAX) - 2)) == 0 && transport_peers_ok(config);
 }
 
 static uint16_t others(const struct octo_transport_config *config)
@@ -172,7 +172,7 @@ static size_t noise_bytes(const struct octo_transport_config *config)
 {
     if (!config_ok(config))
         return 0;
-    const struct octo_transport_config full = filled(config);
+    const struct octo_transport_config full = transport_config_filled(config);
     return layout(NULL, &full);
 }
 
@@ -226,7 +226,7 @@ enum octo_err endpoint_init(const struct noise_suite *suite, void *block, size_t
     octo_assert((uintptr_t)block % 64 == 0);
     if (!config_ok(config))
         return OCTO_ERR_RANGE;
-    const struct octo_transport_config full = filled(config);
+    const struct octo_transport_config full = transport_config_filled(config);
     if (size < layout(NULL, &full))
         return OCTO_ERR_FULL;
     if (sodium_init() < 0) /* picks the code for this processor */
@@ -278,7 +278,7 @@ static enum octo_err noise_allow(struct octo_endpoint *endpoint, octo_time_ns no
 {
     const struct octo_transport_config list = {
         .node_id = endpoint->node_id, .peers = peers, .peer_count = peer_count};
-    if (!peers_ok(&list) || (others(&list) & ~endpoint->placed) != 0)
+    if (!transport_peers_ok(&list) || (others(&list) & ~endpoint->placed) != 0)
         return OCTO_ERR_RANGE;
     const enum octo_err err = own_key_ok(&list, endpoint->key);
     if (err == OCTO_ERR_OK)
@@ -531,4 +531,5 @@ const struct octo_transport octo_transport_noise = {
     .up = noise_up,
     .counts = noise_counts,
     .allow = noise_allow,
+    .standby = pool_standby,
 };

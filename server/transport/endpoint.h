@@ -15,6 +15,7 @@
 #ifndef OCTO_SERVER_TRANSPORT_ENDPOINT_H
 #define OCTO_SERVER_TRANSPORT_ENDPOINT_H
 
+#include "server/transport/config.h"
 #include "server/transport/noise.h"
 #include "server/transport/queue.h"
 #include "server/transport/record.h"
@@ -135,8 +136,9 @@ struct octo_endpoint {
     uint32_t record_bytes_max; /* header included */
     uint32_t unproven_max;
     octo_time_ns handshake_ns, silence_ns, redial_ns, receiving_ns;
-    uint32_t lanes;  /* those that this node has, as bits */
-    uint16_t placed; /* nodes that have memory and links, in the list or not */
+    uint32_t lanes;   /* those that this node has, as bits */
+    uint16_t standby; /* These nodes are not dialled. */
+    uint16_t placed;  /* nodes that have memory and links, in the list or not */
 
     octo_time_ns due; /* no link has anything to do before */
     struct peer peers[OCTO_NODES_MAX + 1];
@@ -191,6 +193,7 @@ enum octo_err endpoint_init(const struct noise_suite *suite, void *block, size_t
  * merely not needed any more); link_end is for one that the host closed. */
 void pool_begin(struct octo_endpoint *endpoint, octo_time_ns now);
 void pool_know(struct octo_endpoint *endpoint, octo_time_ns now, uint32_t nodes, uint32_t revoked);
+void pool_standby(struct octo_endpoint *endpoint, octo_time_ns now, uint32_t nodes);
 void pool_tick(struct octo_endpoint *endpoint, octo_time_ns now);
 void pool_due(struct octo_endpoint *endpoint, octo_time_ns time);
 void pool_takes(struct octo_endpoint *endpoint, octo_node_id node, octo_time_ns now,

@@ -49,23 +49,35 @@ enum octo_err lanes_open(struct octo_endpoint *endpoint, struct link *link,
 /* Messages of the kernel say whom they are from and to: what a node's key does
  * not vouch for is dropped. Requests name nobody; whom they are from is said
  * beside them. */
-static bool vouched(const struct octo_endpoint *endpoint, const struct octo_transport_event *event)
+static bool vouched(octo_node_id self, const struct octo_transport_event *event)
 {
     struct octo_message_name name;
     if (event->lane != OCTO_LANE_KERNEL && event->lane != OCTO_LANE_BULK)
         return true;
     return octo_message_peek(event->bytes, event->size, &name) &&
-           octo_slot(name.from) == event->node && octo_slot(name.to) == endpoint->node_id;
+           octo_slot(name.from) == event->node && octo_slot(name.to) == self;
+}
+
+void transport_message_admit(octo_node_id self, struct octo_transport_event *event,
+                             struct octo_transport_counts *counts)
+{
+    if (event->lane == OCTO_LANE_SHIP &&
+        octo_message_begins(event->bytes, event->size, OCTO_MESSAGE_CHUNK_REQUEST))
+        event->lane = OCTO_LANE_BULK; /* a frame of a shipment begins with its checksum */
+    if (vouched(self, event)) {
+        event->kind = OCTO_TRANSPORT_MESSAGE;
+        counts->messages_received++;
+        return;
+    }
+    event->kind = OCTO_TRANSPORT_REFUSED;
+    event->refusal = OCTO_REFUSAL_SENDER;
+    counts->refusals[OCTO_REFUSAL_SENDER]++;
 }
 
 static void deliver(struct octo_endpoint *endpoint, const struct link *link, enum octo_lane lane,
                     const uint8_t *bytes, uint32_t size)
 {
-    struct octo_transport_event *const event = &endpoint->message;
-    if (lane == OCTO_LANE_SHIP && octo_message_begins(bytes, size, OCTO_MESSAGE_CHUNK_REQUEST))
-        lane = OCTO_LANE_BULK; /* a frame of a shipment begins with its checksum */
-    *event = (struct octo_transport_event){
-        .kind = OCTO_TRANSPORT_MESSAGE,
+    endpoint->message = (struct octo_transport_event){
         .stream = link_stream(endpoint, link),
         .node = link->node,
         .lane = lane,
@@ -73,13 +85,7 @@ static void deliver(struct octo_endpoint *endpoint, const struct link *link, enu
         .size = size,
         .tag = link->tag,
     };
-    if (vouched(endpoint, event)) {
-        endpoint->counts.messages_received++;
-        return;
-    }
-    event->kind = OCTO_TRANSPORT_REFUSED;
-    event->refusal = OCTO_REFUSAL_SENDER;
-    endpoint->counts.refusals[OCTO_REFUSAL_SENDER]++;
+    transport_message_admit(endpoint->node_id, &endpoint->message, &endpoint->counts);
 }
 
 /* The next piece of a message. */

@@ -57,7 +57,8 @@ static octo_time_ns link_due(const struct octo_endpoint *endpoint, const struct 
 {
     switch (link->state) {
     case LINK_FREE:
-        return link->dialed && endpoint->peers[link->node].known
+        return link->dialed && endpoint->peers[link->node].known &&
+                       (endpoint->standby >> link->node & 1) == 0
                    ? endpoint->peers[link->node].redial_at[link->kind]
                    : OCTO_NEVER;
     case LINK_UP: {
@@ -349,6 +350,16 @@ void pool_begin(struct octo_endpoint *endpoint, octo_time_ns now)
     }
     octo_assert(stream == endpoint->dialed_count);
     endpoint->due = now;
+}
+
+void pool_standby(struct octo_endpoint *endpoint, octo_time_ns now, uint32_t nodes)
+{
+    endpoint->standby = (uint16_t)nodes;
+    for (octo_stream i = 0; i < endpoint->dialed_count; i++) {
+        if ((nodes >> endpoint->links[i].node & 1) != 0)
+            link_refuse(endpoint, &endpoint->links[i], now, OCTO_REFUSAL_NONE, 0);
+    }
+    pool_due(endpoint, now);
 }
 
 void pool_know(struct octo_endpoint *endpoint, octo_time_ns now, uint32_t nodes, uint32_t revoked)

@@ -74,7 +74,14 @@ static void execute(void *context, const struct octo_server_effect *effect)
         if (!octo_resolver_cancel(host, effect->connection))
             octo_sockets_execute(host, effect);
         break;
+    case OCTO_SERVER_SEND:
+        octo_udp_send(host->udp, effect->datagram);
+        break;
     case OCTO_SERVER_UNLISTEN:
+        if (effect->port == OCTO_PORT_PEER)
+            octo_udp_close(host);
+        octo_sockets_execute(host, effect);
+        break;
     case OCTO_SERVER_ADOPT:
     case OCTO_SERVER_CONNECT:
     case OCTO_SERVER_WRITE:
@@ -112,6 +119,7 @@ static void step(struct octo_host *host, struct octo_server_event *event)
     event->now = octo_clock();
     event->wall = octo_clock_wall();
     octo_server_step(host->server, event, &host->effects);
+    octo_udp_flush(host->udp);
 }
 
 static void open_complete(struct octo_host *host)
@@ -124,21 +132,35 @@ static void open_complete(struct octo_host *host)
     step(host, &event);
 }
 
+/* Returns 0 or an error of libuv. */
+static int peer_ports_open(struct octo_host *host, char *why, size_t why_bytes)
+{
+    char address[OCTO_END_BYTES];
+    int error = 0;
+
+    if (host->options.transport == OCTO_SHIM_QUIC)
+        error = octo_udp_open(host, &host->listen_address, why, why_bytes);
+    if (error == 0)
+        error =
+            octo_sockets_listen(host, OCTO_PORT_PEER,
+                                octo_address_text(&host->listen_address, address), why, why_bytes);
+    if (error != 0)
+        octo_udp_close(host);
+    return error;
+}
+
 static void listen_complete(struct octo_host *host)
 {
     uint8_t secret[OCTO_TRANSPORT_KEY_BYTES];
     char why[OCTO_KEY_ERROR_BYTES] = "";
     char path[4096];
-    char address[OCTO_END_BYTES];
     struct octo_server_event event = {.kind = OCTO_SERVER_LISTENING, .listening = {.why = why}};
 
     host->listen_wanted = false;
     (void)snprintf(path, sizeof path, "%s/key", host->options.directory);
     const char *key_file = host->options.key_file != NULL ? host->options.key_file : path;
     if (octo_key_read(OCTO_KEY_PRIVATE, key_file, secret, why)) {
-        const int error =
-            octo_sockets_listen(host, OCTO_PORT_PEER,
-                                octo_address_text(&host->listen_address, address), why, sizeof why);
+        const int error = peer_ports_open(host, why, sizeof why);
         event.listening.secret = error == 0 ? secret : NULL;
         event.listening.foreign = error == UV_EADDRNOTAVAIL || error == UV_EAFNOSUPPORT;
     }
@@ -244,6 +266,10 @@ struct octo_host *octo_host_create(const struct octo_shim_options *options, char
 {
     if (octo_shim_check(options, why, why_bytes) != OCTO_ERR_OK)
         return NULL;
+    if (options->transport == OCTO_SHIM_QUIC && octo_quic_transport() == NULL) {
+        (void)snprintf(why, why_bytes, "transport: this build has no QUIC (Meson option quic)");
+        return NULL;
+    }
     standard_descriptors_fill();
     struct octo_host *host = calloc(1, sizeof *host);
     if (host == NULL || uv_loop_init(&host->loop) != 0) {
@@ -287,6 +313,7 @@ static enum octo_err server_start(struct octo_host *host, uint32_t clients_max, 
 {
     struct octo_server_setup setup = {.options = &host->options,
                                       .allocator = octo_system_heap,
+                                      .quic = octo_quic_transport(),
                                       .process_id = (uint64_t)getpid(),
                                       .stopwatch = octo_stopwatch,
                                       .redis = clients_max > 0,
@@ -436,6 +463,7 @@ void octo_host_close(struct octo_host *host)
     uint32_t turns = 0;
 
     host->ended = true;
+    octo_udp_close(host);
     octo_sockets_close(host);
     octo_resolver_close(host);
     if (host->metrics != NULL)

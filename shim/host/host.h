@@ -7,6 +7,7 @@
 #include "shim/host/metrics_http.h"
 #include "shim/host/resolver.h"
 #include "shim/host/sockets.h"
+#include "shim/host/udp.h"
 #include "shim/shim.h"
 #include "vfs/vfs.h"
 
@@ -38,6 +39,7 @@ struct octo_host {
     uint8_t commit_file[OCTO_COMMIT_FILE_BYTES]; /* The event OPENED points to this. */
     uint32_t disk_pending;
     struct octo_sockets sockets;
+    struct octo_udp *udp; /* This is NULL unless the node listens for QUIC. */
     struct octo_look_up *look_ups;
     struct octo_metrics *metrics; /* This is NULL if metrics are not served. */
     bool pid_written;

@@ -399,9 +399,10 @@ static bool third(const struct sim_program *program, const struct octo_sim_optio
         return false;
     bool equal = compare_steps(history, 0, middle, &moment);
     /* The simulator itself takes nothing from the heap during a run. */
-    outcome->outside = here.world->guard != NULL &&
+    const bool with_quic = options->quic != OCTO_SIM_QUIC_OFF; /* GnuTLS does, however. */
+    outcome->outside = !with_quic && here.world->guard != NULL &&
                        (program->machine->destroy != NULL || sim_heap_used() != heap_before);
-    if (equal && outcome->outside) {
+    if (equal && (outcome->outside || with_quic)) {
         equal = compare_steps(history, middle, history->count, &moment);
     } else if (equal) {
         const size_t used = octo_world_used(here.world);

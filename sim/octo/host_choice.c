@@ -47,6 +47,17 @@ size_t octo_world_bytes(const struct octo_sim_options *options)
 }
 
 static const struct octo_transport *registered;
+static const struct octo_quic *registered_quic;
+
+void octo_sim_quic_use(const struct octo_quic *quic)
+{
+    registered_quic = quic;
+}
+
+const struct octo_quic *octo_sim_quic(void)
+{
+    return registered_quic;
+}
 
 void octo_sim_transport_use(const struct octo_transport *transport)
 {

@@ -25,6 +25,8 @@ static const char *user_detail(uint8_t detail)
                : NULL;
 }
 
+#define DETAIL_DATAGRAM 98u
+
 const char *vocabulary_message(uint8_t type)
 {
     if (user_engine() != NULL)
@@ -32,6 +34,8 @@ const char *vocabulary_message(uint8_t type)
                        user_engine()->messages[type - 1] != NULL
                    ? user_engine()->messages[type - 1]
                    : "unknown";
+    if (type == DETAIL_DATAGRAM)
+        return "datagram";
     return octo_message_type_text((enum octo_message_type)type);
 }
 
@@ -43,6 +47,8 @@ const char *vocabulary_file(uint32_t kind)
 #define DETAILS_NAMED     32u
 #define DETAIL_INTRUDER   64u
 #define DETAIL_LOG_ERASED 65u
+#define DETAIL_TCP_ONLY   80u
+#define DETAIL_SMALL_MTU  81u
 
 /* The names are in the order of enum unusual, enum operator_decision and enum connection_detail in
  * sim/octo/server/, from 1. */
@@ -82,6 +88,10 @@ const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
         return "intruder";
     if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_LOG_ERASED)
         return "log-erased";
+    if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_TCP_ONLY)
+        return "tcp-only";
+    if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_SMALL_MTU)
+        return "small-mtu";
     if (detail >= DETAILS_NAMED)
         return NULL;
     if (purpose == OCTO_DECIDE_SERVER)

@@ -92,11 +92,25 @@ static bool set_unbounded(const struct apply *apply)
     return value_switch(apply, &apply->scenario->options.unbounded);
 }
 
+static bool set_quic(const struct apply *apply, enum octo_sim_quic quic)
+{
+    apply->scenario->options.quic = quic;
+    return octo_sim_quic() != NULL ||
+           entries_refuse(
+               apply->entries, apply->entry->line,
+               "'transport: %s' needs a program with QUIC (octo_sim_quic_use, sim/sim.h)",
+               apply->entry->value);
+}
+
 static bool set_transport(const struct apply *apply)
 {
     const struct octo_transport *const transport = octo_sim_transport();
     const char *const name = transport != NULL ? transport->name : "";
 
+    if (strcmp(apply->entry->value, "quic") == 0)
+        return set_quic(apply, OCTO_SIM_QUIC_ALL);
+    if (strcmp(apply->entry->value, "mixed") == 0)
+        return set_quic(apply, OCTO_SIM_QUIC_MIXED);
     apply->scenario->options.transport = strcmp(apply->entry->value, "none") != 0;
     if (!apply->scenario->options.transport || strcmp(apply->entry->value, name) == 0)
         return true;
@@ -106,7 +120,7 @@ static bool set_transport(const struct apply *apply)
                               "transport (octo_sim_transport_use, sim/sim.h)",
                               apply->entry->value);
     char wants[64];
-    (void)snprintf(wants, sizeof wants, "none or %s", name);
+    (void)snprintf(wants, sizeof wants, "none, %s, quic or mixed", name);
     return value_refuse(apply, wants);
 }
 

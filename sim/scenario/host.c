@@ -41,11 +41,12 @@ bool octo_sim_host_parse(const char *word, enum octo_sim_host *host)
 }
 
 /* Returns the only host under which a kind of fault occurs, or DRAWN if it occurs under both. */
-static enum octo_sim_host fault_host(enum octo_fault fault)
+static enum octo_sim_host fault_host(const struct octo_sim_options *options, enum octo_fault fault)
 {
-    /* Servers exchange byte streams, which neither repeat nor alter their bytes. */
-    if (fault == OCTO_FAULT_CLIENT_DUPLICATE || fault == OCTO_FAULT_MESSAGE_DUPLICATED ||
-        fault == OCTO_FAULT_MESSAGE_CORRUPTED)
+    /* Without QUIC, servers exchange byte streams, which neither repeat nor alter their bytes. */
+    if (fault == OCTO_FAULT_MESSAGE_DUPLICATED || fault == OCTO_FAULT_MESSAGE_CORRUPTED)
+        return options->quic == OCTO_SIM_QUIC_OFF ? OCTO_SIM_HOST_KERNEL : OCTO_SIM_HOST_DRAWN;
+    if (fault == OCTO_FAULT_CLIENT_DUPLICATE)
         return OCTO_SIM_HOST_KERNEL;
     /* The table ends with the faults of servers and their operator. */
     return fault > OCTO_FAULT_CLOCK_RUNS_AWAY ? OCTO_SIM_HOST_SERVER : OCTO_SIM_HOST_DRAWN;
@@ -57,12 +58,12 @@ static const char *setting_for(const struct octo_sim_options *options, enum octo
     const struct octo_sim_tuning *tuning = &options->tuning;
 
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
-        if (fault_host(fault) == host &&
+        if (fault_host(options, fault) == host &&
             (tuning->kinds[fault] == OCTO_SIM_KIND_ON || tuning->required_faults[fault] > 0))
             return octo_fault_text(fault);
     }
     if (host != OCTO_SIM_HOST_KERNEL)
-        return NULL;
+        return options->quic != OCTO_SIM_QUIC_OFF ? "transport: quic" : NULL;
     for (size_t i = 0; i < COUNT_OF(kernel_tunes); i++) {
         if ((tuning->set >> kernel_tunes[i] & 1) != 0)
             return tune_keys[kernel_tunes[i]];

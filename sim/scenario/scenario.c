@@ -87,12 +87,17 @@ static bool builtin_load(uint32_t number, struct octo_scenario *scenario, char *
                      error);
 }
 
+static bool builtin_has(const struct scenario_builtin *builtin, const char *text)
+{
+    return memmem(builtin->text, builtin->size, text, strlen(text)) != NULL;
+}
+
 /* Whether this program can run it: it wants no transport, or there is one. */
 static bool builtin_usable(const struct scenario_builtin *builtin)
 {
-    static const char key[] = "\ntransport:";
-    return octo_sim_transport() != NULL ||
-           memmem(builtin->text, builtin->size, key, sizeof key - 1) == NULL;
+    if (builtin_has(builtin, "\ntransport: quic") || builtin_has(builtin, "\ntransport: mixed"))
+        return octo_sim_quic() != NULL;
+    return octo_sim_transport() != NULL || !builtin_has(builtin, "\ntransport:");
 }
 
 uint32_t octo_scenario_count(void)

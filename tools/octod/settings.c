@@ -25,6 +25,8 @@ const struct command_flag settings_flags[] = {
         "for Redis clients (default 127.0.0.1:7001); other machines' only with a password"),
     ROW("node-listen", 0, "HOST:PORT", COMMAND_TEXT, node_listen, 0, 0,
         "for the other nodes (default: this node's address under 'nodes')"),
+    ROW("transport", 0, "NAME", COMMAND_TEXT, transport, 0, 0,
+        "between nodes: tcp (default), or quic with the nodes that have it too"),
     ROW("metrics-listen", 0, "HOST:PORT", COMMAND_TEXT, metrics_listen, 0, 0,
         "for Prometheus: GET /metrics, /health, /ready; a port by itself: on loopback (default: "
         "nowhere)"),
@@ -219,6 +221,19 @@ static bool log_format(const struct command *command, struct settings *settings)
     return false;
 }
 
+static bool transport(const struct command *command, struct settings *settings)
+{
+    const char *name = settings->transport == NULL ? "tcp" : settings->transport;
+    char quoted[80];
+
+    settings->options.transport = strcmp(name, "quic") == 0 ? OCTO_SHIM_QUIC : OCTO_SHIM_TCP;
+    if (settings->options.transport == OCTO_SHIM_QUIC || strcmp(name, "tcp") == 0)
+        return true;
+    command_complain(command, "transport wants tcp or quic, not '%s'",
+                     command_quote(name, quoted, sizeof quoted));
+    return false;
+}
+
 static void options_fill(struct settings *settings)
 {
     struct octo_shim_options *options = &settings->options;
@@ -303,7 +318,7 @@ enum command_verdict settings_read(const struct command *command, int argc, char
     if (verdict != COMMAND_RUN || !sections_take(command, settings) ||
         !paths_settle(command, settings, &line) || !keys_read(command, settings) ||
         !password_read(command, settings) || !log_level(command, settings) ||
-        !log_format(command, settings))
+        !log_format(command, settings) || !transport(command, settings))
         return COMMAND_REFUSED;
     options_fill(settings);
     if (octo_shim_check(&settings->options, why, sizeof why) == OCTO_ERR_OK)

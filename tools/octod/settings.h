@@ -16,7 +16,7 @@ extern const uint32_t settings_flag_count;
 struct settings {
     const char *config; /* the file */
     const char *directory, *key_file, *keys, *password_file, *second_password_file;
-    const char *tls_certificate, *tls_key;
+    const char *tls_certificate, *tls_key, *transport;
     const char *client_listen, *node_listen, *metrics_listen, *log_level, *log_format;
     uint64_t cluster_id, node_id;
     uint64_t memory_bytes, sessions_max, clients_max, request_bytes_max, output_bytes_max;

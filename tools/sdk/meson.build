@@ -6,7 +6,8 @@ public_headers = [
   'kernel/adopt.h', 'kernel/base.h', 'kernel/config.h', 'kernel/event.h', 'kernel/format.h', 'kernel/kernel.h',
   'kernel/kv_calls.h', 'kernel/limits.h', 'kernel/machine.h', 'kernel/members.h', 'kernel/memory.h', 'kernel/node.h',
   'kernel/trace.h', 'kernel/rpc/rpc.h', 'kernel/ship/ship.h', 'kernel/transport.h', 'kernel/wire/messages.h', 'kernel/wire/wire.h',
-  'server/backup/metadata.h', 'server/options.h', 'server/outcome.h', 'server/transport/transport.h',
+  'server/backup/metadata.h', 'server/options.h', 'server/outcome.h', 'server/quic/quic.h',
+  'server/transport/transport.h',
   'oracle/oracle.h', 'sim/decision.h', 'sim/machine_tests.h', 'sim/plan.h', 'sim/rpc_tests.h', 'sim/scenario.h', 'sim/sim.h',
   'sim/files.h',
   'sim/engine.h', 'sim/engine_checks.h',
@@ -15,6 +16,7 @@ public_headers = [
 sdk = {
   'octo-kernel': [[kernel_lib, server_lib, vfs_lib], ['liblz4', 'libsodium'],
     'a replicated node as pure step functions, for a host of your own'],
+  'octo-quic': [[quic_lib], ['octo-kernel'] + quic_packages, 'the QUIC transport between nodes'],
   'octo-sim': [[sim_lib, oracle_lib], ['octo-kernel', 'yaml-0.1'],
     'a deterministic simulator of whole clusters, with a main for any machine'],
   'octo-farm': [[farm_lib], ['octo-sim', 'sqlite3', 'libxxhash'],
@@ -24,7 +26,7 @@ if shim_sources.length() > 0
   public_headers += ['shim/fate.h', 'shim/journal/journal.h', 'shim/local.h', 'shim/node.h', 'shim/rpc.h',
     'shim/service.h', 'shim/ship.h', 'shim/shim.h', 'shim/transport/transport.h']
   sdk += {'octo': [[shim_lib, posixdisk_lib],
-    ['octo-kernel', 'libuv', 'libsodium'] + (tls.found() ? ['gnutls'] : []), 'a replicated node on real disks and sockets']}
+    ['octo-quic', 'octo-kernel', 'libuv', 'libsodium'] + (tls.found() ? ['gnutls'] : []), 'a replicated node on real disks and sockets']}
 endif
 
 foreach header : public_headers
@@ -46,10 +48,10 @@ endif
 # must contain all the code that it needs. Name: its packages, and what they link.
 sdk_shared = {
   'octo-kernel': [['octo-kernel'], [server, vfs]],
-  'octo-sim': [['octo-kernel', 'octo-sim', 'octo-farm'], [farm]],
+  'octo-sim': [['octo-kernel', 'octo-quic', 'octo-sim', 'octo-farm'], [farm, quic]],
 }
 if shim_sources.length() > 0
-  sdk_shared += {'octo': [['octo-kernel', 'octo'], [shim]]}
+  sdk_shared += {'octo': [['octo-kernel', 'octo-quic', 'octo'], [shim]]}
 endif
 public_header_files = []
 foreach header : public_headers

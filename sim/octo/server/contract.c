@@ -123,9 +123,9 @@ void contract_emitted(struct machine *machine, const struct octo_server_effect *
 {
     struct process *const process = &machine->process;
 
-    if (effect->kind != OCTO_SERVER_WRITE && effect->kind != OCTO_SERVER_DISK &&
-        effect->kind != OCTO_SERVER_ANSWER && effect->kind != OCTO_SERVER_LOG &&
-        effect->kind != OCTO_SERVER_APPLIED)
+    if (effect->kind != OCTO_SERVER_WRITE && effect->kind != OCTO_SERVER_SEND &&
+        effect->kind != OCTO_SERVER_DISK && effect->kind != OCTO_SERVER_ANSWER &&
+        effect->kind != OCTO_SERVER_LOG && effect->kind != OCTO_SERVER_APPLIED)
         process->contract.eventful = true;
     if (effect->kind == OCTO_SERVER_OPEN)
         open_judge(machine);

@@ -15,15 +15,17 @@ static size_t engine_bytes(const struct octo_sim_options *options)
 /* A stream neither repeats nor alters bytes, and the server retries for its clients. */
 static bool engine_survives(const struct octo_world *world, enum octo_fault fault)
 {
-    (void)world;
-    return fault != OCTO_FAULT_MESSAGE_DUPLICATED && fault != OCTO_FAULT_MESSAGE_CORRUPTED &&
-           fault != OCTO_FAULT_CLIENT_DUPLICATE;
+    if (fault == OCTO_FAULT_MESSAGE_DUPLICATED || fault == OCTO_FAULT_MESSAGE_CORRUPTED)
+        return world->options.quic != OCTO_SIM_QUIC_OFF;
+    return fault != OCTO_FAULT_CLIENT_DUPLICATE;
 }
 
 static bool engine_configure(struct octo_world *world)
 {
     struct server_engine *const servers = octo_arena_alloc(&world->arena, sizeof *servers);
 
+    if (world->options.quic != OCTO_SIM_QUIC_OFF && octo_sim_quic() == NULL)
+        return false;
     if (servers == NULL || !replicas_configure(world))
         return false;
     memset(servers, 0, sizeof *servers);
@@ -40,6 +42,7 @@ static bool engine_create(struct octo_world *world)
         return false;
     sockets_init(world, &servers_of(world)->sockets);
     monitor_create(world);
+    datagrams_create(world);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         struct machine *const machine = machine_of(world, id);
         machine->world = world;
@@ -92,6 +95,7 @@ const struct world_engine octo_engine_server = {
     .stop = supervisor_stop,
     .timer = process_timer,
     .disk_done = process_disk_done,
+    .receive = datagrams_receive,
     .link_changed = engine_link_changed,
     .item = timer_item,
     .item_identity = engine_item_identity,

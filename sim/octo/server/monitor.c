@@ -44,6 +44,16 @@ static enum octo_err monitor_init(void *block, size_t size,
 
 /* ---- Messages -------------------------------------------------------------------------------- */
 
+void monitor_sent(struct octo_world *world, struct message_list *list, const uint8_t *bytes,
+                  uint32_t size)
+{
+    struct message_hash *const sent = pool_take(&servers_of(world)->sockets.pool, sizeof *sent);
+
+    *sent = (struct message_hash){.hash = octo_hash(bytes, size, 0)};
+    *(list->first != NULL ? &list->last->next : &list->first) = sent;
+    list->last = sent;
+}
+
 static enum octo_err monitor_send(struct octo_endpoint *endpoint, octo_time_ns now, octo_node_id to,
                                   enum octo_lane lane, const uint8_t *bytes, uint32_t size)
 {
@@ -57,32 +67,35 @@ static enum octo_err monitor_send(struct octo_endpoint *endpoint, octo_time_ns n
     const struct connection *const connection = connection_of(servers->stepping, stream);
     if (connection == NULL || connection->socket == NULL)
         return err;
-    struct message_list *const list = &connection->socket->stream->sent[lane == OCTO_LANE_REQUEST];
-    struct message_hash *const sent = pool_take(&servers->sockets.pool, sizeof *sent);
-    *sent = (struct message_hash){.hash = octo_hash(bytes, size, 0)};
-    *(list->first != NULL ? &list->last->next : &list->first) = sent;
-    list->last = sent;
+    monitor_sent(servers->stepping->world,
+                 &connection->socket->stream->sent[lane == OCTO_LANE_REQUEST], bytes, size);
     monitor->unwritten |= stream < 64 ? 1ull << stream : 0;
     return err;
 }
 
 /* Within one connection, each message of a lane arrives once, whole and in order. */
-static void message_judge(struct machine *machine, const struct octo_transport_event *event)
+void monitor_arrived(struct machine *machine, struct message_list *list,
+                     const struct octo_transport_event *event)
 {
-    const struct connection *const connection = connection_of(machine, event->stream);
-
-    if (connection == NULL || connection->socket == NULL)
-        return;
-    struct message_list *const list =
-        &connection->socket->stream->sent[event->lane == OCTO_LANE_REQUEST];
     struct message_hash *const sent = list->first;
+
     if (sent == NULL || sent->hash != octo_hash(event->bytes, event->size, 0)) {
-        BREACH(machine, TRANSPORT, "n%u receives a message that is not the next one that n%u sent",
-               machine->id, connection->socket->other->machine);
+        BREACH(machine, TRANSPORT,
+               "n%u receives a message that is not the next one that the peer in slot %u sent",
+               machine->id, event->node);
         return;
     }
     list->first = sent->next;
     pool_give(&servers_of(machine->world)->sockets.pool, sent, sizeof *sent);
+}
+
+static void message_judge(struct machine *machine, const struct octo_transport_event *event)
+{
+    const struct connection *const connection = connection_of(machine, event->stream);
+
+    if (connection != NULL && connection->socket != NULL)
+        monitor_arrived(machine,
+                        &connection->socket->stream->sent[event->lane == OCTO_LANE_REQUEST], event);
 }
 
 void monitor_written(struct machine *machine, octo_connection number)
@@ -138,6 +151,15 @@ void monitor_lane(struct machine *machine, const struct octo_server_effect *effe
 /* ---- Connections ----------------------------------------------------------------------------- */
 
 /* Each attempt uses up half of the longest pause, from a credit that grows with the time. */
+void monitor_dial_paid(struct machine *machine, octo_time_ns *paid_until, octo_time_ns now)
+{
+    const octo_time_ns cost_ns = cluster_sizes(machine->world)->redial_ns / 2;
+
+    *paid_until = octo_max_u64(*paid_until, now) + cost_ns;
+    if (*paid_until > now + DIALS_BURST * cost_ns)
+        BREACH(machine, BOUNDED, "n%u dials a peer again and again without a pause", machine->id);
+}
+
 static void dial_judge(struct machine *machine, const struct octo_transport_event *event,
                        octo_time_ns now)
 {
@@ -149,9 +171,7 @@ static void dial_judge(struct machine *machine, const struct octo_transport_even
         BREACH(machine, LIVENESS, "n%u waits too long before it dials a peer again", machine->id);
     dialed->closed_at = 0;
     dialed->stream = event->stream;
-    dialed->paid_until = octo_max_u64(dialed->paid_until, now) + cost_ns;
-    if (dialed->paid_until > now + DIALS_BURST * cost_ns)
-        BREACH(machine, BOUNDED, "n%u dials a peer again and again without a pause", machine->id);
+    monitor_dial_paid(machine, &dialed->paid_until, now);
 }
 
 static bool nothing_has_failed(const struct octo_world *world)
@@ -164,7 +184,7 @@ static bool nothing_has_failed(const struct octo_world *world)
 }
 
 /* No stream alters bytes, so a peer that seems to send nonsense shows a bug on one of the sides. */
-static void refusal_judge(struct machine *machine, enum octo_refusal refusal)
+void monitor_refused(struct machine *machine, enum octo_refusal refusal)
 {
     const bool garbled = refusal == OCTO_REFUSAL_GREETING || refusal == OCTO_REFUSAL_VERSION ||
                          refusal == OCTO_REFUSAL_ALTERED || refusal == OCTO_REFUSAL_OVERSIZED ||
@@ -188,7 +208,7 @@ static bool monitor_next(struct octo_endpoint *endpoint, octo_time_ns now,
     else if (event->kind == OCTO_TRANSPORT_CONNECT)
         dial_judge(servers->stepping, event, now);
     else if (event->refusal != OCTO_REFUSAL_NONE)
-        refusal_judge(servers->stepping, event->refusal);
+        monitor_refused(servers->stepping, event->refusal);
     return true;
 }
 
@@ -206,6 +226,18 @@ static enum octo_err monitor_allow(struct octo_endpoint *endpoint, octo_time_ns 
     return servers->transport->allow(endpoint, now, peers, peer_count);
 }
 
+/* Nor is a peer dialled while the transport stands by for it. */
+static void monitor_standby(struct octo_endpoint *endpoint, octo_time_ns now, uint32_t nodes)
+{
+    struct monitor *const monitor = &running()->stepping->process.monitor;
+
+    for (uint32_t rest = nodes; rest != 0; rest &= rest - 1) {
+        struct dialed *const dialed = &monitor->dialed[__builtin_ctz(rest)][OCTO_LANE_KERNEL];
+        dialed->paid_until = dialed->closed_at = 0;
+    }
+    running()->transport->standby(endpoint, now, nodes);
+}
+
 void monitor_create(struct octo_world *world)
 {
     struct server_engine *const servers = servers_of(world);
@@ -214,19 +246,23 @@ void monitor_create(struct octo_world *world)
     servers->monitored.init = monitor_init;
     servers->monitored.send = monitor_send;
     servers->monitored.allow = monitor_allow;
+    servers->monitored.standby = monitor_standby;
     servers->monitored.next = monitor_next;
 }
 
+/* Two servers that both have QUIC use it, and nothing else. */
 bool monitor_connected(const struct machine *from, const struct machine *to)
 {
     const struct server_engine *const servers = servers_of(from->world);
     const struct octo_endpoint *const endpoint = from->process.monitor.endpoint;
     const uint32_t slot = octo_slot(to->process.settings.options.node_id);
     const uint32_t lanes = 1u << OCTO_LANE_KERNEL | 1u << OCTO_LANE_BULK | servers->lanes;
+    const bool quic = from->process.quic != NULL && to->process.quic != NULL;
 
     for (enum octo_lane lane = OCTO_LANE_KERNEL; lane < OCTO_LANE_COUNT; lane++) {
         if ((lanes >> lane & 1) != 0 &&
-            (endpoint == NULL || !servers->transport->up(endpoint, slot, lane)))
+            (endpoint == NULL || servers->transport->up(endpoint, slot, lane) == quic ||
+             datagrams_up(from, slot, lane) != quic))
             return false;
     }
     return true;

@@ -193,6 +193,9 @@ static void execute(struct machine *machine, const struct octo_server_effect *ef
     case OCTO_SERVER_CLOSE:
         connection_execute(machine, effect);
         return;
+    case OCTO_SERVER_SEND:
+        datagrams_send(machine, effect->datagram);
+        return;
     case OCTO_SERVER_ANSWER:
         call_end(machine, effect->answer.token, effect);
         return;
@@ -392,6 +395,7 @@ static struct octo_server *server_create(struct machine *machine)
         .sizes = &servers->sizes,
         .allocator = heap_interface(&machine->heap),
         .transport = &servers->monitored,
+        .quic = datagrams_begin(machine),
         .process_id = 1000 + machine->host->incarnation,
         .redis = servers->listens,
         .callers_max = servers->listens ? options->clients_max : 0,
@@ -443,6 +447,7 @@ void process_end(struct machine *machine, bool power_loss)
     timer_set(world, &machine->listened, OCTO_NEVER);
     connections_end(machine, power_loss);
     if (servers_of(world)->stepping == machine) {
+        datagrams_end(machine);
         (void)heap_discard(&machine->heap);
     } else {
         octo_server_free(server);

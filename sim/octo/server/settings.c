@@ -134,7 +134,8 @@ static void connections_draw(struct octo_world *world)
 
     servers->plain = octo_transport_plain();
     servers->transport = &servers->plain;
-    if (world->options.transport || unusual(world, UNUSUAL_NOISE, 64, &bits))
+    if (world->options.transport || world->options.quic != OCTO_SIM_QUIC_OFF ||
+        unusual(world, UNUSUAL_NOISE, 64, &bits))
         servers->transport = &octo_transport_noise;
     if (selected(world, UNUSUAL_BATCHING, BATCHING_PPM, &bits))
         servers->turn_ns = 1 + octo_range(bits, replicas_of(world)->config.election_timeout_ns /

@@ -6,6 +6,7 @@
  *     process.c      the event loop of a process, its directory and its library calls
  *     connection.c   the connections of a process, and name look-ups
  *     socket.c       byte streams
+ *     datagrams.c    datagrams, and checks of what QUIC promises
  *     heap.c         the memory of a process
  *     contract.c     checks of what a server promises its host
  *     monitor.c      checks of what the transport promises
@@ -16,6 +17,7 @@
 #define OCTO_SIM_OCTO_SERVER_STATE_H
 
 #include "sim/octo/replicas.h"
+#include "sim/octo/server/datagrams.h"
 #include "sim/octo/server/heap.h"
 #include "sim/octo/server/rollback.h"
 #include "sim/octo/server/socket.h"
@@ -25,6 +27,9 @@
 /* The other details of SERVER decisions are in settings.c. */
 #define SERVER_DETAIL_INTRUDER   64u
 #define SERVER_DETAIL_LOG_ERASED 65u
+#define SERVER_DETAIL_TCP_ONLY   80u
+#define SERVER_DETAIL_SMALL_MTU  81u
+#define SERVER_DETAIL_DATAGRAM   98u /* This is the type of message in the keys of datagrams. */
 #define PEER_PORT                7000u
 
 /* This is a connection of a process, from ADOPT, LOOK_UP or CONNECT until CLOSE or CLOSED. */
@@ -103,6 +108,8 @@ struct process {
 
     struct contract contract;
     struct monitor monitor;
+    struct octo_quic_endpoint *quic;
+    octo_time_ns quic_paid_until[OCTO_NODES_MAX + 1]; /* See monitor_dial_paid. */
 };
 
 enum order { ORDER_NONE = 0, ORDER_START, ORDER_STOP, ORDER_KILL };
@@ -116,6 +123,10 @@ struct machine {
     struct heap heap;
     struct process process;
     struct rollback rollback;
+    struct path_limit {
+        octo_time_ns until;
+        uint32_t bytes;
+    } paths[OCTO_SIM_NODES_MAX + 1]; /* These limit the datagrams to each machine. */
     struct connection **connections; /* The index is the number of a connection. */
     uint32_t connection_capacity;
     enum order order;     /* The operator's latest order takes effect when `ordered` fires. */
@@ -129,6 +140,8 @@ struct server_engine {
     const struct octo_transport *transport; /* This is Noise, or `plain`. */
     struct octo_transport plain;
     struct octo_transport monitored; /* The servers use this, which passes on to `transport`. */
+    struct octo_quic quic;           /* Likewise, this passes on to octo_sim_quic. */
+    struct flow *flows;
     bool redis, listens;
     bool names;              /* The addresses of peers are host names. */
     bool obsolete_addresses; /* Each name has an obsolete address before the right one. */
@@ -271,6 +284,13 @@ void monitor_create(struct octo_world *world);
 /* These report that a connection has begun a write, and that it has closed. */
 void monitor_written(struct machine *machine, octo_connection number);
 void monitor_closed(struct machine *machine, octo_connection number);
+/* These judge the messages of a lane, an attempt to connect, and a refusal, of either transport. */
+void monitor_sent(struct octo_world *world, struct message_list *list, const uint8_t *bytes,
+                  uint32_t size);
+void monitor_arrived(struct machine *machine, struct message_list *list,
+                     const struct octo_transport_event *event);
+void monitor_dial_paid(struct machine *machine, octo_time_ns *paid_until, octo_time_ns now);
+void monitor_refused(struct machine *machine, enum octo_refusal refusal);
 /* monitor_waits reports that the process has no work left. */
 void monitor_waits(struct machine *machine);
 /* monitor_lane executes the effects LANE_STATE and LANE_MESSAGE. */

@@ -32,6 +32,17 @@ static void bytes_add(struct text_line *line, octo_connection connection, const 
     text_add(line, size > SHOWN_BYTES ? "\"..." : "\"");
 }
 
+static void datagram_write(const struct machine *machine, const char *word,
+                           const struct octo_datagram *datagram)
+{
+    char remote[OCTO_END_BYTES];
+    struct text_line line;
+
+    text_begin(machine->world, machine->id, word, &line);
+    text_add(&line, "%s size=%u", octo_udp_address_text(&datagram->remote, remote), datagram->size);
+    text_end(machine->world, &line);
+}
+
 /* ---- Events ---------------------------------------------------------------------------------- */
 
 static const char *const event_words[] = {
@@ -47,6 +58,8 @@ __attribute__((cold)) static void event_write(const struct machine *machine,
 {
     struct text_line line;
 
+    if (event->kind == OCTO_SERVER_DATAGRAM)
+        datagram_write(machine, "datagram", event->datagram);
     if (event->kind > OCTO_SERVER_CALL || event_words[event->kind] == NULL)
         return;
     text_begin(machine->world, machine->id, event_words[event->kind], &line);
@@ -57,7 +70,10 @@ __attribute__((cold)) static void event_write(const struct machine *machine,
     else if (event->kind == OCTO_SERVER_OPENED)
         text_add(&line, "%s", octo_err_text(event->opened.status));
     else if (event->kind == OCTO_SERVER_LISTENING)
-        text_add(&line, "transport=%s", servers_of(machine->world)->transport->name);
+        text_add(&line, "transport=%s",
+                 machine->process.settings.options.transport == OCTO_SHIM_QUIC
+                     ? "quic"
+                     : servers_of(machine->world)->transport->name);
     else if (event->kind == OCTO_SERVER_ACCEPTED)
         text_add(&line, "%s from=%s", port_words[event->accepted.port], event->accepted.remote);
     else if (event->kind == OCTO_SERVER_LOOKED_UP)
@@ -74,6 +90,8 @@ __attribute__((cold)) static void event_write(const struct machine *machine,
 /* The bytes from a peer were hashed when they were written. */
 static uint64_t event_word(const struct octo_server_event *event)
 {
+    if (event->kind == OCTO_SERVER_DATAGRAM)
+        return event->datagram->size;
     if (event->kind == OCTO_SERVER_WRITTEN)
         return event->written.size;
     if (event->kind == OCTO_SERVER_CALL)
@@ -114,6 +132,8 @@ __attribute__((cold)) static void effect_write(const struct machine *machine,
 {
     struct text_line line;
 
+    if (effect->kind == OCTO_SERVER_SEND)
+        datagram_write(machine, "  udp", effect->datagram);
     if (effect->kind > OCTO_SERVER_EXIT || effect_words[effect->kind] == NULL)
         return;
     text_begin(machine->world, machine->id, effect_words[effect->kind], &line);
@@ -141,6 +161,8 @@ __attribute__((cold)) static void effect_write(const struct machine *machine,
 
 static uint64_t effect_word(const struct octo_server_effect *effect)
 {
+    if (effect->kind == OCTO_SERVER_SEND) /* Its bytes differ from run to run. */
+        return effect->datagram->size;
     if (effect->kind == OCTO_SERVER_WRITE)
         return octo_hash(effect->write.bytes, effect->write.size, 0);
     if (effect->kind == OCTO_SERVER_ANSWER && effect->answer.size > 0)

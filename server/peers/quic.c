@@ -1,0 +1,244 @@
+#include "server/process/state.h"
+#include "server/transport/config.h"
+
+#include <arpa/inet.h>
+
+#define HEAD_START_SHARE 4u /* QUIC is ahead of TCP by this part of the longest pause. */
+
+static const uint8_t mapped_prefix[12] = {[10] = 0xff, [11] = 0xff};
+
+/* ---- Addresses ------------------------------------------------------------------------------- */
+
+bool octo_udp_address_of(const struct octo_address *address, struct octo_udp_address *udp)
+{
+    udp->port = address->port;
+    memcpy(udp->ip, mapped_prefix, sizeof mapped_prefix);
+    return inet_pton(AF_INET, address->host, udp->ip + sizeof mapped_prefix) == 1 ||
+           inet_pton(AF_INET6, address->host, udp->ip) == 1;
+}
+
+const char *octo_udp_address_text(const struct octo_udp_address *udp, char text[OCTO_END_BYTES])
+{
+    struct octo_address address = {.port = udp->port};
+
+    if (memcmp(udp->ip, mapped_prefix, sizeof mapped_prefix) == 0)
+        (void)inet_ntop(AF_INET, udp->ip + sizeof mapped_prefix, address.host, sizeof address.host);
+    else
+        (void)inet_ntop(AF_INET6, udp->ip, address.host, sizeof address.host);
+    return octo_address_text(&address, text);
+}
+
+static bool peer_address(const struct octo_server *server, uint32_t slot,
+                         struct octo_address *address)
+{
+    return octo_server_peer(server, slot) != 0 &&
+           octo_address_parse(server->membership.table.nodes[slot - 1].address, address) ==
+               OCTO_ERR_OK;
+}
+
+/* An attempt without an answer may mean that the peer uses TCP, so it must not change the address
+ * that TCP tries next. */
+void server_quic_dial(struct octo_server *server, uint32_t slot)
+{
+    const struct server_quic *quic = &server->peers.quic;
+    const struct server_name *name = &server->names[slot];
+    struct octo_address address;
+    struct octo_udp_address udp;
+
+    if (quic->endpoint == NULL || !peer_address(server, slot, &address))
+        return;
+    if (!octo_address_numeric(&address)) {
+        if (name->count == 0)
+            return;
+        memcpy(address.host, name->addresses[(name->next + quic->dials[slot] - 1) % name->count],
+               sizeof name->addresses[0]);
+    }
+    if (octo_udp_address_of(&address, &udp))
+        server->setup.quic->dial(quic->endpoint, server->now, slot, &udp);
+}
+
+static void dial_begin(struct octo_server *server, uint32_t slot)
+{
+    struct octo_address address;
+
+    server->peers.quic.dials[slot]++;
+    if (peer_address(server, slot, &address) && !octo_address_numeric(&address))
+        server_name_refresh(server, slot, &address, octo_server_peer(server, slot));
+    server_quic_dial(server, slot);
+}
+
+/* ---- The choice of a transport --------------------------------------------------------------- */
+
+static void standby_update(struct octo_server *server)
+{
+    const struct server_quic *quic = &server->peers.quic;
+
+    server->setup.transport->standby(server->peers.endpoint, server->now,
+                                     quic->carried | quic->waiting);
+}
+
+static void head_start(struct octo_server *server, uint32_t slot)
+{
+    struct server_quic *quic = &server->peers.quic;
+
+    quic->waiting |= 1u << slot;
+    quic->tcp_at[slot] = server->now + quic->redial_ns / HEAD_START_SHARE;
+}
+
+/* What TCP had queued is lost with the change, so its lanes go down before those of QUIC come up.
+ */
+static void carrier_change(struct octo_server *server, uint32_t slot, bool up)
+{
+    struct server_quic *quic = &server->peers.quic;
+
+    if (up) {
+        quic->carried |= 1u << slot;
+        quic->waiting &= ~(1u << slot);
+        quic->dials[slot] = 0;
+    } else {
+        quic->carried &= ~(1u << slot);
+        head_start(server, slot);
+    }
+    standby_update(server);
+    server_peers_stream_events(server);
+}
+
+/* A peer uses TCP only while it has no QUIC connection, for example after a restart with other
+ * settings. Messages from before the connection came up may still be in transit for a while. */
+void server_quic_bypassed(struct octo_server *server, uint32_t slot)
+{
+    const struct server_quic *quic = &server->peers.quic;
+    struct octo_quic_path path;
+
+    if (server_quic_carries(quic, slot) &&
+        server->setup.quic->path(quic->endpoint, slot, OCTO_LANE_KERNEL, &path) &&
+        server->now - path.since > quic->redial_ns)
+        server->setup.quic->disconnect(quic->endpoint, server->now, slot);
+}
+
+void server_quic_allow(struct octo_server *server, const struct octo_transport_peer *peers,
+                       uint32_t count)
+{
+    struct server_quic *quic = &server->peers.quic;
+    const uint32_t before = quic->listed;
+
+    if (quic->endpoint == NULL)
+        return;
+    const enum octo_err err = server->setup.quic->allow(quic->endpoint, server->now, peers, count);
+    octo_assert(err == OCTO_ERR_OK); /* The other transport has accepted the same list. */
+    quic->listed = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        quic->listed |= 1u << peers[i].node_id;
+        if ((before >> peers[i].node_id & 1) == 0)
+            head_start(server, peers[i].node_id);
+    }
+    standby_update(server);
+}
+
+/* ---- Events ---------------------------------------------------------------------------------- */
+
+static void events(struct octo_server *server)
+{
+    struct octo_quic_event event;
+    struct octo_transport_event *common = &event.transport;
+    char remote[OCTO_END_BYTES];
+
+    while (server->setup.quic->next(server->peers.quic.endpoint, server->now, &event)) {
+        const uint32_t slot = common->node;
+        const bool up = common->kind == OCTO_TRANSPORT_UP;
+        if ((up || common->kind == OCTO_TRANSPORT_DOWN) && common->lane == OCTO_LANE_KERNEL)
+            carrier_change(server, slot, up);
+        common->node = server->peers.ids[slot];
+        if (common->kind == OCTO_TRANSPORT_CONNECT)
+            dial_begin(server, slot);
+        else if (common->kind == OCTO_TRANSPORT_REFUSED)
+            server_peers_refused(server, common, octo_udp_address_text(&event.remote, remote));
+        else
+            server_peers_report(server, common);
+    }
+}
+
+static void datagram_send(const struct octo_server *server, const struct octo_datagram *datagram)
+{
+    server_emit(server,
+                &(struct octo_server_effect){.kind = OCTO_SERVER_SEND, .datagram = datagram});
+}
+
+static void output(const struct octo_server *server)
+{
+    struct octo_datagram datagram;
+
+    while (server->setup.quic->output(server->peers.quic.endpoint, server->now, &datagram))
+        datagram_send(server, &datagram);
+}
+
+void server_quic_received(struct octo_server *server, const struct octo_datagram *datagram)
+{
+    struct octo_datagram reply;
+
+    if (server->peers.quic.endpoint == NULL)
+        return;
+    if (server->setup.quic->receive(server->peers.quic.endpoint, server->now, datagram, &reply))
+        datagram_send(server, &reply);
+    events(server);
+}
+
+void server_quic_turn(struct octo_server *server)
+{
+    struct server_quic *quic = &server->peers.quic;
+
+    if (quic->endpoint == NULL)
+        return;
+    for (uint32_t rest = quic->waiting; rest != 0; rest &= rest - 1) {
+        const int slot = __builtin_ctz(rest);
+        if (server->now < quic->tcp_at[slot])
+            continue;
+        quic->waiting &= ~(1u << slot);
+        standby_update(server);
+    }
+    server->setup.quic->tick(quic->endpoint, server->now);
+    events(server);
+    output(server);
+}
+
+octo_time_ns server_quic_deadline(const struct octo_server *server)
+{
+    const struct server_quic *quic = &server->peers.quic;
+
+    if (quic->endpoint == NULL)
+        return OCTO_NEVER;
+    octo_time_ns due = server->setup.quic->deadline(quic->endpoint);
+    for (uint32_t rest = quic->waiting; rest != 0; rest &= rest - 1)
+        due = octo_min_u64(due, quic->tcp_at[__builtin_ctz(rest)]);
+    return due;
+}
+
+/* ---- Lifetime -------------------------------------------------------------------------------- */
+
+enum octo_err server_quic_create(struct octo_server *server, struct octo_transport_config *config)
+{
+    struct server_quic *quic = &server->peers.quic;
+
+    if (server->options.transport != OCTO_SHIM_QUIC)
+        return OCTO_ERR_OK;
+    octo_assert(server->setup.quic != NULL);
+    server_random(server, config->random, sizeof config->random);
+    const enum octo_err err = server->setup.quic->create(config, server->now, &quic->endpoint);
+    quic->redial_ns = config->redial_ns != 0 ? config->redial_ns : TRANSPORT_REDIAL_NS;
+    server_quic_allow(server, config->peers, config->peer_count);
+    return err;
+}
+
+void server_quic_close(struct octo_server *server)
+{
+    if (server->peers.quic.endpoint == NULL)
+        return;
+    server_quic_allow(server, NULL, 0);
+    output(server);
+}
+
+void server_quic_free(struct octo_server *server)
+{
+    if (server->peers.quic.endpoint != NULL)
+        server->setup.quic->destroy(server->peers.quic.endpoint);
+}

@@ -1,0 +1,49 @@
+/* QUIC as the preferred transport to each peer, with TCP as the fallback. Private to server/.
+ *
+ * A server always runs the transport over TCP. While QUIC carries the messages to a peer, that
+ * transport stands by: it does not dial the peer, but still accepts it. A cluster can therefore
+ * change its transport node by node, and survives a network that blocks UDP.
+ */
+#ifndef OCTO_SERVER_PEERS_QUIC_H
+#define OCTO_SERVER_PEERS_QUIC_H
+
+#include "server/server.h"
+
+/* Sets and arrays are indexed by slot. */
+struct server_quic {
+    struct octo_quic_endpoint *endpoint; /* This is NULL if the server uses only TCP. */
+    octo_time_ns redial_ns;
+    uint32_t listed;
+    uint32_t carried; /* QUIC carries the messages to these peers. */
+    uint32_t waiting; /* QUIC has until tcp_at to reach these, before TCP dials them. */
+    octo_time_ns tcp_at[OCTO_NODES_MAX + 1];
+    uint32_t dials[OCTO_NODES_MAX + 1]; /* This selects among the addresses of a name. */
+};
+
+/* server_quic_create does nothing unless the options select QUIC. Its errors are those of `create`.
+ */
+enum octo_err server_quic_create(struct octo_server *server,
+                                 struct octo_transport_config *config) OCTO_MUST_USE;
+/* server_quic_close tells the peers that the server leaves. */
+void server_quic_close(struct octo_server *server);
+void server_quic_free(struct octo_server *server);
+
+void server_quic_allow(struct octo_server *server, const struct octo_transport_peer *peers,
+                       uint32_t count);
+/* server_quic_dial gives the endpoint the address of a peer, if one is known. */
+void server_quic_dial(struct octo_server *server, uint32_t slot);
+/* server_quic_bypassed reports that a message from a peer has arrived over TCP. */
+void server_quic_bypassed(struct octo_server *server, uint32_t slot);
+
+void server_quic_received(struct octo_server *server, const struct octo_datagram *datagram);
+void server_quic_turn(struct octo_server *server);
+octo_time_ns server_quic_deadline(const struct octo_server *server);
+
+void server_quic_metrics(const struct octo_server *server, struct octo_buffer *out);
+
+static inline bool server_quic_carries(const struct server_quic *quic, uint32_t slot)
+{
+    return (quic->carried >> slot & 1) != 0;
+}
+
+#endif

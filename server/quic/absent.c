@@ -1,0 +1,7 @@
+/* This takes the place of the other files if Octo is built with -Dquic=disabled. */
+#include "server/quic/quic.h"
+
+const struct octo_quic *octo_quic_transport(void)
+{
+    return NULL;
+}

@@ -1,0 +1,22 @@
+/* The rules that the transports over TCP and over QUIC share. Private to server/. */
+#ifndef OCTO_SERVER_TRANSPORT_CONFIG_H
+#define OCTO_SERVER_TRANSPORT_CONFIG_H
+
+#include "kernel/kernel.h"
+
+#define TRANSPORT_REDIAL_NS OCTO_SECOND /* This is the default of redial_ns. */
+
+/* transport_config_filled fills in the defaults, and adds the lanes that all nodes have. */
+struct octo_transport_config transport_config_filled(const struct octo_transport_config *config);
+
+/* transport_peers_ok returns true if the allow-list of the configuration is valid. */
+bool transport_peers_ok(const struct octo_transport_config *config);
+
+/* transport_message_admit completes and counts the event for a message that has arrived at the
+ * node `self`. Its kind becomes MESSAGE, or REFUSED if the message names another sender or
+ * receiver.
+ */
+void transport_message_admit(octo_node_id self, struct octo_transport_event *event,
+                             struct octo_transport_counts *counts);
+
+#endif
