@@ -11,3 +11,15 @@ if shim_sources.length() > 0
   requests = executable('requests', 'requests.c', dependencies: [shim, sim], c_args: strict, kwargs: plain)
 endif
 primary_backup = executable('primary-backup', 'engines/primary-backup.c', dependencies: sim, c_args: strict, kwargs: plain)
+
+# SQLite is linked statically, so that its allocations and its globals belong to the node.
+sqlite_archive = sqlite.get_variable('libdir') / 'libsqlite3.a'
+sqlite_engines = []
+if fs.exists(sqlite_archive)
+  sqlite_object = custom_target('sqlite3.o', input: sqlite_archive, output: 'sqlite3.o', command: globals_command)
+  foreach name, synchronous : {'sqlite': 'FULL', 'sqlite-off': 'OFF'}
+    sqlite_engines += executable(name, 'engines/sqlite.c', sqlite_object, kwargs: plain,
+      dependencies: [wrap, sqlite.partial_dependency(compile_args: true), cc.find_library('m'), dependency('dl')],
+      c_args: strict + ['-DSYNCHRONOUS=' + synchronous])
+  endforeach
+endif

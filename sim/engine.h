@@ -139,6 +139,9 @@ struct octo_engine {
     const char *actions[OCTO_ENGINE_ACTIONS_MAX];
     struct octo_tunable tunables[OCTO_ENGINE_TUNABLES_MAX];
     const char *sometimes[OCTO_ENGINE_SOMETIMES_MAX]; /* These are the names for octo_sometimes. */
+
+    /* This says what a power loss may do to the files, unless --file-system or a scenario does. */
+    enum octo_fs_profile file_system;
 };
 
 /* octo_engine_main is octo_sim_main (sim/sim.h) for an engine: the same flags, the subcommands

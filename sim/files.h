@@ -136,6 +136,41 @@ struct octo_fs_request {
     uint64_t offset;
 };
 
+/* octo_fs_submit starts an operation. Its result, which is that of the blocking call, arrives in
+ * `wake` with the token. The request and its paths are copied, but the descriptor, `buffer` and
+ * `data` must stay valid until then. Operations take effect and complete in any order, so a sync is
+ * sure to cover only those that had completed when it was submitted. The power can fail during this
+ * call, too. An unknown `op` fails with EINVAL. */
+void octo_fs_submit(struct octo_at *at, const struct octo_fs_request *request, uint64_t token);
+
+/* octo_fs_call performs a request as a blocking call. */
+int64_t octo_fs_call(struct octo_at *at, const struct octo_fs_request *request);
+
+/* ---- The record log ----
+ *
+ * Records are numbered from 0, and become durable in order. They are never damaged, and no call
+ * fails, whatever the profile and the faults. A power loss keeps the durable records and a prefix
+ * of the others, and a kill keeps all. What a node finds at its start is durable. */
+
+/* These copy a record to the end of the log, and return its number. The power can fail during
+ * either call. After octo_record_append, the whole log is durable. octo_record_submit reports that
+ * the record is durable by `wake`, with the token and with the number as its result. Those calls
+ * come in order. */
+uint64_t octo_record_append(struct octo_at *at, const void *bytes, size_t size);
+uint64_t octo_record_submit(struct octo_at *at, const void *bytes, size_t size, uint64_t token);
+
+/* The log holds the records from octo_record_first up to, but not including, octo_record_end. */
+uint64_t octo_record_first(struct octo_at *at);
+uint64_t octo_record_end(struct octo_at *at);
+
+/* octo_record_read returns a record and sets *size, or returns NULL if the log does not hold it.
+ * The bytes are aligned to 16, and valid until the record is dropped or the node stops. */
+const void *octo_record_read(struct octo_at *at, uint64_t number, size_t *size);
+
+/* octo_record_drop removes the durable records with numbers below `before`, at once and for good.
+ */
+void octo_record_drop(struct octo_at *at, uint64_t before);
+
 OCTO_C_END
 
 #endif

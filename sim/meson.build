@@ -24,10 +24,15 @@ sim_sources = files(
   'faults/scripted.c',
   'faults/swarm.c',
   'faults/tuning.c',
+  'files/blocking.c',
   'files/calls.c',
+  'files/disk.c',
   'files/durability.c',
   'files/pool.c',
+  'files/power_loss.c',
+  'files/records.c',
   'files/words.c',
+  'foreign/globals.c',
   'machine/due.c',
   'machine/growth.c',
   'machine/guard.c',
@@ -174,3 +179,4 @@ sim_lib = static_library('octo-sim', sim_sources, min_sources, command_sources, 
   c_args: simulation_args + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version()),
     '-DOCTO_MANUAL="@0@"'.format(manual)])
 sim = declare_dependency(link_with: sim_lib, dependencies: [oracle, vfs, server, kernel, yaml, lz4])
+subdir('foreign')

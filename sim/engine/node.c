@@ -14,6 +14,8 @@
 static const struct node_part no_part;
 static const struct node_part *const parts[PART_COUNT_OF_NODE] = {
     [PART_RAFT_STORE] = &no_part,
+    [PART_DISK] = &user_disk_part,
+    [PART_GLOBALS] = &user_globals_part,
 };
 
 /* The callback that is running. It is abandoned by a jump, so this is not part of a world. */

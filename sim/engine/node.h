@@ -15,6 +15,8 @@
 /* To add a part, add its number here and its table to `parts` in node.c. */
 enum node_part_number {
     PART_RAFT_STORE,
+    PART_DISK,
+    PART_GLOBALS,
     PART_COUNT_OF_NODE,
 };
 
@@ -35,6 +37,11 @@ struct node_part {
     /* due handles what octo_at_part_at has queued. It usually ends with octo_at_wake. */
     void (*due)(struct octo_at *at, uint64_t token);
 };
+
+/* These are in sim/files/ and sim/foreign/. user_globals_capture saves the values with which the
+ * globals of each node start, and returns false without memory. */
+extern const struct node_part user_disk_part, user_globals_part;
+bool user_globals_capture(void) OCTO_MUST_USE;
 
 /* ---- State ----------------------------------------------------------------------------------- */
 

@@ -140,6 +140,8 @@ static const char *engine_error(const struct octo_engine *e, const struct octo_m
     if (e->operations > PLAN_OPERATIONS_MAX || e->message_bytes_max > MESSAGE_BYTES_MAX ||
         e->heap_bytes_max > HEAP_BYTES_MAX)
         return "`operations`, `message_bytes_max` or `heap_bytes_max` exceeds its limit";
+    if ((uint32_t)e->file_system >= OCTO_FS_PROFILE_COUNT)
+        return "`file_system` is not an enum octo_fs_profile";
     return lists_error(e);
 }
 
@@ -183,6 +185,10 @@ const struct octo_machine *octo_engine_use(const struct octo_engine *given, cons
     *error = engine_error(&e, &m);
     if (*error != NULL)
         return NULL;
+    if (!user_globals_capture()) {
+        *error = "there is no memory for a copy of its globals";
+        return NULL;
+    }
     engine = e;
     model = m;
     machine = (struct octo_machine){.name = e.name, .version = 1, .sample = sample};

@@ -5,7 +5,7 @@
 
 #define CAPACITY_LEAST 512u
 
-void fs_init(struct fs *fs, struct fs_pool *pool, enum octo_fs_profile profile)
+void simfs_init(struct fs *fs, struct fs_pool *pool, enum octo_fs_profile profile)
 {
     octo_assert(profile > OCTO_FS_DEFAULT);
     octo_assert(profile < OCTO_FS_PROFILE_COUNT);
@@ -78,7 +78,7 @@ static struct fs_entry *entry_of(struct fs *fs, const struct place *place)
     struct fs_entry *entry = place->entry;
 
     if (entry == NULL) {
-        entry = fs_pool_get(fs->pool, sizeof *entry);
+        entry = simfs_pool_get(fs->pool, sizeof *entry);
         if (entry == NULL)
             return NULL;
         struct fs_entry **link = &fs->entries;
@@ -106,7 +106,7 @@ static int name_change(struct fs *fs, enum octo_fs_op op, struct fs_inode *inode
     fs->garbage = true;
     if (to != NULL && new == NULL)
         return -ENOMEM;
-    struct fs_change *const change = fs_pool_get(fs->pool, sizeof *change);
+    struct fs_change *const change = simfs_pool_get(fs->pool, sizeof *change);
     if (change == NULL)
         return -ENOMEM;
     *change = (struct fs_change){.op = op, .inode = inode, .from = old, .to = new};
@@ -117,13 +117,13 @@ static int name_change(struct fs *fs, enum octo_fs_op op, struct fs_inode *inode
         new->cached = inode;
         memcpy(inode->path, new->path, sizeof inode->path);
     }
-    fs_append(fs, change);
+    simfs_append(fs, change);
     return 0;
 }
 
 static int create(struct fs *fs, enum octo_fs_op op, struct place *place)
 {
-    struct fs_inode *const inode = fs_pool_get(fs->pool, sizeof *inode);
+    struct fs_inode *const inode = simfs_pool_get(fs->pool, sizeof *inode);
 
     if (inode == NULL)
         return -ENOMEM;
@@ -192,7 +192,7 @@ static int64_t on_path(struct fs *fs, const struct octo_fs_request *request, uin
     if (op == OCTO_FS_LIST)
         return list(fs, place.inode, request->buffer, request->size);
     if (op == OCTO_FS_SYNC_DIRECTORY) {
-        fs_sync(fs, place.inode, horizon);
+        simfs_sync(fs, place.inode, horizon);
         return 0;
     }
     if (place.directory == NULL)
@@ -208,7 +208,7 @@ static void content_move(struct fs *fs, struct fs_content *content, size_t capac
 {
     if (content->size > 0)
         memcpy(to, content->bytes, content->size);
-    fs_pool_put(fs->pool, content->bytes, capacity);
+    simfs_pool_put(fs->pool, content->bytes, capacity);
     content->bytes = to;
 }
 
@@ -216,11 +216,11 @@ static bool reserve(struct fs *fs, struct fs_inode *inode, uint64_t size)
 {
     if (size <= inode->capacity)
         return true;
-    const size_t capacity = fs_pool_size(octo_max_u64(size, CAPACITY_LEAST));
-    uint8_t *const cached = fs_pool_get(fs->pool, capacity);
-    uint8_t *const durable = fs_pool_get(fs->pool, capacity);
+    const size_t capacity = simfs_pool_size(octo_max_u64(size, CAPACITY_LEAST));
+    uint8_t *const cached = simfs_pool_get(fs->pool, capacity);
+    uint8_t *const durable = simfs_pool_get(fs->pool, capacity);
     if (durable == NULL || cached == NULL) {
-        fs_pool_put(fs->pool, cached, capacity);
+        simfs_pool_put(fs->pool, cached, capacity);
         return false;
     }
     content_move(fs, &inode->cached, inode->capacity, cached);
@@ -240,7 +240,7 @@ static int content_change(struct fs *fs, struct fs_inode *inode, uint64_t new_si
     if (write == NULL && new_size == inode->cached.size)
         return 0;
     struct fs_change *const change =
-        reserve(fs, inode, new_size) ? fs_pool_get(fs->pool, sizeof *change + size) : NULL;
+        reserve(fs, inode, new_size) ? simfs_pool_get(fs->pool, sizeof *change + size) : NULL;
     if (change == NULL)
         return -ENOMEM;
     *change = (struct fs_change){.op = write != NULL ? OCTO_FS_WRITE : OCTO_FS_TRUNCATE,
@@ -249,13 +249,13 @@ static int content_change(struct fs *fs, struct fs_inode *inode, uint64_t new_si
                                  .size = size,
                                  .old_size = inode->cached.size,
                                  .new_size = new_size};
-    fs_resize(&inode->cached, new_size);
+    simfs_resize(&inode->cached, new_size);
     if (write != NULL) {
         memcpy(change + 1, write->data, size);
         memcpy(inode->cached.bytes + write->offset, write->data, size);
     }
     inode->modified = true;
-    fs_append(fs, change);
+    simfs_append(fs, change);
     return 0;
 }
 
@@ -282,7 +282,7 @@ static int64_t read_file(const struct fs_inode *inode, const struct octo_fs_requ
 
 /* ---- Descriptors ----------------------------------------------------------------------------- */
 
-struct fs_inode *fs_file(const struct fs *fs, int fd)
+struct fs_inode *simfs_file(const struct fs *fs, int fd)
 {
     return fd >= 1 && fd <= (int)OCTO_FS_OPEN_MAX ? fs->open[fd - 1] : NULL;
 }
@@ -318,7 +318,7 @@ static int open_file(struct fs *fs, const char *path, unsigned flags)
 
 static int64_t on_descriptor(struct fs *fs, const struct octo_fs_request *request, uint64_t horizon)
 {
-    struct fs_inode *const inode = fs_file(fs, request->fd);
+    struct fs_inode *const inode = simfs_file(fs, request->fd);
 
     if (inode == NULL)
         return -EBADF;
@@ -331,7 +331,7 @@ static int64_t on_descriptor(struct fs *fs, const struct octo_fs_request *reques
     if (request->op == OCTO_FS_SIZE)
         return (int64_t)inode->cached.size;
     if (request->op == OCTO_FS_SYNC) {
-        fs_sync(fs, inode, horizon);
+        simfs_sync(fs, inode, horizon);
         return 0;
     }
     fs->open[request->fd - 1] = NULL;
@@ -371,15 +371,15 @@ static int64_t execute(struct fs *fs, const struct octo_fs_request *request, uin
     return -EINVAL;
 }
 
-int64_t fs_execute(struct fs *fs, const struct octo_fs_request *request, uint64_t horizon)
+int64_t simfs_execute(struct fs *fs, const struct octo_fs_request *request, uint64_t horizon)
 {
     const int64_t result = execute(fs, request, horizon);
 
-    fs_collect(fs);
+    simfs_collect(fs);
     return result;
 }
 
-void fs_kill(struct fs *fs)
+void simfs_kill(struct fs *fs)
 {
     memset(fs->open, 0, sizeof fs->open);
     fs->garbage = true;
@@ -418,7 +418,7 @@ static void reach_all(struct fs *fs)
     }
 }
 
-void fs_collect(struct fs *fs)
+void simfs_collect(struct fs *fs)
 {
     if (!fs->garbage)
         return;
@@ -431,7 +431,7 @@ void fs_collect(struct fs *fs)
             continue;
         }
         *link = entry->next;
-        fs_pool_put(fs->pool, entry, sizeof *entry);
+        simfs_pool_put(fs->pool, entry, sizeof *entry);
     }
     for (struct fs_inode **link = &fs->inodes, *inode; (inode = *link) != NULL;) {
         if (inode->reachable) {
@@ -439,8 +439,8 @@ void fs_collect(struct fs *fs)
             continue;
         }
         *link = inode->next;
-        fs_pool_put(fs->pool, inode->cached.bytes, inode->capacity);
-        fs_pool_put(fs->pool, inode->durable.bytes, inode->capacity);
-        fs_pool_put(fs->pool, inode, sizeof *inode);
+        simfs_pool_put(fs->pool, inode->cached.bytes, inode->capacity);
+        simfs_pool_put(fs->pool, inode->durable.bytes, inode->capacity);
+        simfs_pool_put(fs->pool, inode, sizeof *inode);
     }
 }

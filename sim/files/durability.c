@@ -35,7 +35,7 @@ static uint64_t sectors_of(const struct fs_change *write)
 
 /* ---- The list of changes --------------------------------------------------------------------- */
 
-void fs_resize(struct fs_content *content, uint64_t size)
+void simfs_resize(struct fs_content *content, uint64_t size)
 {
     if (size > content->size)
         memset(content->bytes + content->size, 0, size - content->size);
@@ -44,7 +44,7 @@ void fs_resize(struct fs_content *content, uint64_t size)
 
 static void grow(struct fs_content *content, uint64_t size)
 {
-    fs_resize(content, octo_max_u64(content->size, size));
+    simfs_resize(content, octo_max_u64(content->size, size));
 }
 
 /* Writes the bytes of a write that lie in [from, to) of the file. */
@@ -64,7 +64,7 @@ static void persist(const struct fs_change *change)
     if (change->op == OCTO_FS_WRITE)
         write_part(&change->inode->durable, change, 0, UINT64_MAX);
     if (change->op == OCTO_FS_TRUNCATE)
-        fs_resize(&change->inode->durable, change->new_size);
+        simfs_resize(&change->inode->durable, change->new_size);
     if (change->from != NULL)
         change->from->durable = NULL;
     if (change->to != NULL)
@@ -82,10 +82,10 @@ static void change_remove(struct fs *fs, struct fs_change *change)
     if (change->to != NULL)
         change->to->changes--;
     fs->garbage |= changes_name(change);
-    fs_pool_put(fs->pool, change, sizeof *change + change->size);
+    simfs_pool_put(fs->pool, change, sizeof *change + change->size);
 }
 
-void fs_append(struct fs *fs, struct fs_change *change)
+void simfs_append(struct fs *fs, struct fs_change *change)
 {
     /* No change depends on a later one, so every profile allows the oldest to persist. */
     while (fs->change_count >= FS_CHANGES_MAX || fs->dirty_bytes >= FS_DIRTY_BYTES_MAX) {
@@ -177,7 +177,7 @@ static void persists(struct pass *pass, const struct fs_change *change)
 
 /* ---- Syncs ----------------------------------------------------------------------------------- */
 
-void fs_sync(struct fs *fs, struct fs_inode *inode, uint64_t horizon)
+void simfs_sync(struct fs *fs, struct fs_inode *inode, uint64_t horizon)
 {
     struct pass pass = pass_begin(fs);
 
@@ -202,12 +202,16 @@ void fs_sync(struct fs *fs, struct fs_inode *inode, uint64_t horizon)
     }
 }
 
-void fs_forget_writes(struct fs *fs, const struct fs_inode *inode)
+void simfs_forget_writes(struct fs *fs, struct fs_inode *inode, bool evict)
 {
     for (struct fs_change *change = fs->oldest, *next; change != NULL; change = next) {
         next = change->newer;
-        if (change->inode == inode && change->op == OCTO_FS_WRITE)
-            change_remove(fs, change);
+        if (change->inode != inode || change->op != OCTO_FS_WRITE)
+            continue;
+        const uint64_t end = evict ? octo_min_u64(end_of(change), inode->cached.size) : 0;
+        for (uint64_t at = change->offset; at < end; at++)
+            inode->cached.bytes[at] = at < inode->durable.size ? inode->durable.bytes[at] : 0;
+        change_remove(fs, change);
     }
 }
 
@@ -305,7 +309,7 @@ static void land(const struct rules *rules, const struct fs_change *change)
     if (change->outcome == FS_LOST)
         return;
     if (rules->atomic_sectors && change->op == OCTO_FS_TRUNCATE)
-        fs_resize(&inode->cached, change->new_size);
+        simfs_resize(&inode->cached, change->new_size);
     if (rules->atomic_sectors && change->op == OCTO_FS_WRITE)
         land_sectors(rules, change);
     else if (change->outcome == FS_TORN)
@@ -327,7 +331,7 @@ static void cache_reset(struct fs *fs)
     }
 }
 
-void fs_power_loss(struct fs *fs, const struct fs_judge *judge)
+void simfs_power_loss(struct fs *fs, const struct fs_judge *judge)
 {
     struct pass pass = pass_begin(fs);
 
@@ -351,6 +355,6 @@ void fs_power_loss(struct fs *fs, const struct fs_judge *judge)
         inode->modified = false;
     for (struct fs_entry *entry = fs->entries; entry != NULL; entry = entry->next)
         entry->cached = entry->durable;
-    fs_kill(fs);
-    fs_collect(fs);
+    simfs_kill(fs);
+    simfs_collect(fs);
 }

@@ -27,11 +27,11 @@ struct fs_pool {
     void *free_blocks[FS_POOL_CLASSES];
 };
 
-/* fs_pool_size returns the size of the block that holds `size` bytes. fs_pool_get returns NULL if
- * memory is exhausted. fs_pool_put accepts NULL. */
-size_t fs_pool_size(size_t size);
-void *fs_pool_get(struct fs_pool *pool, size_t size) OCTO_MUST_USE;
-void fs_pool_put(struct fs_pool *pool, void *block, size_t size);
+/* simfs_pool_size returns the size of the block that holds `size` bytes. simfs_pool_get returns
+ * NULL if memory is exhausted. simfs_pool_put accepts NULL. */
+size_t simfs_pool_size(size_t size);
+void *simfs_pool_get(struct fs_pool *pool, size_t size) OCTO_MUST_USE;
+void simfs_pool_put(struct fs_pool *pool, void *block, size_t size);
 
 /* ---- State ----------------------------------------------------------------------------------- */
 
@@ -50,7 +50,7 @@ struct fs_inode {
     size_t capacity; /* This applies to both contents. */
     bool directory;
     bool modified;  /* The content has changed since the last power loss. */
-    bool reachable; /* This is valid only in fs_collect. */
+    bool reachable; /* This is valid only in simfs_collect. */
     /* In the pass with this number, all earlier changes of the file or directory are required. */
     uint64_t flush_pass;
     /* In the pass with this number, a surviving change relies on the file up to needed_size. */
@@ -104,7 +104,7 @@ struct fs {
     struct fs_inode *open[OCTO_FS_OPEN_MAX];
 };
 
-static inline const char *fs_change_path(const struct fs_change *change)
+static inline const char *simfs_change_path(const struct fs_change *change)
 {
     if (change->from != NULL)
         return change->from->path;
@@ -113,36 +113,36 @@ static inline const char *fs_change_path(const struct fs_change *change)
 
 /* ---- Calls (calls.c) ------------------------------------------------------------------------- */
 
-/* fs_init creates an empty file system, which must not move. */
-void fs_init(struct fs *fs, struct fs_pool *pool, enum octo_fs_profile profile);
+/* simfs_init creates an empty file system, which must not move. */
+void simfs_init(struct fs *fs, struct fs_pool *pool, enum octo_fs_profile profile);
 
-/* fs_execute performs a request and returns its result. A sync covers the changes whose sequence is
- * below `horizon`. The result -ENOMEM means that the pool is exhausted. */
-int64_t fs_execute(struct fs *fs, const struct octo_fs_request *request, uint64_t horizon);
+/* simfs_execute performs a request and returns its result. A sync covers the changes whose sequence
+ * is below `horizon`. The result -ENOMEM means that the pool is exhausted. */
+int64_t simfs_execute(struct fs *fs, const struct octo_fs_request *request, uint64_t horizon);
 
-/* fs_file returns the file of a descriptor, or NULL. */
-struct fs_inode *fs_file(const struct fs *fs, int fd);
+/* simfs_file returns the file of a descriptor, or NULL. */
+struct fs_inode *simfs_file(const struct fs *fs, int fd);
 
-/* fs_kill closes all descriptors. Unsynced changes stay unsynced. */
-void fs_kill(struct fs *fs);
+/* simfs_kill closes all descriptors. Unsynced changes stay unsynced. */
+void simfs_kill(struct fs *fs);
 
-/* fs_collect frees the files and entries that nothing can reach any more. */
-void fs_collect(struct fs *fs);
+/* simfs_collect frees the files and entries that nothing can reach any more. */
+void simfs_collect(struct fs *fs);
 
 /* ---- Durability (durability.c) --------------------------------------------------------------- */
 
-/* fs_resize sets the size of a content that has the capacity. New bytes are zero. */
-void fs_resize(struct fs_content *content, uint64_t size);
+/* simfs_resize sets the size of a content that has the capacity. New bytes are zero. */
+void simfs_resize(struct fs_content *content, uint64_t size);
 
-/* fs_append adds a change to the list, which then owns it. */
-void fs_append(struct fs *fs, struct fs_change *change);
+/* simfs_append adds a change to the list, which then owns it. */
+void simfs_append(struct fs *fs, struct fs_change *change);
 
-/* fs_sync makes the changes of a file or directory durable, with all that they depend on. */
-void fs_sync(struct fs *fs, struct fs_inode *inode, uint64_t horizon);
+/* simfs_sync makes the changes of a file or directory durable, with all that they depend on. */
+void simfs_sync(struct fs *fs, struct fs_inode *inode, uint64_t horizon);
 
-/* fs_forget_writes is a sync that fails as on Linux: the unsynced writes stay readable, but no
- * later sync makes them durable. */
-void fs_forget_writes(struct fs *fs, const struct fs_inode *inode);
+/* simfs_forget_writes is a sync that fails as on Linux: no later sync makes the unsynced writes
+ * durable. They stay readable, unless their pages are evicted from the cache. */
+void simfs_forget_writes(struct fs *fs, struct fs_inode *inode, bool evict);
 
 struct fs_judge {
     void *context;
@@ -153,6 +153,6 @@ struct fs_judge {
     /* report is called for each change, oldest first, with its final outcome. */
     void (*report)(void *context, const struct fs_change *change);
 };
-void fs_power_loss(struct fs *fs, const struct fs_judge *judge);
+void simfs_power_loss(struct fs *fs, const struct fs_judge *judge);
 
 #endif

@@ -8,12 +8,12 @@ static uint32_t class_of(size_t size)
     return size <= 1u << SMALLEST_BITS ? SMALLEST_BITS : 64 - (uint32_t)__builtin_clzll(size - 1);
 }
 
-size_t fs_pool_size(size_t size)
+size_t simfs_pool_size(size_t size)
 {
     return (size_t)1 << class_of(size);
 }
 
-void *fs_pool_get(struct fs_pool *pool, size_t size)
+void *simfs_pool_get(struct fs_pool *pool, size_t size)
 {
     const uint32_t class = class_of(size);
     if (class >= FS_POOL_CLASSES)
@@ -23,13 +23,13 @@ void *fs_pool_get(struct fs_pool *pool, size_t size)
         memcpy(&pool->free_blocks[class], block, sizeof block);
         return block;
     }
-    if (fs_pool_size(size) > pool->left)
+    if (simfs_pool_size(size) > pool->left)
         return NULL;
-    pool->left -= fs_pool_size(size);
-    return octo_arena_alloc(pool->arena, fs_pool_size(size));
+    pool->left -= simfs_pool_size(size);
+    return octo_arena_alloc(pool->arena, simfs_pool_size(size));
 }
 
-void fs_pool_put(struct fs_pool *pool, void *block, size_t size)
+void simfs_pool_put(struct fs_pool *pool, void *block, size_t size)
 {
     if (block == NULL)
         return;

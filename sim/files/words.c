@@ -21,7 +21,7 @@ bool octo_fs_profile_parse(const char *word, enum octo_fs_profile *profile)
     return false;
 }
 
-const char *fs_detail_text(uint32_t detail)
+const char *simfs_detail_text(uint32_t detail)
 {
     static const char *const names[] = {
         [OCTO_FS_OPEN] = "open",
@@ -49,7 +49,7 @@ const char *fs_detail_text(uint32_t detail)
 static const char digits[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_/?";
 #define BASE (sizeof digits)
 
-uint64_t fs_tag(const char *path)
+uint64_t simfs_tag(const char *path)
 {
     const size_t length = strlen(path);
     uint64_t tag = 0;
@@ -61,7 +61,7 @@ uint64_t fs_tag(const char *path)
     return tag | FS_TAG_BIT;
 }
 
-const char *fs_tag_text(uint64_t tag, char text[FS_TAG_BYTES])
+const char *simfs_tag_text(uint64_t tag, char text[FS_TAG_BYTES])
 {
     char *at = text + FS_TAG_BYTES - 1;
 

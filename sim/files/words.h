@@ -9,14 +9,14 @@
 #define FS_DETAIL        64u
 #define FS_DETAIL_RECORD 96u /* The decision is about the record log. */
 
-/* fs_detail_text returns the name of an operation, or NULL if the detail is none. */
-const char *fs_detail_text(uint32_t detail);
+/* simfs_detail_text returns the name of an operation, or NULL if the detail is none. */
+const char *simfs_detail_text(uint32_t detail);
 
 /* A tag is the identity of a path in a decision's key. It holds the last ten characters, so a plan
  * can show them. Paths with the same tag share one count of their operations. */
 #define FS_TAG_BIT   (1ull << 63) /* This is set in every tag. */
 #define FS_TAG_BYTES 11u
-uint64_t fs_tag(const char *path);
-const char *fs_tag_text(uint64_t tag, char text[FS_TAG_BYTES]);
+uint64_t simfs_tag(const char *path);
+const char *simfs_tag_text(uint64_t tag, char text[FS_TAG_BYTES]);
 
 #endif

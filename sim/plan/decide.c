@@ -1,4 +1,5 @@
 /* Decisions under a plan, and the recorder. */
+#include "sim/foreign/foreign.h"
 #include "sim/machine/guard.h"
 #include "sim/plan/table.h"
 
@@ -285,8 +286,10 @@ struct octo_plan *plan_recorder(void)
 
 uint32_t plan_record_line(const struct octo_plan_line *line)
 {
-    if (!octo_plan_add(recorder, line))
-        octo_assert(false); /* out of memory: an incomplete recording would mislead */
+    octo_wrap_suspended = true;
+    const bool added = octo_plan_add(recorder, line);
+    octo_wrap_suspended = false;
+    octo_assert(added); /* out of memory: an incomplete recording would mislead */
     return recorder->count - 1;
 }
 

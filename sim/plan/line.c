@@ -117,7 +117,7 @@ static const char *detail_word(const struct octo_key *key, uint8_t detail)
     else if (key->purpose == OCTO_DECIDE_DISK)
         word = octo_disk_chance_text((enum octo_disk_chance_kind)detail);
     else if (is_disk(key) && detail >= FS_DETAIL)
-        word = fs_detail_text(detail);
+        word = simfs_detail_text(detail);
     else if (key->purpose == OCTO_DECIDE_CRASH_AT_IO)
         word = octo_disk_kind_text((enum octo_disk_kind)detail);
     else if (key->purpose == OCTO_DECIDE_CRASH)
@@ -187,7 +187,7 @@ static void put_identity(struct plan_text *text, const struct octo_plan_line *li
     char path[FS_TAG_BYTES];
 
     if (is_disk(key) && (key->identity[0] & FS_TAG_BIT) != 0)
-        plan_put(text, " path=%s", fs_tag_text(key->identity[0], path));
+        plan_put(text, " path=%s", simfs_tag_text(key->identity[0], path));
     else if ((is_disk(key) || line->timed) && kind != 0 && strcmp(file, "unknown") != 0)
         plan_put(text, number == 0 ? " %s=%s" : " %s=%s.%u", names->first, file, number);
     else if (key->identity[0] != 0)
@@ -342,7 +342,7 @@ static bool identity_parse(const char *name, const char *text, struct octo_key *
 {
     *known = true;
     if (is_disk(key) && strcmp(name, "path") == 0) {
-        key->identity[0] = fs_tag(text);
+        key->identity[0] = simfs_tag(text);
         return true;
     }
     for (size_t i = 0; i < NAMES; i++) {

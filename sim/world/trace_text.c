@@ -1,5 +1,6 @@
 /* The trace as text: one line for each event, effect and fault, in fixed columns (docs/trace.md),
  * and the state of one node. */
+#include "sim/foreign/foreign.h"
 #include "sim/plan/vocabulary.h"
 #include "sim/world/network.h"
 
@@ -61,7 +62,9 @@ void text_begin(const struct octo_world *world, octo_node_id id, const char *wha
 
 void text_end(const struct octo_world *world, const struct text_line *line)
 {
+    octo_wrap_suspended = true;
     watcher.line(watcher.context, world->events, line->text);
+    octo_wrap_suspended = false;
 }
 
 static void add_file(struct text_line *line, struct octo_file file)

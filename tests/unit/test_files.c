@@ -19,11 +19,11 @@ static void begin(enum octo_fs_profile profile)
 {
     octo_arena_init(&arena, memory, sizeof memory);
     pool = (struct fs_pool){.arena = &arena, .left = sizeof memory};
-    fs_init(&fs, &pool, profile);
+    simfs_init(&fs, &pool, profile);
 }
 
 #define CALL(name, ...) \
-    fs_execute(&fs, &(struct octo_fs_request){.op = OCTO_FS_##name, __VA_ARGS__}, UINT64_MAX)
+    simfs_execute(&fs, &(struct octo_fs_request){.op = OCTO_FS_##name, __VA_ARGS__}, UINT64_MAX)
 
 static int64_t fill(int fd, uint64_t offset, size_t size, char letter)
 {
@@ -64,7 +64,7 @@ static int64_t step(const char *text)
     else if (strcmp(verb, "sync") == 0)
         result = CALL(SYNC, .fd = fd);
     else if (strcmp(verb, "failed-sync") == 0)
-        fs_forget_writes(&fs, fs_file(&fs, fd));
+        simfs_forget_writes(&fs, simfs_file(&fs, fd), strcmp(other, "evict") == 0);
     else
         cr_assert(creates, "%s", text);
     cr_assert_eq(CALL(CLOSE, .fd = fd), 0);
@@ -160,14 +160,14 @@ static void ask(void *context, struct fs_change *change, uint32_t outcomes)
 static void report(void *context, const struct fs_change *change)
 {
     (void)context;
-    cr_assert(fs_change_path(change)[0] != '\0');
+    cr_assert(simfs_change_path(change)[0] != '\0');
 }
 
 static uint64_t power_loss(uint64_t choice, uint64_t bits, uint32_t allowed)
 {
     struct choices choices = {choice, 1, bits, allowed};
 
-    fs_power_loss(&fs, &(struct fs_judge){&choices, ask, report});
+    simfs_power_loss(&fs, &(struct fs_judge){&choices, ask, report});
     return choices.combinations;
 }
 
@@ -387,7 +387,7 @@ Test(files, calls_refuse_what_posix_refuses)
     cr_assert_eq(CALL(SYNC, .fd = 1), -EBADF);
     cr_assert_eq(CALL(WRITE, .fd = 1, .size = 1), -EINVAL);
     cr_assert_eq(CALL(LIST, .path = "."), 4);
-    cr_assert_eq(fs_execute(&fs, &(struct octo_fs_request){0}, 0), -EINVAL);
+    cr_assert_eq(simfs_execute(&fs, &(struct octo_fs_request){0}, 0), -EINVAL);
     cr_assert_str_eq(state_now(), "a=A5 d/ d/b=z3B2 ");
     for (int fd = 1; fd <= (int)OCTO_FS_OPEN_MAX; fd++)
         cr_assert_eq(CALL(OPEN, .path = "a", .flags = OCTO_FS_O_TRUNCATE), fd);
@@ -412,7 +412,7 @@ Test(files, a_kill_keeps_the_cache_but_syncs_nothing)
     begin(OCTO_FS_POSIX);
     script(A100 "write a 0 100 B");
     const int fd = (int)CALL(OPEN, .path = "a");
-    fs_kill(&fs);
+    simfs_kill(&fs);
     cr_assert_eq(CALL(SIZE, .fd = fd), -EBADF);
     cr_assert_str_eq(state_now(), "a=B100 ");
     (void)power_loss(0, 0, 1u << FS_LOST);
@@ -426,9 +426,18 @@ Test(files, a_sync_does_not_cover_writes_after_its_submission)
     const uint64_t horizon = fs.sequence;
     script("write a 0 100 C");
     const struct octo_fs_request sync = {.op = OCTO_FS_SYNC, .fd = (int)CALL(OPEN, .path = "a")};
-    cr_assert_eq(fs_execute(&fs, &sync, horizon), 0);
+    cr_assert_eq(simfs_execute(&fs, &sync, horizon), 0);
     (void)power_loss(0, 0, 1u << FS_LOST);
     cr_assert_str_eq(state_now(), "a=B100 ");
+}
+
+Test(files, a_failed_sync_may_evict_its_writes)
+{
+    begin(OCTO_FS_POSIX);
+    script(A100 "write a 0 50 B; failed-sync a");
+    cr_assert_str_eq(state_now(), "a=B50A50 ");
+    script("write a 90 20 C; failed-sync a evict");
+    cr_assert_str_eq(state_now(), "a=B50A50z10 ");
 }
 
 Test(files, old_changes_are_written_back)

@@ -39,6 +39,9 @@ foreach name, parts : sdk
   pkgconfig.generate(name: name, description: parts[2], requires: parts[1], subdirs: 'octo',
     libraries: ['-L${libdir}', '-l' + name, '-pthread', '-lm'])
 endforeach
+pkgconfig.generate(name: 'octo-wrap', requires: 'octo-sim', libraries: ['-L${libdir}', '-locto-wrap', wrap_link_args],
+  description: 'sends malloc, rand and the clocks of statically linked code to the simulated node',
+  variables: {'globals': '${libdir}/octo/globals.ld'})
 if get_option('b_lto')
   meson.add_install_script(python, files('remove_lto.py'), get_option('libdir'), sdk_archives, '--', cc.cmd_array(),
     install_tag: 'devel')

@@ -1,0 +1,7 @@
+/* For `ld -r`: collects the variables of a library in the section of which each simulated node has
+ * its own copy. See docs/engine-libraries.md. */
+SECTIONS
+{
+    .data.rel.ro 0 : { *(.data.rel.ro .data.rel.ro.*) }
+    octo_globals 0 : { *(.data .data.* .bss .bss.* COMMON) }
+}
