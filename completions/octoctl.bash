@@ -19,7 +19,9 @@ _octoctl()
         ;;
     backup | recover)
         if [[ $word == -* ]]; then
-            mapfile -t COMPREPLY < <(compgen -W '--output --help' -- "$word")
+            local flags='--output --help'
+            [[ ${COMP_WORDS[1]} == backup ]] && flags+=' --before-crash'
+            mapfile -t COMPREPLY < <(compgen -W "$flags" -- "$word")
         else
             compopt -o filenames
             mapfile -t COMPREPLY < <(compgen -f -- "$word")

@@ -14,6 +14,7 @@ complete -c octoctl -n __fish_use_subcommand -a restore -d 'make the directory o
 complete -c octoctl -n __fish_use_subcommand -a recover -d 'when a majority is lost, make a backup of what is left'
 complete -c octoctl -n __fish_use_subcommand -a wal -d 'look at the files of a node'
 complete -c octoctl -n '__fish_seen_subcommand_from backup recover' -s o -l output -r -F -d 'where the backup goes'
+complete -c octoctl -n '__fish_seen_subcommand_from backup' -l before-crash -d 'the state before the entry in which the node died'
 complete -c octoctl -n '__fish_seen_subcommand_from restore recover' -F
 complete -c octoctl -n '__fish_seen_subcommand_from wal' -a 'dump verify explain'
 complete -c octoctl -n '__fish_seen_subcommand_from init restore' -l config -r -F -d 'the settings of the node'

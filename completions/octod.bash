@@ -12,6 +12,10 @@ _octod()
         mapfile -t COMPREPLY < <(compgen -d -- "$word")
         return
         ;;
+    --digest-check)
+        mapfile -t COMPREPLY < <(compgen -W 'stop alarm off' -- "$word")
+        return
+        ;;
     --log-format)
         mapfile -t COMPREPLY < <(compgen -W 'text json' -- "$word")
         return
@@ -26,7 +30,7 @@ _octod()
         --memory-bytes --sessions-max --clients-max --request-bytes-max --output-bytes-max
         --session-timeout
         --request-timeout --idle-timeout --election-timeout --priority --never-leads --lease-drift
-        --follower-reads --defer-upgrade --joins --stop-timeout --log-level --log-format -c -h --help
+        --follower-reads --digest-check --defer-upgrade --joins --stop-timeout --log-level --log-format -c -h --help
         --version' -- "$word")
 }
 complete -F _octod octod

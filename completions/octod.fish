@@ -29,6 +29,7 @@ complete -c octod -l defer-upgrade -d 'keep the version of the data until octoct
 complete -c octod -l joins -d 'octoctl init: the node joins a cluster that runs'
 complete -c octod -l stop-timeout -x -d 'a stop takes no longer than this'
 complete -c octod -l log-level -x -a 'error warning info debug' -d 'error, warning, info'
+complete -c octod -l digest-check -x -a 'stop alarm off' -d 'what follows if the state differs from that of the majority'
 complete -c octod -l log-format -x -a 'text json' -d 'lines of text, or JSON'
 complete -c octod -s h -l help -d 'show the flags'
 complete -c octod -l version -d 'show the version'

@@ -24,7 +24,7 @@ octoctl - set up, inspect and administer the nodes of an Octo cluster
 
 *octoctl snapshot* _DIR_...
 
-*octoctl backup* _DIR_ *-o* _FILE_
+*octoctl backup* _DIR_ *-o* _FILE_ [*--before-crash*]
 
 *octoctl restore* *--config* _FILE_ _BACKUP_ [*--founders* _ID_,_ID_...] [_FLAG_]...
 
@@ -151,6 +151,11 @@ directory, _DIR_.
 
 *-o*, *--output* _FILE_
 	For *backup* and *recover*: the backup file to write.
+
+*--before-crash*
+	For *backup* of a stopped node whose process died while it applied an entry:
+	save the state before that entry. This works for any state machine. The node
+	must have been started once since, so that it has taken a snapshot.
 
 *--json*
 	For *status*: print each node's full status as a JSON object, one per line.

@@ -175,6 +175,14 @@ follows as the next argument or after *=*.
 	sets this. By default, the version rises as soon as every member runs the
 	newer release.
 
+*--digest-check* _MODE_
+	The nodes compare digests of their states once in ten election timeouts, and
+	log _digest-mismatch_ if they differ. With _stop_, the default, a node that
+	differs from a majority of the voters, or from nodes with an older state
+	machine, exits with status 1 and does not start again. With _alarm_, it runs
+	on, and starts even if it has stopped before. With _off_, it also takes no
+	part in the comparison.
+
 *--follower-reads*
 	Serve the reads of this node's clients locally, even when it is a follower.
 	The reads remain linearizable, because the node first obtains a read index

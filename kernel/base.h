@@ -90,7 +90,8 @@ static inline uint32_t octo_slot(octo_node_id id)
     E(FOUNDERS, -37, "the node was formatted as a founder, but was added later")  \
     E(ROLLED_BACK, -38, "the directory lacks entries that the node acknowledged") \
     E(COMMIT_CONFLICT, -39, "the leader lacks entries that are committed")        \
-    E(OLD_MACHINE, -40, "the state machine's code is older than the data")
+    E(OLD_MACHINE, -40, "the state machine's code is older than the data")        \
+    E(DIVERGED, -41, "the state differs from that of other nodes")
 
 enum octo_err {
 #define OCTO_ERR_ENUM(name, value, text) OCTO_ERR_##name = (value),

@@ -97,7 +97,37 @@ struct octo_commit_record {
     uint64_t chain;     /* This is the chain of that entry. */
     octo_term term;     /* The node knew that by this term. */
     enum octo_err halt; /* If this is not OK, the node halts at once with this reason. */
+    /* The node ignores these two. With DIVERGED, the host found the difference at this index, with
+     * this version of the state machine's code. */
+    octo_index halt_index;
+    uint32_t halt_version;
 };
+
+/* A host may give the node this record, in memory that outlives the process, such as a mapped file.
+ * The node notes in it which entry it is applying. If the process dies meanwhile, the next
+ * incarnation traces APPLY_CRASHED, and takes a snapshot before it applies the entry again. The
+ * record is advisory: it may be lost or out of date. A new record is all zeros. */
+struct octo_apply_record {
+    uint64_t owner; /* This is octo_apply_owner. The node clears a record with another value. */
+    struct {
+        octo_index index; /* This is 0 for no entry. */
+        uint64_t chain;
+        octo_term term; /* The node was in this term. */
+    } applying, crashed;
+    uint64_t crashes; /* This many processes in a row died in the entry `crashed`. */
+};
+
+static inline uint64_t octo_apply_owner(uint64_t cluster_id, octo_node_id node_id)
+{
+    return octo_mix(cluster_id ^ octo_mix(node_id));
+}
+
+/* octo_apply_record_index returns the entry in which a process died, or 0. No node may be using the
+ * record. */
+static inline octo_index octo_apply_record_index(const struct octo_apply_record *record)
+{
+    return record->applying.index != 0 ? record->applying.index : record->crashed.index;
+}
 
 enum octo_event_kind {
     OCTO_EVENT_BOOT = 1,  /* This must be the first event of an incarnation, and only the first. */
@@ -122,6 +152,7 @@ enum octo_event_kind {
     /* An operator asks the leader to raise the state machine's version, even if that is deferred.
      * octo_node_versions shows the outcome. */
     OCTO_EVENT_UPGRADE = 13,
+    OCTO_EVENT_DIVERGED = 14, /* The host has found the state to be wrong. The node halts. */
 };
 
 struct octo_event {
@@ -133,6 +164,8 @@ struct octo_event {
             /* This formats the directory for this node. Set it only for a new directory. */
             bool format;
             const struct octo_commit_record *commit; /* This may be NULL. */
+            /* This may be NULL. Otherwise it must stay valid as long as the node. */
+            struct octo_apply_record *applying;
         } boot;
         struct {
             const uint8_t *bytes; /* The bytes must be valid during the step. */
@@ -328,6 +361,9 @@ struct octo_effects {
      * readings decide only when a step stops applying, and which entries are traced as slow. */
     octo_time_ns (*stopwatch)(void *context);
     void *stopwatch_context;
+    /* If the host sets this, a step that applies the entry at this index applies no later one. The
+     * host can then look at the state as of that entry. */
+    octo_index apply_pause;
 };
 
 struct octo_config;

@@ -59,7 +59,9 @@ static inline uint64_t octo_segment_place(uint32_t segment, uint64_t offset)
 
 #define OCTO_COMMIT_FILE_MAGIC   0x4354434fu /* "OCTC" */
 #define OCTO_COMMIT_FILE_VERSION 1u
-#define OCTO_COMMIT_FILE_BYTES   48u
+#define OCTO_COMMIT_FILE_BYTES   64u
+
+#define OCTO_APPLY_FILE "applying" /* This file holds a struct octo_apply_record. */
 
 #define OCTO_IDENTITY_MAGIC     0x4954434fu /* "OCTI" */
 #define OCTO_IDENTITY_VERSION   3u

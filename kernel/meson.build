@@ -28,6 +28,7 @@ kernel_sources = files(
   'kv/strings.c',
   'kv/tree.c',
   'node/apply.c',
+  'node/apply_crash.c',
   'node/leadership.c',
   'node/limits.c',
   'node/versions.c',

@@ -40,7 +40,10 @@ OCTO_C_BEGIN
     T(MEMBERS, "members", "index", "voters", "outgoing", "learners")                \
     T(SLOW_APPLY, "slow-apply", "index", "nanoseconds", "bytes", "")                \
     T(ROLLED_BACK, "rolled-back", "node", "acknowledged", "has", "term")            \
-    T(COMMIT_CONFLICT, "commit-conflict", "leader", "index", "commit", "term")
+    T(COMMIT_CONFLICT, "commit-conflict", "leader", "index", "commit", "term")      \
+    T(APPLY_CRASHED, "apply-crashed", "index", "term", "bytes", "times")            \
+    T(APPLY_SAVED, "apply-saved", "index", "snapshot", "", "")                      \
+    T(APPLY_RETRY, "apply-retry", "index", "", "", "")
 
 enum octo_trace_kind {
     OCTO_TRACE_NONE = 0,
@@ -63,6 +66,10 @@ enum octo_trace_kind {
  * - ROLLED_BACK: `node` has acknowledged an index to the leader of `term`, but its log matches only
  *   up to `has` at most. The leader and the node both trace this.
  * - COMMIT_CONFLICT: the leader's log differs at `index`, which is not above `commit`.
+ * - APPLY_CRASHED: a process died while it applied the entry, `times` times in a row (struct
+ *   octo_apply_record). `term` and `bytes` are 0 if the log lacks the entry.
+ * - APPLY_SAVED: the newest snapshot holds the state that precedes that entry.
+ * - APPLY_RETRY: the next step applies that entry again.
  * - SLOW_APPLY: the entry, whose command has `bytes` bytes, took at least config.apply_ns_max. */
 
 struct octo_trace {

@@ -251,6 +251,9 @@ static void trace_find(struct findings *found, struct oracle_step *step,
     case OCTO_TRACE_CONFIRMED:
     case OCTO_TRACE_LIMITS:
     case OCTO_TRACE_SLOW_APPLY:
+    case OCTO_TRACE_APPLY_CRASHED:
+    case OCTO_TRACE_APPLY_SAVED:
+    case OCTO_TRACE_APPLY_RETRY:
     case OCTO_TRACE_ROLLED_BACK:
     case OCTO_TRACE_COMMIT_CONFLICT:
     case OCTO_TRACE_MEMBERS:

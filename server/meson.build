@@ -39,6 +39,7 @@ server_sources = files(
   'process/commit_file.c',
   'process/config.c',
   'process/diagnostics.c',
+  'process/digests.c',
   'process/halt.c',
   'process/kernel.c',
   'process/lifecycle.c',

@@ -27,6 +27,17 @@ enum octo_shim_transport {
     OCTO_SHIM_QUIC = 1,
 };
 
+/* The nodes compare the digests of their states once in ten election timeouts. A node logs an alarm
+ * if another one differs. This says when it also stops, with OCTO_ERR_DIVERGED. */
+enum octo_digest_check {
+    /* The key-value store behaves as with STOP. Another state machine stops only if it differs from
+     * nodes with an older version of its code. */
+    OCTO_DIGEST_DEFAULT = 0,
+    OCTO_DIGEST_STOP = 1,  /* It also stops if a majority of the voters agrees on another digest. */
+    OCTO_DIGEST_ALARM = 2, /* It never stops, and starts even if it has stopped before. */
+    OCTO_DIGEST_OFF = 3,   /* In addition, it never calls `digest`, and compares nothing. */
+};
+
 /* This describes a node of the cluster to the other nodes. All addresses are strings of the form
  * HOST:PORT, with an IPv6 address in brackets. */
 struct octo_shim_node {
@@ -134,6 +145,8 @@ struct octo_shim_options {
      * that answers there. It uses TCP with the others. If Octo was built without QUIC, such a node
      * does not start. The default is TCP alone. */
     enum octo_shim_transport transport;
+
+    enum octo_digest_check digest_check; /* This says what follows if states differ. */
 };
 
 /* octo_shim_defaults clears the options and sets all defaults that are documented above. */

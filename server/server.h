@@ -126,6 +126,9 @@ struct octo_server_event {
             /* These are the first OCTO_COMMIT_FILE_BYTES of the file `commit`, or NULL if they
              * cannot be read. */
             const uint8_t *commit;
+            /* This may be NULL. Otherwise it outlives the process (kernel/event.h), and stays valid
+             * until the next OPEN. */
+            struct octo_apply_record *applying;
         } opened;
         const struct octo_datagram *datagram;
         const struct octo_event *disk; /* This is the kernel's OCTO_EVENT_DISK. */
@@ -278,6 +281,7 @@ struct octo_server_sizes {
     /* These are as in struct octo_transport_config. */
     uint32_t queue_bytes, unproven_max;
     octo_time_ns handshake_ns, silence_ns, redial_ns;
+    octo_time_ns digest_interval_ns; /* The nodes compare their digests this often. */
 };
 
 #define OCTO_SERVER_SECTOR_BYTES 4096u
@@ -331,7 +335,9 @@ struct octo_server_setup {
     /* If this is set, it is told of each attempt. This lets the oracles find the client's commands
      * in the log. */
     void (*attempted)(void *context, const struct octo_server_attempt *attempt);
-    void *kernel_context; /* All three functions get this. */
+    /* If this is set, it takes the place of octo_node_digest for the comparison of states. */
+    uint64_t (*kernel_digest)(void *context, const struct octo_node *node);
+    void *kernel_context; /* All of these functions get this. */
 
     /* If this is set, the kernel times each entry that it applies (struct octo_effects). It ends a
      * step after a heartbeat interval, and the server logs an entry that takes as long alone. */

@@ -11,6 +11,7 @@ if posixdisk_sources.length() > 0
     'control/transfer.c',
   'control/upgrade.c',
     'host/disk.c',
+    'host/apply_record.c',
     'host/host.c',
     'host/lanes.c',
     'host/metrics_http.c',

@@ -147,6 +147,16 @@ enum octo_err octo_shim_backup(const char *directory, const char *file,
                                struct octo_shim_backup *told, char *why,
                                size_t why_bytes) OCTO_MUST_USE;
 
+/* octo_shim_backup_before_crash is for a stopped node whose process died while it applied an entry.
+ * The backup holds the state before that entry. The function applies nothing, so it works for any
+ * state machine. The errors are RANGE, IO and NO_SPACE as above, and:
+ * - NOT_FOUND: no process has died in an entry there.
+ * - NOT_READY: the node has not been started since, and so has no snapshot of that state.
+ * - LOCKED: the node is running. */
+enum octo_err octo_shim_backup_before_crash(const char *directory, const char *file,
+                                            struct octo_shim_backup *told, char *why,
+                                            size_t why_bytes) OCTO_MUST_USE;
+
 /* octo_shim_recover is for a cluster that has permanently lost its quorum. It writes a backup of
  * the surviving node with the most recent log to `file`. `places` lists `count` paths, each of
  * which is the directory of a stopped node or a backup of another node. told[i] describes

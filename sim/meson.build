@@ -119,6 +119,8 @@ sim_sources = files(
   'octo/server/request_ids.c',
   'octo/server/watcher.c',
   'octo/server/rollback.c',
+  'octo/server/apply_crash.c',
+  'octo/server/digests.c',
   'octo/server/settings.c',
   'octo/server/socket.c',
   'octo/server/supervisor.c',

@@ -97,7 +97,9 @@ OCTO_C_BEGIN
     F(OPERATOR_RESTORE, "operator-restore")                                                    \
     F(OPERATOR_RECOVER, "operator-recover")                                                    \
     F(OPERATOR_MISTAKE, "operator-mistake")                                                    \
-    F(OPERATOR_ROLLBACK, "operator-rollback")
+    F(OPERATOR_ROLLBACK, "operator-rollback")                                                  \
+    F(APPLY_CRASH, "apply-crash")         /* a process dies while it applies an entry */       \
+    F(STATE_CORRUPTED, "state-corrupted") /* a node computes the digest of another state */
 
 enum octo_fault {
 #define OCTO_FAULT_ENUM(name, text) OCTO_FAULT_##name,

@@ -29,6 +29,7 @@ wal_tool_sources = files(
   'wal/identity.c',
   'wal/judge.c',
   'wal/meaning.c',
+  'wal/notes.c',
   'wal/output.c',
   'wal/run.c',
   'wal/scan.c',

@@ -197,6 +197,30 @@ static void work_add(struct octo_node *node, struct octo_step *step, const struc
         octo_step_mark(step, OCTO_MARK_APPLY_LIMITED);
 }
 
+/* Returns the index at which this step stops applying, at the latest. */
+static octo_index apply_end(struct octo_node *node, const struct octo_step *step)
+{
+    octo_index end = octo_min_u64(node->raft.commit, octo_node_snapshot_next(node));
+
+    if (step->effects->apply_pause > node->applied)
+        end = octo_min_u64(end, step->effects->apply_pause);
+    if (node->crash.index > node->applied && node->crash.stage != OCTO_CRASH_STAGE_RETRYING)
+        end = octo_min_u64(end, node->crash.index - 1);
+    return end;
+}
+
+/* The index is stored last, because the process may die between any two stores. */
+static void record_begin(const struct octo_node *node, const struct octo_entry *entry)
+{
+    volatile struct octo_apply_record *record = node->crash.record;
+
+    if (record == NULL)
+        return;
+    record->applying.chain = entry->chain;
+    record->applying.term = octo_wal_term(node->wal);
+    record->applying.index = entry->index;
+}
+
 enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step)
 {
     const struct octo_log *log = octo_wal_log(node->wal);
@@ -204,7 +228,7 @@ enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step)
 
     if (octo_snapshots_freezes(node->snapshots))
         return OCTO_ERR_OK; /* until its bytes are out, or in */
-    const octo_index end = octo_min_u64(node->raft.commit, octo_node_snapshot_next(node));
+    const octo_index end = apply_end(node, step);
     octo_time_ns clock = stopwatch_read(node, step);
     while (node->applied < end && count < node->config.apply_max && !node->work.spent) {
         struct octo_entry entry;
@@ -218,8 +242,11 @@ enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step)
             return err;
         const octo_time_ns before = clock;
         node->machine.keys = 0;
+        record_begin(node, &entry);
         entry_apply(node, step, &entry);
         clock = octo_max_u64(stopwatch_read(node, step), before);
+        if (node->crash.record != NULL)
+            node->crash.record->applying.index = 0;
         work_add(node, step, &entry, clock - before);
         node->applied++;
         count++;

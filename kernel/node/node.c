@@ -17,8 +17,9 @@
 #define WAL_ITEMS 48u
 
 /* Of the node itself: REFUSE, READY, HALT, the HALT effect, one reply to a request, one to who
- * asked for another leader before, three about a change of members, and SLOW_APPLY. */
-#define NODE_ITEMS 10u
+ * asked for another leader before, three about a change of members, four about a crash, and
+ * SLOW_APPLY. */
+#define NODE_ITEMS 14u
 
 /* ---- Memory and limits --------------------------------------------------------------------- */
 
@@ -155,6 +156,7 @@ static void node_event(struct octo_node *node, struct octo_step *step,
         node->seed = event->boot.seed;
         if (event->boot.commit != NULL)
             node->recalled = *event->boot.commit;
+        octo_node_crash_boot(node, event->boot.applying);
         node->raft.fatal = node->recalled.halt;
         if (node->raft.fatal == OCTO_ERR_OK)
             octo_wal_boot(node->wal, step, event->boot.format);
@@ -190,6 +192,9 @@ static void node_event(struct octo_node *node, struct octo_step *step,
         break;
     case OCTO_EVENT_MEMBERS:
         octo_node_change(node, step, event);
+        break;
+    case OCTO_EVENT_DIVERGED:
+        node->raft.fatal = OCTO_ERR_DIVERGED;
         break;
     case OCTO_EVENT_UPGRADE:
         octo_node_upgrade(node, step);
@@ -227,6 +232,7 @@ static void node_start(struct octo_node *node, struct octo_step *step)
     octo_raft_start(&node->raft, step, node->seed, &node->members, &node->applied);
     octo_assert(node->raft.commit >= node->applied);
     octo_raft_commit_recall(&node->raft, &node->recalled);
+    octo_node_crash_start(node, step);
 }
 
 /* Whether the log is usable, starting or halting the node when that has just changed. */
@@ -320,6 +326,8 @@ void octo_node_step(struct octo_node *node, const struct octo_event *event,
     }
     if (node->config.versions)
         octo_node_versions_consider(node, &step);
+    if (node->crash.index != 0)
+        octo_node_crash_follow(node, &step);
     octo_node_limits_consider(node, &step);
     octo_node_members_consider(node, &step);
     octo_node_time_tick(node, &step);

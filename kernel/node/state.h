@@ -49,6 +49,18 @@ struct octo_upgrade {
     uint32_t blocking;
 };
 
+/* This concerns the entry in which an earlier process died (apply_crash.c). */
+struct octo_crash {
+    volatile struct octo_apply_record *record; /* This is the host's, or NULL. */
+    octo_index index;                          /* This is 0 if there is no such entry. */
+    enum {
+        OCTO_CRASH_STAGE_REPLAYING = 1,
+        OCTO_CRASH_STAGE_SAVING,
+        OCTO_CRASH_STAGE_WAITING, /* The node does not know yet that the entry is committed. */
+        OCTO_CRASH_STAGE_RETRYING,
+    } stage;
+};
+
 struct octo_node {
     struct octo_config config;
     struct octo_limits limits;   /* in force before the first entry; later: octo_sessions_limits */
@@ -64,6 +76,7 @@ struct octo_node {
     struct octo_machine_context machine;
     octo_index applied;
     struct octo_apply_work work;
+    struct octo_crash crash;
     uint64_t seed;
     struct octo_commit_record recalled; /* The BOOT event brought this. */
     octo_time_ns now;                   /* of the last event */
@@ -114,10 +127,22 @@ struct octo_outcome {
  * room for; it must halt. */
 enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step) OCTO_MUST_USE;
 
+/* octo_node_crash_boot takes the host's record, and octo_node_crash_start reads it once the log is
+ * ready. octo_node_crash_follow runs after applying, while crash.index is set. */
+void octo_node_crash_boot(struct octo_node *node, volatile struct octo_apply_record *record);
+void octo_node_crash_start(struct octo_node *node, struct octo_step *step);
+void octo_node_crash_follow(struct octo_node *node, struct octo_step *step);
+
+/* octo_node_crash_holds returns true while the next entry must not be applied. */
+static inline bool octo_node_crash_holds(const struct octo_node *node)
+{
+    return node->applied + 1 == node->crash.index && node->crash.stage != OCTO_CRASH_STAGE_RETRYING;
+}
+
 /* octo_node_apply_at returns the time at which the node wants to go on applying. */
 static inline octo_time_ns octo_node_apply_at(const struct octo_node *node)
 {
-    return node->now + node->work.spent;
+    return octo_node_crash_holds(node) ? OCTO_NEVER : node->now + node->work.spent;
 }
 
 /* octo_node_kept turns the verdict on a command that is not to be applied into its outcome. A kept

@@ -291,6 +291,5 @@ void octo_raft_peers_check(const struct octo_raft *raft);
 
 /* commit.c */
 void octo_raft_commit_count(struct octo_raft *raft, struct octo_step *step);
-void octo_raft_commit_raise(struct octo_raft *raft, struct octo_step *step, octo_index commit);
 
 #endif

@@ -244,6 +244,8 @@ void octo_raft_start(struct octo_raft *raft, struct octo_step *step, uint64_t se
 
 /* octo_raft_commit_recall takes what an earlier incarnation knew, right after octo_raft_start. */
 void octo_raft_commit_recall(struct octo_raft *raft, const struct octo_commit_record *record);
+/* octo_raft_commit_raise takes note that the log is committed up to an index that it holds. */
+void octo_raft_commit_raise(struct octo_raft *raft, struct octo_step *step, octo_index commit);
 
 /* octo_raft_halt ends all activity for good. */
 void octo_raft_halt(struct octo_raft *raft, struct octo_step *step);

@@ -247,5 +247,6 @@ void octo_server_metrics_page(const struct octo_server *server, struct octo_buff
     server_quic_metrics(server, out);
     put_clients(out, server);
     put_state(out, server, &report);
+    server_digests_metrics(server, out);
     put_disk(out, server, &report);
 }

@@ -224,6 +224,7 @@ void admin_status(const struct octo_server *server, struct octo_buffer *out)
     put_number(out, "keys", report.things);
     put_number(out, "memory", report.things_bytes);
     put_number(out, "memory_max", server->options.memory_bytes);
+    server_digests_status(server, out);
     put_nodes(out, server, &report);
     put_elections(out, &server->meter);
     put_number(out, "disk_waiting", server->kernel.disk_pending);

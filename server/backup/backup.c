@@ -174,6 +174,49 @@ static enum octo_err copy_run(struct stopped *stopped)
     return err;
 }
 
+/* ---- After a crash in apply ------------------------------------------------------------------ */
+
+/* Returns the entry in which the node's process died, or 0. */
+static octo_index crashed_index(const struct octo_storage *storage, const char *directory)
+{
+    struct octo_apply_record record;
+    struct octo_buffer bytes = {.bytes = (uint8_t *)&record, .capacity = sizeof record};
+    struct octo_owner owner;
+    struct octo_path path;
+
+    if (storage->calls->read(storage->context, octo_path_in(&path, directory, OCTO_APPLY_FILE),
+                             &bytes) != OCTO_ERR_OK ||
+        bytes.size != sizeof record || !octo_directory_owner(storage, directory, &owner) ||
+        record.owner != octo_apply_owner(owner.cluster, owner.node))
+        return 0;
+    return octo_apply_record_index(&record);
+}
+
+/* Nothing is applied here, so this needs no state machine: the node has left a snapshot. */
+enum octo_err octo_backup_before_crash(const struct octo_storage *storage, const char *directory,
+                                       const char *file, struct octo_shim_backup *told)
+{
+    enum octo_err err = storage->calls->lock(storage->context, directory);
+
+    if (err == OCTO_ERR_LOCKED)
+        return octo_storage_fail(storage, err, "%s: a process uses it: stop the node", directory);
+    if (err != OCTO_ERR_OK)
+        return octo_storage_check(storage, directory, err);
+    const octo_index index = crashed_index(storage, directory);
+    err = index != 0 ? octo_backup_file_write(storage, directory, index - 1, file, told)
+                     : OCTO_ERR_NOT_FOUND;
+    storage->calls->unlock(storage->context);
+    if (index == 0)
+        return octo_storage_fail(storage, err, "%s: no process has died there in an entry",
+                                 directory);
+    if (err == OCTO_ERR_NOT_FOUND && strncmp(storage->why, directory, strlen(directory)) == 0)
+        return octo_storage_fail(storage, OCTO_ERR_NOT_READY,
+                                 "%s: the state before entry %llu has no snapshot yet: start the "
+                                 "node, wait until it logs apply-saved, and stop it",
+                                 directory, (unsigned long long)index);
+    return err;
+}
+
 /* ---- The scratch directory ------------------------------------------------------------------- */
 
 /* A directory without the mark belongs to somebody else, and stays. */
@@ -198,8 +241,11 @@ static enum octo_err copy_make(const struct stopped *stopped)
     if (octo_directory_machine(storage, stopped->directory, &octo_machine_kv, false) != OCTO_ERR_OK)
         return octo_storage_fail(storage, OCTO_ERR_IDENTITY,
                                  "%s: it holds data of a machine that only its own program knows: "
-                                 "start that, and back the node up while it runs",
-                                 stopped->directory);
+                                 "start that, and back the node up while it runs%s",
+                                 stopped->directory,
+                                 crashed_index(storage, stopped->directory) != 0
+                                     ? ". If an entry crashes it, use --before-crash"
+                                     : "");
     enum octo_err err = storage->calls->make_directory(storage->context, stopped->copy);
     if (err == OCTO_ERR_OK)
         err = storage->calls->resize(storage->context,

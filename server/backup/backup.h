@@ -91,6 +91,12 @@ enum octo_err octo_backup_init(const struct octo_storage *storage,
 enum octo_err octo_backup_take(const struct octo_storage *storage, const char *directory,
                                const char *file, struct octo_shim_backup *told) OCTO_MUST_USE;
 
+/* octo_backup_before_crash writes a backup of the state that precedes the entry in which the node's
+ * process died. */
+enum octo_err octo_backup_before_crash(const struct octo_storage *storage, const char *directory,
+                                       const char *file,
+                                       struct octo_shim_backup *told) OCTO_MUST_USE;
+
 /* octo_backup_recover writes a backup of the place with the most recent log to `file`. */
 enum octo_err octo_backup_recover(const struct octo_storage *storage, const char *const *places,
                                   uint32_t count, const char *file, struct octo_shim_backup *told,

@@ -12,6 +12,7 @@ enum server_frame {
         16, /* The receiver's ID follows, in 4 bytes. Its removal is committed. */
     SERVER_FRAME_COMMAND = 17, /* server/admin/forward.c describes these two. */
     SERVER_FRAME_ANSWER = 18,
+    SERVER_FRAME_DIGEST = 25, /* server/process/digests.c describes this. */
 };
 
 struct peer_connection;

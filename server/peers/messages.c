@@ -71,6 +71,8 @@ static void deliver(struct octo_server *server, const struct octo_transport_even
     else if (event->size > 0 &&
              (event->bytes[0] == SERVER_FRAME_COMMAND || event->bytes[0] == SERVER_FRAME_ANSWER))
         server_admin_frame(server, event->node, event->bytes, event->size);
+    else if (event->size > 0 && event->bytes[0] == SERVER_FRAME_DIGEST)
+        server_digests_frame(server, event->node, event->bytes, event->size);
     else if (!server_membership_frame(server, event->node, event->bytes, event->size))
         octo_gateway_received(server->gateway, server->now, event->node, event->bytes, event->size);
 }

@@ -4,7 +4,8 @@
 
 static bool halt_lasts(enum octo_err halt)
 {
-    return halt == OCTO_ERR_ROLLED_BACK || halt == OCTO_ERR_COMMIT_CONFLICT;
+    return halt == OCTO_ERR_ROLLED_BACK || halt == OCTO_ERR_COMMIT_CONFLICT ||
+           halt == OCTO_ERR_DIVERGED;
 }
 
 /* ---- The format ------------------------------------------------------------------------------ */
@@ -26,7 +27,26 @@ static void encode(const struct octo_config *config, const struct octo_commit_re
     octo_put_u64(bytes + 24, record->chain);
     octo_put_u64(bytes + 32, record->term);
     octo_put_u64(bytes + 40, (uint64_t) - (int64_t)record->halt);
+    octo_put_u64(bytes + 48, record->halt_index);
+    octo_put_u64(bytes + 56, record->halt_version);
     octo_put_u64(bytes + 8, checksum(config, bytes));
+}
+
+/* Another version of the code may be the remedy, and is compared in its turn. */
+static void divergence_review(struct octo_server *server)
+{
+    struct server_commit_file *file = &server->commit_file;
+
+    if (digest_stops(&server->options, DIGEST_NEWER) &&
+        file->saved.halt_version == server->machine->version)
+        return;
+    server_log(
+        server, OCTO_SHIM_WARNING, "diverged-earlier",
+        "index=%llu version=%u why=\"the node had stopped, and starts because digest-check or "
+        "the state machine's version has changed\"",
+        (unsigned long long)file->saved.halt_index, file->saved.halt_version);
+    file->saved.halt = OCTO_ERR_OK;
+    file->lifted = true;
 }
 
 void commit_file_load(struct octo_server *server, const uint8_t *bytes)
@@ -43,7 +63,11 @@ void commit_file_load(struct octo_server *server, const uint8_t *bytes)
     file->saved = (struct octo_commit_record){.index = octo_get_u64(bytes + 16),
                                               .chain = octo_get_u64(bytes + 24),
                                               .term = octo_get_u64(bytes + 32),
-                                              .halt = halt_lasts(halt) ? halt : OCTO_ERR_OK};
+                                              .halt = halt_lasts(halt) ? halt : OCTO_ERR_OK,
+                                              .halt_index = octo_get_u64(bytes + 48),
+                                              .halt_version = octo_get_u32(bytes + 56)};
+    if (halt == OCTO_ERR_DIVERGED)
+        divergence_review(server);
 }
 
 /* ---- When to save ---------------------------------------------------------------------------- */
@@ -72,7 +96,7 @@ static bool save_wanted(const struct octo_server *server)
     if (commit_file_halt_unsaved(server))
         return server->kernel.disk_pending == 0;
     return server_kernel_runs(server) && file->commit_term != 0 &&
-           index_to_save(server) > file->saved.index &&
+           index_to_save(server) + file->lifted > file->saved.index &&
            index_to_save(server) >= server->kernel.view.base;
 }
 
@@ -107,6 +131,8 @@ static struct octo_commit_record record_to_save(const struct octo_server *server
 
     if (commit_file_halt_unsaved(server)) {
         record.halt = server->kernel.halted;
+        record.halt_index = server->digests.index;
+        record.halt_version = server->machine->version;
         return record;
     }
     record.index = index_to_save(server);
@@ -143,8 +169,10 @@ static void save_end(struct octo_server *server, enum octo_err result)
 
     file->doing = OCTO_DISK_NONE;
     file->created = result == OCTO_ERR_OK;
-    if (result == OCTO_ERR_OK || server->life.stopping)
+    if (result == OCTO_ERR_OK || server->life.stopping) {
         file->saved = file->saving;
+        file->lifted = false;
+    }
     file->save_at = server->now + server->kernel.config.election_timeout_ns;
     if (result != OCTO_ERR_OK)
         server_log(server, file->saving.halt != OCTO_ERR_OK ? OCTO_SHIM_ERROR : OCTO_SHIM_DEBUG,

@@ -13,6 +13,7 @@ struct server_commit_file {
     enum octo_disk_kind doing; /* This operation is in flight. */
     uint64_t operations;
     bool created;
+    bool lifted; /* The file still holds a halt that `saved` no longer has. */
     uint8_t bytes[OCTO_COMMIT_FILE_BYTES];
 };
 

@@ -7,6 +7,8 @@
 #define MESSAGE_EXTRA 512u /* A message needs this beside a command (kernel/config.h). */
 #define HEARTBEATS    5u   /* With this many in an election timeout, two may be lost. */
 
+#define DIGEST_TIMEOUTS 10u /* Digests are compared once in this many election timeouts. */
+
 /* A longer default would let the sessions of a killed node fill the table. A session must outlast
  * the retries of a request, so the default grows with a very long request timeout. */
 #define SESSION_TIMEOUT_MS 30000u
@@ -74,6 +76,7 @@ struct octo_server_sizes octo_server_sizes(const struct octo_shim_options *optio
         .spare_session_ns = OCTO_SECOND,
         .restart_pause_ns = OCTO_SECOND,
         .restart_pause_max_ns = 60 * OCTO_SECOND,
+        .digest_interval_ns = DIGEST_TIMEOUTS * kernel.election_timeout_ns,
     };
 }
 

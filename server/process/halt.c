@@ -74,6 +74,12 @@ static const struct {
       "it. Either restore all nodes from it (octoctl recover), or accept the loss and replace this "
       "node (octoctl members remove, then add).",
       false}},
+    {OCTO_ERR_DIVERGED,
+     {"the node's state differs from that of other nodes",
+      "Keep this directory for analysis. If the node was upgraded, start its earlier version. "
+      "Otherwise replace it: octoctl members remove, then add. To run it all the same, set "
+      "digest-check to alarm.",
+      false}},
     {OCTO_ERR_IO,
      {"the disk does not answer, or answers with errors",
       "Look at the kernel's log (dmesg) and at the disk's health (smartctl). The node tries again "

@@ -38,7 +38,7 @@ static bool memory_reserve(struct octo_server *server)
     return effects->items != NULL && effects->bytes != NULL && kernel->block != NULL;
 }
 
-bool server_kernel_boot(struct octo_server *server)
+bool server_kernel_boot(struct octo_server *server, struct octo_apply_record *applying)
 {
     struct server_kernel *kernel = &server->kernel;
     uint8_t seed[8];
@@ -54,9 +54,10 @@ bool server_kernel_boot(struct octo_server *server)
     kernel->halted = OCTO_ERR_OK;
     kernel->booted = server->now;
     server_random(server, seed, sizeof seed);
-    struct octo_event event = {
-        .kind = OCTO_EVENT_BOOT,
-        .boot = {.seed = octo_get_u64(seed), .commit = &server->commit_file.saved}};
+    struct octo_event event = {.kind = OCTO_EVENT_BOOT,
+                               .boot = {.seed = octo_get_u64(seed),
+                                        .commit = &server->commit_file.saved,
+                                        .applying = applying}};
     server_kernel_step(server, &event);
     return true;
 }
@@ -127,6 +128,7 @@ void server_kernel_step(struct octo_server *server, struct octo_event *event)
         return;
     event->now = server->now;
     event->wall = server->wall;
+    kernel->effects.apply_pause = server->digests.awaited ? server->digests.round.index : 0;
     if (server->setup.kernel_step != NULL)
         server->setup.kernel_step(server->setup.kernel_context, kernel->node, event,
                                   &kernel->effects);
@@ -136,6 +138,8 @@ void server_kernel_step(struct octo_server *server, struct octo_event *event)
     octo_node_look(kernel->node, &kernel->view);
     for (uint32_t i = 0; i < kernel->effects.count; i++)
         execute(server, &kernel->effects.items[i]);
+    if (server->digests.awaited)
+        server_digests_stepped(server);
 }
 
 void server_disk_done(struct octo_server *server, const struct octo_event *completion)

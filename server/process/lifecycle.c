@@ -52,7 +52,7 @@ static enum octo_err boot(struct octo_server *server, const struct octo_server_e
         return OCTO_ERR_RANGE;
     }
     commit_file_load(server, event->opened.commit);
-    if (server_kernel_boot(server))
+    if (server_kernel_boot(server, event->opened.applying))
         return OCTO_ERR_OK;
     (void)snprintf(why, OCTO_SHIM_WHY_BYTES, "the system has no %zu MiB of memory for the node",
                    octo_node_bytes(config) >> 20);
@@ -102,6 +102,11 @@ static void halted(struct octo_server *server)
     char happened[OCTO_HALT_TEXT_BYTES];
 
     octo_halt_name_versions(&halt, server->kernel.node, server->machine, happened);
+    if (server->kernel.halted == OCTO_ERR_DIVERGED) {
+        (void)snprintf(happened, sizeof happened, "%s at entry %llu", halt.happened,
+                       (unsigned long long)server->commit_file.saved.halt_index);
+        halt.happened = happened;
+    }
     life->halt_reason = server->kernel.halted;
     life->halt_wall = server->wall;
     server_log(server, OCTO_SHIM_ERROR, "halted", "directory=%s reason=\"%s\" do=\"%s\" restart=%s",

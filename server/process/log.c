@@ -59,6 +59,13 @@ static const struct {
      "initialized again\" do=\"Remove the node, and add it again with an empty directory.\""},
     {OCTO_TRACE_COMMIT_CONFLICT, OCTO_SHIM_ERROR,
      " why=\"the leader's log lacks entries that this node knows to be committed\""},
+    {OCTO_TRACE_APPLY_CRASHED, OCTO_SHIM_WARNING,
+     " why=\"the last process died while it applied this entry\" do=\"If that happens again, "
+     "start a program that can apply it. octo-wal explain shows the entry.\""},
+    {OCTO_TRACE_APPLY_SAVED, OCTO_SHIM_INFO,
+     " why=\"octoctl backup --before-crash can now save the state before that entry\""},
+    {OCTO_TRACE_APPLY_RETRY, OCTO_SHIM_WARNING,
+     " why=\"the entry in which the last process died is applied again now\""},
     {OCTO_TRACE_SLOW_APPLY, OCTO_SHIM_WARNING,
      " do=\"Split the command, or raise election-timeout: the node is silent while it applies.\""},
 };
@@ -105,6 +112,8 @@ void server_log_trace(const struct octo_server *server, const struct octo_trace 
             note = notable[i].note;
         }
     }
+    if (kind == OCTO_TRACE_APPLY_CRASHED && trace->words[3] > 1) /* A kill explains only one. */
+        level = OCTO_SHIM_ERROR;
     if (!logged(server, level))
         return;
     char text[TEXT_BYTES] = "";

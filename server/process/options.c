@@ -106,6 +106,7 @@ static enum octo_err bounds_check(const struct octo_shim_options *options,
         {"lease-drift", options->lease_drift_ppm, 0, OCTO_LEASE_DRIFT_MAX},
         {"transport", options->transport, OCTO_SHIM_TCP, OCTO_SHIM_QUIC},
         {"log-level", options->log_level, OCTO_SHIM_ERROR, OCTO_SHIM_DEBUG},
+        {"digest-check", options->digest_check, OCTO_DIGEST_DEFAULT, OCTO_DIGEST_OFF},
     };
 
     for (uint32_t i = 0; i < sizeof bounds / sizeof *bounds; i++)

@@ -11,6 +11,7 @@
 #include "server/peers/names.h"
 #include "server/peers/port.h"
 #include "server/process/diagnostics.h"
+#include "server/process/digests.h"
 #include "server/process/commit_file.h"
 #include "server/server.h"
 
@@ -71,6 +72,7 @@ struct octo_server {
     struct server_name names[SERVER_NAMES];
     struct server_admin admin;
     struct server_diagnostics diagnostics;
+    struct server_digests digests;
     struct octo_meter meter;
 };
 
@@ -133,7 +135,8 @@ static inline bool server_kernel_runs(const struct octo_server *server)
 }
 
 /* server_kernel_boot starts an incarnation. It returns false if memory is exhausted. */
-bool server_kernel_boot(struct octo_server *server) OCTO_MUST_USE;
+bool server_kernel_boot(struct octo_server *server,
+                        struct octo_apply_record *applying) OCTO_MUST_USE;
 /* server_kernel_release ends the incarnation, if there is one. No disk operation may use its
  * memory any more. */
 void server_kernel_release(struct octo_server *server);

@@ -89,6 +89,7 @@ bool server_turn(struct octo_server *server, bool host_busy)
     bool again = requests_step(server);
     again = timer_step(server) || again;
     server_membership_turn(server);
+    again = server_digests_turn(server) || again;
     server_port_turn(server);
     again = server_peers_turn(server) || again;
     if (server->gateway_due == OCTO_NEVER)
@@ -109,6 +110,7 @@ octo_time_ns server_deadline(const struct octo_server *server)
         due = octo_min_u64(due, server->redis.sweep_at);
     due = octo_min_u64(due, server_waits_deadline(server));
     due = octo_min_u64(due, commit_file_deadline(server));
+    due = octo_min_u64(due, server_digests_deadline(server));
     due = octo_min_u64(due, server_peers_deadline(server));
     due = octo_min_u64(due, server_diagnostics_deadline(server));
     due = octo_min_u64(due, server_port_deadline(server));

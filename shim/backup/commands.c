@@ -20,6 +20,16 @@ enum octo_err octo_shim_backup(const char *directory, const char *file,
     return octo_backup_take(octo_system_storage(&system, why, why_bytes), directory, file, told);
 }
 
+enum octo_err octo_shim_backup_before_crash(const char *directory, const char *file,
+                                            struct octo_shim_backup *told, char *why,
+                                            size_t why_bytes)
+{
+    struct octo_system_storage system;
+
+    return octo_backup_before_crash(octo_system_storage(&system, why, why_bytes), directory, file,
+                                    told);
+}
+
 enum octo_err octo_shim_recover(const char *const *places, uint32_t count, const char *file,
                                 struct octo_shim_backup *told, uint32_t *best, char *why,
                                 size_t why_bytes)

@@ -1,5 +1,6 @@
 /* The data directory of a running server. */
 #include "shim/backup/storage.h"
+#include "shim/host/apply_record.h"
 #include "shim/host/host.h"
 #include "shim/system/clock.h"
 #include "shim/system/log.h"
@@ -42,6 +43,8 @@ static void disk_release(struct octo_host *host)
 {
     if (host->disk_poll != NULL)
         uv_close((uv_handle_t *)host->disk_poll, on_closed);
+    octo_apply_record_unmap(host->options.directory, host->applying);
+    host->applying = NULL;
     octo_posixdisk_close(host->disk);
     host->disk_poll = NULL;
     host->disk = NULL;
@@ -71,6 +74,11 @@ void octo_host_disk_open(struct octo_host *host, struct octo_server_event *opene
     opened->opened.founders = owner.nodes;
     if (octo_commit_file_of(directory, host->commit_file))
         opened->opened.commit = host->commit_file;
+    opened->opened.applying = host->applying = octo_apply_record_map(directory);
+    if (host->applying == NULL)
+        octo_log(OCTO_SHIM_WARNING, "not-recording",
+                 "file=" OCTO_APPLY_FILE " why=\"it cannot be "
+                 "written or mapped, so an entry that crashes this process will not be named\"");
     host->disk_poll = calloc(1, sizeof *host->disk_poll);
     octo_assert(host->disk_poll != NULL);
     const int error =

@@ -37,6 +37,7 @@ struct octo_host {
     struct octo_posixdisk *disk;
     uv_poll_t *disk_poll;                        /* It frees itself when it is closed. */
     uint8_t commit_file[OCTO_COMMIT_FILE_BYTES]; /* The event OPENED points to this. */
+    struct octo_apply_record *applying; /* This is mapped while the directory is open, or NULL. */
     uint32_t disk_pending;
     struct octo_sockets sockets;
     struct octo_udp *udp; /* This is NULL unless the node listens for QUIC. */

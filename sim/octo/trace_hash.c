@@ -37,6 +37,7 @@ static uint64_t event_chain(uint64_t hash, const struct octo_event *event)
         return record_chain(hash, event->read.id, 0);
     case OCTO_EVENT_SNAPSHOT:
     case OCTO_EVENT_UPGRADE:
+    case OCTO_EVENT_DIVERGED:
         return hash;
     case OCTO_EVENT_TRANSFER:
     case OCTO_EVENT_CAMPAIGN:

@@ -155,6 +155,9 @@ static void line_event(const struct octo_world *world, octo_node_id id,
     case OCTO_EVENT_CAMPAIGN:
         text_begin(world, id, "campaign", &line);
         break;
+    case OCTO_EVENT_DIVERGED:
+        text_begin(world, id, "diverged", &line);
+        break;
     case OCTO_EVENT_UPGRADE:
         text_begin(world, id, "upgrade", &line);
         break;

@@ -49,6 +49,7 @@ const char *vocabulary_file(uint32_t kind)
 #define DETAIL_LOG_ERASED 65u
 #define DETAIL_TCP_ONLY   80u
 #define DETAIL_SMALL_MTU  81u
+#define DETAIL_DIGESTS    112u /* The next two follow it. */
 
 /* The names are in the order of enum unusual, enum operator_decision and enum connection_detail in
  * sim/octo/server/, from 1. */
@@ -77,6 +78,7 @@ const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
                                                         [27] = "listens",
                                                         [30] = "raises-version",
                                                         [31] = "upgrade"};
+    static const char *const states[] = {"digests", "state-corrupted", "apply-crash"};
     static const char *const actions[DETAILS_NAMED] = {NULL, "query", "mistake", "without-faults"};
     static const char *const client[DETAILS_NAMED] = {
         NULL,    "habits",      "greeting",          "extra-commands", "leaves",       "stale-read",
@@ -92,6 +94,8 @@ const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
         return "tcp-only";
     if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_SMALL_MTU)
         return "small-mtu";
+    if (purpose == OCTO_DECIDE_SERVER && detail >= DETAIL_DIGESTS && detail < DETAIL_DIGESTS + 3)
+        return states[detail - DETAIL_DIGESTS];
     if (detail >= DETAILS_NAMED)
         return NULL;
     if (purpose == OCTO_DECIDE_SERVER)

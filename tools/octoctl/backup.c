@@ -62,24 +62,28 @@ static struct date date_of(octo_time_ns time)
 /* Also of recover. */
 struct backup {
     const char *output;
+    bool before_crash;
 };
 
 static const struct command_flag backup_flags[] = {
     {"output", 'o', "FILE",
      "where the backup goes; a file of that name is replaced when it is whole", COMMAND_TEXT,
-     offsetof(struct backup, output), 0, 0}};
+     offsetof(struct backup, output), 0, 0},
+    {"before-crash", 0, "",
+     "of a stopped node: the state before the entry in which its process died", COMMAND_SWITCH,
+     offsetof(struct backup, before_crash), 0, 0}};
 
 int octoctl_backup(int argc, char **argv)
 {
     const struct command command = {
         .name = "octoctl backup",
-        .usage = "octoctl backup DIR -o FILE",
+        .usage = "octoctl backup DIR -o FILE [--before-crash]",
         .about =
             "Copies the state of the node on this directory into one file: all that clients were\n"
             "told is done when the command began. The file holds every key and value: keep it as\n"
             "you keep the data. octoctl restore makes a new cluster of it.\n",
         .flags = backup_flags,
-        .flag_count = 1,
+        .flag_count = 2,
         .words_max = 1,
     };
     const char *directory = NULL;
@@ -95,7 +99,8 @@ int octoctl_backup(int argc, char **argv)
         command_complain(&command, "wants the directory of a node, and -o FILE; see --help");
         return EXIT_USAGE;
     }
-    if (octo_shim_backup(directory, backup.output, &told, why, sizeof why) != OCTO_ERR_OK) {
+    if ((backup.before_crash ? octo_shim_backup_before_crash : octo_shim_backup)(
+            directory, backup.output, &told, why, sizeof why) != OCTO_ERR_OK) {
         command_complain(&command, "%s", why);
         return EXIT_FAILED;
     }

@@ -74,6 +74,8 @@ const struct command_flag settings_flags[] = {
         "reads are answered by this node, whoever leads"),
     ROW("defer-upgrade", 0, "", COMMAND_SWITCH, defer_upgrade, 0, 0,
         "the data keep their version, so that nodes can be rolled back, until octoctl upgrade"),
+    ROW("digest-check", 0, "MODE", COMMAND_TEXT, digest_check, 0, 0,
+        "if this node's state differs from the majority's: stop (default), alarm or off"),
     ROW("stop-timeout", 0, "TIME", COMMAND_DURATION, stop_timeout_ns, 100 * OCTO_MS,
         600 * OCTO_SECOND, "a stop takes no longer than this (default 5s)"),
     ROW("log-level", 0, "LEVEL", COMMAND_TEXT, log_level, 0, 0,
@@ -234,6 +236,24 @@ static bool transport(const struct command *command, struct settings *settings)
     return false;
 }
 
+static bool digest_check(const struct command *command, struct settings *settings)
+{
+    static const char *const words[] = {
+        [OCTO_DIGEST_STOP] = "stop", [OCTO_DIGEST_ALARM] = "alarm", [OCTO_DIGEST_OFF] = "off"};
+    char quoted[80];
+
+    if (settings->digest_check == NULL)
+        return true;
+    for (uint32_t mode = OCTO_DIGEST_STOP; mode <= OCTO_DIGEST_OFF; mode++) {
+        settings->options.digest_check = (enum octo_digest_check)mode;
+        if (strcmp(settings->digest_check, words[mode]) == 0)
+            return true;
+    }
+    command_complain(command, "digest-check wants stop, alarm or off, not '%s'",
+                     command_quote(settings->digest_check, quoted, sizeof quoted));
+    return false;
+}
+
 static void options_fill(struct settings *settings)
 {
     struct octo_shim_options *options = &settings->options;
@@ -318,7 +338,8 @@ enum command_verdict settings_read(const struct command *command, int argc, char
     if (verdict != COMMAND_RUN || !sections_take(command, settings) ||
         !paths_settle(command, settings, &line) || !keys_read(command, settings) ||
         !password_read(command, settings) || !log_level(command, settings) ||
-        !log_format(command, settings) || !transport(command, settings))
+        !log_format(command, settings) || !transport(command, settings) ||
+        !digest_check(command, settings))
         return COMMAND_REFUSED;
     options_fill(settings);
     if (octo_shim_check(&settings->options, why, sizeof why) == OCTO_ERR_OK)

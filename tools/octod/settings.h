@@ -18,6 +18,7 @@ struct settings {
     const char *directory, *key_file, *keys, *password_file, *second_password_file;
     const char *tls_certificate, *tls_key, *transport;
     const char *client_listen, *node_listen, *metrics_listen, *log_level, *log_format;
+    const char *digest_check;
     uint64_t cluster_id, node_id;
     uint64_t memory_bytes, sessions_max, clients_max, request_bytes_max, output_bytes_max;
     uint64_t priority, lease_drift_ppm;

@@ -68,6 +68,18 @@ static void version_tell(FILE *out, const json_t *object)
                 (long long)code, (long long)in_force);
 }
 
+static void digest_tell(FILE *out, const json_t *object)
+{
+    const json_t *nodes = json_object_get(object, "digest_differs_from");
+    const char *digest = json_string_value(json_object_get(object, "digest"));
+
+    for (size_t i = 0; digest != NULL && i < json_array_size(nodes); i++)
+        fprintf(out,
+                "      alarm: the state differs from that of node %lld; digest %s at entry %s\n",
+                (long long)json_integer_value(json_array_get(nodes, i)), digest,
+                number(object, "digest_index").bytes);
+}
+
 bool status_row(FILE *out, const char *answer)
 {
     json_t *object = json_loads(answer, JSON_REJECT_DUPLICATES, NULL);
@@ -83,6 +95,7 @@ bool status_row(FILE *out, const char *answer)
                 number(json_object_get(object, "clients"), "connections").bytes,
                 peers(object).bytes);
         version_tell(out, object);
+        digest_tell(out, object);
         halt_tell(out, json_object_get(object, "last_halt"));
     }
     json_decref(object);

@@ -63,7 +63,8 @@ static void listed(struct directory *directory, const char *name)
     struct stat status;
 
     if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, LOCK_NAME) == 0 ||
-        strcmp(name, MACHINE_NAME) == 0 || strcmp(name, kind_text(OCTO_FILE_COMMIT)) == 0)
+        strcmp(name, MACHINE_NAME) == 0 || strcmp(name, OCTO_APPLY_FILE) == 0 ||
+        strcmp(name, kind_text(OCTO_FILE_COMMIT)) == 0)
         return;
     const bool regular = fstatat(directory->descriptor, name, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
                          S_ISREG(status.st_mode);

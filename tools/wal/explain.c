@@ -172,12 +172,38 @@ static void tell_damage(const struct survey *survey, FILE *out)
         tell(survey, out, "damage", "None was found.");
 }
 
+static void tell_crash(const struct survey *survey, FILE *out)
+{
+    const struct crash_note crash = crash_note_read(survey);
+    const struct log *log = &survey->log;
+
+    if (crash.index == 0)
+        return;
+    tell(survey, out, "crash", "A process died while it applied entry %llu (%llu in a row). %s",
+         wide(crash.index), wide(crash.times),
+         crash.index > log->base.index && crash.index <= log->last
+             ? text_of("To see it: octo-wal dump DIR --from %llu --limit 1", wide(crash.index))
+             : "This log lacks it, but that of another node has it.");
+    tell(survey, out, "crash", "The next start applies it again. %s",
+         (survey->snapshot != NULL ? survey->snapshot->position.index : 0) + 1 == crash.index
+             ? "To save the state before it: octoctl backup DIR -o FILE --before-crash"
+             : "It first takes a snapshot, for octoctl backup --before-crash.");
+}
+
 static void tell_boot(const struct survey *survey, FILE *out)
 {
     if (survey->directory.locked)
         tell(survey, out, "now", "A node is running on it; what you see may change.");
     if (!survey->starts) {
         tell(survey, out, "next", "A node does not start on this directory: %s.", survey->refusal);
+        return;
+    }
+    if (diverged_index_read(survey) != 0) {
+        tell(survey, out, "next",
+             "The node stopped because its state differed from that of other nodes at entry %llu. "
+             "It "
+             "stops again at the next start, unless digest-check or its version has changed.",
+             wide(diverged_index_read(survey)));
         return;
     }
     if (!survey->votes.in_use) {
@@ -218,6 +244,7 @@ void explain_print(const struct survey *survey, FILE *out)
         tell_snapshot(survey, out);
         tell_log(survey, out);
         tell_entries(survey, out);
+        tell_crash(survey, out);
     }
     tell_damage(survey, out);
     tell_boot(survey, out);

@@ -462,6 +462,16 @@ void survey_judge(struct survey *survey);
 
 void survey_free(struct survey *survey);
 
+/* This many processes in a row died while they applied the entry at `index`, which may be 0. */
+struct crash_note {
+    uint64_t index, times;
+};
+
+struct crash_note crash_note_read(const struct survey *survey);
+
+/* diverged_index_read returns the index at which the node stopped as diverged, or 0. */
+uint64_t diverged_index_read(const struct survey *survey);
+
 /* ---- Reports --------------------------------------------------------------------------------- */
 
 void dump_print(struct survey *survey, FILE *out);

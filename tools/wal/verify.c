@@ -208,6 +208,8 @@ void summary_json(const struct survey *survey, FILE *out)
     json_bool(&json, "marked", log->marked);
     json_number(&json, "marker_sequence", log->marker.sequence);
     json_number(&json, "marker_index", log->marker.at.index);
+    json_number(&json, "crashed_index", crash_note_read(survey).index);
+    json_number(&json, "diverged_index", diverged_index_read(survey));
     json_bool(&json, "recovering", survey->recovering);
     json_bool(&json, "floor_unknown", survey->floor_unknown);
     json_number(&json, "floor_index",

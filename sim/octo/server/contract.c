@@ -42,7 +42,7 @@ static bool may_pass(enum octo_err halt)
 static bool needs_operator(enum octo_err halt)
 {
     return halt == OCTO_ERR_UNFORMATTED || halt == OCTO_ERR_CLUSTER || halt == OCTO_ERR_IDENTITY ||
-           halt == OCTO_ERR_VOTE_UNKNOWN || halt == OCTO_ERR_DAMAGED ||
+           halt == OCTO_ERR_VOTE_UNKNOWN || halt == OCTO_ERR_DAMAGED || halt == OCTO_ERR_DIVERGED ||
            halt == OCTO_ERR_ROLLED_BACK;
 }
 
@@ -147,10 +147,10 @@ static void restart_judge(struct machine *machine)
     const struct process *const process = &machine->process;
     struct contract *const contract = &machine->process.contract;
 
-    /* A node that was rolled back exits only when its disk has recorded that. The kernels on an
-     * older directory are not observed, so their restarts are not either. */
+    /* A node that was rolled back or has diverged exits only when its disk has recorded that. The
+     * kernels on an older directory are not observed, so their restarts are not either. */
     if (contract->halt == OCTO_ERR_OK || contract->halt == OCTO_ERR_ROLLED_BACK ||
-        machine->rollback.active || process->disk_busy > 0 ||
+        contract->halt == OCTO_ERR_DIVERGED || machine->rollback.active || process->disk_busy > 0 ||
         replicas_of(machine->world)->nodes[machine->id].node != NULL ||
         machine->opened.due != OCTO_NEVER || machine->listened.due != OCTO_NEVER)
         return;

@@ -65,6 +65,7 @@ static void on_opened(struct octo_world *world, void *context)
         .opened = {.status = process->open_failed ? OCTO_ERR_IO : OCTO_ERR_OK,
                    .why = process->open_failed ? "the directory cannot be opened" : "",
                    .identified = true,
+                   .applying = &machine->crash.record,
                    .founders = process->settings.founders,
                    .commit = octo_simdisk_durable_sector(
                        machine->host->disk, (struct octo_file){.kind = OCTO_FILE_COMMIT}, 0)},
@@ -213,7 +214,9 @@ static void execute(struct machine *machine, const struct octo_server_effect *ef
     case OCTO_SERVER_LEADER:
     case OCTO_SERVER_APPLIED:
     case OCTO_SERVER_PEERS:
+        return;
     case OCTO_SERVER_LOG:
+        digests_logged(machine, effect->log.event, effect->log.fields);
         return;
     }
 }
@@ -246,6 +249,8 @@ static void kernel_step(void *context, struct octo_node *node, struct octo_event
     step_leave_if_ended(machine);
     contract_kernel_stepped(machine, event, effects);
     OBSERVERS_NOTIFY(machine->world, kernel_stepped, machine->id, event, effects);
+    step_leave_if_ended(machine);
+    apply_crash_stepped(machine, node, effects);
     step_leave_if_ended(machine);
 }
 
@@ -405,8 +410,9 @@ static struct octo_server *server_create(struct machine *machine)
         .kernel_query = kernel_query,
         .attempted = attempted,
         .kernel_context = machine,
-        .stopwatch = replica_stopwatch,
-        .stopwatch_context = machine->world,
+        .kernel_digest = digests_compute,
+        .stopwatch = apply_crash_stopwatch,
+        .stopwatch_context = machine,
     };
 
     for (uint32_t at = 0; at < sizeof setup.random; at += 8)
@@ -422,6 +428,7 @@ void process_begin(struct machine *machine)
     *process = (struct process){.settings = machine->settings};
     process->settings.options.nodes = process->settings.nodes;
     operator_process_begins(machine->world, machine->id);
+    digests_process_begins(machine);
     process->server = server_create(machine);
     if (process->server != NULL) {
         process_deliver(machine, &event);
@@ -442,6 +449,8 @@ void process_end(struct machine *machine, bool power_loss)
 
     replica_end(world, machine->id);
     process->server = NULL;
+    if (power_loss) /* The record is never synced. */
+        machine->crash = (struct apply_crash){.left = 0};
     process->ports = 0;
     timer_set(world, &machine->opened, OCTO_NEVER);
     timer_set(world, &machine->listened, OCTO_NEVER);

@@ -195,6 +195,7 @@ static void options_draw(struct octo_world *world, struct octo_shim_options *opt
     options->stop_timeout_ms =
         (uint32_t)swarm_scaled(world, ITEM_STOP_TIMEOUT, election_ms, 10 * election_ms);
     options->lease_drift_ppm = config->lease_drift_ppm;
+    options->digest_check = digests_draw(world);
     options->follower_reads =
         replicas->near_reads_ppm > 0 || in_swarm(world, UNUSUAL_FOLLOWER_READS, 6, &bits);
     /* Every seed raises the version, but a plan does so only if it says so. */
@@ -249,6 +250,7 @@ static void sizes_draw(struct octo_world *world, struct octo_shim_options *optio
     sizes->spare_session_ns = swarm_scaled(world, ITEM_SPARE_SESSION, 20 * OCTO_MS, OCTO_SECOND);
     sizes->restart_pause_ns = swarm_scaled(world, ITEM_RESTART_PAUSE, 20 * OCTO_MS, 200 * OCTO_MS);
     sizes->restart_pause_max_ns = 4 * sizes->restart_pause_ns;
+    sizes->digest_interval_ns = 3 * election_ns;
     /* These have the same proportions as in production. */
     sizes->handshake_ns = 10 * election_ns;
     sizes->silence_ns = 8 * election_ns;

@@ -11,6 +11,8 @@
  *     contract.c     checks of what a server promises its host
  *     monitor.c      checks of what the transport promises
  *     intruder.c     connections from something that is not a peer
+ *     digests.c      the comparison of digests, and a node whose state differs
+ *     apply_crash.c  processes that die in an entry
  *     trace.c        the trace hash and the trace text
  */
 #ifndef OCTO_SIM_OCTO_SERVER_STATE_H
@@ -22,15 +24,18 @@
 #include "sim/octo/server/rollback.h"
 #include "sim/octo/server/socket.h"
 
-#define ITEM_TIMER               OCTO_ITEM_ENGINE /* The token is the offset of a timer in the world. */
-#define OBSERVERS_MAX            4u
+#define ITEM_TIMER                OCTO_ITEM_ENGINE /* The token is the offset of a timer in the world. */
+#define OBSERVERS_MAX             4u
 /* The other details of SERVER decisions are in settings.c. */
-#define SERVER_DETAIL_INTRUDER   64u
-#define SERVER_DETAIL_LOG_ERASED 65u
-#define SERVER_DETAIL_TCP_ONLY   80u
-#define SERVER_DETAIL_SMALL_MTU  81u
-#define SERVER_DETAIL_DATAGRAM   98u /* This is the type of message in the keys of datagrams. */
-#define PEER_PORT                7000u
+#define SERVER_DETAIL_INTRUDER    64u
+#define SERVER_DETAIL_LOG_ERASED  65u
+#define SERVER_DETAIL_TCP_ONLY    80u
+#define SERVER_DETAIL_SMALL_MTU   81u
+#define SERVER_DETAIL_DATAGRAM    98u /* This is the type of message in the keys of datagrams. */
+#define SERVER_DETAIL_DIGESTS     112u
+#define SERVER_DETAIL_CORRUPTED   113u
+#define SERVER_DETAIL_APPLY_CRASH 114u
+#define PEER_PORT                 7000u
 
 /* This is a connection of a process, from ADOPT, LOOK_UP or CONNECT until CLOSE or CLOSED. */
 struct connection {
@@ -112,6 +117,29 @@ struct process {
     octo_time_ns quic_paid_until[OCTO_NODES_MAX + 1]; /* See monitor_dial_paid. */
 };
 
+struct apply_crash {
+    struct octo_apply_record record;   /* This stands for the file `applying`. */
+    octo_index target;                 /* The process dies in the first entry from here on, */
+    uint32_t left;                     /* and so do this many in all. */
+    octo_index dying;                  /* It has died in this entry during the present step, */
+    struct octo_apply_record at_death; /* when the record held this. */
+
+    /* `times` processes of the node `owner` died in the entry at `index`, if that is not 0. */
+    uint64_t owner, times;
+    octo_index index;
+    bool named, announced,
+        failed; /* The kernel traced APPLY_CRASHED, APPLY_RETRY, SNAPSHOT_FAILED. */
+};
+
+struct corruption {
+    octo_node_id machine; /* This is 0 until a state has been corrupted. */
+    uint32_t samples;     /* Its present process has computed this many wrong digests. */
+    uint32_t stops;       /* Its processes have exited this often as diverged, */
+    uint64_t cluster;     /* the last of them with this identity. */
+    octo_node_id node;
+    uint32_t digests[OCTO_SIM_NODES_MAX + 1]; /* These count the digests of each machine. */
+};
+
 enum order { ORDER_NONE = 0, ORDER_START, ORDER_STOP, ORDER_KILL };
 
 struct machine {
@@ -127,6 +155,7 @@ struct machine {
         octo_time_ns until;
         uint32_t bytes;
     } paths[OCTO_SIM_NODES_MAX + 1]; /* These limit the datagrams to each machine. */
+    struct apply_crash crash;
     struct connection **connections; /* The index is the number of a connection. */
     uint32_t connection_capacity;
     enum order order;     /* The operator's latest order takes effect when `ordered` fires. */
@@ -155,6 +184,7 @@ struct server_engine {
 
     struct pool pool;
     struct sockets sockets;
+    struct corruption corruption;
     struct server_clients *clients; /* See client_state.h. */
     struct machine *stepping;       /* This machine's server is in a step. */
     struct addresses *addresses[UINT8_MAX + 1];
@@ -203,6 +233,14 @@ static inline bool machine_defers(const struct machine *machine, struct timer *t
         return false;
     timer_set(machine->world, timer, machine->host->paused_until);
     return true;
+}
+
+/* These faults pretend that the state machine has a bug, which would mislead the author of one. A
+ * user's state machine therefore meets them only in a scenario that turns them on. */
+static inline bool machine_fault_on(const struct octo_world *world, enum octo_fault fault)
+{
+    return world->drawing.on[fault] && (world->machine == &octo_machine_kv ||
+                                        world->options.tuning.kinds[fault] == OCTO_SIM_KIND_ON);
 }
 
 /* ---- timer.c --------------------------------------------------------------------------------- */
@@ -299,6 +337,23 @@ void monitor_lane(struct machine *machine, const struct octo_server_effect *effe
 bool monitor_connected(const struct machine *from, const struct machine *to);
 
 void intruder_create(struct octo_world *world);
+
+/* ---- digests.c, apply_crash.c ---------------------------------------------------------------- */
+
+enum octo_digest_check digests_draw(struct octo_world *world);
+void digests_process_begins(struct machine *machine);
+/* digests_compute is the `kernel_digest` of a server, with the machine as its context. */
+uint64_t digests_compute(void *context, const struct octo_node *node);
+/* digests_logged judges a log line. digests_exited returns true if the corrupted node has stopped.
+ */
+void digests_logged(struct machine *machine, const char *event, const char *fields);
+bool digests_exited(struct machine *machine);
+
+/* apply_crash_stopwatch is the `stopwatch` of a server, with the machine as its context.
+ * apply_crash_stepped judges a step of the kernel, and may end the process. */
+octo_time_ns apply_crash_stopwatch(void *context);
+void apply_crash_stepped(struct machine *machine, const struct octo_node *node,
+                         const struct octo_effects *effects);
 
 /* ---- trace.c --------------------------------------------------------------------------------- */
 

@@ -199,6 +199,8 @@ void supervisor_exited(struct machine *machine)
         pause = machine->down_ns;
     if (status == OCTO_EXIT_HALTED && machine->rollback.active)
         machine->rollback.halt = machine->process.exit.exit.reason;
+    if (digests_exited(machine))
+        pause = RESTART_NS;
     contract_exited(machine);
     if (world->over)
         return;

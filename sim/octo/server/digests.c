@@ -1,0 +1,125 @@
+/* The comparison of digests between servers, and the fault state-corrupted.
+ *
+ * In a run, at most one node is corrupted: until its process ends, it computes the digest of
+ * another state. Its keys stay as they are, because the other oracles would report them first. Any
+ * other alarm or stop is a violation. After two stops, the operator starts the node with
+ * `digest-check: alarm`. */
+#include "sim/machine/guard.h"
+#include "sim/octo/server/state.h"
+
+#include <inttypes.h>
+
+#define COMPARED_PPM  750000u
+#define CORRUPTED_PPM 50000u /* This is the share of the digests that are computed. */
+#define SAMPLES_MAX   3u     /* Without other faults, a node stops within this many rounds. */
+
+static bool demanded(const struct octo_world *world)
+{
+    return world->options.tuning.kinds[OCTO_FAULT_STATE_CORRUPTED] == OCTO_SIM_KIND_ON;
+}
+
+enum octo_digest_check digests_draw(struct octo_world *world)
+{
+    const struct octo_key key = {.purpose = OCTO_DECIDE_SERVER, .detail = SERVER_DETAIL_DIGESTS};
+    uint64_t bits;
+
+    if (!world_chance(world, &key, COMPARED_PPM, demanded(world), &bits))
+        return OCTO_DIGEST_OFF;
+    return world->machine == &octo_machine_kv ? OCTO_DIGEST_DEFAULT : OCTO_DIGEST_STOP;
+}
+
+void digests_process_begins(struct machine *machine)
+{
+    struct corruption *const corruption = &servers_of(machine->world)->corruption;
+
+    if (corruption->machine != machine->id)
+        return;
+    corruption->samples = 0;
+    if (corruption->stops >= 2 || world_calm(machine->world))
+        machine->process.settings.options.digest_check = OCTO_DIGEST_ALARM;
+}
+
+static bool others_are_majority(const struct machine *machine, const struct octo_node *node)
+{
+    struct octo_members members;
+
+    octo_node_members(node, &members);
+    return octo_members_majority(
+        &members, octo_members_voting(&members) &
+                      ~octo_members_find(&members, machine->process.settings.options.node_id));
+}
+
+/* A scenario gets its fault by the third round. */
+static bool corruption_begins(struct machine *machine)
+{
+    struct octo_world *const world = machine->world;
+    struct corruption *const corruption = &servers_of(world)->corruption;
+    const struct octo_key key = {.purpose = OCTO_DECIDE_SERVER,
+                                 .detail = SERVER_DETAIL_CORRUPTED,
+                                 .actor = (uint8_t)machine->id,
+                                 .identity = {++corruption->digests[machine->id], 0}};
+    const bool forced = demanded(world) && corruption->digests[machine->id] >= 3 &&
+                        machine->id == 1 + world->options.seed % cluster_founders(world);
+    uint64_t bits;
+
+    return corruption->machine == 0 && machine_fault_on(world, OCTO_FAULT_STATE_CORRUPTED) &&
+           world_chance(world, &key, CORRUPTED_PPM, forced, &bits);
+}
+
+uint64_t digests_compute(void *context, const struct octo_node *node)
+{
+    struct machine *const machine = context;
+    struct octo_world *const world = machine->world;
+    struct corruption *const corruption = &servers_of(world)->corruption;
+    const uint64_t digest = octo_node_digest(node, machine->process.settings.options.machine);
+
+    if (world_calm(world))
+        return digest;
+    if (corruption_begins(machine)) {
+        corruption->machine = machine->id;
+        record_fault(world, OCTO_FAULT_STATE_CORRUPTED, machine->id, 0, machine->host->incarnation);
+    } else if (corruption->machine != machine->id || corruption->samples == 0) {
+        return digest;
+    }
+    if (++corruption->samples > SAMPLES_MAX && world->options.faults == OCTO_SIM_FAULTS_NONE &&
+        demanded(world) && others_are_majority(machine, node))
+        BREACH(machine, CONVERGENCE, "the state of n%u has differed in %u rounds, and it runs on",
+               machine->id, SAMPLES_MAX);
+    return octo_mix(digest);
+}
+
+void digests_logged(struct machine *machine, const char *event, const char *fields)
+{
+    struct corruption *const corruption = &servers_of(machine->world)->corruption;
+    const bool stops = strcmp(event, "diverged") == 0;
+
+    if (corruption->machine == 0 && strcmp(event, "digest-mismatch") == 0)
+        BREACH(machine, CONVERGENCE, "n%u raises an alarm, although no state was corrupted: %.120s",
+               machine->id, fields);
+    else if (stops && corruption->machine != machine->id)
+        BREACH(machine, CONVERGENCE, "n%u stops, although its state is sound: %s", machine->id,
+               fields);
+    else if (stops && !others_are_majority(machine, octo_server_kernel(machine->process.server)))
+        BREACH(machine, CONVERGENCE, "n%u stops, although no majority can outvote it", machine->id);
+    else if (corruption->machine == machine->id && corruption->stops > 0 &&
+             strcmp(event, "ready") == 0 && !machine->host->ailed &&
+             corruption->node == machine->process.settings.options.node_id &&
+             corruption->cluster == machine->process.settings.options.cluster_id &&
+             (machine->world->ledger.out >> machine->id & 1) == 0 &&
+             machine->process.settings.options.digest_check != OCTO_DIGEST_ALARM)
+        BREACH(machine, CONVERGENCE, "n%u was stopped as diverged, and a restart clears that",
+               machine->id);
+}
+
+bool digests_exited(struct machine *machine)
+{
+    struct corruption *const corruption = &servers_of(machine->world)->corruption;
+
+    if (machine->process.exit.exit.reason != OCTO_ERR_DIVERGED ||
+        corruption->machine != machine->id)
+        return false;
+    corruption->stops++;
+    corruption->node = machine->process.settings.options.node_id;
+    corruption->cluster = machine->process.settings.options.cluster_id;
+    return true;
+}
