@@ -16,6 +16,10 @@ _octod()
         mapfile -t COMPREPLY < <(compgen -W 'stop alarm off' -- "$word")
         return
         ;;
+    --transport)
+        mapfile -t COMPREPLY < <(compgen -W 'tcp quic' -- "$word")
+        return
+        ;;
     --log-format)
         mapfile -t COMPREPLY < <(compgen -W 'text json' -- "$word")
         return
@@ -26,7 +30,7 @@ _octod()
         ;;
     esac
     mapfile -t COMPREPLY < <(compgen -W '--config --cluster-id --node-id --directory --client-listen --node-listen --metrics-listen --key-file --keys
-        --password-file --second-password-file --tls-certificate --tls-key
+        --password-file --second-password-file --tls-certificate --tls-key --transport
         --memory-bytes --sessions-max --clients-max --request-bytes-max --output-bytes-max
         --session-timeout
         --request-timeout --idle-timeout --election-timeout --priority --never-leads --lease-drift

@@ -77,6 +77,11 @@ follows as the next argument or after *=*.
 	The address for peer connections. The default is this node's address in the
 	_nodes_ section.
 
+*--transport* _NAME_
+	The transport between nodes: *tcp* (the default) or *quic*. With *quic*, the
+	node also listens at the same port for UDP. It uses QUIC with the peers that
+	have it too, and TCP with the others, so you can change it node by node.
+
 *--metrics-listen* _HOST:PORT_
 	The address for _GET /metrics_ (Prometheus), _/health_ and _/ready_. A port
 	without a host listens on loopback. The endpoints are disabled by default.

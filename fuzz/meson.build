@@ -24,12 +24,19 @@ if shim_sources.length() > 0
     'backup': files('fuzz_backup.c', 'replay.c')}
   fuzz_needs += [shim, command]
 endif
+quic_network = declare_dependency(dependencies: [quic, cc.find_library('dl', required: false)])
+if has_quic
+  quic_network = declare_dependency(dependencies: quic_network, link_whole: static_library('quic-network',
+    'quic_network.c', dependencies: quic, c_args: '-D_GNU_SOURCE', override_options: ['b_lto=false']))
+  fuzzers += {'quic': files('fuzz_quic.c', 'replay.c')}
+endif
 fuzz_replays = {}
 foreach name, sources : fuzzers
-  fuzz_replays += {name: executable('fuzz-@0@-replay'.format(name), sources, dependencies: fuzz_needs, kwargs: plain,
+  needs = name == 'quic' ? [quic_network] : fuzz_needs
+  fuzz_replays += {name: executable('fuzz-@0@-replay'.format(name), sources, dependencies: needs, kwargs: plain,
     c_args: ['-DOCTO_FUZZ_REPLAY'])}
   if get_option('fuzzers').enabled()
-    executable('fuzz-' + name, sources, dependencies: fuzz_needs,
+    executable('fuzz-' + name, sources, dependencies: needs,
       c_args: ['-fsanitize=fuzzer'], link_args: ['-fsanitize=fuzzer'])
   endif
 endforeach

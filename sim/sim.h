@@ -353,7 +353,7 @@ struct octo_sim_options {
     bool transport;
     enum octo_sim_host host;
     /* Any value but OFF needs the host SERVER and octo_sim_quic_use. Such a world keeps its
-     * connections on the process's heap until its block is used for another world of servers, and
+     * connections on the process's heap until octo_world_destroy, and
      * it must not be saved or restored. Its trace depends on the versions of ngtcp2 and GnuTLS. */
     enum octo_sim_quic quic;
 };

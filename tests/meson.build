@@ -129,7 +129,11 @@ if posixdisk_sources.length() > 0
   }
 endif
 
-timed_units = ['posixdisk', 'posixnode', 'service', 'service_members', 'service_rpc', 'ships']
+if has_quic and shim_sources.length() > 0
+  unit_tests += {'quic': [hook, quic_network], 'quic_service': [sim, shim]}
+endif
+
+timed_units = ['quic_service', 'posixdisk', 'posixnode', 'service', 'service_members', 'service_rpc', 'ships']
 # Criterion's macros take five times as long to compile with optimization. The code under test has the build's level;
 # the test's own code is optimized only where it computes more than that costs.
 optimized_units = ['history', 'image', 'limits', 'oracles_end', 'raft_cluster', 'snapshot', 'snapshot_transfer',
@@ -144,7 +148,7 @@ foreach name, needs : unit_tests
 endforeach
 
 # Every test file on disk is listed above, or the build fails.
-listed = []
+listed = ['unit/test_quic.c', 'unit/test_quic_service.c'] # These depend on the option quic.
 foreach name, needs : unit_tests
   listed += 'unit/test_@0@.c'.format(name)
 endforeach

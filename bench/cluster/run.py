@@ -129,17 +129,22 @@ def report(arguments: argparse.Namespace) -> Iterator[str]:
         yield from phase(arguments, slow_us, [table for table in tables if table.slow_us == slow_us])
 
 
+def publish(report_lines: Iterator[str], page: pathlib.Path | None) -> None:
+    """Prints a report, and puts it into a page."""
+    lines = []
+    for line in report_lines:
+        print(line, flush=True)
+        lines.append(line)
+    if page is not None:
+        before, rest = page.read_text().split(BEGIN)
+        after = rest.split(END)[1]
+        page.write_text("\n".join([before + BEGIN, *lines, END + after]))
+
+
 def main() -> int:
     arguments = parse()
     signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(128 + number))  # and stop what runs
-    lines = []
-    for line in report(arguments):
-        print(line, flush=True)
-        lines.append(line)
-    if arguments.update is not None:
-        before, rest = arguments.update.read_text().split(BEGIN)
-        after = rest.split(END)[1]
-        arguments.update.write_text("\n".join([before + BEGIN, *lines, END + after]))
+    publish(report(arguments), arguments.update)
     return 0
 
 

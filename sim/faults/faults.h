@@ -10,7 +10,7 @@
 
 /* These count the opportunities for faults that have a rate. They are set when faults stop. */
 struct octo_chances {
-    uint64_t messages, reads, writes, syncs, sectors;
+    uint64_t messages, datagrams, reads, writes, syncs, sectors;
 };
 
 struct octo_schedule {

@@ -153,6 +153,8 @@ void octo_world_destroy(struct octo_world *world)
 {
     jmp_buf jump;
 
+    if (world->engine->destroy != NULL)
+        world->engine->destroy(world);
     if (world->guard == NULL)
         return;
     guard_enter(world);

@@ -110,6 +110,9 @@ struct world_engine {
     bool (*survives)(const struct octo_world *world, enum octo_fault fault);
     /* may_crash is optional. It says whether the engine claims to survive a crash of a node now. */
     bool (*may_crash)(const struct octo_world *world, octo_node_id id);
+    /* destroy is optional. It frees what the engine keeps outside the world, and may be called
+     * twice. */
+    void (*destroy)(struct octo_world *world);
 
     /* ---- Processes ---- */
 

@@ -25,6 +25,7 @@ void vacuous_chances_count(struct octo_world *world)
     const struct octo_simdisk_stats work = disk_work(world);
     world->schedule.chances = (struct octo_chances){
         .messages = world->deliveries,
+        .datagrams = world->deliveries - world->segments,
         .reads = work.reads,
         .writes = work.writes,
         .syncs = work.syncs,
@@ -46,9 +47,9 @@ static enum octo_fault rate_missing(const struct octo_world *world)
         uint32_t ppm;
     } rates[] = {
         {OCTO_FAULT_MESSAGE_LOST, chances->messages, drawing->loss_ppm},
-        {OCTO_FAULT_MESSAGE_DUPLICATED, chances->messages, drawing->duplicate_ppm},
+        {OCTO_FAULT_MESSAGE_DUPLICATED, chances->datagrams, drawing->duplicate_ppm},
         {OCTO_FAULT_MESSAGE_DELAYED, chances->messages, drawing->delay_ppm},
-        {OCTO_FAULT_MESSAGE_CORRUPTED, chances->messages, drawing->corrupt_ppm},
+        {OCTO_FAULT_MESSAGE_CORRUPTED, chances->datagrams, drawing->corrupt_ppm},
         {OCTO_FAULT_DISK_READ_ERROR, chances->reads, drawing->disk_ppm[OCTO_CHANCE_READ_ERROR]},
         {OCTO_FAULT_DISK_WRITE_ERROR, chances->writes, drawing->disk_ppm[OCTO_CHANCE_WRITE_ERROR]},
         {OCTO_FAULT_DISK_SYNC_ERROR, chances->syncs, drawing->disk_ppm[OCTO_CHANCE_SYNC_ERROR]},

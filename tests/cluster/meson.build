@@ -16,3 +16,10 @@ foreach name, args : {
   test(name, python, args: [runner, args], suite: ['cluster', 'timed'], depends: cluster_needs, env: test_env,
     timeout: 300, priority: name == 'cluster-by-name' ? 1 : 0)
 endforeach
+foreach name, args : has_quic ? {
+  'cluster-quic': [files('test_quic.py'), meson.project_build_root()],
+  'cluster-quic-faults': [files('suite.py'), meson.project_build_root(), '--seconds', '10', '--transport', 'quic'],
+} : {}
+  test(name, python, args: [runner, args], suite: ['cluster', 'timed'], depends: cluster_needs, env: test_env,
+    timeout: 300)
+endforeach

@@ -54,8 +54,8 @@ class Programs(typing.NamedTuple):
 class Rig:
     """`with Rig(programs, directory) as rig:` ends all that was started."""
 
-    def __init__(self, programs: Programs, path: pathlib.Path, settings: str = "") -> None:
-        self.ways = Ways()
+    def __init__(self, programs: Programs, path: pathlib.Path, settings: str = "", udp: bool = False) -> None:
+        self.ways = Ways(udp)
         self.machines = {node: Machine(path / f"machine{node}") for node in (1, 2, 3)}
         self.programs = programs
         self.ways.__enter__()

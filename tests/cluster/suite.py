@@ -184,13 +184,17 @@ class Round:
 def run(programs: Programs, path: pathlib.Path, arguments: argparse.Namespace, sums: Sums) -> None:
     plan = episodes(arguments.seed, arguments.only or list(FAULTS), arguments.pairs)
     end = time.monotonic() + arguments.seconds
-    with Rig(programs, path, bounds.SETTINGS) as rig:
+    quic = arguments.transport == "quic"
+    with Rig(programs, path, bounds.SETTINGS + ("transport: quic\n" if quic else ""), udp=quic) as rig:
         rig.cluster.start()
         rounds = Round(rig, sums)
         number = 0
         while number == 0 or time.monotonic() < end - 10:
             rounds.run(number, max(10.0, min(ROUND_SECONDS, end - time.monotonic())), plan, arguments.seed)
             number += 1
+            if quic:  # Otherwise the fallback to TCP could pass this test.
+                rig.cluster.wait(lambda: all(rig.cluster.status(node)["transport"]["quic_peers"] == 2
+                                             for node in rig.nodes), "QUIC between all nodes")
         for node in rig.nodes:  # which is when a sanitizer tells of leaks
             status = rig.cluster.end(node, signal.SIGTERM)
             if status != 0:
@@ -206,6 +210,7 @@ def main() -> int:
     parser.add_argument("--only", choices=FAULTS, action="append", help="this fault; may be repeated")
     parser.add_argument("--pairs", type=float, default=0.0,
                         help="so many of the faults have a second one beside them (0 to 1)")
+    parser.add_argument("--transport", choices=("tcp", "quic"), default="tcp", help="between the nodes")
     parser.add_argument("--json", action="store_true", help="the sums as one object")
     arguments = parser.parse_args()
     directory = pathlib.Path(tempfile.mkdtemp(prefix="octo-cluster-"))

@@ -2,6 +2,8 @@
 direction between two of them can be cut, slowed down or broken."""
 import asyncio
 import collections
+import contextlib
+import socket
 import threading
 import typing
 
@@ -101,14 +103,45 @@ class Socket(asyncio.Protocol):
                 each.transport.abort()
 
 
+class Datagrams:
+    """Relays UDP between one caller and the node that it calls. A way that is closed or refuses loses datagrams."""
+
+    def __init__(self, near: socket.socket, port: int, there: Way, back: Way) -> None:
+        self.loop = asyncio.get_running_loop()
+        self.near, self.far = near, socket.socket(type=socket.SOCK_DGRAM)
+        self.far.bind(("127.0.0.1", 0))
+        self.destinations = {self.far: ("127.0.0.1", port)}  # of what leaves by each socket
+        for source, sink, way in ((self.near, self.far, there), (self.far, self.near, back)):
+            source.setblocking(False)
+            source.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, WAITING_BYTES)
+            self.loop.add_reader(source, self.take, source, sink, way)
+
+    def take(self, source: socket.socket, sink: socket.socket, way: Way) -> None:
+        with contextlib.suppress(BlockingIOError):
+            for _ in range(64):
+                data, self.destinations[source] = source.recvfrom(65536)
+                if way.is_open and not way.refuses:
+                    self.loop.call_later(way.delay, self.send, sink, data)
+
+    def send(self, sink: socket.socket, data: bytes) -> None:
+        with contextlib.suppress(OSError):  # A full buffer or a closed relay loses it.
+            sink.sendto(data, self.destinations[sink])
+
+    def close(self) -> None:
+        for each in (self.near, self.far):
+            self.loop.remove_reader(each)
+            each.close()
+
+
 class Ways:
     """All of them, in a thread of its own. `with Ways() as ways: port = ways.between(1, 2, port)`."""
 
-    def __init__(self) -> None:
+    def __init__(self, udp: bool = False) -> None:
+        self.udp = udp
         self.loop = asyncio.new_event_loop()
         self.thread = threading.Thread(target=self.loop.run_forever, daemon=True)
         self.ways: dict[tuple[End, End], Way] = collections.defaultdict(Way)
-        self.servers: list[asyncio.base_events.Server] = []
+        self.servers: list[asyncio.base_events.Server | Datagrams] = []
 
     def __enter__(self) -> "Ways":
         self.thread.start()
@@ -154,8 +187,17 @@ class Ways:
             return near
 
         server = await self.loop.create_server(accept, "127.0.0.1", 0)
+        address = server.sockets[0].getsockname()
         self.servers.append(server)
-        return server.sockets[0].getsockname()[1]
+        if self.udp:
+            near = socket.socket(type=socket.SOCK_DGRAM)
+            try:
+                near.bind(address)
+            except OSError:  # This number is free only for TCP.
+                near.close()
+                return await self._listen(caller, called, port)
+            self.servers.append(Datagrams(near, port, there, back))
+        return address[1]
 
     def change(self, *directions: tuple[End, End], **changes: typing.Any) -> None:
         """Changes `is_open`, `delay` or `refuses` of directions, all at once."""

@@ -292,6 +292,25 @@ def previous(scope: Scope) -> None:
             "env", f"OCTO_PREVIOUS={folder}", sys.executable, "tests/run.py", script, RELEASE.folder, *cases]))
 
 
+def quic(scope: Scope) -> None:
+    """QUIC: 2,000 seeds, real clusters under faults, and a peer that is built on quic-go"""
+    sim = scope.sim()
+    step = 5 if scope.quick else 250
+    names = ["quic"] * 4 + ["quic-datagrams", "quic-mixed"] * 2
+    scope.report.in_parallel([Check(f"scenario {name}, {step} seeds from {first}", [
+        sim, "--scenario", name, "--seeds", f"{first}..{first + step - 1}", "-q"])
+        for name, first in zip(names, range(10001, 20000, step))])
+    RELEASE.make(scope.report, "all")
+    runs = [["suite.py", "--transport", "quic", "--seconds", "300", "--pairs", "0.5"]]
+    if shutil.which("go") is None:
+        scope.report.skip("the peer on quic-go", "Go is not installed; tests/cluster/quic_go/go.mod has the version")
+    else:
+        runs.append(["test_quic_interop.py"])
+    for script, *flags in runs:
+        scope.report.check(Check(f"over QUIC: {script}", show=True, command=[
+            sys.executable, "tests/run.py", f"tests/cluster/{script}", RELEASE.folder, *flags]))
+
+
 def recipes(scope: Scope) -> None:
     """the farm's recipes for GNU parallel and Slurm, each with a killed shard"""
     RELEASE.make(scope.report, "tools/octo-farm")
@@ -341,4 +360,4 @@ def run_postponed(scope: Scope) -> None:
 Stage = Callable[[Scope], None]
 FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, docs, example,
                      bench]
-LONG: list[Stage] = [matrix, soak, hunts, sweeps, previous, recipes, aarch64, cluster]
+LONG: list[Stage] = [matrix, soak, hunts, sweeps, previous, quic, recipes, aarch64, cluster]

@@ -8,41 +8,12 @@
 #include "sim/octo/server/state.h"
 #include "sim/world/network.h"
 
-#include <pthread.h>
-#include <stdlib.h>
-
 #define MIXED_TCP_PPM    400000u
 #define NARROW_PPM       100000u /* A lossy link has a small MTU in this share of the periods. */
 #define NARROW_SILENCES  2u      /* A period lasts for this many idle timeouts. */
 #define NARROW_BYTES_MIN 1100u   /* QUIC needs 1200 bytes. */
 
 /* ---- Endpoints ------------------------------------------------------------------------------- */
-
-/* Endpoints are on the process's heap, and a world has no destructor. This list finds them again
- * when a block is used for the next world. */
-static struct holding {
-    struct holding *next;
-    const struct octo_world *world;
-    struct octo_quic_endpoint *endpoint;
-} * holdings;
-static pthread_mutex_t holdings_lock = PTHREAD_MUTEX_INITIALIZER;
-
-/* Frees one endpoint of a world, or all if `endpoint` is NULL. */
-static void holdings_free(const struct octo_world *world, const struct octo_quic_endpoint *endpoint)
-{
-    (void)pthread_mutex_lock(&holdings_lock);
-    for (struct holding **link = &holdings; *link != NULL;) {
-        struct holding *const holding = *link;
-        if (holding->world != world || (endpoint != NULL && holding->endpoint != endpoint)) {
-            link = &holding->next;
-            continue;
-        }
-        *link = holding->next;
-        octo_sim_quic()->destroy(holding->endpoint);
-        free(holding);
-    }
-    (void)pthread_mutex_unlock(&holdings_lock);
-}
 
 static struct machine *stepping(void)
 {
@@ -52,24 +23,24 @@ static struct machine *stepping(void)
 static enum octo_err monitored_create(const struct octo_transport_config *config, octo_time_ns now,
                                       struct octo_quic_endpoint **endpoint)
 {
-    struct holding *const holding = malloc(sizeof *holding);
     const enum octo_err err = octo_sim_quic()->create(config, now, endpoint);
 
-    octo_assert(holding != NULL);
     octo_assert(err == OCTO_ERR_OK);
     stepping()->process.quic = *endpoint;
-    (void)pthread_mutex_lock(&holdings_lock);
-    *holding = (struct holding){holdings, stepping()->world, *endpoint};
-    holdings = holding;
-    (void)pthread_mutex_unlock(&holdings_lock);
     return err;
 }
 
 void datagrams_end(struct machine *machine)
 {
     if (machine->process.quic != NULL)
-        holdings_free(machine->world, machine->process.quic);
+        octo_sim_quic()->destroy(machine->process.quic);
     machine->process.quic = NULL;
+}
+
+void datagrams_destroy(struct octo_world *world)
+{
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        datagrams_end(machine_of(world, id));
 }
 
 static void monitored_destroy(struct octo_quic_endpoint *endpoint)
@@ -155,7 +126,6 @@ void datagrams_create(struct octo_world *world)
 
     if (octo_sim_quic() == NULL)
         return;
-    holdings_free(world, NULL);
     *monitored = *octo_sim_quic();
     monitored->create = monitored_create;
     monitored->destroy = monitored_destroy;

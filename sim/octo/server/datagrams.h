@@ -6,9 +6,9 @@
 
 struct machine;
 
-/* datagrams_create must be called for every world of servers, because it also frees the endpoints
- * that an earlier world at this address has left. */
 void datagrams_create(struct octo_world *world);
+/* datagrams_destroy frees the endpoints, which are on the heap of the real process. */
+void datagrams_destroy(struct octo_world *world);
 
 /* datagrams_begin selects the transport of a process that starts, and returns the implementation
  * for its server. datagrams_end frees the endpoint of a process that could not do so itself. */

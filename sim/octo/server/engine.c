@@ -95,6 +95,7 @@ const struct world_engine octo_engine_server = {
     .stop = supervisor_stop,
     .timer = process_timer,
     .disk_done = process_disk_done,
+    .destroy = datagrams_destroy,
     .receive = datagrams_receive,
     .link_changed = engine_link_changed,
     .item = timer_item,

@@ -380,7 +380,9 @@ static void segment_deliver(struct octo_world *world, struct socket *socket,
     } else if (segment->kind == SEGMENT_RESET) {
         reset_arrives(world, socket);
     } else if (segment->kind != SEGMENT_ACCEPT) {
-        world->deliveries += segment->kind == SEGMENT_DATA && !is_local(socket);
+        const bool counts = segment->kind == SEGMENT_DATA && !is_local(socket);
+        world->deliveries += counts;
+        world->segments += counts;
         socket->ended = segment->kind == SEGMENT_FIN;
         handler->received(world, socket->context, segment->bytes, segment->size);
     } else if (handler->connected != NULL) {

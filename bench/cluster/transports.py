@@ -1,0 +1,173 @@
+#!/usr/bin/env python3
+"""Compares three nodes of octod over TCP and over QUIC: on loopback, and on a link with 2 % loss and a round trip of
+20 ms while a follower receives a snapshot. It runs in a network namespace of its own, and needs /dev/net/tun."""
+import argparse
+import contextlib
+import os
+import pathlib
+import random
+import signal
+import socket
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from typing import Iterator
+
+import link
+import load
+import run
+import systems
+
+TRANSPORTS = ("tcp", "quic")
+LOSS, ROUND_TRIP_SECONDS = 0.02, 0.020
+VALUES, VALUE_BYTES = 160, 500_000  # This is more than the log keeps behind a snapshot.
+INSIDE = "OCTO_BENCH_NAMESPACE"
+
+
+class Nodes(systems.Octod):
+    """Three nodes that listen at `near` and reach each other at `far`. Node 1 leads."""
+
+    def __init__(self, directory: pathlib.Path, programs: pathlib.Path, transport: str, near: str, far: str) -> None:
+        super().__init__(pathlib.Path(tempfile.mkdtemp(dir=directory)), 0, programs)
+        self.transport, self.near, self.far = transport, near, far
+
+    def control(self, *words: str | pathlib.Path) -> None:
+        subprocess.run([self.programs / "octoctl", *words], check=True, stdout=subprocess.DEVNULL)
+
+    def launch(self, node: int) -> None:
+        self.spawn([str(self.programs / "octod"), "--config", str(self.directory / f"n{node}.yaml")])
+
+    def start(self) -> None:
+        port = systems.free_ports(3, apart=100)
+        (self.directory / "keys").mkdir(parents=True)
+        for node in (1, 2, 3):
+            self.control("keygen", self.directory / f"keys/{node}")
+        for node in (1, 2, 3):
+            (self.directory / f"n{node}.yaml").write_text(
+                f"cluster-id: 1\nnode-id: {node}\ndirectory: n{node}\nkey-file: keys/{node}\npriority: {node == 1:d}\n"
+                f"transport: {self.transport}\nclient-listen: 127.0.0.1:{port + node - 1}\n"
+                f"node-listen: {self.near}:{port + 99 + node}\nnodes:\n" +
+                "".join(f"  {other}: {self.far}:{port + 99 + other}\n" for other in (1, 2, 3)))
+            self.control("init", "--config", self.directory / f"n{node}.yaml")
+            self.launch(node)
+        self.addresses = [f"127.0.0.1:{port}"]
+        systems.until("octod", self.connected)
+
+    def connected(self) -> bool:
+        try:
+            statuses = [self.status(node) for node in (1, 2, 3)]
+        except subprocess.CalledProcessError:
+            return False
+        return all(status["leader"] == 1 and status["transport"].get("quic_peers", 2) == 2 for status in statuses)
+
+    def stop(self) -> None:
+        systems.System.stop(self)
+
+    def leave_behind(self) -> None:
+        """Stops node 3, and writes so much that it needs a snapshot."""
+        third = self.processes.pop()
+        third.terminate()
+        third.wait()
+        host, port = self.addresses[0].split(":")
+        with socket.create_connection((host, int(port))) as client:
+            for number in range(VALUES):
+                client.sendall(b"*3\r\n$3\r\nSET\r\n$7\r\nbig%04d\r\n$%d\r\n%s\r\n" %
+                               (number, VALUE_BYTES, random.randbytes(VALUE_BYTES)))
+                if (answer := client.recv(512)) != b"+OK\r\n":
+                    raise SystemExit(f"transports: a write failed: {answer!r}")
+        self.control("snapshot", self.directory / "n1")
+
+
+@contextlib.contextmanager
+def running(nodes: Nodes) -> Iterator[Nodes]:
+    try:
+        nodes.start()
+        yield nodes
+    finally:
+        nodes.stop()
+
+
+def loopback(arguments: argparse.Namespace, directory: pathlib.Path, tools: pathlib.Path) -> Iterator[str]:
+    yield f"\nOn loopback, {arguments.clients} clients write at the leader; medians of {arguments.rounds} rounds:\n"
+    yield "| Transport | Writes/s | p50 ms | p99 ms | CPU us per write | Relative to TCP |\n|---|" + "---:|" * 5
+    with contextlib.ExitStack() as stack:
+        both = [stack.enter_context(running(Nodes(directory, tools, name, "127.0.0.1", "127.0.0.1")))
+                for name in TRANSPORTS]
+        rounds = [[load.measure(nodes, tools / "octo-load", "set", arguments.clients, arguments.seconds, False)
+                   for nodes in both] for _ in range(arguments.rounds)]
+    rows = [[statistics.median(getattr(result, field) for result in results)
+             for field in ("per_second", "p50_us", "p99_us", "servers_us")] for results in zip(*rounds)]
+    for name, (rate, p50, p99, cpu) in zip(TRANSPORTS, rows):
+        yield f"| {name} | {rate:,.0f} | {p50 / 1000:.2f} | {p99 / 1000:.2f} | {cpu:.0f} | {rate / rows[0][0]:.2f} |"
+
+
+def lossy(arguments: argparse.Namespace, directory: pathlib.Path, tools: pathlib.Path) -> Iterator[str]:
+    seconds = arguments.rounds * arguments.seconds
+    congestion = pathlib.Path("/proc/sys/net/ipv4/tcp_congestion_control").read_text().strip()
+    yield (f"\nWith {LOSS:.0%} loss and a round trip of {ROUND_TRIP_SECONDS * 1000:.0f} ms, while a snapshot travels; "
+           f"{arguments.clients} clients for {seconds} s, TCP with {congestion}:\n")
+    yield "| Transport | Writes/s | p50 ms | p99 ms | Elections | Snapshot MB/s |\n|---|" + "---:|" * 5
+    with contextlib.closing(link.Link()) as between:
+        for name in TRANSPORTS:
+            between.impair(0, 0)
+            with running(Nodes(directory, tools, name, link.NEAR, link.FAR)) as nodes:
+                nodes.leave_behind()
+                between.impair(LOSS, ROUND_TRIP_SECONDS)
+                nodes.launch(3)
+                systems.until("node 3", nodes.connected)
+                term, before, began = nodes.status(1)["term"], nodes.status(3), time.monotonic()
+                result = load.measure(nodes, tools / "octo-load", "set", arguments.clients, seconds, False)
+                after = nodes.status(3)
+                rate = ((after["transport"]["bytes_received"] - before["transport"]["bytes_received"]) /
+                        (time.monotonic() - began))
+                if after["last"] != before["last"]:
+                    raise SystemExit("transports: node 3 did not wait for a snapshot during the whole measurement")
+                elections = max(nodes.status(node)["term"] for node in (1, 2, 3)) - term
+            yield (f"| {name} | {result.per_second:,.0f} | {result.p50_us / 1000:.1f} | {result.p99_us / 1000:.1f} | "
+                   f"{elections} | {rate / 1e6:.2f} |")
+
+
+def parse() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__, allow_abbrev=False)
+    parser.add_argument("--build", type=pathlib.Path, default=systems.PROJECT / "build", metavar="DIR",
+                        help="a release build with octod, octoctl and octo-load (default: build)")
+    parser.add_argument("--dir", type=pathlib.Path, metavar="DIR", help="where the data goes")
+    parser.add_argument("--clients", type=int, default=64, metavar="N", help="(default: %(default)s)")
+    parser.add_argument("--seconds", type=int, default=4, metavar="N", help="of each round (default: %(default)s)")
+    parser.add_argument("--rounds", type=int, default=5, metavar="N", help="(default: %(default)s)")
+    parser.add_argument("--only", choices=("loopback", "lossy"), help="one of the two tables")
+    parser.add_argument("--update", type=pathlib.Path, metavar="FILE",
+                        help=f"put the report into this page, between {run.BEGIN} and {run.END}")
+    arguments = parser.parse_args()
+    if min(arguments.clients, arguments.seconds, arguments.rounds) < 1:
+        parser.error("--clients, --seconds and --rounds: at least 1")
+    if arguments.update is not None and run.BEGIN not in arguments.update.read_text():
+        parser.error(f"--update: a page with {run.BEGIN} and {run.END}")
+    if not all((arguments.build / "tools" / name).exists() for name in ("octod", "octoctl", "octo-load")):
+        parser.error(f"--build: {arguments.build}/tools lacks octod, octoctl or octo-load; see HACKING.md")
+    return arguments
+
+
+def report(arguments: argparse.Namespace) -> Iterator[str]:
+    yield run.machine()
+    for table in (loopback, lossy):
+        if arguments.only in (None, table.__name__):
+            with tempfile.TemporaryDirectory(prefix="octo-bench-", dir=arguments.dir) as name:
+                yield from table(arguments, pathlib.Path(name), (arguments.build / "tools").resolve())
+
+
+def main() -> int:
+    arguments = parse()
+    if INSIDE not in os.environ:
+        user = [] if os.geteuid() == 0 else ["--map-root-user"]
+        os.execvpe("unshare", ["unshare", "--net", *user, sys.executable, *sys.argv], {**os.environ, INSIDE: "1"})
+    signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(128 + number))  # and stop what runs
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    run.publish(report(arguments), arguments.update)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
