@@ -86,6 +86,8 @@ Describe the directory in plain language:
 - what the node has promised with its vote and its acknowledgements
 - where the log begins and ends
 - what is damaged or lost
+- in which entry the last process died, and whether the node stopped because its
+  state differed (_crashed_index_ and _diverged_index_ in the JSON summary)
 - what the node will do at its next start, and what you can do beforehand
 
 # FLAGS

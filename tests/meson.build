@@ -39,6 +39,7 @@ unit_tests = {
   'files': sim,
   'lull': sim,
   'gateway': [hook, server],
+  'server_digests': [hook, server],
   'server_peer_table': [hook, server],
   'server_snapshots': [hook, server],
   'history': [hook, history],
@@ -302,6 +303,10 @@ if shim_sources.length() > 0
     env: test_env)
   tally = executable('octo-tally', 'cli/tally.c', dependencies: shim, c_args: strict, kwargs: plain)
   test('upgrade-machine', python, args: [runner, files('cli/test_upgrade.py'), tally, bank, bank2, octoctl],
+    suite: ['cli', 'timed'], timeout: 600, env: test_env)
+  faulty_machine = executable('octo-faulty-machine', 'cli/faulty_machine.c', dependencies: shim, c_args: strict,
+    kwargs: plain)
+  test('divergence', python, args: [runner, files('cli/test_divergence.py'), faulty_machine, octod, octoctl],
     suite: ['cli', 'timed'], timeout: 600, env: test_env)
   test('ship-files', python, args: [runner, files('cli/test_ship.py'), ship_example, octoctl], suite: ['cli', 'timed'],
     timeout: 600, env: test_env)

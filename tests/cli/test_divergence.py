@@ -1,0 +1,203 @@
+#!/usr/bin/env python3
+"""Real nodes whose states differ, and an entry that crashes them (docs/divergence.md).
+
+usage: test_divergence.py FAULTY-MACHINE OCTOD OCTOCTL [unittest arguments]
+"""
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import sys
+import tempfile
+import unittest
+import urllib.request
+
+from octo_cluster import Cluster, free_ports
+from service_nodes import Nodes
+
+MACHINE, OCTOD, OCTOCTL = (pathlib.Path(word).resolve() for word in sys.argv[1:4])
+
+
+class Service(Nodes):
+    octoctl, data = OCTOCTL, "data"
+
+    def start(self, node, *words, version=1):
+        if node in self.nodes:
+            self.stop(node)
+        (self.home / f"{node}.log").write_text("")
+        self.launch(node, MACHINE, node, self.port, self.data, version, *words)
+
+    def logs(self, node, pattern):
+        return self.wait(lambda: re.search(pattern, self.log(node)), f"node {node} logs {pattern}")
+
+    def agree(self, total):
+        def agreed():
+            states = [self.status(node) for node in self.nodes]
+            return all(state.get("digest") == f"{total:016x}" and state["digest_comparisons"] > 0
+                       and not state["digest_differs_from"] for state in states)
+        self.wait(agreed, f"all nodes have the digest {total}")
+
+    def explained(self, node):
+        lines = self.control("wal", "explain", "--json", self.place(node)).stdout.splitlines()
+        return json.loads(lines[-1])
+
+    def test_a_service_only_raises_an_alarm(self):
+        self.start(1, "miscounts")
+        self.start(2)
+        self.start(3)
+        self.assertEqual(self.ask(2, "2"), "2")
+        self.agree(2)
+        self.ask(2, "7")
+        self.wait(lambda: [self.status(node)["digest_differs_from"] for node in (1, 2, 3)] == [[2, 3], [1], [1]],
+                  "alarms")
+        self.logs(2, r"error digest-mismatch index=\d+ node=1 digest=0+a version=1 own-digest=0+9")
+        self.assertIn("alarm: the state differs from that of node 1", self.succeeds("status", self.place(3)))
+        rounds = self.status(1)["digest_mismatches"]
+        self.wait(lambda: self.status(1)["digest_mismatches"] > rounds, "node 1 runs on")
+        self.assertNotIn("diverged", self.log(1))
+        self.start(1)
+        self.agree(9)
+        self.logs(2, r"digest-agrees index=\d+ node=1")
+
+    def test_a_service_that_opts_in_stops_and_stays_stopped(self):
+        self.start(1, "miscounts", "stop")
+        self.start(2, "stop")
+        self.start(3, "stop")
+        self.ask(2, "7")
+        index = self.logs(1, r"ended as diverged: .* at entry (\d+)")[1]
+        self.assertIn(f"error diverged index={index} ", self.log(1))
+        self.assertEqual(self.ask(3, "1"), "8")
+        self.start(1, "stop")
+        self.logs(1, f"ended as diverged: .* at entry {index}\\b")
+        self.stop(1)
+        self.assertEqual(self.explained(1)["diverged_index"], int(index))
+        self.start(1, "alarm")
+        self.logs(1, f"warning diverged-earlier index={index} ")
+        self.agree(8)
+        self.start(1, "stop")
+        self.agree(8)
+
+    def test_newer_code_stops_even_as_a_majority(self):
+        self.start(3)
+        self.start(1, "miscounts", version=2)
+        self.start(2, "miscounts", version=2)
+        self.agree(0)
+        self.ask(3, "7")
+        for node in (1, 2):
+            self.logs(node, r'(?s)diverged index=\d+ why="nodes with an older state machine.*ended as diverged')
+        self.assertNotIn("diverged", self.log(3))
+        self.start(1)
+        self.start(2)
+        self.agree(7)
+
+    def crash(self):
+        """Sends the deadly command, and returns a node that died with it in its log, and the index."""
+        for node in (1, 2, 3):
+            self.start(node, "crashes")
+        self.assertEqual(self.ask(1, "5"), "5")
+        self.nodes[1].stdin.write("0\n")
+        self.nodes[1].stdin.flush()
+        self.wait(lambda: sum(program.poll() is not None for program in self.nodes.values()) >= 2, "two deaths")
+        for node in list(self.nodes):
+            self.stop(node, kill=True)
+        found = {node: self.explained(node) for node in (1, 2, 3)}
+        indexes = [summary["crashed_index"] for summary in found.values() if summary["crashed_index"]]
+        self.assertGreaterEqual(len(indexes), 2)
+        self.assertEqual(len(set(indexes)), 1)
+        # Of two nodes, one is in the majority that stored it.
+        return max(found, key=lambda node: (found[node]["crashed_index"], found[node]["last"])), indexes[0]
+
+    def test_an_entry_that_crashes_is_named_and_a_fixed_program_applies_it(self):
+        node, index = self.crash()
+        self.assertIn(f"died while it applied entry {index} (1 in a row)",
+                      self.control("wal", "explain", self.place(node)).stdout)
+        self.assertEqual(self.control("wal", "verify", self.place(node)).returncode, 0)
+        self.start(node, "crashes")
+        self.start(node % 3 + 1)
+        self.start((node + 1) % 3 + 1)
+        self.assertEqual(self.nodes[node].wait(60), -signal.SIGKILL)
+        self.assertRegex(self.log(node), rf"(?s)warning apply-crashed index={index} term=\d+ bytes=1 times=1 .*"
+                                         rf"apply-saved index={index} snapshot={index - 1} .*apply-retry index={index} ")
+        self.start(node)
+        self.logs(node, rf"error apply-crashed index={index} .*times=2 ")
+        self.assertEqual(self.ask(node, "2"), "7")
+        self.agree(7)
+        self.stop(node)
+        self.assertFalse((self.home / self.place(node) / "applying").exists())
+        self.assertIn("no process has died", self.control("backup", self.place(node), "-o", "b", "--before-crash").stderr)
+
+    def test_the_state_before_the_crash_is_backed_up_and_restored(self):
+        node, index = self.crash()
+        backup = ("backup", self.place(node), "-o", "backup")
+        self.assertIn("use --before-crash", self.control(*backup).stderr)
+        self.assertIn("has no snapshot yet", self.control(*backup, "--before-crash").stderr)
+        self.start(node, "crashes")  # It needs no other node.
+        self.logs(node, f"apply-saved index={index} ")
+        self.assertIn("stop the node", self.control(*backup, "--before-crash").stderr)
+        self.stop(node)
+        self.assertIn(f"all up to entry {index - 1} ", self.control(*backup, "--before-crash").stdout)
+        for each in (1, 2, 3):
+            shutil.rmtree(self.home / self.place(each))
+            self.start(each, "crashes", "restore", "backup")
+        self.assertEqual(self.ask(1, "1"), "6")
+
+
+def memory_replace(pid, old, new):
+    """Replaces bytes in the kernel's block of a child process, as a faulty memory module might."""
+    replaced = 0
+    with open(f"/proc/{pid}/mem", "r+b", buffering=0) as memory, open(f"/proc/{pid}/pagemap", "rb", buffering=0) as pages:
+        size = os.sysconf("SC_PAGESIZE")
+        for start, end in re.findall(r"^(\w+)-(\w+) rw-p", pathlib.Path(f"/proc/{pid}/maps").read_text(), re.M):
+            start, end = int(start, 16), int(end, 16)
+            if not 16 << 20 <= end - start < 2 << 30:
+                continue
+            flags = os.pread(pages.fileno(), (end - start) // size * 8, start // size * 8)[7::8]
+            for run in re.finditer(b"[\x40-\xff]+", flags):  # These pages are present or swapped.
+                at = start + run.start() * size
+                for found in re.finditer(old, os.pread(memory.fileno(), len(run[0]) * size, at)):
+                    replaced += os.pwrite(memory.fileno(), new, at + found.start()) > 0
+    return replaced
+
+
+class Octod(unittest.TestCase):
+    def test_a_leader_with_damaged_memory_stops(self):
+        cluster = Cluster(OCTOD, OCTOCTL, self.enterContext(tempfile.TemporaryDirectory()),
+                          settings="election-timeout: 100ms\n")
+        self.addCleanup(cluster.stop)
+        port, = free_ports(1)
+        cluster.start(1, flags=("--priority", "1"))
+        cluster.start(2, flags=("--metrics-listen", str(port)))
+        cluster.start(3)
+        client = self.enterContext(cluster.wait(lambda: cluster.client(2, 60), "node 2 listens", 60))
+
+        def metric(name):
+            with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=60) as page:
+                return int(re.search(rf"^{name} (\d+)$", page.read().decode(), re.M)[1])
+
+        def agreed():
+            states = [cluster.status(node) for node in (1, 2, 3)]
+            return (len({(state["digest"], state["digest_index"]) for state in states}) == 1 and
+                    all(state["digest_index"] == state["last"] > 0 and state["digest_comparisons"] for state in states)
+                    and metric("octo_digest") == int(states[1]["digest"][4:], 16)
+                    and metric("octo_digest_differing_nodes") == 0)
+
+        cluster.wait(lambda: client("SET", "k", "Qz7#"), "a write", 60)
+        cluster.wait(lambda: cluster.leader() == 1 and agreed(), "node 1 leads, and all agree", 60)
+        self.assertGreater(memory_replace(cluster.processes[1].pid, b"Qz7#", b"Qz8#"), 0)
+        cluster.wait(lambda: client("APPEND", "k", "!"), "a write", 60)
+        self.assertEqual(cluster.processes[1].wait(60), 1)
+        index = re.search(r'error diverged index=(\d+) why="a majority', cluster.log(1))[1]
+        cluster.wait(lambda: metric("octo_digest_differing_nodes") == 1, "an alarm", 60)
+        self.assertTrue(cluster.wait(lambda: client("GET", "k"), "a read", 60).startswith(b"Qz7#!"))
+
+        cluster.start(1)
+        self.assertEqual(cluster.processes[1].wait(60), 1)
+        self.assertEqual(len(re.findall(f'error halted .* other nodes at entry {index}"', cluster.log(1))), 2)
+        cluster.start(1, flags=("--digest-check", "alarm"))
+        cluster.wait(agreed, "the log has restored the state", 60)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=[sys.argv[0], *sys.argv[4:]], verbosity=2)
