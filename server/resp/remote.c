@@ -259,8 +259,9 @@ void resp_remote_request(struct octo_resp *client, struct octo_resp_request *req
     request->awaits = remote->awaits;
     request->wait_ms = remote->wait_ms;
     request->tag = remote->tag;
-    /* A read with a request ID goes through the log, which keeps its first reply. */
-    request->reads = request->reads && remote->session == 0;
+    /* A read with a request ID goes through the log, which keeps its first reply. A wait never
+     * does. */
+    request->reads = (request->reads && remote->session == 0) || remote->awaits;
     request->stale = request->reads && client->stale && !remote->awaits;
 }
 
