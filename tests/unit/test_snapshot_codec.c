@@ -62,6 +62,30 @@ Test(snapshot_codec, header_round_trip_and_every_bit)
     }
 }
 
+Test(snapshot_codec, header_with_the_version_in_force)
+{
+    uint8_t bytes[OCTO_SNAPSHOT_HEADER_BYTES];
+    struct octo_snapshot_header header = sample;
+    struct octo_snapshot_header read;
+
+    octo_snapshot_header_encode(bytes, CLUSTER, &header);
+    cr_assert_eq(octo_snapshot_header_decode(bytes, CLUSTER, &read), OCTO_ERR_OK);
+    cr_assert(!read.versioned && read.in_force == 5);
+    header.versioned = true;
+    for (uint32_t variant = 0; variant < 14; variant++) {
+        header.members = variant % 2 != 0;
+        header.in_force = variant / 2;
+        octo_snapshot_header_encode(bytes, CLUSTER, &header);
+        cr_assert_eq(bytes[4], header.members ? 5 : 4);
+        cr_assert_eq(octo_get_u32(bytes + 52), header.in_force);
+        const enum octo_err err = octo_snapshot_header_decode(bytes, CLUSTER, &read);
+        cr_assert_eq(err, header.in_force > 5 ? OCTO_ERR_MALFORMED : OCTO_ERR_OK);
+        cr_assert(err != OCTO_ERR_OK ||
+                  (read.versioned && read.members == header.members &&
+                   read.in_force == header.in_force && read.machine_version == 5));
+    }
+}
+
 /* The first release wrote version 1: no log time, and a checksum without the bytes before it. */
 Test(snapshot_codec, header_of_the_first_release)
 {
