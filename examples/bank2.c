@@ -178,7 +178,8 @@ int main(int argc, char **argv)
 
     if (argc > 1 && argv[1][0] >= '1' && argv[1][0] <= '3')
         return node(&bank2, command2_parse, argc, argv);
-    bug = getenv("BANK_BUG") != NULL ? atoi(getenv("BANK_BUG")) : 0;
+    const char *planted = getenv("BANK_BUG");
+    bug = planted != NULL ? atoi(planted) : 0;
     tests = bank_tests;
     tests.previous = &bank;
     tests.ask = bank2_ask;
