@@ -41,12 +41,13 @@ enum digest_verdict digest_judge(const struct digest_round *round, uint32_t own,
         if (other->node == 0 || other->digest == mine->digest ||
             octo_members_find(members, other->node) == 0)
             continue;
+        const bool newer = other->code < mine->code &&
+                           reporters(round, members, mine->digest, mine->code - 1) == 0;
         /* Newer code alone outvotes nobody: older code defines what is right. */
         if (other->code <= mine->code &&
             octo_members_majority(members, reporters(round, members, other->digest, UINT32_MAX)))
-            return DIGEST_OUTVOTED;
-        if (other->code < mine->code &&
-            reporters(round, members, mine->digest, mine->code - 1) == 0)
+            return newer ? DIGEST_NEWER : DIGEST_OUTVOTED;
+        if (newer)
             verdict = DIGEST_NEWER;
         else if (verdict == DIGEST_AGREES)
             verdict = DIGEST_DIFFERS;

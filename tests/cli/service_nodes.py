@@ -72,6 +72,19 @@ class Nodes(unittest.TestCase):
         self.wait(lambda: all(self.status(node).get("machine_version") == version for node in self.nodes),
                   f"version {version} is in force")
 
+    def digests_agree(self):
+        """Waits until all nodes have compared the digests of their current state. None has ever differed."""
+        applied = max(self.status(node)["applied"] for node in self.nodes)
+
+        def compared():
+            statuses = [self.status(node) for node in self.nodes]
+            indexes = {status.get("digest_index", 0) for status in statuses}
+            return len(indexes) == 1 and min(indexes) >= applied and statuses
+
+        statuses = self.wait(compared, "a comparison of digests")
+        self.assertEqual(len({status["digest"] for status in statuses}), 1)
+        self.assertEqual([status["digest_mismatches"] for status in statuses], [0] * len(statuses))
+
 
 class BankRollout(Nodes):
     """The last chapter of docs/tutorial.md. Subclasses set `bank` and `bank2`."""
@@ -130,3 +143,4 @@ class BankRollout(Nodes):
         self.assertEqual(receipts, list(range(1, len(receipts) + 1)), "each payment took effect once")
         self.assertEqual([self.ask(1, "freeze 7"), self.ask(2, "7 0 0"), self.ask(3, "")], ["1", "0", "800"])
         self.assertEqual([self.ask(3, "thaw 7"), self.ask(2, "7 0 0")], ["1", str(len(receipts) + 1)])
+        self.digests_agree()

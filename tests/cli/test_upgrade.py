@@ -70,6 +70,8 @@ class Tally(Nodes):
         self.assertNotEqual(self.ask(1, "l"), "6")
         self.assertIn("this code cannot run as the version in force", self.log(1))
         self.wait(lambda: [self.ask(node, "l") for node in (2, 3)] == ["3", "3"], "the others agree")
+        self.wait(lambda: "halted" in self.log(1), "the comparison of digests stops the newer code")
+        self.assertEqual(self.ask(2, "+"), "4")
 
     def test_a_merely_raised_version_can_be_rolled_out(self):
         self.begin(FIRST, FIRST, FIRST)

@@ -24,6 +24,7 @@ static const struct {
     {"a1 a1 a1 b0", 3, 3, DIGEST_AGREES},     /* A removed node counts for nothing. */
     {"a2 a1 a1", 3, 3, DIGEST_AGREES},
     {"a2 b1 --", 3, 3, DIGEST_NEWER},
+    {"a2 b1 b1", 3, 3, DIGEST_NEWER},   /* This stops any state machine. */
     {"a2 a2 b1", 3, 3, DIGEST_NEWER},   /* A majority does not protect newer code, */
     {"a1 b2 b2", 3, 3, DIGEST_DIFFERS}, /* and does not stop older code. */
     {"a1 b2 b1", 3, 3, DIGEST_OUTVOTED},
