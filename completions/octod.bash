@@ -31,7 +31,7 @@ _octod()
     esac
     mapfile -t COMPREPLY < <(compgen -W '--config --cluster-id --node-id --directory --client-listen --node-listen --metrics-listen --key-file --keys
         --password-file --second-password-file --tls-certificate --tls-key --transport
-        --memory-bytes --sessions-max --clients-max --request-bytes-max --output-bytes-max
+        --memory-bytes --sessions-max --clients-max --request-bytes-max --reply-bytes-max --output-bytes-max
         --session-timeout
         --request-timeout --idle-timeout --election-timeout --priority --never-leads --lease-drift
         --follower-reads --digest-check --defer-upgrade --joins --stop-timeout --log-level --log-format -c -h --help

@@ -125,14 +125,21 @@ follows as the next argument or after *=*.
 	The maximum size of a client command, from 4KiB to 16MiB. The default is
 	1MiB. A higher value takes effect once every node has it.
 
+*--reply-bytes-max* _SIZE_
+	The maximum size of a reply, such as that of MGET or EXEC, from
+	_request-bytes-max_ (the default) to 16MiB. A higher value takes effect once
+	every node has it.
+
 *--output-bytes-max* _SIZE_
 	The maximum size of the replies that one client has not yet read. A client
 	that exceeds it is disconnected. The default is 32MiB, and the value must be
-	at least twice _request-bytes-max_.
+	at least twice _request-bytes-max_ and twice _reply-bytes-max_.
 
 *--request-timeout* _TIME_
 	The time within which every request gets a reply, even if the reply is that
-	the outcome is unknown. The default is 10s.
+	the outcome is unknown. Keep it below the read timeout of your clients, which
+	may otherwise send a write again. The default is 2500ms, or five times
+	_election-timeout_ if that is longer, up to 10s.
 
 *--session-timeout* _TIME_
 	A session expires when it has had no write for this long. This is how long a

@@ -31,6 +31,7 @@ static struct machine machine_new(uint32_t capacity)
     octo_assert(machine.region != NULL);
     machine.context.allocator = octo_allocator_init(machine.region, MEMORY);
     octo_assert(octo_machine_kv.init(&machine.context) == OCTO_ERR_OK);
+    machine.context.version = octo_machine_kv.version;
     machine.context.time = 1700000000 * OCTO_SECOND;
     return machine;
 }

@@ -48,32 +48,50 @@ OCTO_C_BEGIN
  * - the flags;
  * - the positions of the keys among the words of the Redis command: first, last (-1 for the last
  *   word) and step. A call without keys has 0, 0, 0. */
-#define OCTO_KV_CALL_TABLE(C)                          \
-    C(GET, 1, "get", 2, OCTO_KV_READ, 1, 1, 1)         \
-    C(SET, 2, "set", -3, 0, 1, 1, 1)                   \
-    C(SETNX, 3, "setnx", 3, 0, 1, 1, 1)                \
-    C(GETSET, 4, "getset", 3, 0, 1, 1, 1)              \
-    C(GETDEL, 5, "getdel", 2, OCTO_KV_FREES, 1, 1, 1)  \
-    C(MGET, 6, "mget", -2, OCTO_KV_READ, 1, -1, 1)     \
-    C(MSET, 7, "mset", -3, 0, 1, -1, 2)                \
-    C(DEL, 8, "del", -2, OCTO_KV_FREES, 1, -1, 1)      \
-    C(EXISTS, 9, "exists", -2, OCTO_KV_READ, 1, -1, 1) \
-    C(STRLEN, 10, "strlen", 2, OCTO_KV_READ, 1, 1, 1)  \
-    C(APPEND, 11, "append", 3, 0, 1, 1, 1)             \
-    C(INCR, 12, "incr", 2, 0, 1, 1, 1)                 \
-    C(DECR, 13, "decr", 2, 0, 1, 1, 1)                 \
-    C(INCRBY, 14, "incrby", 3, 0, 1, 1, 1)             \
-    C(DECRBY, 15, "decrby", 3, 0, 1, 1, 1)             \
-    C(DBSIZE, 16, "dbsize", 1, OCTO_KV_READ, 0, 0, 0)  \
-    C(SCAN, 17, "scan", -2, OCTO_KV_READ, 0, 0, 0)     \
-    C(EXPIRE, 18, "expire", -3, 0, 1, 1, 1)            \
-    C(PEXPIRE, 19, "pexpire", -3, 0, 1, 1, 1)          \
-    C(TTL, 20, "ttl", 2, OCTO_KV_READ, 1, 1, 1)        \
-    C(PTTL, 21, "pttl", 2, OCTO_KV_READ, 1, 1, 1)      \
-    C(PERSIST, 22, "persist", 2, 0, 1, 1, 1)           \
-    C(SETEX, 23, "setex", 4, 0, 1, 1, 1)               \
-    C(PSETEX, 24, "psetex", 4, 0, 1, 1, 1)             \
-    C(DELIFEQ, 25, "delifeq", 3, OCTO_KV_FREES, 1, 1, 1)
+#define OCTO_KV_CALL_TABLE(C)                                   \
+    C(GET, 1, "get", 2, OCTO_KV_READ, 1, 1, 1)                  \
+    C(SET, 2, "set", -3, 0, 1, 1, 1)                            \
+    C(SETNX, 3, "setnx", 3, 0, 1, 1, 1)                         \
+    C(GETSET, 4, "getset", 3, 0, 1, 1, 1)                       \
+    C(GETDEL, 5, "getdel", 2, OCTO_KV_FREES, 1, 1, 1)           \
+    C(MGET, 6, "mget", -2, OCTO_KV_READ, 1, -1, 1)              \
+    C(MSET, 7, "mset", -3, 0, 1, -1, 2)                         \
+    C(DEL, 8, "del", -2, OCTO_KV_FREES, 1, -1, 1)               \
+    C(EXISTS, 9, "exists", -2, OCTO_KV_READ, 1, -1, 1)          \
+    C(STRLEN, 10, "strlen", 2, OCTO_KV_READ, 1, 1, 1)           \
+    C(APPEND, 11, "append", 3, 0, 1, 1, 1)                      \
+    C(INCR, 12, "incr", 2, 0, 1, 1, 1)                          \
+    C(DECR, 13, "decr", 2, 0, 1, 1, 1)                          \
+    C(INCRBY, 14, "incrby", 3, 0, 1, 1, 1)                      \
+    C(DECRBY, 15, "decrby", 3, 0, 1, 1, 1)                      \
+    C(DBSIZE, 16, "dbsize", 1, OCTO_KV_READ, 0, 0, 0)           \
+    C(SCAN, 17, "scan", -2, OCTO_KV_READ, 0, 0, 0)              \
+    C(EXPIRE, 18, "expire", -3, 0, 1, 1, 1)                     \
+    C(PEXPIRE, 19, "pexpire", -3, 0, 1, 1, 1)                   \
+    C(TTL, 20, "ttl", 2, OCTO_KV_READ, 1, 1, 1)                 \
+    C(PTTL, 21, "pttl", 2, OCTO_KV_READ, 1, 1, 1)               \
+    C(PERSIST, 22, "persist", 2, 0, 1, 1, 1)                    \
+    C(SETEX, 23, "setex", 4, 0, 1, 1, 1)                        \
+    C(PSETEX, 24, "psetex", 4, 0, 1, 1, 1)                      \
+    C(DELIFEQ, 25, "delifeq", 3, OCTO_KV_FREES, 1, 1, 1)        \
+    C(TYPE, 26, "type", 2, OCTO_KV_READ, 1, 1, 1)               \
+    C(UNLINK, 27, "unlink", -2, OCTO_KV_FREES, 1, -1, 1)        \
+    C(GETEX, 28, "getex", -2, 0, 1, 1, 1)                       \
+    C(EXPIREAT, 29, "expireat", -3, 0, 1, 1, 1)                 \
+    C(PEXPIREAT, 30, "pexpireat", -3, 0, 1, 1, 1)               \
+    C(EXPIRETIME, 31, "expiretime", 2, OCTO_KV_READ, 1, 1, 1)   \
+    C(PEXPIRETIME, 32, "pexpiretime", 2, OCTO_KV_READ, 1, 1, 1) \
+    C(MSETNX, 33, "msetnx", -3, 0, 1, -1, 2)                    \
+    C(DELEX, 34, "delex", -2, OCTO_KV_FREES, 1, 1, 1)           \
+    C(FLUSHDB, 35, "flushdb", -1, OCTO_KV_FREES, 0, 0, 0)       \
+    C(WATCH, 36, "watch", -2, 0, 1, -1, 1)
+
+/* WATCH has two forms:
+ * - Outside a transaction, its arguments are keys, and its reply is a revision: a positive integer.
+ * - In a transaction, its arguments are pairs of a key and such a revision (u64). It replies OK if
+ *   no key has changed since its revision. Otherwise the transaction has no effect, `done` is 0,
+ *   and the only reply is a null. */
+#define OCTO_KV_REVISION_BYTES 8u
 
 enum octo_kv_call {
 #define OCTO_KV_CALL_ENUM(symbol, number, name, arity, flags, first, last, step) \
@@ -81,6 +99,13 @@ enum octo_kv_call {
     OCTO_KV_CALL_TABLE(OCTO_KV_CALL_ENUM)
 #undef OCTO_KV_CALL_ENUM
 };
+
+/* octo_kv_call_version returns the version of the state machine that introduced a call. While an
+ * older one is in force, a command that contains the call is OCTO_KV_MALFORMED. */
+static inline uint32_t octo_kv_call_version(uint32_t call)
+{
+    return call <= OCTO_KV_CALL_DELIFEQ ? 1 : 2;
+}
 
 /* This is one row of the table. */
 struct octo_kv_call_info {
@@ -159,7 +184,7 @@ bool octo_kv_calls_only(const uint8_t *bytes, uint32_t size, uint32_t flags);
  * With OCTO_KV_OK, the first `done` calls (at least one) were executed, and each has a reply. The
  * remaining calls had no effect, because their replies did not fit in the result; submit them again
  * in a new command. With OCTO_KV_CALLS_ALL, either all calls were executed or none were. In the
- * latter case, `done` is 0, and there is a single error reply for all of them.
+ * latter case, `done` is 0, and there is a single error or null reply for all of them.
  *
  * With OCTO_KV_MALFORMED or OCTO_KV_TOO_LARGE, nothing was executed, and there are no replies.
  * OCTO_KV_TOO_LARGE means that the result buffer is smaller than OCTO_KV_RESULT_MIN.
@@ -175,6 +200,9 @@ struct octo_kv_replies {
  * result of such a command. */
 enum octo_err octo_kv_replies_read(const uint8_t *result, uint32_t size,
                                    struct octo_kv_replies *replies) OCTO_MUST_USE;
+
+/* octo_kv_expiring counts the keys that have an expiry time, in a context of octo_machine_kv. */
+uint32_t octo_kv_expiring(const struct octo_machine_context *context);
 
 OCTO_C_END
 

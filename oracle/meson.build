@@ -28,6 +28,7 @@ oracle_sources = files(
   'outcome/requests.c',
   'outcome/resp.c',
   'outcome/verdict.c',
+  'outcome/watch.c',
   'raft/commit.c',
   'raft/election.c',
   'raft/leader.c',

@@ -16,6 +16,7 @@ struct replay {
     size_t outer_used; /* oracles->replay_used before this replay began */
 
     struct oracle_sessions sessions;
+    struct outcome_watches watches;
     uint32_t *operations; /* open addressing by (client, sequence): number + 1 */
     uint32_t operations_capacity;
     octo_index *effects; /* of each operation: where it first took effect, 0 if nowhere */
@@ -222,6 +223,8 @@ static void request_note(struct replay *replay, uint32_t first, octo_index index
                            "was reported as not executed at event %" PRIu64
                            ", but takes effect in entry %" PRIu64,
                            operation->ended_event, index);
+        if (replay->rule == ORACLE_ONCE && !oracles->stopped)
+            outcome_watches_executed(oracles, &replay->watches, &executed, replay->effects, index);
         effect_note(replay, number, index, &executed.result);
     }
 }
@@ -323,6 +326,7 @@ static void commands_apply(struct replay *replay, const struct octo_arena *scrat
     for (octo_index i = 1; i <= oracles->committed_count && !oracles->stopped; i++) {
         const struct oracle_committed *command = oracle_committed_at(oracles, i);
         time_apply(replay, command);
+        outcome_watches_observe(oracles, &replay->watches, &replay->context, 2 * i);
         if (!oracle_entry_commands(command->kind))
             oracle_sessions_entry(&replay->sessions, i, command);
         else if (i > oracles->inherited)
@@ -334,6 +338,7 @@ static void commands_apply(struct replay *replay, const struct octo_arena *scrat
         if (command->kind == OCTO_ENTRY_LIMITS)
             machine_grow(replay);
         replay->context.version = command->version;
+        outcome_watches_observe(oracles, &replay->watches, &replay->context, 2 * i + 1);
         answers_judge(replay, i);
         if (scratch != NULL && !oracles->stopped)
             oracle_snapshot_replayed(oracles, &replay->context, i, &snapshot, *scratch);

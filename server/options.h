@@ -86,7 +86,8 @@ struct octo_shim_options {
      * request_bytes_max. The default is 32 MiB. */
     uint64_t output_bytes_max;
     /* A client gets a reply within this time, even if it only says that the outcome is
-     * indeterminate. The default is 10000. */
+     * indeterminate. The default is 10000. Redis client libraries resend a command after as little
+     * as 3 s, so a node that listens for them should set 2500, as octod does. */
     uint32_t request_timeout_ms;
     /* A client that is idle for this long is disconnected. By default, there is no limit. */
     uint32_t idle_timeout_ms;
@@ -147,6 +148,10 @@ struct octo_shim_options {
     enum octo_shim_transport transport;
 
     enum octo_digest_check digest_check; /* This says what follows if states differ. */
+
+    /* This limits the size of a reply or result (request_bytes_max .. 16 MiB). The default is
+     * request_bytes_max. */
+    uint32_t reply_bytes_max;
 };
 
 /* octo_shim_defaults clears the options and sets all defaults that are documented above. */

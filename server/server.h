@@ -282,6 +282,8 @@ struct octo_server_sizes {
     uint32_t queue_bytes, unproven_max;
     octo_time_ns handshake_ns, silence_ns, redial_ns;
     octo_time_ns digest_interval_ns; /* The nodes compare their digests this often. */
+    /* An operator's command waits for the request timeout, but for at least this long. */
+    octo_time_ns admin_timeout_least_ns;
 };
 
 #define OCTO_SERVER_SECTOR_BYTES 4096u

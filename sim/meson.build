@@ -115,6 +115,7 @@ sim_sources = files(
   'octo/server/process.c',
   'octo/server/redis_commands.c',
   'octo/server/redis_connection.c',
+  'octo/server/redis_watch.c',
   'octo/server/remote_commands.c',
   'octo/server/request_ids.c',
   'octo/server/watcher.c',

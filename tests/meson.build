@@ -51,6 +51,7 @@ unit_tests = {
   'kv_calls': [hook, kernel],
   'kv_model': [hook, kernel],
   'kv_scan': [hook, kernel],
+  'kv_watch': [hook, kernel],
   'lease': [hook, vfs],
   'limits': [hook, kernel],
   'linearizable': [hook, oracle],

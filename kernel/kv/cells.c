@@ -1,4 +1,4 @@
-#include "kernel/kv/cells.h"
+#include "kernel/kv/tree.h"
 
 #define DIGEST_SEED 0x6b76646967657374ull
 #define ALARM_SEED  0x6b76616c61726d73ull
@@ -51,10 +51,44 @@ bool octo_kv_pool_has(const struct kv_pool *pool, uint32_t now, uint32_t then)
     return then <= now || then - now <= pool->max - pool->used;
 }
 
+void octo_kv_pool_drop(const struct octo_allocator *allocator, struct kv_pool *pool, kv_at root)
+{
+    kv_at *link = &root;
+
+    while (*link != 0)
+        link = &octo_kv_node_at(allocator, *link)->right;
+    *link = pool->dropped_tree;
+    pool->dropped_tree = root;
+}
+
+/* Rotations bring the first entry to the top. They make no path to the left longer than a balanced
+ * tree is high, so one call takes logarithmic time. */
+static uint8_t *dropped_take(const struct octo_allocator *allocator, struct kv_pool *pool)
+{
+    while (pool->dropped_chain == 0) {
+        const kv_at at = pool->dropped_tree;
+        struct kv_node *top = octo_kv_node_at(allocator, at);
+        if (top->left == 0) {
+            pool->dropped_chain = at;
+            pool->dropped_tree = top->right;
+            break;
+        }
+        struct kv_node *left = octo_kv_node_at(allocator, top->left);
+        pool->dropped_tree = top->left;
+        top->left = left->right;
+        left->right = at;
+    }
+    struct kv_cell *cell = cell_at(allocator, pool->dropped_chain);
+    pool->dropped_chain = cell->next;
+    return (uint8_t *)cell;
+}
+
 static kv_at cell_take(struct octo_allocator *allocator, struct kv_pool *pool)
 {
     octo_assert(pool->used < pool->max);
-    uint8_t *cell = octo_alloc(allocator, KV_CELL_BYTES);
+    uint8_t *cell = (pool->dropped_tree | pool->dropped_chain) != 0
+                        ? dropped_take(allocator, pool)
+                        : octo_alloc(allocator, KV_CELL_BYTES);
     octo_assert(cell != NULL); /* there are no other sizes, so counting cells is enough */
     memset(cell, 0, KV_CELL_BYTES);
     pool->used++;

@@ -24,6 +24,8 @@ struct kv_pool {
     uint32_t first;
     uint32_t used;
     uint32_t max;
+    /* The cells of dropped entries do not count as used. New chains take them one at a time. */
+    kv_at dropped_tree, dropped_chain;
 };
 
 /* What makes a cell a node of a tree (kernel/kv/tree.h), and some small things of an entry that
@@ -93,6 +95,10 @@ void octo_kv_pool_follow(struct kv_pool *pool, const struct octo_allocator *allo
 
 /* octo_kv_pool_has says whether a chain of `now` cells (0: none yet) can become one of `then`. */
 bool octo_kv_pool_has(const struct kv_pool *pool, uint32_t now, uint32_t then);
+
+/* octo_kv_pool_drop gives up a tree of entries without visiting them. The caller subtracts their
+ * cells from pool->used. */
+void octo_kv_pool_drop(const struct octo_allocator *allocator, struct kv_pool *pool, kv_at root);
 
 /* octo_kv_chain_new makes a chain of one zeroed cell; octo_kv_chain_resize makes the string's part
  * of a chain count cells long (1 or more), new ones zeroed; octo_kv_chain_alarm gives the chain an

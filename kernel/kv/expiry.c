@@ -66,9 +66,23 @@ static bool flags_allow(uint32_t flags, uint64_t present, uint64_t when)
     return (flags & ONLY_IF_EARLIER) == 0 || present == 0 || when < present;
 }
 
+enum kv_outcome octo_kv_expiry_set(struct kv_run *run, const struct kv_key *key, kv_at at,
+                                   uint64_t when)
+{
+    if (when > run->store->now)
+        return octo_kv_run_write(run, key, octo_kv_value_size(run->allocator, at),
+                                 (struct octo_kv_argument){NULL, 0}, when);
+    octo_kv_store_remove(run->allocator, run->store, key);
+    return KV_DONE;
+}
+
 enum kv_outcome octo_kv_expire(struct kv_run *run)
 {
-    struct kv_lifetime lifetime = {.seconds = run->info->call == OCTO_KV_CALL_EXPIRE};
+    const uint32_t call = run->info->call;
+    struct kv_lifetime lifetime = {
+        .seconds = call == OCTO_KV_CALL_EXPIRE || call == OCTO_KV_CALL_EXPIREAT,
+        .absolute = call == OCTO_KV_CALL_EXPIREAT || call == OCTO_KV_CALL_PEXPIREAT,
+    };
     const struct kv_key key = octo_kv_run_key(run);
     const struct octo_kv_argument number = octo_kv_argument_next(&run->calls);
     uint32_t flags = 0;
@@ -88,12 +102,8 @@ enum kv_outcome octo_kv_expire(struct kv_run *run)
     const struct kv_entry *entry = octo_kv_entry_at(run->allocator, at);
     if (!flags_allow(flags, octo_kv_when(run->allocator, entry), when))
         return octo_kv_answer_integer(run, 0);
-    if (when <= run->store->now)
-        octo_kv_store_remove(run->allocator, run->store, &key);
-    else if (!octo_kv_store_write(run->allocator, run->store, &key, entry->node.value_size,
-                                  (struct kv_bytes){NULL, 0}, when))
-        return KV_NO_MEMORY;
-    return octo_kv_answer_integer(run, 1);
+    outcome = octo_kv_expiry_set(run, &key, at, when);
+    return outcome == KV_DONE ? octo_kv_answer_integer(run, 1) : outcome;
 }
 
 enum kv_outcome octo_kv_persist(struct kv_run *run)
@@ -119,8 +129,10 @@ enum kv_outcome octo_kv_ttl(struct kv_run *run)
     const uint64_t when = octo_kv_when(run->allocator, octo_kv_entry_at(run->allocator, at));
     if (when == 0)
         return octo_kv_answer_integer(run, -1);
-    const uint64_t now = octo_max_u64(now_up(run), run->store->now);
-    const uint64_t left = when > now ? when - now : 0;
-    return octo_kv_answer_integer(
-        run, (int64_t)(run->info->call == OCTO_KV_CALL_TTL ? (left + 500) / 1000 : left));
+    const uint32_t call = run->info->call;
+    const bool absolute = call == OCTO_KV_CALL_EXPIRETIME || call == OCTO_KV_CALL_PEXPIRETIME;
+    const bool seconds = call == OCTO_KV_CALL_TTL || call == OCTO_KV_CALL_EXPIRETIME;
+    const uint64_t from = absolute ? 0 : octo_max_u64(now_up(run), run->store->now);
+    const uint64_t left = when > from ? when - from : 0;
+    return octo_kv_answer_integer(run, (int64_t)(seconds ? (left + 500) / 1000 : left));
 }

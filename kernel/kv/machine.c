@@ -168,9 +168,17 @@ static void kv_usage(const struct octo_machine_context *context, uint64_t *thing
     *bytes = (uint64_t)kv->store.pool.used * KV_CELL_BYTES;
 }
 
+uint32_t octo_kv_expiring(const struct octo_machine_context *context)
+{
+    const struct kv_store *store = &((const struct kv *)context->state)->store;
+    const uint32_t expired = store->count - octo_kv_store_count(context->allocator, store);
+
+    return octo_kv_total(context->allocator, store->alarms) - expired;
+}
+
 const struct octo_machine octo_machine_kv = {
     .name = "kv",
-    .version = 1,
+    .version = 2, /* It adds the calls from TYPE on, and watches. */
     .init = kv_init,
     .apply = kv_apply,
     .query = kv_query,
@@ -181,4 +189,5 @@ const struct octo_machine octo_machine_kv = {
     .sample = octo_kv_sample,
     .reads = kv_reads,
     .usage = kv_usage,
+    .version_oldest = 1,
 };

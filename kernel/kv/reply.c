@@ -62,6 +62,11 @@ void octo_kv_reply_ok(struct octo_buffer *out)
     put(out, "+OK\r\n", 5);
 }
 
+void octo_kv_reply_type(struct octo_buffer *out, bool present)
+{
+    put(out, present ? "+string\r\n" : "+none\r\n", present ? 9 : 7);
+}
+
 void octo_kv_reply_null(struct octo_buffer *out)
 {
     put(out, "_\r\n", 3);

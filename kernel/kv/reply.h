@@ -11,6 +11,7 @@
 #define KV_REPLY_SHORT 192u /* bytes of the longest short reply */
 
 void octo_kv_reply_ok(struct octo_buffer *out);
+void octo_kv_reply_type(struct octo_buffer *out, bool present);
 void octo_kv_reply_null(struct octo_buffer *out);
 void octo_kv_reply_integer(struct octo_buffer *out, int64_t value);
 

@@ -1,7 +1,9 @@
 #include "kernel/kv/run.h"
 
-#define OOM      "OOM command not allowed when used memory > 'maxmemory'."
-#define TOO_LONG "ERR the reply is longer than a result may be here"
+#define OOM        "OOM command not allowed when used memory > 'maxmemory'."
+#define TOO_LONG_1 "ERR the reply is longer than a result may be here" /* in version 1 */
+#define TOO_LONG   "ERR the reply is longer than the setting reply-bytes-max allows"
+#define ABORTED    "EXECABORT Transaction discarded because of: "
 
 _Static_assert(OCTO_KV_RESULT_MIN >= OCTO_KV_REPLIES_AT + KV_REPLY_SHORT, "one reply always fits");
 
@@ -117,8 +119,10 @@ static enum kv_outcome call_dispatch(struct kv_run *run)
     case OCTO_KV_CALL_MGET:
         return octo_kv_mget(run);
     case OCTO_KV_CALL_MSET:
+    case OCTO_KV_CALL_MSETNX:
         return octo_kv_mset(run);
     case OCTO_KV_CALL_DEL:
+    case OCTO_KV_CALL_UNLINK:
         return octo_kv_del(run);
     case OCTO_KV_CALL_EXISTS:
         return octo_kv_exists(run);
@@ -137,9 +141,13 @@ static enum kv_outcome call_dispatch(struct kv_run *run)
         return octo_kv_scan(run);
     case OCTO_KV_CALL_EXPIRE:
     case OCTO_KV_CALL_PEXPIRE:
+    case OCTO_KV_CALL_EXPIREAT:
+    case OCTO_KV_CALL_PEXPIREAT:
         return octo_kv_expire(run);
     case OCTO_KV_CALL_TTL:
     case OCTO_KV_CALL_PTTL:
+    case OCTO_KV_CALL_EXPIRETIME:
+    case OCTO_KV_CALL_PEXPIRETIME:
         return octo_kv_ttl(run);
     case OCTO_KV_CALL_PERSIST:
         return octo_kv_persist(run);
@@ -148,6 +156,16 @@ static enum kv_outcome call_dispatch(struct kv_run *run)
         return octo_kv_setex(run);
     case OCTO_KV_CALL_DELIFEQ:
         return octo_kv_delifeq(run);
+    case OCTO_KV_CALL_TYPE:
+        return octo_kv_type(run);
+    case OCTO_KV_CALL_GETEX:
+        return octo_kv_getex(run);
+    case OCTO_KV_CALL_DELEX:
+        return octo_kv_delex(run);
+    case OCTO_KV_CALL_FLUSHDB:
+        return octo_kv_flushdb(run);
+    case OCTO_KV_CALL_WATCH:
+        return octo_kv_watch(run);
     }
     octo_assert(run->info == NULL); /* the table has no other calls */
     return KV_REFUSED;
@@ -182,7 +200,7 @@ static uint32_t calls_run(struct kv_run *run)
         if (outcome == KV_NO_ROOM && done > 0)
             break;
         if (outcome == KV_NO_ROOM) /* nor would it in a result of its own */
-            octo_kv_refuse(run, TOO_LONG);
+            octo_kv_refuse(run, run->version < 2 ? TOO_LONG_1 : TOO_LONG);
         done++;
     }
     return done;
@@ -218,23 +236,38 @@ static uint32_t calls_run_all(struct kv_run *run, bool writes)
     if (writes)
         octo_kv_store_save(run->store);
     for (run->info = octo_kv_calls_next(&run->calls);
-         run->info != NULL && outcome != KV_NO_ROOM && outcome != KV_NO_MEMORY;
+         run->info != NULL && (outcome == KV_DONE || outcome == KV_REFUSED);
          run->info = octo_kv_calls_next(&run->calls)) {
         outcome = call_run(run);
         done++;
     }
-    const bool undo = outcome == KV_NO_ROOM || outcome == KV_NO_MEMORY;
+    const bool undo = outcome != KV_DONE && outcome != KV_REFUSED;
     if (writes) {
+        octo_kv_flush_settle(run, undo);
         keys_settle(run, all, undo);
         octo_kv_store_saved(run->allocator, run->store, undo);
     }
     if (!undo)
         return done;
     run->reply_at = begin;
-    octo_kv_refuse(run, outcome == KV_NO_MEMORY
-                            ? "EXECABORT Transaction discarded because of: " OOM
-                            : "EXECABORT Transaction discarded because of: " TOO_LONG);
+    run->out->size = begin;
+    if (outcome == KV_CHANGED)
+        octo_kv_reply_null(run->out);
+    else if (outcome == KV_NO_MEMORY)
+        octo_kv_refuse(run, ABORTED OOM);
+    else
+        octo_kv_refuse(run, run->version < 2 ? ABORTED TOO_LONG_1 : ABORTED TOO_LONG);
     return 0;
+}
+
+/* Version 1 does not know the later calls, and takes a command that has one for malformed. */
+static bool calls_known(struct octo_kv_calls calls, uint32_t version)
+{
+    while (version < 2 && calls.calls > 0) {
+        if (octo_kv_call_version(octo_kv_calls_next(&calls)->call) > 1)
+            return false;
+    }
+    return true;
 }
 
 static bool calls_read(struct octo_kv_calls calls)
@@ -256,11 +289,13 @@ uint32_t octo_kv_run(const struct octo_machine_context *context, const uint8_t *
         .store = &kv->store,
         .time = context->time,
         .out = result,
+        .version = context->version,
     };
 
     result->size = 1;
     result->bytes[0] = OCTO_KV_MALFORMED;
-    if (octo_kv_calls_open(command, size, &run.calls) != OCTO_ERR_OK)
+    if (octo_kv_calls_open(command, size, &run.calls) != OCTO_ERR_OK ||
+        !calls_known(run.calls, run.version))
         return 0;
     const bool all = (run.calls.flags & OCTO_KV_CALLS_ALL) != 0;
     const bool reads_only = (all || !writes) && calls_read(run.calls);

@@ -10,6 +10,13 @@
 #include "kernel/kv/reply.h"
 #include "kernel/kv/state.h"
 
+/* The first FLUSHDB of a transaction sets the entries aside, because it may have to be undone. */
+struct kv_flush {
+    bool pending;
+    uint32_t cells; /* Those entries take this many cells. */
+    struct kv_store before;
+};
+
 struct kv_run {
     struct octo_allocator *allocator;
     struct kv_store *store;
@@ -19,6 +26,8 @@ struct kv_run {
     struct octo_buffer *out;
     uint32_t reply_at; /* where the reply begins */
     uint32_t keys;     /* This counts the keys that the calls have visited. */
+    uint32_t version;  /* This version of the state machine is in force. */
+    struct kv_flush flush;
 };
 
 /* Errors of more than one call, as Redis words them. */
@@ -32,6 +41,7 @@ enum kv_outcome {
     KV_REFUSED = 1,   /* there is a reply, an error; nothing was changed */
     KV_NO_ROOM = 2,   /* the reply does not fit; nothing was changed */
     KV_NO_MEMORY = 3, /* what the call would store does not fit; nothing was changed */
+    KV_CHANGED = 4,   /* A watched key has changed, so the transaction must have no effect. */
 };
 
 /* octo_kv_run runs a command of calls, whose bytes begin with OCTO_KV_CALLS, and writes its result.
@@ -80,6 +90,10 @@ struct kv_lifetime {
 enum kv_outcome octo_kv_lifetime_end(struct kv_run *run, const struct kv_lifetime *lifetime,
                                      bool positive, uint64_t *when);
 
+/* octo_kv_expiry_set changes the expiry time of an entry, and removes it if that time has come. */
+enum kv_outcome octo_kv_expiry_set(struct kv_run *run, const struct kv_key *key, kv_at at,
+                                   uint64_t when);
+
 /* ---- The calls ------------------------------------------------------------------------------- */
 
 enum kv_outcome octo_kv_get(struct kv_run *run);      /* GET */
@@ -89,8 +103,8 @@ enum kv_outcome octo_kv_setex(struct kv_run *run);    /* SETEX, PSETEX */
 enum kv_outcome octo_kv_getset(struct kv_run *run);   /* GETSET */
 enum kv_outcome octo_kv_getdel(struct kv_run *run);   /* GETDEL */
 enum kv_outcome octo_kv_mget(struct kv_run *run);     /* MGET */
-enum kv_outcome octo_kv_mset(struct kv_run *run);     /* MSET */
-enum kv_outcome octo_kv_del(struct kv_run *run);      /* DEL */
+enum kv_outcome octo_kv_mset(struct kv_run *run);     /* MSET, MSETNX */
+enum kv_outcome octo_kv_del(struct kv_run *run);      /* DEL, UNLINK */
 enum kv_outcome octo_kv_delifeq(struct kv_run *run);  /* DELIFEQ */
 enum kv_outcome octo_kv_exists(struct kv_run *run);   /* EXISTS */
 enum kv_outcome octo_kv_strlen(struct kv_run *run);   /* STRLEN */
@@ -98,8 +112,17 @@ enum kv_outcome octo_kv_append(struct kv_run *run);   /* APPEND */
 enum kv_outcome octo_kv_increase(struct kv_run *run); /* INCR, DECR, INCRBY, DECRBY */
 enum kv_outcome octo_kv_dbsize(struct kv_run *run);   /* DBSIZE */
 enum kv_outcome octo_kv_scan(struct kv_run *run);     /* SCAN */
-enum kv_outcome octo_kv_expire(struct kv_run *run);   /* EXPIRE, PEXPIRE */
-enum kv_outcome octo_kv_ttl(struct kv_run *run);      /* TTL, PTTL */
+enum kv_outcome octo_kv_expire(struct kv_run *run);   /* [P]EXPIRE, [P]EXPIREAT */
+enum kv_outcome octo_kv_ttl(struct kv_run *run);      /* [P]TTL, [P]EXPIRETIME */
 enum kv_outcome octo_kv_persist(struct kv_run *run);  /* PERSIST */
+enum kv_outcome octo_kv_type(struct kv_run *run);     /* TYPE */
+enum kv_outcome octo_kv_getex(struct kv_run *run);    /* GETEX */
+enum kv_outcome octo_kv_delex(struct kv_run *run);    /* DELEX */
+enum kv_outcome octo_kv_watch(struct kv_run *run);    /* WATCH */
+enum kv_outcome octo_kv_flushdb(struct kv_run *run);  /* FLUSHDB */
+
+/* octo_kv_flush_settle completes or undoes the FLUSHDB of a transaction, if it had one. It must
+ * precede octo_kv_store_settle. */
+void octo_kv_flush_settle(struct kv_run *run, bool undo);
 
 #endif

@@ -1,4 +1,4 @@
-/* SET with its options, SETEX and PSETEX. */
+/* SET with its options, SETEX, PSETEX and GETEX. */
 #include "kernel/kv/run.h"
 
 /* When SET writes. */
@@ -157,4 +157,34 @@ enum kv_outcome octo_kv_setex(struct kv_run *run)
     if (outcome == KV_DONE)
         outcome = octo_kv_run_write(run, &key, 0, octo_kv_argument_next(&run->calls), when);
     return outcome == KV_DONE ? octo_kv_answer_ok(run) : outcome;
+}
+
+enum kv_outcome octo_kv_getex(struct kv_run *run)
+{
+    const struct kv_key key = octo_kv_run_key(run);
+    struct octo_kv_argument number = {NULL, 0};
+    struct options options = {.condition = ALWAYS};
+    bool persist = false;
+    uint64_t when = 0;
+
+    while (run->calls.arguments > 0) {
+        const struct octo_kv_argument option = octo_kv_argument_next(&run->calls);
+        if (octo_kv_word_is(option, "persist") && !options.expires)
+            persist = true;
+        else if (persist || !option_lifetime(run, option, &number, &options))
+            return octo_kv_refuse(run, "ERR syntax error");
+    }
+    const kv_at at = octo_kv_run_find(run, &key);
+    enum kv_outcome outcome = octo_kv_answer_value(run, at);
+    if (outcome != KV_DONE || at == 0)
+        return outcome;
+    if (persist && octo_kv_entry_at(run->allocator, at)->node.expires)
+        return octo_kv_run_write(run, &key, octo_kv_value_size(run->allocator, at),
+                                 (struct octo_kv_argument){NULL, 0}, 0);
+    if (!options.expires)
+        return KV_DONE;
+    if (!octo_kv_number_read(number.bytes, number.size, &options.lifetime.number))
+        return octo_kv_refuse(run, KV_NOT_A_NUMBER);
+    outcome = octo_kv_lifetime_end(run, &options.lifetime, true, &when);
+    return outcome == KV_DONE ? octo_kv_expiry_set(run, &key, at, when) : outcome;
 }

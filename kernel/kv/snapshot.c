@@ -8,28 +8,40 @@
  *   12  image size u32: n        size u16, value size u32; if the highest bit of that is set, when
  *                                it expires u64, ms since 1970; key, value
  *
+ * Once WATCH has been used, the version is 3, and the entries are followed by the latest revision
+ * u64 and the watches (kernel/kv/watch.h).
+ *
  * Version 1 is read as well: without the time and what expires, ordered by the keys' bytes (a
  * prefix before what it begins).
  */
 #include "kernel/kv_calls.h"
 #include "kernel/kv/state.h"
+#include "kernel/kv/watch.h"
 
-#define MAGIC          0x564b434fu /* "OCKV" */
-#define VERSION        2u
-#define VERSION_1      1u
-#define HEADER_1_BYTES 24u
+#define MAGIC           0x564b434fu /* "OCKV" */
+#define VERSION         2u
+#define VERSION_1       1u
+#define VERSION_WATCHES 3u
+#define AT_TOTALS       8u
+#define REVISION_MAX    (1ull << 62)
 
 enum kv_restore_stage {
     RESTORE_HEADER = 0,
     RESTORE_ENTRY = 1, /* an entry's sizes */
     RESTORE_BYTES = 2, /* its key and value */
     RESTORE_FAILED = 3,
+    RESTORE_TOTALS = 4,
+    RESTORE_TIME = 5,
+    RESTORE_REVISION = 6,
+    RESTORE_WATCH = 7,
 };
 
 uint64_t octo_kv_digest(const struct octo_machine_context *context)
 {
     const struct kv *kv = context->state;
-    const uint64_t digest = octo_mix(octo_mix(kv->store.digest) ^ kv->store.count);
+    uint64_t digest = octo_mix(octo_mix(kv->store.digest) ^ kv->store.count);
+    if (kv->store.revision != 0)
+        digest = octo_mix(octo_mix(digest ^ kv->store.revision) ^ kv->store.watch_digest);
     return kv->store.now == 0 ? digest : octo_mix(digest ^ kv->store.now);
 }
 
@@ -40,16 +52,50 @@ void octo_kv_due(struct octo_machine_context *context)
     context->due = due <= UINT64_MAX / OCTO_MS ? due * OCTO_MS : 0; /* never, as good as */
 }
 
-static void header_write(const struct octo_machine_context *context, uint32_t version,
+static void header_write(const struct octo_machine_context *context,
                          uint8_t header[KV_SNAPSHOT_HEADER_BYTES])
 {
     const struct kv *kv = context->state;
     octo_put_u32(header, MAGIC);
-    octo_put_u32(header + 4, version);
+    octo_put_u32(header + 4, kv->store.revision != 0 ? VERSION_WATCHES : VERSION);
     octo_put_u32(header + 8, kv->store.count);
     octo_put_u32(header + 12, octo_kv_image_bytes(context->allocator, &kv->store));
     octo_put_u64(header + 16, octo_kv_digest(context));
     octo_put_u64(header + 24, kv->store.now);
+}
+
+/* Copies as much of the bytes as fits, and returns how many that is. */
+static uint32_t part_copy(const uint8_t *bytes, uint64_t size, uint8_t *out, uint32_t capacity)
+{
+    const uint32_t run = (uint32_t)octo_min_u64(size, capacity);
+    memcpy(out, bytes, run);
+    return run;
+}
+
+/* Copies at least one byte of the snapshot from `offset` on, and returns how many. */
+static uint32_t part_write(const struct octo_machine_context *context, uint64_t offset,
+                           uint8_t *out, uint32_t capacity)
+{
+    const struct kv_store *store = &((const struct kv *)context->state)->store;
+    const uint32_t image = octo_kv_image_bytes(context->allocator, store);
+    uint8_t bytes[KV_SNAPSHOT_HEADER_BYTES];
+
+    if (offset < KV_SNAPSHOT_HEADER_BYTES) {
+        header_write(context, bytes);
+        return part_copy(bytes + offset, KV_SNAPSHOT_HEADER_BYTES - offset, out, capacity);
+    }
+    offset -= KV_SNAPSHOT_HEADER_BYTES;
+    if (offset < image)
+        return octo_kv_image_read(context->allocator, store, (uint32_t)offset, out, capacity);
+    offset -= image;
+    if (offset < OCTO_KV_REVISION_BYTES) {
+        octo_put_u64(bytes, store->revision);
+        return part_copy(bytes + offset, OCTO_KV_REVISION_BYTES - offset, out, capacity);
+    }
+    offset -= OCTO_KV_REVISION_BYTES;
+    octo_kv_watch_encode(context->allocator, store, (uint32_t)(offset / KV_WATCH_BYTES), bytes);
+    offset %= KV_WATCH_BYTES;
+    return part_copy(bytes + offset, KV_WATCH_BYTES - offset, out, capacity);
 }
 
 /* The cursor is the number of bytes written so far: any piece can be asked for again. */
@@ -57,24 +103,16 @@ bool octo_kv_snapshot(const struct octo_machine_context *context, uint64_t *curs
                       struct octo_buffer *out)
 {
     const struct kv *kv = context->state;
-    const uint32_t image = octo_kv_image_bytes(context->allocator, &kv->store);
-    const uint64_t total = (uint64_t)KV_SNAPSHOT_HEADER_BYTES + image;
+    const uint64_t watches = octo_kv_total(context->allocator, kv->store.watches);
+    const uint64_t total =
+        (uint64_t)KV_SNAPSHOT_HEADER_BYTES + octo_kv_image_bytes(context->allocator, &kv->store) +
+        (kv->store.revision != 0 ? OCTO_KV_REVISION_BYTES + watches * KV_WATCH_BYTES : 0);
 
     octo_assert(*cursor <= total);
     out->size = 0;
-    if (*cursor < KV_SNAPSHOT_HEADER_BYTES) {
-        uint8_t header[KV_SNAPSHOT_HEADER_BYTES];
-        header_write(context, VERSION, header);
-        const uint32_t left = KV_SNAPSHOT_HEADER_BYTES - (uint32_t)*cursor;
-        out->size = (uint32_t)octo_min_u64(left, out->capacity);
-        if (out->size > 0)
-            memcpy(out->bytes, header + *cursor, out->size);
-        *cursor += out->size;
-    }
-    while (*cursor >= KV_SNAPSHOT_HEADER_BYTES && *cursor < total && out->size < out->capacity) {
-        const uint32_t offset = (uint32_t)(*cursor - KV_SNAPSHOT_HEADER_BYTES);
-        const uint32_t run = octo_kv_image_read(context->allocator, &kv->store, offset,
-                                                out->bytes + out->size, out->capacity - out->size);
+    while (*cursor < total && out->size < out->capacity) {
+        const uint32_t run =
+            part_write(context, *cursor, out->bytes + out->size, out->capacity - out->size);
         octo_assert(run > 0);
         out->size += run;
         *cursor += run;
@@ -104,33 +142,37 @@ static bool piece_fill(struct piece *piece, uint8_t *target, uint32_t size, uint
 
 static void restore_stage(struct kv_restore *restore, enum kv_restore_stage stage)
 {
-    restore->stage = stage;
+    restore->stage = (uint8_t)stage;
     restore->have = 0;
 }
 
-static uint32_t restore_version(const struct kv_restore *restore)
+/* Returns true once the next field is complete, and then moves on to the stage `next`. */
+static bool restore_field(struct kv_restore *restore, struct piece *piece, uint32_t size,
+                          enum kv_restore_stage next)
 {
-    return octo_get_u32(restore->header + 4);
+    if (!piece_fill(piece, restore->field, size, &restore->have))
+        return false;
+    restore_stage(restore, next);
+    return true;
 }
 
-static enum octo_err restore_header(struct kv *kv, struct piece *piece)
+static enum octo_err restore_header(struct kv_restore *restore, struct piece *piece)
 {
-    struct kv_restore *restore = &kv->restore;
-    if (restore->have < HEADER_1_BYTES) {
-        if (!piece_fill(piece, restore->header, HEADER_1_BYTES, &restore->have))
-            return OCTO_ERR_OK;
-        if (octo_get_u32(restore->header) != MAGIC)
-            return OCTO_ERR_MALFORMED;
-        if (restore_version(restore) != VERSION_1 && restore_version(restore) != VERSION)
-            return OCTO_ERR_MALFORMED;
-    }
-    if (restore_version(restore) == VERSION) {
-        if (!piece_fill(piece, restore->header, KV_SNAPSHOT_HEADER_BYTES, &restore->have))
-            return OCTO_ERR_OK;
-        kv->store.now = octo_get_u64(restore->header + 24);
-    }
-    restore_stage(restore, RESTORE_ENTRY);
+    if (!restore_field(restore, piece, AT_TOTALS, RESTORE_TOTALS))
+        return OCTO_ERR_OK;
+    const uint32_t version = octo_get_u32(restore->field + 4);
+    if (octo_get_u32(restore->field) != MAGIC || version < VERSION_1 || version > VERSION_WATCHES)
+        return OCTO_ERR_MALFORMED;
+    restore->version = (uint8_t)version;
     return OCTO_ERR_OK;
+}
+
+/* Returns the size of the key and the value of the entry that is being read. */
+static uint32_t draft_bytes(const struct octo_allocator *allocator,
+                            const struct kv_restore *restore)
+{
+    const struct kv_entry *entry = octo_kv_entry_at(allocator, restore->draft);
+    return entry->key_size + (uint32_t)entry->node.value_size;
 }
 
 static enum octo_err restore_sizes(struct octo_allocator *allocator, struct kv *kv,
@@ -139,24 +181,24 @@ static enum octo_err restore_sizes(struct octo_allocator *allocator, struct kv *
     struct kv_restore *restore = &kv->restore;
     uint64_t when = 0;
     if (restore->have < KV_ENTRY_HEADER_BYTES &&
-        !piece_fill(piece, restore->sizes, KV_ENTRY_HEADER_BYTES, &restore->have))
+        !piece_fill(piece, restore->field, KV_ENTRY_HEADER_BYTES, &restore->have))
         return OCTO_ERR_OK;
-    const bool expires = (octo_get_u32(restore->sizes + 2) & KV_ENTRY_EXPIRES) != 0;
+    const bool expires = (octo_get_u32(restore->field + 2) & KV_ENTRY_EXPIRES) != 0;
     if (expires) {
-        if (!piece_fill(piece, restore->sizes, sizeof restore->sizes, &restore->have))
+        if (!piece_fill(piece, restore->field, KV_ENTRY_HEADER_BYTES + KV_ENTRY_ALARM_BYTES,
+                        &restore->have))
             return OCTO_ERR_OK;
-        when = octo_get_u64(restore->sizes + KV_ENTRY_HEADER_BYTES);
+        when = octo_get_u64(restore->field + KV_ENTRY_HEADER_BYTES);
     }
-    const uint32_t key_size = octo_get_u16(restore->sizes);
-    const uint32_t value_size = octo_get_u32(restore->sizes + 2) & ~KV_ENTRY_EXPIRES;
+    const uint32_t key_size = octo_get_u16(restore->field);
+    const uint32_t value_size = octo_get_u32(restore->field + 2) & ~KV_ENTRY_EXPIRES;
     if (key_size > OCTO_KV_CALL_KEY_MAX || value_size > OCTO_KV_CALL_VALUE_MAX)
         return OCTO_ERR_MALFORMED;
-    if (expires && (when == 0 || restore_version(restore) == VERSION_1))
+    if (expires && (when == 0 || restore->version == VERSION_1))
         return OCTO_ERR_MALFORMED;
     restore->draft = octo_kv_draft_new(allocator, &kv->store, key_size, value_size, when);
     if (restore->draft == 0)
         return OCTO_ERR_FULL;
-    restore->string_bytes = key_size + value_size;
     restore_stage(restore, RESTORE_BYTES);
     return OCTO_ERR_OK;
 }
@@ -169,7 +211,7 @@ static bool restore_in_order(const struct octo_allocator *allocator,
     if (restore->last == 0)
         return true;
     const struct kv_key key = octo_kv_key_of(allocator, restore->draft, copy);
-    if (restore_version(restore) == VERSION)
+    if (restore->version != VERSION_1)
         return octo_kv_key_order(allocator, restore->last, &key) < 0;
     const uint32_t last_size = octo_kv_entry_at(allocator, restore->last)->key_size;
     const struct kv_bytes common = {copy, (uint32_t)octo_min_u64(last_size, key.bytes.size)};
@@ -181,13 +223,13 @@ static enum octo_err restore_bytes(struct octo_allocator *allocator, struct kv *
                                    struct piece *piece)
 {
     struct kv_restore *restore = &kv->restore;
-    const uint32_t missing = restore->string_bytes - restore->have;
+    const uint32_t missing = draft_bytes(allocator, restore) - restore->have;
     const uint32_t run = (uint32_t)octo_min_u64(missing, piece->left);
     octo_kv_draft_write(allocator, restore->draft, restore->have, piece->at, run);
     restore->have += run;
     piece->at += run;
     piece->left -= run;
-    if (restore->have < restore->string_bytes)
+    if (run < missing)
         return OCTO_ERR_OK;
     if (!restore_in_order(allocator, restore) ||
         !octo_kv_draft_enter(allocator, &kv->store, restore->draft))
@@ -202,13 +244,35 @@ static enum octo_err restore_bytes(struct octo_allocator *allocator, struct kv *
 static enum octo_err restore_some(struct octo_machine_context *context, struct piece *piece)
 {
     struct kv *kv = context->state;
-    switch ((enum kv_restore_stage)kv->restore.stage) {
+    struct kv_restore *restore = &kv->restore;
+
+    switch ((enum kv_restore_stage)restore->stage) {
     case RESTORE_HEADER:
-        return restore_header(kv, piece);
+        return restore_header(restore, piece);
+    case RESTORE_TOTALS:
+        if (piece_fill(piece, restore->totals, sizeof restore->totals, &restore->have))
+            restore_stage(restore, restore->version == VERSION_1 ? RESTORE_ENTRY : RESTORE_TIME);
+        return OCTO_ERR_OK;
+    case RESTORE_TIME:
+        if (restore_field(restore, piece, sizeof kv->store.now, RESTORE_ENTRY))
+            kv->store.now = octo_get_u64(restore->field);
+        return OCTO_ERR_OK;
     case RESTORE_ENTRY:
-        return restore_sizes(context->allocator, kv, piece);
+        if (restore->version != VERSION_WATCHES || kv->store.count < octo_get_u32(restore->totals))
+            return restore_sizes(context->allocator, kv, piece);
+        restore_stage(restore, RESTORE_REVISION);
+        return OCTO_ERR_OK;
     case RESTORE_BYTES:
         return restore_bytes(context->allocator, kv, piece);
+    case RESTORE_REVISION:
+        if (!restore_field(restore, piece, OCTO_KV_REVISION_BYTES, RESTORE_WATCH))
+            return OCTO_ERR_OK;
+        kv->store.revision = octo_get_u64(restore->field);
+        return kv->store.revision - 1 < REVISION_MAX ? OCTO_ERR_OK : OCTO_ERR_MALFORMED;
+    case RESTORE_WATCH:
+        if (!restore_field(restore, piece, KV_WATCH_BYTES, RESTORE_WATCH))
+            return OCTO_ERR_OK;
+        return octo_kv_watch_restore(context->allocator, &kv->store, restore->field);
     case RESTORE_FAILED:
         break;
     }
@@ -218,15 +282,14 @@ static enum octo_err restore_some(struct octo_machine_context *context, struct p
 /* With the last piece in: whole, and what its header said it would be. */
 static bool restore_complete(const struct octo_machine_context *context)
 {
-    const struct kv *kv = context->state;
-    const uint32_t version = restore_version(&kv->restore);
+    const struct kv_restore *restore = &((const struct kv *)context->state)->restore;
     uint8_t header[KV_SNAPSHOT_HEADER_BYTES];
 
-    if (kv->restore.stage != RESTORE_ENTRY || kv->restore.have != 0)
+    if (restore->stage != (restore->version == VERSION_WATCHES ? RESTORE_WATCH : RESTORE_ENTRY) ||
+        restore->have != 0)
         return false;
-    header_write(context, version, header);
-    return memcmp(header, kv->restore.header,
-                  version == VERSION ? KV_SNAPSHOT_HEADER_BYTES : HEADER_1_BYTES) == 0;
+    header_write(context, header);
+    return memcmp(header + AT_TOTALS, restore->totals, sizeof restore->totals) == 0;
 }
 
 enum octo_err octo_kv_restore(struct octo_machine_context *context, const uint8_t *bytes,
@@ -240,8 +303,9 @@ enum octo_err octo_kv_restore(struct octo_machine_context *context, const uint8_
     if (kv->restore.stage == RESTORE_FAILED)
         return OCTO_ERR_MALFORMED;
     /* An entry of no bytes at all is entered although nothing of the piece is left. */
-    while (err == OCTO_ERR_OK && (piece.left > 0 || (kv->restore.stage == RESTORE_BYTES &&
-                                                     kv->restore.string_bytes == 0)))
+    while (err == OCTO_ERR_OK &&
+           (piece.left > 0 || (kv->restore.stage == RESTORE_BYTES &&
+                               draft_bytes(context->allocator, &kv->restore) == 0)))
         err = restore_some(context, &piece);
     if (err == OCTO_ERR_OK && last && !restore_complete(context))
         err = OCTO_ERR_MALFORMED;

@@ -8,13 +8,13 @@
 
 /* A snapshot that is being read: its pieces may end anywhere. */
 struct kv_restore {
-    uint32_t stage; /* enum kv_restore_stage */
-    uint32_t have;  /* bytes of header, sizes or string that are there */
-    uint8_t header[KV_SNAPSHOT_HEADER_BYTES];
-    uint8_t sizes[KV_ENTRY_HEADER_BYTES + KV_ENTRY_ALARM_BYTES];
+    uint8_t stage; /* enum kv_restore_stage */
+    uint8_t version;
+    uint8_t totals[16]; /* The header gives these: the entries, their size and the digest. */
+    uint8_t field[16];  /* This collects what is being read, unless that is a key or a value. */
+    uint32_t have;      /* bytes of the field or the string that are there */
     kv_at draft;
-    kv_at last;            /* the entry before the draft */
-    uint32_t string_bytes; /* of the draft: key and value */
+    kv_at last; /* the entry before the draft */
 };
 
 struct kv {

@@ -1,5 +1,6 @@
 #include "kernel/kv/store.h"
 
+#include "kernel/kv/watch.h"
 #include "kernel/kv_calls.h"
 
 /* What octo_kv_store_sweep frees at a time: entries, and about so many cells. */
@@ -273,14 +274,15 @@ uint32_t octo_kv_store_count(const struct octo_allocator *allocator, const struc
     return store->count - expired;
 }
 
-/* Whether a chain of `now` cells can become one of `then`, once what has expired made room. */
-static bool room_make(struct octo_allocator *allocator, struct kv_store *store, uint32_t now,
-                      uint32_t then)
+bool octo_kv_store_reserve(struct octo_allocator *allocator, struct kv_store *store, uint32_t cells)
 {
-    while (!octo_kv_pool_has(&store->pool, now, then)) {
-        if (!any_expired(store))
+    while (!octo_kv_pool_has(&store->pool, 0, cells)) {
+        if (any_expired(store))
+            entry_expire(allocator, store);
+        else if (octo_kv_pool_has(&store->pool, octo_kv_total(allocator, store->watches), cells))
+            octo_kv_watch_evict(allocator, store);
+        else
             return false;
-        entry_expire(allocator, store);
     }
     return true;
 }
@@ -303,10 +305,11 @@ bool octo_kv_store_write(struct octo_allocator *allocator, struct kv_store *stor
     const bool in_place = before != NULL && (!store->saving || before->node.fresh);
     const uint32_t now = in_place ? cells_of(before) : 0;
     if (!octo_kv_pool_has(&store->pool, now, then)) {
-        if (!room_make(allocator, store, now, then))
+        if (!octo_kv_store_reserve(allocator, store, then - now))
             return false;
         entry_path(allocator, store, &path, key);
     }
+    octo_kv_watch_end(allocator, store, key->hash);
     if (in_place) {
         entry_change(allocator, store, &path, key, keep, bytes, when);
         return true;
@@ -331,6 +334,7 @@ void octo_kv_store_remove(struct octo_allocator *allocator, struct kv_store *sto
     const kv_at at = entry_path(allocator, store, &path, key);
     octo_assert(at != 0);
     entry_leave(allocator, store, &path, key);
+    octo_kv_watch_end(allocator, store, key->hash);
 }
 
 /* ---- Undoing --------------------------------------------------------------------------------- */
@@ -554,6 +558,6 @@ void octo_kv_store_check(const struct octo_allocator *allocator, const struct kv
     octo_assert(count == store->count);
     octo_assert(alarms == octo_kv_total(allocator, store->alarms));
     octo_assert(due == store->due);
-    octo_assert(cells == store->pool.used);
+    octo_assert(cells + octo_kv_watches_check(allocator, store) == store->pool.used);
     octo_assert(digest == store->digest);
 }

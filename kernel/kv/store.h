@@ -18,11 +18,14 @@ struct kv_store {
     kv_at root;   /* of the entries; a node weighs what the entry takes in a snapshot */
     kv_at alarms; /* of those that expire; each weighs 1 */
     struct kv_pool pool;
-    uint32_t count;  /* entries, expired ones included */
-    uint64_t digest; /* sum of the entries' digests */
-    uint64_t now;    /* ms since 1970: what expires by then is absent */
-    uint64_t due;    /* when the next one expires, 0 if none does */
-    kv_at kept;      /* since octo_kv_store_save: what was changed, as it was */
+    uint32_t count;        /* entries, expired ones included */
+    uint64_t digest;       /* sum of the entries' digests */
+    uint64_t now;          /* ms since 1970: what expires by then is absent */
+    uint64_t due;          /* when the next one expires, 0 if none does */
+    kv_at kept;            /* since octo_kv_store_save: what was changed, as it was */
+    kv_at watches;         /* This is the tree of kernel/kv/watch.h. */
+    uint64_t revision;     /* This counts the watches that were ever created. */
+    uint32_t watch_digest; /* This is the sum of the digests of the watches. */
     bool saving;
 };
 
@@ -45,6 +48,11 @@ bool octo_kv_store_write(struct octo_allocator *allocator, struct kv_store *stor
 /* octo_kv_store_remove removes an existing entry. It never fails, and takes no room. */
 void octo_kv_store_remove(struct octo_allocator *allocator, struct kv_store *store,
                           const struct kv_key *key);
+
+/* octo_kv_store_reserve frees expired entries, and then evicts watches, until this many cells are
+ * free. It returns false if that is impossible. */
+bool octo_kv_store_reserve(struct octo_allocator *allocator, struct kv_store *store,
+                           uint32_t cells);
 
 /* octo_kv_store_sweep frees some of what has expired, the earliest first. */
 void octo_kv_store_sweep(struct octo_allocator *allocator, struct kv_store *store);

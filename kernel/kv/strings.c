@@ -25,6 +25,13 @@ enum kv_outcome octo_kv_strlen(struct kv_run *run)
     return octo_kv_answer_integer(run, at == 0 ? 0 : octo_kv_value_size(run->allocator, at));
 }
 
+enum kv_outcome octo_kv_type(struct kv_run *run)
+{
+    const struct kv_key key = octo_kv_run_key(run);
+    octo_kv_reply_type(run->out, octo_kv_run_find(run, &key) != 0);
+    return KV_DONE;
+}
+
 /* A key that is named twice counts twice. */
 enum kv_outcome octo_kv_exists(struct kv_run *run)
 {
@@ -96,15 +103,31 @@ static enum kv_outcome pairs_write(struct kv_run *run)
     return outcome;
 }
 
+static bool pairs_absent(struct kv_run *run, struct octo_kv_calls calls)
+{
+    while (calls.arguments > 0) {
+        const struct octo_kv_argument argument = octo_kv_argument_next(&calls);
+        const struct kv_key key = octo_kv_key(argument.bytes, argument.size);
+        run->keys++;
+        if (octo_kv_run_find(run, &key) != 0)
+            return false;
+        octo_kv_argument_next(&calls);
+    }
+    return true;
+}
+
 /* All pairs, or none if there is no room for all. */
 enum kv_outcome octo_kv_mset(struct kv_run *run)
 {
     struct octo_kv_calls pairs = run->calls;
+    const bool only_new = run->info->call == OCTO_KV_CALL_MSETNX;
     if (pairs.arguments % 2 != 0)
-        return octo_kv_refuse(run, "ERR wrong number of arguments for 'mset' command");
+        return octo_kv_refuse_name(run, "ERR wrong number of arguments for '%' command");
     enum kv_outcome outcome = pairs_check(run, pairs);
     if (outcome != KV_DONE)
         return outcome;
+    if (only_new && !pairs_absent(run, pairs))
+        return octo_kv_answer_integer(run, 0);
     const bool alone = !run->store->saving; /* else all calls are undone together */
     if (alone)
         octo_kv_store_save(run->store);
@@ -117,7 +140,9 @@ enum kv_outcome octo_kv_mset(struct kv_run *run)
     }
     if (alone)
         octo_kv_store_saved(run->allocator, run->store, outcome != KV_DONE);
-    return outcome == KV_DONE ? octo_kv_answer_ok(run) : outcome;
+    if (outcome != KV_DONE)
+        return outcome;
+    return only_new ? octo_kv_answer_integer(run, 1) : octo_kv_answer_ok(run);
 }
 
 /* ---- Deleting -------------------------------------------------------------------------------- */
@@ -145,14 +170,33 @@ enum kv_outcome octo_kv_getdel(struct kv_run *run)
     return outcome;
 }
 
+/* Deletes the key if it exists, and its value equals the next argument or differs from it. */
+static enum kv_outcome delete_if(struct kv_run *run, const struct kv_key *key, bool equal)
+{
+    const struct octo_kv_argument expected = octo_kv_argument_next(&run->calls);
+    const struct kv_bytes value = {expected.bytes, expected.size};
+    const kv_at at = octo_kv_run_find(run, key);
+    if (at == 0 || octo_kv_value_equals(run->allocator, at, value) != equal)
+        return octo_kv_answer_integer(run, 0);
+    octo_kv_store_remove(run->allocator, run->store, key);
+    return octo_kv_answer_integer(run, 1);
+}
+
 enum kv_outcome octo_kv_delifeq(struct kv_run *run)
 {
     const struct kv_key key = octo_kv_run_key(run);
-    const struct octo_kv_argument expected = octo_kv_argument_next(&run->calls);
-    const kv_at at = octo_kv_run_find(run, &key);
-    if (at == 0 ||
-        !octo_kv_value_equals(run->allocator, at, (struct kv_bytes){expected.bytes, expected.size}))
-        return octo_kv_answer_integer(run, 0);
-    octo_kv_store_remove(run->allocator, run->store, &key);
-    return octo_kv_answer_integer(run, 1);
+    return delete_if(run, &key, true);
+}
+
+enum kv_outcome octo_kv_delex(struct kv_run *run)
+{
+    if (run->calls.arguments == 1)
+        return octo_kv_del(run);
+    if (run->calls.arguments != 3)
+        return octo_kv_refuse_name(run, "ERR wrong number of arguments for '%' command");
+    const struct kv_key key = octo_kv_run_key(run);
+    const struct octo_kv_argument condition = octo_kv_argument_next(&run->calls);
+    if (!octo_kv_word_is(condition, "ifeq") && !octo_kv_word_is(condition, "ifne"))
+        return octo_kv_refuse(run, "ERR Invalid condition. Use IFEQ or IFNE");
+    return delete_if(run, &key, octo_kv_word_is(condition, "ifeq"));
 }

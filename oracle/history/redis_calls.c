@@ -93,7 +93,10 @@ static void keys_unjudged(struct octo_oracles *oracles, struct octo_kv_calls cal
 {
     for (const struct octo_kv_call_info *info = octo_kv_calls_next(&calls); info != NULL;
          info = octo_kv_calls_next(&calls)) {
-        if ((info->flags & OCTO_KV_READ) != 0 || info->first_key == 0)
+        if (info->call == OCTO_KV_CALL_FLUSHDB)
+            oracles->unjudged_count = ORACLE_UNJUDGED_MAX + 1;
+        if ((info->flags & OCTO_KV_READ) != 0 || info->first_key == 0 ||
+            info->call == OCTO_KV_CALL_WATCH)
             continue;
         while (calls.arguments > 0) {
             key_unjudged(oracles, octo_kv_argument_next(&calls));

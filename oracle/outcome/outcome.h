@@ -34,6 +34,9 @@ struct octo_outcome_command {
     /* This is the command of the state machine. Redis commands use kernel/kv_calls.h. */
     const uint8_t *bytes;
     uint32_t size;
+    /* A transaction that follows WATCH begins with the call that verifies the keys. Its revisions
+     * are 0, because clients do not see them. This is the number of that WATCH command plus 1. */
+    uint32_t watch;
 };
 
 /* octo_outcome_sent reports that a client has sent a command, and returns its number. */

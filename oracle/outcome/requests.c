@@ -109,6 +109,8 @@ uint32_t octo_outcome_sent(struct octo_oracles *oracles, uint64_t event,
         .least_index = oracles->committed_count,
     };
     made->sent.bytes = oracle_keep(oracles, command->bytes, command->size);
+    if (outcomes->redis && made->sent.bytes != NULL)
+        outcome_watch_sent(outcomes, &made->sent);
     if (command->connection != 0)
         connection_append(oracles, outcome_connection_at(oracles, command->connection), number);
     return number;
@@ -189,6 +191,8 @@ static uint32_t request_match(const struct octo_oracles *oracles, uint32_t first
 
     if (sent->connection != 0 && !outcome_is_transaction(sent->bytes))
         return pipeline_match(oracles, first, attempt);
+    if (sent->watch != 0)
+        return outcome_watch_matches(sent, attempt->bytes, attempt->size);
     if (sent->connection == 0 && attempt->session == 0)
         return 1; /* The server may put a prefix before a read. Its query is checked instead. */
     return sent->size == attempt->size && memcmp(sent->bytes, attempt->bytes, sent->size) == 0;

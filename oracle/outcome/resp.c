@@ -62,8 +62,9 @@ enum octo_reply_scan octo_reply_element(const uint8_t *bytes, uint32_t size, uin
         return OCTO_REPLY_COMPLETE;
     if (bytes[0] == ':')
         return well_formed(digits_read(text + sign, text_size - sign, INTEGER_DIGITS_MAX, &number));
-    if (protocol == 2 ? line_size == 5 && memcmp(bytes, "$-1", 3) == 0
-                      : line_size == 3 && bytes[0] == '_') {
+    if (protocol == 2
+            ? line_size == 5 && (bytes[0] == '$' || bytes[0] == '*') && memcmp(text, "-1", 2) == 0
+            : line_size == 3 && bytes[0] == '_') {
         element->type = '_';
         return OCTO_REPLY_COMPLETE;
     }

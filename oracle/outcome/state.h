@@ -42,8 +42,12 @@ struct outcome_query {
     octo_node_id node;
 };
 
+#define OUTCOME_WATCHED_MAX 4u
+
 struct oracle_outcomes {
     bool redis;
+    struct octo_kv_argument watched[OUTCOME_WATCHED_MAX]; /* Clients watch these keys. */
+    uint32_t watched_count;
     struct oracle_table commands, connections, queries;
     uint32_t connection_count, query_count;
     struct outcome_request *requests; /* This is a hash table with open addressing. */
@@ -98,6 +102,30 @@ struct outcome_executed {
 struct outcome_executed outcome_executed_begin(const struct octo_oracles *oracles, uint32_t first,
                                                const struct octo_buffer *result);
 bool outcome_executed_next(const struct octo_oracles *oracles, struct outcome_executed *executed);
+
+/* This follows the watched keys through the replay (watch.c). A moment is twice the index of an
+ * entry, plus 1 once its command has been applied. */
+struct outcome_watches {
+    struct outcome_watched {
+        uint64_t seen;    /* This is a hash of the key's value and expiry time. */
+        uint64_t changed; /* It certainly changed at this moment. */
+        uint64_t touched; /* At this moment, something may have ended its watch. */
+    } keys[OUTCOME_WATCHED_MAX];
+};
+
+/* outcome_watch_sent notes the keys of a command if it is WATCH. outcome_watch_matches compares a
+ * transaction that follows WATCH with the bytes of a request. */
+void outcome_watch_sent(struct oracle_outcomes *outcomes, const struct octo_outcome_command *sent);
+bool outcome_watch_matches(const struct octo_outcome_command *sent, const uint8_t *bytes,
+                           uint32_t size);
+
+/* outcome_watches_observe looks at the state. outcome_watches_executed judges a command that the
+ * entry at `index` has executed; `effects` is as in struct outcome_replayed. */
+void outcome_watches_observe(const struct octo_oracles *oracles, struct outcome_watches *watches,
+                             const struct octo_machine_context *context, uint64_t moment);
+void outcome_watches_executed(struct octo_oracles *oracles, struct outcome_watches *watches,
+                              const struct outcome_executed *executed, const octo_index *effects,
+                              octo_index index);
 
 /* This is what the replay has found. */
 struct outcome_replayed {

@@ -45,8 +45,12 @@ struct outcome_executed outcome_executed_begin(const struct octo_oracles *oracle
     struct outcome_executed executed = {.result = *result, .next = first, .left = 1};
     struct octo_kv_replies replies;
 
-    if (sent->connection == 0 || outcome_is_transaction(sent->bytes))
+    if (sent->connection == 0)
         return executed;
+    if (outcome_is_transaction(sent->bytes)) { /* An older version executes no newer command. */
+        executed.left = result->size != 1 || result->bytes[0] != OCTO_KV_MALFORMED;
+        return executed;
+    }
     /* The state machine stops at the first command whose reply does not fit. */
     const enum octo_err err = octo_kv_replies_read(result->bytes, result->size, &replies);
     executed.left = err == OCTO_ERR_OK ? replies.done : 0;
@@ -73,6 +77,13 @@ bool outcome_executed_next(const struct octo_oracles *oracles, struct outcome_ex
     executed->result.size = OCTO_KV_REPLIES_AT + size;
     executed->result.bytes[0] = OCTO_KV_OK;
     octo_put_u16(executed->result.bytes + 1, 1);
+    /* A client is told only that WATCH has succeeded. Such a request holds no other command. */
+    if (outcome_command_at(oracles, executed->number)->sent.bytes[OCTO_KV_CALLS_HEADER_BYTES] ==
+            OCTO_KV_CALL_WATCH &&
+        size > 0 && executed->at[0] == ':') {
+        memcpy(executed->at, "+OK\r\n", 5);
+        executed->result.size = OCTO_KV_REPLIES_AT + 5;
+    }
     executed->at += size;
     return true;
 }

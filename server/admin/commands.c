@@ -336,7 +336,7 @@ void server_admin_init(struct octo_server *server)
 {
     server->admin.snapshots =
         (struct admin_snapshots){.gateway = server->gateway,
-                                 .patience_ns = server->options.request_timeout_ms * OCTO_MS,
+                                 .patience_ns = server_admin_timeout_ns(server),
                                  .context = server,
                                  .take = on_snapshot_take,
                                  .done = on_snapshot_done};

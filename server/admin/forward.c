@@ -35,7 +35,7 @@ bool admin_forward(struct octo_server *server, struct admin_connection *connecti
         return false;
     connection->state = ADMIN_AWAITS_FORWARD;
     connection->peer = leader;
-    connection->deadline = server->now + server->options.request_timeout_ms * OCTO_MS +
+    connection->deadline = server->now + server_admin_timeout_ns(server) +
                            ELECTION_TIMEOUTS * server->kernel.config.election_timeout_ns;
     return true;
 }

@@ -15,10 +15,11 @@ void server_info_peers(struct octo_server *server)
     facts->node_count = 0;
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
         const octo_node_id id = octo_server_peer(server, slot);
-        if (id == 0 || id == server->options.node_id)
+        if (id == 0)
             continue;
         const char *client_address = server->membership.table.nodes[slot - 1].client_address;
-        struct octo_resp_node *node = &facts->nodes[facts->node_count++];
+        struct octo_resp_node *node =
+            id == facts->node ? &facts->self : &facts->nodes[facts->node_count++];
         *node = (struct octo_resp_node){.id = id};
         if (client_address != NULL && octo_address_parse(client_address, &address) == OCTO_ERR_OK) {
             memcpy(node->host, address.host, sizeof node->host);
@@ -27,14 +28,43 @@ void server_info_peers(struct octo_server *server)
     }
 }
 
+static void expiring_count(const struct octo_machine_context *context, const uint8_t *command,
+                           uint32_t size, struct octo_buffer *result)
+{
+    (void)command;
+    (void)size;
+    octo_put_u32(result->bytes, octo_kv_expiring(context));
+    result->size = 4;
+}
+
+static void machine_refresh(const struct octo_server *server, struct octo_resp_facts *facts)
+{
+    static const struct octo_machine counter = {.query = expiring_count};
+    uint8_t count[4] = {0};
+
+    facts->machine_version = 0;
+    if (server_kernel_runs(server) && octo_node_readable(server->kernel.node)) {
+        facts->machine_version = octo_node_machine_version(server->kernel.node);
+        if (server->machine == &octo_machine_kv)
+            octo_node_query(server->kernel.node, &counter, count, 0,
+                            &(struct octo_buffer){.bytes = count, .capacity = sizeof count});
+    }
+    facts->keys_expiring = octo_get_u32(count);
+}
+
 void server_info_refresh(struct octo_server *server)
 {
     struct octo_resp_facts *facts = &server->redis.protocol.facts;
     const struct octo_node_view *view = &server->kernel.view;
     struct octo_node_report report;
 
+    /* A request outlasts an election, so the node stays ready during one. */
+    if (octo_server_unready(server) == NULL)
+        server->redis.ready_until = server->now + server->options.request_timeout_ms * OCTO_MS;
     if (server->redis.count == 0)
         return;
+    facts->ready = !server->life.stopping && server->now < server->redis.ready_until;
+    machine_refresh(server, facts);
     server_kernel_report(server, &report);
     facts->now = server->now;
     facts->started = server->life.began;

@@ -17,7 +17,8 @@ struct server_redis {
     struct redis_client *free;
     struct redis_client *dirty; /* These may have something to write, or may have to close. */
     uint64_t buffer_bytes;
-    octo_time_ns sweep_at; /* The next search for connections that have timed out is due then. */
+    octo_time_ns sweep_at;    /* The next search for connections that have timed out is due then. */
+    octo_time_ns ready_until; /* Sentinel clients are sent to this node until then. */
 };
 
 bool server_redis_create(struct octo_server *server) OCTO_MUST_USE;

@@ -55,7 +55,8 @@ static struct octo_config kernel_sizes(const struct octo_shim_options *options)
         .snapshot_write_bytes = MIB,
         .snapshot_window_bytes = 4 * MIB,
         .sessions_max = options->sessions_max,
-        .result_bytes_max = command,
+        .result_bytes_max =
+            (uint32_t)octo_max_u64(command, options->reply_bytes_max + OCTO_COMMAND_EXTRA_BYTES),
         .machine_memory_bytes = memory,
         .machine_memory_first =
             octo_shim_machine(options) == &octo_machine_kv ? 0 : OCTO_MACHINE_MEMORY_FIRST,
@@ -77,6 +78,7 @@ struct octo_server_sizes octo_server_sizes(const struct octo_shim_options *optio
         .restart_pause_ns = OCTO_SECOND,
         .restart_pause_max_ns = 60 * OCTO_SECOND,
         .digest_interval_ns = DIGEST_TIMEOUTS * kernel.election_timeout_ns,
+        .admin_timeout_least_ns = 10 * OCTO_SECOND,
     };
 }
 

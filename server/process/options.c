@@ -121,6 +121,14 @@ static enum octo_err bounds_check(const struct octo_shim_options *options,
                         "session-timeout-ms: %u is less than request-timeout-ms, %u, so a session "
                         "could expire during a request",
                         options->session_timeout_ms, options->request_timeout_ms);
+    const uint64_t reply_most = octo_min_u64(16 * MIB, options->output_bytes_max / 2);
+    if (options->reply_bytes_max != 0 && (options->reply_bytes_max < options->request_bytes_max ||
+                                          options->reply_bytes_max > reply_most))
+        return complain(complaint,
+                        "reply-bytes-max: %u is not within %u .. %llu: at least request-bytes-max, "
+                        "and at most half of output-bytes-max",
+                        options->reply_bytes_max, options->request_bytes_max,
+                        (unsigned long long)reply_most);
     /* Or the answer to one GET closed the connection of who had not read the last one yet. */
     if (options->output_bytes_max < 2ull * options->request_bytes_max)
         return complain(

@@ -75,6 +75,14 @@ static void on_query(void *context, const uint8_t *command, uint32_t size,
     result->size = 0; /* This answers a node that runs another state machine. */
     if (size < prefix || server->machine->query == NULL)
         return;
+    /* A peer cannot receive a longer reply until it has the setting too. */
+    if (server->options.reply_bytes_max != 0) {
+        struct octo_limits limits;
+        octo_node_limits(server->kernel.node, &limits);
+        result->capacity = (uint32_t)octo_min_u64(
+            result->capacity,
+            octo_max_u64(limits.result_bytes_max, server->kernel.config.command_bytes_max));
+    }
     if (server->setup.kernel_query != NULL)
         server->setup.kernel_query(server->setup.kernel_context, server->kernel.node,
                                    command + prefix, size - prefix, result);

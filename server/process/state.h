@@ -97,6 +97,12 @@ static inline void server_write(const struct octo_server *server, octo_connectio
                                                      .write = {.bytes = bytes, .size = size}});
 }
 
+static inline octo_time_ns server_admin_timeout_ns(const struct octo_server *server)
+{
+    return octo_max_u64(server->options.request_timeout_ms * OCTO_MS,
+                        server->sizes.admin_timeout_least_ns);
+}
+
 static inline uint32_t server_connection_index(octo_connection connection)
 {
     return connection / OCTO_PORT_COUNT;

@@ -81,6 +81,7 @@ void octo_resp_release(struct octo_resp *client)
     resp_block_free(&memory, &client->parser.line);
     resp_block_free(&memory, &client->command);
     resp_block_free(&memory, &client->multi.here);
+    resp_block_free(&memory, &client->watch.pairs);
     resp_block_free(&memory, &client->rest);
     resp_block_free(&memory, &client->output);
     resp_block_free(&memory, &client->writing);

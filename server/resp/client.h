@@ -34,6 +34,7 @@ struct resp_batch {
     uint32_t calls;
     bool reads;  /* all of them only read */
     bool spares; /* none of them takes space */
+    bool early;  /* One of them needs a version that this node does not know to be in force. */
 };
 
 /* A transaction: MULTI until EXEC has been answered. */
@@ -44,6 +45,15 @@ struct resp_multi {
     struct resp_block here; /* commands that are answered here: how many calls stand before it u32,
                                size u32, and the command as in `command` */
     uint32_t here_count;
+    bool guarded; /* Its first call verifies the watched keys, and is not the client's. */
+};
+
+/* WATCH, until the next transaction ends. */
+struct resp_watch {
+    struct resp_block pairs; /* These are the encoded arguments: a key, its revision, and so on. */
+    uint32_t keys;
+    bool pending; /* The request in flight is a WATCH. */
+    bool failed;  /* A WATCH has failed, so the next transaction must not be executed. */
 };
 
 struct octo_resp {
@@ -75,7 +85,10 @@ struct octo_resp {
     struct resp_batch sent;     /* the part of them that is on its way */
     uint32_t flight;            /* enum resp_flight */
     bool cut;                   /* they go in runs of one kind: the disk is full */
+    bool alone;                 /* No further call may join those that are gathered. */
     struct resp_multi multi;
+    struct resp_watch watch;
+    uint32_t subscriptions; /* This is a set of channels and patterns (sentinel.c). */
     struct resp_remote remote;
     struct resp_block rest;
     size_t rest_used;
@@ -108,5 +121,8 @@ bool resp_flow_command(struct octo_resp *client) OCTO_MUST_USE;
 
 /* resp_fate_text returns the error that reports an outcome. */
 const char *resp_fate_text(enum octo_resp_fate fate);
+
+/* resp_flow_add counts the call that ends `command` as gathered. */
+void resp_flow_add(struct octo_resp *client, const struct octo_kv_call_info *info);
 
 #endif

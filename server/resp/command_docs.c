@@ -50,6 +50,32 @@ static arguments PEXPIRE = {
     {.name = "condition", .type = "oneof", .optional = true, .parts = EXPIRE_WHEN},
     {0}};
 
+static arguments EXPIREAT = {
+    {.name = "key", .type = "key"},
+    {.name = "unix-time", .type = "unix-time"},
+    {.name = "condition", .type = "oneof", .optional = true, .parts = EXPIRE_WHEN},
+    {0}};
+
+static arguments GETEX_UNTIL = {
+    {.name = "seconds", .type = "integer", .token = "EX"},
+    {.name = "milliseconds", .type = "integer", .token = "PX"},
+    {.name = "unix-time-seconds", .type = "unix-time", .token = "EXAT"},
+    {.name = "unix-time-milliseconds", .type = "unix-time", .token = "PXAT"},
+    {.name = "persist", .type = "pure-token", .token = "PERSIST"},
+    {0}};
+static arguments GETEX = {
+    {.name = "key", .type = "key"},
+    {.name = "expiration", .type = "oneof", .optional = true, .parts = GETEX_UNTIL},
+    {0}};
+
+static arguments DELEX_WHEN = {{.name = "ifeq-value", .type = "string", .token = "IFEQ"},
+                               {.name = "ifne-value", .type = "string", .token = "IFNE"},
+                               {0}};
+static arguments DELEX = {
+    {.name = "key", .type = "key"},
+    {.name = "condition", .type = "oneof", .optional = true, .parts = DELEX_WHEN},
+    {0}};
+
 static arguments SET_WHEN = {{.name = "nx", .type = "pure-token", .token = "NX"},
                              {.name = "xx", .type = "pure-token", .token = "XX"},
                              {.name = "comparison-value", .type = "string", .token = "IFEQ"},
@@ -157,8 +183,24 @@ static const struct resp_docs DOCS[] = {
     {"setnx", "1.0.0", "string", "Set the value of a key that does not exist", KEY_VALUE},
     {"strlen", "2.2.0", "string", "Get the length of a value", KEY},
     {"ttl", "1.0.0", "generic", "Get a key's time to live in seconds", KEY},
-    {"unwatch", "2.2.0", "transactions", "Accepted: nothing is watched", NULL},
-    {"watch", "2.2.0", "transactions", "Not supported", KEYS},
+    {"unwatch", "2.2.0", "transactions", "Forget all watched keys", NULL},
+    {"watch", "2.2.0", "transactions", "Abort the next transaction if a key changes", KEYS},
+    {"delex", "8.4.0", "string", "Delete a key, depending on its value", DELEX},
+    {"expireat", "1.2.0", "generic", "Set a key's expiry time in seconds", EXPIREAT},
+    {"expiretime", "7.0.0", "generic", "Get a key's expiry time in seconds", KEY},
+    {"flushdb", "1.0.0", "server", "Delete all keys", NULL},
+    {"getex", "6.2.0", "string", "Get the value of a key and change its expiry", GETEX},
+    {"msetnx", "1.0.1", "string", "Set several keys if none of them exists", PAIRS},
+    {"pexpireat", "2.6.0", "generic", "Set a key's expiry time in milliseconds", EXPIREAT},
+    {"pexpiretime", "7.0.0", "generic", "Get a key's expiry time in milliseconds", KEY},
+    {"psubscribe", "2.0.0", "pubsub", "Accepted for Sentinel's channels only", NULL},
+    {"punsubscribe", "2.0.0", "pubsub", "End subscriptions to patterns", NULL},
+    {"role", "2.8.12", "server", "Tell whether the node can serve clients", NULL},
+    {"sentinel", "2.8.4", "sentinel", "Discover a node that can serve clients", NULL},
+    {"subscribe", "2.0.0", "pubsub", "Accepted for Sentinel's channels only", NULL},
+    {"type", "1.0.0", "generic", "Get the type of a key: string or none", KEY},
+    {"unlink", "4.0.0", "generic", "Delete keys", KEYS},
+    {"unsubscribe", "2.0.0", "pubsub", "End subscriptions to channels", NULL},
 };
 
 const struct resp_docs *resp_docs_of(const char *name)

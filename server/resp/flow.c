@@ -20,12 +20,28 @@ static size_t call_end(const struct octo_resp *client, size_t from)
     return at;
 }
 
-static void batch_add(struct resp_batch *batch, const struct octo_kv_call_info *info, size_t end)
+static bool is_early(const struct octo_resp *client, const struct octo_kv_call_info *info)
+{
+    return octo_kv_call_version(info->call) >
+           octo_max_u64(client->server->facts.machine_version, 1);
+}
+
+/* Only the cluster can tell whether an early call is allowed: this node may be behind, and a new
+ * cluster answers reads before it has a version. Such a call therefore goes through the log, where
+ * every release refuses it in the same way until the version has risen. */
+static void batch_add(const struct octo_resp *client, struct resp_batch *batch,
+                      const struct octo_kv_call_info *info, size_t end)
 {
     batch->to = end;
     batch->calls++;
-    batch->reads = batch->reads && (info->flags & OCTO_KV_READ) != 0;
+    batch->early = batch->early || is_early(client, info);
+    batch->reads = batch->reads && (info->flags & OCTO_KV_READ) != 0 && !batch->early;
     batch->spares = batch->spares && info->flags != 0;
+}
+
+void resp_flow_add(struct octo_resp *client, const struct octo_kv_call_info *info)
+{
+    batch_add(client, &client->gathered, info, client->command.size);
 }
 
 static struct resp_batch batch_none(size_t at)
@@ -43,7 +59,7 @@ static struct resp_batch batch_next(const struct octo_resp *client)
         const struct octo_kv_call_info *info = octo_kv_call_of(client->command.bytes[next.to]);
         if (client->cut && next.calls > 0 && next.spares != (info->flags != 0))
             break;
-        batch_add(&next, info, call_end(client, next.to));
+        batch_add(client, &next, info, call_end(client, next.to));
     }
     return next;
 }
@@ -94,7 +110,19 @@ static bool call_gather(struct octo_resp *client, const struct octo_kv_call_info
 {
     struct resp_batch *gathered = &client->gathered;
     const bool queueing = client->multi.queueing;
+    const bool watches = info->call == OCTO_KV_CALL_WATCH;
 
+    if (watches && queueing) {
+        resp_put_error(client, "ERR WATCH inside MULTI is not allowed");
+        return true;
+    }
+    /* The reply of WATCH is not passed on, and a refused call takes its whole request with it. */
+    if (!queueing && (watches || is_early(client, info))) {
+        if (is_behind(client))
+            return false;
+        client->alone = true;
+        client->watch.pending = watches;
+    }
     if (gathered->calls == (queueing ? OCTO_KV_CALLS_MAX : client->limits.calls_max)) {
         if (queueing) {
             resp_put_error(client, "TOOLARGE too many commands in one transaction");
@@ -106,7 +134,7 @@ static bool call_gather(struct octo_resp *client, const struct octo_kv_call_info
     client->last = info->name;
     header[0] = info->call;
     octo_put_u32(header + 1, client->parser.arguments);
-    batch_add(gathered, info, client->command.size);
+    resp_flow_add(client, info);
     if (queueing)
         resp_put_status(client, "QUEUED");
     return true;
@@ -124,6 +152,8 @@ static void call_refuse(struct octo_resp *client, const struct octo_kv_call_info
                         client->multi.queueing ? "the transaction" : "the command",
                         client->limits.command_bytes_max);
     resp_multi_refused(client);
+    if (info->call == OCTO_KV_CALL_WATCH && client->known && client->parser.too_large)
+        client->watch.failed = true;
 }
 
 bool resp_flow_command(struct octo_resp *client)
@@ -204,6 +234,7 @@ void resp_flow_read(struct octo_resp *client, struct resp_piece *piece)
             /* A transaction goes alone, and so does what is muted. */
             more = more && client->mute != RESP_MUTE_THIS && !client->multi.executing;
             more = more && client->remote.kind == RESP_REMOTE_NONE;
+            more = more && !client->alone;
             break;
         case RESP_PARSE_ERROR:
             more = false;
@@ -271,9 +302,14 @@ static uint32_t pass_on(struct octo_resp *client, const uint8_t *result, uint32_
 
     if (octo_kv_replies_read(result, size, &replies) != OCTO_ERR_OK)
         return no_sense(client);
+    if (replies.status == OCTO_KV_MALFORMED && client->sent.early)
+        return refuse(client, "ERR not executed: the cluster takes this command once every member "
+                              "has been upgraded and the upgrade is in force");
     if (replies.status != OCTO_KV_OK)
         return refuse(client, "ERR the cluster does not execute this command");
     struct resp_piece piece = {replies.bytes, replies.size};
+    if (client->watch.pending && replies.done == 1 && resp_watch_answered(client, piece))
+        return 1;
     const bool all = client->multi.executing;
     const bool counted = all ? replies.done == 0 || replies.done == client->sent.calls
                              : replies.done > 0 && replies.done <= client->sent.calls;
@@ -318,11 +354,15 @@ void resp_flow_clear(struct octo_resp *client)
     }
     client->gathered = batch_none(HEADER);
     client->cut = false;
+    client->alone = false;
 }
 
 /* All that was gathered has been answered: on with what came meanwhile. */
 static void go_on(struct octo_resp *client)
 {
+    if (client->watch.pending) /* It has ended without a revision. */
+        client->watch.failed = true;
+    client->watch.pending = false;
     resp_flow_clear(client);
     resp_multi_over(client);
     if (client->mute == RESP_MUTE_THIS)

@@ -33,10 +33,17 @@ bool resp_word_is(struct octo_kv_argument word, const char *text)
 
 static void ping(struct octo_resp *client, struct resp_words *words)
 {
+    const bool subscribed = client->subscriptions != 0 && client->protocol == 2;
+
     if (words->left > 1) {
         resp_put_error(client, "ERR wrong number of arguments for 'ping' command");
-    } else if (words->left == 1) {
-        const struct octo_kv_argument word = resp_words_next(words);
+    } else if (words->left == 1 || subscribed) {
+        const struct octo_kv_argument word =
+            words->left == 1 ? resp_words_next(words) : (struct octo_kv_argument){words->at, 0};
+        if (subscribed) {
+            resp_put_array(client, 2);
+            resp_put_text(client, "pong");
+        }
         resp_put_bulk(client, word.bytes, word.size);
     } else {
         resp_put_status(client, "PONG");
@@ -83,28 +90,14 @@ static void readwrite(struct octo_resp *client, struct resp_words *words)
     resp_put_ok(client);
 }
 
-static void watch(struct octo_resp *client, struct resp_words *words)
-{
-    (void)words;
-    resp_put_error(client, client->multi.queueing
-                               ? "ERR WATCH inside MULTI is not allowed"
-                               : "ERR WATCH is not supported: use SET with IFEQ, or DELIFEQ");
-}
-
-static void unwatch(struct octo_resp *client, struct resp_words *words)
-{
-    (void)words;
-    resp_put_ok(client); /* nothing is watched */
-}
-
 /* ---- The table ------------------------------------------------------------------------------- */
 
 static const struct resp_here TABLE[] = {
     {"auth", -2, RESP_HERE_STRANGER, resp_auth},
     {"await", -4, RESP_HERE_AT_ONCE, resp_await},
-    {"client", -2, 0, resp_client},
-    {"command", -1, 0, resp_command},
-    {"config", -2, 0, resp_config},
+    {"client", -2, RESP_HERE_SUBCOMMANDS, resp_client},
+    {"command", -1, RESP_HERE_SUBCOMMANDS, resp_command},
+    {"config", -2, RESP_HERE_SUBCOMMANDS, resp_config},
     {"discard", 1, RESP_HERE_AT_ONCE | RESP_HERE_KV, resp_discard},
     {"echo", 2, 0, echo},
     {"exec", 1, RESP_HERE_AT_ONCE | RESP_HERE_KV, resp_exec},
@@ -114,15 +107,20 @@ static const struct resp_here TABLE[] = {
     {"once", -4, RESP_HERE_AT_ONCE, resp_once},
     {"ping", -1, 0, ping},
     {"propose", -2, 0, resp_propose},
+    {"psubscribe", -2, RESP_HERE_AT_ONCE, resp_psubscribe},
+    {"punsubscribe", -1, RESP_HERE_AT_ONCE, resp_punsubscribe},
     {"query", 2, 0, resp_query},
     {"quit", -1, RESP_HERE_STRANGER | RESP_HERE_AT_ONCE, quit},
     {"readonly", 1, 0, readonly},
     {"readwrite", 1, 0, readwrite},
     {"reset", 1, RESP_HERE_STRANGER | RESP_HERE_AT_ONCE, resp_reset},
+    {"role", 1, 0, resp_role},
     {"select", 2, 0, select_database},
+    {"sentinel", -2, RESP_HERE_SUBCOMMANDS, resp_sentinel},
     {"session", -1, RESP_HERE_AT_ONCE, resp_session},
-    {"unwatch", 1, RESP_HERE_KV, unwatch},
-    {"watch", -2, RESP_HERE_AT_ONCE | RESP_HERE_KV, watch},
+    {"subscribe", -2, RESP_HERE_AT_ONCE, resp_subscribe},
+    {"unsubscribe", -1, RESP_HERE_AT_ONCE, resp_unsubscribe},
+    {"unwatch", 1, RESP_HERE_KV, resp_unwatch},
 };
 
 const struct resp_here *resp_here_at(uint32_t position)
@@ -140,12 +138,31 @@ static bool arity_ok(const struct resp_here *here, uint32_t words)
     return here->arity >= 0 ? words == (uint32_t)here->arity : words >= (uint32_t)-here->arity;
 }
 
+static bool is_script(struct octo_kv_argument name)
+{
+    static const char *const names[] = {"eval",  "evalsha",  "eval_ro",  "evalsha_ro",
+                                        "fcall", "fcall_ro", "function", "script"};
+
+    for (uint32_t i = 0; i < LENGTH(names); i++) {
+        if (resp_word_is(name, names[i]))
+            return true;
+    }
+    return false;
+}
+
 static void unknown(struct octo_resp *client, struct resp_words words)
 {
     const struct resp_parser *parser = &client->parser;
     char list[RESP_NAME_MAX + 8] = "";
     size_t size = 0;
 
+    if (is_script((struct octo_kv_argument){parser->name, parser->name_size})) {
+        resp_put_errorf(client,
+                        "ERR unknown command '%.*s': Octo runs no scripts. See the recipes for "
+                        "locks, leader election and counters in its manual, clients.md",
+                        (int)parser->name_size, (const char *)parser->name);
+        return;
+    }
     while (words.left > 0 && size < RESP_NAME_MAX) {
         const struct octo_kv_argument word = resp_words_next(&words);
         size_t run = octo_min_u64(word.size, RESP_NAME_MAX - size);
@@ -183,6 +200,9 @@ static bool refuse(struct octo_resp *client, const struct resp_here *here, struc
 
     if (here == NULL || !resp_here_offered(client, here))
         unknown(client, words);
+    else if (here->run == resp_exec && parser->arguments > 0)
+        resp_multi_abort(client, "EXECABORT Transaction discarded because of: wrong number of "
+                                 "arguments for 'exec' command");
     else if (!arity_ok(here, parser->arguments + 1))
         resp_put_errorf(client, "ERR wrong number of arguments for '%s' command", here->name);
     else if (!client->known && (here->flags & RESP_HERE_STRANGER) == 0)
@@ -211,12 +231,22 @@ void resp_here(struct octo_resp *client)
     while (position < LENGTH(TABLE) && !resp_word_is(name, TABLE[position].name))
         position++;
     const struct resp_here *here = resp_here_at(position);
+    const uint32_t unqueued = RESP_HERE_AT_ONCE | (words.left > 0 ? RESP_HERE_SUBCOMMANDS : 0);
     if (refuse(client, here, words))
         resp_multi_refused(client);
-    else if (client->multi.queueing && (here->flags & RESP_HERE_AT_ONCE) == 0)
+    else if (client->multi.queueing && (here->flags & unqueued) == 0)
         resp_multi_queue(client, position);
     else
         run(client, here, &words);
+}
+
+static uint32_t position_of(const char *command)
+{
+    uint32_t position = 0;
+
+    while (position + 1 < LENGTH(TABLE) && strcmp(TABLE[position].name, command) != 0)
+        position++;
+    return position;
 }
 
 void resp_here_sub(struct octo_resp *client, const char *command, const struct resp_here *table,
@@ -229,13 +259,18 @@ void resp_here_sub(struct octo_resp *client, const char *command, const struct r
     for (uint32_t i = 0; i < count; i++) {
         if (!resp_word_is(name, table[i].name + prefix))
             continue;
-        if (arity_ok(&table[i], given))
-            run(client, &table[i], words);
-        else
+        if (!arity_ok(&table[i], given)) {
             resp_put_errorf(client, "ERR wrong number of arguments for '%s' command",
                             table[i].name);
+            resp_multi_refused(client);
+        } else if (client->multi.queueing) {
+            resp_multi_queue(client, position_of(command));
+        } else {
+            run(client, &table[i], words);
+        }
         return;
     }
+    resp_multi_refused(client);
     char upper[16] = "";
     for (size_t i = 0; i < prefix - 1 && i < sizeof upper - 1; i++)
         upper[i] = (char)(command[i] - 'a' + 'A');

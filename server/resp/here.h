@@ -29,9 +29,10 @@ struct resp_here {
     void (*run)(struct octo_resp *client, struct resp_words *words);
 };
 
-#define RESP_HERE_STRANGER 1u   /* also before the password */
-#define RESP_HERE_AT_ONCE  2u   /* also between MULTI and EXEC */
-#define RESP_HERE_KV       128u /* only with the state machine `kv` */
+#define RESP_HERE_STRANGER    1u   /* also before the password */
+#define RESP_HERE_AT_ONCE     2u   /* also between MULTI and EXEC */
+#define RESP_HERE_SUBCOMMANDS 8u   /* If it has arguments, it only calls resp_here_sub. */
+#define RESP_HERE_KV          128u /* only with the state machine `kv` */
 
 /* resp_here_offered returns false for a command that the server's state machine cannot execute. */
 bool resp_here_offered(const struct octo_resp *client, const struct resp_here *here);
@@ -43,7 +44,8 @@ void resp_here(struct octo_resp *client);
  * last. */
 const struct resp_here *resp_here_at(uint32_t position);
 
-/* resp_here_sub runs the subcommand that words begins with, of `count` in table. */
+/* resp_here_sub runs the subcommand that words begins with, of `count` in table. In a
+ * transaction it checks the subcommand, and queues it. */
 void resp_here_sub(struct octo_resp *client, const char *command, const struct resp_here *table,
                    uint32_t count, struct resp_words *words);
 
@@ -56,8 +58,24 @@ bool resp_multi_replies(struct octo_resp *client, struct resp_piece *piece,
                         uint32_t done) OCTO_MUST_USE;
 void resp_multi_over(struct octo_resp *client);
 
+/* resp_multi_abort ends a transaction without effect. It replies the error, or else a null. */
+void resp_multi_abort(struct octo_resp *client, const char *error);
+
+/* resp_watch_answered takes the reply to a pending WATCH, and returns false if that is no revision.
+ * resp_watch_guard begins a transaction with the call that verifies the watched keys. */
+bool resp_watch_answered(struct octo_resp *client, struct resp_piece reply) OCTO_MUST_USE;
+void resp_watch_guard(struct octo_resp *client);
+void resp_watch_clear(struct octo_resp *client);
+
+/* resp_sentinel_referred returns true, once for each referral, if SENTINEL has just sent a client
+ * from the same host to this node. */
+bool resp_sentinel_referred(struct octo_resp *client);
+
 /* resp_multi_refused says that a command was refused: if it should have been queued, EXEC fails. */
 void resp_multi_refused(struct octo_resp *client);
+
+/* resp_multi_forbids refuses a command and returns true if a transaction is being queued. */
+bool resp_multi_forbids(struct octo_resp *client, const char *name) OCTO_MUST_USE;
 
 /* resp_multi_queue keeps a command that is answered here for EXEC: number `here` of the table. */
 void resp_multi_queue(struct octo_resp *client, uint32_t here);
@@ -65,6 +83,13 @@ void resp_multi_queue(struct octo_resp *client, uint32_t here);
 void resp_multi(struct octo_resp *client, struct resp_words *words);
 void resp_exec(struct octo_resp *client, struct resp_words *words);
 void resp_discard(struct octo_resp *client, struct resp_words *words);
+void resp_unwatch(struct octo_resp *client, struct resp_words *words);
+void resp_sentinel(struct octo_resp *client, struct resp_words *words);
+void resp_role(struct octo_resp *client, struct resp_words *words);
+void resp_subscribe(struct octo_resp *client, struct resp_words *words);
+void resp_psubscribe(struct octo_resp *client, struct resp_words *words);
+void resp_unsubscribe(struct octo_resp *client, struct resp_words *words);
+void resp_punsubscribe(struct octo_resp *client, struct resp_words *words);
 void resp_auth(struct octo_resp *client, struct resp_words *words);
 void resp_hello(struct octo_resp *client, struct resp_words *words);
 void resp_reset(struct octo_resp *client, struct resp_words *words);

@@ -8,8 +8,11 @@
 /* All sections with fifteen nodes of the longest names. */
 #define PAGE_BYTES 16384u
 
+#define HANDSHAKE_COMMANDS 8u
+
 struct page {
     const struct octo_resp_server *server;
+    bool master; /* The node reports itself as a master, even if it does not lead. */
     size_t size;
     char text[PAGE_BYTES];
 };
@@ -134,7 +137,7 @@ static void replication_section(struct page *page)
 {
     const struct octo_resp_facts *facts = &page->server->facts;
 
-    if (facts->leader == facts->node && facts->leader != 0)
+    if (page->master || (facts->leader == facts->node && facts->leader != 0))
         leader(page, facts);
     else
         follower(page, facts);
@@ -161,8 +164,9 @@ static void octo_section(struct page *page)
 static void keyspace_section(struct page *page)
 {
     if (page->server->facts.keys > 0)
-        line(page, "db0:keys=%llu,expires=0,avg_ttl=0",
-             (unsigned long long)page->server->facts.keys);
+        line(page, "db0:keys=%llu,expires=%llu,avg_ttl=0",
+             (unsigned long long)page->server->facts.keys,
+             (unsigned long long)page->server->facts.keys_expiring);
 }
 
 /* ---- The command ----------------------------------------------------------------------------- */
@@ -195,6 +199,10 @@ void resp_info(struct octo_resp *client, struct resp_words *words)
     struct page page;
 
     page.server = client->server;
+    /* ioredis verifies a discovered master with a plain INFO after its handshake. Other programs
+     * find the leader by its role, so only that one reply may differ. */
+    page.master = words->left == 0 && client->commands <= HANDSHAKE_COMMANDS &&
+                  page.server->facts.ready && resp_sentinel_referred(client);
     page.size = 0;
     for (size_t i = 0; i < sizeof SECTIONS / sizeof *SECTIONS; i++) {
         if (!is_wanted(SECTIONS[i].name, *words))

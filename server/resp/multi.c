@@ -14,6 +14,7 @@ void resp_multi(struct octo_resp *client, struct resp_words *words)
     }
     resp_put_ok(client);
     client->multi.queueing = true;
+    resp_watch_guard(client);
 }
 
 void resp_multi_over(struct octo_resp *client)
@@ -21,10 +22,23 @@ void resp_multi_over(struct octo_resp *client)
     struct resp_multi *multi = &client->multi;
 
     resp_block_empty(&client->server->memory, &multi->here);
+    if (multi->queueing || multi->executing)
+        resp_watch_clear(client);
     multi->here_count = 0;
+    multi->guarded = false;
     multi->queueing = false;
     multi->broken = false;
     multi->executing = false;
+}
+
+void resp_multi_abort(struct octo_resp *client, const char *error)
+{
+    resp_multi_over(client);
+    resp_flow_clear(client);
+    if (error != NULL)
+        resp_put_error(client, error);
+    else
+        resp_put_null_array(client);
 }
 
 void resp_discard(struct octo_resp *client, struct resp_words *words)
@@ -48,9 +62,12 @@ void resp_exec(struct octo_resp *client, struct resp_words *words)
     if (!multi->queueing) {
         resp_put_error(client, "ERR EXEC without MULTI");
     } else if (multi->broken) {
-        resp_multi_over(client);
-        resp_flow_clear(client);
-        resp_put_error(client, "EXECABORT Transaction discarded because of previous errors.");
+        resp_multi_abort(client, "EXECABORT Transaction discarded because of previous errors.");
+    } else if (client->watch.failed) {
+        /* A client that also watches keys expects a null, and tries again. */
+        resp_multi_abort(client, multi->guarded && client->remote.session == 0
+                                     ? NULL
+                                     : "EXECABORT Transaction discarded because WATCH failed.");
     } else if (client->gathered.calls > 0) {
         multi->queueing = false;
         multi->executing = true;
@@ -65,6 +82,15 @@ void resp_exec(struct octo_resp *client, struct resp_words *words)
 void resp_multi_refused(struct octo_resp *client)
 {
     client->multi.broken = client->multi.broken || client->multi.queueing;
+}
+
+bool resp_multi_forbids(struct octo_resp *client, const char *name)
+{
+    if (!client->multi.queueing)
+        return false;
+    resp_put_errorf(client, "ERR %s inside MULTI is not allowed", name);
+    resp_multi_refused(client);
+    return true;
 }
 
 void resp_multi_queue(struct octo_resp *client, uint32_t here)
@@ -93,14 +119,31 @@ void resp_multi_queue(struct octo_resp *client, uint32_t here)
     resp_put_status(client, "QUEUED");
 }
 
+static bool piece_skip(struct resp_piece *piece, const char *reply)
+{
+    const size_t size = strlen(reply);
+
+    if (piece->left < size || memcmp(piece->at, reply, size) != 0)
+        return false;
+    piece->at += size;
+    piece->left -= size;
+    return true;
+}
+
 bool resp_multi_replies(struct octo_resp *client, struct resp_piece *piece, uint32_t done)
 {
     struct resp_piece kept = resp_block_piece(&client->multi.here, 0);
-    uint32_t passed = 0;
+    uint32_t passed = client->multi.guarded;
 
+    if (done == 0 && passed > 0 && piece_skip(piece, "_\r\n")) {
+        resp_put_null_array(client);
+        return true;
+    }
     if (done == 0 && client->gathered.calls > 0)
         return resp_put_replies(client, piece, 1); /* an error for all of them */
-    resp_put_array(client, (uint64_t)done + client->multi.here_count);
+    if (passed > 0 && !piece_skip(piece, "+OK\r\n"))
+        return false;
+    resp_put_array(client, (uint64_t)done - passed + client->multi.here_count);
     while (kept.left > 0) {
         const uint32_t before = octo_get_u32(kept.at);
         const uint32_t size = octo_get_u32(kept.at + 4);

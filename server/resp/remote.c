@@ -62,15 +62,6 @@ static bool tag_parse(struct octo_kv_argument word, uint64_t *tag)
 
 /* ---- Commands -------------------------------------------------------------------------------- */
 
-static bool refused_in_transaction(struct octo_resp *client, const char *name)
-{
-    if (!client->multi.queueing)
-        return false;
-    resp_put_errorf(client, "ERR %s inside MULTI is not allowed", name);
-    resp_multi_refused(client);
-    return true;
-}
-
 /* The command takes the place of one call, so that the connection waits for its reply. */
 static void command_gather(struct octo_resp *client)
 {
@@ -108,7 +99,7 @@ static void inner_run(struct octo_resp *client, struct octo_kv_argument name,
 
 void resp_session(struct octo_resp *client, struct resp_words *words)
 {
-    if (refused_in_transaction(client, "SESSION"))
+    if (resp_multi_forbids(client, "SESSION"))
         return;
     if (words->left == 0) {
         client->remote.kind = RESP_REMOTE_OPEN;
@@ -137,7 +128,7 @@ void resp_once(struct octo_resp *client, struct resp_words *words)
     const bool executes = !own && resp_word_is(name, "exec");
     int64_t sequence = 0;
 
-    if (!executes && refused_in_transaction(client, "ONCE, except for ONCE ... EXEC,"))
+    if (!executes && resp_multi_forbids(client, "ONCE, except for ONCE ... EXEC,"))
         return;
     if (!resp_integer(number.bytes, number.size, &sequence) || sequence < 1) {
         resp_put_error(client, "ERR the sequence number is not a positive integer");
@@ -145,6 +136,8 @@ void resp_once(struct octo_resp *client, struct resp_words *words)
         resp_put_error(client, "ERR ONCE takes PROPOSE");
     } else if (!own && !executes && call_named(client, name) == NULL) {
         resp_put_error(client, "ERR ONCE takes a command that concerns keys, or EXEC");
+    } else if (resp_word_is(name, "watch")) {
+        resp_put_error(client, "ERR ONCE does not take WATCH, which is safe to repeat");
     } else if (session == 0) {
         resp_put_error(client, SESSION_GONE);
     } else {
@@ -168,7 +161,7 @@ void resp_await(struct octo_resp *client, struct resp_words *words)
     struct resp_remote prefix = {.awaits = true};
     int64_t wait_ms = 0;
 
-    if (refused_in_transaction(client, "AWAIT"))
+    if (resp_multi_forbids(client, "AWAIT"))
         return;
     if (!tag_parse(tag, &prefix.tag)) {
         resp_put_error(client, "ERR the tag is neither 0 nor one that AWAIT has returned");

@@ -91,6 +91,14 @@ void resp_put_null(struct octo_resp *client)
     resp_put(client, null, strlen(null));
 }
 
+void resp_put_null_array(struct octo_resp *client)
+{
+    if (client->protocol == 3)
+        resp_put_null(client);
+    else
+        put_number(client, '*', -1);
+}
+
 void resp_put_bulk(struct octo_resp *client, const void *bytes, size_t size)
 {
     put_number(client, '$', (int64_t)size);
@@ -123,6 +131,11 @@ void resp_put_array(struct octo_resp *client, uint64_t count)
 void resp_put_set(struct octo_resp *client, uint64_t count)
 {
     put_number(client, client->protocol == 3 ? '~' : '*', (int64_t)count);
+}
+
+void resp_put_push(struct octo_resp *client, uint64_t count)
+{
+    put_number(client, client->protocol == 3 ? '>' : '*', (int64_t)count);
 }
 
 void resp_put_map(struct octo_resp *client, uint64_t pairs)

@@ -12,6 +12,7 @@ void resp_put_ok(struct octo_resp *client);
 void resp_put_status(struct octo_resp *client, const char *text);
 void resp_put_integer(struct octo_resp *client, int64_t value);
 void resp_put_null(struct octo_resp *client);
+void resp_put_null_array(struct octo_resp *client);
 void resp_put_bulk(struct octo_resp *client, const void *bytes, size_t size);
 void resp_put_text(struct octo_resp *client, const char *text); /* a bulk string */
 
@@ -21,6 +22,7 @@ void resp_put_page(struct octo_resp *client, const char *text, size_t size);
 /* What follows belongs to it: `count` elements, or pairs of key and value. */
 void resp_put_array(struct octo_resp *client, uint64_t count);
 void resp_put_set(struct octo_resp *client, uint64_t count);
+void resp_put_push(struct octo_resp *client, uint64_t count);
 void resp_put_map(struct octo_resp *client, uint64_t pairs);
 
 /* resp_put_error writes an error; text begins with its code ("ERR ..."). Line ends become blanks.

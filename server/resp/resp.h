@@ -77,10 +77,17 @@ struct octo_resp_facts {
     uint32_t clients_max;       /* connections that the host accepts */
     uint64_t connections_total; /* accepted since the start */
     uint64_t connections_refused;
+
+    uint64_t keys_expiring;   /* This many keys have an expiry time. */
+    uint32_t machine_version; /* This version is in force. It is 0 if the node cannot tell. */
+    bool ready;               /* The node can serve clients, so it names itself as their master. */
+    struct octo_resp_node self; /* The port is 0 if no address is configured for clients. */
 };
 
 #define OCTO_RESP_SALT_BYTES 16u
 #define OCTO_RESP_HASH_BYTES 32u
+
+#define OCTO_RESP_REFERRALS 256u
 
 struct octo_resp;
 
@@ -106,6 +113,12 @@ struct octo_resp_server {
     uint64_t last_id;
     uint64_t commands_total;
     uint32_t clients;
+    /* Sentinel clients were just told to connect to this node. The index is a hash of their host.
+     */
+    struct octo_resp_referral {
+        octo_time_ns until;
+        uint32_t count;
+    } referrals[OCTO_RESP_REFERRALS];
 };
 
 /* octo_resp_server_password makes clients tell size bytes of password before anything else. Only a

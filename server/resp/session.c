@@ -177,6 +177,8 @@ void resp_reset(struct octo_resp *client, struct resp_words *words)
     (void)words;
     resp_multi_over(client);
     resp_flow_clear(client);
+    resp_watch_clear(client);
+    client->subscriptions = 0;
     resp_client_known(client, !client->server->password);
     client->protocol = 2;
     client->stale = false;

@@ -36,7 +36,7 @@ void locks_told(struct octo_world *world, const struct octo_buffer *command, oct
     struct client_lock taken = {.asked = asked, .told = world->now};
     struct octo_kv_replies replies;
 
-    if (drawing->clockless || world->stage.fault == OCTO_FAULT_CLOCK_RUNS_AWAY ||
+    if (locks->flushed || drawing->clockless || world->stage.fault == OCTO_FAULT_CLOCK_RUNS_AWAY ||
         world->faults[OCTO_FAULT_CLOCK_OFFSET] != 0 || drawing->on[OCTO_FAULT_CLOCK_DRIFT] ||
         !lock_command(command, &taken.life) ||
         octo_kv_replies_read(result, size, &replies) != OCTO_ERR_OK || replies.size == 0 ||

@@ -48,6 +48,7 @@ struct client_locks {
         octo_time_ns asked, told, life;
     } items[CLIENT_LOCKS];
     uint32_t count;
+    bool flushed; /* A client has sent FLUSHDB, which deletes the lock. */
 };
 
 enum { LEAD_TRANSFERS, LEAD_CAMPAIGNS }; /* These index lead_asked_ns. */

@@ -80,9 +80,18 @@ const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
                                                         [31] = "upgrade"};
     static const char *const states[] = {"digests", "state-corrupted", "apply-crash"};
     static const char *const actions[DETAILS_NAMED] = {NULL, "query", "mistake", "without-faults"};
-    static const char *const client[DETAILS_NAMED] = {
-        NULL,    "habits",      "greeting",          "extra-commands", "leaves",       "stale-read",
-        "stays", "long-result", [16] = "request-id", [17] = "repeats", [18] = "awaits"};
+    static const char *const client[DETAILS_NAMED] = {NULL,
+                                                      "habits",
+                                                      "greeting",
+                                                      "extra-commands",
+                                                      "leaves",
+                                                      "stale-read",
+                                                      "stays",
+                                                      "long-result",
+                                                      [16] = "request-id",
+                                                      [17] = "repeats",
+                                                      [18] = "awaits",
+                                                      [20] = "watches"};
 
     if (purpose == OCTO_DECIDE_ENGINE)
         return user_detail(detail);

@@ -61,7 +61,8 @@ int main(void)
 
     if (region == NULL || bytes == NULL)
         return 2;
-    struct octo_machine_context context = {.allocator = octo_allocator_init(region, MEMORY)};
+    struct octo_machine_context context = {.allocator = octo_allocator_init(region, MEMORY),
+                                           .version = octo_machine_kv.version};
     if (octo_machine_kv.init(&context) != OCTO_ERR_OK)
         return 2;
     while (take(time, sizeof time)) {

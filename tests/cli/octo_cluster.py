@@ -118,9 +118,12 @@ def assert_no_crash(status, log):
 class Cluster:
     """Nodes 1 .. count in a directory; stop() ends all that were started. `way` may put something
     between them: way(node, other, port) is the port at which `node` finds `other`, which listens at
-    `port`. `environment(node)` is added to a node's."""
+    `port`. `environment(node)` is added to a node's. Unless `patient` is false, requests time out so late that a
+    loaded host does not cause it."""
 
-    def __init__(self, octod, octoctl, path, count=3, settings="", way=None, environment=None):
+    def __init__(self, octod, octoctl, path, count=3, settings="", way=None, environment=None, patient=True):
+        if patient and "request-timeout" not in settings:
+            settings += "request-timeout: 10s\n"
         self.octod, self.octoctl, self.path = octod, octoctl, pathlib.Path(path)
         self.count = count
         ports = free_ports(2 * count)

@@ -77,6 +77,7 @@ static void machine_start(struct program *program)
     if (region == MAP_FAILED)
         fail("memory");
     program->machine.allocator = octo_allocator_init(region, MACHINE_BYTES);
+    program->machine.version = program->server.facts.machine_version = octo_machine_kv.version;
     if (octo_machine_kv.init(&program->machine) != OCTO_ERR_OK)
         fail("machine");
 }

@@ -22,6 +22,7 @@ KEYS = [b"a", b"b", b"c", b"key:1", b"key:2", b"key:10", b"other", b"", b"\x00\r
 NUMBERS = [b"0", b"1", b"-1", b"10", b"9223372036854775807", b"-9223372036854775808", b"9223372036854775808", b"1.5",
            b"", b" 1", b"+1", b"01", b"-0", b"abc", b"4611686018427387904", b"99999999999999999999"]
 LIVES = [b"100000", b"900000", b"100000000", b"0", b"-5", b"x", b"9223372036854775807", b"9223372036854775", b"-9223372036854775808"]
+TIMES = (b"TTL", b"PTTL", b"EXPIRETIME", b"PEXPIRETIME")
 PATTERNS = [b"*", b"key:*", b"key:?", b"key:[0-1]", b"key:[^1]*", b"*:*", b"?", b"[a-c]", b"[c-a]", b"\\*", b"x\\[1\\]",
             b"x[[]1]", b"*o*t*r", b"[", b"[a", b"a]", b"", b"**", b"*\x00*", b"[\\a-c]", b"long*long", b"n[12]", b"a\\"]
 
@@ -101,10 +102,10 @@ def value(draw):
     return draw.randbytes(draw.choice([0, 1, 5, 20, 31, 200, 3000]))
 
 
-def set_options(draw):
+def set_options(draw, *more):
     words = []
     for _ in range(draw.choice([0, 0, 1, 1, 2, 3])):
-        option = draw.choice([b"NX", b"XX", b"GET", b"KEEPTTL", b"EX", b"PX", b"EXAT", b"PXAT", b"FOO"])
+        option = draw.choice([b"NX", b"XX", b"GET", b"KEEPTTL", b"EX", b"PX", b"EXAT", b"PXAT", b"FOO", *more])
         words.append(any_case(draw, option))
         if option in (b"EX", b"PX") and draw.random() < 0.95:
             words.append(draw.choice(LIVES))
@@ -119,7 +120,12 @@ def command(draw):
     key = draw.choice(KEYS)
     name = draw.choice([b"GET", b"SET", b"SET", b"SET", b"SETNX", b"GETSET", b"GETDEL", b"MGET", b"MSET", b"DEL", b"EXISTS",
                         b"STRLEN", b"APPEND", b"INCR", b"DECR", b"INCRBY", b"DECRBY", b"EXPIRE", b"PEXPIRE",
-                        b"TTL", b"PTTL", b"PERSIST", b"SETEX", b"PSETEX", b"SCAN"])
+                        b"TTL", b"PTTL", b"PERSIST", b"SETEX", b"PSETEX", b"SCAN", b"TYPE", b"UNLINK",
+                        b"GETEX", b"GETEX", b"EXPIREAT", b"PEXPIREAT", b"EXPIRETIME", b"PEXPIRETIME", b"MSETNX"])
+    if draw.random() < 0.005:
+        return [b"FLUSHDB"] + draw.choice([[], [b"sync"], [b"ASYNC"], [b"now"], [b"SYNC", b"SYNC"]])
+    soon = int(time.time()) + draw.choice([4000, 5000, 6000])
+    conditions = draw.choices([b"NX", b"XX", b"gt", b"lt"], k=draw.choice([0, 0, 1, 2]))
     words = {
         b"SET": lambda: [key, value(draw)] + set_options(draw),
         b"SETNX": lambda: [key, value(draw)], b"GETSET": lambda: [key, value(draw)],
@@ -131,11 +137,16 @@ def command(draw):
         b"INCRBY": lambda: [key, draw.choice(NUMBERS)], b"DECRBY": lambda: [key, draw.choice(NUMBERS)],
         b"EXPIRE": lambda: [key, draw.choice(LIVES)] + draw.choices([b"NX", b"XX", b"gt", b"lt", b"a\r\nb"],
                                                                     k=draw.choice([0, 0, 1, 2])),
+        b"GETEX": lambda: [key] + set_options(draw, *[b"PERSIST", b"EX", b"PXAT"] * 3),
+        b"EXPIREAT": lambda: [key, draw.choice([b"%d" % soon] * 4 + LIVES[:7])] + conditions,
+        b"PEXPIREAT": lambda: [key, draw.choice([b"%d499" % soon, b"%d500" % soon] * 2 + LIVES[:6])] + conditions,
         b"SETEX": lambda: [key, draw.choice(LIVES), value(draw)],
         b"SCAN": lambda: draw.choice([[b"x"], [b"0", b"COUNT", b"0"], [b"0", b"COUNT", b"x"], [b"0", b"MATCH"],
                                       [b"0", b"FOO", b"1"], [b" 0"]]),
     }
     words[b"PEXPIRE"] = words[b"EXPIRE"]
+    words[b"UNLINK"] = words[b"DEL"]
+    words[b"MSETNX"] = words[b"MSET"]
     words[b"PSETEX"] = words[b"SETEX"]
     line = words.get(name, lambda: [key])()
     if draw.random() < 0.03 and name != b"SCAN":
@@ -145,9 +156,9 @@ def command(draw):
 
 def close_enough(words, ours, theirs):
     """What is left of a life may differ by the time that passed between the two, here two seconds."""
-    if words[0].upper() not in (b"TTL", b"PTTL") or ours[:1] != b":" or theirs[:1] != b":":
+    if words[0].upper() not in TIMES or ours[:1] != b":" or theirs[:1] != b":":
         return False
-    slack = 2 if words[0].upper() == b"TTL" else 2000
+    slack = 2 if words[0].upper() in (b"TTL", b"EXPIRETIME") else 2000
     left = int(ours[1:]), int(theirs[1:])
     return min(left) >= 0 and abs(left[0] - left[1]) <= slack
 
@@ -177,6 +188,40 @@ def scan(ask, pattern, count, kind):
             return keys
 
 
+def delex(draw, redis, machine, where):
+    """Redis 7.0 has no DELEX, so it gets a GET and a DEL."""
+    key, condition = draw.choice(KEYS), draw.choice([b"IFEQ", b"ifne"])
+    held = redis.ask([b"GET", key])
+    present = held != b"_\r\n"
+    held = held.partition(b"\r\n")[2][:-2]
+    given = draw.choice([held, value(draw)])
+    deletes = present and (given == held) == (condition == b"IFEQ")
+    words = [b"DELEX", key, condition, given]
+    expect(words, machine.ask([words])[1], redis.ask([b"DEL", key]) if deletes else b":0\r\n", where)
+
+
+def watch(draw, redis, machine, where):
+    """Both must abort the same transactions."""
+    keys = draw.choices(KEYS, k=draw.randint(1, 4))
+    revision = struct.pack("<Q", int(machine.ask([[b"WATCH"] + keys])[1][1:]))
+    assert redis.ask([b"WATCH"] + keys) == b"+OK\r\n"
+    between = [command(draw) for _ in range(draw.randint(0, 6))]
+    # Redis briefly stores a key whose expiry time has passed, which counts as a change of an absent key.
+    between = [words for words in between if words[0].upper() != b"SET" or b"1" not in words[4:]]
+    for words in between:
+        expect(words, machine.ask([words])[1], redis.ask(words), where)
+    if draw.random() < 0.1:
+        between.append([b"PEXPIRE", keys[0], b"1"])
+        expect(between[-1], machine.ask(between[-1:])[1], redis.ask(between[-1]), where)
+        time.sleep(0.01)
+    words = [b"SET", draw.choice(KEYS), value(draw)]
+    redis.ask([b"MULTI"])
+    redis.ask(words)
+    theirs = redis.ask([b"EXEC"])
+    done, ours = machine.ask([[b"WATCH"] + [word for key in keys for word in (key, revision)], words], True)
+    assert (done, ours) == ((0, theirs) if theirs == b"_\r\n" else (2, b"+OK\r\n+OK\r\n")), (where, keys, between)
+
+
 def step(draw, redis, machine, where):
     sort = draw.random()
     if sort < 0.03:
@@ -193,7 +238,11 @@ def step(draw, redis, machine, where):
         words = [b"SET", draw.choice(KEYS), b"short", b"PX", b"1"]
         expect(words, machine.ask([words])[1], redis.ask(words), where)
         time.sleep(0.01)
+    elif sort < 0.065:
+        delex(draw, redis, machine, where)
     elif sort < 0.1:
+        watch(draw, redis, machine, where)
+    elif sort < 0.15:
         # What queues wrongly is not for the machine: only sound lines.
         calls = [words for words in (command(draw) for _ in range(6)) if redis_queues(redis, words)]
         if not calls:
@@ -208,7 +257,7 @@ def step(draw, redis, machine, where):
         for words in calls:
             reply = redis.reply()
             mine = ours[:len(reply)]
-            if words[0].upper() in (b"TTL", b"PTTL"):
+            if words[0].upper() in TIMES:
                 mine = ours[:ours.index(b"\r\n") + 2]
             expect(words, mine, reply, f"{where}, in MULTI")
             ours = ours[len(mine):]

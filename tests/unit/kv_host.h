@@ -23,6 +23,7 @@ static inline struct host host_new(uint32_t memory, int rubbish)
     cr_assert_not_null(host.region);
     memset(host.region, rubbish, memory);
     host.context.allocator = octo_allocator_init(host.region, memory);
+    host.context.version = octo_machine_kv.version;
     cr_assert_eq(octo_machine_kv.init(&host.context), OCTO_ERR_OK);
     return host;
 }

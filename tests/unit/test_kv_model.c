@@ -454,7 +454,7 @@ static void step(struct host hosts[2], struct model *model, uint64_t *state, str
     free(copy);
     cr_assert_eq(digest_of(&hosts[0]), digest_of(&hosts[1]));
     reply.size = 0;
-    const bool too_long = memmem(replies.bytes, replies.size, "longer than a result", 20) != NULL;
+    const bool too_long = memmem(replies.bytes, replies.size, "reply-bytes-max", 15) != NULL;
     counts->cut += too_long || (!all && replies.done < count);
     cr_assert(narrow || !(too_long || (!all && replies.done < count)));
     if (too_long) { /* nothing was done, of the one call or of all */
@@ -466,7 +466,7 @@ static void step(struct host hosts[2], struct model *model, uint64_t *state, str
                 *model = before;
             if (i == 0) {
                 reply.size = size;
-                say(&reply, "-ERR the reply is longer than a result may be here");
+                say(&reply, "-ERR the reply is longer than the setting reply-bytes-max allows");
             }
         }
         if (all)

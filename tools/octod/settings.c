@@ -50,11 +50,13 @@ const struct command_flag settings_flags[] = {
         "connections of clients to this node (default 10000)"),
     ROW("request-bytes-max", 0, "SIZE", COMMAND_SIZE, request_bytes_max, 4096, 16 * MIB,
         "one command of a client (default 1MiB)"),
+    ROW("reply-bytes-max", 0, "SIZE", COMMAND_SIZE, reply_bytes_max, 4096, 16 * MIB,
+        "one reply, such as that of MGET (default: request-bytes-max)"),
     ROW("output-bytes-max", 0, "SIZE", COMMAND_SIZE, output_bytes_max, 65536, UINT32_MAX,
         "answers that one client has not read yet (default 32MiB)"),
     ROW("request-timeout", 0, "TIME", COMMAND_DURATION, request_timeout_ns, 100 * OCTO_MS,
         3600 * OCTO_SECOND,
-        "a client is answered within this, if only that the outcome is not known (default 10s)"),
+        "a client is answered within this, if only that the outcome is not known (default 2500ms)"),
     ROW("session-timeout", 0, "TIME", COMMAND_DURATION, session_timeout_ns, 100 * OCTO_MS,
         24 * 3600 * OCTO_SECOND, "a session without a write expires after this (default 30s)"),
     ROW("idle-timeout", 0, "TIME", COMMAND_DURATION, idle_timeout_ns, OCTO_SECOND,
@@ -254,6 +256,16 @@ static bool digest_check(const struct command *command, struct settings *setting
     return false;
 }
 
+/* Client libraries send a command again after 3 to 5 s without a reply, which can apply it twice.
+ * The default is shorter, unless elections are so slow that a request would not outlast one. */
+static uint64_t request_timeout_ns(const struct settings *settings)
+{
+    if (settings->request_timeout_ns != 0)
+        return settings->request_timeout_ns;
+    return octo_min_u64(octo_max_u64(2500 * OCTO_MS, 5 * settings->election_timeout_ns),
+                        10 * OCTO_SECOND);
+}
+
 static void options_fill(struct settings *settings)
 {
     struct octo_shim_options *options = &settings->options;
@@ -273,7 +285,8 @@ static void options_fill(struct settings *settings)
     options->clients_max = (uint32_t)settings->clients_max;
     options->request_bytes_max = (uint32_t)settings->request_bytes_max;
     options->output_bytes_max = settings->output_bytes_max;
-    options->request_timeout_ms = (uint32_t)(settings->request_timeout_ns / OCTO_MS);
+    options->reply_bytes_max = (uint32_t)settings->reply_bytes_max;
+    options->request_timeout_ms = (uint32_t)(request_timeout_ns(settings) / OCTO_MS);
     options->session_timeout_ms = (uint32_t)(settings->session_timeout_ns / OCTO_MS);
     options->idle_timeout_ms = (uint32_t)(settings->idle_timeout_ns / OCTO_MS);
     options->election_timeout_ms = (uint32_t)(settings->election_timeout_ns / OCTO_MS);

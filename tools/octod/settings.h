@@ -21,7 +21,7 @@ struct settings {
     const char *digest_check;
     uint64_t cluster_id, node_id;
     uint64_t memory_bytes, sessions_max, clients_max, request_bytes_max, output_bytes_max;
-    uint64_t priority, lease_drift_ppm;
+    uint64_t reply_bytes_max, priority, lease_drift_ppm;
     bool never_leads, follower_reads, joins, defer_upgrade;
     uint64_t request_timeout_ns, idle_timeout_ns, election_timeout_ns, stop_timeout_ns;
     uint64_t session_timeout_ns;

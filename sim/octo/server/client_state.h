@@ -4,6 +4,7 @@
  *     library_calls.c      clients that use the library's calls
  *     redis_connection.c   the connections of Redis clients, and the replies that they expect
  *     redis_commands.c     what Redis clients send
+ *     redis_watch.c        WATCH, and the other commands of version 2 of the key-value store
  *     remote.h             request IDs, AWAIT, and the Redis clients of a user's state machine
  *     outcomes.c           what the oracles are told
  *     causes.c             whether a refusal, a timeout or a dropped connection has a cause
@@ -34,9 +35,10 @@ enum connection_detail {
     CONNECTION_STAYS = 6,  /* The client stays with a node that has failed it. */
     CONNECTION_LONG = 7,   /* A write with a long result precedes an operation. */
 
-    CONNECTION_ONCE = 16,   /* An operation has a request ID, or the client opens a session. */
-    CONNECTION_REPEAT = 17, /* The client loses the reply to that, or does not wait for it. */
-    CONNECTION_WATCH = 18,  /* Another connection waits for the result of a read to change. */
+    CONNECTION_ONCE = 16,    /* An operation has a request ID, or the client opens a session. */
+    CONNECTION_REPEAT = 17,  /* The client loses the reply to that, or does not wait for it. */
+    CONNECTION_WATCH = 18,   /* Another connection waits for the result of a read to change. */
+    CONNECTION_WATCHES = 20, /* A command of redis_watch.c precedes an operation. */
 };
 
 /* This is a command whose outcome a client is waiting for. */
@@ -89,6 +91,8 @@ struct server_clients {
     uint32_t sharing; /* This many clients share a connection. */
     uint32_t extra_ppm, ending_ppm, stale_ppm, long_ppm;
     uint32_t once_ppm, watch_ppm;
+    uint32_t watches_ppm;
+    bool flushes;                    /* Clients may send FLUSHDB. */
     struct request_ids *request_ids; /* Each client has one. */
     struct watcher *watcher;
     struct redis_connection **current; /* Each group of clients sends on this connection. */
@@ -185,6 +189,8 @@ struct expected {
     uint32_t echo_at; /* The reply of EXEC has `text` at this position, unless `text` is empty. */
     char text[24];    /* The reply begins with this. */
     struct sent sent; /* This is set for COMMAND and EXEC. */
+    /* These mark the commands of redis_watch.c. GUARDED is a transaction that follows WATCH. */
+    enum { ROLE_NONE = 0, ROLE_RECENT, ROLE_WATCH, ROLE_GUARDED } role;
     bool bulk; /* The result is a bulk string, or the reply is `text` if that is not empty. */
 };
 
@@ -218,6 +224,10 @@ struct redis_connection {
     octo_time_ns wait_ns;          /* A reply may take this much longer. */
     char tag[REDIS_TAG_BYTES + 1]; /* The latest reply to AWAIT had this. */
 
+    uint32_t watch; /* This is the number of the WATCH command in force plus 1, or 0. */
+    uint8_t watched_first, watched_count;
+    bool watch_failed; /* The latest reply to WATCH was an error. */
+
     struct expected *first, *last;
     struct octo_buffer input; /* This holds an incomplete reply. */
 };
@@ -246,5 +256,17 @@ void redis_greet(struct octo_world *world, struct redis_connection *connection);
 void redis_write(struct octo_world *world, struct redis_connection *connection, uint32_t number);
 /* redis_translate returns an operation as Redis commands, or an empty buffer if it cannot. */
 struct octo_buffer redis_translate(struct octo_world *world, const struct octo_buffer *command);
+
+/* ---- redis_watch.c --------------------------------------------------------------------------- */
+
+/* watch_write may write a command before the client's operation. watch_cancel sends UNWATCH if the
+ * connection watches keys, which it must not do when another file begins a transaction. */
+void watch_write(struct octo_world *world, struct redis_connection *connection, uint32_t number);
+void watch_cancel(struct octo_world *world, struct redis_connection *connection);
+
+/* watch_refused sees the reply to every command. It returns true if that is a refusal which only
+ * the commands of this file can get, and has then told the oracles. */
+bool watch_refused(struct octo_world *world, struct redis_connection *connection,
+                   const uint8_t *reply, uint32_t size);
 
 #endif

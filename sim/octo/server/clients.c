@@ -333,6 +333,11 @@ static void habits_draw(struct octo_world *world, struct server_clients *clients
     if (world->options.faults == OCTO_SIM_FAULTS_SWARM) {
         clients->once_ppm = rate_of(octo_mix(bits + 16), 20000);
         clients->watch_ppm = rate_of(octo_mix(bits + 17), 4000);
+        /* FLUSHDB leaves no key to the check of histories, so few runs have it. */
+        const uint64_t watches = octo_range(octo_mix(bits + 20), 16);
+        clients->watches_ppm =
+            watches < 6 && cluster_speaks_redis(world) ? 800000u >> watches % 3 : 0;
+        clients->flushes = watches < 2;
     }
     /* A small session table also has little space for results. */
     if (replicas_of(world)->config.sessions_max <= SESSIONS_FEW)

@@ -116,17 +116,15 @@ static void command_begin(struct writer *writer, uint32_t words)
         put_length(writer, '*', words);
 }
 
-static void expect(struct writer *writer, const char *reply)
-{
-    if (reply != NULL)
-        (void)redis_expect(writer->world, writer->connection, reply);
-}
-
 /* Writes a command whose words are separated by spaces. A reply of NULL means that none is due. */
 static void say(struct writer *writer, const char *command, const char *reply)
 {
     uint32_t words = 1;
 
+    if (writer->connection->watch != 0 && strcmp(command, "MULTI") == 0) {
+        flush(writer);
+        watch_cancel(writer->world, writer->connection);
+    }
     for (const char *at = command; *at != '\0'; at++)
         words += *at == ' ';
     command_begin(writer, words);
@@ -135,7 +133,8 @@ static void say(struct writer *writer, const char *command, const char *reply)
         put_word(writer, command, (uint32_t)size, words == 1);
         command += size + 1;
     }
-    expect(writer, reply);
+    if (reply != NULL)
+        (void)redis_expect(writer->world, writer->connection, reply);
 }
 
 static void put_call(struct writer *writer, const struct octo_kv_call_info *info,
@@ -231,7 +230,7 @@ static void transaction_write(struct writer *writer, const struct octo_buffer *c
         if (i == count)
             break;
         put_call(writer, octo_kv_calls_next(&calls), &calls);
-        expect(writer, "+QUEUED\r\n");
+        (void)redis_expect(writer->world, writer->connection, "+QUEUED\r\n");
     }
     say(writer, "EXEC", NULL);
     struct expected *expected = announce(writer, command->bytes, command->size, use);
@@ -393,7 +392,7 @@ static void local_command(struct writer *writer)
         {"FLUSHALL key0", "-ERR unknown command"},
         {"EXEC", "-ERR EXEC without"},
         {"DISCARD", "-ERR DISCARD without"},
-        {"WATCH key0", "-ERR WATCH"},
+        {"EVAL return 0", "-ERR unknown command"},
         {"COMMAND COUNT", ":"},
         {"CLIENT GETNAME", ""},
         {"CLIENT INFO", ""},
@@ -500,7 +499,7 @@ static void transaction_fails(struct writer *writer)
     if (how == 3) {
         struct octo_kv_calls calls = calls_of(long_set(writer, 0, command_limit(writer)));
         put_call(writer, octo_kv_calls_next(&calls), &calls);
-        expect(writer, "-TOOLARGE ");
+        (void)redis_expect(writer->world, writer->connection, "-TOOLARGE ");
     } else {
         say(writer, how == 4 ? "GET" : "FLUSHALL", "-ERR ");
     }
@@ -552,7 +551,7 @@ static void ending_write(struct writer *writer)
         say(writer, "QUIT", "+OK\r\n");
     } else if (how == 1) {
         put(writer, broken, sizeof broken - 1);
-        expect(writer, "-ERR Protocol error");
+        (void)redis_expect(writer->world, writer->connection, "-ERR Protocol error");
     } else if (how == 2) {
         put(writer, incomplete, 1 + draw(writer, sizeof incomplete - 2));
     } else if (how == 3) {

@@ -193,6 +193,8 @@ static bool result_add(struct octo_buffer *result, struct reply reply, uint32_t 
         return false;
     for (uint32_t at = 0; at < reply.size; at += element.size) {
         (void)octo_reply_element(reply.bytes + at, reply.size - at, protocol, &element);
+        if (element.type == '_' && reply.bytes[at] == '*')
+            return false; /* Only EXEC may reply with a null array. */
         const uint32_t size = element.type == '_' ? 3 : element.size;
         memcpy(result->bytes + result->size,
                element.type == '_' ? (const uint8_t *)"_\r\n" : reply.bytes + at, size);
@@ -219,17 +221,24 @@ static uint32_t transaction_add(struct octo_buffer *result, const struct expecte
             return 0;
         at += item.size;
     }
-    return array.children - echoes;
+    return array.children - echoes + (expected->role == ROLE_GUARDED);
 }
 
 /* Restores the result that the state machine must have given for the reply to be right. */
 static bool result_make(struct octo_buffer *result, const struct expected *expected,
                         struct reply reply)
 {
-    const bool aborted = expected->kind == EXPECT_EXEC && begins_with(reply, ABORTED);
+    const bool changed = expected->role == ROLE_GUARDED &&
+                         begins_with(reply, expected->protocol == 2 ? "*-1\r\n" : "_\r\n");
+    const bool aborted = changed || (expected->kind == EXPECT_EXEC && begins_with(reply, ABORTED));
     uint32_t done = aborted ? 0 : 1;
 
     result->size = OCTO_KV_REPLIES_AT;
+    if (changed)
+        reply = (struct reply){(const uint8_t *)(expected->protocol == 2 ? "$-1\r\n" : "_\r\n"),
+                               reply.size};
+    else if (expected->role == ROLE_GUARDED && !aborted) /* The server omits this reply. */
+        (void)result_add(result, (struct reply){(const uint8_t *)"+OK\r\n", 5}, 2);
     if (expected->kind == EXPECT_EXEC && !aborted)
         done = transaction_add(result, expected, reply);
     else if (!result_add(result, reply, expected->protocol))
@@ -320,6 +329,8 @@ static void reply_judge(struct octo_world *world, struct redis_connection *conne
         reply_wrong(world, connection, reply, "that belongs to no command");
     else if (expected->kind == EXPECT_TEXT)
         text_judge(world, connection, reply);
+    else if (watch_refused(world, connection, reply.bytes, reply.size))
+        expected_end(world, connection, OCTO_FATE_NONE, NULL);
     else if (outcome != OCTO_FATE_DONE)
         expected_end(world, connection, outcome, NULL);
     else if (result_take(connection, reply, result))
@@ -460,6 +471,7 @@ static void on_timer(struct octo_world *world, void *context)
 static void operation_write(struct octo_world *world, struct redis_connection *connection,
                             uint32_t number)
 {
+    watch_write(world, connection, number);
     if (!remote_write(world, connection, number))
         redis_write(world, connection, number);
 }

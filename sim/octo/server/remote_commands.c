@@ -93,6 +93,7 @@ static bool calls_write(struct octo_world *world, struct redis_connection *conne
         remote_say(world, connection, prefix, &calls);
         return false;
     }
+    watch_cancel(world, connection);
     remote_say(world, connection, "MULTI", NULL);
     (void)redis_expect(world, connection, "+OK\r\n");
     while (calls.calls > 0) {

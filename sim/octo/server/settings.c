@@ -246,6 +246,7 @@ static void sizes_draw(struct octo_world *world, struct octo_shim_options *optio
     *sizes = octo_server_sizes(options);
     sizes->kernel = kernel_sizes(world, &sizes->kernel);
     sizes->forwarded_max = 4 * world->drawing.client_count + 64;
+    sizes->admin_timeout_least_ns = 0;
     sizes->client_memory_bytes = 64 * options->output_bytes_max;
     sizes->spare_session_ns = swarm_scaled(world, ITEM_SPARE_SESSION, 20 * OCTO_MS, OCTO_SECOND);
     sizes->restart_pause_ns = swarm_scaled(world, ITEM_RESTART_PAUSE, 20 * OCTO_MS, 200 * OCTO_MS);
