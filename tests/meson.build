@@ -265,6 +265,8 @@ test('octo-farm', python, args: [runner, files('cli/test_octo_farm.py'), octo_fa
   suite: ['cli', 'timed'], timeout: 600, env: test_env, priority: 1)
 test('octo-farm-reports', python, args: [runner, files('cli/test_octo_farm_reports.py'), octo_farm, farm_trapped,
   octo_sim], suite: ['cli', 'timed'], timeout: 600, env: test_env)
+# Debian's own Python is the one that has Debian's packages.
+debian_python = find_program('/usr/bin/python3', 'python3')
 kv_machine = executable('octo-kv-machine', 'cli/kv_machine.c', dependencies: kernel, kwargs: plain,
   c_args: ['-D_GNU_SOURCE'])
 test('kv-redis', python, args: [runner, files('cli/test_kv_redis.py'), kv_machine], suite: ['cli', 'timed'], timeout: 300,
@@ -287,9 +289,13 @@ if shim_sources.length() > 0
   test('metrics', python, args: [runner, files('cli/test_metrics.py'), octod, octoctl], suite: ['cli', 'timed'],
     timeout: 300, env: test_env)
   if tls.found()
+    test('failover', debian_python, args: [runner, files('clients/test_failover.py'), octod, octoctl],
+      suite: ['cli', 'timed'], timeout: 600, env: test_env)
     test('tls', python, args: [runner, files('cli/test_tls.py'), octod, octoctl], suite: ['cli', 'timed'], timeout: 300,
       env: test_env)
   endif
+  test('discovery', debian_python, args: [runner, files('cli/test_discovery.py'), octod, octoctl],
+    suite: ['cli', 'timed'], timeout: 600, env: test_env)
   test('octod-names', python, args: [runner, files('cli/test_names.py'), octod, octoctl], suite: ['cli', 'timed'],
     timeout: 120, env: test_env)
   test('octod-unit', python, args: [runner, files('cli/test_unit.py'), octod_unit, octod, octoctl], suite: ['cli', 'timed'],
@@ -326,8 +332,6 @@ test('octo-wal', python, args: [runner, files('cli/test_octo_wal.py'), octo_wal,
   timeout: 300, env: test_env)
 transport_peer = executable('transport-peer', 'cli/transport_peer.c', dependencies: shim, kwargs: plain,
   c_args: ['-D_GNU_SOURCE'])
-# Debian's own Python is the one that has Debian's packages.
-debian_python = find_program('/usr/bin/python3', 'python3')
 test('transport-interop', debian_python, args: [runner, files('cli/test_transport.py'), transport_peer],
   suite: ['cli', 'timed'], timeout: 300, env: test_env)
 if shim_sources.length() > 0

@@ -311,6 +311,15 @@ def quic(scope: Scope) -> None:
             sys.executable, "tests/run.py", f"tests/cluster/{script}", RELEASE.folder, *flags]))
 
 
+def clients(scope: Scope) -> None:
+    """Redis libraries for Python, Node and Go through kills of every node; installs them with pip, npm and go"""
+    RELEASE.make(scope.report, "tools/octod", "tools/octoctl")
+    tools = RELEASE.folder / "tools"
+    scope.report.check(Check("client libraries", [
+        sys.executable, "tests/run.py", "tests/clients/test_failover.py", tools / "octod", tools / "octoctl",
+        "--libraries", ROOT / "build-check-clients"]))
+
+
 def recipes(scope: Scope) -> None:
     """the farm's recipes for GNU parallel and Slurm, each with a killed shard"""
     RELEASE.make(scope.report, "tools/octo-farm")
@@ -360,4 +369,4 @@ def run_postponed(scope: Scope) -> None:
 Stage = Callable[[Scope], None]
 FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, docs, example,
                      bench]
-LONG: list[Stage] = [matrix, soak, hunts, sweeps, previous, quic, recipes, aarch64, cluster]
+LONG: list[Stage] = [matrix, soak, hunts, sweeps, previous, quic, clients, recipes, aarch64, cluster]
