@@ -3,6 +3,7 @@ complete -c octo-sim -f
 complete -c octo-sim -l seed -x -d 'the run to make'
 complete -c octo-sim -l seeds -x -d 'every run from A to B'
 complete -c octo-sim -l keep-going -d 'do not stop at the first failure'
+complete -c octo-sim -l known -r -F -d 'signatures of expected failures'
 complete -c octo-sim -l scenario -x -a '(octo-sim --list-scenarios 2>/dev/null | string replace -r "  +" "\t"; __fish_complete_suffix .yaml)' -d 'what to live through'
 complete -c octo-sim -l host -x -a 'kernel server any' -d 'what runs on each node'
 complete -c octo-sim -l list-scenarios -d 'name the built-in scenarios'

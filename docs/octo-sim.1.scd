@@ -62,6 +62,10 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 *--keep-going*
 	With *--seeds*, continue after a failure.
 
+*--known* _FILE_
+	With *--seeds*, expect the failures whose signatures are in _FILE_: they neither stop the runs nor change the exit
+	status. Each line is a signature or a shell pattern. The report ends with the failures grouped by signature.
+
 *--scenario* _NAME|FILE_
 	Run a built-in scenario or a scenario file. An argument that contains _/_ or
 	ends in _.yaml_ is a file name. A scenario sets the cluster size, the workload,

@@ -23,3 +23,10 @@ if fs.exists(sqlite_archive)
       c_args: strict + ['-DSYNCHRONOUS=' + synchronous])
   endforeach
 endif
+
+# The static library has the names of its functions, which tell crashes apart.
+raft = cc.find_library('raft', static: true, has_headers: 'raft.h', required: false)
+if raft.found()
+  libraft_example = executable('libraft', 'engines/libraft.c', dependencies: [farm, raft], c_args: strict,
+    kwargs: plain)
+endif

@@ -188,6 +188,10 @@ uint64_t octo_tunable(struct octo_at *at, const char *name);
  * and are dropped only by a fault, or if the receiver is down or has restarted meanwhile. */
 void octo_send(struct octo_at *at, uint32_t to, const void *bytes, size_t size);
 
+/* octo_reachable returns whether a connection to a node would work now: it is up, and the link to
+ * it is not cut. This is for libraries that are told of failed sends. */
+bool octo_reachable(struct octo_at *at, uint32_t to);
+
 /* octo_reply says that an operation has taken effect, with a result of at most
  * OCTO_MODEL_BYTES_MAX. octo_refuse says that it has not and never will: the client then asks
  * another node. octo_abandon says that the outcome is unknown, which a client also concludes when
@@ -202,7 +206,7 @@ void octo_abandon(struct octo_at *at, uint64_t operation);
  * only if the engine survives OCTO_SURVIVES_NO_MEMORY. `alignment` is a power of two up to 4096.
  *
  * New memory holds the byte 0xab, and freed memory 0xdd. A block is not reused before another
- * megabyte has been freed. A leak, a bad free, and a write to a freed block or just past the end of
+ * 256 KiB have been freed. A leak, a bad free, and a write to a freed block or just past the end of
  * a block break the property `heap`. */
 void *octo_heap_alloc(struct octo_at *at, size_t size);
 void *octo_heap_aligned(struct octo_at *at, size_t alignment, size_t size);

@@ -201,6 +201,16 @@ if shim_sources.length() > 0
     suite: ['cli', 'unsanitized'], timeout: 600, env: test_env)
 endif
 
+# Engines of users.
+wrong_engine = executable('octo-wrong-engine', 'cli/wrong_engine.c', dependencies: farm, kwargs: plain,
+  c_args: strict + ['-D_GNU_SOURCE'])
+test('engines', python, args: [runner, files('cli/test_engines.py'), wrong_engine, primary_backup],
+  suite: ['cli', 'unsanitized'], timeout: 600, env: test_env)
+if raft.found()
+  test('libraft', python, args: [runner, files('cli/test_libraft.py'), libraft_example, 'Short'],
+    suite: ['cli', 'unsanitized'], timeout: 300, env: test_env)
+endif
+
 # Programs and files of earlier releases. The programs are frozen, so their warnings could not be fixed.
 if shim_sources.length() > 0
   released = [executable('released-1b6dbea-counter', 'released/1b6dbea/counter.c', dependencies: sim, c_args: '-w',

@@ -24,7 +24,11 @@ static void look_body(struct octo_at *at, void *context)
     struct look *const look = context;
 
     look->pending = user->table->pending != NULL ? user->table->pending(at->node) : NULL;
-    look->digest = user->table->digest != NULL ? user->table->digest(at->node) : 0;
+    look->digest =
+        user->table->digest != NULL &&
+                (at->world->options.tuning.unjudged >> OCTO_PROPERTY_CONVERGENCE & 1) == 0
+            ? user->table->digest(at->node)
+            : 0;
     if (look->pending != NULL)
         (void)WAITS_FOR(user, "n%u does not settle: %s", at->id, look->pending);
 }

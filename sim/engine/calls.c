@@ -130,6 +130,13 @@ void octo_send(struct octo_at *at, uint32_t to, const void *bytes, size_t size)
                   (uint32_t)size);
 }
 
+bool octo_reachable(struct octo_at *at, uint32_t to)
+{
+    octo_at_check(at, __func__);
+    return to >= 1 && to <= at->world->options.node_count && at->world->hosts[to].up &&
+           !network_is_cut(at->world, at->id, to);
+}
+
 struct arrival {
     octo_node_id from;
     const uint8_t *bytes;

@@ -86,6 +86,8 @@ void octo_recovered(struct octo_at *at, const char *what, uint64_t position)
 {
     octo_at_check(at, __func__);
     const uint64_t *const fact = promise_of(at, what);
+    if ((at->world->options.tuning.unjudged >> OCTO_PROPERTY_DURABLE_ACK & 1) != 0)
+        return;
     if (fact[1] != 0)
         user_of(at->world)->checks |= 1u << CHECK_PROMISES;
     if (position < fact[0])

@@ -11,7 +11,7 @@
 #define FRESH_BYTE       0xabu
 #define FREED_BYTE       0xddu
 #define RED_ZONE         0xfdfdfdfdfdfdfdfdull
-#define QUARANTINE_BYTES (1u << 20)
+#define QUARANTINE_BYTES (256u << 10)
 #define ALIGNMENT_MAX    4096u
 #define LIVE             0xa110u
 #define FREED            0xf4eeu

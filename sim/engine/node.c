@@ -1,6 +1,7 @@
 /* This starts and stops the nodes of a user's engine, and makes every call of their code. */
 #include "sim/engine/node.h"
 
+#include "sim/engine/raft.h"
 #include "sim/machine/guard.h"
 #include "sim/world/trap.h"
 
@@ -11,11 +12,10 @@
 #define BOOT_LATENCIES 8u /* A node counts as recovering for this many disk latencies. */
 #define TRAP_SUBJECT   "the machine"
 
-static const struct node_part no_part;
 static const struct node_part *const parts[PART_COUNT_OF_NODE] = {
-    [PART_RAFT_STORE] = &no_part,
     [PART_DISK] = &user_disk_part,
     [PART_GLOBALS] = &user_globals_part,
+    [PART_RAFT_STORE] = &user_raft_store,
 };
 
 /* The callback that is running. It is abandoned by a jump, so this is not part of a world. */

@@ -1,4 +1,5 @@
 /* A tuning: its limits, and how it goes over what was drawn. */
+#include "sim/plan/vocabulary.h"
 #include "sim/world/world.h"
 
 /* ---- Limits ------------------------------------------------------------------------------------
@@ -48,7 +49,7 @@ bool tuning_ok(const struct octo_sim_tuning *tuning)
         (uint32_t)tuning->partition_target > OCTO_SIM_TARGET_TURN ||
         (uint32_t)tuning->file_system >= OCTO_FS_PROFILE_COUNT ||
         (tuning->node_counts & ~((2u << OCTO_SIM_NODES_MAX) - 2)) != 0 ||
-        (tuning->unjudged & ~OCTO_PROPERTIES_OPTIONAL) != 0)
+        (tuning->unjudged & ~vocabulary_optional()) != 0)
         return false;
     if (!steps_ok(tuning) || !engine_tuning_ok(tuning))
         return false;

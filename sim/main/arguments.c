@@ -133,6 +133,9 @@ static bool flag_take(struct sim_program *program, const struct line *line, uint
         return seed_range(program, line->value);
     case FLAG_KEEP_GOING:
         return arguments->keep_going = true;
+    case FLAG_KNOWN:
+        arguments->known = line->value;
+        return true;
     case FLAG_SCENARIO:
         arguments->scenario_name = line->value;
         return true;
@@ -260,6 +263,8 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
         text = "--html is for one run: give --seed, not --seeds";
     else if (arguments->many && looks)
         text = "--until and --dump are for one run: give --seed, not --seeds";
+    else if (arguments->known != NULL && !arguments->many)
+        text = "--known is for many runs: give --seeds A..B";
     else if (arguments->keep_going && !arguments->many)
         text = "--keep-going is for many runs: give --seeds A..B";
     else if (arguments->check_determinism &&

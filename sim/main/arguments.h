@@ -12,6 +12,8 @@
     F(SEED, "seed", "N", 0, "the run to make: 0 to 18446744073709551615 (default 1)")              \
     F(SEEDS, "seeds", "A..B", 0, "every run from seed A to seed B, both included")                 \
     F(KEEP_GOING, "keep-going", "", 0, "with --seeds: do not stop at the first failure")           \
+    F(KNOWN, "known", "FILE", 0,                                                                   \
+      "with --seeds: failures whose signatures FILE lists count as expected")                      \
     F(SCENARIO, "scenario", "NAME|FILE", 0,                                                        \
       "what to live through; other flags go over it. Without --seed and --seeds: its seeds")       \
     F(LIST_SCENARIOS, "list-scenarios", "", 0, "name the built-in scenarios, a line each")         \
@@ -62,6 +64,7 @@ struct sim_arguments {
     bool many; /* --seeds first .. last, both included */
     uint64_t first, last;
     bool keep_going;
+    const char *known;           /* NULL: none */
     const char *trace, *html;    /* NULL: none; "-": standard output */
     const char *record, *replay; /* NULL: none */
     uint64_t until;              /* UINT64_MAX: to the end */

@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "sim/engine/registry.h"
 #include "sim/machine/guard.h"
 #include "sim/main/isolate.h"
 
@@ -78,7 +79,9 @@ static void tell(const char *what, const char *why)
         return;
     text.size = 0;
     put(&text, name);
-    put(&text, call != NULL ? ": the machine " : ": the simulator ");
+    put(&text, call == NULL            ? ": the simulator "
+               : user_engine() != NULL ? ": the engine "
+                                       : ": the machine ");
     put(&text, what);
     put(&text, " (");
     put(&text, why);
@@ -122,8 +125,11 @@ static void tell(const char *what, const char *why)
     }
 }
 
+/* The crash of an engine's node is an ordinary verdict if a supervisor repeats the run. */
 static void report(const struct sim_death *death)
 {
+    if (user_engine() != NULL && shared != &unshared && death->call.name != NULL)
+        return;
     tell(death->cause == SIM_CAUSE_LOOP ? "does not return" : "crashes",
          sim_death_text(death->cause, death->signal));
 }
@@ -345,6 +351,8 @@ int sim_crash_settle(struct sim_outcome *outcome)
     }
     needs_trace = traps.text.number != 0 &&
                   strncmp(verdict->why, traps.text.why, strlen(traps.text.why)) == 0;
+    if (user_engine() != NULL)
+        return 0;
     return needs_trace ? traps.text.signal : traps.call.signal;
 }
 

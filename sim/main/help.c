@@ -1,5 +1,6 @@
 #include "sim/main/arguments.h"
 
+#include "sim/engine/registry.h"
 #include "tools/command/command.h"
 
 static const char intro[] =
@@ -31,6 +32,11 @@ void sim_help_print(const struct sim_program *program, FILE *out)
     else
         fputc('\n', out);
     fprintf(out, intro, program->machine->name);
+    if (user_engine() != NULL)
+        fprintf(out,
+                "This is an engine (docs/engines.md). Its defaults are --nodes %u --ops %u, and\n"
+                "--host, --unbounded and --machine-memory do not apply.\n",
+                user_engine()->nodes, user_engine()->operations);
     fprintf(out, "\nFlags (never abbreviated; --flag VALUE or --flag=VALUE):\n");
     SIM_FLAGS(LINE_HELP)
     fprintf(out, "\n%s", ending);

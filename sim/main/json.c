@@ -1,5 +1,6 @@
 #include "sim/main/json.h"
 
+#include "sim/engine/registry.h"
 #include "sim/main/object.h"
 
 static void put_map(struct sim_object *object, const char *name, size_t count,
@@ -87,6 +88,12 @@ static void put_verdict(struct sim_object *object, const struct sim_program *pro
         sim_object_text(object, "event", NULL);
     sim_object_text(object, "why", why);
     sim_object_text(object, "replay", replay);
+    if (user_engine() != NULL) {
+        char text[CAUSES_TEXT_BYTES];
+        octo_sim_signature(verdict, text);
+        sim_object_text(object, "signature", broken ? text : NULL);
+        sim_object_text(object, "causes", user_causes_text(outcome->result.engine_causes, text));
+    }
     sim_object_bool(object, "complete", !outcome->stopped);
     if (program->arguments.replay != NULL)
         sim_object_text(object, "stale", outcome->stale[0] != '\0' ? outcome->stale : NULL);
@@ -151,6 +158,8 @@ void sim_json_sums(const struct sim_program *program, const struct sim_sums *sum
     sim_object_number(&object, "server_runs", sums->server_runs);
     sim_object_number(&object, "ok", sums->ok);
     sim_object_number(&object, "broken", sums->broken);
+    if (arguments->known != NULL)
+        sim_object_number(&object, "known", sums->known);
     sim_object_number(&object, "undecided", sums->undecided);
     sim_object_number(&object, "without_faults", sums->calm);
     sim_object_number(&object, "events", sums->events);

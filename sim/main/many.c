@@ -3,6 +3,7 @@
 #include "sim/main/block.h"
 #include "sim/main/crash.h"
 #include "sim/main/determinism.h"
+#include "sim/main/groups.h"
 #include "sim/main/json.h"
 #include "sim/main/report.h"
 
@@ -18,6 +19,7 @@ struct many {
     int signal; /* that killed the last run; 0: none */
     struct sim_block block;
     struct sim_sums sums;
+    struct sim_groups groups;
     struct sim_outcome outcome;
     struct sim_difference difference;
     uint64_t begin_ns, shown_ns;
@@ -69,6 +71,7 @@ static void add(struct sim_sums *sums, const struct sim_outcome *outcome)
     sums->broken += status == SIM_EXIT_BROKEN;
     sums->undecided += status == SIM_EXIT_UNDECIDED;
     sums->calm += sim_outcome_faults(outcome) == 0;
+    sums->engine_checks |= result->engine_checks;
     sums->last = outcome->options.seed;
     sums->events += result->events;
     sums->virtual_ns += result->virtual_ns;
@@ -106,7 +109,7 @@ static bool run(struct many *many, const struct octo_sim_options *options)
 }
 
 /* Prints what is worth a line of its own: every run as JSON, else what did not go well. */
-static void report(struct many *many)
+static void report(struct many *many, enum sim_novelty novelty)
 {
     const struct sim_program *program = many->program;
     const struct sim_difference *difference =
@@ -118,7 +121,8 @@ static void report(struct many *many)
     if (difference != NULL && difference->found) {
         progress_clear(many);
         sim_determinism_report(program, &many->outcome, difference);
-    } else if (sim_outcome_exit(&many->outcome) != SIM_EXIT_OK) {
+    } else if (sim_outcome_exit(&many->outcome) != SIM_EXIT_OK &&
+               (novelty == SIM_FAILURE_NEW || !sim_groups_wanted(program))) {
         progress_clear(many);
         sim_report_run(program, &many->outcome, false);
     }
@@ -149,7 +153,7 @@ static enum sim_exit status_of(const struct sim_sums *sums)
 {
     if (sums->different != 0)
         return SIM_EXIT_HARNESS;
-    if (sums->broken != 0 || sums->unmet[0] != '\0')
+    if (sums->broken > sums->known || sums->unmet[0] != '\0')
         return SIM_EXIT_BROKEN;
     return sums->undecided != 0 ? SIM_EXIT_UNDECIDED : SIM_EXIT_OK;
 }
@@ -166,10 +170,16 @@ static bool run_all(struct many *many)
         many->signal = sim_crash_settle(&many->outcome);
         add(&many->sums, &many->outcome);
         many->sums.different += many->difference.found;
-        report(many);
+        const enum sim_novelty novelty = sim_outcome_exit(&many->outcome) == SIM_EXIT_BROKEN
+                                             ? sim_groups_add(&many->groups, &many->outcome)
+                                             : SIM_FAILURE_NEW;
+        many->sums.known += novelty == SIM_FAILURE_KNOWN;
+        many->signal = novelty == SIM_FAILURE_KNOWN ? 0 : many->signal;
+        report(many, novelty);
         if (options.seed == arguments->last)
             return true;
-        if ((many->sums.broken != 0 || many->sums.different != 0) && !arguments->keep_going)
+        if ((many->sums.broken > many->sums.known || many->sums.different != 0) &&
+            !arguments->keep_going)
             return true;
     }
 }
@@ -193,6 +203,8 @@ static enum sim_exit run_and_sum(void *context)
         sim_json_sums(program, &many->sums);
     else if (!program->arguments.quiet)
         sim_report_sums(program, &many->sums);
+    if (!program->arguments.json && sim_groups_wanted(program))
+        sim_groups_report(program, &many->groups);
     if (!program->arguments.keep_going)
         sim_crash_raise(many->signal);
     return status_of(&many->sums);
@@ -209,7 +221,9 @@ enum sim_exit sim_many(const struct sim_program *program)
     many->seed = program->arguments.first;
     many->begin_ns = sim_clock_ns();
     many->shows_progress = !program->arguments.quiet && isatty(STDERR_FILENO) == 1;
-    const enum sim_exit status = sim_crash_supervise(program, run_and_sum, many);
+    const enum sim_exit status = sim_groups_read(program, &many->groups)
+                                     ? sim_crash_supervise(program, run_and_sum, many)
+                                     : SIM_EXIT_USAGE;
     sim_shared_unmap(many, sizeof *many);
     return status;
 }

@@ -1,5 +1,7 @@
 #include "sim/main/report.h"
 
+#include "sim/engine/registry.h"
+
 #define LABEL_COLUMNS  24
 #define NUMBER_COLUMNS 14
 
@@ -43,9 +45,49 @@ static void fault_rows(const struct sim_program *program, const uint64_t *faults
 static void lie_rows(const struct sim_program *program, uint64_t impaired, uint64_t told,
                      uint64_t ended)
 {
+    if (user_engine() != NULL)
+        return;
     row(program, "impaired nodes", impaired);
     row(program, "sectors that lied", told);
     inner_row(program, "written anew", ended);
+}
+
+/* The clients of an engine without `request` only set the length of a run. */
+static void operation_rows(const struct sim_program *program, uint64_t acked, uint64_t failed,
+                           uint64_t unknown)
+{
+    if (user_engine() != NULL && user_engine()->request == NULL)
+        return;
+    row(program, "operations", acked + failed + unknown);
+    inner_row(program, "acknowledged", acked);
+    inner_row(program, "failed", failed);
+    inner_row(program, "unknown", unknown);
+}
+
+static void check_rows(const struct sim_program *program, uint32_t used)
+{
+    static const char *const checks[CHECK_COUNT][2] = {
+#define CHECK_TEXTS(name, text, how) [CHECK_##name] = {(text), (how)},
+        ENGINE_CHECKS(CHECK_TEXTS)
+#undef CHECK_TEXTS
+    };
+    const char *before = "  checks that were on: ";
+
+    for (uint32_t i = 0; i < CHECK_COUNT; i++) {
+        if ((used >> i & 1) != 0) {
+            fprintf(program->out, "%s%s", before, checks[i][0]);
+            before = ", ";
+        }
+    }
+    fputs(used != 0 ? "\n" : "", program->out);
+    before = "  checks that stayed off, and what they need\n";
+    for (uint32_t i = 0; i < CHECK_COUNT; i++) {
+        if ((used >> i & 1) == 0) {
+            fprintf(program->out, "%s    %-*s %s\n", before, LABEL_COLUMNS - 2, checks[i][0],
+                    checks[i][1]);
+            before = "";
+        }
+    }
 }
 
 static void excuse_rows(const struct sim_program *program, const uint64_t *excuses)
@@ -110,6 +152,10 @@ static void failure_lines(const struct sim_program *program, const struct sim_ou
                 octo_property_what(verdict->property));
         fprintf(program->out, "  event     %llu\n", (unsigned long long)verdict->event);
         fprintf(program->out, "  why       %s\n", verdict->why);
+        char causes[CAUSES_TEXT_BYTES];
+        if (user_engine() != NULL)
+            fprintf(program->out, "  faults    %s\n",
+                    user_causes_text(outcome->result.engine_causes, causes));
     } else if (verdict->undecided) {
         fprintf(program->out, "  why       %s\n", verdict->undecided_why);
     } else {
@@ -136,10 +182,9 @@ void sim_report_run(const struct sim_program *program, const struct sim_outcome 
     row(program, "restarts", result->restarts);
     lie_rows(program, result->impaired, result->lies_told, result->lies_ended);
     fault_rows(program, result->faults);
-    row(program, "operations", (uint64_t)result->acked + result->failed + result->unknown);
-    inner_row(program, "acknowledged", result->acked);
-    inner_row(program, "failed", result->failed);
-    inner_row(program, "unknown", result->unknown);
+    operation_rows(program, result->acked, result->failed, result->unknown);
+    if (user_engine() != NULL && !outcome->stopped && sim_outcome_exit(outcome) == SIM_EXIT_OK)
+        check_rows(program, result->engine_checks);
     excuse_rows(program, outcome->excuses);
     seconds_row(program, "virtual time", result->virtual_ns);
     seconds_row(program, "wall time", outcome->wall_ns);
@@ -183,7 +228,8 @@ static void sum_faults(const struct sim_program *program, const struct sim_sums 
     struct never never = {.program = program};
     fault_rows(program, sums->faults);
     for (size_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
-        if (sums->faults[fault] == 0)
+        if (sums->faults[fault] == 0 &&
+            (user_engine() == NULL || user_survives((enum octo_fault)fault)))
             never_name(&never, octo_fault_text((enum octo_fault)fault));
     }
     never_end(&never);
@@ -239,7 +285,7 @@ static void sum_excuses(const struct sim_program *program, const struct sim_sums
 static bool machine_tested(const struct octo_machine *machine)
 {
     const struct octo_machine_tests *tests = octo_machine_tests();
-    return machine == &octo_machine_kv ||
+    return machine == &octo_machine_kv || user_engine() != NULL ||
            (tests != NULL &&
             (tests->invariant != NULL || tests->model != NULL || tests->part != NULL));
 }
@@ -262,19 +308,23 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
         fprintf(program->out,
                 "  stopped at the first failure, before seed %llu; --keep-going goes on\n", next);
     }
-    row(program, "runs of whole servers", sums->server_runs);
+    if (arguments->known != NULL)
+        row(program, "known failures", sums->known);
+    if (user_engine() == NULL)
+        row(program, "runs of whole servers", sums->server_runs);
     row(program, "events", sums->events);
     row(program, "elections", sums->elections);
     row(program, "crashes", sums->crashes);
     row(program, "restarts", sums->restarts);
     lie_rows(program, sums->impaired, sums->lies_told, sums->lies_ended);
     sum_faults(program, sums);
-    row(program, "operations", sums->acked + sums->failed + sums->unknown);
-    inner_row(program, "acknowledged", sums->acked);
-    inner_row(program, "failed", sums->failed);
-    inner_row(program, "unknown", sums->unknown);
-    sum_excuses(program, sums);
-    sum_marks(program, sums);
+    operation_rows(program, sums->acked, sums->failed, sums->unknown);
+    if (user_engine() != NULL) {
+        check_rows(program, sums->engine_checks);
+    } else {
+        sum_excuses(program, sums);
+        sum_marks(program, sums);
+    }
     sum_own_marks(program, sums);
     seconds_row(program, "virtual time", sums->virtual_ns);
     seconds_row(program, "wall time", sums->wall_ns);

@@ -12,6 +12,15 @@ bool vocabulary_is_users(void)
     return user_engine() != NULL;
 }
 
+/* Without these early checks, a run of an engine goes on to the damage that users would see. */
+uint32_t vocabulary_optional(void)
+{
+    const uint32_t early = 1u << OCTO_PROPERTY_VOTE_ONCE | 1u << OCTO_PROPERTY_DURABLE_ACK |
+                           1u << OCTO_PROPERTY_LEADER_COMPLETENESS;
+
+    return OCTO_PROPERTIES_OPTIONAL | (user_engine() != NULL ? early : 0);
+}
+
 static const char *user_detail(uint8_t detail)
 {
     static const char *const names[ENGINE_ACTION] = {[ENGINE_REORDERING] = "reordering",

@@ -11,6 +11,9 @@ extern const char vocabulary_message_first[], vocabulary_message_second[], vocab
 /* vocabulary_is_users returns true if a user's engine runs, whose messages lack those names. */
 bool vocabulary_is_users(void);
 
+/* vocabulary_optional returns the set of properties that a scenario may turn off. */
+uint32_t vocabulary_optional(void);
+
 /* These return the name of a type of message and of a kind of file, or "unknown". */
 const char *vocabulary_message(uint8_t type);
 const char *vocabulary_file(uint32_t kind);

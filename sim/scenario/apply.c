@@ -1,6 +1,7 @@
 /* Entries to a scenario: which keys there are, what each wants, and what it sets. */
 #include "sim/scenario/apply.h"
 #include "sim/engine/registry.h"
+#include "sim/plan/vocabulary.h"
 #include "sim/scenario/values.h"
 
 #include <assert.h>
@@ -294,7 +295,7 @@ static bool set_judged(const struct apply *apply, enum octo_property property)
 
     if (!value_switch(apply, &on))
         return false;
-    if (((uint64_t)OCTO_PROPERTIES_OPTIONAL >> property & 1) == 0)
+    if (((uint64_t)vocabulary_optional() >> property & 1) == 0)
         return on || value_refuse(apply, "on: other oracles rest on it");
     *unjudged &= ~(1u << property);
     if (!on)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "sim/engine/registry.h"
 #include "sim/scenario/builtin.h"
 #include "sim/scenario/apply.h"
 #include "sim/scenario/source.h"
@@ -92,9 +93,12 @@ static bool builtin_has(const struct scenario_builtin *builtin, const char *text
     return memmem(builtin->text, builtin->size, text, strlen(text)) != NULL;
 }
 
-/* Whether this program can run it: it wants no transport, or there is one. */
+/* Whether this program can run it: it wants no transport, or there is one. An engine has only the
+ * swarm, because the others are timed for Octo and require its coverage probes. */
 static bool builtin_usable(const struct scenario_builtin *builtin)
 {
+    if (user_engine() != NULL)
+        return builtin_has(builtin, "\nname: swarm\n");
     if (builtin_has(builtin, "\ntransport: quic") || builtin_has(builtin, "\ntransport: mixed"))
         return octo_sim_quic() != NULL;
     return octo_sim_transport() != NULL || !builtin_has(builtin, "\ntransport:");

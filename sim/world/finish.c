@@ -249,6 +249,14 @@ static void look_loud(struct octo_world *world)
         stage_begin(world);
 }
 
+/* Only the check of availability needs to look often. */
+static octo_time_ns look_ns(const struct octo_world *world)
+{
+    return world->engine->checks->survey != NULL || world->drawing.election_ns == 0
+               ? LOOK_NS
+               : world->drawing.election_ns / 4;
+}
+
 void finish_look(struct octo_world *world)
 {
     availability_look(world);
@@ -261,5 +269,5 @@ void finish_look(struct octo_world *world)
     else
         look_loud(world);
     if (!world->over)
-        world_at(world, world->now + LOOK_NS, OCTO_ITEM_FINISH, 0, 0);
+        world_at(world, world->now + look_ns(world), OCTO_ITEM_FINISH, 0, 0);
 }

@@ -1,5 +1,6 @@
 /* octo_min_main: the shortest plan that still breaks the same property in the same way, for any
  * machine. */
+#include "sim/engine/registry.h"
 #include "tools/command/command.h"
 #include "tools/min/min.h"
 
@@ -375,6 +376,17 @@ static void story_write(const char *story, const char *before, FILE *out)
     }
 }
 
+/* For an engine, this names the faults and actions that are left in the plan. */
+static void needs_write(const struct min_search *search, const char *before, FILE *out)
+{
+    struct octo_sim_result result;
+    char causes[CAUSES_TEXT_BYTES];
+
+    if (user_engine() != NULL && min_run(&search->best, search->machine, UINT64_MAX, NULL, &result))
+        fprintf(out, "\n%sFaults that it needs: %s\n", before,
+                user_causes_text(result.engine_causes, causes));
+}
+
 /* The report, the plan, its story. EXIT_OK, or what went wrong. */
 static int result_write(const struct arguments *arguments, struct min_output *output,
                         const struct min_search *search, const struct before *before)
@@ -388,10 +400,12 @@ static int result_write(const struct arguments *arguments, struct min_output *ou
     if (output->path != NULL || !arguments->json)
         wrote = octo_plan_write(&search->best, output->file, "octo-min " OCTO_VERSION);
     if (output->path != NULL && story != NULL) {
+        needs_write(search, "# ", output->file);
         fputs("\n# What happens:\n", output->file);
         story_write(story, "# ", output->file);
     }
     if (!arguments->quiet && !arguments->json && story != NULL) {
+        needs_write(search, "", stdout);
         puts("\nWhat happens:");
         story_write(story, "", stdout);
     }

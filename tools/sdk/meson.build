@@ -10,7 +10,7 @@ public_headers = [
   'server/transport/transport.h',
   'oracle/oracle.h', 'sim/decision.h', 'sim/machine_tests.h', 'sim/plan.h', 'sim/rpc_tests.h', 'sim/scenario.h', 'sim/sim.h',
   'sim/files.h',
-  'sim/engine.h', 'sim/engine_checks.h',
+  'sim/engine.h', 'sim/engine_checks.h', 'sim/engine_raft.h',
   'tools/farm/farm.h', 'vfs/vfs.h',
 ]
 sdk = {

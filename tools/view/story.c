@@ -45,6 +45,16 @@ static void sentences_write(struct story *story)
         at += sentence_write(story, lines + at, count - at);
 }
 
+/* Only the faults of clocks can precede the line that names an engine. */
+static bool is_of_engine(struct story *story)
+{
+    uint32_t line = 0;
+
+    while (line + 1 < story->end && view_line_at(story->view, line)->what == WHAT_FAULT)
+        line++;
+    return text_is(story_read(story, line).word, "engine");
+}
+
 struct story *story_create(struct view *view)
 {
     struct story *const story = calloc(1, sizeof *story);
@@ -55,11 +65,14 @@ struct story *story_create(struct view *view)
     story->operation = VIEW_NONE;
     if (!story_verdict_read(story))
         return story;
-    if (!story_index(story) || !story_roots(story)) {
+    const bool indexed = story_index(story);
+    const bool engine = indexed && story->end > 0 && is_of_engine(story);
+    if (!indexed || !(engine ? story_of_engine(story) : story_roots(story))) {
         story_destroy(story);
         return NULL;
     }
-    sentences_write(story);
+    if (!engine)
+        sentences_write(story);
     return story;
 }
 

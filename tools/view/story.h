@@ -6,6 +6,7 @@
  *     story_causes.c   follows each step back to its causes, the nearest first
  *     story_facts.c    derives what no single line says, such as whether a write was synced
  *     story_words*.c   turn a step into a sentence
+ *     story_engine.c   does all of that for a run of a user's engine
  *     story.c          runs these in order and prints the result
  *
  * Everything is derived from the text of the trace. A step is identified by its line number.
@@ -308,6 +309,10 @@ enum durability story_durability(const struct story *story, uint32_t line, uint3
 
 /* The step that created the file which `line` writes, if that is not durable. Else VIEW_NONE. */
 uint32_t story_unsynced_name(const struct story *story, uint32_t line);
+
+/* story_of_engine writes the sentences for a run of a user's engine, in place of the search. It
+ * returns false if memory is exhausted. */
+bool story_of_engine(struct story *story);
 
 /* ---- The search ------------------------------------------------------------------------------ */
 

@@ -1,0 +1,272 @@
+/* The story of a run of a user's engine. Its trace says nothing of a protocol, except in the notes
+ * of the nodes. So each sentence tells one event: what the node got, and what it noted, replied and
+ * sent. Faults come first, then the chain of messages that led to the violation, and then the other
+ * events that had a note or a reply, the latest first.
+ */
+#include "tools/view/story.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define LINES       (VIEW_STORY_LINES - 2u)
+#define FAULTS_MAX  14u
+#define TURNING_MAX 12u
+#define CHAIN_MAX   5u
+
+enum rank { RANK_NONE, RANK_NOTED, RANK_TURNING, RANK_FAULT, RANK_TOLD };
+
+__attribute__((format(printf, 2, 3))) static void add(char *text, const char *format, ...)
+{
+    const size_t used = strlen(text);
+    va_list list;
+
+    va_start(list, format);
+    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang-tidy 14 overlooks va_start. */
+    (void)vsnprintf(text + used, SENTENCE_BYTES - used, format, list);
+    va_end(list);
+}
+
+/* Returns the text before the first `mark`, and leaves what follows that in *text. */
+static struct text split(struct text *text, const char *mark)
+{
+    const char *const at = memmem(text->at, text->size, mark, strlen(mark));
+    const struct text before = {text->at, at != NULL ? (size_t)(at - text->at) : text->size};
+    const size_t skipped = at != NULL ? before.size + strlen(mark) : before.size;
+
+    *text = (struct text){text->at + skipped, text->size - skipped};
+    return before;
+}
+
+static bool has(struct text text, const char *words)
+{
+    return memmem(text.at, text.size, words, strlen(words)) != NULL;
+}
+
+static bool is_effect(enum view_what what)
+{
+    return what >= WHAT_SEND && what <= WHAT_OTHER_DONE;
+}
+
+static bool is_event(const struct story *story, uint32_t line)
+{
+    const struct line_row *const row = view_line_at(story->view, line);
+    return row->node != 0 && row->what != WHAT_FAULT && !is_effect(row->what);
+}
+
+/* Returns the line at which the event with this number begins, or VIEW_NONE. */
+static uint32_t event_line(const struct story *story, uint64_t event, uint32_t before)
+{
+    while (before-- > 0 && view_line_at(story->view, before)->event >= event) {
+        if (view_line_at(story->view, before)->event == event && is_event(story, before))
+            return before;
+    }
+    return VIEW_NONE;
+}
+
+/* ---- Sentences ------------------------------------------------------------------------------- */
+
+/* Writes "append (term=3 index=7)" for "append term=3 index=7". */
+static void message_add(char *text, struct text words)
+{
+    const struct text kind = text_word(&words);
+    const struct text fields = split(&words, " sent=");
+
+    add(text, "%.*s", (int)kind.size, kind.at);
+    if (fields.size > 1)
+        add(text, " (%.*s)", (int)fields.size - 1, fields.at + 1);
+}
+
+static void trigger_add(char *text, struct parts parts)
+{
+    struct text rest = parts.detail;
+    uint64_t number = 0;
+
+    if (parts.what == WHAT_MESSAGE) {
+        add(text, " gets from n%u ", text_node(text_word(&rest)));
+        message_add(text, rest);
+    } else if (parts.what == WHAT_REQUEST && text_number(split(&rest, " | "), "client", &number)) {
+        add(text, " gets '%.*s' from client %llu", (int)rest.size, rest.at,
+            (unsigned long long)number);
+    } else if (parts.what == WHAT_BOOT) {
+        add(text, text_is(rest, "incarnation=1") ? " starts" : " restarts");
+    } else if (parts.what == WHAT_TIMER) {
+        add(text, " has a timer expire");
+    } else if (text_is(parts.word, "stop")) {
+        add(text, " is told to stop");
+    } else if (text_is(parts.word, "action")) {
+        add(text, " is told to %.*s", (int)rest.size, rest.at);
+    } else {
+        add(text, " %s%.*s", has(rest, "has ") ? "" : "completes ", (int)rest.size, rest.at);
+    }
+}
+
+static void effect_add(char *text, struct parts parts)
+{
+    struct text rest = parts.detail;
+    uint64_t client = 0;
+
+    if (parts.what == WHAT_REPLY && text_number(rest, "client", &client)) {
+        const struct text status = clients_status(split(&rest, " | "));
+        add(text, "; %s '%.*s'",
+            text_is(status, "ok")        ? "replies"
+            : text_is(status, "refused") ? "refuses"
+                                         : "abandons",
+            (int)rest.size, rest.at);
+    } else if (parts.what == WHAT_HALT) {
+        add(text, "; exits: %.*s", (int)rest.size, rest.at);
+    } else if (text_is(parts.word, "note")) {
+        add(text, "; %.*s", (int)rest.size, rest.at);
+    }
+}
+
+/* Messages are named by kind and receivers. Their fields appear where they arrive. */
+static void event_write(struct story *story, uint32_t line, char *text)
+{
+    const uint32_t event = view_line_at(story->view, line)->event;
+    char sends[SENTENCE_BYTES] = "", kind[WORD_BYTES] = "";
+
+    trigger_add(text, story_read(story, line));
+    while (++line < story->end && view_line_at(story->view, line)->event == event) {
+        struct parts parts = story_read(story, line);
+        if (parts.what != WHAT_SEND) {
+            if (is_effect(parts.what))
+                effect_add(text, parts);
+            continue;
+        }
+        const uint8_t to = text_node(text_word(&parts.detail));
+        const struct text word = text_word(&parts.detail);
+        if (text_is(word, kind))
+            add(sends, ", n%u", to);
+        else
+            add(sends, "; sends %.*s to n%u", (int)word.size, word.at, to);
+        (void)snprintf(kind, sizeof kind, "%.*s", (int)word.size, word.at);
+    }
+    add(text, "%s", sends);
+}
+
+/* A fault of a message follows the line that sends it. */
+static void fault_write(struct story *story, uint32_t line, char *text)
+{
+    static const char *const verbs[][2] = {{"message-lost", "lost"},
+                                           {"message-duplicated", "duplicated"},
+                                           {"message-delayed", "delayed"},
+                                           {"message-corrupted", "corrupted"}};
+    struct parts parts = story_read(story, line);
+    const struct text name = text_word(&parts.detail);
+
+    for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
+        if (!text_is(name, verbs[i][0]))
+            continue;
+        while (line > 0 && view_line_at(story->view, line)->what != WHAT_SEND)
+            line--;
+        parts = story_read(story, line);
+        add(text, " sends to n%u ", text_node(text_word(&parts.detail)));
+        message_add(text, parts.detail);
+        add(text, ", which is %s", verbs[i][1]);
+        return;
+    }
+    if (story->steps[line].kind != STEP_NONE && !text_is(name, "disk-stall"))
+        story_sentence(story, line, 0, text);
+    else
+        add(text, " has the fault %.*s", (int)name.size, name.at);
+}
+
+/* ---- The choice ------------------------------------------------------------------------------ */
+
+/* A clock has a line at every start, and a stop has an event of its own. */
+static enum rank fault_rank(struct parts parts)
+{
+    const struct text name = text_word(&parts.detail);
+
+    if (text_is(name, "clock-offset") || text_is(name, "clock-drift"))
+        return text_detail(parts.detail) != 0 ? RANK_NOTED : RANK_NONE;
+    return text_is(name, "terminate") || text_is(name, "crash-in-recovery") ? RANK_NONE
+                                                                            : RANK_FAULT;
+}
+
+static void ranks_find(struct story *story, uint32_t end, uint8_t *ranks)
+{
+    uint32_t event = 0;
+    bool turning = false; /* The event is a turning point if it has a note. */
+
+    for (uint32_t line = 0; line < end; line++) {
+        const struct parts parts = story_read(story, line);
+        const bool noted = text_is(parts.word, "note") ||
+                           (parts.what == WHAT_REPLY && !has(parts.detail, " refused size="));
+        if (parts.what == WHAT_FAULT || parts.what == WHAT_CALM) {
+            ranks[line] = (uint8_t)fault_rank(parts);
+        } else if (is_event(story, line)) {
+            event = line;
+            turning = text_is(parts.word, "action");
+            if (text_is(parts.word, "stop") ||
+                (parts.what == WHAT_BOOT && !text_is(parts.detail, "incarnation=1")))
+                ranks[line] = RANK_FAULT;
+        } else if (noted && ranks[event] < RANK_TURNING) {
+            ranks[event] = turning || has(parts.detail, "lead") ? RANK_TURNING : RANK_NOTED;
+        }
+    }
+}
+
+/* Tells the latest lines of a rank, and returns how many. Those that are left drop a rank. */
+static uint32_t rank_tell(uint8_t *ranks, uint32_t end, enum rank rank, uint32_t most)
+{
+    uint32_t count = 0;
+
+    while (end-- > 0) {
+        if (ranks[end] == rank && count < most) {
+            ranks[end] = RANK_TOLD;
+            count++;
+        } else if (ranks[end] == rank) {
+            ranks[end] = RANK_NOTED;
+        }
+    }
+    return count;
+}
+
+static uint32_t chain_tell(struct story *story, uint32_t line, uint8_t *ranks)
+{
+    uint32_t count = 0;
+
+    for (uint64_t sent; line != VIEW_NONE && count < CHAIN_MAX;) {
+        const struct parts parts = story_read(story, line);
+        ranks[line] = RANK_TOLD;
+        count++;
+        line = parts.what == WHAT_MESSAGE && text_number(parts.detail, "sent", &sent)
+                   ? event_line(story, sent, line)
+                   : VIEW_NONE;
+    }
+    return count;
+}
+
+bool story_of_engine(struct story *story)
+{
+    const uint32_t last = event_line(story, story->view->verdict_event, story->end);
+    uint32_t end = last != VIEW_NONE ? last + 1 : story->end;
+    uint8_t *const ranks = calloc((size_t)story->end + 1, 1);
+
+    if (ranks == NULL)
+        return false;
+    while (end < story->end && !is_event(story, end))
+        end++;
+    ranks_find(story, end, ranks);
+    uint32_t left = LINES - chain_tell(story, last, ranks);
+    left -= rank_tell(ranks, end, RANK_FAULT, FAULTS_MAX);
+    left -= rank_tell(ranks, end, RANK_TURNING, TURNING_MAX);
+    (void)rank_tell(ranks, end, RANK_NOTED, left);
+    for (uint32_t line = 0; line < end; line++) {
+        story->incomplete |= ranks[line] == RANK_NOTED;
+        if (ranks[line] != RANK_TOLD)
+            continue;
+        struct sentence *const sentence = &story->sentences[story->count++];
+        sentence->line = line;
+        if (story_node(story, line) != 0)
+            add(sentence->text, "n%u", story_node(story, line));
+        if (is_event(story, line))
+            event_write(story, line, sentence->text);
+        else
+            fault_write(story, line, sentence->text);
+    }
+    free(ranks);
+    return true;
+}
