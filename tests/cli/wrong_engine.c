@@ -69,7 +69,10 @@ static void raft_mistakes(struct octo_at *at, uint32_t id)
     if (wrong("raft-leaders") || wrong("raft-incomplete"))
         octo_raft_state(at, wrong("raft-leaders") ? 1 : id, true, id == 1 ? 2 : 0);
     else
-        octo_raft_state(at, 3, id == 1, wrong("raft-beyond") ? 3 : id == 1 || wrong("raft-commits") ? 2 : 0);
+        octo_raft_state(at, 3, id == 1,
+                        wrong("raft-beyond")               ? 3
+                        : id == 1 || wrong("raft-commits") ? 2
+                                                           : 0);
 }
 
 static void mistakes(struct node *node)
@@ -120,7 +123,8 @@ static void job_go_on(struct node *node, struct job *job)
         return;
     }
     if (!job->silent || random % 2 == 0)
-        octo_model_counters.apply(&node->numbers, job->operation.command, job->operation.size, &result);
+        octo_model_counters.apply(&node->numbers, job->operation.command, job->operation.size,
+                                  &result);
     job->applied = true;
     job->size = result.size;
     octo_after(node->at, random % (40 * OCTO_MS), (uintptr_t)job);
