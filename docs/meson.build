@@ -5,6 +5,7 @@ foreach folder, files_of_it : {'docs': '*.md', 'examples': '*.c'}
 endforeach
 install_data('../examples/queue_worker.py', install_dir: manual / 'examples', install_tag: 'doc')
 install_data('../examples/names.cpp', '../examples/stock.py', install_dir: manual / 'examples', install_tag: 'doc')
+install_subdir('../examples/engines', install_dir: manual / 'examples', install_tag: 'doc')
 install_data(scenario_files, install_dir: manual / 'scenarios', install_tag: 'doc')
 
 scdoc = find_program('scdoc', required: get_option('man'))

@@ -108,6 +108,8 @@ def check_page(page, build, update):
         link_tools(build, folder, "none")
         for example in EXAMPLES:
             (folder / example).symlink_to(build / "examples" / example)
+        for example in ("primary-backup", "libraft"):
+            (folder / example).symlink_to(build / "examples" / example)
         for source in ("scenarios", "tests"):
             (folder / source).symlink_to(ROOT / source)
 

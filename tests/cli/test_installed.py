@@ -74,11 +74,11 @@ class Installed(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         return shlex.split(done.stdout)
 
-    def build(self, text, *packages, compiler=tuple(COMPILER), suffix=".c"):
+    def build(self, text, *packages, compiler=tuple(COMPILER), suffix=".c", libraries=()):
         source = self.home / ("program" + suffix)
         source.write_text(text)
         program = self.home / "program"
-        done = run(*compiler, source, "-o", program, *self.flags("--cflags", "--libs", *packages))
+        done = run(*compiler, source, "-o", program, *self.flags("--cflags", "--libs", *packages), *libraries)
         self.assertEqual(done.returncode, 0, done.stderr)
         return program
 
@@ -121,6 +121,21 @@ class Installed(unittest.TestCase):
                     words = ["sim"] if '"sim"' in text else []
                     done = run(program, *words, "--seeds", "1..5", "--ops", "200")
                     self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_tutorial_engine_fails_until_it_is_fixed(self):
+        text = next(self.prefix.rglob("examples/engines/primary-backup.c")).read_text()
+        before, after = re.search(r"```diff\n-(.*)\n\+(.*)\n", (ROOT / "docs/engines.md").read_text()).groups()
+        fixed = text.replace(before, after)
+        bolder = fixed.replace(".survives = ", ".survives = OCTO_SURVIVES_REORDERING | OCTO_SURVIVES_DELAY | ")
+        for source, status in ((text, 1), (fixed, 0), (bolder, 1)):
+            done = run(self.build(source, "octo-sim"), "--seeds", "1..1000")
+            self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+
+    def test_libraft_adapter_finds_a_defect(self):
+        text = next(self.prefix.rglob("examples/engines/libraft.c")).read_text()
+        program = self.build(text, "octo-farm", libraries=["-l:libraft.a"])
+        done = run(program, "--replay", ROOT / "tests/engines/libraft/stale-suffix.plan")
+        self.assertIn("broken: durable-ack", done.stdout)
 
     def test_farm_links(self):
         done = run(self.build(FARM, "octo-farm"), "--seeds", "1..2", "--scenario", "swarm", "--jobs", "1", "--db",

@@ -320,6 +320,13 @@ def clients(scope: Scope) -> None:
         "--libraries", ROOT / "build-check-clients"]))
 
 
+def libraft(scope: Scope) -> None:
+    """the adapter finds and minimizes the known defects of libraft, within a minute of searching"""
+    RELEASE.make(scope.report, "examples/libraft")
+    scope.report.check(Check("the defects of libraft", show=True, command=[
+        sys.executable, "tests/run.py", "tests/cli/test_libraft.py", RELEASE.folder / "examples/libraft", "Long"]))
+
+
 def recipes(scope: Scope) -> None:
     """the farm's recipes for GNU parallel and Slurm, each with a killed shard"""
     RELEASE.make(scope.report, "tools/octo-farm")
@@ -369,4 +376,4 @@ def run_postponed(scope: Scope) -> None:
 Stage = Callable[[Scope], None]
 FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, docs, example,
                      bench]
-LONG: list[Stage] = [matrix, soak, hunts, sweeps, previous, quic, clients, recipes, aarch64, cluster]
+LONG: list[Stage] = [matrix, soak, hunts, sweeps, previous, libraft, quic, clients, recipes, aarch64, cluster]

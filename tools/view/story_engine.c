@@ -1,7 +1,7 @@
 /* The story of a run of a user's engine. Its trace says nothing of a protocol, except in the notes
  * of the nodes. So each sentence tells one event: what the node got, and what it noted, replied and
  * sent. Faults come first, then the chain of messages that led to the violation, and then the other
- * events that had a note or a reply, the latest first.
+ * events that had a request, a note or a reply, the latest first.
  */
 #include "tools/view/story.h"
 
@@ -202,6 +202,10 @@ static void ranks_find(struct story *story, uint32_t end, uint8_t *ranks)
             if (text_is(parts.word, "stop") ||
                 (parts.what == WHAT_BOOT && !text_is(parts.detail, "incarnation=1")))
                 ranks[line] = RANK_FAULT;
+            else if (parts.what == WHAT_REQUEST)
+                ranks[line] = RANK_NOTED;
+        } else if (parts.what == WHAT_REPLY && !noted && view_line_at(story->view, event)->what == WHAT_REQUEST) {
+            ranks[event] = RANK_NONE;
         } else if (noted && ranks[event] < RANK_TURNING) {
             ranks[event] = turning || has(parts.detail, "lead") ? RANK_TURNING : RANK_NOTED;
         }
