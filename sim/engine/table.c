@@ -113,6 +113,21 @@ static uint64_t progress(struct octo_world *world)
     return user_of(world)->phase + user_of(world)->history->audited;
 }
 
+static void describe(const struct octo_world *world, char *text, size_t size)
+{
+    size_t used = 0;
+
+    for (octo_node_id id = 1; id <= world->options.node_count && used < size; id++) {
+        const struct octo_at *const at = &user_of(world)->nodes[id];
+        if (at->epoch != 0)
+            used += (size_t)snprintf(text + used, size - used, "; n%u %s %s %" PRIu64, id,
+                                     !at->host->up ? "is down, and was in"
+                                     : at->leads   ? "leads"
+                                                   : "is in",
+                                     user_of(world)->raft != NULL ? "term" : "epoch", at->epoch);
+    }
+}
+
 static void result(const struct octo_world *world, struct octo_sim_result *out)
 {
     const struct user_engine *const user = user_of(world);
@@ -156,6 +171,7 @@ static const struct octo_engine_checks checks = {.verdict = verdict,
                                                  .check_end = check_end,
                                                  .healing_began = user_audit_begin,
                                                  .progress = progress,
+                                                 .describe = describe,
                                                  .result = result};
 static const struct octo_engine_storage storage = {.durable = NULL};
 static const struct octo_engine_text text = {.label = label, .dump = dump};

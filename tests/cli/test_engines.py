@@ -178,7 +178,7 @@ class Engines(unittest.TestCase):
         done = self.run_it(f"min --seed {failed['seed']} --for 0 --jobs 1 -o p.plan --html p.html", 0, program=PRIMARY_BACKUP)
         self.assertRegex(done.stdout, r"Faults that it needs: partitions, kills\n(.*\n)*.* n1 is killed\n")
         self.assertLessEqual(len(re.findall(r"^op ", (self.folder / "p.plan").read_text(), re.M)), 5)
-        self.assertIn('"fetch"', (self.folder / "p.html").read_text())
+        self.assertIn("<title>Octo: a run", (self.folder / "p.html").read_text())
         replayed, = self.runs("--replay p.plan --strict", 1, program=PRIMARY_BACKUP)
         self.assertEqual((replayed["signature"], replayed["stale"]), (failed["signature"], None))
 

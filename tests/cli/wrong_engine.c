@@ -213,6 +213,7 @@ int main(int argc, char **argv)
         .name = getenv("NAME") != NULL ? getenv("NAME") : "wrong",
         .survives = getenv("SURVIVES") != NULL ? (uint32_t)atol(getenv("SURVIVES")) : 0,
         .down_max = getenv("DOWN_MAX") != NULL,
+        .heap_bytes_max = 1u << 20,
         .nodes_min = 2,
         .start = start,
         .message = message,

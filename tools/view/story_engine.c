@@ -166,7 +166,9 @@ static void fault_write(struct story *story, uint32_t line, char *text)
         add(text, ", which is %s", verbs[i][1]);
         return;
     }
-    if (story->steps[line].kind != STEP_NONE && !text_is(name, "disk-stall"))
+    if (text_is(name, "disk-stall"))
+        add(text, " has a disk operation stall");
+    else if (story->steps[line].kind != STEP_NONE)
         story_sentence(story, line, 0, text);
     else
         add(text, " has the fault %.*s", (int)name.size, name.at);
@@ -174,15 +176,17 @@ static void fault_write(struct story *story, uint32_t line, char *text)
 
 /* ---- The choice ------------------------------------------------------------------------------ */
 
-/* A clock has a line at every start, and a stop has an event of its own. */
+/* A clock has a line at every start, a stop has an event of its own, and so has each crash. */
 static enum rank fault_rank(struct parts parts)
 {
     const struct text name = text_word(&parts.detail);
 
     if (text_is(name, "clock-offset") || text_is(name, "clock-drift"))
         return text_detail(parts.detail) != 0 ? RANK_NOTED : RANK_NONE;
-    return text_is(name, "terminate") || text_is(name, "crash-in-recovery") ? RANK_NONE
-                                                                            : RANK_FAULT;
+    return text_is(name, "terminate") || text_is(name, "majority-crash") ||
+                   text_is(name, "crash-in-recovery")
+               ? RANK_NONE
+               : RANK_FAULT;
 }
 
 static void ranks_find(struct story *story, uint32_t end, uint8_t *ranks)
@@ -204,7 +208,8 @@ static void ranks_find(struct story *story, uint32_t end, uint8_t *ranks)
                 ranks[line] = RANK_FAULT;
             else if (parts.what == WHAT_REQUEST)
                 ranks[line] = RANK_NOTED;
-        } else if (parts.what == WHAT_REPLY && !noted && view_line_at(story->view, event)->what == WHAT_REQUEST) {
+        } else if (parts.what == WHAT_REPLY && !noted &&
+                   view_line_at(story->view, event)->what == WHAT_REQUEST) {
             ranks[event] = RANK_NONE;
         } else if (noted && ranks[event] < RANK_TURNING) {
             ranks[event] = turning || has(parts.detail, "lead") ? RANK_TURNING : RANK_NOTED;
