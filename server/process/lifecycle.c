@@ -9,6 +9,7 @@ void server_exit(struct octo_server *server, enum octo_exit status, enum octo_er
                  const char *why)
 {
     server_calls_abort(server);
+    server_quic_close(server); /* The system closes only the connections of TCP. */
     server->life.exited = true;
     server_emit(server, &(struct octo_server_effect){.kind = OCTO_SERVER_EXIT,
                                                      .exit = {status, reason, why}});

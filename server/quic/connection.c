@@ -162,11 +162,17 @@ static const ngtcp2_callbacks callbacks = {
 
 /* ---- Lifetime -------------------------------------------------------------------------------- */
 
-/* peers.c has the timeouts, because those of ngtcp2 would count a pause of this process. */
-static void configure(struct octo_quic_endpoint *endpoint, ngtcp2_settings *settings,
-                      ngtcp2_transport_params *params)
+/* peers.c has the timeouts, because those of ngtcp2 would count a pause of this process.
+ *
+ * BBR keeps bulk data moving despite random loss, but it drains its window every few seconds, which
+ * consensus must not wait for. An acceptor has to choose before HELLO says what the connection is
+ * for, so the lowest bit of the first connection ID gives it a hint. */
+static void configure(struct octo_quic_endpoint *endpoint, const ngtcp2_cid *first,
+                      ngtcp2_settings *settings, ngtcp2_transport_params *params)
 {
     ngtcp2_settings_default(settings);
+    settings->cc_algo =
+        (first->data[0] & 1) == QUIC_BULK ? NGTCP2_CC_ALGO_BBR : NGTCP2_CC_ALGO_CUBIC;
     settings->initial_ts = endpoint->now;
     settings->initial_rtt =
         octo_max_u64(endpoint->config.handshake_ns / INITIAL_RTT_SHARE, OCTO_MS);
@@ -214,7 +220,8 @@ static struct quic_connection *connection_start(struct quic_connection *connecti
 }
 
 struct quic_connection *quic_connection_dial(struct octo_quic_endpoint *endpoint,
-                                             const struct octo_udp_address *remote)
+                                             const struct octo_udp_address *remote,
+                                             enum quic_kind kind)
 {
     struct quic_connection *connection = connection_create(endpoint, remote, true);
     ngtcp2_cid theirs = {.datalen = QUIC_ID_BYTES};
@@ -224,8 +231,10 @@ struct quic_connection *quic_connection_dial(struct octo_quic_endpoint *endpoint
 
     if (connection == NULL)
         return NULL;
-    configure(endpoint, &settings, &params);
+    connection->kind = kind;
     quic_random(endpoint, theirs.data, theirs.datalen);
+    theirs.data[0] = (uint8_t)((theirs.data[0] & ~1u) | kind);
+    configure(endpoint, &theirs, &settings, &params);
     quic_random(endpoint, route, sizeof route);
     connection->route = octo_get_u64(route);
     connection->id = octo_get_u64(theirs.data);
@@ -247,7 +256,7 @@ struct quic_connection *quic_connection_accept(struct octo_quic_endpoint *endpoi
 
     if (connection == NULL)
         return NULL;
-    configure(endpoint, &settings, &params);
+    configure(endpoint, original, &settings, &params);
     compat_validated(&settings, &params, compat_token(header));
     params.original_dcid = *original;
     params.retry_scid = header->dcid;
@@ -380,6 +389,17 @@ static ngtcp2_ssize packet_write(struct quic_connection *connection)
 }
 
 /* Only bulk data is paced. A host's timers would delay each batch of consensus by a millisecond. */
+static void pace(struct quic_connection *connection, uint32_t size)
+{
+    if (connection->kind != QUIC_BULK)
+        return;
+    connection->burst_bytes += size;
+    if (size > 0 && connection->burst_bytes < ngtcp2_conn_get_send_quantum(connection->conn))
+        return;
+    connection->burst_bytes = 0;
+    ngtcp2_conn_update_pkt_tx_time(connection->conn, connection->endpoint->now);
+}
+
 uint32_t quic_connection_write(struct quic_connection *connection)
 {
     const octo_time_ns now = connection->endpoint->now;
@@ -390,13 +410,12 @@ uint32_t quic_connection_write(struct quic_connection *connection)
         quic_end(connection, OCTO_REFUSAL_NONE, 0);
         return 0;
     }
-    if (size > 0) {
-        if (connection->state == QUIC_UP)
-            quic_peer_of(connection)->links[connection->kind].packets_sent++;
-        return (uint32_t)size;
+    if (connection->state == QUIC_UP) {
+        quic_peer_of(connection)->links[connection->kind].packets_sent += size > 0;
+        pace(connection, (uint32_t)size);
     }
-    if (connection->kind == QUIC_BULK && connection->state == QUIC_UP)
-        ngtcp2_conn_update_pkt_tx_time(connection->conn, now);
+    if (size > 0)
+        return (uint32_t)size;
     connection->dirty = false;
     connection->expiry = octo_max_u64(ngtcp2_conn_get_expiry(connection->conn), now + 1);
     return 0;

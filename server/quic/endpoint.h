@@ -80,8 +80,9 @@ struct quic_connection {
     uint8_t tag;
     uint32_t lanes, message_bytes_max;
 
-    uint32_t streams; /* This many of the streams for lanes are open. */
-    uint32_t turn;    /* The lane with this position sends first. */
+    uint32_t burst_bytes; /* These were sent since the pacer was last told. */
+    uint32_t streams;     /* This many of the streams for lanes are open. */
+    uint32_t turn;        /* The lane with this position sends first. */
 };
 
 /* ngtcp2 refers to the bytes of a message until they are acknowledged. The offsets are those of the
@@ -207,7 +208,8 @@ bool quic_receive(struct octo_quic_endpoint *endpoint, octo_time_ns now,
 /* These return NULL if memory is exhausted. `original` is the ID to which the client wrote first.
  */
 struct quic_connection *quic_connection_dial(struct octo_quic_endpoint *endpoint,
-                                             const struct octo_udp_address *remote);
+                                             const struct octo_udp_address *remote,
+                                             enum quic_kind kind);
 struct quic_connection *quic_connection_accept(struct octo_quic_endpoint *endpoint,
                                                const struct octo_udp_address *remote,
                                                const ngtcp2_pkt_hd *header,

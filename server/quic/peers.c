@@ -96,13 +96,12 @@ static void dial(struct octo_quic_endpoint *endpoint, octo_node_id node, enum qu
 {
     struct quic_link *link = &endpoint->peers[node].links[kind];
 
-    link->dialing = quic_connection_dial(endpoint, address);
+    link->dialing = quic_connection_dial(endpoint, address, kind);
     if (link->dialing == NULL) {
         back_off(endpoint, link);
         return;
     }
     link->dialing->node = node;
-    link->dialing->kind = kind;
 }
 
 void quic_dial(struct octo_quic_endpoint *endpoint, octo_time_ns now, octo_node_id node,

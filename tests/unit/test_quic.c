@@ -427,7 +427,7 @@ Test(quic, a_flood_of_handshakes_is_bounded_and_lets_a_peer_in)
     net_start(net, 1);
     net_start(net, 3);
     for (uint32_t i = 0; i < 120; i++) {
-        quic_connection_dial(net->nodes[3].endpoint, &victim)->node = 1;
+        quic_connection_dial(net->nodes[3].endpoint, &victim, QUIC_CONSENSUS)->node = 1;
         if (i == 20)
             net_start(net, 2);
         net_step(net);

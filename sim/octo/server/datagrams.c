@@ -32,8 +32,11 @@ static enum octo_err monitored_create(const struct octo_transport_config *config
 
 void datagrams_end(struct machine *machine)
 {
-    if (machine->process.quic != NULL)
-        octo_sim_quic()->destroy(machine->process.quic);
+    if (machine->process.quic == NULL)
+        return;
+    if (machine->process.server == NULL && machine->process.exit.kind == 0)
+        servers_of(machine->world)->quic_abandoned = true;
+    octo_sim_quic()->destroy(machine->process.quic);
     machine->process.quic = NULL;
 }
 
@@ -96,8 +99,15 @@ static enum octo_err monitored_send(struct octo_quic_endpoint *endpoint, octo_ti
     return err;
 }
 
-/* An accepted handshake may time out without a fault, if its dialler has given it up for another.
- */
+/* Two timeouts need no fault. The operator may kill a process, which UDP does not report. And a
+ * dialler may give up a handshake for another connection, before it can tell the acceptor. */
+static bool timeout_excused(const struct octo_transport_event *event)
+{
+    if (servers_of(stepping()->world)->quic_abandoned)
+        return event->refusal == OCTO_REFUSAL_SLOW || event->refusal == OCTO_REFUSAL_SILENT;
+    return event->refusal == OCTO_REFUSAL_SLOW && event->node == 0;
+}
+
 static bool monitored_next(struct octo_quic_endpoint *endpoint, octo_time_ns now,
                            struct octo_quic_event *event)
 {
@@ -109,8 +119,7 @@ static bool monitored_next(struct octo_quic_endpoint *endpoint, octo_time_ns now
         monitor_arrived(stepping(), flow_of(stepping(), common->node, false, common->lane), common);
     else if (common->kind == OCTO_TRANSPORT_CONNECT)
         monitor_dial_paid(stepping(), &stepping()->process.quic_paid_until[common->node], now);
-    else if (common->kind == OCTO_TRANSPORT_REFUSED &&
-             (common->refusal != OCTO_REFUSAL_SLOW || common->node != 0))
+    else if (common->kind == OCTO_TRANSPORT_REFUSED && !timeout_excused(common))
         monitor_refused(stepping(), common->refusal);
     return true;
 }

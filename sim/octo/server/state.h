@@ -171,6 +171,7 @@ struct server_engine {
     struct octo_transport monitored; /* The servers use this, which passes on to `transport`. */
     struct octo_quic quic;           /* Likewise, this passes on to octo_sim_quic. */
     struct flow *flows;
+    bool quic_abandoned; /* A process was killed, and could not tell its peers. */
     bool redis, listens;
     bool names;              /* The addresses of peers are host names. */
     bool obsolete_addresses; /* Each name has an obsolete address before the right one. */
