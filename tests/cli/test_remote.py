@@ -51,7 +51,7 @@ class Case(unittest.TestCase):
 
 
 class Octod(Case):
-    def begin(self, count, settings=""):
+    def begin(self, count, settings="request-timeout: 10s\n"):  # A loaded host must not cause timeouts.
         self.cluster = Cluster(OCTOD, OCTOCTL, self.home, count, settings)
         self.addCleanup(self.cluster.stop)
         self.metrics = dict(enumerate(free_ports(count), 1))
@@ -92,6 +92,25 @@ class Octod(Case):
         self.assertEqual(repeated(second, "ONCE", session, 8, "GET", "n"), b"3")
         self.assertEqual(second("INCR", "n"), 4)
         self.assertEqual(repeated(third, "ONCE", session, 8, "GET", "n"), b"3")
+
+    def test_a_watched_transaction_is_repeated(self):
+        node = self.begin(1)
+        client, other = self.client(node), self.client(node)
+        session = repeated(client, "SESSION")
+        self.cluster.wait(lambda: other("TYPE", "n"), "the cluster has WATCH")
+
+        def increment(sequence, disturbed):
+            client("WATCH", "n")
+            value = int(client("GET", "n") or 0)
+            if disturbed:
+                other("INCRBY", "n", 10)
+            self.assertEqual([client("MULTI"), client("SET", "n", value + 1)], [b"OK", b"QUEUED"])
+            return client("ONCE", session, sequence, "EXEC"), client("GET", "n")
+
+        self.assertEqual([increment(1, False), increment(1, True), increment(2, True), increment(2, False),
+                          increment(3, False)],
+                         [([b"OK"], b"1"), ([b"OK"], b"11"), (None, b"21"), (None, b"21"), ([b"OK"], b"22")])
+        self.assertEqual(client("AWAIT", 0, 0, "TYPE", "n")[1], b"string")
 
     def test_sessions_end(self):
         client = self.client(self.begin(1, "request-timeout: 2s\nsession-timeout: 2s\n"))
