@@ -32,6 +32,8 @@ void digests_process_begins(struct machine *machine)
 {
     struct corruption *const corruption = &servers_of(machine->world)->corruption;
 
+    if ((corruption->outvoted >> machine->id & 1) != 0)
+        machine->process.settings.options.digest_check = OCTO_DIGEST_ALARM;
     if (corruption->machine != machine->id)
         return;
     corruption->samples = 0;
@@ -62,7 +64,9 @@ static bool corruption_begins(struct machine *machine)
                         machine->id == 1 + world->options.seed % cluster_founders(world);
     uint64_t bits;
 
-    return corruption->machine == 0 && machine_fault_on(world, OCTO_FAULT_STATE_CORRUPTED) &&
+    /* In an upgrade, a corrupted node with older code would rightly stop the newer ones. */
+    return corruption->machine == 0 && !replicas_of(world)->rollout.on &&
+           machine_fault_on(world, OCTO_FAULT_STATE_CORRUPTED) &&
            world_chance(world, &key, CORRUPTED_PPM, forced, &bits);
 }
 
@@ -88,6 +92,17 @@ uint64_t digests_compute(void *context, const struct octo_node *node)
     return octo_mix(digest);
 }
 
+/* The only voter is a majority, and so outvotes a sound learner. */
+static bool corrupted_votes_alone(const struct machine *machine)
+{
+    const struct corruption *const corruption = &servers_of(machine->world)->corruption;
+    const octo_node_id id = replicas_of(machine->world)->ids[corruption->machine];
+    struct octo_members members;
+
+    octo_node_members(octo_server_kernel(machine->process.server), &members);
+    return id != 0 && octo_members_majority(&members, octo_members_find(&members, id));
+}
+
 void digests_logged(struct machine *machine, const char *event, const char *fields)
 {
     struct corruption *const corruption = &servers_of(machine->world)->corruption;
@@ -96,6 +111,8 @@ void digests_logged(struct machine *machine, const char *event, const char *fiel
     if (corruption->machine == 0 && strcmp(event, "digest-mismatch") == 0)
         BREACH(machine, CONVERGENCE, "n%u raises an alarm, although no state was corrupted: %.120s",
                machine->id, fields);
+    else if (stops && corruption->machine != machine->id && corrupted_votes_alone(machine))
+        corruption->outvoted |= 1u << machine->id;
     else if (stops && corruption->machine != machine->id)
         BREACH(machine, CONVERGENCE, "n%u stops, although its state is sound: %s", machine->id,
                fields);

@@ -137,6 +137,7 @@ struct corruption {
     uint32_t stops;       /* Its processes have exited this often as diverged, */
     uint64_t cluster;     /* the last of them with this identity. */
     octo_node_id node;
+    uint32_t outvoted; /* As the only voter, it has stopped these sound machines. */
     uint32_t digests[OCTO_SIM_NODES_MAX + 1]; /* These count the digests of each machine. */
 };
 
