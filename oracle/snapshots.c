@@ -75,9 +75,10 @@ static bool snapshot_durable(struct octo_oracles *oracles, const struct oracle_s
         return false;
     if (snapshot->at.index == index && (number == 0 || snapshot->number == number))
         return true;
-    /* One of a higher index may be durable that the node gave up: its name outlasted a failed sync,
-     * or its removal did not. The next start may take it, so it covers what the node says. */
-    if (snapshot->at.index > index &&
+    /* Another one of this or a higher index may be durable that the node gave up: its name
+     * outlasted a failed sync, or its removal did not. The next start may take it, so it covers
+     * what the node says. */
+    if (snapshot->at.index >= index &&
         oracle_snapshot_durable(oracles, node->id, index, number, step->images))
         return true;
     if (oracles->stopped)
