@@ -17,6 +17,7 @@ unit_env = environment(test_variables + {'GLIBC_TUNABLES':
 #   short       tools/check runs it by default
 #   timed       it starts real processes or threads and has time bounds; tools/check runs such tests last
 #   unsanitized it checks something else without sanitizers, so tools/check --full runs it with and without them
+#   slow        it takes minutes with sanitizers, so only tools/check --long runs it with them
 #   sources     it reads only the sources, so tools/check runs it in one build
 # Long tests have a priority, so that they start first.
 # A test that runs a compiler has is_parallel: false, so that it never runs beside a timed one.
@@ -145,8 +146,8 @@ foreach name, needs : unit_tests
     executable('test_' + name, 'unit/test_@0@.c'.format(name), dependencies: [needs, criterion],
       c_args: ['-D_GNU_SOURCE'], link_args: plain['link_args'],
       override_options: plain['override_options'] + ['optimization=' + (name in optimized_units ? '1' : '0')]),
-    suite: ['unit', 'short'] + (name in timed_units ? ['timed'] : []), env: unit_env, timeout: 900,
-    priority: name in optimized_units ? 1 : 0)
+    suite: ['unit', 'short'] + (name in timed_units ? ['timed'] : []) + (name == 'wal_sweep' ? ['slow'] : []),
+    env: unit_env, timeout: 900, priority: name in optimized_units ? 1 : 0)
 endforeach
 
 # Every test file on disk is listed above, or the build fails.
@@ -190,7 +191,7 @@ test('log-time', lease, args: ['--seeds', '1..60', '--ops', '300', '-q'], suite:
 own_machine = executable('octo-own-machine', 'cli/own_machine.c', dependencies: farm, kwargs: plain,
   c_args: strict + ['-D_GNU_SOURCE'])
 test('own-machine', python, args: [runner, files('cli/test_own_machine.py'), own_machine,
-  shim_sources.length() > 0 ? lease_example : 'none', octo_sim], suite: ['cli', 'unsanitized'], timeout: 300,
+  shim_sources.length() > 0 ? lease_example : 'none', octo_sim], suite: ['cli', 'slow'], timeout: 600,
   env: test_env, priority: 1)
 
 if shim_sources.length() > 0
@@ -259,11 +260,11 @@ test('octo-view', python, args: [runner, files('cli/test_octo_view.py'), octo_vi
 test('octo-min', python, args: [runner, files('cli/test_octo_min.py'), octo_min], suite: 'cli', timeout: 300,
   env: test_env)
 min_machine = executable('octo-min-machine', 'cli/min_machine.c', dependencies: sim, kwargs: plain, c_args: strict)
-test('plans', python, args: [runner, files('cli/test_plans.py'), min_machine, octo_sim], suite: 'cli', timeout: 600,
-  env: test_env, priority: 1)
+test('plans', python, args: [runner, files('cli/test_plans.py'), min_machine, octo_sim], suite: ['cli', 'slow'],
+  timeout: 600, env: test_env, priority: 1)
 test('octo-min-table', python, args: [runner, files('cli/test_octo_min_table.py'), octo_sim], suite: 'cli',
   env: test_env)
-test('scenarios', python, args: [runner, files('cli/test_scenarios.py'), octo_sim], suite: 'cli', timeout: 900,
+test('scenarios', python, args: [runner, files('cli/test_scenarios.py'), octo_sim], suite: ['cli', 'slow'], timeout: 900,
   env: test_env, priority: 1)
 test('scenario-extremes', python, args: [runner, files('cli/test_scenario_extremes.py'), octo_sim], suite: 'cli',
   timeout: 900, env: test_env)

@@ -35,6 +35,9 @@ class Build:
     def folder(self) -> pathlib.Path:
         return ROOT / f"build-check-{self.name}"
 
+    def in_full_suite(self, test: Test) -> bool:
+        return bool(test.suites & self.suites) and not ("slow" in test.suites and "slow" in self.long_suites)
+
     def configure(self, report: Report) -> None:
         if not (self.folder / "build.ninja").exists():
             done = run(["meson", "setup", self.folder, "--werror", *self.options], {"CC": self.compiler})
@@ -101,17 +104,18 @@ class BuildFailed(Exception):
 
 
 # A test of the suite "cli" runs with sanitizers, which check more. The release build repeats it only if it is also in
-# the suite "short" or "unsanitized". Likewise, unit tests run in two builds, and in a third only with --long.
+# the suite "short" or "unsanitized". Likewise, unit tests run in two builds, and in a third only with --long. A test of
+# the suite "slow" runs in the release build, and with sanitizers only with --long.
 #
 # -march=native shows that trace hashes do not depend on vector instructions either.
 RELEASE = Build("release", "gcc",
                 ["--buildtype=release", "-Db_lto=true", "-Db_lto_threads=2", "-Dlto_all=false",
                  "-Dc_args=-march=native"],
-                {"short", "unsanitized", "unit", "golden", "view", "lint", "fuzz", "bench", "cluster"}, {"cli"})
+                {"short", "unsanitized", "slow", "unit", "golden", "view", "lint", "fuzz", "bench", "cluster"}, {"cli"})
 SANITIZE = Build("sanitize", "gcc",
                  ["--buildtype=plain", "-Doptimization=1", "-Dc_args=-g1 -finline-small-functions",
                   "-Db_sanitize=address,undefined", "-Db_lundef=false"],
-                 {"unit", "golden", "cli", "lint", "fuzz"})
+                 {"unit", "golden", "cli", "lint", "fuzz"}, {"slow"})
 PLAIN = Build("plain", "gcc", ["--buildtype=plain", "-Doptimization=0"], {"golden"}, target="programs")
 CLANG = Build("clang", "clang-14", ["--buildtype=plain", "-Doptimization=2"], {"golden", "tidy"}, {"unit"})
 BUILDS = (RELEASE, SANITIZE, PLAIN, CLANG)

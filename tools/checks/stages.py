@@ -99,7 +99,7 @@ def builds(scope: Scope) -> None:
     """each build without warnings, then its tests"""
     for build in BUILDS if scope.remaining else [RELEASE]:
         tests = [test for test in build.tests(scope.report)
-                 if test.suites & build.suites and (build is RELEASE or "sources" not in test.suites) and
+                 if build.in_full_suite(test) and (build is RELEASE or "sources" not in test.suites) and
                  (scope.short if build is RELEASE and "short" in test.suites else scope.remaining)]
         if scope.remaining:
             build.make(scope.report, build.target)
@@ -237,7 +237,7 @@ def matrix(scope: Scope) -> None:
     LTO.make(scope.report, "programs")
     for build in BUILDS:
         tests = [test for test in build.tests(scope.report)
-                 if test.suites & build.long_suites and not test.suites & build.suites]
+                 if test.suites & build.long_suites and not build.in_full_suite(test)]
         build.make(scope.report, *(target for test in tests for target in test.targets))
         build.run_tests(scope.report, [test for test in tests if "timed" not in test.suites], "matrix", CORES)
         build.run_tests(scope.report, [test for test in tests if "timed" in test.suites], "matrix-timed", TIMED_JOBS)
