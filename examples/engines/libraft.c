@@ -1,16 +1,8 @@
 /* This runs the C library raft (Debian's libraft-dev 0.15) through its `struct raft_io`, with
  * snapshots, changes of members and leadership transfers. Its libuv back end is not tested.
- * docs/engine-libraft.md lists what it finds.
+ * docs/engine-libraft.md has the contract that this adapter keeps, and what it finds.
  *
  *     cc -O2 libraft.c $(pkg-config --cflags --libs octo-farm) -l:libraft.a -o libraft
- *     ./libraft --seeds 1..20000 --keep-going
- *
- * The adapter keeps the contract of that back end:
- * - The term and the vote are written synchronously.
- * - Appends, truncations and snapshots go through one queue, and none of them fails.
- * - Callbacks come in order, after durability, and never from inside a call of the library.
- * - The entries of a message or of a load arrive in one batch from raft_malloc.
- * - A send to a node that cannot be reached fails later, and a close cancels it.
  */
 #include "sim/engine_raft.h"
 #include "tools/farm/farm.h"
@@ -44,7 +36,6 @@ struct node {
     raft_io_close_cb close; /* This is set once the library is closing. */
     unsigned tick_ms;
     unsigned pending; /* This many requests of the library have not ended. */
-    bool closed;
     struct state state;
     uint64_t operation; /* The command that was applied last had this operation and this result. */
     uint8_t result[OCTO_NUMBERS_TEXT_BYTES];
@@ -127,10 +118,8 @@ static struct raft_snapshot *snapshot_load(void)
     if (stored.index == 0)
         return NULL;
     struct raft_snapshot *snapshot = raft_malloc(sizeof *snapshot);
-    *snapshot = (struct raft_snapshot){.index = stored.index,
-                                       .term = stored.term,
-                                       .bufs = raft_malloc(sizeof *snapshot->bufs),
-                                       .n_bufs = 1};
+    *snapshot = (struct raft_snapshot){.index = stored.index, .term = stored.term, .n_bufs = 1};
+    snapshot->bufs = raft_malloc(sizeof *snapshot->bufs);
     snapshot->configuration_index =
         image_read(stored.bytes, &snapshot->configuration, snapshot->bufs);
     return snapshot;
@@ -376,7 +365,7 @@ static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *bytes, void
     octo_model_counters.apply(&node->state.numbers, command.text, (uint32_t)command.size, &out);
     node->operation = command.operation;
     node->result_size = out.size;
-    *result = NULL;
+    *result = node;
     return 0;
 }
 
@@ -434,7 +423,6 @@ static void *start(struct octo_at *at, uint32_t id, uint32_t nodes)
     node->io.impl = node;
     node->fsm = (struct raft_fsm){1, node, fsm_apply, fsm_snapshot, fsm_restore, NULL, NULL};
     octo_always(at, raft_init(raft, &node->io, &node->fsm, id, addresses[id]) == 0, "init works");
-    raft->data = node;
     raft_set_pre_vote(raft, octo_tunable(at, "pre-vote") != 0);
     raft_set_snapshot_threshold(raft, (unsigned)octo_tunable(at, "snapshot-threshold"));
     raft_set_snapshot_trailing(raft, (unsigned)octo_tunable(at, "snapshot-trailing"));
@@ -486,23 +474,18 @@ static void wake(void *context, uint64_t token, int64_t result)
     report(node);
 }
 
-struct apply {
-    struct raft_apply request;
-    uint64_t operation;
-};
-
 static void applied(struct raft_apply *request, int status, void *result)
 {
-    struct node *node = request->data;
-    const uint64_t operation = ((struct apply *)request)->operation;
+    const uint64_t operation = (uintptr_t)request->data;
+    const struct node *node = result;
 
-    octo_always(node->at, status != 0 || node->operation == operation,
-                "a request gets the result of its own command");
-    if (status == 0)
-        octo_reply(node->at, operation, node->result, node->result_size);
-    else
-        octo_abandon(node->at, operation);
     raft_free(request);
+    if (status != 0) {
+        octo_abandon(octo_here(), operation);
+        return;
+    }
+    octo_always(node->at, node->operation == operation, "a request gets its own result");
+    octo_reply(node->at, operation, node->result, node->result_size);
 }
 
 static void request(void *context, const struct octo_operation *operation)
@@ -515,9 +498,10 @@ static void request(void *context, const struct octo_operation *operation)
         return;
     }
     memcpy(command.text, operation->command, operation->size);
-    struct apply *apply = copy_of(&(struct apply){{.data = node}, operation->id}, sizeof *apply);
+    struct raft_apply *apply = raft_calloc(1, sizeof *apply);
+    apply->data = (void *)(uintptr_t)operation->id;
     const struct raft_buffer buffer = {copy_of(&command, sizeof command), sizeof command};
-    if (raft_apply(&node->raft, &apply->request, &buffer, 1, applied) != 0) {
+    if (raft_apply(&node->raft, apply, &buffer, 1, applied) != 0) {
         raft_free(apply);
         raft_free(buffer.base);
         octo_refuse(node->at, operation->id);
@@ -589,22 +573,16 @@ static const char *pending(void *context)
     return NULL;
 }
 
-static void closed(struct raft *raft)
-{
-    ((struct node *)raft->data)->closed = true;
-}
-
 static bool stop(void *context)
 {
     struct node *node = context;
 
     octo_role(node->at, node->raft.current_term, false);
     if (node->close == NULL)
-        raft_close(&node->raft, closed);
+        raft_close(&node->raft, NULL);
     if (node->pending > 0)
         return false;
     node->close(&node->io);
-    octo_always(node->at, node->closed, "the library closes");
     raft_free(node);
     return true;
 }

@@ -365,9 +365,12 @@ bool user_requests_create(struct octo_world *world)
         return false;
     user_of(world)->history = memset(history, 0, bytes);
     history->operations = operations;
+    /* With a short timeout, the faults would be over before the usual start of clients. */
+    const octo_time_ns timeout = octo_min_u64(user_of(world)->table->timeout_ns, CLIENT_BEGIN_NS);
+    const octo_time_ns earlier = world->clients->script != NULL ? 0 : CLIENT_BEGIN_NS - timeout;
     for (uint32_t number = 0; number < world->clients->count; number++) {
         world->clients->clients[number].session = number + 1;
-        client_timer(world, number, CLIENT_IDLE, client_first_start(world, number));
+        client_timer(world, number, CLIENT_IDLE, client_first_start(world, number) - earlier);
     }
     return true;
 }

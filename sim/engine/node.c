@@ -18,24 +18,20 @@ static const struct node_part *const parts[PART_COUNT_OF_NODE] = {
     [PART_RAFT_STORE] = &user_raft_store,
 };
 
-/* The callback that is running. It is abandoned by a jump, so this is not part of a world. */
-static _Thread_local struct {
-    struct octo_at *at;
-    jmp_buf *escape;
-} running;
+_Thread_local struct user_running user_running;
 
 struct octo_at *octo_here(void)
 {
-    return running.at;
+    return user_running.at;
 }
 
 /* ---- Leaving a callback ---------------------------------------------------------------------- */
 
 void octo_at_forget(void)
 {
-    struct octo_at *const at = running.at;
+    struct octo_at *const at = user_running.at;
 
-    running.at = NULL;
+    user_running.at = NULL;
     for (uint32_t i = 0; at != NULL && i < PART_COUNT_OF_NODE; i++) {
         if (parts[i]->leave != NULL)
             parts[i]->leave(at);
@@ -44,8 +40,8 @@ void octo_at_forget(void)
 
 void octo_at_abandon(void)
 {
-    octo_assert(running.escape != NULL);
-    longjmp(*running.escape, 1);
+    octo_assert(user_running.escape != NULL);
+    longjmp(*user_running.escape, 1);
 }
 
 void octo_at_break(struct octo_at *at, enum octo_property property, const char *format, ...)
@@ -76,16 +72,14 @@ void *octo_at_memory(struct octo_at *at, size_t size)
     return memset(memory, 0, size);
 }
 
-void octo_at_check(const struct octo_at *at, const char *function)
+void octo_at_misused(const char *function)
 {
-    if (running.at == NULL)
+    if (user_running.at == NULL)
         octo_assert_failed("a function of the engine interface is called outside a callback",
                            function, 0);
-    if (at != running.at)
-        octo_at_break(
-            running.at, OCTO_PROPERTY_ASSERT,
-            "n%u calls %s with a handle that is not its own; is that in a global variable?",
-            running.at->id, function);
+    octo_at_break(user_running.at, OCTO_PROPERTY_ASSERT,
+                  "n%u calls %s with a handle that is not its own; is that in a global variable?",
+                  user_running.at->id, function);
 }
 
 bool octo_at_may_crash(const struct octo_world *world, octo_node_id id)
@@ -148,7 +142,7 @@ bool octo_at_call(struct octo_at *at, const char *name, node_body *body, void *c
 {
     jmp_buf jump;
 
-    octo_assert(running.at == NULL);
+    octo_assert(user_running.at == NULL);
     if (at->world->over)
         return false;
     if (!trap_call_begin(at->world, name)) {
@@ -156,8 +150,8 @@ bool octo_at_call(struct octo_at *at, const char *name, node_body *body, void *c
         return false;
     }
     guard_node(at->id);
-    running.at = at;
-    running.escape = &jump;
+    user_running.at = at;
+    user_running.escape = &jump;
     if (setjmp(jump) == 0) {
         for (uint32_t i = 0; i < PART_COUNT_OF_NODE; i++) {
             if (parts[i]->enter != NULL)
@@ -166,7 +160,7 @@ bool octo_at_call(struct octo_at *at, const char *name, node_body *body, void *c
         body(at, context);
     }
     octo_at_forget();
-    running.escape = NULL;
+    user_running.escape = NULL;
     guard_node(0);
     trap_call_end();
     return at->host->up && !at->world->over;

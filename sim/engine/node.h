@@ -112,9 +112,20 @@ enum user_item_kind {
 
 /* ---- Calls of the user's code (node.c) ------------------------------------------------------- */
 
+/* This is the callback that is running. It is abandoned by a jump, so it is not part of a world. */
+extern _Thread_local struct user_running {
+    struct octo_at *at;
+    jmp_buf *escape;
+} user_running;
+
 /* octo_at_check ends the run unless `at` is the node that is running. Every public function begins
  * with it. */
-void octo_at_check(const struct octo_at *at, const char *function);
+_Noreturn void octo_at_misused(const char *function);
+static inline void octo_at_check(const struct octo_at *at, const char *function)
+{
+    if (at == NULL || at != user_running.at)
+        octo_at_misused(function);
+}
 
 /* octo_at_event counts an event of a node and adds it to the trace hash. The caller then writes its
  * line of the trace, and calls the node. */

@@ -117,6 +117,12 @@ class Engines(unittest.TestCase):
                       self.signatures("--seeds 1..10", CLIENTS="1", survives="retries"))
         self.assertRegex(self.runs("--ops 5", 1, CLIENTS="1", WRONG="refuses")[0]["why"], "0 of 5 operations have ended")
 
+    def test_times_follow_the_timeout(self):
+        for ms in (20, 2000):
+            runs = self.runs("--seeds 1..8 --ops 20", 0, CLIENTS="1", survives="partitions pauses", TIMEOUT_MS=str(ms))
+            for run in runs:
+                self.assertTrue(2 * ms < run["virtual_ns"] / 1e6 < 150 * ms, run["virtual_ns"])
+
     def test_promise(self):
         self.assertEqual(self.signatures("--seeds 1..10 --ops 20", WRONG="promise", survives="power-losses"),
                          {"durable-ack: # recovers the term up to #, but had promised #"})

@@ -25,6 +25,7 @@ DEFECTS = {
     "freed-send-request": "always: a send request lives until its callback",
     "repeated-append": "<refsDecr",
     "no-leader": "liveness: there is no leader",
+    "older-term": "leader-completeness: # leads term # without entry #",
     "two-leaders": "election-safety: # and # are both leaders of term #",
 }
 CPU_SECONDS = 60

@@ -214,6 +214,8 @@ int main(int argc, char **argv)
         .survives = getenv("SURVIVES") != NULL ? (uint32_t)atol(getenv("SURVIVES")) : 0,
         .down_max = getenv("DOWN_MAX") != NULL,
         .heap_bytes_max = 1u << 20,
+        .timeout_ns =
+            getenv("TIMEOUT_MS") != NULL ? (uint64_t)atol(getenv("TIMEOUT_MS")) * OCTO_MS : 0,
         .nodes_min = 2,
         .start = start,
         .message = message,
