@@ -106,7 +106,8 @@ def snapshot(context: Any, cursor: Any, out: Any) -> bool:
 
 @callback(c.c_int, CONTEXT, c.c_void_p, c.c_uint32, c.c_bool)
 def restore(context: Any, piece: int, size: int, last: bool) -> int:
-    states[context[0].state].update(RECORD.iter_unpack(c.string_at(piece, size)))
+    for item, count in RECORD.iter_unpack(c.string_at(piece, size)):
+        states[context[0].state][item] = count
     return 0
 
 

@@ -73,14 +73,14 @@ static struct machine_state *state_of(struct states *states,
 /* Slots are taken in turn, so that successive states have different addresses. */
 static struct machine_state *slot_take(struct states *states)
 {
-    for (uint32_t tried = 0; states->slots[states->next].machine != NULL; tried++) {
+    for (uint32_t tried = 0;; tried++) {
         const bool states_are_destroyed = tried < states->count;
         octo_assert(states_are_destroyed);
+        struct machine_state *const state = &states->slots[states->next];
         states->next = (states->next + 1) % states->count;
+        if (state->machine == NULL)
+            return state;
     }
-    struct machine_state *const state = &states->slots[states->next];
-    states->next = (states->next + 1) % states->count;
-    return state;
 }
 
 void states_begin(struct octo_world *world, const struct octo_machine *machine,

@@ -127,7 +127,7 @@ static inline bool plan_line_has_command(const struct octo_plan_line *line)
 enum plan_change {
     PLAN_CHANGE_TRUNCATE = 1, /* keeps `number` bytes */
     PLAN_CHANGE_SET = 2,      /* stores `byte` at the offset `number` */
-    PLAN_CHANGE_EXTEND = 3,   /* appends `number` bytes 0xff */
+    PLAN_CHANGE_EXTEND = 3,   /* adds `number` bytes 0xff */
 };
 
 static inline uint64_t plan_change(enum plan_change kind, uint32_t number, uint8_t byte)

@@ -5,7 +5,6 @@
  * more CPU time than the original run; the load on the host decides nothing. */
 #include "tools/min/min.h"
 
-#include "sim/main/block.h"
 #include "sim/main/isolate.h"
 
 #include <errno.h>
@@ -80,6 +79,12 @@ static void *block_map(size_t bytes)
     void *block = mmap(NULL, bytes, PROT_READ | PROT_WRITE,
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     return block == MAP_FAILED ? NULL : block;
+}
+
+static void block_unmap(void *block, size_t bytes)
+{
+    octo_memory_unpoison(block, bytes);
+    (void)munmap(block, bytes);
 }
 
 static void replay_take(const struct octo_sim_result *result, struct min_replay *replay)
@@ -172,7 +177,7 @@ bool min_run(const struct octo_plan *plan, const struct octo_machine *machine, u
         return false;
     traps_find(&(struct probe){plan, machine, events, watch != NULL, block, bytes, NULL});
     const bool ran = replay_in(block, bytes, plan, events, machine, watch, result);
-    sim_block_unmap(&(struct sim_block){.base = block, .size = bytes});
+    block_unmap(block, bytes);
     return ran;
 }
 
@@ -195,7 +200,7 @@ bool min_record(const struct octo_plan *from, const struct octo_machine *machine
         replay_take(&result, replay);
     }
     octo_plan_record(NULL);
-    sim_block_unmap(&(struct sim_block){.base = block, .size = bytes});
+    block_unmap(block, bytes);
     return world != NULL;
 }
 
