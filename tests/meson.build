@@ -335,7 +335,7 @@ endif
 as_built = get_option('b_sanitize') == 'none' ? [] : ['-fsanitize=' + get_option('b_sanitize')]
 test('installed', python, args: [runner, files('cli/test_installed.py'), meson.project_build_root(), get_option('prefix'),
   find_program('meson').full_path(), files('lease.c'), cc.cmd_array(), as_built], suite: ['cli', 'unsanitized'],
-  depends: [sdk_archives, sdk_libraries], env: test_env, timeout: 900, is_parallel: false)
+  depends: [sdk_archives, sdk_libraries, wrap_lib], env: test_env, timeout: 900, is_parallel: false)
 wal_directory = executable('octo-wal-directory', 'cli/wal_directory.c', wal_host, kwargs: plain,
   dependencies: [kernel, dependency('liblz4')], c_args: ['-D_GNU_SOURCE'])
 test('octo-wal', python, args: [runner, files('cli/test_octo_wal.py'), octo_wal, wal_directory,

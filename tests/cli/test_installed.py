@@ -85,6 +85,9 @@ class Installed(unittest.TestCase):
     def run_shared(self, *words, **variables):
         return run(*words, env={**os.environ, "LD_LIBRARY_PATH": str(self.libdir), **variables})
 
+    def packages(self):
+        return sorted(path.stem for path in self.pkgconfig.glob("*.pc") if not path.stem.endswith("-shared"))
+
     def headers(self):
         return sorted((self.prefix / "include/octo").rglob("*.h"))
 
@@ -172,7 +175,7 @@ class Installed(unittest.TestCase):
     def test_archives_hold_machine_code_only(self):
         """With intermediate code in them, each link of a user's program would optimize all of Octo again."""
         archives = sorted(self.pkgconfig.parent.glob("libocto*.a"))
-        self.assertEqual(len(archives), 4)
+        self.assertEqual({path.name for path in archives}, {f"lib{name}.a" for name in self.packages()})
         for archive in archives:
             done = run("readelf", "--section-headers", "--wide", archive)
             self.assertEqual((done.returncode, done.stderr), (0, ""))
@@ -189,13 +192,12 @@ class Installed(unittest.TestCase):
     @unittest.skipUnless(shutil.which("c++"), "no C++ compiler")
     def test_every_header_links_from_cpp(self):
         """A function that is declared outside of extern "C" would be looked for under another name."""
-        packages = sorted(path.stem for path in self.pkgconfig.glob("*.pc") if not path.stem.endswith("-shared"))
         names = sorted(self.declared() & self.defined(*self.libdir.glob("libocto*.a")))
         self.assertGreater(len(names), 300)
         text = "".join(f'#include "{header}"\n' for header in self.headers())
         text += "const void *volatile sink;\nint main() {\n"
         text += "".join(f"    sink = reinterpret_cast<const void *>(&{name});\n" for name in names) + "}\n"
-        done = run(self.build(text, *packages, compiler=("c++", *SANITIZERS), suffix=".cc"))
+        done = run(self.build(text, *self.packages(), compiler=("c++", *SANITIZERS), suffix=".cc"))
         self.assertEqual(done.returncode, 0, done.stderr)
 
     @unittest.skipUnless(shutil.which("c++"), "no C++ compiler")
@@ -225,7 +227,7 @@ class Installed(unittest.TestCase):
         # Memory that a world or a node has poisoned is used again without a false report.
         for fault, *words in (("heap", "--seeds", "1..6", "--ops", "200", "--faults", "all"),
                               ("", "--seed", "2", "--ops", "100", "--check-determinism"),
-                              ("asserts", "min", "--seed", "1", "--ops", "20", "--for", "2s")):
+                              ("asserts", "min", "--seed", "1", "--ops", "20", "--for", "2")):
             done = run(program, *words, env={**os.environ, "HEAP_FAULT": fault})
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
             self.assertNotIn("Sanitizer", done.stderr)
@@ -251,7 +253,9 @@ class Installed(unittest.TestCase):
                          [f"lib{name}.so.{SOVERSION}" for name in ("octo-kernel", "octo-sim", "octo")])
         for library in libraries:
             self.assertIn(f"soname: [{library.name}]", run("readelf", "--dynamic", library).stdout)
-        archives = [self.libdir / f"lib{name}.a" for name in ("octo-kernel", "octo-sim", "octo-farm", "octo")]
+        self.assertIn(f"Package: libocto{SOVERSION}\n", (ROOT / "debian/control").read_text())
+        self.assertIn(f"*.so.{SOVERSION}\n", (ROOT / f"debian/libocto{SOVERSION}.install").read_text())
+        archives = [self.libdir / f"lib{name}.a" for name in self.packages() if name != "octo-wrap"]  # only for linkers
         self.assertEqual(self.defined("--dynamic", *libraries), self.declared() & self.defined(*archives))
 
     def test_programs_link_statically_unless_they_ask(self):
