@@ -239,6 +239,16 @@ upgrade_node = executable('upgrade-node', 'upgrade/node.c', dependencies: cc.fin
 test('upgrade-processes', python, args: [runner, files('upgrade/test_processes.py'), upgrade_node, upgrade_old, upgrade_new],
   suite: ['cluster', 'timed'], timeout: 300, env: test_env)
 
+# The disks of users' engines, and foreign libraries in them.
+disk_engine = executable('disk-engine', 'cli/disk_engine.c', dependencies: sim, c_args: strict, kwargs: plain)
+foreign_library = custom_target('foreign.o', output: 'foreign.o', command: globals_command,
+  input: static_library('foreign', 'cli/foreign_library.c', include_directories: root,
+    c_args: strict + ['-D_GNU_SOURCE'], override_options: ['b_lto=false']))
+foreign_engine = executable('foreign-engine', 'cli/foreign_engine.c', foreign_library, dependencies: wrap,
+  c_args: strict, kwargs: plain)
+test('engine-disks', python, args: [runner, files('cli/test_engine_disks.py'), disk_engine, foreign_engine,
+  sqlite_engines], suite: 'cli', timeout: 300, env: test_env)
+
 test('saved-files', python, args: [runner, files('cli/test_saved_files.py'), octo_sim], suite: 'cli', env: test_env)
 
 test('octo-sim', python, args: [runner, files('cli/test_octo_sim.py'), octo_sim], suite: 'cli', timeout: 300,

@@ -123,8 +123,8 @@ static int name_change(struct fs *fs, enum octo_fs_op op, struct fs_inode *inode
 
 static int create(struct fs *fs, enum octo_fs_op op, struct place *place)
 {
+    octo_assert(place->directory != NULL); /* The root always exists. */
     struct fs_inode *const inode = simfs_pool_get(fs->pool, sizeof *inode);
-
     if (inode == NULL)
         return -ENOMEM;
     *inode = (struct fs_inode){.next = fs->inodes, .directory = op == OCTO_FS_MKDIR};

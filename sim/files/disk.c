@@ -51,7 +51,7 @@ octo_time_ns simfs_latency(struct disk *disk, uint8_t op, const char *path)
 bool simfs_crashes(struct disk *disk, uint32_t detail, const char *path, struct disk_crash *crash)
 {
     struct octo_world *const world = disk->at->world;
-    const uint32_t weight = detail == FS_DETAIL + OCTO_FS_WRITE ? 1 : RARE_WEIGHT;
+    const uint32_t weight = detail == OCTO_DISK_WRITE ? 1 : RARE_WEIGHT;
     uint64_t bits;
 
     if (world->drawing.crash_at_io_ppm == 0 || world_calm(world) ||
@@ -158,10 +158,17 @@ static int injected(struct disk *disk, struct octo_fs_request *request)
 static const char *error_text(int64_t result)
 {
     static const char *const names[] = {
-        [ENOENT] = "ENOENT",       [EIO] = "EIO",       [EBADF] = "EBADF",
-        [ENOMEM] = "ENOMEM",       [EEXIST] = "EEXIST", [ENOTDIR] = "ENOTDIR",
-        [EISDIR] = "EISDIR",       [EINVAL] = "EINVAL", [EMFILE] = "EMFILE",
-        [EFBIG] = "EFBIG",         [ENOSPC] = "ENOSPC", [ENAMETOOLONG] = "ENAMETOOLONG",
+        [ENOENT] = "ENOENT",
+        [EIO] = "EIO",
+        [EBADF] = "EBADF",
+        [EEXIST] = "EEXIST",
+        [ENOTDIR] = "ENOTDIR",
+        [EISDIR] = "EISDIR",
+        [EINVAL] = "EINVAL",
+        [EMFILE] = "EMFILE",
+        [EFBIG] = "EFBIG",
+        [ENOSPC] = "ENOSPC",
+        [ENAMETOOLONG] = "ENAMETOOLONG",
         [ENOTEMPTY] = "ENOTEMPTY",
     };
 
@@ -181,6 +188,8 @@ static int64_t perform(struct disk *disk, const struct octo_fs_request *asked, u
     int64_t result = injected(disk, &request);
     if (result == 0)
         result = simfs_execute(&disk->fs, &request, horizon);
+    if (result == -ENOMEM)
+        octo_at_exhausted(disk->at);
     world->hash = record_chain(world->hash, RECORD_EFFECT | request.op, (uint64_t)result);
     if (request.op == OCTO_FS_WRITE && result > 0)
         world->hash =
@@ -205,8 +214,13 @@ static void crash_maybe(struct disk *disk, const struct octo_fs_request *request
     struct disk_crash crash;
     struct text_line line;
 
-    if (op == OCTO_DISK_NONE || op == OCTO_DISK_READ ||
-        !simfs_crashes(disk, FS_DETAIL + request->op, path_of(disk, request), &crash))
+    if (op == OCTO_DISK_NONE || op == OCTO_DISK_READ)
+        return;
+    /* A word in a plan stands for one detail, so a name that Octo's disks have keeps its number. */
+    const uint32_t own = FS_DETAIL + request->op;
+    const bool shared =
+        strcmp(octo_disk_kind_text((enum octo_disk_kind)op), simfs_detail_text(own)) == 0;
+    if (!simfs_crashes(disk, shared ? op : own, path_of(disk, request), &crash))
         return;
     if (crash.after) {
         (void)perform(disk, request, UINT64_MAX);
@@ -222,10 +236,7 @@ int64_t octo_fs_call(struct octo_at *at, const struct octo_fs_request *request)
     struct disk *const disk = disk_of(at, "a function of sim/files.h");
 
     crash_maybe(disk, request);
-    const int64_t result = perform(disk, request, UINT64_MAX);
-    if (result == -ENOMEM)
-        octo_at_exhausted(at);
-    return result;
+    return perform(disk, request, UINT64_MAX);
 }
 
 /* ---- Asynchronous operations ----------------------------------------------------------------- */
@@ -297,6 +308,15 @@ static struct disk_task **task_find(struct disk *disk, uint64_t number)
     return oldest;
 }
 
+/* This counts as a callback, because the buffer may be one of the node's globals, or invalid. */
+static void task_perform(struct octo_at *at, void *context)
+{
+    struct disk_task *const task = context;
+
+    task->performed = true;
+    task->result = perform(at->parts[PART_DISK], &task->request, task->horizon);
+}
+
 static void due(struct octo_at *at, uint64_t number)
 {
     struct octo_world *const world = at->world;
@@ -310,11 +330,7 @@ static void due(struct octo_at *at, uint64_t number)
     struct disk_task **const link = task_find(disk, number);
     struct disk_task *const task = *link;
     if (!task->record && !task->performed) {
-        task->performed = true;
-        task->result = perform(disk, &task->request, task->horizon);
-        if (task->result == -ENOMEM)
-            world->engine->checks->undecided(world, "the files need more memory than a world has");
-        else
+        if (octo_at_call(at, "an asynchronous file operation", task_perform, task))
             task_queue(disk, task, octo_max_u64(task->due, world->now));
         return;
     }
@@ -326,6 +342,8 @@ static void due(struct octo_at *at, uint64_t number)
         text_add(&line, "record %" PRId64, result);
     else if (text_watched(world))
         describe(disk, &task->request, &line);
+    if (text_watched(world) && result < 0)
+        text_add(&line, " error=%s", error_text(result));
     *link = task->next;
     simfs_pool_put(disk->fs.pool, task, sizeof *task);
     octo_at_wake(at, token, result, line.text);

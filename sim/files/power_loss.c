@@ -39,7 +39,8 @@ static void ask(void *context, struct fs_change *change, uint32_t outcomes)
         const enum fs_outcome damage = damages[bits % 4];
         const bool damaged = bits != 0 && (outcomes >> damage & 1) != 0 &&
                              octo_strikes(octo_mix(bits), judge->damage_ppm);
-        outcome = FS_WHOLE + world_value(world, VALUE_HOW, damaged ? damage - FS_WHOLE : 0);
+        const uint64_t how = world_value(world, VALUE_HOW, damaged ? damage - FS_WHOLE : 0);
+        outcome = (enum fs_outcome)(FS_WHOLE + how);
         if (outcome == FS_TORN || outcome == FS_GARBAGE)
             change->bits = world_value(world, VALUE_SEED, bits >> 2 & UINT32_MAX);
     }

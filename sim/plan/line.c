@@ -79,24 +79,12 @@ static const struct names *names_of(const struct octo_key *key)
 
 static const char *crash_word(uint8_t detail)
 {
-    switch (detail) {
-    case OCTO_CRASH_AGAIN:
-        return "again";
-    case OCTO_CRASH_FORMAT:
-        return "format";
-    case OCTO_CRASH_ELECTED:
-        return "elected";
-    case OCTO_CRASH_TRUNCATED:
-        return "truncated";
-    case OCTO_CRASH_OUTLASTS:
-        return "outlasts";
-    case OCTO_CRASH_TERMINATED:
-        return "terminated";
-    case OCTO_CRASH_MOMENT:
-        return "moment";
-    default:
-        return NULL;
-    }
+    static const char *const words[] = {
+        [OCTO_CRASH_AGAIN] = "again",       [OCTO_CRASH_FORMAT] = "format",
+        [OCTO_CRASH_ELECTED] = "elected",   [OCTO_CRASH_TRUNCATED] = "truncated",
+        [OCTO_CRASH_OUTLASTS] = "outlasts", [OCTO_CRASH_TERMINATED] = "terminated",
+        [OCTO_CRASH_MOMENT] = "moment"};
+    return detail < sizeof words / sizeof words[0] ? words[detail] : NULL;
 }
 
 static const char *packet_word(uint8_t detail)

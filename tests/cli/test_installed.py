@@ -140,6 +140,16 @@ class Installed(unittest.TestCase):
         done = run(program, "--replay", ROOT / "tests/engines/libraft/stale-suffix.plan")
         self.assertIn("broken: durable-ack", done.stdout)
 
+    def test_sqlite_runs_with_the_wrapped_functions(self):
+        script, = self.flags("--variable=globals", "octo-wrap")
+        done = run("cc", "-r", "-nostdlib", "-T", script,
+                   "-o", self.home / "sqlite3.o", "-Wl,--whole-archive", "-l:libsqlite3.a")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        source = next(self.prefix.rglob("examples/engines/sqlite.c"))
+        program = self.build(source.read_text(), "octo-wrap", libraries=[self.home / "sqlite3.o", "-lm"])
+        done = run(program, "--scenario", source.parent / "sqlite-power.yaml", "--seeds", "1..3")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
     def test_farm_links(self):
         done = run(self.build(FARM, "octo-farm"), "--seeds", "1..2", "--scenario", "swarm", "--jobs", "1", "--db",
                    self.home / "farm.db")

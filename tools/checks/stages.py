@@ -327,6 +327,13 @@ def libraft(scope: Scope) -> None:
         sys.executable, "tests/run.py", "tests/cli/test_libraft.py", RELEASE.folder / "examples/libraft", "Long"]))
 
 
+def sqlite(scope: Scope) -> None:
+    """SQLite survives 100,000 power losses"""
+    scope.report.check(Check("SQLite under power losses", show=True, command=[
+        sys.executable, "tests/sqlite_power_losses.py", RELEASE.program(scope.report, "examples/sqlite"),
+        "2000" if scope.quick else "100000"]))
+
+
 def recipes(scope: Scope) -> None:
     """the farm's recipes for GNU parallel and Slurm, each with a killed shard"""
     RELEASE.make(scope.report, "tools/octo-farm")
@@ -376,4 +383,4 @@ def run_postponed(scope: Scope) -> None:
 Stage = Callable[[Scope], None]
 FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, docs, example,
                      bench]
-LONG: list[Stage] = [matrix, soak, hunts, sweeps, previous, libraft, quic, clients, recipes, aarch64, cluster]
+LONG: list[Stage] = [matrix, soak, hunts, sweeps, previous, libraft, quic, clients, sqlite, recipes, aarch64, cluster]

@@ -7,6 +7,7 @@
  *     story_facts.c    derives what no single line says, such as whether a write was synced
  *     story_words*.c   turn a step into a sentence
  *     story_engine.c   does all of that for a run of a user's engine
+ *     story_files.c    has the words for that engine's files
  *     story.c          runs these in order and prints the result
  *
  * Everything is derived from the text of the trace. A step is identified by its line number.
@@ -313,6 +314,16 @@ uint32_t story_unsynced_name(const struct story *story, uint32_t line);
 /* story_of_engine writes the sentences for a run of a user's engine, in place of the search. It
  * returns false if memory is exhausted. */
 bool story_of_engine(struct story *story);
+
+/* story_add appends to a sentence of at most SENTENCE_BYTES. */
+__attribute__((format(printf, 2, 3))) void story_add(char *text, const char *format, ...);
+
+/* These tell the lines of one kind that follow each other from `line` on: the calls of an event,
+ * and what a power loss left. story_file_calls returns the last of its lines. */
+bool story_is_file_call(const struct parts *parts);
+uint32_t story_file_calls(struct story *story, uint32_t line, char *text);
+bool story_is_file_outcome(struct parts parts);
+void story_file_outcomes(struct story *story, uint32_t line, char *text);
 
 /* ---- The search ------------------------------------------------------------------------------ */
 

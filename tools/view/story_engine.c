@@ -16,7 +16,7 @@
 
 enum rank { RANK_NONE, RANK_NOTED, RANK_TURNING, RANK_FAULT, RANK_TOLD };
 
-__attribute__((format(printf, 2, 3))) static void add(char *text, const char *format, ...)
+void story_add(char *text, const char *format, ...)
 {
     const size_t used = strlen(text);
     va_list list;
@@ -72,9 +72,9 @@ static void message_add(char *text, struct text words)
     const struct text kind = text_word(&words);
     const struct text fields = split(&words, " sent=");
 
-    add(text, "%.*s", (int)kind.size, kind.at);
+    story_add(text, "%.*s", (int)kind.size, kind.at);
     if (fields.size > 1)
-        add(text, " (%.*s)", (int)fields.size - 1, fields.at + 1);
+        story_add(text, " (%.*s)", (int)fields.size - 1, fields.at + 1);
 }
 
 static void trigger_add(char *text, struct parts parts)
@@ -83,21 +83,21 @@ static void trigger_add(char *text, struct parts parts)
     uint64_t number = 0;
 
     if (parts.what == WHAT_MESSAGE) {
-        add(text, " gets from n%u ", text_node(text_word(&rest)));
+        story_add(text, " gets from n%u ", text_node(text_word(&rest)));
         message_add(text, rest);
     } else if (parts.what == WHAT_REQUEST && text_number(split(&rest, " | "), "client", &number)) {
-        add(text, " gets '%.*s' from client %llu", (int)rest.size, rest.at,
-            (unsigned long long)number);
+        story_add(text, " gets '%.*s' from client %llu", (int)rest.size, rest.at,
+                  (unsigned long long)number);
     } else if (parts.what == WHAT_BOOT) {
-        add(text, text_is(rest, "incarnation=1") ? " starts" : " restarts");
+        story_add(text, text_is(rest, "incarnation=1") ? " starts" : " restarts");
     } else if (parts.what == WHAT_TIMER) {
-        add(text, " has a timer expire");
+        story_add(text, " has a timer expire");
     } else if (text_is(parts.word, "stop")) {
-        add(text, " is told to stop");
+        story_add(text, " is told to stop");
     } else if (text_is(parts.word, "action")) {
-        add(text, " is told to %.*s", (int)rest.size, rest.at);
+        story_add(text, " is told to %.*s", (int)rest.size, rest.at);
     } else {
-        add(text, " %s%.*s", has(rest, "has ") ? "" : "completes ", (int)rest.size, rest.at);
+        story_add(text, " %s%.*s", has(rest, "has ") ? "" : "completes ", (int)rest.size, rest.at);
     }
 }
 
@@ -108,15 +108,15 @@ static void effect_add(char *text, struct parts parts)
 
     if (parts.what == WHAT_REPLY && text_number(rest, "client", &client)) {
         const struct text status = clients_status(split(&rest, " | "));
-        add(text, "; %s '%.*s'",
-            text_is(status, "ok")        ? "replies"
-            : text_is(status, "refused") ? "refuses"
-                                         : "abandons",
-            (int)rest.size, rest.at);
+        story_add(text, "; %s '%.*s'",
+                  text_is(status, "ok")        ? "replies"
+                  : text_is(status, "refused") ? "refuses"
+                                               : "abandons",
+                  (int)rest.size, rest.at);
     } else if (parts.what == WHAT_HALT) {
-        add(text, "; exits: %.*s", (int)rest.size, rest.at);
+        story_add(text, "; exits: %.*s", (int)rest.size, rest.at);
     } else if (text_is(parts.word, "note")) {
-        add(text, "; %.*s", (int)rest.size, rest.at);
+        story_add(text, "; %.*s", (int)rest.size, rest.at);
     }
 }
 
@@ -124,11 +124,18 @@ static void effect_add(char *text, struct parts parts)
 static void event_write(struct story *story, uint32_t line, char *text)
 {
     const uint32_t event = view_line_at(story->view, line)->event;
+    const double time = story_time(story, line);
     char sends[SENTENCE_BYTES] = "", kind[WORD_BYTES] = "";
 
     trigger_add(text, story_read(story, line));
     while (++line < story->end && view_line_at(story->view, line)->event == event) {
         struct parts parts = story_read(story, line);
+        if (story_is_file_call(&parts)) {
+            /* An asynchronous operation takes effect later, between events. */
+            if (story_time(story, line) == time)
+                line = story_file_calls(story, line, text);
+            continue;
+        }
         if (parts.what != WHAT_SEND) {
             if (is_effect(parts.what))
                 effect_add(text, parts);
@@ -137,12 +144,12 @@ static void event_write(struct story *story, uint32_t line, char *text)
         const uint8_t to = text_node(text_word(&parts.detail));
         const struct text word = text_word(&parts.detail);
         if (text_is(word, kind))
-            add(sends, ", n%u", to);
+            story_add(sends, ", n%u", to);
         else
-            add(sends, "; sends %.*s to n%u", (int)word.size, word.at, to);
+            story_add(sends, "; sends %.*s to n%u", (int)word.size, word.at, to);
         (void)snprintf(kind, sizeof kind, "%.*s", (int)word.size, word.at);
     }
-    add(text, "%s", sends);
+    story_add(text, "%s", sends);
 }
 
 /* A fault of a message follows the line that sends it. */
@@ -153,25 +160,31 @@ static void fault_write(struct story *story, uint32_t line, char *text)
                                            {"message-delayed", "delayed"},
                                            {"message-corrupted", "corrupted"}};
     struct parts parts = story_read(story, line);
-    const struct text name = text_word(&parts.detail);
 
+    if (story_is_file_outcome(parts)) {
+        story_file_outcomes(story, line, text);
+        return;
+    }
+    const struct text name = text_word(&parts.detail);
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         if (!text_is(name, verbs[i][0]))
             continue;
         while (line > 0 && view_line_at(story->view, line)->what != WHAT_SEND)
             line--;
         parts = story_read(story, line);
-        add(text, " sends to n%u ", text_node(text_word(&parts.detail)));
+        story_add(text, " sends to n%u ", text_node(text_word(&parts.detail)));
         message_add(text, parts.detail);
-        add(text, ", which is %s", verbs[i][1]);
+        story_add(text, ", which is %s", verbs[i][1]);
         return;
     }
     if (text_is(name, "disk-stall"))
-        add(text, " has a disk operation stall");
+        story_add(text, " has a disk operation stall");
+    else if (text_is(name, "disk-short-read"))
+        story_add(text, " gets a short read");
     else if (story->steps[line].kind != STEP_NONE)
         story_sentence(story, line, 0, text);
     else
-        add(text, " has the fault %.*s", (int)name.size, name.at);
+        story_add(text, " has the fault %.*s", (int)name.size, name.at);
 }
 
 /* ---- The choice ------------------------------------------------------------------------------ */
@@ -193,12 +206,20 @@ static void ranks_find(struct story *story, uint32_t end, uint8_t *ranks)
 {
     uint32_t event = 0;
     bool turning = false; /* The event is a turning point if it has a note. */
+    bool losing = false;  /* The previous line was an outcome of a power loss. */
 
     for (uint32_t line = 0; line < end; line++) {
         const struct parts parts = story_read(story, line);
         const bool noted = text_is(parts.word, "note") ||
                            (parts.what == WHAT_REPLY && !has(parts.detail, " refused size="));
-        if (parts.what == WHAT_FAULT || parts.what == WHAT_CALM) {
+        const bool continues = losing;
+        losing = story_is_file_outcome(parts);
+        if (losing) {
+            ranks[line] = continues ? RANK_NONE : RANK_FAULT; /* One sentence tells them all. */
+        } else if (story_is_file_call(&parts)) {
+            if (ranks[event] == RANK_NONE && story_time(story, line) == story_time(story, event))
+                ranks[event] = RANK_NOTED;
+        } else if (parts.what == WHAT_FAULT || parts.what == WHAT_CALM) {
             ranks[line] = (uint8_t)fault_rank(parts);
         } else if (is_event(story, line)) {
             event = line;
@@ -270,7 +291,7 @@ bool story_of_engine(struct story *story)
         struct sentence *const sentence = &story->sentences[story->count++];
         sentence->line = line;
         if (story_node(story, line) != 0)
-            add(sentence->text, "n%u", story_node(story, line));
+            story_add(sentence->text, "n%u", story_node(story, line));
         if (is_event(story, line))
             event_write(story, line, sentence->text);
         else
