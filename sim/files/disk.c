@@ -216,11 +216,8 @@ static void crash_maybe(struct disk *disk, const struct octo_fs_request *request
 
     if (op == OCTO_DISK_NONE || op == OCTO_DISK_READ)
         return;
-    /* A word in a plan stands for one detail, so a name that Octo's disks have keeps its number. */
-    const uint32_t own = FS_DETAIL + request->op;
-    const bool shared =
-        strcmp(octo_disk_kind_text((enum octo_disk_kind)op), simfs_detail_text(own)) == 0;
-    if (!simfs_crashes(disk, shared ? op : own, path_of(disk, request), &crash))
+    const uint8_t detail = simfs_crash_detail((uint8_t)(FS_DETAIL + request->op));
+    if (!simfs_crashes(disk, detail, path_of(disk, request), &crash))
         return;
     if (crash.after) {
         (void)perform(disk, request, UINT64_MAX);

@@ -1,5 +1,7 @@
 #include "sim/files/words.h"
 
+#include "vfs/vfs.h"
+
 static const char *const profile_names[OCTO_FS_PROFILE_COUNT] = {
     [OCTO_FS_DEFAULT] = "default", [OCTO_FS_POSIX] = "posix",   [OCTO_FS_SQLITE] = "sqlite",
     [OCTO_FS_EXT4] = "ext4",       [OCTO_FS_PREFIX] = "prefix",
@@ -45,6 +47,17 @@ const char *simfs_detail_text(uint32_t detail)
     return detail - FS_DETAIL < sizeof names / sizeof names[0] ? names[detail - FS_DETAIL] : NULL;
 }
 
+uint8_t simfs_crash_detail(uint8_t detail)
+{
+    const char *const word = simfs_detail_text(detail);
+
+    for (uint8_t kind = 1; word != NULL && kind <= OCTO_DISK_LIST; kind++) {
+        if (strcmp(word, octo_disk_kind_text((enum octo_disk_kind)kind)) == 0)
+            return kind;
+    }
+    return detail;
+}
+
 /* A tag is a number whose digits are these, from 1. The last one stands for all others. */
 static const char digits[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_/?";
 #define BASE (sizeof digits)
@@ -66,7 +79,7 @@ const char *simfs_tag_text(uint64_t tag, char text[FS_TAG_BYTES])
     char *at = text + FS_TAG_BYTES - 1;
 
     *at = '\0';
-    for (tag &= ~FS_TAG_BIT; tag % BASE != 0 && at > text; tag /= BASE)
-        *--at = digits[tag % BASE - 1];
-    return at;
+    for (uint64_t rest = tag & ~FS_TAG_BIT; rest % BASE != 0 && at > text; rest /= BASE)
+        *--at = digits[rest % BASE - 1];
+    return simfs_tag(at) == tag ? at : NULL;
 }

@@ -12,11 +12,16 @@
 /* simfs_detail_text returns the name of an operation, or NULL if the detail is none. */
 const char *simfs_detail_text(uint32_t detail);
 
+/* A word in a plan stands for one detail. So a CRASH_AT_IO decision about an operation that Octo's
+ * own disks have too uses their number, which simfs_crash_detail returns. */
+uint8_t simfs_crash_detail(uint8_t detail);
+
 /* A tag is the identity of a path in a decision's key. It holds the last ten characters, so a plan
  * can show them. Paths with the same tag share one count of their operations. */
 #define FS_TAG_BIT   (1ull << 63) /* This is set in every tag. */
 #define FS_TAG_BYTES 11u
 uint64_t simfs_tag(const char *path);
+/* simfs_tag_text returns NULL if the number is not a tag. */
 const char *simfs_tag_text(uint64_t tag, char text[FS_TAG_BYTES]);
 
 #endif

@@ -104,7 +104,9 @@ static const char *detail_word(const struct octo_key *key, uint8_t detail)
         word = among_nodes(key) ? vocabulary_message(detail) : packet_word(detail);
     else if (key->purpose == OCTO_DECIDE_DISK)
         word = octo_disk_chance_text((enum octo_disk_chance_kind)detail);
-    else if (is_disk(key) && detail >= FS_DETAIL)
+    else if (key->purpose == OCTO_DECIDE_FILE_KEPT ||
+             (key->purpose == OCTO_DECIDE_CRASH_AT_IO && detail >= FS_DETAIL &&
+              simfs_crash_detail(detail) == detail))
         word = simfs_detail_text(detail);
     else if (key->purpose == OCTO_DECIDE_CRASH_AT_IO)
         word = octo_disk_kind_text((enum octo_disk_kind)detail);
@@ -172,10 +174,11 @@ static void put_identity(struct plan_text *text, const struct octo_plan_line *li
     const uint32_t kind = (uint32_t)(key->identity[0] >> 32);
     const uint32_t number = (uint32_t)key->identity[0];
     const char *file = vocabulary_file(kind);
-    char path[FS_TAG_BYTES];
+    char tag[FS_TAG_BYTES];
+    const char *path = is_disk(key) ? simfs_tag_text(key->identity[0], tag) : NULL;
 
-    if (is_disk(key) && (key->identity[0] & FS_TAG_BIT) != 0)
-        plan_put(text, " path=%s", simfs_tag_text(key->identity[0], path));
+    if (path != NULL)
+        plan_put(text, " path=%s", path);
     else if ((is_disk(key) || line->timed) && kind != 0 && strcmp(file, "unknown") != 0)
         plan_put(text, number == 0 ? " %s=%s" : " %s=%s.%u", names->first, file, number);
     else if (key->identity[0] != 0)

@@ -208,6 +208,24 @@ Test(plan, lines_survive_text)
     }
 }
 
+Test(plan, lines_about_named_files_survive_text)
+{
+    static const char *const texts[] = {
+        "crash-at-io by=n1 life=1 what=dirsync path=. nth=2 how=before down=1ms",
+        "crash-at-io by=n1 life=1 what=truncate path=db-wal nth=1 how=after down=1ms",
+        "file-kept by=n1 life=2 what=write path=data/a_1.? nth=3 how=zeros",
+        "disk by=n2 op=sync life=1 what=disk-sync-error path=CURRENT nth=4 how=pages-dropped",
+    };
+
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        struct octo_plan_line line;
+        char text[OCTO_PLAN_LINE_BYTES], error[OCTO_PLAN_ERROR_BYTES];
+        cr_assert(octo_plan_line_parse(texts[i], &line, error), "%s: %s", texts[i], error);
+        octo_plan_line_text(&line, text);
+        cr_assert_str_eq(text, texts[i]);
+    }
+}
+
 Test(plan, bad_text_is_refused_with_its_line)
 {
     static const struct {
