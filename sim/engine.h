@@ -147,12 +147,12 @@ struct octo_engine {
 /* octo_engine_main is octo_sim_main (sim/sim.h) for an engine: the same flags, the subcommands
  * `min` and `farm`, and the same exit status. If the struct is invalid, it says why and returns 2.
  * The struct is copied. What it points to must stay valid while the program runs. */
-int octo_engine_main(int argc, char **argv, const struct octo_engine *engine);
+int octo_engine_main(int argc, char **argv, const struct octo_engine *given);
 
 /* octo_engine_use is for programs that create worlds themselves. All later worlds of the process
  * run the engine, and must be created with the returned state machine. If the struct is invalid,
  * the result is NULL and *error is a constant text that says why. */
-const struct octo_machine *octo_engine_use(const struct octo_engine *engine, const char **error);
+const struct octo_machine *octo_engine_use(const struct octo_engine *given, const char **error);
 
 /* ---- Time, chance and settings ---- */
 
@@ -192,13 +192,13 @@ void octo_send(struct octo_at *at, uint32_t to, const void *bytes, size_t size);
  * it is not cut. This is for libraries that are told of failed sends. */
 bool octo_reachable(struct octo_at *at, uint32_t to);
 
-/* octo_reply says that an operation has taken effect, with a result of at most
+/* octo_reply says that the operation `id` has taken effect, with a result of at most
  * OCTO_MODEL_BYTES_MAX. octo_refuse says that it has not and never will: the client then asks
  * another node. octo_abandon says that the outcome is unknown, which a client also concludes when
  * it gets no answer. */
-void octo_reply(struct octo_at *at, uint64_t operation, const void *result, size_t size);
-void octo_refuse(struct octo_at *at, uint64_t operation);
-void octo_abandon(struct octo_at *at, uint64_t operation);
+void octo_reply(struct octo_at *at, uint64_t id, const void *result, size_t size);
+void octo_refuse(struct octo_at *at, uint64_t id);
+void octo_abandon(struct octo_at *at, uint64_t id);
 
 /* ---- The heap ----
  *
@@ -210,9 +210,9 @@ void octo_abandon(struct octo_at *at, uint64_t operation);
  * a block break the property `heap`. */
 void *octo_heap_alloc(struct octo_at *at, size_t size);
 void *octo_heap_aligned(struct octo_at *at, size_t alignment, size_t size);
-void *octo_heap_realloc(struct octo_at *at, void *block, size_t size);
-void octo_heap_free(struct octo_at *at, void *block);
-size_t octo_heap_size(struct octo_at *at, const void *block);
+void *octo_heap_realloc(struct octo_at *at, void *old, size_t size);
+void octo_heap_free(struct octo_at *at, void *bytes);
+size_t octo_heap_size(struct octo_at *at, const void *bytes);
 
 /* octo_heap_poisoned returns true if all of these bytes look like freed memory. */
 bool octo_heap_poisoned(const void *bytes, size_t size);

@@ -244,5 +244,8 @@ void world_put_off(struct octo_world *world, octo_time_ns time, const struct oct
     later.time = time;
     later.name = ++world->queue->put_off;
     later.put_off = true;
-    heap_push(world->queue, &later);
+    if (time - world->now <= ROW_NS && row_room(world->queue))
+        row_push(world->queue, later);
+    else
+        heap_push(world->queue, &later);
 }

@@ -23,7 +23,7 @@ LAYERS = {
     "sim": {"sim", "server", "kernel", "vfs", "oracle"},
     "shim": {"shim", "server", "kernel", "vfs"},
     "tools": {"tools", "sim", "shim", "server", "kernel", "vfs", "oracle"},
-    "examples": {"sim", "shim", "kernel"},
+    "examples": {"sim", "shim", "kernel", "tools"},
     "bench": {"bench", "tests", "sim", "shim", "server", "kernel", "vfs", "oracle"},
     "fuzz": {"fuzz", "kernel", "server", "vfs", "oracle", "sim", "shim", "tools"},
 }
