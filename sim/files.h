@@ -13,7 +13,7 @@
 #ifndef OCTO_SIM_FILES_H
 #define OCTO_SIM_FILES_H
 
-#include "kernel/base.h"
+#include "kernel/kernel.h"
 
 OCTO_C_BEGIN
 

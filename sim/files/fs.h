@@ -13,7 +13,6 @@
 #ifndef OCTO_SIM_FILES_FS_H
 #define OCTO_SIM_FILES_FS_H
 
-#include "kernel/memory.h"
 #include "sim/files.h"
 
 /* ---- Memory (pool.c) ------------------------------------------------------------------------- */

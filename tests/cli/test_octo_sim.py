@@ -169,7 +169,7 @@ class Usage(unittest.TestCase):
         self.assertEqual(help_flags(), {
             "--seed", "--seeds", "--keep-going", "--scenario", "--list-scenarios", "--host", "--nodes", "--ops", "--faults",
             "--io-errors", "--crash-cycles", "--machine-memory", "--file-system", "--unbounded", "--trace", "--html", "--record", "--replay", "--strict",
-            "--until", "--dump", "--check-determinism", "--json", "--quiet", "--help", "--version"})
+            "--known", "--until", "--dump", "--check-determinism", "--json", "--quiet", "--help", "--version"})
 
     def test_version(self):
         done = sim("--version")
