@@ -269,6 +269,10 @@ void fuzz_seeds(const char *directory)
     text_put(directory, "multi",
              "PSET a 1|\nINCR a|\nGET a\nSET b 2&\nGET b&\nGETDEL a\nMSET a 1 c 3|\nDEL a c|\nMGET "
              "a c\n");
+    text_put(directory, "watch",
+             "PSET a 1 PX 100\nWATCH a b\nWATCH a 00000001|\nFLUSHDB|\nMSETNX a 1 b 2\nTYPE "
+             "a\nGETEX a EX 5\nPEXPIREAT a 9999999999999\nEXPIRETIME a\n+WATCH b\nDELEX b IFEQ "
+             "2\nUNLINK a\nFLUSHDB ASYNC\n");
     octo_assert(octo_kv_calls_begin(&command, 0) == OCTO_ERR_OK);
     octo_assert(octo_kv_calls_add(&command, OCTO_KV_CALL_SET, words, 2) == OCTO_ERR_OK);
     octo_assert(octo_kv_calls_add(&command, OCTO_KV_CALL_GET, words, 1) == OCTO_ERR_OK);

@@ -57,8 +57,11 @@ static uint32_t execute(const struct octo_resp_request *request, uint8_t *result
     octo_assert(octo_kv_calls_open(request->command, request->size, &calls) == OCTO_ERR_OK);
     const bool all = calls.flags == OCTO_KV_CALLS_ALL;
     while (size < RESULT_BYTES - 64 && (info = octo_kv_calls_next(&calls)) != NULL) {
-        size += (size_t)sprintf((char *)result + size, "%%1\r\n+%s\r\n~2\r\n:%u\r\n_\r\n",
-                                info->name, calls.arguments);
+        if (info->call == OCTO_KV_CALL_WATCH)
+            size += (size_t)sprintf((char *)result + size, all ? "+OK\r\n" : ":7\r\n");
+        else
+            size += (size_t)sprintf((char *)result + size, "%%1\r\n+%s\r\n~2\r\n:%u\r\n_\r\n",
+                                    info->name, calls.arguments);
         done++;
     }
     if (all && info != NULL) { /* not all of them fit */
@@ -183,8 +186,9 @@ static bool element(const uint8_t **at, const uint8_t *end, uint64_t *missing)
         return true;
     case '*':
     case '~':
-        *missing += (uint64_t)number;
-        return number >= 0;
+    case '>':
+        *missing += number > 0 ? (uint64_t)number : 0;
+        return number >= (*line == '*' ? -1 : 0);
     case '%':
         *missing += 2 * (uint64_t)number;
         return number >= 0;
@@ -283,6 +287,12 @@ void fuzz_seeds(const char *directory)
          "propose x frees\r\nquery y\r\nonce " SESSION
          " 1 propose z\r\nawait 0 0 query y\r\nget a\r\ncommand\r\n"},
         {"muted", "000500", "multi\r\nclient reply skip\r\nping\r\nexec\r\nping\r\n"},
+        {"watch", "000500",
+         "get a\r\nwatch a b\r\nmulti\r\nset a 1\r\nunwatch\r\nexec\r\nwatch c\r\ntype "
+         "c\r\nmulti\r\nexec x\r\n"},
+        {"sentinel", "000500",
+         "sentinel masters\r\nsentinel replicas m\r\nsentinel get-master-addr-by-name "
+         "m\r\nrole\r\npsubscribe * +slave\r\nping\r\npunsubscribe\r\neval x 0\r\n"},
         {"raw", "100500", "get a\r\n"},
         {"protocol", "000100", "*1\r\n$-5\r\n"},
     };
