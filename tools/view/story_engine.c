@@ -1,6 +1,6 @@
 /* The story of a run of a user's engine. Its trace says nothing of a protocol, except in the notes
  * of the nodes. So each sentence tells one event: what the node got, and what it noted, replied and
- * sent. Faults come first, then the chain of messages that led to the violation, and then the other
+ * sent. The messages that led to the violation come first, then the faults, and then the other
  * events that had a request, a note or a reply, the latest first.
  */
 #include "tools/view/story.h"
@@ -13,6 +13,8 @@
 #define FAULTS_MAX  14u
 #define TURNING_MAX 12u
 #define CHAIN_MAX   5u
+#define PEERS_MAX   3
+_Static_assert(CHAIN_MAX + 2 * PEERS_MAX + FAULTS_MAX + TURNING_MAX <= LINES, "they all fit");
 
 enum rank { RANK_NONE, RANK_NOTED, RANK_TURNING, RANK_FAULT, RANK_TOLD };
 
@@ -254,17 +256,36 @@ static uint32_t rank_tell(uint8_t *ranks, uint32_t end, enum rank rank, uint32_t
     return count;
 }
 
-static uint32_t chain_tell(struct story *story, uint32_t line, uint8_t *ranks)
+/* Tells an event, the one that sent its message, and so on. Returns how many of them were new. */
+static uint32_t chain_tell(struct story *story, uint32_t line, uint32_t length, uint8_t *ranks)
 {
     uint32_t count = 0;
 
-    for (uint64_t sent; line != VIEW_NONE && count < CHAIN_MAX;) {
+    for (uint64_t sent; line != VIEW_NONE && length > 0; length--) {
         const struct parts parts = story_read(story, line);
+        count += ranks[line] != RANK_TOLD;
         ranks[line] = RANK_TOLD;
-        count++;
         line = parts.what == WHAT_MESSAGE && text_number(parts.detail, "sent", &sent)
                    ? event_line(story, sent, line)
                    : VIEW_NONE;
+    }
+    return count;
+}
+
+/* What a node believes of its peers comes from their latest messages, even if it noted nothing. */
+static uint32_t peers_tell(struct story *story, uint32_t last, uint8_t *ranks)
+{
+    uint32_t count = 0, heard = 0;
+
+    for (uint32_t line = last; line-- > 0 && __builtin_popcount(heard) < PEERS_MAX;) {
+        if (view_line_at(story->view, line)->what != WHAT_MESSAGE ||
+            story_node(story, line) != story_node(story, last))
+            continue;
+        struct text detail = story_read(story, line).detail;
+        const uint32_t peer = 1u << text_node(text_word(&detail));
+        if ((heard & peer) == 0)
+            count += chain_tell(story, line, 2, ranks);
+        heard |= peer;
     }
     return count;
 }
@@ -280,7 +301,8 @@ bool story_of_engine(struct story *story)
     while (end < story->end && !is_event(story, end))
         end++;
     ranks_find(story, end, ranks);
-    uint32_t left = LINES - chain_tell(story, last, ranks);
+    uint32_t left = LINES - chain_tell(story, last, CHAIN_MAX, ranks);
+    left -= last != VIEW_NONE ? peers_tell(story, last, ranks) : 0;
     left -= rank_tell(ranks, end, RANK_FAULT, FAULTS_MAX);
     left -= rank_tell(ranks, end, RANK_TURNING, TURNING_MAX);
     (void)rank_tell(ranks, end, RANK_NOTED, left);
