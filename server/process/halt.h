@@ -2,7 +2,7 @@
 #ifndef OCTO_SERVER_PROCESS_HALT_H
 #define OCTO_SERVER_PROCESS_HALT_H
 
-#include "kernel/node.h"
+#include "kernel/kernel.h"
 
 struct octo_halt {
     const char *happened; /* in words that need no knowledge of Octo's inside */

@@ -1,5 +1,4 @@
 #include "shim/host/apply_record.h"
-#include "kernel/format.h"
 
 #include <fcntl.h>
 #include <limits.h>

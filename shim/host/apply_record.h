@@ -4,7 +4,7 @@
 #ifndef OCTO_SHIM_HOST_APPLY_RECORD_H
 #define OCTO_SHIM_HOST_APPLY_RECORD_H
 
-#include "kernel/event.h"
+#include "kernel/kernel.h"
 
 /* octo_apply_record_map returns NULL if the file cannot be created or mapped, as on a full disk.
  * The caller must hold the lock of the directory. */

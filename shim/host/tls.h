@@ -5,7 +5,7 @@
 #ifndef OCTO_SHIM_HOST_TLS_H
 #define OCTO_SHIM_HOST_TLS_H
 
-#include "kernel/machine.h"
+#include "kernel/kernel.h"
 
 #include <uv.h>
 

@@ -25,7 +25,7 @@ void vacuous_chances_count(struct octo_world *world)
     const struct octo_simdisk_stats work = disk_work(world);
     world->schedule.chances = (struct octo_chances){
         .messages = world->deliveries,
-        .datagrams = world->deliveries - world->segments,
+        .datagrams = world->deliveries - world->streamed,
         .reads = work.reads,
         .writes = work.writes,
         .syncs = work.syncs,

@@ -65,7 +65,7 @@ struct octo_world {
     uint32_t elections; /* The engine counts these. */
     uint32_t crashes, restarts;
     uint64_t deliveries;
-    uint64_t segments; /* These deliveries were on streams, which cannot repeat or alter them. */
+    uint64_t streamed; /* These deliveries were on streams, which cannot repeat or alter them. */
     uint64_t excuses[OCTO_EXCUSE_COUNT];
     uint64_t items, items_max; /* A run that takes more items from the queue counts as endless. */
     uint64_t items_seconds;    /* items_max has been raised for this much virtual time. */

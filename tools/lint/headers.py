@@ -77,6 +77,8 @@ def layer_offences(root):
                     if folder == "kernel" and name not in SYSTEM_IN_KERNEL:
                         yield f"{where}: the kernel may use freestanding headers only"
                     continue
+                if folder == "examples" and "/" not in name and (path.parent / name).is_file():
+                    continue  # users compile the examples outside of the tree
                 target = name.split("/")[0]
                 if not (root / name).is_file():
                     yield f"{where}: no such header from the project's root"

@@ -382,7 +382,7 @@ static void segment_deliver(struct octo_world *world, struct socket *socket,
     } else if (segment->kind != SEGMENT_ACCEPT) {
         const bool counts = segment->kind == SEGMENT_DATA && !is_local(socket);
         world->deliveries += counts;
-        world->segments += counts;
+        world->streamed += counts;
         socket->ended = segment->kind == SEGMENT_FIN;
         handler->received(world, socket->context, segment->bytes, segment->size);
     } else if (handler->connected != NULL) {
