@@ -1,9 +1,9 @@
 /* The comparison of digests between servers, and the fault state-corrupted.
  *
  * In a run, at most one node is corrupted: until its process ends, it computes the digest of
- * another state. Its keys stay as they are, because the other oracles would report them first. Any
- * other alarm or stop is a violation. After two stops, the operator starts the node with
- * `digest-check: alarm`. */
+ * another state. Its keys stay as they are, because the other oracles would report them first. That
+ * node may stop, and so may nodes with newer code than it has. Any other alarm or stop is a
+ * violation. After two stops, the operator starts a node with `digest-check: alarm`. */
 #include "sim/machine/guard.h"
 #include "sim/octo/server/state.h"
 
@@ -31,14 +31,25 @@ enum octo_digest_check digests_draw(struct octo_world *world)
 void digests_process_begins(struct machine *machine)
 {
     struct corruption *const corruption = &servers_of(machine->world)->corruption;
+    const struct compared *const compared = &corruption->machines[machine->id];
 
-    if ((corruption->outvoted >> machine->id & 1) != 0)
+    if (corruption->machine == machine->id)
+        corruption->samples = 0;
+    if (compared->diverged && (compared->stops >= 2 || world_calm(machine->world)))
         machine->process.settings.options.digest_check = OCTO_DIGEST_ALARM;
-    if (corruption->machine != machine->id)
-        return;
-    corruption->samples = 0;
-    if (corruption->stops >= 2 || world_calm(machine->world))
-        machine->process.settings.options.digest_check = OCTO_DIGEST_ALARM;
+}
+
+static uint32_t version_of(const struct machine *machine)
+{
+    return machine->process.settings.options.machine->version;
+}
+
+/* A halt lasts as long as this value stays the same. */
+static uint64_t halt_key(const struct machine *machine)
+{
+    const struct octo_shim_options *const options = &machine->process.settings.options;
+
+    return octo_apply_owner(options->cluster_id, options->node_id) + version_of(machine);
 }
 
 static bool others_are_majority(const struct machine *machine, const struct octo_node *node)
@@ -59,14 +70,12 @@ static bool corruption_begins(struct machine *machine)
     const struct octo_key key = {.purpose = OCTO_DECIDE_SERVER,
                                  .detail = SERVER_DETAIL_CORRUPTED,
                                  .actor = (uint8_t)machine->id,
-                                 .identity = {++corruption->digests[machine->id], 0}};
-    const bool forced = demanded(world) && corruption->digests[machine->id] >= 3 &&
+                                 .identity = {++corruption->machines[machine->id].digests, 0}};
+    const bool forced = demanded(world) && corruption->machines[machine->id].digests >= 3 &&
                         machine->id == 1 + world->options.seed % cluster_founders(world);
     uint64_t bits;
 
-    /* In an upgrade, a corrupted node with older code would rightly stop the newer ones. */
-    return corruption->machine == 0 && !replicas_of(world)->rollout.on &&
-           machine_fault_on(world, OCTO_FAULT_STATE_CORRUPTED) &&
+    return corruption->machine == 0 && machine_fault_on(world, OCTO_FAULT_STATE_CORRUPTED) &&
            world_chance(world, &key, CORRUPTED_PPM, forced, &bits);
 }
 
@@ -81,6 +90,7 @@ uint64_t digests_compute(void *context, const struct octo_node *node)
         return digest;
     if (corruption_begins(machine)) {
         corruption->machine = machine->id;
+        corruption->version = version_of(machine);
         record_fault(world, OCTO_FAULT_STATE_CORRUPTED, machine->id, 0, machine->host->incarnation);
     } else if (corruption->machine != machine->id || corruption->samples == 0) {
         return digest;
@@ -103,40 +113,58 @@ static bool corrupted_votes_alone(const struct machine *machine)
     return id != 0 && octo_members_majority(&members, octo_members_find(&members, id));
 }
 
+static void stop_judge(struct machine *machine, const char *fields)
+{
+    struct corruption *const corruption = &servers_of(machine->world)->corruption;
+    const bool corrupted = corruption->machine == machine->id;
+
+    corruption->machines[machine->id].diverged = true;
+    if (strstr(fields, "older") != NULL) {
+        if (!corrupted && version_of(machine) <= corruption->version)
+            BREACH(machine, CONVERGENCE, "n%u stops, although the corrupted node is not older",
+                   machine->id);
+    } else if (!corrupted) {
+        if (!corrupted_votes_alone(machine))
+            BREACH(machine, CONVERGENCE, "n%u stops, although its state is sound: %s", machine->id,
+                   fields);
+    } else if (!others_are_majority(machine, octo_server_kernel(machine->process.server))) {
+        BREACH(machine, CONVERGENCE, "n%u stops, although no majority can outvote it", machine->id);
+    }
+}
+
+static bool must_halt(const struct machine *machine)
+{
+    const struct compared *const compared =
+        &servers_of(machine->world)->corruption.machines[machine->id];
+
+    return compared->stops > 0 && compared->halt_key == halt_key(machine) &&
+           !machine->host->ailed && (machine->world->ledger.out >> machine->id & 1) == 0 &&
+           machine->process.settings.options.digest_check != OCTO_DIGEST_ALARM;
+}
+
 void digests_logged(struct machine *machine, const char *event, const char *fields)
 {
     struct corruption *const corruption = &servers_of(machine->world)->corruption;
-    const bool stops = strcmp(event, "diverged") == 0;
 
     if (corruption->machine == 0 && strcmp(event, "digest-mismatch") == 0)
         BREACH(machine, CONVERGENCE, "n%u raises an alarm, although no state was corrupted: %.120s",
                machine->id, fields);
-    else if (stops && corruption->machine != machine->id && corrupted_votes_alone(machine))
-        corruption->outvoted |= 1u << machine->id;
-    else if (stops && corruption->machine != machine->id)
-        BREACH(machine, CONVERGENCE, "n%u stops, although its state is sound: %s", machine->id,
-               fields);
-    else if (stops && !others_are_majority(machine, octo_server_kernel(machine->process.server)))
-        BREACH(machine, CONVERGENCE, "n%u stops, although no majority can outvote it", machine->id);
-    else if (corruption->machine == machine->id && corruption->stops > 0 &&
-             strcmp(event, "ready") == 0 && !machine->host->ailed &&
-             corruption->node == machine->process.settings.options.node_id &&
-             corruption->cluster == machine->process.settings.options.cluster_id &&
-             (machine->world->ledger.out >> machine->id & 1) == 0 &&
-             machine->process.settings.options.digest_check != OCTO_DIGEST_ALARM)
+    else if (strcmp(event, "diverged") == 0)
+        stop_judge(machine, fields);
+    else if (strcmp(event, "ready") == 0 && must_halt(machine))
         BREACH(machine, CONVERGENCE, "n%u was stopped as diverged, and a restart clears that",
                machine->id);
+    else if (strcmp(event, "ready") == 0) /* Another version has lifted the halt. */
+        corruption->machines[machine->id].halt_key = 0;
 }
 
 bool digests_exited(struct machine *machine)
 {
-    struct corruption *const corruption = &servers_of(machine->world)->corruption;
+    struct compared *const compared = &servers_of(machine->world)->corruption.machines[machine->id];
 
-    if (machine->process.exit.exit.reason != OCTO_ERR_DIVERGED ||
-        corruption->machine != machine->id)
+    if (machine->process.exit.exit.reason != OCTO_ERR_DIVERGED)
         return false;
-    corruption->stops++;
-    corruption->node = machine->process.settings.options.node_id;
-    corruption->cluster = machine->process.settings.options.cluster_id;
+    compared->stops++;
+    compared->halt_key = halt_key(machine);
     return true;
 }

@@ -127,18 +127,20 @@ struct apply_crash {
     /* `times` processes of the node `owner` died in the entry at `index`, if that is not 0. */
     uint64_t owner, times;
     octo_index index;
-    bool named, announced,
-        failed; /* The kernel traced APPLY_CRASHED, APPLY_RETRY, SNAPSHOT_FAILED. */
+    /* The kernel has traced APPLY_CRASHED, APPLY_RETRY and SNAPSHOT_FAILED. */
+    bool named, announced, failed;
 };
 
 struct corruption {
     octo_node_id machine; /* This is 0 until a state has been corrupted. */
     uint32_t samples;     /* Its present process has computed this many wrong digests. */
-    uint32_t stops;       /* Its processes have exited this often as diverged, */
-    uint64_t cluster;     /* the last of them with this identity. */
-    octo_node_id node;
-    uint32_t outvoted; /* As the only voter, it has stopped these sound machines. */
-    uint32_t digests[OCTO_SIM_NODES_MAX + 1]; /* These count the digests of each machine. */
+    uint32_t version;     /* That process had this version of the state machine. */
+    struct compared {
+        uint32_t digests;  /* The machine has computed this many. */
+        bool diverged;     /* A server on it has halted as diverged. */
+        uint32_t stops;    /* Its processes have exited for that reason this often, */
+        uint64_t halt_key; /* the last of them with this identity and version. */
+    } machines[OCTO_SIM_NODES_MAX + 1];
 };
 
 enum order { ORDER_NONE = 0, ORDER_START, ORDER_STOP, ORDER_KILL };
@@ -346,7 +348,7 @@ enum octo_digest_check digests_draw(struct octo_world *world);
 void digests_process_begins(struct machine *machine);
 /* digests_compute is the `kernel_digest` of a server, with the machine as its context. */
 uint64_t digests_compute(void *context, const struct octo_node *node);
-/* digests_logged judges a log line. digests_exited returns true if the corrupted node has stopped.
+/* digests_logged judges a log line. digests_exited returns true after a stop as diverged.
  */
 void digests_logged(struct machine *machine, const char *event, const char *fields);
 bool digests_exited(struct machine *machine);
