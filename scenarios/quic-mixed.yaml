@@ -6,7 +6,6 @@ host: server
 transport: mixed
 nodes: 3
 operations: 400
-seeds: 20
 mix: none
 faults:
   kill: on

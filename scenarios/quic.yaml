@@ -6,7 +6,6 @@ host: server
 transport: quic
 nodes: 3
 operations: 300
-seeds: 20
 mix: swarm
 ceilings:
   excused: 80%     # as in swarm
