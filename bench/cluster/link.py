@@ -25,22 +25,27 @@ class Link:
         fcntl.ioctl(self.device, TUNSETIFF, struct.pack("16sH22x", b"link0", TUN_WITHOUT_HEADER))
         for command in (f"address add {NEAR}/24 dev link0", "link set link0 up txqueuelen 10000"):
             subprocess.run(["ip", *command.split()], check=True)
-        self.setting = multiprocessing.RawArray("d", 2)
+        self.setting = multiprocessing.RawArray("d", 3)
         self.process = multiprocessing.get_context("fork").Process(target=self.relay, daemon=True)
         self.process.start()
 
-    def impair(self, loss: float, round_trip_seconds: float) -> None:
-        """Loses this share of the packets in each direction, and delays the others."""
-        self.setting[0], self.setting[1] = loss, round_trip_seconds / 2
+    def impair(self, loss: float, round_trip_seconds: float, bits_per_second: float) -> None:
+        """Loses this share of the packets in each direction, and delays the others. All packets share the bandwidth,
+        behind a buffer for one round trip."""
+        self.setting[:] = [loss, round_trip_seconds, 8 / bits_per_second]
 
     def relay(self) -> None:
         waiting: collections.deque[tuple[float, bytes]] = collections.deque()
         chance = random.Random(1)
+        busy_until = 0.0
         while True:
             if select.select([self.device], [], [], max(0, waiting[0][0] - time.monotonic()) if waiting else None)[0]:
                 packet = os.read(self.device, 65536)
-                if packet[0] >> 4 == 4 and chance.random() >= self.setting[0]:
-                    waiting.append((time.monotonic() + self.setting[1],
+                loss, round_trip, byte_seconds = self.setting[:]
+                now = time.monotonic()
+                if packet[0] >> 4 == 4 and chance.random() >= loss and busy_until <= now + round_trip:
+                    busy_until = max(busy_until, now) + len(packet) * byte_seconds
+                    waiting.append((busy_until + round_trip / 2,
                                     packet[:12] + packet[16:20] + packet[12:16] + packet[20:]))
             while waiting and waiting[0][0] <= time.monotonic():
                 os.write(self.device, waiting.popleft()[1])

@@ -22,7 +22,7 @@ class Result:
 
 
 def redis_clients(system: systems.System, octo_load: pathlib.Path, operation: str, clients: int, seconds: int,
-                  spread: bool) -> tuple[int, float, float]:
+                  spread: bool, may_fail: bool = False) -> tuple[int, float, float]:
     """Operations that succeeded, and latencies."""
     place = "spread" if spread else "leader" if system.name == "octod" else "first"
     answer = subprocess.run(
@@ -30,7 +30,7 @@ def redis_clients(system: systems.System, octo_load: pathlib.Path, operation: st
          f"{seconds}s", "--mix", f"{operation}=1", "--value-bytes", str(VALUE_BYTES), "--seed", "1", "--json"],
         check=True, capture_output=True, text=True).stdout
     report = json.loads(answer)
-    if report["ok"] == 0 or report["ok"] != report["operations"]:
+    if report["ok"] == 0 or (report["ok"] != report["operations"] and not may_fail):
         raise SystemExit(f"cluster: {system.name}: {report['ok']} of {report['operations']} succeeded")
     return report["ok"], report["p50_us"], report["p99_us"]
 

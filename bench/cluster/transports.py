@@ -3,9 +3,11 @@
 20 ms while a follower receives a snapshot. It runs in a network namespace of its own, and needs /dev/net/tun."""
 import argparse
 import contextlib
+import math
 import os
 import pathlib
 import random
+import shutil
 import signal
 import socket
 import statistics
@@ -21,7 +23,8 @@ import run
 import systems
 
 TRANSPORTS = ("tcp", "quic")
-LOSS, ROUND_TRIP_SECONDS = 0.02, 0.020
+LOSS, ROUND_TRIP_SECONDS, BITS_PER_SECOND = 0.02, 0.020, 50e6
+LOSSY_SECONDS = 8  # The snapshot takes longer than this, even with all of the bandwidth.
 VALUES, VALUE_BYTES = 160, 500_000  # This is more than the log keeps behind a snapshot.
 INSIDE = "OCTO_BENCH_NAMESPACE"
 
@@ -103,30 +106,40 @@ def loopback(arguments: argparse.Namespace, directory: pathlib.Path, tools: path
         yield f"| {name} | {rate:,.0f} | {p50 / 1000:.2f} | {p99 / 1000:.2f} | {cpu:.0f} | {rate / rows[0][0]:.2f} |"
 
 
+def lossy_round(arguments: argparse.Namespace, between: link.Link, nodes: Nodes) -> list[float]:
+    """Returns the numbers of one row."""
+    between.impair(0, 0, math.inf)
+    with running(nodes):
+        nodes.leave_behind()
+        between.impair(LOSS, ROUND_TRIP_SECONDS, BITS_PER_SECOND)
+        nodes.launch(3)
+        systems.until("node 3", nodes.connected)
+        term, before, began = nodes.status(1)["term"], nodes.status(3), time.monotonic()
+        count, p50, p99 = load.redis_clients(nodes, nodes.programs / "octo-load", "set", arguments.clients,
+                                             LOSSY_SECONDS, False, may_fail=True)  # An election fails some.
+        after = nodes.status(3)
+        received = after["transport"]["bytes_received"] - before["transport"]["bytes_received"]
+        if after["last"] != before["last"]:
+            raise SystemExit("transports: node 3 did not wait for a snapshot during the whole measurement")
+        row = [count / LOSSY_SECONDS, p50 / 1000, p99 / 1000, received / (time.monotonic() - began) / 1e6,
+               max(nodes.status(node)["term"] for node in (1, 2, 3)) - term]
+        between.impair(0, 0, math.inf)
+    shutil.rmtree(nodes.directory)
+    return row
+
+
 def lossy(arguments: argparse.Namespace, directory: pathlib.Path, tools: pathlib.Path) -> Iterator[str]:
-    seconds = arguments.rounds * arguments.seconds
     congestion = pathlib.Path("/proc/sys/net/ipv4/tcp_congestion_control").read_text().strip()
-    yield (f"\nWith {LOSS:.0%} loss and a round trip of {ROUND_TRIP_SECONDS * 1000:.0f} ms, while a snapshot travels; "
-           f"{arguments.clients} clients for {seconds} s, TCP with {congestion}:\n")
-    yield "| Transport | Writes/s | p50 ms | p99 ms | Elections | Snapshot MB/s |\n|---|" + "---:|" * 5
+    yield (f"\nWith {LOSS:.0%} loss, a round trip of {ROUND_TRIP_SECONDS * 1000:.0f} ms and {BITS_PER_SECOND / 1e6:.0f} "
+           f"Mbit/s, while a snapshot travels; {arguments.clients} clients, TCP with {congestion};\n"
+           f"medians of {arguments.rounds} rounds of {LOSSY_SECONDS} s, and the elections of all rounds:\n")
+    yield "| Transport | Writes/s | p50 ms | p99 ms | Snapshot MB/s | Elections |\n|---|" + "---:|" * 5
     with contextlib.closing(link.Link()) as between:
-        for name in TRANSPORTS:
-            between.impair(0, 0)
-            with running(Nodes(directory, tools, name, link.NEAR, link.FAR)) as nodes:
-                nodes.leave_behind()
-                between.impair(LOSS, ROUND_TRIP_SECONDS)
-                nodes.launch(3)
-                systems.until("node 3", nodes.connected)
-                term, before, began = nodes.status(1)["term"], nodes.status(3), time.monotonic()
-                result = load.measure(nodes, tools / "octo-load", "set", arguments.clients, seconds, False)
-                after = nodes.status(3)
-                rate = ((after["transport"]["bytes_received"] - before["transport"]["bytes_received"]) /
-                        (time.monotonic() - began))
-                if after["last"] != before["last"]:
-                    raise SystemExit("transports: node 3 did not wait for a snapshot during the whole measurement")
-                elections = max(nodes.status(node)["term"] for node in (1, 2, 3)) - term
-            yield (f"| {name} | {result.per_second:,.0f} | {result.p50_us / 1000:.1f} | {result.p99_us / 1000:.1f} | "
-                   f"{elections} | {rate / 1e6:.2f} |")
+        rounds = [[lossy_round(arguments, between, Nodes(directory, tools, name, link.NEAR, link.FAR))
+                   for name in TRANSPORTS] for _ in range(arguments.rounds)]
+    for name, rows in zip(TRANSPORTS, zip(*rounds)):
+        rate, p50, p99, snapshot, _ = map(statistics.median, zip(*rows))
+        yield f"| {name} | {rate:,.0f} | {p50:.1f} | {p99:.1f} | {snapshot:.2f} | {sum(row[-1] for row in rows)} |"
 
 
 def parse() -> argparse.Namespace:
@@ -135,7 +148,7 @@ def parse() -> argparse.Namespace:
                         help="a release build with octod, octoctl and octo-load (default: build)")
     parser.add_argument("--dir", type=pathlib.Path, metavar="DIR", help="where the data goes")
     parser.add_argument("--clients", type=int, default=64, metavar="N", help="(default: %(default)s)")
-    parser.add_argument("--seconds", type=int, default=4, metavar="N", help="of each round (default: %(default)s)")
+    parser.add_argument("--seconds", type=int, default=4, metavar="N", help="of a round on loopback (default: 4)")
     parser.add_argument("--rounds", type=int, default=5, metavar="N", help="(default: %(default)s)")
     parser.add_argument("--only", choices=("loopback", "lossy"), help="one of the two tables")
     parser.add_argument("--update", type=pathlib.Path, metavar="FILE",
