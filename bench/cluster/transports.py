@@ -130,9 +130,10 @@ def lossy_round(arguments: argparse.Namespace, between: link.Link, nodes: Nodes)
 
 def lossy(arguments: argparse.Namespace, directory: pathlib.Path, tools: pathlib.Path) -> Iterator[str]:
     congestion = pathlib.Path("/proc/sys/net/ipv4/tcp_congestion_control").read_text().strip()
-    yield (f"\nWith {LOSS:.0%} loss, a round trip of {ROUND_TRIP_SECONDS * 1000:.0f} ms and {BITS_PER_SECOND / 1e6:.0f} "
-           f"Mbit/s, while a snapshot travels; {arguments.clients} clients, TCP with {congestion};\n"
-           f"medians of {arguments.rounds} rounds of {LOSSY_SECONDS} s, and the elections of all rounds:\n")
+    yield (f"\nWith {LOSS:.0%} loss, a round trip of {ROUND_TRIP_SECONDS * 1000:.0f} ms and "
+           f"{BITS_PER_SECOND / 1e6:.0f} Mbit/s, while a snapshot travels; {arguments.clients} clients, "
+           f"TCP with {congestion};\nmedians of {arguments.rounds} rounds of {LOSSY_SECONDS} s, "
+           "and the elections of all rounds:\n")
     yield "| Transport | Writes/s | p50 ms | p99 ms | Snapshot MB/s | Elections |\n|---|" + "---:|" * 5
     with contextlib.closing(link.Link()) as between:
         rounds = [[lossy_round(arguments, between, Nodes(directory, tools, name, link.NEAR, link.FAR))
