@@ -33,6 +33,7 @@ async function nodeRedis() {
   const options = { password, socket: { tls: true, ca } };
   const sentinel = await createSentinel({
     name: "mymaster", sentinelRootNodes: nodes, nodeClientOptions: options, sentinelClientOptions: options,
+    maxCommandRediscovers: 0, // As in ioredis, a transaction would otherwise be sent again without its WATCH.
   }).on("error", report).connect();
   return {
     send: (words) => sentinel.sendCommand(false, words),
