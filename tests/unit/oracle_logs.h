@@ -39,7 +39,7 @@ static inline struct rig_snapshot snapshot_of(octo_index index)
         .index = index,
         .term = entry->term,
         .chain = entry->chain,
-        .version = octo_machine_kv.version,
+        .version = octo_machine_kv.version_oldest, /* These logs have no VERSION entry. */
         .sessions = sessions,
         .sessions_bytes = sizeof sessions,
         .machine = machine,

@@ -192,7 +192,7 @@ static void save(bool right)
         .index = entry->index,
         .term = entry->term,
         .chain = entry->chain,
-        .version = octo_machine_kv.version,
+        .version = octo_machine_kv.version_oldest, /* These logs have no VERSION entry. */
         .sessions = state,
         .sessions_bytes = 1,
         .machine = state,
