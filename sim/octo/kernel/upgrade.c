@@ -33,8 +33,14 @@ static void first_step(struct octo_node *node, const struct octo_event *event,
                        struct octo_effects *effects)
 {
     const octo_term led = term_led(node);
+    const struct octo_machine *const present = effects->machine;
+    struct octo_machine oldest = *present;
 
+    /* That kernel knows no version in force, so its state machine must be the oldest version. */
+    oldest.version = octo_machine_oldest(present);
+    effects->machine = &oldest;
     octo_first_node_step(node, event, effects);
+    effects->machine = present;
     if (led != 0 && term_led(node) != led)
         host_says(effects, (struct octo_effect){.kind = OCTO_EFFECT_ABANDONED, .abandoned = {led}});
     if (event->kind == OCTO_EVENT_SESSION)
