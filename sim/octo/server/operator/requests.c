@@ -174,6 +174,8 @@ void request_hang_up(struct octo_world *world, struct request *request)
     text_request(world, next.machine, "operator", "hangs up: %s", request->line);
     operator_of(world)->processes[next.machine].abandoned++;
     operator_of(world)->processes[next.machine].abandoned_at = world->now;
+    operator_of(world)->processes[next.machine].stops_abandoned +=
+        request->command.verb == VERB_STOP;
     request_end(world, request, request->command.ending);
     (void)request_send(world, &next);
 }
@@ -197,6 +199,20 @@ static void answer_written(struct octo_world *world, struct request *request, co
     answer_judge(world, request, text);
 }
 
+/* A node still executes "stop" if the operator has hung up. */
+static void unheard_written(struct octo_world *world, octo_node_id machine, const uint8_t *bytes,
+                            uint32_t size)
+{
+    static const char stopping[] = "{\"stopping\":true}\n";
+    struct process_watch *process = &operator_of(world)->processes[machine];
+
+    if (process->stops_abandoned == 0 || size != sizeof stopping - 1 ||
+        memcmp(bytes, stopping, size) != 0)
+        return;
+    process->stops_abandoned--;
+    cluster_expect_stop(world, machine);
+}
+
 static void on_emitted(struct octo_world *world, octo_node_id machine,
                        const struct octo_server_effect *effect)
 {
@@ -211,7 +227,9 @@ static void on_emitted(struct octo_world *world, octo_node_id machine,
         return;
     struct request *request = cluster_connection_context(world, machine, effect->connection);
     /* Later writes carry the remainder of the same answer. */
-    if (request != NULL && request->socket != NULL && request->answer_bytes == 0)
+    if (request == NULL || request->socket == NULL)
+        unheard_written(world, machine, effect->write.bytes, effect->write.size);
+    else if (request->answer_bytes == 0)
         answer_written(world, request, effect->write.bytes, effect->write.size);
 }
 

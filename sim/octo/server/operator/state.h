@@ -195,6 +195,7 @@ struct process_watch {
     struct request *requests;
     uint32_t abandoned; /* The operator has recently hung up on this many connections. */
     octo_time_ns abandoned_at;
+    uint32_t stops_abandoned; /* The operator has hung up on so many "stop" commands. */
     /* A shutdown has begun at the first time, and has been due since the second. Both are
      * OCTO_NEVER until then. */
     octo_time_ns stopping_since, stop_promised;
