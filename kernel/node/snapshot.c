@@ -1,6 +1,9 @@
 /* When a node takes a snapshot, and what follows from one. */
 #include "kernel/node/state.h"
 
+/* A requested snapshot waits this many election timeouts for a transfer. */
+#define ASKED_TIMEOUTS 8u
+
 void octo_node_snapshot_boot(struct octo_node *node, struct octo_step *step)
 {
     switch (octo_snapshots_stage(node->snapshots)) {
@@ -95,6 +98,16 @@ octo_index octo_node_snapshot_next(struct octo_node *node)
     return node->snapshot_next;
 }
 
+/* A transfer to a follower whose disk is full never ends, so a request waits only for a while. */
+static bool transfer_goes_first(struct octo_node *node, const struct octo_step *step, bool asked)
+{
+    if (!octo_snapshots_sending(node->snapshots, step->now))
+        return false;
+    if (asked && node->snapshot_waits_until == 0)
+        node->snapshot_waits_until = step->now + ASKED_TIMEOUTS * node->config.election_timeout_ns;
+    return !asked || step->now < node->snapshot_waits_until;
+}
+
 /* Takes one after so many entries, or when it was asked for, when space for the log runs out, or
  * when a peer has refused the present one, be it of the same state. Not while somebody is being
  * sent that, who would have to begin anew, unless it is about space, or of no use. */
@@ -124,8 +137,9 @@ void octo_node_snapshot_consider(struct octo_node *node, struct octo_step *step)
         node->applied - newest >= 2 * (uint64_t)node->config.snapshot_entries;
     const bool pressed = jammed || log_pressed(log, newest, node->applied) ||
                          octo_wal_pressed(node->wal, node->applied);
-    if (!doubted && !pressed && (!due || octo_snapshots_sending(node->snapshots, step->now)))
+    if (!doubted && !pressed && (!due || transfer_goes_first(node, step, asked)))
         return;
+    node->snapshot_waits_until = 0;
     if (asked)
         octo_step_mark(step, OCTO_MARK_SNAPSHOT_ASKED);
     const struct octo_position position = octo_log_position(log, node->applied);

@@ -98,7 +98,8 @@ struct octo_node {
     uint32_t reads_count;
     bool reads_follow;         /* they wait for the leader's read index: this node follows */
     octo_index snapshot_asked; /* a snapshot of at least this is wanted */
-    octo_index snapshot_next;  /* octo_node_snapshot_next as last computed */
+    octo_time_ns snapshot_waits_until; /* This is 0 unless that waits for a transfer. */
+    octo_index snapshot_next;          /* octo_node_snapshot_next as last computed */
     struct octo_handover handover;
     struct octo_change_probe probe;
     struct octo_version_state version;
