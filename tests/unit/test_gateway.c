@@ -529,6 +529,8 @@ struct process {
     struct octo_gateway *gateway;
     uint8_t answer[ANSWER_HEADER_BYTES]; /* This answers its latest request. */
     uint32_t ended;
+    enum octo_err status; /* The answer has this status. */
+    enum octo_fate expected;
 };
 
 static bool process_send(void *context, octo_node_id to, const uint8_t *bytes, uint32_t size)
@@ -539,7 +541,8 @@ static bool process_send(void *context, octo_node_id to, const uint8_t *bytes, u
 
     cr_assert_eq(to, 2);
     cr_assert_eq(frame_decode(bytes, size, &ask, &answer), 1);
-    answer_encode(&(struct answer){.id = ask.id, .attempt = ask.attempt}, process->answer);
+    answer_encode(&(struct answer){.status = process->status, .id = ask.id, .attempt = ask.attempt},
+                  process->answer);
     return true;
 }
 
@@ -551,12 +554,13 @@ static void process_done(void *context, void *caller, enum octo_fate fate, const
     (void)caller;
     (void)result;
     (void)size;
-    cr_assert_eq(fate, OCTO_FATE_DONE);
+    cr_assert_eq(fate, process->expected);
     process->ended++;
 }
 
-/* Starts a process of node 1, which forwards one read to node 2. */
-static void process_start(struct process *process, uint64_t seed)
+/* Starts a process of node 1, which forwards one request to node 2. Without a session, that is a
+ * read. With one, it is a write, and the session has expired. */
+static void process_start(struct process *process, uint64_t seed, octo_client_id session)
 {
     static const uint8_t command[1];
     const struct octo_gateway_options options = {.node_id = 1,
@@ -570,26 +574,49 @@ static void process_start(struct process *process, uint64_t seed)
     const struct octo_gateway_host host = {
         .context = process, .heap = TEST_HEAP, .send = process_send, .done = process_done};
 
-    *process = (struct process){.gateway = octo_gateway_create(&options, &host)};
+    *process = (struct process){.gateway = octo_gateway_create(&options, &host),
+                                .status = session != 0 ? OCTO_ERR_SESSION_GONE : OCTO_ERR_OK,
+                                .expected = OCTO_FATE_DONE};
     cr_assert_not_null(process->gateway);
     octo_gateway_leader(process->gateway, 0, 2);
-    octo_gateway_begin(
-        process->gateway, octo_gateway_attach(process->gateway, process), 0,
-        &(struct octo_gateway_request){.command = command, .size = sizeof command, .reads = true});
+    octo_gateway_begin(process->gateway, octo_gateway_attach(process->gateway, process), 0,
+                       &(struct octo_gateway_request){.command = command,
+                                                      .size = sizeof command,
+                                                      .reads = session == 0,
+                                                      .session = session,
+                                                      .sequence = session != 0});
 }
 
 Test(gateway, an_answer_to_the_previous_process_is_ignored)
 {
     struct process before, after;
 
-    process_start(&before, 1);
+    process_start(&before, 1, 0);
     octo_gateway_free(before.gateway);
-    process_start(&after, 2);
+    process_start(&after, 2, 0);
     octo_gateway_received(after.gateway, 0, 2, before.answer, sizeof before.answer);
     cr_assert_eq(after.ended, 0);
     octo_gateway_received(after.gateway, 0, 2, after.answer, sizeof after.answer);
     cr_assert_eq(after.ended, 1);
     octo_gateway_free(after.gateway);
+}
+
+Test(gateway, an_expired_session_is_a_refusal_only_if_no_attempt_is_unanswered)
+{
+    for (int retried = 0; retried <= 1; retried++) {
+        struct process process;
+
+        process_start(&process, 1, FIRST + 1);
+        if (retried) {
+            octo_gateway_lost(process.gateway, 0, 2);
+            octo_gateway_tick(process.gateway, 100 * OCTO_MS);
+        }
+        process.expected = retried ? OCTO_FATE_UNKNOWN : OCTO_GATEWAY_SESSION_GONE;
+        octo_gateway_received(process.gateway, 100 * OCTO_MS, 2, process.answer,
+                              sizeof process.answer);
+        cr_assert_eq(process.ended, 1);
+        octo_gateway_free(process.gateway);
+    }
 }
 
 static void command_forward(struct octo_gateway *gateway, octo_time_ns now, uint64_t session)
