@@ -184,6 +184,17 @@ static void run_deliver(struct octo_host *host, const struct message *run,
     }
 }
 
+/* Inlined into its loop, gcc 12 at -O3 moves the store of msg_control ahead of the assignment of
+ * the whole header, and runs then arrive without their segment size. */
+__attribute__((noinline)) static void read_prepare(struct mmsghdr *header, struct message *message,
+                                                   uint8_t *bytes)
+{
+    message->bytes = (struct iovec){bytes, READ_BYTES};
+    *header = (struct mmsghdr){.msg_hdr = header_of(message)};
+    header->msg_hdr.msg_control = message->control;
+    header->msg_hdr.msg_controllen = sizeof message->control;
+}
+
 static void on_readable(uv_poll_t *poll, int status, int events)
 {
     struct octo_udp *udp = poll->data;
@@ -192,12 +203,8 @@ static void on_readable(uv_poll_t *poll, int status, int events)
     (void)events;
     if (status < 0) /* libuv stops polling after an error, which the next read clears. */
         (void)uv_poll_start(poll, UV_READABLE, on_readable);
-    for (uint32_t i = 0; i < READ_MESSAGES; i++) {
-        udp->in[i].bytes = (struct iovec){udp->in_bytes[i], READ_BYTES};
-        headers[i] = (struct mmsghdr){.msg_hdr = header_of(&udp->in[i])};
-        headers[i].msg_hdr.msg_control = udp->in[i].control;
-        headers[i].msg_hdr.msg_controllen = sizeof udp->in[i].control;
-    }
+    for (uint32_t i = 0; i < READ_MESSAGES; i++)
+        read_prepare(&headers[i], &udp->in[i], udp->in_bytes[i]);
     const int count = recvmmsg(udp->descriptor, headers, READ_MESSAGES, 0, NULL);
     for (int i = 0; i < count; i++)
         run_deliver(poll->loop->data, &udp->in[i], &headers[i]);

@@ -4,6 +4,7 @@ UDP, and reports its metrics.
 
 usage: test_quic.py BUILD [unittest arguments]
 """
+import os
 import pathlib
 import signal
 import socket
@@ -66,6 +67,17 @@ class Quic(unittest.TestCase):
         self.assertEqual(load.returncode, 0, errors)
         delays.check(answer, history, bounds.SERVED)
         self.assertEqual(judge(PROGRAMS, history), "")
+        self.assertEqual(same_everywhere(cluster), "")
+
+    def test_a_follower_catches_up_with_messages_of_many_datagrams(self) -> None:
+        cluster = self.cluster()
+        cluster.start(flags=QUIC)
+        settle(cluster, {1, 2, 3})
+        cluster.end(3, signal.SIGTERM)
+        with cluster.client(1) as client:
+            cluster.wait(lambda: client("SET", "large", os.urandom(500000)), "a write", 60)
+        cluster.start(3, flags=QUIC)
+        settle(cluster, {1, 2, 3})
         self.assertEqual(same_everywhere(cluster), "")
 
     def test_tcp_serves_where_udp_does_not_pass(self) -> None:
