@@ -87,8 +87,8 @@ class Tally(Nodes):
         self.start(1, SECOND, "defer")
         self.start(2, SECOND)
         self.wait(lambda: "older code runs on node 3" in self.control("upgrade", self.place(1)).stderr, "a refusal")
-        self.assertIn("has version 2 of the state machine; version 1 is in force",
-                      self.succeeds("status", self.place(1)))
+        self.wait(lambda: "has version 2 of the state machine; version 1 is in force" in
+                  self.succeeds("status", self.place(1)), "the node has applied its log")
         self.stop(3)
         self.wait(lambda: "no answer from node 3" in self.control("upgrade", self.place(2)).stderr, "a refusal")
         self.start(3, SECOND)
