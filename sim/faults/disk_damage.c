@@ -181,6 +181,8 @@ bool damage_possible(const struct octo_world *world, enum octo_fault kind)
         if (world->schedule.lived[id] < WINDOWS_ENOUGH || world->hosts[id].held)
             continue;
         any++;
+        if (kind == OCTO_FAULT_DISK_WIPE && (world->ledger.out >> id & 1) != 0)
+            continue; /* A swap has taken its disk already. */
         impaired += ledger_impaired(world, id) && world->faults[OCTO_FAULT_OPERATOR_ROLLBACK] == 0;
     }
     if (kind == OCTO_FAULT_DISK_ROT || kind == OCTO_FAULT_DISK_UNREADABLE)
