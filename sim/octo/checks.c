@@ -173,8 +173,11 @@ static bool leaders_changed(const struct octo_world *world)
 static bool check_coverage(struct octo_world *world)
 {
     const struct octo_clients *clients = world->clients;
-    const uint64_t reads = (uint64_t)clients->reads_possible * world->drawing.read_ppm / 1000000;
+    uint64_t reads = (uint64_t)clients->reads_possible * world->drawing.read_ppm / 1000000;
 
+    /* A server's client does not repeat a refused read. The cause of each refusal is judged. */
+    if (replicas_of(world)->server != NULL && clients->failed != 0)
+        reads = reads * (clients->begun - clients->failed) / clients->begun;
     if (world->elections == 0)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no leader was ever elected");
     else if (leaders_changed(world))

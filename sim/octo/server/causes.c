@@ -147,6 +147,11 @@ static bool timeout_needless(struct octo_world *world, const struct sent *sent)
         sent->at < sound + RECONNECT_TIMEOUTS * config->election_timeout_ns ||
         sent->at < clients->refusals.unsteady + 2 * config->election_timeout_ns)
         return false;
+    /* A leader whose messages are late for good keeps its lead, and serves slowly. */
+    if (world->stage.begun && world->stage.fault == OCTO_FAULT_NODE_LATE &&
+        replicas_leader(world) != 0 &&
+        availability_since(world, replicas_leader(world)) == OCTO_NEVER)
+        return false;
     return service_ns(world) <
                octo_min_u64(timeout_ns(world, sent->machine), config->session_idle_ns) &&
            cluster_sizes(world)->forwarded_max > 4 * world->clients->count &&
