@@ -29,7 +29,7 @@ DEFECTS = {
     "two-leaders": "election-safety: # and # are both leaders of term #",
 }
 CPU_SECONDS = 60
-RUNS = 15000
+RUNS_PER_CPU_SECOND = 467
 
 
 def run(*words):
@@ -78,7 +78,7 @@ class Long(unittest.TestCase):
             self.assertIn(DEFECTS[name], json.loads(run("--replay", f"{folder}/plan", "--json").stdout)["signature"])
 
     def test_default_seeds(self):
-        runs, began = RUNS, cpu_seconds()
+        runs, began = CPU_SECONDS * RUNS_PER_CPU_SECOND, cpu_seconds()
         found = failures("--seeds", f"1..{runs}")
         spent = cpu_seconds() - began
         print(f"{runs} runs in {spent:.1f} CPU s: {runs / spent:.0f} a second\n{json.dumps(found, indent=1)}")
