@@ -108,8 +108,9 @@ static void put_heads(struct octo_wal *wal, struct wal_batch *batch)
         flush->cut_due = false;
     }
     if (flush->base_due) {
-        const octo_sequence sequence =
-            flush->base_sequence != 0 ? flush->base_sequence : ++flush->submitted;
+        /* F2: the sequence is new even if a boot writes this in place of an unmarked record. That
+         * may be an entry or an older base, and a later boot would skip this as its duplicate. */
+        const octo_sequence sequence = ++flush->submitted;
         put_mark(wal, batch, OCTO_RECORD_BASE, sequence, &flush->base_at, &none);
         batch->last = (struct wal_mark){sequence, flush->base_at};
         flush->base_due = false;

@@ -314,7 +314,6 @@ static void flush_begin(struct octo_wal *wal, octo_index tail)
     } else if (scan->base_sequence > scan->marker.sequence &&
                scan->accepted == scan->base_sequence) { /* may not be durable */
         flush->base_due = true;
-        flush->base_sequence = scan->base_sequence;
         flush->base_at = wal->log.base;
     } else if (wal->log.last == wal->log.base.index &&
                octo_wal_ahead(&wal->log.base, &scan->marker.at)) {

@@ -332,7 +332,6 @@ void octo_wal_install(struct octo_wal *wal, struct octo_step *step,
     flush->replaced = 0;
     flush->base_due = true;
     flush->base_awaited = OCTO_NEVER;
-    flush->base_sequence = 0;
     flush->base_at = *snapshot;
     wal->snapshot = snapshot->index;
     compact_trace(wal, step, octo_wal_reclaim(wal));

@@ -257,7 +257,6 @@ struct wal_flush {
     octo_sequence cut_at;       /* what the cut leaves */
     bool cut_due;               /* the next batch begins with a cut */
     bool base_due;              /* and then says that the log is empty after its base */
-    octo_sequence base_sequence;  /* that record's; 0: a new one */
     struct octo_position base_at; /* and what it says */
 };
 
