@@ -49,7 +49,8 @@ static bool serves(const struct octo_world *world, octo_node_id machine)
 
     if (kernel != NULL)
         octo_node_look(kernel, &view);
-    return view.role != OCTO_ROLE_HALTED && !stopping(world, machine);
+    return view.role != OCTO_ROLE_HALTED && !stopping(world, machine) &&
+           !stray_halting(world, machine);
 }
 
 static bool undisturbed(const struct octo_world *world, const struct request *request)

@@ -316,6 +316,10 @@ void mistake_decide(struct octo_world *world, uint64_t window, uint64_t number,
 void stray_decide(struct octo_world *world, octo_node_id machine, uint64_t bits);
 bool stray_corrected(struct octo_world *world);
 
+/* stray_halting returns true if the machine is initialized wrongly and its server has noticed. The
+ * server exits in its next turn. The kernel's own view does not show this halt. */
+bool stray_halting(const struct octo_world *world, octo_node_id machine);
+
 /* ---- rollout.c ------------------------------------------------------------------------------- */
 
 /* rollout_configure decides whether the world has an upgrade, and rollout_create installs the

@@ -42,6 +42,14 @@ bool operator_expects_halt(struct octo_world *world, octo_node_id machine, enum 
     return true;
 }
 
+bool stray_halting(const struct octo_world *world, octo_node_id machine)
+{
+    const struct octo_server *server = cluster_server(world, machine);
+
+    return machine == operator_of(world)->stray.machine && server != NULL &&
+           octo_server_unhealthy(server) != NULL;
+}
+
 bool stray_corrected(struct octo_world *world)
 {
     struct stray *stray = &operator_of(world)->stray;
