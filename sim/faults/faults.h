@@ -74,8 +74,9 @@ void shape_links(const struct octo_world *world, enum octo_fault shape, uint64_t
 /* ---- The fault budget (budget.c) and disk damage (disk_damage.c) ----------------------------- */
 
 struct octo_ledger {
-    uint32_t impaired; /* This minority of nodes may lose data. */
-    uint32_t out;      /* The disks of these nodes were wiped or swapped. */
+    uint32_t impaired;    /* This minority of nodes may lose data. */
+    uint32_t out;         /* The disks of these nodes were wiped or swapped. */
+    uint32_t rolled_back; /* These nodes are impaired only because of a rollback. */
     octo_time_ns full_until[OCTO_SIM_NODES_MAX + 1];
     octo_time_ns slow_until[OCTO_SIM_NODES_MAX + 1];
 };

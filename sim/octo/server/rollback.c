@@ -83,6 +83,7 @@ bool rollback_begin(struct octo_world *world, octo_node_id machine, bool initial
         return false;
     text_request(world, machine, "operator", "%s",
                  initialized ? "initializes the node again" : "puts the older directory back");
+    world->ledger.rolled_back |= 1u << machine & ~world->ledger.impaired;
     world->ledger.impaired |= 1u << machine;
     world->ledger.out |= 1u << machine;
     world->hosts[machine].ailed = true;

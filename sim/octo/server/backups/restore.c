@@ -440,8 +440,10 @@ static void history_begin(struct backups *backups, const struct wanted *wanted, 
     octo_assert(replicas->oracles != NULL);
     const bool clients_restarted = server_clients_restart(world);
     octo_assert(clients_restarted);
-    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++)
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        octo_oracles_impaired(replicas->oracles, machine, ledger_impaired(world, machine));
         files_report(world, machine);
+    }
     replicas->config.cluster_id = cluster;
     replicas->catch_up_to = 0;
     replicas->locks.count = 0; /* A lock that was granted after the backup is lost. */
@@ -462,6 +464,10 @@ bool backups_restore(struct octo_world *world, uint64_t bits)
         world->over = true;
         return false;
     }
+    /* A rollback fits the fault budget of the members at its time, but may exceed that of the
+     * backup's members. The restore replaces every directory, so it ends that impairment. */
+    world->ledger.impaired &= ~world->ledger.rolled_back;
+    world->ledger.rolled_back = 0;
     cluster_choose(backups, &wanted, bits);
     const uint64_t cluster = machines_restore(backups, &wanted, bits);
     if (cluster != 0)
