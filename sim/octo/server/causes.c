@@ -10,6 +10,7 @@
 #define MEMORY_AMPLE       (64u << 10)       /* The buffers for one client stay below this. */
 /* After a fault, peers are connected again within this many election timeouts. */
 #define RECONNECT_TIMEOUTS 20u
+#define ENTRIES_PER_CLIENT 3u /* It may open a session, write and close a session. */
 
 /* ---- Time ------------------------------------------------------------------------------------ */
 
@@ -121,17 +122,29 @@ static void unexplained_judge(struct octo_world *world, void *context)
     world->over = true;
 }
 
-/* This bounds the time for a request while all clients keep a healthy cluster busy. Each of them
- * may open a session, write and close a session. */
-static octo_time_ns service_ns(const struct octo_world *world)
+/* This bounds the time from an append message to its acknowledgement in a healthy cluster. */
+static octo_time_ns round_ns(const struct octo_world *world)
 {
     const struct octo_drawing *drawing = &world->drawing;
-    const octo_time_ns round = 2 * (drawing->latency_base_ns + drawing->latency_jitter_ns) +
-                               4 * (drawing->disk_latency_ns + drawing->disk_jitter_ns) +
-                               TURN_SLACK_NS / 4;
-    const uint32_t entries = 3 * world->clients->count;
 
-    return round * (8 + entries / replicas_of(world)->config.append_entries_max);
+    return 2 * (drawing->latency_base_ns + drawing->latency_jitter_ns) +
+           4 * (drawing->disk_latency_ns + drawing->disk_jitter_ns) + TURN_SLACK_NS / 4;
+}
+
+/* This bounds the time for a request while all clients keep a healthy cluster busy. */
+static octo_time_ns service_ns(const struct octo_world *world)
+{
+    const uint32_t entries = ENTRIES_PER_CLIENT * world->clients->count;
+
+    return round_ns(world) * (8 + entries / replicas_of(world)->config.append_entries_max);
+}
+
+uint32_t server_clients_window(const struct octo_world *world, octo_time_ns within_ns)
+{
+    const uint32_t entries = ENTRIES_PER_CLIENT * world->drawing.client_count;
+    const uint64_t rounds = octo_max_u64(within_ns / round_ns(world), 1);
+
+    return (uint32_t)((entries + rounds - 1) / rounds);
 }
 
 /* The property `availability` lets a client try other nodes. This check is about one node: long

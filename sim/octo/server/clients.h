@@ -8,6 +8,10 @@
  * arena is full. */
 bool server_clients_create(struct octo_world *world) OCTO_MUST_USE;
 
+/* server_clients_window returns how many entries a leader must have in flight to serve one request
+ * of every client within this time. It needs only the swarm configuration. */
+uint32_t server_clients_window(const struct octo_world *world, octo_time_ns within_ns);
+
 /* server_clients_continue is `clients_continue` of the engine. */
 void server_clients_continue(struct octo_world *world);
 

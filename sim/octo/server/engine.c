@@ -20,6 +20,19 @@ static bool engine_survives(const struct octo_world *world, enum octo_fault faul
     return fault != OCTO_FAULT_CLIENT_DUPLICATE;
 }
 
+/* The replication window may be as small as one entry. If requests then queue for longer than their
+ * timeout, the cluster is overloaded without any fault, and no bound on availability holds. */
+static void window_fit(struct octo_world *world)
+{
+    struct server_engine *const servers = servers_of(world);
+    struct octo_config *const config = &replicas_of(world)->config;
+    const uint32_t needed =
+        server_clients_window(world, servers->options.request_timeout_ms * OCTO_MS);
+
+    while (config->append_entries_max * config->inflight_max < needed)
+        servers->sizes.kernel.append_entries_max = ++config->append_entries_max;
+}
+
 static bool engine_configure(struct octo_world *world)
 {
     struct server_engine *const servers = octo_arena_alloc(&world->arena, sizeof *servers);
@@ -33,6 +46,7 @@ static bool engine_configure(struct octo_world *world)
     replicas_of(world)->server = servers;
     operator_configure(world);
     settings_draw(world);
+    window_fit(world);
     return true;
 }
 
