@@ -112,12 +112,24 @@ uint64_t operator_disturbance(const struct octo_world *world, octo_node_id machi
 
 /* ---- Windows --------------------------------------------------------------------------------- */
 
+/* A transfer needs two voters, so they stay until the scenario has the transfers it requires. */
+static bool shrink_waits(const struct octo_world *world)
+{
+    const enum octo_fault transfer = OCTO_FAULT_OPERATOR_TRANSFER;
+
+    return world->options.tuning.kinds[transfer] == OCTO_SIM_KIND_ON &&
+           world->faults[transfer] < world_required(world, transfer) &&
+           host_count(machines_voters(world)) <= 2;
+}
+
 /* A scenario's procedures take turns, so that each of them occurs. */
 static uint32_t weight_of(const struct octo_world *world, uint32_t number)
 {
     const enum octo_fault kind = procedures[number].kind;
 
     if (!world->drawing.on[kind] || !allowed(world, kind))
+        return 0;
+    if (kind == OCTO_FAULT_OPERATOR_SHRINK && shrink_waits(world))
         return 0;
     if (world->options.tuning.kinds[kind] == OCTO_SIM_KIND_ON && world->faults[kind] == 0)
         return 100;
