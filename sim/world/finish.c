@@ -213,7 +213,10 @@ static bool faults_over(const struct octo_world *world)
         return true;
     if (schedule_missing(world) != OCTO_FAULT_COUNT)
         return false;
-    return world->stage.drawn || !vacuous_required_missing(world); /* it may come in the stage */
+    if (world->stage.drawn) /* What is missing may come in the permanent-fault phase. */
+        return true;
+    return !vacuous_required_missing(world) &&
+           (world->engine->unmet == NULL || world->engine->unmet(world) == NULL);
 }
 
 static bool quiet_due(const struct octo_world *world)
