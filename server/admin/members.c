@@ -54,6 +54,19 @@ bool admin_change_parse(struct admin_connection *connection)
     return false;
 }
 
+/* Returns the slots in which the peer table has a member. The table follows the log once per turn,
+ * so the slot of a node that has just been added may still hold a removed one. */
+static uint32_t slots_current(const struct octo_server *server, const struct octo_members *members)
+{
+    uint32_t slots = octo_members_all(members);
+
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        if (octo_server_peer(server, slot) != members->items[slot - 1].id)
+            slots &= ~octo_members_bit(slot);
+    }
+    return slots;
+}
+
 /* Checks that the leader can add the node, and describes it in `member`. Returns false if the
  * command has been refused or has to wait. */
 static bool newcomer_admit(struct octo_server *server, struct admin_connection *connection,
@@ -79,7 +92,7 @@ static bool newcomer_admit(struct octo_server *server, struct admin_connection *
         return false;
     }
     const octo_node_id twin =
-        octo_roster_twin(&server->membership.table, octo_members_all(members), node);
+        octo_roster_twin(&server->membership.table, slots_current(server, members), node);
     if (twin == 0)
         return true;
     (void)snprintf(
