@@ -164,6 +164,7 @@ sim_sources = files(
   'world/panic.c',
   'world/queue.c',
   'world/result.c',
+  'world/sampler.c',
   'world/trace_hash.c',
   'world/trace_text.c',
   'world/trap.c',

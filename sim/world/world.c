@@ -1,6 +1,7 @@
 /* This creates a world in one block, steps it item by item, and copies it. */
 #include "sim/machine/guard.h"
 #include "sim/world/network.h"
+#include "sim/world/sampler.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -214,6 +215,7 @@ static void world_advance(struct octo_world *world)
         return;
     }
     octo_assert(item.time >= world->now);
+    sampler_advance(world, item.time);
     world->now = item.time;
     world_dispatch(world, &item);
 }
