@@ -384,6 +384,8 @@ test('server-purity', python, args: [files('../tools/lint/kernel_purity.py'), se
   '--allow', 'sodium_init'], suite: 'lint', depends: [server_lib, kernel_lib])
 test('binary-interface', python, args: [files('../tools/sdk/interface.py'), 'check', public_header_files],
   suite: ['lint', 'sources'])
+test('mutants', python, args: [runner, files('cli/test_mutants.py')], suite: ['lint', 'sources'], timeout: 120,
+  is_parallel: false)
 test('lints', python, args: [runner, files('cli/test_lint.py')], suite: ['lint', 'sources'], is_parallel: false)
 test('headers', python, args: [files('../tools/lint/headers.py'), meson.project_source_root(),
   cc.cmd_array()], suite: ['lint', 'sources'], timeout: 120, is_parallel: false)
