@@ -14,6 +14,7 @@ complete -c octo-farm -l mended -d 'go on with the database of the program befor
 complete -c octo-farm -l baseline -r -d 'mark failures as new, known or fixed against this database'
 complete -c octo-farm -l ndjson -r -d 'write one JSON object a line'
 complete -c octo-farm -l junit -r -d 'write the runs as tests'
+complete -c octo-farm -l pairs -r -d 'write the pairs of features, faults and probes that never met'
 complete -c octo-farm -l html -r -d 'write a page with plots'
 complete -c octo-farm -l pictures -d 'with --html: a minimized plan and a diagram of each failure group'
 complete -c octo-farm -l require-complete -d 'fail if runs, shards or scenarios are missing'

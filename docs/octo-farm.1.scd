@@ -8,7 +8,7 @@ octo-farm - run many seeds of many scenarios in parallel
 
 *octo-farm* [*--scenario* _NAME_]... [*--seeds* _A..B_ | *--for* _TIME_] [*--db* _FILE_] [_FLAG_]...
 
-*octo-farm* *report* [*--ndjson* _FILE_] [*--junit* _FILE_] [*--html* _FILE_ [*--pictures*]] [*--baseline* _DB_] [*--require-complete*] [*--quiet*] _DB_
+*octo-farm* *report* [*--ndjson* _FILE_] [*--junit* _FILE_] [*--pairs* _FILE_] [*--html* _FILE_ [*--pictures*]] [*--baseline* _DB_] [*--require-complete*] [*--quiet*] _DB_
 
 *octo-farm* *merge* _OUT_ _IN_...
 
@@ -101,7 +101,7 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	exit status is not affected. With *--mended*, the default baseline is the discarded
 	results.
 
-*--ndjson* _FILE_, *--junit* _FILE_, *--html* _FILE_
+*--ndjson* _FILE_, *--junit* _FILE_, *--html* _FILE_, *--pairs* _FILE_
 	Also write the report in this format. Each format needs its own file. The name -
 	means standard output; the summary then goes to standard error. A file that cannot
 	be opened is refused before the first run.
@@ -162,6 +162,12 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	commands, the scenarios, heat maps of faults and coverage probes, and the slowest
 	runs. It also plots failures by property, the time to each group's first failure, and
 	runs per second.
+
+*--pairs*
+	A text table of the pairs of features, faults and coverage probes that never occurred
+	close together in one run, that is, in the same or in adjacent intervals of 250 ms of
+	virtual time. Each row has the number of runs that would contain both if they were
+	independent, the number that did, and the two names. Other lines begin with #.
 
 # ENVIRONMENT
 

@@ -284,6 +284,8 @@ farm_trapped = executable('octo-farm-trapped', 'cli/farm_machine.c', dependencie
   c_args: ['-D_GNU_SOURCE'])
 test('octo-farm', python, args: [runner, files('cli/test_octo_farm.py'), octo_farm, farm_trapped],
   suite: ['cli', 'timed'], timeout: 600, env: test_env, priority: 1)
+test('octo-farm-pairs', python, args: [runner, files('cli/test_octo_farm_pairs.py'), octo_farm, octo_sim],
+  suite: 'cli', timeout: 300, env: test_env)
 test('octo-farm-reports', python, args: [runner, files('cli/test_octo_farm_reports.py'), octo_farm, farm_trapped,
   octo_sim], suite: ['cli', 'timed'], timeout: 600, env: test_env)
 # Debian's own Python is the one that has Debian's packages.

@@ -100,7 +100,7 @@ static bool run(struct many *many, const struct octo_sim_options *options)
     if (program->arguments.check_determinism)
         return sim_determinism_check(program, options, &many->block, &many->outcome,
                                      &many->difference);
-    if (!sim_outcome_make(&many->outcome, &many->block, options, program->machine)) {
+    if (!sim_outcome_make(&many->outcome, &many->block, options, program->machine, NULL)) {
         sim_complain(program, "cannot create a world for seed %llu",
                      (unsigned long long)options->seed);
         return false;

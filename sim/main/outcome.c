@@ -16,13 +16,17 @@ void sim_outcome_take(struct sim_outcome *outcome, const struct octo_world *worl
 }
 
 bool sim_outcome_make(struct sim_outcome *outcome, const struct sim_block *block,
-                      const struct octo_sim_options *options, const struct octo_machine *machine)
+                      const struct octo_sim_options *options, const struct octo_machine *machine,
+                      struct sim_pairs *pairs)
 {
     const uint64_t begin = sim_clock_ns();
     struct octo_world *world = octo_world_create(block->base, block->size, options, machine);
     if (world == NULL)
         return false;
-    octo_world_run(world, UINT64_MAX);
+    if (pairs != NULL)
+        sim_pairs_run(pairs, world);
+    else
+        octo_world_run(world, UINT64_MAX);
     octo_world_destroy(world);
     sim_outcome_take(outcome, world, options, sim_clock_ns() - begin);
     return true;

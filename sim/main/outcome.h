@@ -4,6 +4,7 @@
 
 #include "sim/main/arguments.h"
 #include "sim/main/block.h"
+#include "sim/main/pairs.h"
 
 enum sim_exit {
     SIM_EXIT_OK = 0,
@@ -35,11 +36,10 @@ void sim_outcome_take(struct sim_outcome *outcome, const struct octo_world *worl
                       const struct octo_sim_options *options, uint64_t wall_ns);
 
 /* sim_outcome_make makes one whole run of options in the block. False if there can be no such
- * world.
- */
+ * world. It also fills `pairs`, unless that is NULL. */
 bool sim_outcome_make(struct sim_outcome *outcome, const struct sim_block *block,
-                      const struct octo_sim_options *options,
-                      const struct octo_machine *machine) OCTO_MUST_USE;
+                      const struct octo_sim_options *options, const struct octo_machine *machine,
+                      struct sim_pairs *pairs) OCTO_MUST_USE;
 
 enum sim_exit sim_outcome_exit(const struct sim_outcome *outcome);
 

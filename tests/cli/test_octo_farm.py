@@ -19,7 +19,7 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 PROGRAM = TRAPPED = ""
 FLAGS = ["scenario", "seeds", "for", "shard", "jobs", "budget", "memory", "db", "mended", "ndjson", "junit",
-         "html", "pictures", "baseline", "require-complete", "list-scenarios", "quiet", "help", "version"]
+         "pairs", "html", "pictures", "baseline", "require-complete", "list-scenarios", "quiet", "help", "version"]
 BAD_USAGE = [
     (["--frobnicate"], "--frobnicate"),
     (["x"], "unexpected argument 'x'"),

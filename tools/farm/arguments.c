@@ -245,6 +245,8 @@ static bool flag_take(struct farm_arguments *arguments, const struct line *line)
         return output(line, &arguments->outputs[FARM_NDJSON]);
     case FLAG_JUNIT:
         return output(line, &arguments->outputs[FARM_JUNIT]);
+    case FLAG_PAIRS:
+        return output(line, &arguments->outputs[FARM_PAIRS]);
     case FLAG_HTML:
         return output(line, &arguments->outputs[FARM_HTML]);
     case FLAG_PICTURES:

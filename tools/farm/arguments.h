@@ -33,6 +33,7 @@
       "mark failure groups as new, known or fixed against this earlier database")                  \
     F(NDJSON, "ndjson", "FILE", 0, "write one line of JSON per run; - is standard output")         \
     F(JUNIT, "junit", "FILE", 0, "write the runs as tests in JUnit XML")                           \
+    F(PAIRS, "pairs", "FILE", 0, "write the pairs of features, faults and probes that never met")  \
     F(HTML, "html", "FILE", 0, "write a self-contained page with plots")                           \
     F(PICTURES, "pictures", "", 0,                                                                 \
       "with --html: write a minimized plan and a diagram of each failure group next to the page")  \
@@ -48,6 +49,7 @@ enum farm_form {
     FARM_NDJSON,
     FARM_JUNIT,
     FARM_HTML,
+    FARM_PAIRS,
     FARM_FORM_COUNT,
 };
 

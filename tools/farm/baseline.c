@@ -43,5 +43,6 @@ bool farm_baseline_retire(struct farm_store *store, const char *machine)
     return farm_store_agree(store, "machine", machine) &&
            farm_store_execute(store, COPY_FAILURES("main")) &&
            farm_store_execute(store, "DELETE FROM run; DELETE FROM scenario;"
+                                     "DELETE FROM run_features; DELETE FROM pair;"
                                      "DELETE FROM meta WHERE key NOT IN ('format', 'machine')");
 }

@@ -50,6 +50,7 @@ bool farm_counts_agree(struct farm_store *store)
         const char *(*name)(size_t);
         size_t count;
     } kinds[] = {
+        {"features", sim_feature_text, SIM_FEATURE_COUNT},
         {"faults", fault_name, OCTO_FAULT_COUNT},
         {"marks", mark_name, OCTO_MARK_COUNT},
         {"excuses", excuse_name, OCTO_EXCUSE_COUNT},

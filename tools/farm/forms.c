@@ -32,6 +32,9 @@ static void write_form(FILE *out, enum farm_form form, const struct farm_summary
     case FARM_HTML:
         farm_html_write(out, summary, store);
         return;
+    case FARM_PAIRS:
+        farm_pairs_write(out, summary, store);
+        return;
     case FARM_FORM_COUNT:
         break;
     }

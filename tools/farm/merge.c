@@ -2,7 +2,7 @@
  * the key 'merged I/N' with the value 'yes' if that shard ran to its end, and 'no' otherwise. */
 #include "tools/farm/merge.h"
 
-#include "tools/farm/summary.h"
+#include "tools/farm/pairs.h"
 
 #include <errno.h>
 #include <unistd.h>
@@ -55,7 +55,8 @@ static bool join(struct farm_store *store, const char *from)
                       from);
         return false;
     }
-    return farm_store_execute(store, add_runs) && farm_store_execute(store, add_shards);
+    return farm_store_execute(store, add_runs) && farm_store_execute(store, add_shards) &&
+           farm_pairs_merge(store);
 }
 
 static bool join_file(struct farm_store *store, const char *from)

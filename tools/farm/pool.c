@@ -80,7 +80,7 @@ static void work(const struct pool *pool, int socket)
     while (recv(socket, &result.task, sizeof result.task, 0) == (ssize_t)sizeof result.task) {
         struct octo_sim_options options = pool->arguments->scenarios[result.task.scenario].options;
         octo_sim_options_seed(&options, result.task.seed);
-        if (!sim_outcome_make(&result.outcome, &block, &options, pool->machine))
+        if (!sim_outcome_make(&result.outcome, &block, &options, pool->machine, &result.pairs))
             _exit(SIM_EXIT_HARNESS);
         result.fate = fate_of(&result.outcome);
         if (result.outcome.result.used_bytes > pool->arguments->memory_bytes)

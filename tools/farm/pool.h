@@ -28,6 +28,7 @@ struct farm_result {
     enum farm_fate fate;
     int signal; /* FARM_CRASH: what it died of; 0: it left by itself */
     struct sim_outcome outcome;
+    struct sim_pairs pairs;
     uint64_t worker_cpu_ns; /* the CPU time of the worker process when the run ended */
 };
 

@@ -2,6 +2,7 @@
 
 #include "tools/farm/baseline.h"
 #include "tools/farm/counts.h"
+#include "tools/farm/pairs.h"
 #include "tools/farm/summary.h"
 
 #include <signal.h>
@@ -37,7 +38,7 @@ static const char schema[] =
     " impaired INTEGER, used_bytes INTEGER, lies_told INTEGER, lies_ended INTEGER,"
     " faults TEXT, marks TEXT, excuses TEXT,"
     " virtual_ns INTEGER, wall_ns INTEGER NOT NULL, ended_ms INTEGER NOT NULL,"
-    " PRIMARY KEY(build, scenario, seed)) STRICT, WITHOUT ROWID;";
+    " PRIMARY KEY(build, scenario, seed)) STRICT, WITHOUT ROWID;" FARM_PAIRS_SCHEMA;
 
 /* Tables that last for one invocation and are not part of the file. */
 static const char temporary_schema[] =
@@ -320,6 +321,7 @@ bool farm_store_create(struct farm_store *store, const struct farm_arguments *ar
         agree_all(store, arguments, machine) &&
         farm_store_execute(store, "INSERT OR REPLACE INTO meta VALUES('ended', 'no')") &&
         farm_store_execute(store, "COMMIT")) {
+        farm_pairs_prepare(store);
         store->has = farm_store_prepare(
             store, "SELECT 1 FROM run WHERE build=?1 AND scenario=?2 AND seed=?3");
         store->put = farm_store_prepare(
@@ -504,6 +506,8 @@ void farm_store_put(struct farm_store *store, const struct farm_arguments *argum
         (void)complain(store);
     }
     (void)sqlite3_reset(put);
+    if (result->fate <= FARM_UNDECIDED && !store->failed)
+        farm_pairs_put(store, arguments->scenarios[result->task.scenario].name, result);
 }
 
 /* Readers hold a commit up. False: they did for wait_ms, and the transaction is still open. */
@@ -541,6 +545,8 @@ bool farm_store_close(struct farm_store *store)
     farm_store_commit(store);
     (void)sqlite3_finalize(store->has);
     (void)sqlite3_finalize(store->put);
+    (void)sqlite3_finalize(store->put_features);
+    (void)sqlite3_finalize(store->put_pair);
     (void)sqlite3_close(store->db);
     store->db = NULL;
     return !store->failed;

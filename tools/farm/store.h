@@ -9,7 +9,8 @@
 
 struct farm_store {
     sqlite3 *db;
-    sqlite3_stmt *has, *put;
+    sqlite3_stmt *has, *put, *put_features, *put_pair;
+    struct sim_pairs stored; /* the pairs that this process has already written */
     const char *path;
     ino_t inode; /* of the file that a farm writes; 0: none */
     bool open;   /* a transaction is under way */

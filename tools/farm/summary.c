@@ -179,6 +179,7 @@ void farm_summary_read(struct farm_summary *summary, struct farm_store *store)
     farm_store_says(store, "shard", summary->shard, sizeof summary->shard);
     for (enum farm_kind kind = 0; kind < FARM_KIND_COUNT; kind++)
         read_names(&summary->names[kind], store, farm_kind_text(kind));
+    read_names(&summary->features, store, "features");
     read_scenarios(summary, store);
     check_runs(summary, store);
     farm_progress_judge(summary, store);
@@ -190,6 +191,7 @@ void farm_summary_free(struct farm_summary *summary)
 {
     for (enum farm_kind kind = 0; kind < FARM_KIND_COUNT; kind++)
         free(summary->names[kind].text);
+    free(summary->features.text);
 }
 
 /* ---- Coverage ---------------------------------------------------------------------------------

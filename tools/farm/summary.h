@@ -55,6 +55,7 @@ struct farm_summary {
     int64_t begin_ms, end_ms; /* from the first run's beginning to the last one's end */
     uint64_t digest;          /* of the table, times left out: equal for equal results */
     struct farm_names names[FARM_KIND_COUNT];
+    struct farm_names features; /* Databases without pairs have none. */
     enum sim_exit status; /* of the results; SIM_EXIT_HARNESS: --require-complete is not met */
 };
 
