@@ -492,11 +492,11 @@ void oracle_lead_ends(struct octo_oracles *oracles, const struct oracle_step *st
 
 /* oracle_read_answer fills answer, which has room for config.result_bytes_max, with what the
  * machine answers to a read. It becomes part of no state: so a host has that room, whatever limits
- * are in force. */
-void oracle_read_answer(const struct octo_oracles *oracles,
-                        const struct octo_machine_context *machine,
-                        const struct oracle_operation *operation, octo_time_ns time,
-                        struct octo_buffer *answer);
+ * are in force. It returns the capacity that the machine was given. */
+uint32_t oracle_read_answer(const struct octo_oracles *oracles,
+                            const struct octo_machine_context *machine,
+                            const struct oracle_operation *operation, octo_time_ns time,
+                            struct octo_buffer *answer);
 
 /* ---- durable_ack.c ------------------------------------------------------------------------- */
 

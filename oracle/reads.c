@@ -100,10 +100,10 @@ void oracle_lead_ends(struct octo_oracles *oracles, const struct oracle_step *st
                      node->id, abandoned);
 }
 
-void oracle_read_answer(const struct octo_oracles *oracles,
-                        const struct octo_machine_context *machine,
-                        const struct oracle_operation *operation, octo_time_ns time,
-                        struct octo_buffer *answer)
+uint32_t oracle_read_answer(const struct octo_oracles *oracles,
+                            const struct octo_machine_context *machine,
+                            const struct oracle_operation *operation, octo_time_ns time,
+                            struct octo_buffer *answer)
 {
     struct octo_machine_context context = *machine;
     const uint32_t capacity = answer->capacity;
@@ -114,5 +114,7 @@ void oracle_read_answer(const struct octo_oracles *oracles,
     if (operation->read_capacity != 0 && operation->read_capacity < answer->capacity)
         answer->capacity = operation->read_capacity;
     oracles->config.machine->query(&context, operation->read, operation->read_size, answer);
+    const uint32_t given = answer->capacity;
     answer->capacity = capacity;
+    return given;
 }

@@ -3,6 +3,7 @@
  * witness of linearizability, for any machine: every result is the replay's, and it respects real
  * time. In a world of whole servers an entry may hold several operations (outcome/outcome.h).
  */
+#include "oracle/kv/model.h"
 #include "oracle/outcome/state.h"
 
 #define NOBODY OUTCOME_NONE
@@ -15,6 +16,8 @@ struct replay {
     struct octo_buffer result;
     size_t outer_used; /* oracles->replay_used before this replay began */
 
+    struct kv_model *model; /* NULL unless this is the first replay of the built-in machine */
+    octo_index modelled;    /* The model agreed with the machine before this entry. */
     struct oracle_sessions sessions;
     struct outcome_watches watches;
     uint32_t *operations; /* open addressing by (client, sequence): number + 1 */
@@ -229,6 +232,14 @@ static void request_note(struct replay *replay, uint32_t first, octo_index index
     }
 }
 
+static void machine_apply(struct replay *replay, const uint8_t *command, uint32_t size)
+{
+    replay->result.size = 0;
+    replay->oracles->config.machine->apply(&replay->context, command, size, &replay->result);
+    if (replay->model != NULL)
+        oracle_kv_applied(replay->model, (struct octo_kv_argument){command, size}, &replay->result);
+}
+
 /* The machine is told log time as every replica is, and called when it is due. */
 static void time_apply(struct replay *replay, const struct oracle_committed *entry)
 {
@@ -238,10 +249,10 @@ static void time_apply(struct replay *replay, const struct oracle_committed *ent
         return;
     context->time = octo_max_u64(context->time, entry->time);
     replay->sessions.time = context->time;
-    if (context->due == 0 || context->due > context->time)
-        return;
-    replay->result.size = 0;
-    replay->oracles->config.machine->apply(context, NULL, 0, &replay->result);
+    if (context->due != 0 && context->due <= context->time)
+        machine_apply(replay, NULL, 0);
+    else if (replay->model != NULL)
+        oracle_kv_idle(replay->model);
 }
 
 /* This returns false if the session rule keeps the command from taking effect. */
@@ -249,9 +260,7 @@ static bool command_execute(struct replay *replay, const struct oracle_committed
 {
     if (!oracle_sessions_command(&replay->sessions, replay->rule, command))
         return false;
-    replay->result.size = 0;
-    replay->oracles->config.machine->apply(&replay->context, command->command, command->size,
-                                           &replay->result);
+    machine_apply(replay, command->command, command->size);
     oracle_sessions_result(&replay->sessions, command, replay->result.bytes, replay->result.size);
     return true;
 }
@@ -288,9 +297,14 @@ static void reads_judge(struct replay *replay, octo_index index)
 {
     for (uint32_t next = replay->reads[index]; next != 0; next = replay->reads_next[next - 1]) {
         const struct oracle_operation *operation = oracle_operation_at(replay->oracles, next - 1);
-        oracle_read_answer(replay->oracles, &replay->context, operation, operation->read_state.time,
-                           &replay->result);
-        if (!result_fits(&replay->result, operation) && replay->misread == NOBODY)
+        const struct octo_kv_argument read = {operation->read, operation->read_size};
+        const octo_time_ns time = operation->read_state.time;
+        struct octo_buffer answer = replay->result;
+        answer.capacity =
+            oracle_read_answer(replay->oracles, &replay->context, operation, time, &answer);
+        if (replay->model != NULL)
+            oracle_kv_queried(replay->model, read, time, &answer);
+        if (!result_fits(&answer, operation) && replay->misread == NOBODY)
             replay->misread = next - 1;
         if (!operation->stale)
             replay->order[replay->order_count++] = next - 1;
@@ -325,6 +339,8 @@ static void commands_apply(struct replay *replay, const struct octo_arena *scrat
     answers_judge(replay, 0);
     for (octo_index i = 1; i <= oracles->committed_count && !oracles->stopped; i++) {
         const struct oracle_committed *command = oracle_committed_at(oracles, i);
+        if (replay->model != NULL && replay->model->why[0] == '\0')
+            replay->modelled = i;
         time_apply(replay, command);
         outcome_watches_observe(oracles, &replay->watches, &replay->context, 2 * i);
         if (!oracle_entry_commands(command->kind))
@@ -502,6 +518,12 @@ static void replay_judge(struct octo_oracles *oracles, const struct replay *repl
         crowded_broken(oracles, replay);
     if (replay->wrong.why != NULL && !oracles->stopped)
         oracle_reply_broken(oracles, &replay->wrong);
+    if (replay->model != NULL && replay->model->why[0] != '\0')
+        oracle_break(oracles, OCTO_PROPERTY_REPLIES,
+                     "the key-value machine differs from its model at entry %" PRIu64 ": %s",
+                     replay->modelled, replay->model->why);
+    if (replay->model != NULL && replay->model->exhausted)
+        oracle_undecided(oracles, "no memory for the model of the key-value machine");
 }
 
 bool oracle_replay(struct octo_oracles *oracles, struct octo_arena scratch, uint64_t *digest)
@@ -513,7 +535,15 @@ bool oracle_replay(struct octo_oracles *oracles, struct octo_arena scratch, uint
                          oracles->committed_count);
         return false;
     }
-    commands_apply(&replay, &scratch);
+    struct octo_arena rest = scratch; /* The model's keys are not needed after the last entry. */
+    struct kv_model model;
+    if (oracles->config.machine == &octo_machine_kv) {
+        oracle_kv_init(&model, &replay.context, &rest);
+        replay.model = &model;
+    }
+    commands_apply(&replay, &rest);
+    if (replay.model != NULL && !oracles->stopped)
+        oracle_kv_compare(&model);
     machine_end(&replay, oracles->stopped ? NULL : digest);
     if (oracles->stopped)
         return false;

@@ -50,7 +50,7 @@ unit_tests = {
   'key': [hook, shim],
   'kv': [hook, kernel],
   'kv_calls': [hook, kernel],
-  'kv_model': [hook, kernel],
+  'kv_model': [hook, oracle],
   'kv_scan': [hook, kernel],
   'kv_watch': [hook, kernel],
   'lease': [hook, vfs],
