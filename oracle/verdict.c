@@ -1,0 +1,98 @@
+/* Records the first violation, and the first check that could not finish. */
+#include "oracle/oracle_state.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+static void why_write(char why[OCTO_WHY_BYTES], const char *format, va_list arguments)
+{
+    /* clang-tidy 14 overlooks va_start once it has seen other files in the same run.
+     * NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized) */
+    (void)vsnprintf(why, OCTO_WHY_BYTES, format, arguments);
+}
+
+static void verdict_break(struct octo_oracles *oracles, enum octo_property property, uint64_t event,
+                          const char *format, va_list arguments)
+{
+    struct octo_verdict *verdict = &oracles->verdict;
+
+    octo_assert(property != OCTO_PROPERTY_NONE);
+    if (verdict->property != OCTO_PROPERTY_NONE || !oracle_judges(oracles, property))
+        return; /* the first one counts */
+    verdict->property = property;
+    verdict->event = event;
+    why_write(verdict->why, format, arguments);
+    oracles->stopped = true;
+}
+
+void octo_oracles_break(struct octo_oracles *oracles, enum octo_property property, uint64_t event,
+                        const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    verdict_break(oracles, property, event, format, arguments);
+    va_end(arguments);
+}
+
+/* Whether what broke is what the machine does, and it does not do the same twice. */
+static bool machine_unsteady(struct octo_oracles *oracles, enum octo_property property)
+{
+    const uint32_t machines = 1u << OCTO_PROPERTY_SNAPSHOT_EQUALS_PREFIX |
+                              1u << OCTO_PROPERTY_CONVERGENCE | 1u << OCTO_PROPERTY_NO_LOST_WRITE |
+                              1u << OCTO_PROPERTY_EXACTLY_ONCE | 1u << OCTO_PROPERTY_REPLIES |
+                              1u << OCTO_PROPERTY_LINEARIZABLE | 1u << OCTO_PROPERTY_OUTCOME;
+
+    if ((machines >> property & 1) == 0)
+        return false;
+    oracles->asking = true;
+    const bool steady = oracle_machine_steady(oracles);
+    oracles->asking = false;
+    return !steady;
+}
+
+static void machine_blame(char why[OCTO_WHY_BYTES])
+{
+    char seen[OCTO_WHY_BYTES];
+
+    memcpy(seen, why, sizeof seen);
+    (void)snprintf(why, OCTO_WHY_BYTES,
+                   "the machine is not deterministic: the same commands, applied twice, end in "
+                   "different states or results (%.300s)",
+                   seen);
+}
+
+void oracle_break(struct octo_oracles *oracles, enum octo_property property, const char *format,
+                  ...)
+{
+    va_list arguments;
+
+    /* What an oracle without memory finds is none of the kernel's making. */
+    if (oracles->stopped || oracles->asking)
+        return;
+    const bool unsteady = machine_unsteady(oracles, property);
+    va_start(arguments, format);
+    verdict_break(oracles, property, oracles->event, format, arguments);
+    va_end(arguments);
+    if (unsteady && oracles->verdict.property == property)
+        machine_blame(oracles->verdict.why);
+}
+
+void oracle_undecided(struct octo_oracles *oracles, const char *format, ...)
+{
+    struct octo_verdict *verdict = &oracles->verdict;
+    va_list arguments;
+
+    if (verdict->undecided)
+        return;
+    verdict->undecided = true;
+    va_start(arguments, format);
+    why_write(verdict->undecided_why, format, arguments);
+    va_end(arguments);
+}
+
+void octo_oracles_undecided(struct octo_oracles *oracles, const char *why)
+{
+    oracle_undecided(oracles, "%s", why);
+    oracles->stopped = true;
+}
