@@ -36,6 +36,7 @@ oracle_sources = files(
   'raft/commit.c',
   'raft/election.c',
   'raft/leader.c',
+  'raft/lease.c',
   'raft/log_matching.c',
   'raft/members.c',
   'raft/stable_leader.c',

@@ -32,6 +32,7 @@
 
 #include "oracle/image/image.h"
 #include "oracle/history/linearizable.h"
+#include "oracle/raft/lease.h"
 #include "oracle/sessions.h"
 
 #include <inttypes.h>
@@ -116,6 +117,8 @@ struct oracle_node {
     octo_time_ns wall_high;
     octo_time_ns wall_low;
 
+    struct oracle_promise lease_promise;
+    struct oracle_lease lease;
     struct oracle_image image;
 };
 
@@ -232,6 +235,7 @@ struct oracle_changes {
 
 struct octo_oracles {
     bool mixed;   /* a node is or was of an earlier release */
+    bool leases;  /* Some node has asked for a lease. */
     bool renamed; /* The ID of some node differs from its number. */
     struct octo_arena *arena;
     struct octo_oracles_config config;
@@ -411,6 +415,9 @@ octo_index oracle_log_base(struct octo_oracles *oracles, const struct oracle_ste
 void oracle_log_read(struct octo_oracles *oracles, const struct oracle_step *step, octo_index from);
 
 /* ---- log_time.c ---------------------------------------------------------------------------- */
+
+/* oracle_passed_at_most returns how far any clock can advance in so much virtual time. */
+octo_time_ns oracle_passed_at_most(const struct octo_oracles *oracles, octo_time_ns elapsed);
 
 /* oracle_time_seen: a node shows its wall clock. oracle_time_elected: the highest term has a
  * leader. oracle_time_stamped: a leader has appended an entry with a log time;

@@ -94,14 +94,19 @@ struct findings {
     const struct octo_trace *installed; /* a snapshot became its state; NULL: none */
     octo_term abandoned;                /* the term that it says it leads no more; 0: none */
     bool reads;                         /* READ effects */
+    bool leases;                        /* a LEASE_REQUEST */
     bool closer;                        /* there is something for a second look */
 };
 
+static uint8_t send_type(const struct octo_effect *effect)
+{
+    return effect->send.size > ORACLE_MESSAGE_FIELDS ? effect->send.bytes[ORACLE_MESSAGE_TYPE]
+                                                     : (uint8_t)OCTO_MESSAGE_NONE;
+}
+
 static bool send_is_promise(const struct octo_effect *effect)
 {
-    const uint8_t type = effect->send.size > ORACLE_MESSAGE_FIELDS
-                             ? effect->send.bytes[ORACLE_MESSAGE_TYPE]
-                             : (uint8_t)OCTO_MESSAGE_NONE;
+    const uint8_t type = send_type(effect);
 
     return type == OCTO_MESSAGE_PRE_VOTE_RESPONSE || type == OCTO_MESSAGE_VOTE_REQUEST ||
            type == OCTO_MESSAGE_VOTE_RESPONSE || type == OCTO_MESSAGE_APPEND_RESPONSE ||
@@ -175,6 +180,9 @@ static struct findings effects_look(struct oracle_step *step)
             continue;
         if (effect->kind == OCTO_EFFECT_TRACE)
             trace_find(&found, step, &effect->trace);
+        else if (effect->kind == OCTO_EFFECT_SEND &&
+                 send_type(effect) == OCTO_MESSAGE_LEASE_REQUEST)
+            found.leases = true;
         else if (effect->kind == OCTO_EFFECT_SEND)
             found.closer = found.closer || send_is_promise(effect);
         else if (effect->kind == OCTO_EFFECT_REPLY)
@@ -235,6 +243,7 @@ static void node_stop(struct oracle_node *node)
     node->led = 0;
     node->role = OCTO_ROLE_STARTING;
     node->heard = 0;
+    node->lease.term = 0;
     node->yields = 0;
     node->term = 0;
     node->voted = 0;
@@ -399,6 +408,10 @@ bool octo_oracles_step(struct octo_oracles *oracles, const struct octo_observati
     if (oracles->renamed) {
         step.view.vote = octo_oracles_node(oracles, step.view.vote);
         step.view.leader = octo_oracles_node(oracles, step.view.leader);
+    }
+    if (found.leases || oracles->leases) {
+        oracles->leases = true;
+        oracle_lease_follow(oracles, &step);
     }
     if (step.node->ready || found.ready != NULL)
         node_follow(oracles, &step, &found);

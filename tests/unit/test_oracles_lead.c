@@ -1,4 +1,4 @@
-/* steady-lead: each rule kept by nodes that do right, and broken by one that does wrong once. A
+/* The rules of leadership: each is kept by correct nodes, and broken by one that errs once. A
  * step takes a millisecond. */
 #include "oracle_logs.h"
 
@@ -128,4 +128,75 @@ Test(oracles_lead, a_sound_majority_keeps_its_leader)
     } while (rig_elect(1, ++term, N(2)));
     cr_assert_eq(term, 1 + 12 + 1, "%u", (unsigned)term);
     rig_broke(STEADY_LEAD);
+}
+
+/* ---- Leases ---------------------------------------------------------------------------------- */
+
+static bool take(octo_node_id id, struct octo_message message)
+{
+    static uint8_t bytes[128];
+    struct octo_event input = {.kind = OCTO_EVENT_MESSAGE, .message = {.bytes = bytes}};
+
+    message.to = id;
+    input.message.size = octo_message_encode(&message, RIG_CLUSTER, bytes, sizeof bytes);
+    cr_assert_gt(input.message.size, 0);
+    return rig_step_with(id, &input);
+}
+
+/* In three steps, n1 asks for a lease, n2 grants it, and n1 hears that. */
+static void lease(void)
+{
+    const struct octo_message promise = {
+        .type = OCTO_MESSAGE_LEASE_RESPONSE,
+        .from = 2,
+        .term = 1,
+        .lease_response = {.round = 1, .promise = ELECTION_MS * OCTO_MS}};
+
+    lead();
+    rig_send((struct octo_message){.type = OCTO_MESSAGE_LEASE_REQUEST,
+                                   .term = 1,
+                                   .lease_request = {.round = 1}},
+             1, 2);
+    cr_assert(rig_step(1));
+    rig_send(promise, 2, 1);
+    cr_assert(rig_step(2));
+    cr_assert(take(1, promise));
+}
+
+static bool vote_after_promise(uint32_t ms, bool restart)
+{
+    lease();
+    const uint64_t promised = rig.event - 1;
+    cr_assert(!restart || (rig_crash(2) && rig_boot(2)));
+    rig.event = promised + ms - 1;
+    rig_vote(2, 2, 2);
+    return rig_step(2);
+}
+
+Test(oracles_lead, a_promise_binds_until_its_end_or_a_transfer)
+{
+    for (int restart = 0; restart < 2; restart++) {
+        cr_assert_not(vote_after_promise(ELECTION_MS - 1, restart));
+        rig_broke(LINEARIZABLE);
+        cr_assert(vote_after_promise(ELECTION_MS, restart));
+        rig_close();
+    }
+    lease();
+    rig_vote(2, 2, 2);
+    cr_assert(take(2, (struct octo_message){.type = OCTO_MESSAGE_TIMEOUT_NOW,
+                                            .from = 1,
+                                            .term = 1,
+                                            .timeout_now = {.last_index = 4}}));
+    rig_close();
+}
+
+Test(oracles_lead, a_lease_counts_from_the_request)
+{
+    lease();
+    rig.event += ELECTION_MS - 4;
+    rig.nodes[1].marks[OCTO_MARK_READ_LEASED]++;
+    cr_assert(rig_step(1));
+    rig.nodes[1].marks[OCTO_MARK_READ_LEASED]++;
+    cr_assert_not(rig_step(1));
+    rig_broke(LINEARIZABLE);
 }

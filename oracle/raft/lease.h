@@ -1,0 +1,32 @@
+/* What the oracles know of one node's leases. Private to oracle/. */
+#ifndef OCTO_ORACLE_RAFT_LEASE_H
+#define OCTO_ORACLE_RAFT_LEASE_H
+
+#include "oracle/oracle.h"
+
+#define ORACLE_LEASE_ROUNDS 8u
+
+/* A node's latest promise not to vote. It outlives the incarnation. */
+struct oracle_promise {
+    octo_time_ns length_ns; /* This is 0 if there is no promise. */
+    octo_time_ns given_at;  /* This is virtual time. */
+    octo_time_ns until;     /* This is on the clock of the present incarnation. */
+    uint64_t event;
+};
+
+/* The promises that a leader has received. All times are on its own clock. */
+struct oracle_lease {
+    octo_term term;
+    uint32_t reads; /* It has answered so many reads by lease. */
+    bool handed_over;
+    /* A later round replaces an earlier one, which can only make a lease seem longer. */
+    octo_time_ns asked_at[ORACLE_LEASE_ROUNDS];
+    octo_time_ns until[OCTO_NODES_MAX + 1];
+};
+
+struct oracle_step;
+
+/* oracle_lease_follow checks a step, before the node's log, term and vote are taken over. */
+void oracle_lease_follow(struct octo_oracles *oracles, const struct oracle_step *step);
+
+#endif
