@@ -85,6 +85,13 @@ struct oracle_node {
     struct oracle_asked *asked;
     uint32_t asked_count;
 
+    struct oracle_leaving {
+        octo_term term;     /* It leads this term although it is no voter. */
+        octo_index members; /* This entry says so. */
+        uint32_t yields;    /* It has begun so many transfers to older code. */
+        octo_time_ns since; /* This is on its own clock. */
+    } leaving;
+
     /* Promises: they outlive incarnations. */
     octo_index acked; /* the log up to here was said to be durable */
     octo_term acked_term;

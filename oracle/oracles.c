@@ -243,6 +243,7 @@ static void node_stop(struct oracle_node *node)
     node->led = 0;
     node->role = OCTO_ROLE_STARTING;
     node->heard = 0;
+    node->leaving.term = 0;
     node->lease.term = 0;
     node->yields = 0;
     node->term = 0;

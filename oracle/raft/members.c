@@ -275,6 +275,31 @@ static bool has_voted(const struct octo_oracles *oracles, const struct oracle_no
     return (voters >> node->id & 1) != 0 || node->stray;
 }
 
+/* A leader that has applied the loss of its vote may try one transfer, which takes at most an
+ * election timeout, and must then step down (thesis 4.2.2). A transfer to a node with older code
+ * begins that time again. Only timer events count, because a node may defer work until one. */
+static void leaving_judge(struct octo_oracles *oracles, const struct oracle_step *step,
+                          const struct oracle_members *members)
+{
+    struct oracle_node *node = step->node;
+    struct oracle_leaving *leaving = &node->leaving;
+    const octo_time_ns now = step->seen->input->now;
+
+    if (step->seen->input->kind != OCTO_EVENT_TIMER || members->index > step->view.applied ||
+        oracles->config.election_ns == 0)
+        return;
+    const uint32_t yields = node->release->marks(step->seen->node)[OCTO_MARK_VERSION_YIELDED];
+    if (leaving->term != step->view.term || leaving->members != members->index ||
+        leaving->yields != yields)
+        *leaving = (struct oracle_leaving){step->view.term, members->index, yields, now};
+    else if (now - leaving->since >= oracles->config.election_ns)
+        oracle_break(oracles, OCTO_PROPERTY_CONFIG_SAFETY,
+                     "n%u still leads term %" PRIu64
+                     " an election timeout after it applied entry %" PRIu64
+                     ", by which it is no voter",
+                     node->id, leaving->term, members->index);
+}
+
 void oracle_members_followed(struct octo_oracles *oracles, const struct oracle_step *step)
 {
     const struct oracle_members *members = oracle_members_of(oracles, &step->node->log);
@@ -298,4 +323,6 @@ void oracle_members_followed(struct octo_oracles *oracles, const struct oracle_s
                      "n%u counts by the members of index %" PRIu64
                      "; the newest that its log brings are those of index %" PRIu64,
                      step->node->id, own.index, members->index);
+    if (step->view.role == OCTO_ROLE_LEADER && (oracle_voters(members) >> step->node->id & 1) == 0)
+        leaving_judge(oracles, step, members);
 }
