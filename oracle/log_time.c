@@ -9,7 +9,8 @@
  */
 #include "oracle/oracle_state.h"
 
-#define PPM 1000000u
+#define PPM      1000000u
+#define CATCH_UP 1000u /* Log time may gain one part in so many (docs/commands.md, "Expiry"). */
 
 void octo_oracles_drift(struct octo_oracles *oracles, uint32_t drift_ppm)
 {
@@ -117,6 +118,34 @@ void oracle_time_stamped(struct octo_oracles *oracles, const struct oracle_step 
                      "n%u begins term %" PRIu64 " with entry %" PRIu64 ", dated %" PRIu64
                      " ns before all that any clock has shown since its election",
                      step->node->id, entry->term, entry->index, low - entry->time);
+}
+
+/* Log time advances with the leader's own clock. It may jump ahead in its first election timeout,
+ * while the leader learns the other clocks. Later it may only catch up slowly, or locks end early.
+ */
+void oracle_time_runs(struct octo_oracles *oracles, const struct oracle_step *step)
+{
+    struct oracle_log_clock *clock = &step->node->log_clock;
+    const octo_time_ns now = step->seen->input->now;
+
+    if (step->node->release != &octo_release_present || step->view.clock == 0)
+        return;
+    const octo_time_ns lead = step->view.clock - now;
+    if (clock->term != step->view.term)
+        *clock = (struct oracle_log_clock){step->view.term, lead, now, now};
+    if (lead == clock->lead || step->view.clock == OCTO_WIRE_NUMBER_MAX)
+        return;
+    const int64_t gain = (int64_t)(lead - clock->lead);
+    const octo_time_ns young_ns = oracles->config.election_ns;
+    const bool settled = young_ns != 0 && now - clock->began >= young_ns;
+    if (gain < 0 || (settled && (uint64_t)gain > (now - clock->gained) / CATCH_UP))
+        oracle_break(oracles, OCTO_PROPERTY_LOG_TIME,
+                     "log time moves by %+" PRId64
+                     " ns against the clock of n%u, the leader of term %" PRIu64 ", within %" PRIu64
+                     " ns",
+                     gain, step->node->id, clock->term, now - clock->gained);
+    clock->lead = lead;
+    clock->gained = now;
 }
 
 void oracle_time_committed(struct octo_oracles *oracles, octo_index index,

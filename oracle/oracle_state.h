@@ -124,6 +124,12 @@ struct oracle_node {
     octo_time_ns wall_high;
     octo_time_ns wall_low;
 
+    struct oracle_log_clock {
+        octo_term term;             /* It has run log time as the leader of this term. */
+        octo_time_ns lead;          /* This is log time minus its own clock, modulo 2^64. */
+        octo_time_ns began, gained; /* By its own clock, log time began and last gained then. */
+    } log_clock;
+
     struct oracle_promise lease_promise;
     struct oracle_lease lease;
     struct oracle_image image;
@@ -425,6 +431,9 @@ void oracle_log_read(struct octo_oracles *oracles, const struct oracle_step *ste
 
 /* oracle_passed_at_most returns how far any clock can advance in so much virtual time. */
 octo_time_ns oracle_passed_at_most(const struct octo_oracles *oracles, octo_time_ns elapsed);
+
+/* oracle_time_runs checks the rate of log time after a step of a leader. */
+void oracle_time_runs(struct octo_oracles *oracles, const struct oracle_step *step);
 
 /* oracle_time_seen: a node shows its wall clock. oracle_time_elected: the highest term has a
  * leader. oracle_time_stamped: a leader has appended an entry with a log time;

@@ -243,6 +243,7 @@ static void node_stop(struct oracle_node *node)
     node->led = 0;
     node->role = OCTO_ROLE_STARTING;
     node->heard = 0;
+    node->log_clock.term = 0;
     node->leaving.term = 0;
     node->lease.term = 0;
     node->yields = 0;
@@ -384,6 +385,8 @@ static void node_follow(struct octo_oracles *oracles, const struct oracle_step *
     node->term = step->view.term;
     node->voted = step->view.vote;
     node->leading = step->view.role == OCTO_ROLE_LEADER;
+    if (node->leading)
+        oracle_time_runs(oracles, step);
 }
 
 bool octo_oracles_step(struct octo_oracles *oracles, const struct octo_observation *observation,

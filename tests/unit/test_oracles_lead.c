@@ -200,3 +200,26 @@ Test(oracles_lead, a_lease_counts_from_the_request)
     cr_assert_not(rig_step(1));
     rig_broke(LINEARIZABLE);
 }
+
+/* ---- Log time -------------------------------------------------------------------------------- */
+
+static bool log_time_gains(uint32_t ms, int64_t gain_ns)
+{
+    rig.event += ms - 1;
+    rig.nodes[1].view.clock += ms * OCTO_MS + gain_ns;
+    return rig_step(1);
+}
+
+Test(oracles_lead, log_time_keeps_the_rate_of_the_leader)
+{
+    static const int64_t wrong[] = {-1, 1001};
+
+    for (int i = 0; i < 2; i++) {
+        lead();
+        cr_assert(log_time_gains(1, 0));
+        cr_assert(log_time_gains(ELECTION_MS - 1, OCTO_SECOND));
+        cr_assert(log_time_gains(1, 1000));
+        cr_assert_not(log_time_gains(1, wrong[i]));
+        rig_broke(LOG_TIME);
+    }
+}
