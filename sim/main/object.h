@@ -1,4 +1,4 @@
-/* JSON as it is written: objects, one a line. Private to sim/main/ and tools/farm/. */
+/* JSON as it is written: objects, one a line. Private to sim/main/ and tools/. */
 #ifndef OCTO_SIM_MAIN_OBJECT_H
 #define OCTO_SIM_MAIN_OBJECT_H
 

@@ -167,7 +167,7 @@ static void call_draw(uint64_t *state, struct host *host, struct calls *calls)
     if (draw_below(state, 16) == 0)
         snprintf(form + strlen(form), 3, " %c", draw_below(state, 4) == 0 ? 'V' : '?');
     for (const char *word = strtok(form, " "); word != NULL; word = strtok(NULL, " "), count++) {
-        const char kind = word[0] == 'R' && draw_below(state, 4) == 0 ? 'V' : word[0];
+        const char kind = (char)(word[0] == 'R' && draw_below(state, 4) == 0 ? 'V' : word[0]);
         words[count] = (struct octo_kv_argument){(const uint8_t *)word, strlen(word)};
         if (kind == 'R')
             words[count] = value_of(host, words[1]);

@@ -1,6 +1,7 @@
 /* octo_min_main: the shortest plan that still breaks the same property in the same way, for any
  * machine. */
 #include "sim/engine/registry.h"
+#include "sim/main/object.h"
 #include "tools/command/command.h"
 #include "tools/min/min.h"
 
@@ -329,14 +330,15 @@ static void report(FILE *out, const struct arguments *arguments, const struct mi
     const double factor = (double)before->lines / (lines == 0 ? 1.0 : (double)lines);
 
     if (arguments->json) {
+        sim_object_text(&(struct sim_object){.out = out}, "signature", search->signature);
         fprintf(out,
-                "{\"signature\":\"%s\",\"host\":\"%s\",\"nodes\":%u,\"ops\":%u,\"lines_before\":%u,"
+                ",\"host\":\"%s\",\"nodes\":%u,\"ops\":%u,\"lines_before\":%u,"
                 "\"lines\":%u,"
                 "\"events_before\":%llu,\"events\":%llu,\"deliveries_before\":%llu,"
                 "\"deliveries\":%llu,\"replays\":%llu,\"cached\":%llu,\"seconds\":%.1f}\n",
-                search->signature, octo_sim_host_text(search->best.options.host),
-                search->best.options.node_count, search->best.options.operations, before->lines,
-                lines, (unsigned long long)before->replay.cost.events,
+                octo_sim_host_text(search->best.options.host), search->best.options.node_count,
+                search->best.options.operations, before->lines, lines,
+                (unsigned long long)before->replay.cost.events,
                 (unsigned long long)search->cost.events,
                 (unsigned long long)before->replay.cost.deliveries,
                 (unsigned long long)search->cost.deliveries,
