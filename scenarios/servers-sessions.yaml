@@ -9,6 +9,10 @@ mix: none
 faults:
   kill: on
   connection-reset: on
+schedule:                    # the cluster must be up long enough between kills to open sessions
+  window: 500ms
+  crash-rate: 50%
+  down: 400ms
 clients:
   count: 40
 storage:
