@@ -40,9 +40,12 @@ def grpc(message: bytes) -> bytes:
 
 
 def field(number: int, value: bytes) -> bytes:
-    """Of a protobuf message: bytes, fewer than 16384."""
-    size = bytes([len(value)]) if len(value) < 128 else bytes([len(value) & 127 | 128, len(value) >> 7])
-    return bytes([number << 3 | 2]) + size + value
+    """Of a protobuf message: bytes."""
+    head, size = [number << 3 | 2], len(value)
+    while size >= 128:
+        head.append(size & 127 | 128)
+        size >>= 7
+    return bytes([*head, size]) + value
 
 
 CALLS = {
