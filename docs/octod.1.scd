@@ -109,9 +109,10 @@ follows as the next argument or after *=*.
 	A PEM file with the unencrypted private key of that certificate.
 
 *--memory-bytes* _SIZE_
-	The memory limit for keys and values, from 1MiB to 1GiB. The default is
+	The memory limit for keys and values, from 1MiB to 32GiB. The default is
 	256MiB. Use the same value on all nodes. A higher value takes effect once
-	every node has it.
+	every node has it, and above 1GiB only when no upgrade is deferred. Memory
+	is taken as it is needed.
 
 *--sessions-max* _N_
 	The maximum number of sessions (client connections that write) in the whole

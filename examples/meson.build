@@ -1,4 +1,5 @@
 counter = executable('counter', 'counter.c', dependencies: sim, c_args: strict, kwargs: plain)
+blocks = executable('blocks', 'blocks.c', dependencies: sim, c_args: strict, kwargs: plain)
 if shim_sources.length() > 0
   counter_node = executable('counter-node', 'counter.c', dependencies: shim, c_args: strict + ['-DNODE'], kwargs: plain)
   node = executable('node', 'node.c', dependencies: [shim, sim], c_args: strict, kwargs: plain)

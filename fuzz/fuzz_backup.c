@@ -59,7 +59,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 void fuzz_seeds(const char *directory)
 {
     static uint8_t input[512];
-    const struct octo_limits limits = {16, 1024, 65536, OCTO_SECOND};
+    const struct octo_limits limits = {16, 1024, 65536, OCTO_SECOND, 0};
     uint8_t *head = input + 1;
     uint8_t *header = head + HEAD_BYTES;
     uint8_t *block = header + OCTO_SNAPSHOT_HEADER_BYTES;

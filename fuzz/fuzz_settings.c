@@ -45,7 +45,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     if (!good || !command_settle(&command, entries, &settings))
         return 0;
     octo_assert(settings.node_id <= OCTO_NODE_ID_MAX);
-    octo_assert(settings.memory_bytes <= 1u << 30);
+    octo_assert(settings.memory_bytes <= OCTO_ALLOCATOR_BYTES_MAX);
     return 0;
 }
 

@@ -228,7 +228,7 @@ void fuzz_seeds(const char *directory)
     seed_put(directory, "sized", input, size);
     seed_put(directory, "cut", input, size - 20);
     /* One that a node could have written: limits, no sessions, a machine. */
-    const struct octo_limits limits = {16, 1024, 65536, OCTO_SECOND};
+    const struct octo_limits limits = {16, 1024, 65536, OCTO_SECOND, 0};
     uint8_t content[128] = {56};
     octo_limits_encode(content + 8, &limits);
     at = input + 1 + OCTO_SNAPSHOT_HEADER_BYTES;

@@ -81,7 +81,8 @@ struct octo_config {
      * replicated, and increase once every node has more capacity (kernel/limits.h). */
     uint32_t sessions_max; /* This limits the client sessions kept for exactly-once semantics. */
     uint32_t result_bytes_max; /* This limits the size of a result, which is cached for retries. */
-    /* This is the size of the state machine's allocator: a multiple of 64, from 1 KiB to 1 GiB. */
+    /* This is the size of the state machine's allocator: a multiple of 64, from 1 KiB to 1 GiB.
+     * machine_memory_gib adds to it. */
     uint32_t machine_memory_bytes;
 
     /* This enables pre-vote (Raft thesis, section 9.6), which avoids disruptive elections. Only
@@ -113,8 +114,8 @@ struct octo_config {
     uint32_t machine_memory_first;
 
     /* When the node takes a snapshot, it combines blocks into writes of up to this many bytes. With
-     * 0, it writes them one by one. Larger writes shorten the pause, because no command is applied
-     * until the last block has been produced, and each write takes a round trip to the disk. */
+     * 0, it writes them one by one. Larger writes make a snapshot faster, because each write takes
+     * a round trip to the disk, but they make its steps longer. */
     uint32_t snapshot_write_bytes;
 
     /* Among the nodes that can lead, those with the highest priority are preferred. A leader
@@ -168,8 +169,38 @@ struct octo_config {
     bool versions;
     /* If any member sets this, the state machine's version rises only after an UPGRADE event. */
     bool defers_upgrade;
+
+    /* The remaining fields are for large states (docs/snapshots.md). 0 disables each of them. */
+
+    /* The state machine has this many GiB on top of machine_memory_bytes, which must then be at
+     * least
+     * 64. The sum is at most OCTO_ALLOCATOR_BYTES_MAX. It requires `versions` and limits_from_log.
+     */
+    uint32_t machine_memory_gib;
+    /* A snapshot is also due when the log has this many bytes. Neither this nor snapshot_entries
+     * makes one due before the log is half as large as the state. Nodes that pause for a snapshot
+     * take theirs at different indexes. The reserved disk space grows with the state, in steps of
+     * snapshot_reserve_bytes. */
+    uint32_t snapshot_log_bytes;
+    /* The log in memory holds this many times log_entries_max and log_bytes_max, up to
+     * OCTO_LOG_GROWTH_MAX. Uncommitted entries still keep to those two, so nodes may differ here.
+     */
+    uint32_t log_growth;
+    /* The node applies commands during a snapshot if the state machine has `freeze`. The reserve
+     * for the frozen version is this many bytes, or half of the state if that is more. */
+    uint32_t snapshot_frozen_bytes;
+    /* A snapshot is synced after at most this many bytes and one write. A step then also produces
+     * or reads about snapshot_write_bytes of it, however well they compress. */
+    uint32_t snapshot_sync_bytes;
+    /* The node reports memory that it no longer needs in pieces of up to this many bytes (`unused`
+     * in struct octo_effects). */
+    uint32_t release_bytes;
+    /* While the node serves clients, it works on its own snapshot one chunk at a time, and pauses
+     * this long after each. It does not pause if the snapshot falls behind the log. */
+    octo_time_ns snapshot_pause_ns;
 };
 
+#define OCTO_LOG_GROWTH_MAX   128u
 #define OCTO_LEASE_DRIFT_MAX  200000u
 #define OCTO_SESSION_IDLE_MAX (30 * 24 * 3600 * OCTO_SECOND)
 
@@ -177,6 +208,12 @@ struct octo_config {
 static inline uint32_t octo_config_slots(const struct octo_config *config)
 {
     return config->members_max != 0 ? config->members_max : config->node_count;
+}
+
+/* octo_config_memory returns the node's capacity for the state machine's memory, in bytes. */
+static inline uint64_t octo_config_memory(const struct octo_config *config)
+{
+    return ((uint64_t)config->machine_memory_gib << 30) + config->machine_memory_bytes;
 }
 
 /* octo_config_check returns OCTO_ERR_OK if the configuration is valid, and OCTO_ERR_RANGE

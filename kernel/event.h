@@ -364,6 +364,11 @@ struct octo_effects {
     /* If the host sets this, a step that applies the entry at this index applies no later one. The
      * host can then look at the state as of that entry. */
     octo_index apply_pause;
+    /* With config.release_bytes, a step may name a part of the node's block whose contents it no
+     * longer needs. After executing the effects, and before the next step, the host may return
+     * those pages to the system. The addresses must stay valid. */
+    uint8_t *unused;
+    size_t unused_bytes;
 };
 
 struct octo_config;

@@ -24,7 +24,26 @@ struct octo_limits {
     uint32_t result_bytes_max;     /* This limits the size of a command's result. */
     uint32_t machine_memory_bytes; /* This is the size of the state machine's allocator. */
     octo_time_ns session_idle_ns;  /* An opened session expires when it is idle for longer. */
+    uint32_t machine_memory_gib;   /* This adds to machine_memory_bytes, which is at most 1 GiB. */
 };
+
+/* Releases without machine_memory_gib cannot read limits with more memory than this. */
+#define OCTO_LIMITS_MEMORY_NARROW (1u << 30)
+
+/* These get and set the size of the state machine's allocator in bytes, which is not 0. */
+static inline uint64_t octo_limits_memory(const struct octo_limits *limits)
+{
+    return ((uint64_t)limits->machine_memory_gib << 30) + limits->machine_memory_bytes;
+}
+
+static inline void octo_limits_memory_set(struct octo_limits *limits, uint64_t bytes)
+{
+    limits->machine_memory_gib = (uint32_t)((bytes - 1) >> 30);
+    limits->machine_memory_bytes = (uint32_t)((bytes - 1) % OCTO_LIMITS_MEMORY_NARROW + 1);
+}
+
+/* octo_limits_ok returns true if a configuration may have these limits. */
+bool octo_limits_ok(const struct octo_limits *limits);
 
 /* octo_limits_of returns the capacity of a node with this configuration. */
 struct octo_limits octo_limits_of(const struct octo_config *config);

@@ -11,10 +11,10 @@
  * a different allocation history. Decide from the logical state instead. For example, the built-in
  * state machine stores everything in cells of one size and counts them.
  *
- * A state machine may rely on `allocator->size` and on the capacity of the result buffer. Both are
- * replicated, so they are the same on every node that applies the same command. They may grow from
- * one command to the next, but never shrink (kernel/limits.h). restore starts with the values that
- * the snapshot recorded.
+ * A state machine may rely on octo_allocator_size and on the capacity of the result buffer. Both
+ * are replicated, so they are the same on every node that applies the same command. They may grow
+ * from one command to the next, but never shrink (kernel/limits.h). restore starts with the values
+ * that the snapshot recorded.
  *
  * These are the sizes in bytes that a state machine must cope with. Rely only on `capacity`.
  *
@@ -65,6 +65,8 @@ struct octo_machine_context {
      * behave exactly as the code of that version did. restore is given the version in which the
      * snapshot was written, which may be older than version_oldest. init must not depend on it. */
     uint32_t version;
+    /* This is the memory of the frozen version from freeze to thaw, and NULL at other times. */
+    struct octo_arena *frozen;
 };
 
 /* This is an output buffer for a result or a snapshot. The callee writes at most `capacity` bytes
@@ -107,9 +109,10 @@ struct octo_machine {
                   struct octo_buffer *result);
 
     /* snapshot serializes as much of the state as fits in `out`, starting at *cursor, and advances
-     * *cursor. It returns true once it has written the last byte. *cursor starts at 0, and the
-     * state must not change between the calls. The output must depend only on the logical state and
-     * not on the allocation history. */
+     * *cursor. It returns true once it has written the last byte. *cursor starts at 0. The
+     * state does not change between the calls, unless context->frozen is set: snapshot must then
+     * write the frozen version. The output must depend only on the logical state and not on the
+     * allocation history. */
     bool (*snapshot)(const struct octo_machine_context *context, uint64_t *cursor,
                      struct octo_buffer *out);
 
@@ -157,7 +160,32 @@ struct octo_machine {
      * state may be partly restored. The allocator is still valid, and its blocks need not be freed.
      * It may be NULL. */
     void (*destroy)(struct octo_machine_context *context);
+
+    /* freeze lets the node apply commands while it writes a snapshot. If it is NULL, applying waits
+     * for the snapshot. examples/blocks.c and docs/snapshots.md show its use.
+     *
+     * From this call on, the state machine must preserve the present state for snapshot, usually by
+     * saving each part before apply first changes it (copy on write). freeze should take little
+     * time at any size. snapshot receives a copy of the context as freeze left it.
+     *
+     * Nodes freeze at different times, so a frozen version must not affect a result, the digest or
+     * the allocator. Its memory comes from context->frozen instead. That arena starts empty, and
+     * holds at least octo_frozen_bytes(octo_allocator_size(allocator)) bytes, so it cannot run out
+     * if each part is saved once. When the used part exceeds the node's reserve, the next command
+     * waits until the snapshot has been written. */
+    void (*freeze)(struct octo_machine_context *context);
+
+    /* thaw ends the frozen version, whether or not its snapshot is complete. It is called once for
+     * each freeze, before destroy. The node empties the arena afterwards. It may be NULL. */
+    void (*thaw)(struct octo_machine_context *context);
 };
+
+/* octo_frozen_bytes returns the size of the arena for a frozen version: a copy of the state
+ * machine's memory, and an eighth more and 4 KiB for an index of the copies. */
+static inline uint64_t octo_frozen_bytes(uint64_t memory_bytes)
+{
+    return octo_align_up(memory_bytes + memory_bytes / 8, 64) + 4096;
+}
 
 /* octo_machine_oldest returns the oldest version that the state machine can run as. */
 static inline uint32_t octo_machine_oldest(const struct octo_machine *machine)
@@ -169,6 +197,10 @@ static inline uint32_t octo_machine_oldest(const struct octo_machine *machine)
 
 /* octo_machine_kv is the built-in key-value state machine (SET, GET, DEL, CAS, APPEND). */
 extern const struct octo_machine octo_machine_kv;
+
+/* octo_machine_freezes returns true if nodes use the state machine's freeze. A copy of
+ * octo_machine_kv with a snapshot function of its own does not inherit that ability. */
+bool octo_machine_freezes(const struct octo_machine *machine);
 
 /* The key-value state machine encodes commands and results as follows. Integers are little-endian.
  *

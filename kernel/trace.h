@@ -185,7 +185,17 @@ struct octo_trace {
     M(VERSION_BLOCKED, "version-blocked") /* a member's older code kept the version down */        \
     M(VERSION_ASKED, "version-asked")     /* an operator's request ended a deferral */             \
     M(VERSION_YIELDED, "version-yielded") /* a leader handed over to a member with older code */   \
-    M(SNAPSHOT_OLDER, "snapshot-older")   /* newer code restored a snapshot of an older version */
+    M(SNAPSHOT_OLDER, "snapshot-older")   /* newer code restored a snapshot of an older version */ \
+    M(FROZEN_APPLIED, "frozen-applied")   /* an entry was applied during a snapshot */             \
+    M(FROZEN_EXPIRED, "frozen-expired")   /* the state machine's timer fired meanwhile */          \
+    M(FROZEN_FULL, "frozen-full")         /* the frozen version used up its reserve */             \
+    M(FROZEN_ABANDONED, "frozen-abandoned") /* a snapshot failed while its version was frozen */   \
+    M(FROZEN_OFFERED, "frozen-offered")     /* the leader sent a snapshot meanwhile */             \
+    M(SNAPSHOT_PACED, "snapshot-paced")     /* a snapshot paused for the clients */                \
+    M(SNAPSHOT_PART_SYNCED, "snapshot-part-synced")                                                \
+    M(SNAPSHOT_DEFERRED, "snapshot-deferred") /* the log was still small beside the state */       \
+    M(SPARE_GROWN, "spare-grown")             /* more disk space was reserved for a snapshot */    \
+    M(MEMORY_RELEASED, "memory-released")
 
 enum octo_mark {
 #define OCTO_MARK_ENUM(name, text) OCTO_MARK_##name,

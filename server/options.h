@@ -74,7 +74,8 @@ struct octo_shim_options {
      * listens for clients only on loopback. */
     const char *password;
 
-    /* This is the memory for keys and values (1 MiB .. 1 GiB). The default is 256 MiB. */
+    /* This is the memory for keys and values (1 MiB .. 32 GiB), which is taken as it is needed. The
+     * default is 256 MiB. */
     uint64_t memory_bytes;
     /* This limits the client sessions in the whole cluster. The default is 16384. */
     uint32_t sessions_max;

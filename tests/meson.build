@@ -50,6 +50,7 @@ unit_tests = {
   'key': [hook, shim],
   'kv': [hook, kernel],
   'kv_calls': [hook, kernel],
+  'kv_frozen': [hook, kernel],
   'kv_model': [hook, oracle],
   'kv_scan': [hook, kernel],
   'kv_watch': [hook, kernel],
@@ -88,6 +89,7 @@ unit_tests = {
   'install': [hook, kernel],
   'ship': [hook, kernel],
   'snapshot': [hook, kernel],
+  'snapshot_due': [hook, kernel],
   'snapshot_transfer': [hook, kernel],
   'snapshot_codec': [hook, kernel],
   'simdisk': [hook, vfs],
@@ -224,6 +226,9 @@ if shim_sources.length() > 0
     depends: [released, octo_sim, octo_farm, octo_check, octo_view, octod, octoctl], suite: ['cli', 'short', 'timed'],
     timeout: 300, env: test_env)
 endif
+test('blocks', blocks, args: ['--seeds', '1..3', '--scenario', 'snapshot-under-load', '-q'], suite: 'cli', timeout: 300,
+  env: test_env)
+
 # Nodes of the release and of this tree in one cluster.
 upgrade = executable('upgrade', 'upgrade/main.c', dependencies: cc.find_library('dl', required: false), kwargs: plain,
   c_args: ['-D_GNU_SOURCE'])

@@ -78,6 +78,7 @@ struct octo_posixdisk {
     atomic_bool direct_works;         /* until the system has said that it does not */
     uint8_t *zeros;                   /* aligned, POSIXDISK_ZEROS_BYTES */
     atomic_uint_fast64_t log_written; /* bytes, with log_synced: what zeros make way for */
+    atomic_uint log_write_mean;       /* likewise: a moving average of the bytes in one write */
 
     pthread_mutex_t files_lock;
     struct posixdisk_file *files; /* most recently used first */

@@ -9,7 +9,8 @@
  * Only what holds nothing is written: beyond the end, and in holes (lseek says so of unwritten
  * extents too). A file that is used again under a new name costs nothing. A snapshot's space is
  * only reserved: it is written in large pieces, no commit waits for it, and as many zeros as a
- * state may be large would be written after each snapshot.
+ * state may be large would be written after each snapshot. So is a segment's while the log's writes
+ * are large: such a load is limited by bandwidth, and zeros would double what it writes.
  */
 #include "vfs/posixdisk.h"
 
@@ -23,6 +24,8 @@
 #define PAUSE_NS 100000
 #define PAUSES   100u
 #define LOG_PART 4u
+
+#define LARGE_WRITE_BYTES (40u << 10)
 
 /* Nobody waits for zeros, and they would take the disk from those who wait for a commit. A log that
  * rests is in nobody's way. */
@@ -107,7 +110,8 @@ enum octo_err posixdisk_allocate(struct octo_posixdisk *disk, struct posixdisk_f
     const bool unsupported = error == EOPNOTSUPP || error == ENOSYS;
     if (unsupported)
         error = 0; /* then the zeros alone take the space */
-    const bool reserved = !unsupported && op->file.kind == OCTO_FILE_SNAPSHOT;
+    const bool reserved = !unsupported && (op->file.kind == OCTO_FILE_SNAPSHOT ||
+                                           atomic_load(&disk->log_write_mean) >= LARGE_WRITE_BYTES);
     if (error == 0 && !reserved)
         error = fill_holes(disk, file, offset, octo_min_u64(end, octo_max_u64(size, offset)));
     if (error == 0 && !reserved)

@@ -86,6 +86,11 @@ static enum octo_err execute_write(struct octo_posixdisk *disk, struct posixdisk
 
     pending->length = (uint32_t)posixdisk_write(disk, file->descriptor, direct_for(disk, file),
                                                 op->data, op->length, op->offset, &error);
+    /* The device can begin while the next piece is made. This does not wait, so the sync still
+     * reports every error. */
+    if (op->file.kind == OCTO_FILE_SNAPSHOT)
+        (void)sync_file_range(file->descriptor, (off_t)op->offset, pending->length,
+                              SYNC_FILE_RANGE_WRITE);
     return pending->length > 0 ? OCTO_ERR_OK : posixdisk_error(error);
 }
 
@@ -104,6 +109,8 @@ static enum octo_err execute_log_write(struct octo_posixdisk *disk, struct posix
     enum octo_err err = posixdisk_error(error);
     if (pending->length > 0) {
         atomic_fetch_add(&disk->log_written, pending->length);
+        const uint32_t mean = atomic_load(&disk->log_write_mean); /* A lost update does no harm. */
+        atomic_store(&disk->log_write_mean, mean - mean / 16 + pending->length / 16);
         err = sync_result(disk->calls->sync_data(writer));
     }
     posixdisk_writer_give(disk, file, writer, err == OCTO_ERR_OK);

@@ -33,6 +33,7 @@ static bool times_ok(const struct octo_config *config)
            within(config->heartbeat_ns, 1, INTERVAL_MAX) &&
            3 * config->heartbeat_ns < config->election_timeout_ns &&
            within(config->disk_retry_ns, 1, INTERVAL_MAX) &&
+           config->snapshot_pause_ns <= INTERVAL_MAX &&
            config->lease_drift_ppm <= OCTO_LEASE_DRIFT_MAX;
 }
 
@@ -50,6 +51,7 @@ static bool log_ok(const struct octo_config *config)
     const uint64_t sector = config->sector_bytes;
 
     return within(config->log_entries_max, 1, COUNT_MAX) &&
+           config->log_growth <= OCTO_LOG_GROWTH_MAX &&
            within(config->log_bytes_max, config->command_bytes_max, BYTES_MAX) &&
            within(sector, 512, 65536) && (sector & (sector - 1)) == 0 &&
            config->flush_bytes_max % sector == 0 &&
@@ -82,10 +84,11 @@ bool octo_config_limits_ok(uint32_t sessions_max, uint32_t result_bytes_max,
 
 static bool machine_ok(const struct octo_config *config)
 {
-    return octo_config_limits_ok(config->sessions_max, config->result_bytes_max,
-                                 config->machine_memory_bytes) &&
+    const struct octo_limits limits = octo_limits_of(config);
+
+    return octo_limits_ok(&limits) &&
+           (config->machine_memory_gib == 0 || (config->versions && config->limits_from_log)) &&
            (!config->limits_from_log || octo_limits_exceed_none(config)) &&
-           config->session_idle_ns <= OCTO_SESSION_IDLE_MAX &&
            config->session_idle_ns % OCTO_MS == 0;
 }
 

@@ -14,4 +14,7 @@ void octo_hash_begin(struct octo_hash_stream *stream);
 void octo_hash_add(struct octo_hash_stream *stream, const void *bytes, size_t size);
 uint64_t octo_hash_end(const struct octo_hash_stream *stream);
 
+/* octo_hash_60 is octo_hash of 60 bytes, which is faster with a constant size. */
+uint64_t octo_hash_60(const uint8_t bytes[60], uint64_t seed);
+
 #endif

@@ -1,13 +1,15 @@
 /* Replicated limits: docs/formats.md, "Limits". */
 #include "kernel/limits.h"
 
+#include "kernel/memory.h"
+
 #define SESSION_IDLE_DEFAULT_NS (3600 * OCTO_SECOND)
 
 enum {
     AT_SESSIONS = 0,
     AT_RESULT = 4,
     AT_MEMORY = 8,
-    AT_ZERO = 12,
+    AT_MEMORY_GIB = 12,
     AT_IDLE = 16,
 };
 
@@ -17,6 +19,7 @@ struct octo_limits octo_limits_of(const struct octo_config *config)
         .sessions_max = config->sessions_max,
         .result_bytes_max = config->result_bytes_max,
         .machine_memory_bytes = config->machine_memory_bytes,
+        .machine_memory_gib = config->machine_memory_gib,
         .session_idle_ns =
             config->session_idle_ns != 0 ? config->session_idle_ns : SESSION_IDLE_DEFAULT_NS,
     };
@@ -52,13 +55,25 @@ bool octo_limits_exceed_none(const struct octo_config *config)
 
     return config->sessions_max > first.sessions_max &&
            config->result_bytes_max > first.result_bytes_max &&
-           config->machine_memory_bytes >= first.machine_memory_bytes;
+           octo_config_memory(config) >= first.machine_memory_bytes;
+}
+
+bool octo_limits_ok(const struct octo_limits *limits)
+{
+    const uint64_t memory = octo_limits_memory(limits);
+
+    return octo_config_limits_ok(limits->sessions_max, limits->result_bytes_max,
+                                 (uint32_t)octo_min_u64(memory, OCTO_LIMITS_MEMORY_NARROW)) &&
+           limits->machine_memory_bytes != 0 &&
+           limits->machine_memory_bytes <= OCTO_LIMITS_MEMORY_NARROW &&
+           memory <= OCTO_ALLOCATOR_BYTES_MAX && memory % 64 == 0 && limits->session_idle_ns != 0 &&
+           limits->session_idle_ns <= OCTO_SESSION_IDLE_MAX;
 }
 
 bool octo_limits_equal(const struct octo_limits *a, const struct octo_limits *b)
 {
     return a->sessions_max == b->sessions_max && a->result_bytes_max == b->result_bytes_max &&
-           a->machine_memory_bytes == b->machine_memory_bytes &&
+           octo_limits_memory(a) == octo_limits_memory(b) &&
            a->session_idle_ns == b->session_idle_ns;
 }
 
@@ -68,8 +83,8 @@ enum octo_err octo_limits_room(const struct octo_limits *limits, const struct oc
         return OCTO_ERR_ROOM_SESSIONS;
     if (config->result_bytes_max < limits->result_bytes_max)
         return OCTO_ERR_ROOM_RESULTS;
-    return config->machine_memory_bytes < limits->machine_memory_bytes ? OCTO_ERR_ROOM_MEMORY
-                                                                       : OCTO_ERR_OK;
+    return octo_config_memory(config) < octo_limits_memory(limits) ? OCTO_ERR_ROOM_MEMORY
+                                                                   : OCTO_ERR_OK;
 }
 
 void octo_limits_encode(uint8_t at[OCTO_LIMITS_BYTES], const struct octo_limits *limits)
@@ -77,7 +92,7 @@ void octo_limits_encode(uint8_t at[OCTO_LIMITS_BYTES], const struct octo_limits 
     octo_put_u32(at + AT_SESSIONS, limits->sessions_max);
     octo_put_u32(at + AT_RESULT, limits->result_bytes_max);
     octo_put_u32(at + AT_MEMORY, limits->machine_memory_bytes);
-    octo_put_u32(at + AT_ZERO, 0);
+    octo_put_u32(at + AT_MEMORY_GIB, limits->machine_memory_gib);
     octo_put_u64(at + AT_IDLE, limits->session_idle_ns);
 }
 
@@ -88,11 +103,7 @@ enum octo_err octo_limits_decode(const uint8_t at[OCTO_LIMITS_BYTES], struct oct
         .result_bytes_max = octo_get_u32(at + AT_RESULT),
         .machine_memory_bytes = octo_get_u32(at + AT_MEMORY),
         .session_idle_ns = octo_get_u64(at + AT_IDLE),
+        .machine_memory_gib = octo_get_u32(at + AT_MEMORY_GIB),
     };
-    if (octo_get_u32(at + AT_ZERO) != 0 ||
-        !octo_config_limits_ok(limits->sessions_max, limits->result_bytes_max,
-                               limits->machine_memory_bytes) ||
-        limits->session_idle_ns == 0 || limits->session_idle_ns > OCTO_SESSION_IDLE_MAX)
-        return OCTO_ERR_MALFORMED;
-    return OCTO_ERR_OK;
+    return octo_limits_ok(limits) ? OCTO_ERR_OK : OCTO_ERR_MALFORMED;
 }

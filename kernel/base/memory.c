@@ -18,8 +18,7 @@
 
 #define ARENA_ALIGNMENT 64u
 
-#define BLOCK_BYTES_MIN 16u
-#define REGION_MAX      (1u << 31)
+#define BLOCK_BYTES_MIN OCTO_ALLOCATOR_UNIT
 /* The first block begins on a cache line, as the region of a node does. */
 #define ALLOCATOR_BYTES 128u
 
@@ -67,17 +66,35 @@ void *octo_arena_alloc(struct octo_arena *arena, size_t size)
     return block;
 }
 
-struct octo_allocator *octo_allocator_init(void *region, uint32_t size)
+static uint32_t saturated(uint64_t bytes)
+{
+    return (uint32_t)octo_min_u64(bytes, UINT32_MAX);
+}
+
+static uint32_t units(uint64_t bytes)
+{
+    return (uint32_t)(bytes / OCTO_ALLOCATOR_UNIT);
+}
+
+static void in_use_set(struct octo_allocator *allocator, uint64_t bytes)
+{
+    allocator->in_use = saturated(bytes);
+    allocator->in_use_units = units(bytes);
+}
+
+struct octo_allocator *octo_allocator_init(void *region, uint64_t size)
 {
     octo_assert(region != NULL);
     octo_assert((uintptr_t)region % BLOCK_BYTES_MIN == 0);
     octo_assert(size >= sizeof(struct octo_allocator));
-    octo_assert(size < REGION_MAX);
+    octo_assert(size <= OCTO_ALLOCATOR_BYTES_MAX);
     struct octo_allocator *allocator = region;
     octo_memory_unpoison(region, sizeof *allocator);
     memset(allocator, 0, sizeof *allocator);
-    allocator->size = size;
+    allocator->size = saturated(size);
+    allocator->size_units = units(size);
     allocator->used = (uint32_t)octo_min_u64(ALLOCATOR_BYTES, size);
+    allocator->used_units = units(allocator->used);
     poison((uint8_t *)region + allocator->used, size - allocator->used);
     return allocator;
 }
@@ -91,30 +108,26 @@ struct octo_allocator *octo_allocator_init_sparse(void *region, uint32_t size)
     return allocator;
 }
 
-/* Returns how many bytes of the region stand for one byte of the allocator's size. */
-static size_t spread_of(const struct octo_allocator *allocator)
+void octo_allocator_grow(struct octo_allocator *allocator, uint64_t size)
 {
-    return allocator->free_list[LAST_CLASS] == OCTO_SPARSE_MARK ? OCTO_SPARSE_FACTOR : 1;
-}
+    const size_t spread = octo_allocator_spread(allocator);
+    const uint64_t before = octo_allocator_size(allocator);
 
-void octo_allocator_grow(struct octo_allocator *allocator, uint32_t size)
-{
-    const size_t spread = spread_of(allocator);
-
-    octo_assert(size >= allocator->size);
-    octo_assert(size < REGION_MAX);
+    octo_assert(size >= before);
+    octo_assert(size <= OCTO_ALLOCATOR_BYTES_MAX);
     octo_assert(spread == 1 || size <= OCTO_SPARSE_BYTES_MAX);
-    poison((uint8_t *)allocator + spread * allocator->size, spread * (size - allocator->size));
-    allocator->size = size;
+    poison((uint8_t *)allocator + spread * before, spread * (size - before));
+    allocator->size = saturated(size);
+    allocator->size_units = units(size);
 }
 
 /* The class whose blocks hold size bytes; OCTO_ALLOCATOR_CLASSES if none does. */
 static uint32_t class_of(uint32_t size)
 {
-    uint32_t class = 0;
-    while (class < OCTO_ALLOCATOR_CLASSES && BLOCK_BYTES_MIN << class < size)
-        class ++;
-    return class;
+    const uint32_t class =
+        size <= BLOCK_BYTES_MIN ? 0 : 32 - (uint32_t)__builtin_clz((size - 1) / BLOCK_BYTES_MIN);
+
+    return class < OCTO_ALLOCATOR_CLASSES ? class : OCTO_ALLOCATOR_CLASSES;
 }
 
 /* A free block holds the offset of the next one, and is poisoned except while that is accessed. */
@@ -123,6 +136,36 @@ static void link_copy(void *to, const void *from, const void *block)
     octo_memory_unpoison(block, sizeof(uint32_t));
     memcpy(to, from, sizeof(uint32_t));
     poison(block, BLOCK_BYTES_MIN);
+}
+
+/* Raises the high-water mark. Returns the offset of the new bytes, or 0 if they do not fit. */
+static size_t unused_take(struct octo_allocator *allocator, uint64_t bytes)
+{
+    const size_t offset = octo_allocator_span(allocator);
+    const uint64_t used = (uint64_t)allocator->used_units * OCTO_ALLOCATOR_UNIT + bytes;
+
+    if (used > octo_allocator_size(allocator))
+        return 0;
+    allocator->used = saturated(used);
+    allocator->used_units = units(used);
+    return offset;
+}
+
+void *octo_alloc_adjacent(struct octo_allocator *allocator, uint32_t size, uint32_t count)
+{
+    const uint32_t class = class_of(size);
+    const uint64_t bytes = (uint64_t)size * count;
+
+    octo_assert(class < OCTO_ALLOCATOR_CLASSES);
+    octo_assert(size == BLOCK_BYTES_MIN << class);
+    if (allocator->free_list[class] != 0 || octo_allocator_spread(allocator) != 1)
+        return NULL;
+    const size_t offset = unused_take(allocator, bytes);
+    if (offset == 0)
+        return NULL;
+    in_use_set(allocator, octo_allocator_in_use(allocator) + bytes);
+    unpoison((uint8_t *)allocator + offset, bytes, MEMCHECK_UNDEFINED);
+    return (uint8_t *)allocator + offset;
 }
 
 void *octo_alloc(struct octo_allocator *allocator, uint32_t size)
@@ -134,18 +177,17 @@ void *octo_alloc(struct octo_allocator *allocator, uint32_t size)
         return NULL;
     const uint32_t block_bytes = BLOCK_BYTES_MIN << class;
     uint8_t *const base = (uint8_t *)allocator;
-    size_t offset = allocator->free_list[class];
-    if (offset == OCTO_SPARSE_MARK)
+    size_t offset = (size_t)allocator->free_list[class] * OCTO_ALLOCATOR_UNIT;
+    if (allocator->free_list[class] == OCTO_SPARSE_MARK)
         return NULL;
     if (offset != 0) {
         link_copy(&allocator->free_list[class], base + offset, base + offset);
     } else {
-        if (block_bytes > allocator->size - allocator->used)
+        offset = unused_take(allocator, block_bytes);
+        if (offset == 0)
             return NULL;
-        offset = octo_allocator_span(allocator);
-        allocator->used += block_bytes;
     }
-    allocator->in_use += block_bytes;
+    in_use_set(allocator, octo_allocator_in_use(allocator) + block_bytes);
     octo_assert(offset + block_bytes <= octo_allocator_span(allocator));
     unpoison(base + offset, size, MEMCHECK_UNDEFINED);
     return base + offset;
@@ -176,11 +218,11 @@ void octo_free(struct octo_allocator *allocator, void *block, uint32_t size)
     const bool block_is_not_freed_twice = !poisoned(block);
     octo_assert(block_is_not_freed_twice);
     poison(block, block_bytes);
-    const uint32_t offset = spread_of(allocator) == 1
-                                ? (uint32_t)distance
-                                : other_place((uint32_t)distance, block_bytes);
+    const size_t offset = octo_allocator_spread(allocator) == 1
+                              ? distance
+                              : other_place((uint32_t)distance, block_bytes);
     uint8_t *const place = (uint8_t *)allocator + offset;
     link_copy(place, &allocator->free_list[class], place);
-    allocator->free_list[class] = offset;
-    allocator->in_use -= block_bytes;
+    allocator->free_list[class] = units(offset);
+    in_use_set(allocator, octo_allocator_in_use(allocator) - block_bytes);
 }

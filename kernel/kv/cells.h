@@ -11,7 +11,8 @@
 
 #define KV_CELL_BYTES 64u
 
-typedef uint32_t kv_at; /* where a cell stands: its offset from the allocator; 0 is none */
+typedef uint32_t
+    kv_at; /* where a cell stands: its offset from the allocator, in units; 0 is none */
 
 /* Bytes where they stand in memory. */
 struct kv_bytes {
@@ -43,7 +44,7 @@ struct kv_node {
 /* The first cell of a chain: what is known of the entry, and the string's beginning. */
 struct kv_entry {
     kv_at next;          /* cell of the chain */
-    struct kv_node node; /* among the keys; it weighs what the entry takes in a snapshot */
+    struct kv_node node; /* among the keys; it weighs nothing */
     uint32_t hash;       /* the upper half of the key's */
     uint64_t digest;     /* of key, value and expiry */
     uint16_t key_size;
@@ -60,24 +61,60 @@ struct kv_alarm {
     uint8_t spare[24];
 };
 
-/* octo_kv_entry_at is the entry whose first cell is at. The allocator is the base of all offsets;
- * its const goes no deeper than that of a pointer. */
-static inline struct kv_entry *octo_kv_entry_at(const struct octo_allocator *allocator, kv_at at)
+/* Any other cell of a chain. */
+struct kv_cell {
+    kv_at next;
+    uint8_t bytes[60];
+};
+
+/* octo_kv_bytes_copy is memcpy without a call, for at most one cell. Its two moves may overlap. */
+static inline void octo_kv_bytes_copy(uint8_t *to, const uint8_t *from, uint32_t size)
 {
-    octo_assert(at != 0);
-    octo_assert(at < allocator->used || at < octo_allocator_span(allocator));
-    return (struct kv_entry *)((uintptr_t)allocator + at);
+#pragma GCC unroll 6
+    for (uint32_t move = KV_CELL_BYTES / 2; move > 0; move /= 2) {
+        if (size >= move) {
+            memcpy(to, from, move);
+            memcpy(to + size - move, from + size - move, move);
+            return;
+        }
+    }
 }
 
-/* octo_kv_alarm_at is the alarm at a cell; octo_kv_when is when an entry expires, 0 if it does
- * not. */
-static inline struct kv_alarm *octo_kv_alarm_at(const struct octo_allocator *allocator, kv_at at)
+/* octo_kv_cell_at returns a cell for reading. */
+static inline const void *octo_kv_cell_at(const struct octo_allocator *allocator, kv_at at)
 {
+    const size_t offset = (size_t)at * OCTO_ALLOCATOR_UNIT;
+
     octo_assert(at != 0);
-    octo_assert(at < allocator->used || at < octo_allocator_span(allocator));
-    return (struct kv_alarm *)((uintptr_t)allocator + at);
+    octo_assert(at < allocator->used_units || offset < octo_allocator_span(allocator));
+    return (const void *)((uintptr_t)allocator + offset);
 }
 
+/* octo_kv_frozen_save copies a cell into the frozen version, unless that has it (frozen.c). */
+void octo_kv_frozen_save(const struct octo_allocator *allocator, kv_at at);
+
+/* octo_kv_cell_edit returns a cell for writing. Every change to a cell must go through it. The
+ * allocator is only the base of the offsets, so its const does not cover the cells. */
+static inline void *octo_kv_cell_edit(const struct octo_allocator *allocator, kv_at at)
+{
+    if (allocator->frozen != NULL)
+        octo_kv_frozen_save(allocator, at);
+    return (void *)(uintptr_t)octo_kv_cell_at(allocator, at);
+}
+
+static inline const struct kv_entry *octo_kv_entry_at(const struct octo_allocator *allocator,
+                                                      kv_at at)
+{
+    return octo_kv_cell_at(allocator, at);
+}
+
+static inline const struct kv_alarm *octo_kv_alarm_at(const struct octo_allocator *allocator,
+                                                      kv_at at)
+{
+    return octo_kv_cell_at(allocator, at);
+}
+
+/* octo_kv_when returns when an entry expires, or 0 if it does not. */
 static inline uint64_t octo_kv_when(const struct octo_allocator *allocator,
                                     const struct kv_entry *entry)
 {
@@ -100,11 +137,11 @@ bool octo_kv_pool_has(const struct kv_pool *pool, uint32_t now, uint32_t then);
  * cells from pool->used. */
 void octo_kv_pool_drop(const struct octo_allocator *allocator, struct kv_pool *pool, kv_at root);
 
-/* octo_kv_chain_new makes a chain of one zeroed cell; octo_kv_chain_resize makes the string's part
- * of a chain count cells long (1 or more), new ones zeroed; octo_kv_chain_alarm gives the chain an
- * alarm or takes it away (that must not be in the tree of alarms any more); octo_kv_chain_free
- * gives all of it back. There must be room. */
-kv_at octo_kv_chain_new(struct octo_allocator *allocator, struct kv_pool *pool);
+/* octo_kv_chain_new makes a chain of count zeroed cells; octo_kv_chain_resize makes the string's
+ * part of a chain count cells long (1 or more), new ones zeroed; octo_kv_chain_alarm gives the
+ * chain an alarm or takes it away (that must not be in the tree of alarms any more);
+ * octo_kv_chain_free gives all of it back. There must be room. */
+kv_at octo_kv_chain_new(struct octo_allocator *allocator, struct kv_pool *pool, uint32_t count);
 void octo_kv_chain_resize(struct octo_allocator *allocator, struct kv_pool *pool, kv_at at,
                           uint32_t count);
 void octo_kv_chain_alarm(struct octo_allocator *allocator, struct kv_pool *pool, kv_at at,

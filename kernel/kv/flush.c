@@ -11,6 +11,7 @@ static void entries_set(struct kv_store *store, const struct kv_store *from)
     store->digest = from->digest;
     store->due = from->due;
     store->kept = from->kept;
+    store->image_bytes = from->image_bytes;
 }
 
 /* Only the watches remain, and what a transaction has set aside. */

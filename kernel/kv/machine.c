@@ -1,4 +1,5 @@
 /* The built-in key-value machine: its own commands; those of Redis are in kernel/kv/run.c. */
+#include "kernel/kv/frozen.h"
 #include "kernel/kv/run.h"
 #include "kernel/kv/sample.h"
 #include "kernel/kv/state.h"
@@ -190,4 +191,12 @@ const struct octo_machine octo_machine_kv = {
     .reads = kv_reads,
     .usage = kv_usage,
     .version_oldest = 1,
+    .freeze = octo_kv_freeze,
+    .thaw = octo_kv_thaw,
 };
+
+bool octo_machine_freezes(const struct octo_machine *machine)
+{
+    return machine->freeze == octo_kv_freeze ? machine->snapshot == octo_kv_snapshot
+                                             : machine->freeze != NULL;
+}

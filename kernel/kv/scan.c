@@ -5,6 +5,7 @@
  * of equal hash are returned together. A call looks at COUNT keys, at most COUNT_MAX, or stops
  * earlier when the matching took long or the reply is full.
  */
+#include "kernel/kv/frozen.h"
 #include "kernel/kv/glob.h"
 #include "kernel/kv/run.h"
 
@@ -22,51 +23,18 @@ struct scan {
     bool none; /* of the type that was asked for */
 };
 
-/* Where a walk in order stands. */
-struct walk {
-    const struct octo_allocator *allocator;
-    struct kv_path path;
-};
-
 /* Goes to the first entry with a hash at or above `hash`, expired or not. */
-static kv_at walk_begin(struct walk *walk, struct kv_store *store, uint64_t hash)
+static kv_at walk_begin(struct kv_walk *walk, const struct kv_view *view, uint64_t hash)
 {
-    uint32_t found = UINT32_MAX;
+    uint8_t copy[OCTO_KV_CALL_KEY_MAX];
 
     if (hash > INT64_MAX) /* no key has such a one */
         return 0;
-    octo_kv_path_begin(&walk->path, &store->root);
-    for (kv_at at = octo_kv_path_at(&walk->path); at != 0; at = octo_kv_path_at(&walk->path)) {
-        uint8_t copy[OCTO_KV_CALL_KEY_MAX];
-        const uint32_t upper = octo_kv_entry_at(walk->allocator, at)->hash;
-        const bool before = upper != KV_HASH_UPPER(hash)
-                                ? upper < KV_HASH_UPPER(hash)
-                                : octo_kv_key_of(walk->allocator, at, copy).hash < hash;
-        if (!before)
-            found = walk->path.depth;
-        octo_kv_path_down(walk->allocator, &walk->path, before);
-    }
-    if (found == UINT32_MAX)
-        return 0;
-    walk->path.depth = found;
-    return octo_kv_path_at(&walk->path);
-}
-
-static kv_at walk_next(struct walk *walk)
-{
-    const struct kv_node *node = octo_kv_node_at(walk->allocator, octo_kv_path_at(&walk->path));
-    if (node->right != 0) {
-        octo_kv_path_down(walk->allocator, &walk->path, true);
-        while (octo_kv_node_at(walk->allocator, octo_kv_path_at(&walk->path))->left != 0)
-            octo_kv_path_down(walk->allocator, &walk->path, false);
-        return octo_kv_path_at(&walk->path);
-    }
-    while (walk->path.depth > 0) {
-        walk->path.depth--;
-        if (!walk->path.right[walk->path.depth])
-            return octo_kv_path_at(&walk->path);
-    }
-    return 0;
+    octo_kv_walk_begin(walk, view, KV_HASH_UPPER(hash));
+    kv_at at = octo_kv_walk_next(walk);
+    while (at != 0 && octo_kv_key_of(view->allocator, at, copy).hash < hash)
+        at = octo_kv_walk_next(walk);
+    return at;
 }
 
 /* ---- Options --------------------------------------------------------------------------------- */
@@ -135,15 +103,16 @@ static bool key_return(const struct kv_run *run, const struct scan *scan, kv_at 
  * the first hash fit. */
 static bool keys_return(struct kv_run *run, struct scan *scan, uint32_t *returned)
 {
-    struct walk walk = {.allocator = run->allocator};
+    const struct kv_view view = {.allocator = run->allocator, .store = run->store};
+    struct kv_walk walk;
     const uint64_t count = octo_min_u64((uint64_t)scan->count, COUNT_MAX);
     uint32_t returned_before = 0; /* and out_before: without the keys of the present hash */
     uint32_t out_before = 0;
     uint64_t steps = 0;
     uint64_t hashes = 0;
 
-    kv_at at = walk_begin(&walk, run->store, scan->cursor);
-    for (uint64_t seen = 0; at != 0; seen++, at = walk_next(&walk)) {
+    kv_at at = walk_begin(&walk, &view, scan->cursor);
+    for (uint64_t seen = 0; at != 0; seen++, at = octo_kv_walk_next(&walk)) {
         uint8_t copy[OCTO_KV_CALL_KEY_MAX];
         const struct kv_key key = octo_kv_key_of(run->allocator, at, copy);
         if (hashes == 0 || key.hash != scan->cursor) {

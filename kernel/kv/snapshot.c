@@ -5,7 +5,7 @@
  *    0  magic u32 "OCKV"     16  digest u64 of the state
  *    4  version u32 (2)      24  time u64 of the state, ms since 1970, 0 if it has seen none
  *    8  entries u32          32  the entries, ordered by their keys' hashes (kernel/kv/key.h): key
- *   12  image size u32: n        size u16, value size u32; if the highest bit of that is set, when
+ *   12  n modulo 2^32 u32        size u16, value size u32; if the highest bit of that is set, when
  *                                it expires u64, ms since 1970; key, value
  *
  * Once WATCH has been used, the version is 3, and the entries are followed by the latest revision
@@ -36,13 +36,17 @@ enum kv_restore_stage {
     RESTORE_WATCH = 7,
 };
 
+static uint64_t store_digest(const struct kv_store *store)
+{
+    uint64_t digest = octo_mix(octo_mix(store->digest) ^ store->count);
+    if (store->revision != 0)
+        digest = octo_mix(octo_mix(digest ^ store->revision) ^ store->watch_digest);
+    return store->now == 0 ? digest : octo_mix(digest ^ store->now);
+}
+
 uint64_t octo_kv_digest(const struct octo_machine_context *context)
 {
-    const struct kv *kv = context->state;
-    uint64_t digest = octo_mix(octo_mix(kv->store.digest) ^ kv->store.count);
-    if (kv->store.revision != 0)
-        digest = octo_mix(octo_mix(digest ^ kv->store.revision) ^ kv->store.watch_digest);
-    return kv->store.now == 0 ? digest : octo_mix(digest ^ kv->store.now);
+    return store_digest(&((const struct kv *)context->state)->store);
 }
 
 void octo_kv_due(struct octo_machine_context *context)
@@ -52,72 +56,148 @@ void octo_kv_due(struct octo_machine_context *context)
     context->due = due <= UINT64_MAX / OCTO_MS ? due * OCTO_MS : 0; /* never, as good as */
 }
 
-static void header_write(const struct octo_machine_context *context,
-                         uint8_t header[KV_SNAPSHOT_HEADER_BYTES])
+static void header_write(const struct kv_store *store, uint8_t header[KV_SNAPSHOT_HEADER_BYTES])
 {
-    const struct kv *kv = context->state;
     octo_put_u32(header, MAGIC);
-    octo_put_u32(header + 4, kv->store.revision != 0 ? VERSION_WATCHES : VERSION);
-    octo_put_u32(header + 8, kv->store.count);
-    octo_put_u32(header + 12, octo_kv_image_bytes(context->allocator, &kv->store));
-    octo_put_u64(header + 16, octo_kv_digest(context));
-    octo_put_u64(header + 24, kv->store.now);
+    octo_put_u32(header + 4, store->revision != 0 ? VERSION_WATCHES : VERSION);
+    octo_put_u32(header + 8, store->count);
+    octo_put_u32(header + 12, store->image_bytes);
+    octo_put_u64(header + 16, store_digest(store));
+    octo_put_u64(header + 24, store->now);
 }
 
-/* Copies as much of the bytes as fits, and returns how many that is. */
-static uint32_t part_copy(const uint8_t *bytes, uint64_t size, uint8_t *out, uint32_t capacity)
+/* ---- Writing --------------------------------------------------------------------------------- */
+
+/* A cursor names a part of the snapshot, and an offset in it. The part is the kv_at of an entry, or
+ * one of these, which no cell has. */
+enum { PART_HEADER = 0, PART_WATCHES = 1 };
+#define OFFSET_BITS 24u
+
+struct writer {
+    struct octo_buffer out;
+    kv_at part;
+    uint32_t offset; /* This many bytes of the part have been written. */
+    uint32_t skip; /* Of the bytes that are offered next, an earlier call has written this many. */
+};
+
+static void part_begin(struct writer *writer, kv_at part)
 {
-    const uint32_t run = (uint32_t)octo_min_u64(size, capacity);
-    memcpy(out, bytes, run);
-    return run;
+    octo_assert(writer->skip == 0);
+    writer->part = part;
+    writer->offset = 0;
 }
 
-/* Copies at least one byte of the snapshot from `offset` on, and returns how many. */
-static uint32_t part_write(const struct octo_machine_context *context, uint64_t offset,
-                           uint8_t *out, uint32_t capacity)
+/* Offers the next bytes of the part. Like its callers, it returns false if some did not fit. */
+static inline bool put(struct writer *writer, const uint8_t *bytes, uint32_t size)
 {
-    const struct kv_store *store = &((const struct kv *)context->state)->store;
-    const uint32_t image = octo_kv_image_bytes(context->allocator, store);
-    uint8_t bytes[KV_SNAPSHOT_HEADER_BYTES];
+    struct octo_buffer *out = &writer->out;
+    const uint32_t skipped = (uint32_t)octo_min_u64(writer->skip, size);
+    const uint32_t run = (uint32_t)octo_min_u64(size - skipped, out->capacity - out->size);
 
-    if (offset < KV_SNAPSHOT_HEADER_BYTES) {
-        header_write(context, bytes);
-        return part_copy(bytes + offset, KV_SNAPSHOT_HEADER_BYTES - offset, out, capacity);
-    }
-    offset -= KV_SNAPSHOT_HEADER_BYTES;
-    if (offset < image)
-        return octo_kv_image_read(context->allocator, store, (uint32_t)offset, out, capacity);
-    offset -= image;
-    if (offset < OCTO_KV_REVISION_BYTES) {
-        octo_put_u64(bytes, store->revision);
-        return part_copy(bytes + offset, OCTO_KV_REVISION_BYTES - offset, out, capacity);
-    }
-    offset -= OCTO_KV_REVISION_BYTES;
-    octo_kv_watch_encode(context->allocator, store, (uint32_t)(offset / KV_WATCH_BYTES), bytes);
-    offset %= KV_WATCH_BYTES;
-    return part_copy(bytes + offset, KV_WATCH_BYTES - offset, out, capacity);
+    if (run > 0)
+        octo_kv_bytes_copy(out->bytes + out->size, bytes + skipped, run);
+    writer->skip -= skipped;
+    writer->offset += run;
+    out->size += run;
+    return skipped + run == size;
 }
 
-/* The cursor is the number of bytes written so far: any piece can be asked for again. */
-bool octo_kv_snapshot(const struct octo_machine_context *context, uint64_t *cursor,
-                      struct octo_buffer *out)
+static bool entry_put(const struct kv_view *view, struct writer *writer)
+{
+    const struct kv_entry *entry = octo_kv_view_cell(view, writer->part);
+    const bool expires = entry->node.expires;
+    uint8_t header[KV_ENTRY_HEADER_BYTES + KV_ENTRY_ALARM_BYTES];
+    uint32_t left = entry->key_size + (uint32_t)entry->node.value_size;
+    uint32_t run = (uint32_t)octo_min_u64(left, sizeof entry->bytes);
+    kv_at next = entry->next;
+
+    octo_put_u16(header, entry->key_size);
+    octo_put_u32(header + 2, entry->node.value_size | (expires ? KV_ENTRY_EXPIRES : 0));
+    if (expires) {
+        const struct kv_alarm *alarm = octo_kv_view_cell(view, next);
+        octo_put_u64(header + KV_ENTRY_HEADER_BYTES, alarm->when);
+        next = alarm->next;
+    }
+    if (!put(writer, header, expires ? sizeof header : KV_ENTRY_HEADER_BYTES) ||
+        !put(writer, entry->bytes, run))
+        return false;
+    for (left -= run; left > 0; left -= run) {
+        const struct kv_cell *cell = octo_kv_view_cell(view, next);
+        run = (uint32_t)octo_min_u64(left, sizeof cell->bytes);
+        if (!put(writer, cell->bytes, run))
+            return false;
+        next = cell->next;
+    }
+    return true;
+}
+
+/* Finishes the header or the present entry, and writes the entries after it. */
+static bool entries_put(const struct kv_view *view, struct writer *writer)
+{
+    struct kv_walk walk;
+
+    if (writer->part == PART_HEADER) {
+        uint8_t header[KV_SNAPSHOT_HEADER_BYTES];
+        header_write(view->store, header);
+        if (!put(writer, header, sizeof header))
+            return false;
+        octo_kv_walk_begin(&walk, view, 0);
+    } else {
+        const struct kv_entry *entry = octo_kv_view_cell(view, writer->part);
+        if (!entry_put(view, writer))
+            return false;
+        octo_kv_walk_begin(&walk, view, entry->hash);
+        while (octo_kv_walk_next(&walk) != writer->part) /* Others may have the same hash. */
+            octo_assert(walk.depth > 0);
+    }
+    for (kv_at at = octo_kv_walk_next(&walk); at != 0; at = octo_kv_walk_next(&walk)) {
+        part_begin(writer, at);
+        if (!entry_put(view, writer))
+            return false;
+    }
+    part_begin(writer, PART_WATCHES);
+    return true;
+}
+
+static bool watches_put(const struct kv_view *view, struct writer *writer)
+{
+    const uint32_t watches = octo_kv_view_total(view, view->store->watches);
+    uint8_t bytes[KV_WATCH_BYTES];
+
+    if (view->store->revision == 0)
+        return true;
+    octo_put_u64(bytes, view->store->revision);
+    if (!put(writer, bytes, OCTO_KV_REVISION_BYTES))
+        return false;
+    const uint32_t first = writer->skip / KV_WATCH_BYTES;
+    writer->skip %= KV_WATCH_BYTES;
+    for (uint32_t i = first; i < watches; i++) {
+        octo_kv_watch_encode(view, i, bytes);
+        if (!put(writer, bytes, sizeof bytes))
+            return false;
+    }
+    return true;
+}
+
+OCTO_FLAT bool octo_kv_snapshot(const struct octo_machine_context *context, uint64_t *cursor,
+                                struct octo_buffer *out)
 {
     const struct kv *kv = context->state;
-    const uint64_t watches = octo_kv_total(context->allocator, kv->store.watches);
-    const uint64_t total =
-        (uint64_t)KV_SNAPSHOT_HEADER_BYTES + octo_kv_image_bytes(context->allocator, &kv->store) +
-        (kv->store.revision != 0 ? OCTO_KV_REVISION_BYTES + watches * KV_WATCH_BYTES : 0);
+    const struct kv_frozen *frozen = context->allocator->frozen;
+    const struct kv_view view = {context->allocator, frozen != NULL ? &frozen->store : &kv->store,
+                                 frozen};
+    const uint32_t offset = (uint32_t)(*cursor % (1u << OFFSET_BITS));
+    struct writer writer = {.out = {.bytes = out->bytes, .capacity = out->capacity},
+                            .part = (kv_at)(*cursor >> OFFSET_BITS),
+                            .offset = offset,
+                            .skip = offset};
+    const bool done =
+        (writer.part == PART_WATCHES || entries_put(&view, &writer)) && watches_put(&view, &writer);
 
-    octo_assert(*cursor <= total);
-    out->size = 0;
-    while (*cursor < total && out->size < out->capacity) {
-        const uint32_t run =
-            part_write(context, *cursor, out->bytes + out->size, out->capacity - out->size);
-        octo_assert(run > 0);
-        out->size += run;
-        *cursor += run;
-    }
-    return *cursor == total;
+    octo_assert(writer.offset < 1u << OFFSET_BITS);
+    *cursor = (uint64_t)writer.part << OFFSET_BITS | writer.offset;
+    out->size = writer.out.size;
+    return done;
 }
 
 /* ---- Restore --------------------------------------------------------------------------------- */
@@ -126,13 +206,16 @@ bool octo_kv_snapshot(const struct octo_machine_context *context, uint64_t *curs
 struct piece {
     const uint8_t *at;
     uint32_t left;
+    struct kv_path *edge; /* This leads towards the last entry. */
 };
 
 /* Copies from the piece until target holds size bytes; true when it does. */
-static bool piece_fill(struct piece *piece, uint8_t *target, uint32_t size, uint32_t *have)
+static inline bool piece_fill(struct piece *piece, uint8_t *target, uint32_t size, uint32_t *have)
 {
     const uint32_t run = (uint32_t)octo_min_u64(size - *have, piece->left);
-    if (run > 0)
+    if (run == size) /* The compiler knows this size. */
+        memcpy(target, piece->at, size);
+    else if (run > 0)
         memcpy(target + *have, piece->at, run);
     piece->at += run;
     piece->left -= run;
@@ -205,18 +288,17 @@ static enum octo_err restore_sizes(struct octo_allocator *allocator, struct kv *
 
 /* Whether the draft comes after the entry before it, as its version orders them. */
 static bool restore_in_order(const struct octo_allocator *allocator,
-                             const struct kv_restore *restore)
+                             const struct kv_restore *restore, const struct kv_key *key)
 {
-    uint8_t copy[OCTO_KV_CALL_KEY_MAX];
     if (restore->last == 0)
         return true;
-    const struct kv_key key = octo_kv_key_of(allocator, restore->draft, copy);
     if (restore->version != VERSION_1)
-        return octo_kv_key_order(allocator, restore->last, &key) < 0;
+        return octo_kv_key_order(allocator, restore->last, key) < 0;
     const uint32_t last_size = octo_kv_entry_at(allocator, restore->last)->key_size;
-    const struct kv_bytes common = {copy, (uint32_t)octo_min_u64(last_size, key.bytes.size)};
+    const struct kv_bytes common = {key->bytes.at,
+                                    (uint32_t)octo_min_u64(last_size, key->bytes.size)};
     const int order = octo_kv_chain_compare(allocator, restore->last, 0, common);
-    return order < 0 || (order == 0 && last_size < key.bytes.size);
+    return order < 0 || (order == 0 && last_size < key->bytes.size);
 }
 
 static enum octo_err restore_bytes(struct octo_allocator *allocator, struct kv *kv,
@@ -231,8 +313,13 @@ static enum octo_err restore_bytes(struct octo_allocator *allocator, struct kv *
     piece->left -= run;
     if (run < missing)
         return OCTO_ERR_OK;
-    if (!restore_in_order(allocator, restore) ||
-        !octo_kv_draft_enter(allocator, &kv->store, restore->draft))
+    uint8_t copy[OCTO_KV_CALL_KEY_MAX];
+    const struct kv_key key = octo_kv_key_of(allocator, restore->draft, copy);
+    if (!restore_in_order(allocator, restore, &key))
+        return OCTO_ERR_MALFORMED;
+    if (restore->version != VERSION_1)
+        octo_kv_draft_append(allocator, &kv->store, restore->draft, &key, piece->edge);
+    else if (!octo_kv_draft_enter(allocator, &kv->store, restore->draft, &key))
         return OCTO_ERR_MALFORMED;
     restore->last = restore->draft;
     restore->draft = 0;
@@ -282,13 +369,14 @@ static enum octo_err restore_some(struct octo_machine_context *context, struct p
 /* With the last piece in: whole, and what its header said it would be. */
 static bool restore_complete(const struct octo_machine_context *context)
 {
-    const struct kv_restore *restore = &((const struct kv *)context->state)->restore;
+    const struct kv *kv = context->state;
+    const struct kv_restore *restore = &kv->restore;
     uint8_t header[KV_SNAPSHOT_HEADER_BYTES];
 
     if (restore->stage != (restore->version == VERSION_WATCHES ? RESTORE_WATCH : RESTORE_ENTRY) ||
         restore->have != 0)
         return false;
-    header_write(context, header);
+    header_write(&kv->store, header);
     return memcmp(header + AT_TOTALS, restore->totals, sizeof restore->totals) == 0;
 }
 
@@ -296,9 +384,11 @@ enum octo_err octo_kv_restore(struct octo_machine_context *context, const uint8_
                               uint32_t size, bool last)
 {
     struct kv *kv = context->state;
-    struct piece piece = {bytes, size};
+    struct kv_path edge;
+    struct piece piece = {bytes, size, &edge};
     enum octo_err err = OCTO_ERR_OK;
 
+    octo_kv_path_begin(&edge, &kv->store.root);
     octo_kv_pool_follow(&kv->store.pool, context->allocator);
     if (kv->restore.stage == RESTORE_FAILED)
         return OCTO_ERR_MALFORMED;

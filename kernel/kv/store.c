@@ -1,5 +1,6 @@
 #include "kernel/kv/store.h"
 
+#include "kernel/kv/frozen.h"
 #include "kernel/kv/watch.h"
 #include "kernel/kv_calls.h"
 
@@ -114,22 +115,23 @@ static void digest_set(const struct octo_allocator *allocator, struct kv_entry *
 {
     entry->digest = octo_kv_digest_until(string, octo_kv_when(allocator, entry));
     if (entry->node.expires)
-        octo_kv_alarm_at(allocator, entry->next)->string = string;
+        ((struct kv_alarm *)octo_kv_cell_edit(allocator, entry->next))->string = string;
 }
 
 /* Enters a chain whose bytes are complete, where path ends. */
 static void entry_enter(const struct octo_allocator *allocator, struct kv_store *store, kv_at at,
                         struct kv_path *path, const struct kv_key *key)
 {
-    struct kv_entry *entry = octo_kv_entry_at(allocator, at);
+    struct kv_entry *entry = octo_kv_cell_edit(allocator, at);
 
     entry->hash = KV_HASH_UPPER(key->hash);
     digest_set(allocator, entry, octo_kv_chain_digest(allocator, at));
-    octo_kv_tree_enter(allocator, path, at, image_of_one(entry));
+    octo_kv_tree_enter(allocator, path, at, 0);
     if (entry->node.expires)
         alarm_enter(allocator, store, at, key);
     store->digest += entry->digest;
     store->count++;
+    store->image_bytes += image_of_one(entry);
 }
 
 /* Takes out the entry where path ends, and frees it unless it may have to come back. */
@@ -137,7 +139,7 @@ static void entry_leave(struct octo_allocator *allocator, struct kv_store *store
                         struct kv_path *path, const struct kv_key *key)
 {
     const kv_at at = octo_kv_path_at(path);
-    struct kv_entry *entry = octo_kv_entry_at(allocator, at);
+    struct kv_entry *entry = octo_kv_cell_edit(allocator, at);
     const bool keep = store->saving && !entry->node.fresh && !has_expired(allocator, store, at);
 
     if (entry->node.expires)
@@ -145,6 +147,7 @@ static void entry_leave(struct octo_allocator *allocator, struct kv_store *store
     octo_kv_tree_leave(allocator, path);
     octo_assert(store->count > 0);
     store->count--;
+    store->image_bytes -= image_of_one(entry);
     store->digest -= entry->digest;
     if (!keep) {
         octo_kv_chain_free(allocator, &store->pool, at);
@@ -188,7 +191,7 @@ static void entry_change(struct octo_allocator *allocator, struct kv_store *stor
                          struct kv_bytes bytes, uint64_t when)
 {
     const kv_at at = octo_kv_path_at(path);
-    struct kv_entry *entry = octo_kv_entry_at(allocator, at);
+    struct kv_entry *entry = octo_kv_cell_edit(allocator, at);
     const uint64_t when_before = octo_kv_when(allocator, entry);
     const uint32_t image = image_of_one(entry);
     const uint32_t value_size = keep + bytes.size;
@@ -208,8 +211,7 @@ static void entry_change(struct octo_allocator *allocator, struct kv_store *stor
     if (when != 0)
         octo_kv_chain_alarm(allocator, &store->pool, at, when);
     octo_kv_chain_write(allocator, at, key->bytes.size + keep, bytes);
-    if (image_of_one(entry) != image)
-        octo_kv_tree_weigh(allocator, path, image_of_one(entry) - image);
+    store->image_bytes += image_of_one(entry) - image;
     store->digest -= entry->digest;
     digest_set(allocator, entry, same ? string : octo_kv_chain_digest(allocator, at));
     store->digest += entry->digest;
@@ -223,13 +225,14 @@ static kv_at entry_new(struct octo_allocator *allocator, struct kv_store *store,
 {
     octo_assert(key_size <= OCTO_KV_CALL_KEY_MAX);
     octo_assert(value_size <= OCTO_KV_CALL_VALUE_MAX);
-    const kv_at at = octo_kv_chain_new(allocator, &store->pool);
-    struct kv_entry *entry = octo_kv_entry_at(allocator, at);
+    const kv_at at =
+        octo_kv_chain_new(allocator, &store->pool, octo_kv_cells_for(key_size + value_size));
+    struct kv_entry *entry = octo_kv_cell_edit(allocator, at);
     entry->key_size = (uint16_t)key_size;
     entry->node.value_size = value_size & 0xffffffu;
     entry->node.fresh = store->saving;
-    octo_kv_chain_resize(allocator, &store->pool, at, octo_kv_cells_for(key_size + value_size));
-    octo_kv_chain_alarm(allocator, &store->pool, at, when);
+    if (when != 0)
+        octo_kv_chain_alarm(allocator, &store->pool, at, when);
     return at;
 }
 
@@ -358,7 +361,7 @@ void octo_kv_store_settle(struct octo_allocator *allocator, struct kv_store *sto
     if (undo)
         entry_leave(allocator, store, &path, key);
     else
-        octo_kv_entry_at(allocator, at)->node.fresh = 0;
+        octo_kv_node_edit(allocator, at)->fresh = 0;
 }
 
 void octo_kv_store_saved(struct octo_allocator *allocator, struct kv_store *store, bool undo)
@@ -403,71 +406,7 @@ bool octo_kv_value_equals(const struct octo_allocator *allocator, kv_at at, stru
            octo_kv_chain_compare(allocator, at, entry->key_size, value) == 0;
 }
 
-/* ---- The image ------------------------------------------------------------------------------- */
-
-uint32_t octo_kv_image_bytes(const struct octo_allocator *allocator, const struct kv_store *store)
-{
-    return octo_kv_total(allocator, store->root);
-}
-
-/* The entry whose image holds the byte at *offset, which becomes relative to that entry. */
-static kv_at image_find(const struct octo_allocator *allocator, const struct kv_store *store,
-                        uint32_t *offset)
-{
-    kv_at at = store->root;
-    while (at != 0) {
-        const struct kv_entry *entry = octo_kv_entry_at(allocator, at);
-        const uint32_t before = octo_kv_total(allocator, entry->node.left);
-        if (*offset < before) {
-            at = entry->node.left;
-            continue;
-        }
-        *offset -= before;
-        if (*offset < image_of_one(entry))
-            return at;
-        *offset -= image_of_one(entry);
-        at = entry->node.right;
-    }
-    return 0;
-}
-
-/* Writes what stands before key and value, and returns its size. */
-static uint32_t image_header(const struct octo_allocator *allocator, const struct kv_entry *entry,
-                             uint8_t header[KV_ENTRY_HEADER_BYTES + KV_ENTRY_ALARM_BYTES])
-{
-    const bool expires = entry->node.expires;
-    octo_put_u16(header, entry->key_size);
-    octo_put_u32(header + 2, entry->node.value_size | (expires ? KV_ENTRY_EXPIRES : 0));
-    if (!expires)
-        return KV_ENTRY_HEADER_BYTES;
-    octo_put_u64(header + KV_ENTRY_HEADER_BYTES, octo_kv_when(allocator, entry));
-    return KV_ENTRY_HEADER_BYTES + KV_ENTRY_ALARM_BYTES;
-}
-
-uint32_t octo_kv_image_read(const struct octo_allocator *allocator, const struct kv_store *store,
-                            uint32_t offset, uint8_t *out, uint32_t size)
-{
-    const kv_at at = image_find(allocator, store, &offset);
-    if (at == 0 || size == 0)
-        return 0;
-    const struct kv_entry *entry = octo_kv_entry_at(allocator, at);
-    uint8_t header[KV_ENTRY_HEADER_BYTES + KV_ENTRY_ALARM_BYTES];
-    const uint32_t header_bytes = image_header(allocator, entry, header);
-    uint32_t done = 0;
-
-    if (offset < header_bytes) {
-        done = (uint32_t)octo_min_u64(size, header_bytes - offset);
-        memcpy(out, header + offset, done);
-        offset += done;
-        if (offset < header_bytes)
-            return done;
-    }
-    offset -= header_bytes;
-    const uint32_t left = entry->key_size + entry->node.value_size - offset;
-    const uint32_t run = (uint32_t)octo_min_u64(size - done, left);
-    octo_kv_chain_read(allocator, at, offset, out + done, run);
-    return done + run;
-}
+/* ---- Restoring ------------------------------------------------------------------------------- */
 
 kv_at octo_kv_draft_new(struct octo_allocator *allocator, struct kv_store *store, uint32_t key_size,
                         uint32_t value_size, uint64_t when)
@@ -483,16 +422,23 @@ void octo_kv_draft_write(struct octo_allocator *allocator, kv_at at, uint32_t of
     octo_kv_chain_write(allocator, at, offset, (struct kv_bytes){bytes, size});
 }
 
-bool octo_kv_draft_enter(struct octo_allocator *allocator, struct kv_store *store, kv_at at)
+bool octo_kv_draft_enter(struct octo_allocator *allocator, struct kv_store *store, kv_at at,
+                         const struct kv_key *key)
 {
-    uint8_t copy[OCTO_KV_CALL_KEY_MAX];
-    const struct kv_key key = octo_kv_key_of(allocator, at, copy);
     struct kv_path path;
 
-    if (entry_path(allocator, store, &path, &key) != 0)
+    if (entry_path(allocator, store, &path, key) != 0)
         return false;
-    entry_enter(allocator, store, at, &path, &key);
+    entry_enter(allocator, store, at, &path, key);
     return true;
+}
+
+void octo_kv_draft_append(struct octo_allocator *allocator, struct kv_store *store, kv_at at,
+                          const struct kv_key *key, struct kv_path *path)
+{
+    while (octo_kv_path_at(path) != 0)
+        octo_kv_path_down(allocator, path, true);
+    entry_enter(allocator, store, at, path, key);
 }
 
 /* ---- Check ----------------------------------------------------------------------------------- */
@@ -508,9 +454,7 @@ static uint32_t entry_check(const struct octo_allocator *allocator, struct kv_st
     octo_assert(entry_path(allocator, &store, &path, key) == at);
     octo_assert(entry->hash == KV_HASH_UPPER(key->hash));
     octo_assert(!entry->node.fresh);
-    octo_assert(entry->node.total == image_of_one(entry) +
-                                         octo_kv_total(allocator, entry->node.left) +
-                                         octo_kv_total(allocator, entry->node.right));
+    octo_assert(entry->node.total == 0);
     const uint64_t string = octo_kv_chain_digest(allocator, at);
     octo_assert(string_digest(allocator, entry) == string);
     octo_assert(entry->digest == octo_kv_digest_until(string, octo_kv_when(allocator, entry)));
@@ -532,16 +476,16 @@ void octo_kv_store_check(const struct octo_allocator *allocator, const struct kv
     uint32_t count = 0;
     uint32_t alarms = 0;
     uint32_t cells = 0;
+    uint32_t image_bytes = 0;
+    const struct kv_view view = {.allocator = allocator, .store = store};
+    struct kv_walk walk;
 
     octo_assert(!store->saving);
     octo_assert(store->kept == 0);
     octo_kv_tree_height(allocator, store->root);
     octo_kv_tree_height(allocator, store->alarms);
-    for (uint32_t offset = 0; offset < octo_kv_image_bytes(allocator, store);) {
-        uint32_t within = offset;
-        const kv_at at = image_find(allocator, store, &within);
-        octo_assert(at != 0);
-        octo_assert(within == 0);
+    octo_kv_walk_begin(&walk, &view, 0);
+    for (kv_at at = octo_kv_walk_next(&walk); at != 0; at = octo_kv_walk_next(&walk)) {
         const struct kv_entry *entry = octo_kv_entry_at(allocator, at);
         const struct kv_key key = octo_kv_key_of(allocator, at, copy);
         const uint64_t when = octo_kv_when(allocator, entry);
@@ -553,8 +497,9 @@ void octo_kv_store_check(const struct octo_allocator *allocator, const struct kv
         alarms += when != 0;
         if (when != 0 && (due == 0 || when < due))
             due = when;
-        offset += image_of_one(entry);
+        image_bytes += image_of_one(entry);
     }
+    octo_assert(image_bytes == store->image_bytes);
     octo_assert(count == store->count);
     octo_assert(alarms == octo_kv_total(allocator, store->alarms));
     octo_assert(due == store->due);

@@ -15,10 +15,11 @@
 #include "kernel/kv/tree.h"
 
 struct kv_store {
-    kv_at root;   /* of the entries; a node weighs what the entry takes in a snapshot */
+    kv_at root;   /* of the entries */
     kv_at alarms; /* of those that expire; each weighs 1 */
     struct kv_pool pool;
-    uint32_t count;        /* entries, expired ones included */
+    uint32_t count : 31; /* entries, expired ones included */
+    bool saving : 1;
     uint64_t digest;       /* sum of the entries' digests */
     uint64_t now;          /* ms since 1970: what expires by then is absent */
     uint64_t due;          /* when the next one expires, 0 if none does */
@@ -26,7 +27,7 @@ struct kv_store {
     kv_at watches;         /* This is the tree of kernel/kv/watch.h. */
     uint64_t revision;     /* This counts the watches that were ever created. */
     uint32_t watch_digest; /* This is the sum of the digests of the watches. */
-    bool saving;
+    uint32_t image_bytes;  /* The entries take this much in a snapshot, modulo 2^32. */
 };
 
 /* octo_kv_store_init makes an empty store that may use all that is left of the allocator. */
@@ -78,13 +79,6 @@ bool octo_kv_value_equals(const struct octo_allocator *allocator, kv_at at, stru
 #define KV_ENTRY_ALARM_BYTES  8u
 #define KV_ENTRY_EXPIRES      (1u << 31)
 
-/* The entries as one string of bytes, in order: octo_kv_image_bytes is its length;
- * octo_kv_image_read copies some of it from offset on, at most size bytes and all of one entry, and
- * returns how many (0 only at the end). */
-uint32_t octo_kv_image_bytes(const struct octo_allocator *allocator, const struct kv_store *store);
-uint32_t octo_kv_image_read(const struct octo_allocator *allocator, const struct kv_store *store,
-                            uint32_t offset, uint8_t *out, uint32_t size);
-
 /* Rebuilding from an image. octo_kv_draft_new makes an entry outside of the order with room for a
  * key and a value of these sizes (0 if there is none); octo_kv_draft_write fills in key and value;
  * octo_kv_draft_enter enters it, unless its key is there already: then false. */
@@ -92,7 +86,13 @@ kv_at octo_kv_draft_new(struct octo_allocator *allocator, struct kv_store *store
                         uint32_t value_size, uint64_t when);
 void octo_kv_draft_write(struct octo_allocator *allocator, kv_at at, uint32_t offset,
                          const uint8_t *bytes, uint32_t size);
-bool octo_kv_draft_enter(struct octo_allocator *allocator, struct kv_store *store, kv_at at);
+bool octo_kv_draft_enter(struct octo_allocator *allocator, struct kv_store *store, kv_at at,
+                         const struct kv_key *key);
+
+/* octo_kv_draft_append enters a draft whose key follows all others, in constant time on average.
+ * `path` leads from the root along the right edge of the tree, and still does afterwards. */
+void octo_kv_draft_append(struct octo_allocator *allocator, struct kv_store *store, kv_at at,
+                          const struct kv_key *key, struct kv_path *path);
 
 /* octo_kv_store_check walks the whole store and asserts its invariants; octo_kv_check does so for a
  * context of octo_machine_kv, unless a restore is under way. */

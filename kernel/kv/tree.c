@@ -12,6 +12,8 @@ static enum kv_tilt tilt_to(bool right)
 
 static uint32_t weight_of(const struct octo_allocator *allocator, const struct kv_node *node)
 {
+    if (node->total == 0) /* A tree without weights need not load the children. */
+        return 0;
     return node->total - octo_kv_total(allocator, node->left) -
            octo_kv_total(allocator, node->right);
 }
@@ -20,16 +22,17 @@ static uint32_t weight_of(const struct octo_allocator *allocator, const struct k
 static void rotate(const struct octo_allocator *allocator, kv_at *link, bool right)
 {
     const kv_at at = *link;
-    struct kv_node *top = octo_kv_node_at(allocator, at);
+    struct kv_node *top = octo_kv_node_edit(allocator, at);
     const kv_at risen_at = *child(top, right);
-    struct kv_node *risen = octo_kv_node_at(allocator, risen_at);
+    struct kv_node *risen = octo_kv_node_edit(allocator, risen_at);
     const uint32_t weight = weight_of(allocator, top);
 
     *child(top, right) = *child(risen, !right);
     *child(risen, !right) = at;
     risen->total = top->total;
-    top->total =
-        weight + octo_kv_total(allocator, top->left) + octo_kv_total(allocator, top->right);
+    if (top->total != 0)
+        top->total =
+            weight + octo_kv_total(allocator, top->left) + octo_kv_total(allocator, top->right);
     *link = risen_at;
 }
 
@@ -37,8 +40,8 @@ static void rotate(const struct octo_allocator *allocator, kv_at *link, bool rig
  * than before. */
 static bool balance(const struct octo_allocator *allocator, kv_at *link, bool right)
 {
-    struct kv_node *top = octo_kv_node_at(allocator, *link);
-    struct kv_node *high = octo_kv_node_at(allocator, *child(top, right));
+    struct kv_node *top = octo_kv_node_edit(allocator, *link);
+    struct kv_node *high = octo_kv_node_edit(allocator, *child(top, right));
 
     if (high->tilt != tilt_to(!right)) {
         const bool lower = high->tilt != KV_EVEN; /* even: only after a node has left */
@@ -53,38 +56,49 @@ static bool balance(const struct octo_allocator *allocator, kv_at *link, bool ri
     high->tilt = tilt == tilt_to(!right) ? tilt_to(right) & 3u : KV_EVEN;
     rotate(allocator, child(top, right), !right);
     rotate(allocator, link, right);
-    octo_kv_node_at(allocator, *link)->tilt = KV_EVEN;
+    octo_kv_node_edit(allocator, *link)->tilt = KV_EVEN;
     return true;
 }
 
-void octo_kv_tree_weigh(const struct octo_allocator *allocator, const struct kv_path *path,
-                        uint32_t delta)
+/* Returns the link at a depth of the path, for writing. */
+static kv_at *link_edit(const struct octo_allocator *allocator, const struct kv_path *path,
+                        uint32_t depth)
 {
-    for (uint32_t i = 0; i <= path->depth; i++)
-        octo_kv_node_at(allocator, *path->links[i])->total += delta;
+    if (depth == 0)
+        return path->root;
+    return child(octo_kv_node_edit(allocator, *path->links[depth - 1]), path->right[depth - 1]);
 }
 
-void octo_kv_tree_enter(const struct octo_allocator *allocator, struct kv_path *path, kv_at at,
-                        uint32_t weight)
+/* Adds delta, modulo 2^32, to the nodes from depth `from` on that are above the path's end. */
+static void totals_add(const struct octo_allocator *allocator, const struct kv_path *path,
+                       uint32_t from, uint32_t delta)
 {
-    struct kv_node *node = octo_kv_node_at(allocator, at);
+    for (uint32_t i = from; delta != 0 && i < path->depth; i++)
+        octo_kv_node_edit(allocator, *path->links[i])->total += delta;
+}
+
+OCTO_FLAT void octo_kv_tree_enter(const struct octo_allocator *allocator, struct kv_path *path,
+                                  kv_at at, uint32_t weight)
+{
+    struct kv_node *node = octo_kv_node_edit(allocator, at);
 
     octo_assert(octo_kv_path_at(path) == 0);
     node->left = 0;
     node->right = 0;
     node->tilt = KV_EVEN;
-    node->total = 0;
-    *path->links[path->depth] = at;
-    octo_kv_tree_weigh(allocator, path, weight);
+    node->total = weight;
+    *link_edit(allocator, path, path->depth) = at;
+    totals_add(allocator, path, 0, weight);
     for (uint32_t i = path->depth; i-- > 0;) {
-        struct kv_node *above = octo_kv_node_at(allocator, *path->links[i]);
+        struct kv_node *above = octo_kv_node_edit(allocator, *path->links[i]);
         const enum kv_tilt grown = tilt_to(path->right[i]);
         if (above->tilt == KV_EVEN) {
             above->tilt = grown & 3u;
             continue;
         }
+        path->depth = i;
         if (above->tilt == grown)
-            balance(allocator, path->links[i], path->right[i]);
+            balance(allocator, link_edit(allocator, path, i), path->right[i]);
         else
             above->tilt = KV_EVEN;
         return;
@@ -96,39 +110,35 @@ void octo_kv_tree_enter(const struct octo_allocator *allocator, struct kv_path *
 static void replace_by_next(const struct octo_allocator *allocator, struct kv_path *path)
 {
     const uint32_t depth = path->depth;
-    struct kv_node *gone = octo_kv_node_at(allocator, octo_kv_path_at(path));
+    const struct kv_node *gone = octo_kv_node_at(allocator, octo_kv_path_at(path));
     const uint32_t weight = weight_of(allocator, gone);
 
     octo_kv_path_down(allocator, path, true);
     while (octo_kv_node_at(allocator, octo_kv_path_at(path))->left != 0)
         octo_kv_path_down(allocator, path, false);
     const kv_at at = octo_kv_path_at(path);
-    struct kv_node *node = octo_kv_node_at(allocator, at);
-    const uint32_t own = weight_of(allocator, node);
-    for (uint32_t i = depth + 1; i < path->depth; i++)
-        octo_kv_node_at(allocator, *path->links[i])->total -= own;
-    *path->links[path->depth] = node->right;
+    struct kv_node *node = octo_kv_node_edit(allocator, at);
+    totals_add(allocator, path, depth + 1, -weight_of(allocator, node));
+    *link_edit(allocator, path, path->depth) = node->right;
     node->left = gone->left;
     node->right = gone->right;
     node->total = gone->total - weight;
     node->tilt = gone->tilt;
-    *path->links[depth] = at;
+    *link_edit(allocator, path, depth) = at;
     path->links[depth + 1] = &node->right;
 }
 
 void octo_kv_tree_leave(const struct octo_allocator *allocator, struct kv_path *path)
 {
     const struct kv_node *gone = octo_kv_node_at(allocator, octo_kv_path_at(path));
-    const uint32_t weight = weight_of(allocator, gone);
 
-    for (uint32_t i = 0; i < path->depth; i++)
-        octo_kv_node_at(allocator, *path->links[i])->total -= weight;
+    totals_add(allocator, path, 0, -weight_of(allocator, gone));
     if (gone->left != 0 && gone->right != 0)
         replace_by_next(allocator, path);
     else
-        *path->links[path->depth] = gone->left != 0 ? gone->left : gone->right;
+        *link_edit(allocator, path, path->depth) = gone->left != 0 ? gone->left : gone->right;
     for (uint32_t i = path->depth; i-- > 0;) {
-        struct kv_node *above = octo_kv_node_at(allocator, *path->links[i]);
+        struct kv_node *above = octo_kv_node_edit(allocator, *path->links[i]);
         const enum kv_tilt shrunk = tilt_to(path->right[i]);
         if (above->tilt == KV_EVEN) {
             above->tilt = tilt_to(!path->right[i]) & 3u;
@@ -136,7 +146,7 @@ void octo_kv_tree_leave(const struct octo_allocator *allocator, struct kv_path *
         }
         if (above->tilt == shrunk)
             above->tilt = KV_EVEN;
-        else if (!balance(allocator, path->links[i], !path->right[i]))
+        else if (!balance(allocator, link_edit(allocator, path, i), !path->right[i]))
             return;
     }
 }

@@ -16,20 +16,27 @@ enum kv_tilt {
     KV_RIGHT = 2,
 };
 
-/* There are below 2^25 cells: 1.45 * 25 links, and one for good measure. */
-#define KV_PATH_MAX 38u
+/* There are below 2^29 cells: 1.45 * 29 links, and one for good measure. */
+#define KV_PATH_MAX 44u
 
 /* A way down: from the root's link to that of a node, or to an empty one. */
 struct kv_path {
-    kv_at *links[KV_PATH_MAX];
+    kv_at *root;
+    const kv_at *links[KV_PATH_MAX];
     bool right[KV_PATH_MAX]; /* where the way goes on from there */
     uint32_t depth;          /* of the last link */
 };
 
 /* octo_kv_node_at is the node in a cell, be it an entry's or an alarm's. */
-static inline struct kv_node *octo_kv_node_at(const struct octo_allocator *allocator, kv_at at)
+static inline const struct kv_node *octo_kv_node_at(const struct octo_allocator *allocator,
+                                                    kv_at at)
 {
     return &octo_kv_entry_at(allocator, at)->node;
+}
+
+static inline struct kv_node *octo_kv_node_edit(const struct octo_allocator *allocator, kv_at at)
+{
+    return &((struct kv_entry *)octo_kv_cell_edit(allocator, at))->node;
 }
 
 static inline uint32_t octo_kv_total(const struct octo_allocator *allocator, kv_at at)
@@ -41,7 +48,7 @@ static inline uint32_t octo_kv_total(const struct octo_allocator *allocator, kv_
  * link is empty; octo_kv_path_down goes on from there. */
 static inline void octo_kv_path_begin(struct kv_path *path, kv_at *root)
 {
-    path->links[0] = root;
+    path->links[0] = path->root = root;
     path->depth = 0;
 }
 
@@ -53,7 +60,7 @@ static inline kv_at octo_kv_path_at(const struct kv_path *path)
 static inline void octo_kv_path_down(const struct octo_allocator *allocator, struct kv_path *path,
                                      bool right)
 {
-    struct kv_node *node = octo_kv_node_at(allocator, octo_kv_path_at(path));
+    const struct kv_node *node = octo_kv_node_at(allocator, octo_kv_path_at(path));
     path->right[path->depth] = right;
     path->depth++;
     octo_assert(path->depth < KV_PATH_MAX);
@@ -61,13 +68,11 @@ static inline void octo_kv_path_down(const struct octo_allocator *allocator, str
 }
 
 /* octo_kv_tree_enter puts a node of some weight at the empty link where the path ends;
- * octo_kv_tree_leave takes out the node where it ends; octo_kv_tree_weigh adds delta (modulo 2^32)
- * to that node's weight. The path is then used up. */
+ * octo_kv_tree_leave takes out the node where it ends. The path is then used up, except that after
+ * entering it leads to the node or an ancestor. */
 void octo_kv_tree_enter(const struct octo_allocator *allocator, struct kv_path *path, kv_at at,
                         uint32_t weight);
 void octo_kv_tree_leave(const struct octo_allocator *allocator, struct kv_path *path);
-void octo_kv_tree_weigh(const struct octo_allocator *allocator, const struct kv_path *path,
-                        uint32_t delta);
 
 /* octo_kv_tree_height walks the subtree at `at`, asserts its balance, and returns its height. */
 uint32_t octo_kv_tree_height(const struct octo_allocator *allocator, kv_at at);

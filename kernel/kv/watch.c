@@ -19,11 +19,6 @@ _Static_assert(offsetof(struct kv_watch, node) == offsetof(struct kv_entry, node
 
 /* ---- The tree -------------------------------------------------------------------------------- */
 
-static struct kv_watch *watch_at(const struct octo_allocator *allocator, kv_at at)
-{
-    return (struct kv_watch *)(void *)octo_kv_entry_at(allocator, at);
-}
-
 static uint32_t watch_digest(const struct kv_watch *watch)
 {
     return (uint32_t)octo_mix(watch->hash ^ octo_mix(2 * watch->revision + watch->present));
@@ -36,7 +31,7 @@ static const struct kv_watch *watch_find(const struct octo_allocator *allocator,
 {
     octo_kv_path_begin(path, &store->watches);
     while (octo_kv_path_at(path) != 0) {
-        const struct kv_watch *watch = watch_at(allocator, octo_kv_path_at(path));
+        const struct kv_watch *watch = octo_kv_cell_at(allocator, octo_kv_path_at(path));
         if (watch->hash == hash)
             return watch;
         octo_kv_path_down(allocator, path, watch->hash < hash);
@@ -44,23 +39,28 @@ static const struct kv_watch *watch_find(const struct octo_allocator *allocator,
     return NULL;
 }
 
+static const struct kv_watch *watch_in_view(const struct kv_view *view, uint32_t position)
+{
+    for (const struct kv_watch *watch = octo_kv_view_cell(view, view->store->watches);;) {
+        const uint32_t before = octo_kv_view_total(view, watch->node.left);
+        if (position == before)
+            return watch;
+        watch = octo_kv_view_cell(view, position < before ? watch->node.left : watch->node.right);
+        position -= position < before ? 0 : before + 1;
+    }
+}
+
 static const struct kv_watch *watch_number(const struct octo_allocator *allocator,
                                            const struct kv_store *store, uint32_t position)
 {
-    for (const struct kv_watch *watch = watch_at(allocator, store->watches);;) {
-        const uint32_t before = octo_kv_total(allocator, watch->node.left);
-        if (position == before)
-            return watch;
-        watch = watch_at(allocator, position < before ? watch->node.left : watch->node.right);
-        position -= position < before ? 0 : before + 1;
-    }
+    return watch_in_view(&(struct kv_view){.allocator = allocator, .store = store}, position);
 }
 
 static void watch_add(struct octo_allocator *allocator, struct kv_store *store,
                       struct kv_watch made)
 {
-    const kv_at at = octo_kv_chain_new(allocator, &store->pool);
-    struct kv_watch *watch = watch_at(allocator, at);
+    const kv_at at = octo_kv_chain_new(allocator, &store->pool, 1);
+    struct kv_watch *watch = octo_kv_cell_edit(allocator, at);
     struct kv_path path;
     const struct kv_watch *other = watch_find(allocator, store, &path, made.hash);
 
@@ -154,10 +154,10 @@ enum kv_outcome octo_kv_watch(struct kv_run *run)
 
 /* ---- Snapshots ------------------------------------------------------------------------------- */
 
-void octo_kv_watch_encode(const struct octo_allocator *allocator, const struct kv_store *store,
-                          uint32_t position, uint8_t bytes[KV_WATCH_BYTES])
+void octo_kv_watch_encode(const struct kv_view *view, uint32_t position,
+                          uint8_t bytes[KV_WATCH_BYTES])
 {
-    const struct kv_watch *watch = watch_number(allocator, store, position);
+    const struct kv_watch *watch = watch_in_view(view, position);
 
     octo_put_u64(bytes, watch->hash);
     octo_put_u64(bytes + 8, 2 * watch->revision + watch->present);

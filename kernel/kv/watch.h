@@ -10,7 +10,7 @@
 #ifndef OCTO_KERNEL_KV_WATCH_H
 #define OCTO_KERNEL_KV_WATCH_H
 
-#include "kernel/kv/store.h"
+#include "kernel/kv/frozen.h"
 
 /* In a snapshot, a watch is its hash u64, and its revision times two u64, plus one if present. */
 #define KV_WATCH_BYTES 16u
@@ -23,8 +23,8 @@ void octo_kv_watch_evict(struct octo_allocator *allocator, struct kv_store *stor
 
 /* octo_kv_watch_encode writes the watch at a position in the order of the hashes.
  * octo_kv_watch_restore appends one, and returns MALFORMED or FULL if it cannot. */
-void octo_kv_watch_encode(const struct octo_allocator *allocator, const struct kv_store *store,
-                          uint32_t position, uint8_t bytes[KV_WATCH_BYTES]);
+void octo_kv_watch_encode(const struct kv_view *view, uint32_t position,
+                          uint8_t bytes[KV_WATCH_BYTES]);
 enum octo_err octo_kv_watch_restore(struct octo_allocator *allocator, struct kv_store *store,
                                     const uint8_t bytes[KV_WATCH_BYTES]) OCTO_MUST_USE;
 

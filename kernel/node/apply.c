@@ -114,10 +114,10 @@ static void limits_apply(struct octo_node *node, struct octo_step *step,
     const enum octo_err err = octo_sessions_raise(node->sessions, &limits);
     octo_assert(err == OCTO_ERR_OK); /* limits_judge */
     limits = *octo_sessions_limits(node->sessions);
-    octo_allocator_grow(node->machine.allocator, limits.machine_memory_bytes);
+    octo_allocator_grow(node->machine.allocator, octo_limits_memory(&limits));
     octo_step_mark(step, OCTO_MARK_LIMITS_RAISED);
     octo_step_trace(step, OCTO_TRACE_LIMITS, limits.sessions_max, limits.result_bytes_max,
-                    limits.machine_memory_bytes, limits.session_idle_ns);
+                    octo_limits_memory(&limits), limits.session_idle_ns);
 }
 
 /* ---- The log ------------------------------------------------------------------------------- */
@@ -200,7 +200,7 @@ static void work_add(struct octo_node *node, struct octo_step *step, const struc
 /* Returns the index at which this step stops applying, at the latest. */
 static octo_index apply_end(struct octo_node *node, const struct octo_step *step)
 {
-    octo_index end = octo_min_u64(node->raft.commit, octo_node_snapshot_next(node));
+    octo_index end = octo_min_u64(node->raft.commit, octo_node_snapshot_next(node, step));
 
     if (step->effects->apply_pause > node->applied)
         end = octo_min_u64(end, step->effects->apply_pause);
@@ -226,7 +226,7 @@ enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step)
     const struct octo_log *log = octo_wal_log(node->wal);
     uint32_t count = 0;
 
-    if (octo_snapshots_freezes(node->snapshots))
+    if (octo_snapshots_holds(node->snapshots))
         return OCTO_ERR_OK; /* until its bytes are out, or in */
     const octo_index end = apply_end(node, step);
     octo_time_ns clock = stopwatch_read(node, step);
@@ -240,6 +240,7 @@ enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step)
                                       : OCTO_ERR_OK;
         if (err != OCTO_ERR_OK)
             return err;
+        octo_assert(!octo_snapshots_holds(node->snapshots));
         const octo_time_ns before = clock;
         node->machine.keys = 0;
         record_begin(node, &entry);
@@ -250,6 +251,8 @@ enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step)
         work_add(node, step, &entry, clock - before);
         node->applied++;
         count++;
+        if (!octo_snapshots_applied(node->snapshots, step, entry.size))
+            return OCTO_ERR_OK;
     }
     if (node->applied < node->raft.commit) {
         octo_step_mark(step, OCTO_MARK_APPLY_PAGED);

@@ -8,12 +8,17 @@
 
 #define ASK_AGAIN 30u /* heartbeats */
 
+static void memory_lower(struct octo_limits *limits, uint64_t most)
+{
+    if (octo_limits_memory(limits) > most) /* A peer may report 0. */
+        octo_limits_memory_set(limits, octo_max_u64(most, 1));
+}
+
 static struct octo_limits limits_least(struct octo_limits a, const struct octo_confirm_response *b)
 {
     a.sessions_max = (uint32_t)octo_min_u64(a.sessions_max, b->sessions_max);
     a.result_bytes_max = (uint32_t)octo_min_u64(a.result_bytes_max, b->result_bytes_max);
-    a.machine_memory_bytes =
-        (uint32_t)octo_min_u64(a.machine_memory_bytes, b->machine_memory_bytes);
+    memory_lower(&a, octo_raft_told_memory(b));
     a.session_idle_ns = octo_min_u64(a.session_idle_ns, b->session_idle_ms * OCTO_MS);
     return a;
 }
@@ -22,14 +27,16 @@ static struct octo_limits limits_least(struct octo_limits a, const struct octo_c
 static struct octo_limits limits_raised(const struct octo_limits *present,
                                         const struct octo_limits *room)
 {
-    return (struct octo_limits){
+    struct octo_limits raised = {
         .sessions_max = (uint32_t)octo_max_u64(present->sessions_max, room->sessions_max),
         .result_bytes_max =
             (uint32_t)octo_max_u64(present->result_bytes_max, room->result_bytes_max),
-        .machine_memory_bytes =
-            (uint32_t)octo_max_u64(present->machine_memory_bytes, room->machine_memory_bytes),
         .session_idle_ns = room->session_idle_ns,
     };
+
+    octo_limits_memory_set(&raised,
+                           octo_max_u64(octo_limits_memory(present), octo_limits_memory(room)));
+    return raised;
 }
 
 /* What all have room for that are waited for; false as long as one of these has not said. */
@@ -72,6 +79,9 @@ void octo_node_limits_consider(struct octo_node *node, struct octo_step *step)
 
     if (octo_limits_equal(&room, present)) /* nearly always */
         return;
+    /* An older release would ignore larger limits and diverge. It cannot pass a VERSION entry. */
+    if (!node->version.recorded)
+        memory_lower(&room, OCTO_LIMITS_MEMORY_NARROW);
     struct octo_limits raised = limits_raised(present, &room);
     if (octo_limits_equal(&raised, present))
         return;

@@ -33,7 +33,7 @@ size_t octo_node_bytes(const struct octo_config *config)
     return node_struct_bytes() + octo_wal_bytes(config) + octo_raft_bytes(config) +
            octo_snapshots_bytes(config) + octo_sessions_bytes(config) +
            octo_node_reads_bytes(config) + octo_node_proposals_bytes(config) +
-           octo_align_up(config->machine_memory_bytes, 64);
+           octo_align_up(octo_config_memory(config), 64);
 }
 
 static void limits(const struct octo_config *config, uint64_t *items, uint64_t *bytes)
@@ -82,7 +82,7 @@ enum octo_err octo_node_init(void *block, size_t size, const struct octo_config 
     made->next_op = 1;
     made->wal = octo_wal_init(&made->config, &arena);
     made->sessions = octo_sessions_init(&made->config, &arena);
-    made->machine_memory = octo_arena_alloc(&arena, config->machine_memory_bytes);
+    made->machine_memory = octo_arena_alloc(&arena, octo_config_memory(config));
     octo_assert(made->machine_memory != NULL);
     const struct octo_snapshot_content content = {
         .machine = &made->machine,
@@ -114,7 +114,7 @@ static void node_disk(struct octo_node *node, struct octo_step *step)
 {
     octo_wal_flush(node->wal, step);
     octo_snapshots_drive(node->snapshots, step);
-    if (node->applied < node->raft.commit && !octo_snapshots_freezes(node->snapshots))
+    if (node->applied < node->raft.commit && !octo_snapshots_holds(node->snapshots))
         octo_step_deadline(step, octo_node_apply_at(node));
 }
 
@@ -176,6 +176,7 @@ static void node_event(struct octo_node *node, struct octo_step *step,
         octo_node_request(node, step, event);
         break;
     case OCTO_EVENT_READ:
+        octo_snapshots_busy(node->snapshots, step->now);
         octo_node_read(node, step, event);
         break;
     case OCTO_EVENT_SESSION:
@@ -274,6 +275,7 @@ static struct octo_step step_begin(struct octo_node *node, const struct octo_eve
 {
     effects->count = 0;
     effects->bytes_used = 0;
+    effects->unused_bytes = 0;
     effects->deadline = OCTO_NEVER;
     octo_assert(event->now >= node->now);
     node->now = event->now;
@@ -341,6 +343,8 @@ void octo_node_step(struct octo_node *node, const struct octo_event *event,
     } else {
         octo_raft_send(&node->raft, &step);
         node_disk(node, &step);
+        if (node->config.release_bytes != 0)
+            octo_node_release(node, &step);
         node->deadline = node->config.gathers || step.unfinished ? 0 : effects->deadline;
     }
     octo_raft_check(&node->raft);

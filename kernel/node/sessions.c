@@ -101,8 +101,8 @@ enum octo_err octo_sessions_raise(struct octo_sessions *sessions, const struct o
     present->sessions_max = (uint32_t)octo_max_u64(present->sessions_max, limits->sessions_max);
     present->result_bytes_max =
         (uint32_t)octo_max_u64(present->result_bytes_max, limits->result_bytes_max);
-    present->machine_memory_bytes =
-        (uint32_t)octo_max_u64(present->machine_memory_bytes, limits->machine_memory_bytes);
+    octo_limits_memory_set(present,
+                           octo_max_u64(octo_limits_memory(present), octo_limits_memory(limits)));
     present->session_idle_ns = limits->session_idle_ns;
     return OCTO_ERR_OK;
 }

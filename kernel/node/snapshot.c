@@ -4,6 +4,11 @@
 /* A requested snapshot waits this many election timeouts for a transfer. */
 #define ASKED_TIMEOUTS 8u
 
+/* The segments count this many times less than the commands in them: a batch takes whole sectors.
+ */
+#define SEGMENT_DISCOUNT 4u
+#define PHASES           16u
+
 void octo_node_snapshot_boot(struct octo_node *node, struct octo_step *step)
 {
     switch (octo_snapshots_stage(node->snapshots)) {
@@ -21,18 +26,19 @@ void octo_node_snapshot_boot(struct octo_node *node, struct octo_step *step)
 }
 
 /* Where the log in memory may begin when all up to `snapshot` is in one. Below that some entries
- * are kept for slow followers, but never more than a quarter of what memory can hold: or the log
- * would be as full after a snapshot as before. */
+ * are kept for slow followers, but never more than a quarter of what memory holds without growth:
+ * or the log would be as full after a snapshot as before. */
 static octo_index log_begin(const struct octo_node *node, octo_index snapshot)
 {
     const struct octo_log *log = octo_wal_log(node->wal);
-    const uint64_t most = octo_min_u64(node->config.log_keep_entries, log->entries_max / 4);
+    const uint64_t most =
+        octo_min_u64(node->config.log_keep_entries, node->config.log_entries_max / 4);
     octo_index low = snapshot - octo_min_u64(snapshot - log->base.index, most);
     octo_index high = snapshot;
 
     while (low < high) {
         const octo_index middle = low + (high - low) / 2;
-        if (octo_log_span(log, middle, snapshot) <= log->bytes_max / 4)
+        if (octo_log_span(log, middle, snapshot) <= node->config.log_bytes_max / 4)
             high = middle;
         else
             low = middle + 1;
@@ -65,12 +71,28 @@ void octo_node_snapshot_follow(struct octo_node *node, struct octo_step *step)
         octo_snapshots_release(node->snapshots);
 }
 
+/* Returns 0 .. PHASES - 1. If applying waits for a snapshot, each node has a phase of its own, so
+ * that they do not all pause at once. The first few slots are far apart. */
+static uint32_t phase_of(const struct octo_node *node, const struct octo_step *step)
+{
+    if (node->config.snapshot_log_bytes == 0 || octo_snapshots_concurrent(node->snapshots, step))
+        return 0;
+    return (node->raft.slot - 1) * 7 % PHASES;
+}
+
+/* Lowers a threshold by up to a quarter. */
+static uint64_t staggered(uint64_t threshold, uint32_t phase)
+{
+    return threshold - threshold * phase / (4 * PHASES);
+}
+
 /* Whether the log in memory runs full, and a snapshot up to `applied` would give some room. Either
  * may be so in entries or in bytes: long commands fill it long before it has many. */
-static bool log_pressed(const struct octo_log *log, octo_index snapshot, octo_index applied)
+static bool log_pressed(const struct octo_log *log, octo_index snapshot, octo_index applied,
+                        uint32_t phase)
 {
-    if (log->last - log->base.index <= log->entries_max / 2 &&
-        octo_log_used(log) <= log->bytes_max / 2)
+    if (log->last - log->base.index <= staggered(log->entries_max / 2, phase) &&
+        octo_log_used(log) <= staggered(log->bytes_max / 2, phase))
         return false;
     return applied - snapshot > log->entries_max / 16 ||
            octo_log_span(log, snapshot, applied) > log->bytes_max / 16;
@@ -85,17 +107,50 @@ static bool log_jammed(const struct octo_node *node, const struct octo_log *log)
            node->applied == node->raft.commit && octo_wal_durable(node->wal) == log->last;
 }
 
-/* Nodes take theirs at the same indexes, the multiples of so many entries: of these all have the
- * same file, and whoever leads next can go on with what a follower has a part of. */
-octo_index octo_node_snapshot_next(struct octo_node *node)
+/* Nodes of one phase take theirs at the same indexes, the multiples of so many entries: of these
+ * all have the same file, and whoever leads next can go on with what a follower has a part of. */
+octo_index octo_node_snapshot_next(struct octo_node *node, const struct octo_step *step)
 {
     const uint32_t entries = node->config.snapshot_entries;
 
     if (entries == 0)
         return OCTO_NEVER;
-    if (node->applied >= node->snapshot_next) /* else no step has to divide */
-        node->snapshot_next = (node->applied / entries + 1) * entries;
+    if (node->applied >= node->snapshot_next) { /* else no step has to divide */
+        const uint64_t early = (uint64_t)entries * phase_of(node, step) / PHASES;
+        node->snapshot_next = ((node->applied + early) / entries + 1) * entries - early;
+    }
     return node->snapshot_next;
+}
+
+/* Returns true if the applied entries after the snapshot take at least this many bytes. */
+static bool log_reaches(const struct octo_node *node, octo_index snapshot, uint64_t bytes)
+{
+    const struct octo_log *log = octo_wal_log(node->wal);
+
+    return octo_log_span(log, snapshot, node->applied) +
+                   (node->applied - snapshot) * sizeof *log->slots >=
+               bytes ||
+           octo_wal_frees(node->wal, node->applied, SEGMENT_DISCOUNT * bytes);
+}
+
+/* A snapshot costs as much as the state is large. Waiting for a log of half that size keeps the
+ * cost for each logged byte constant (Raft thesis, section 5.1.2). */
+static bool log_due(struct octo_node *node, struct octo_step *step, octo_index snapshot,
+                    uint32_t phase)
+{
+    const struct octo_config *config = &node->config;
+    const bool counted =
+        node->applied + config->snapshot_entries == octo_node_snapshot_next(node, step);
+    const bool many = counted || node->applied - snapshot >= 2 * (uint64_t)config->snapshot_entries;
+
+    if (config->snapshot_log_bytes == 0)
+        return many;
+    const uint64_t bytes = octo_max_u64(octo_snapshots_state_bytes(node->snapshots) / 2,
+                                        many ? 0 : config->snapshot_log_bytes);
+    const bool due = log_reaches(node, snapshot, staggered(bytes, phase));
+    if (counted && !due)
+        octo_step_mark(step, OCTO_MARK_SNAPSHOT_DEFERRED);
+    return due;
 }
 
 /* A transfer to a follower whose disk is full never ends, so a request waits only for a while. */
@@ -108,8 +163,8 @@ static bool transfer_goes_first(struct octo_node *node, const struct octo_step *
     return !asked || step->now < node->snapshot_waits_until;
 }
 
-/* Takes one after so many entries, or when it was asked for, when space for the log runs out, or
- * when a peer has refused the present one, be it of the same state. Not while somebody is being
+/* Takes one when the log is long enough, or when it was asked for, when space for the log runs out,
+ * or when a peer has refused the present one, be it of the same state. Not while somebody is being
  * sent that, who would have to begin anew, unless it is about space, or of no use. */
 void octo_node_snapshot_consider(struct octo_node *node, struct octo_step *step)
 {
@@ -132,10 +187,9 @@ void octo_node_snapshot_consider(struct octo_node *node, struct octo_step *step)
     if (node->applied == newest && !doubted)
         return;
     const bool asked = node->snapshot_asked > newest;
-    const bool due =
-        asked || node->applied + node->config.snapshot_entries == octo_node_snapshot_next(node) ||
-        node->applied - newest >= 2 * (uint64_t)node->config.snapshot_entries;
-    const bool pressed = jammed || log_pressed(log, newest, node->applied) ||
+    const uint32_t phase = phase_of(node, step);
+    const bool due = asked || log_due(node, step, newest, phase);
+    const bool pressed = jammed || log_pressed(log, newest, node->applied, phase) ||
                          octo_wal_pressed(node->wal, node->applied);
     if (!doubted && !pressed && (!due || transfer_goes_first(node, step, asked)))
         return;

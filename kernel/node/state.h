@@ -104,6 +104,9 @@ struct octo_node {
     struct octo_change_probe probe;
     struct octo_version_state version;
     struct octo_upgrade upgrade;
+    struct {
+        uint64_t log_bytes, log_slots;
+    } released; /* The host has been told of these streams up to here (release.c). */
 };
 
 /* node_time.c. octo_node_time_apply: log time is that of an entry which is about to be applied;
@@ -192,8 +195,11 @@ void octo_node_members_consider(struct octo_node *node, struct octo_step *step);
  * takes a new one where that is due. */
 void octo_node_snapshot_boot(struct octo_node *node, struct octo_step *step);
 void octo_node_snapshot_follow(struct octo_node *node, struct octo_step *step);
-octo_index octo_node_snapshot_next(struct octo_node *node);
+octo_index octo_node_snapshot_next(struct octo_node *node, const struct octo_step *step);
 void octo_node_snapshot_consider(struct octo_node *node, struct octo_step *step);
+
+/* octo_node_release names a piece of unused memory in the effects, if there is one. */
+void octo_node_release(struct octo_node *node, struct octo_step *step);
 
 /* octo_node_transfer and octo_node_campaign take these events; octo_node_lead_follow answers the
  * first when it is over. */

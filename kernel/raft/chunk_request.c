@@ -91,8 +91,14 @@ void octo_raft_chunks_send(struct octo_raft *raft, struct octo_step *step, struc
     else if (peer->heartbeat_due || !peer->probe_sent)
         request_send(raft, step, peer, NULL);
     peer->probe_sent = true;
-    const uint64_t most = chunk_next(
-        raft, snapshot, octo_snapshots_of(raft->snapshots, snapshot->index)->bytes, &offset);
+    const struct octo_snapshot_file *file = octo_snapshots_of(raft->snapshots, snapshot->index);
+    if (file->versioned && peer->told.formats < OCTO_FORMATS_VERSIONS) {
+        /* It cannot read this file. A confirm round tells when it has been upgraded. */
+        if (peer->heartbeat_due)
+            (void)octo_raft_confirm(raft);
+        return;
+    }
+    const uint64_t most = chunk_next(raft, snapshot, file->bytes, &offset);
     if (most == 0)
         return;
     octo_snapshots_fetch(raft->snapshots, step, octo_raft_slot(raft, peer), snapshot->index, offset,
@@ -127,6 +133,8 @@ enum octo_err octo_raft_chunk_request(struct octo_raft *raft, struct octo_step *
     };
     raft->receiving = chunk.position;
     raft->receiving_content = chunk.content;
+    if (octo_snapshots_frozen(raft->snapshots))
+        octo_step_mark(step, OCTO_MARK_FROZEN_OFFERED);
     if (request->index <= raft->commit || chunk.size == 0) {
         raft->snapshot_ack_due = true;
         return OCTO_ERR_OK;

@@ -8,6 +8,21 @@ static uint32_t own_formats(const struct octo_config *config)
     return config->versions ? OCTO_FORMATS_VERSIONS : OCTO_FORMATS_MEMBERS;
 }
 
+/* An older leader takes the field for bytes, and so sees at least the 1 GiB that it can use. */
+static uint32_t memory_encode(uint64_t bytes)
+{
+    const uint64_t narrow = octo_min_u64(bytes, OCTO_LIMITS_MEMORY_NARROW);
+
+    return (uint32_t)(narrow + (bytes - narrow) / 64);
+}
+
+uint64_t octo_raft_told_memory(const struct octo_confirm_response *told)
+{
+    const uint64_t narrow = octo_min_u64(told->machine_memory_bytes, OCTO_LIMITS_MEMORY_NARROW);
+
+    return narrow + (told->machine_memory_bytes - narrow) * 64;
+}
+
 void octo_raft_tell(const struct octo_raft *raft, const struct octo_step *step,
                     struct octo_confirm_response *told)
 {
@@ -17,7 +32,7 @@ void octo_raft_tell(const struct octo_raft *raft, const struct octo_step *step,
     told->formats = own_formats(config);
     told->sessions_max = config->sessions_max;
     told->result_bytes_max = config->result_bytes_max;
-    told->machine_memory_bytes = config->machine_memory_bytes;
+    told->machine_memory_bytes = memory_encode(octo_config_memory(config));
     told->disk = (uint8_t)octo_wal_disk_state(raft->wal);
     told->session_idle_ms = (uint32_t)(octo_limits_of(config).session_idle_ns / OCTO_MS);
 }

@@ -322,6 +322,17 @@ void octo_raft_send(struct octo_raft *raft, struct octo_step *step)
         octo_step_deadline(step, raft->transfer.until);
 }
 
+/* A follower must be able to hold all uncommitted entries, even if its log does not grow. */
+static bool backlog_full(const struct octo_raft *raft, const struct octo_entry *command)
+{
+    const struct octo_config *config = raft->config;
+    const struct octo_log *log = octo_raft_log(raft);
+
+    return config->log_growth > 1 &&
+           (log->last - raft->commit >= octo_log_entries_limit(log) / config->log_growth ||
+            octo_log_span(log, raft->commit, log->last) + command->size > config->log_bytes_max);
+}
+
 enum octo_err octo_raft_propose(struct octo_raft *raft, struct octo_step *step,
                                 const struct octo_entry *command, bool frees)
 {
@@ -331,7 +342,7 @@ enum octo_err octo_raft_propose(struct octo_raft *raft, struct octo_step *step,
         return OCTO_ERR_NOT_LEADER;
     if (octo_raft_transfer_holds(raft))
         return OCTO_ERR_NOT_READY; /* the next leader takes it */
-    if (log->last - log->base.index >= octo_log_entries_limit(log))
+    if (log->last - log->base.index >= octo_log_entries_limit(log) || backlog_full(raft, command))
         return OCTO_ERR_FULL;
     if (octo_raft_clock_waits(raft, step))
         return OCTO_ERR_NOT_READY;

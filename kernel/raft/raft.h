@@ -344,6 +344,9 @@ uint32_t octo_raft_eligible(const struct octo_raft *raft);
  * leader knows. They read no entries but NOOP and COMMAND. */
 uint32_t octo_raft_outdated(const struct octo_raft *raft);
 
+/* octo_raft_told_memory returns a peer's capacity for the state machine's memory, in bytes. */
+uint64_t octo_raft_told_memory(const struct octo_confirm_response *told);
+
 /* octo_raft_all_report returns true if this node leads, and it and every other member, including
  * learners, have reported at least this OCTO_FORMATS_* level in this term. */
 bool octo_raft_all_report(const struct octo_raft *raft, uint32_t formats);

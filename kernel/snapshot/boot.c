@@ -176,6 +176,8 @@ static void loaded(struct octo_snapshots *snapshots, struct octo_step *step)
         .position = scan->header.position,
         .bytes = scan->offset,
         .content = scan->content,
+        .raw_bytes = scan->raw_bytes,
+        .versioned = scan->header.versioned,
     };
     snapshots->file_count--;
     memmove(&snapshots->files[at], &snapshots->files[at + 1],

@@ -39,6 +39,9 @@ static bool machine_read(struct octo_snapshots *snapshots, const struct octo_ste
     struct octo_machine_context *context = snapshots->content.machine;
     const uint32_t in_force = context->version;
 
+    if (context->frozen != NULL)
+        return step->effects->machine->snapshot(&snapshots->frozen.context,
+                                                &snapshots->stream.cursor, out);
     context->version = octo_snapshot_version_written(snapshots, step);
     const bool ended = step->effects->machine->snapshot(context, &snapshots->stream.cursor, out);
     context->version = in_force;
@@ -146,6 +149,8 @@ bool octo_snapshot_stream_read(struct octo_snapshots *snapshots, const struct oc
         if (ended) {
             stream->part++;
             stream->cursor = 0;
+            if (stream->part == OCTO_SNAPSHOT_PART_MACHINE && octo_snapshot_freeze(snapshots, step))
+                break;
         } else if (out.size == 0) { /* a machine's next piece may need all of a buffer */
             octo_assert(*size > 0);
             break;
@@ -162,6 +167,7 @@ void octo_snapshots_state_destroy(struct octo_snapshots *snapshots,
 {
     const bool exists = snapshots->state_exists;
 
+    octo_snapshot_thaw(snapshots, machine);
     snapshots->state_exists = false;
     if (exists && machine->destroy != NULL)
         machine->destroy(snapshots->content.machine);
@@ -184,7 +190,7 @@ static enum octo_err state_clear(struct octo_snapshots *snapshots, const struct 
     octo_sessions_clear(content->sessions, limits);
     octo_snapshots_state_destroy(snapshots, step->effects->machine);
     content->machine->allocator =
-        octo_allocator_init(content->machine_memory, limits->machine_memory_bytes);
+        octo_allocator_init(content->machine_memory, octo_limits_memory(limits));
     content->machine->time = 0;
     content->machine->due = 0;
     content->machine->version = octo_machine_oldest(step->effects->machine);

@@ -18,18 +18,31 @@ static uint64_t sector_end(const struct octo_snapshots *snapshots)
     return octo_align_up(scan->offset + scan->have + 1, snapshots->config->sector_bytes);
 }
 
+static uint32_t read_length(const struct octo_snapshots *snapshots, octo_time_ns now)
+{
+    const struct octo_config *config = snapshots->config;
+    const struct octo_snapshot_scan *scan = &snapshots->scan;
+    const uint32_t wanted =
+        scan->enough != 0 ? scan->enough : octo_snapshot_step_bytes(snapshots, now);
+    const uint32_t space = octo_snapshot_buffer_bytes(config) - scan->have;
+
+    if (wanted == UINT32_MAX)
+        return config->snapshot_chunk_bytes;
+    return (uint32_t)octo_min_u64(octo_min_u64(wanted, space), config->read_bytes);
+}
+
 /* After a failure less is asked for, down to a sector: what stands before one that cannot be read
  * is sound, and may be all that is needed. What is only verified was just written, or is to be
  * compared with others: there the disk's own word counts, and not what is remembered of it. */
 void octo_snapshot_scan_drive(struct octo_snapshots *snapshots, struct octo_step *step)
 {
     struct octo_snapshot_scan *scan = &snapshots->scan;
-    const uint32_t room = octo_snapshot_stored_bytes(snapshots->config) - scan->have;
+    const uint32_t room = octo_snapshot_buffer_bytes(snapshots->config) - scan->have;
     struct octo_disk_op op = {
         .kind = OCTO_DISK_READ,
         .file = octo_snapshot_name(scan->number),
         .offset = scan->offset + scan->have,
-        .length = snapshots->config->snapshot_chunk_bytes,
+        .length = read_length(snapshots, step->now),
         .again = scan->reread || !scan->restores,
     };
 
@@ -43,6 +56,8 @@ void octo_snapshot_scan_drive(struct octo_snapshots *snapshots, struct octo_step
     if (scan->probing)
         op = octo_probe_op(snapshots->config, &op, scan->probes.number);
     octo_snapshot_submit(snapshots, step, op);
+    if (scan->waiting)
+        octo_step_deadline(step, step->now);
 }
 
 /* What begins at scan->offset is damaged, or seems to be: a read may bring what is not there, so it
@@ -108,14 +123,18 @@ static enum octo_scan_verdict block_take(struct octo_snapshots *snapshots, struc
     return last ? OCTO_SCAN_WHOLE : OCTO_SCAN_GOES_ON;
 }
 
-/* Takes all that is whole in `stored`. */
+/* Takes all that is whole in `stored`. A few bytes can stand for very many: once the step has done
+ * twice its share, the rest is dropped, and read again in a smaller piece. */
 static enum octo_scan_verdict blocks_read(struct octo_snapshots *snapshots, struct octo_step *step,
                                           enum octo_err *err)
 {
     struct octo_snapshot_scan *scan = &snapshots->scan;
     enum octo_scan_verdict verdict = OCTO_SCAN_GOES_ON;
     const uint8_t *at = snapshots->stored;
+    const uint64_t raw_end =
+        scan->raw_bytes + 2 * (uint64_t)octo_snapshot_step_bytes(snapshots, step->now);
 
+    scan->enough = 0;
     *err = OCTO_ERR_OK;
     if (!scan->headed && scan->have >= OCTO_SNAPSHOT_HEADER_BYTES) {
         verdict = header_read(snapshots, step, err);
@@ -132,10 +151,38 @@ static enum octo_scan_verdict blocks_read(struct octo_snapshots *snapshots, stru
         }
         verdict = block_take(snapshots, step, &block, err);
         at += block.bytes;
+        if (scan->raw_bytes >= raw_end) {
+            scan->enough = (uint32_t)(at - snapshots->stored) + block.bytes;
+            scan->have = 0;
+        }
     }
     if (verdict == OCTO_SCAN_GOES_ON && scan->have > 0)
         memmove(snapshots->stored, at, scan->have);
     return verdict;
+}
+
+void octo_snapshot_scan_overlap(struct octo_snapshots *snapshots, struct octo_step *step)
+{
+    struct octo_snapshot_scan *scan = &snapshots->scan;
+    const uint64_t next = scan->offset + scan->have;
+
+    if (!scan->waiting)
+        return;
+    scan->waiting = false;
+    const enum octo_scan_verdict verdict = blocks_read(snapshots, step, &scan->err);
+    if (verdict != OCTO_SCAN_GOES_ON || scan->offset + scan->have != next)
+        scan->verdict = verdict;
+}
+
+/* Returns true if the disk should fetch the next bytes while these are taken. That pays only for a
+ * file that needs several reads. */
+static bool overlaps(const struct octo_snapshots *snapshots)
+{
+    const struct octo_config *config = snapshots->config;
+    const struct octo_snapshot_scan *scan = &snapshots->scan;
+
+    return config->snapshot_sync_bytes != 0 && scan->headed && !scan->reread && scan->enough == 0 &&
+           scan->have + config->snapshot_chunk_bytes <= octo_snapshot_buffer_bytes(config);
 }
 
 /* A read that failed is tried again. A sector that fails for ever, on a disk that answers
@@ -174,6 +221,13 @@ enum octo_scan_verdict octo_snapshot_scan_completion(struct octo_snapshots *snap
 {
     struct octo_snapshot_scan *scan = &snapshots->scan;
 
+    octo_snapshot_scan_overlap(snapshots, step);
+    const enum octo_scan_verdict verdict = scan->verdict;
+    if (verdict != 0) {
+        scan->verdict = 0;
+        *err = scan->err;
+        return verdict;
+    }
     *err = OCTO_ERR_OK;
     if (scan->probing)
         return probed(snapshots, step, event);
@@ -191,5 +245,6 @@ enum octo_scan_verdict octo_snapshot_scan_completion(struct octo_snapshots *snap
         return damage(snapshots);
     memcpy(snapshots->stored + scan->have, event->disk.data, length);
     scan->have += length;
-    return blocks_read(snapshots, step, err);
+    scan->waiting = overlaps(snapshots);
+    return scan->waiting ? OCTO_SCAN_GOES_ON : blocks_read(snapshots, step, err);
 }

@@ -33,7 +33,7 @@ struct octo_version_state {
 /* What a snapshot is of. The pointers are the node's, into its block (K2). */
 struct octo_snapshot_content {
     struct octo_machine_context *machine;
-    uint8_t *machine_memory; /* config.machine_memory_bytes */
+    uint8_t *machine_memory; /* octo_config_memory bytes */
     struct octo_sessions *sessions;
     const octo_index *applied;        /* what the state is as of */
     const struct octo_limits *limits; /* in force before the first entry */
@@ -88,6 +88,8 @@ struct octo_snapshot_file {
     struct octo_position position;
     uint64_t bytes;   /* through its last block */
     uint64_t content; /* stands for all its bytes, and is never 0: equal in files that are equal */
+    uint64_t raw_bytes; /* This is its size before compression. */
+    bool versioned;     /* Only a node with OCTO_FORMATS_VERSIONS can read it. */
 };
 const struct octo_snapshot_file *octo_snapshots_newest(const struct octo_snapshots *snapshots);
 
@@ -110,9 +112,30 @@ bool octo_snapshots_idle(const struct octo_snapshots *snapshots, octo_time_ns no
 void octo_snapshots_take(struct octo_snapshots *snapshots, struct octo_step *step,
                          const struct octo_position *position);
 
-/* octo_snapshots_freezes says whether machine and sessions must not be changed or asked: their
- * bytes are being written out (they may be asked then), or they are being restored. */
-bool octo_snapshots_freezes(const struct octo_snapshots *snapshots);
+/* octo_snapshots_concurrent returns true if the node can apply while it writes the state machine.
+ */
+bool octo_snapshots_concurrent(const struct octo_snapshots *snapshots,
+                               const struct octo_step *step);
+
+/* octo_snapshots_frozen returns true while the state machine keeps a frozen version. */
+bool octo_snapshots_frozen(const struct octo_snapshots *snapshots);
+
+/* octo_snapshots_state_bytes estimates the size of the state. */
+uint64_t octo_snapshots_state_bytes(const struct octo_snapshots *snapshots);
+
+/* octo_snapshots_busy reports that a client is being served. octo_snapshots_applied also reports an
+ * applied entry of this size, and returns false if the next one has to wait. */
+void octo_snapshots_busy(struct octo_snapshots *snapshots, octo_time_ns now);
+bool octo_snapshots_applied(struct octo_snapshots *snapshots, struct octo_step *step,
+                            uint32_t size);
+
+/* octo_snapshots_stale returns the memory that earlier frozen versions have touched. The caller
+ * lowers `used` as it releases that memory. */
+struct octo_arena *octo_snapshots_stale(struct octo_snapshots *snapshots);
+
+/* octo_snapshots_holds returns true while no entry may be applied: the state is being restored, or
+ * is being written without a frozen version that has reserve left. Only restoring stops reads. */
+bool octo_snapshots_holds(const struct octo_snapshots *snapshots);
 bool octo_snapshots_restoring(const struct octo_snapshots *snapshots);
 
 /* ---- Receiving ----------------------------------------------------------------------------- */

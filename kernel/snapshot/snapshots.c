@@ -9,10 +9,16 @@ static size_t struct_bytes(void)
     return octo_align_up(sizeof(struct octo_snapshots), 64);
 }
 
+static size_t frozen_bytes(const struct octo_config *config)
+{
+    return config->snapshot_frozen_bytes != 0 ? octo_frozen_bytes(octo_config_memory(config)) : 0;
+}
+
 size_t octo_snapshots_bytes(const struct octo_config *config)
 {
     return struct_bytes() + octo_block_work_bytes() + OCTO_BLOCK_RAW_MAX +
-           octo_align_up(octo_snapshot_buffer_bytes(config), 64);
+           octo_align_up(octo_snapshot_buffer_bytes(config), 64) + config->sector_bytes +
+           frozen_bytes(config);
 }
 
 static void *must_alloc(struct octo_arena *arena, size_t size)
@@ -34,7 +40,14 @@ struct octo_snapshots *octo_snapshots_init(const struct octo_config *config,
     snapshots->content = *content;
     snapshots->work_memory = must_alloc(arena, octo_block_work_bytes());
     snapshots->raw = must_alloc(arena, OCTO_BLOCK_RAW_MAX);
-    snapshots->stored = must_alloc(arena, octo_snapshot_buffer_bytes(config));
+    /* It begins on a sector, so that a host can write received chunks past the page cache. */
+    const size_t gap = octo_align_up(arena->used, config->sector_bytes) - arena->used;
+    snapshots->stored =
+        (uint8_t *)must_alloc(arena, octo_snapshot_buffer_bytes(config) + config->sector_bytes) +
+        gap;
+    octo_arena_init(&snapshots->frozen.arena, must_alloc(arena, frozen_bytes(config)),
+                    frozen_bytes(config));
+    snapshots->frozen.stale = snapshots->frozen.arena;
     return snapshots;
 }
 
@@ -120,9 +133,12 @@ void octo_snapshots_drive(struct octo_snapshots *snapshots, struct octo_step *st
     snapshots->chunk_read = false; /* its bytes were those of the event */
     if (snapshots->work == OCTO_SNAPSHOT_REST && step->now < snapshots->again_at)
         octo_step_deadline(step, snapshots->again_at);
-    if (snapshots->op != 0)
+    if (snapshots->op != 0) {
+        octo_snapshot_scan_overlap(snapshots, step);
         return;
-    if (snapshots->work == OCTO_SNAPSHOT_REST && !booting && !octo_snapshot_kept_goes(snapshots))
+    }
+    if (snapshots->work == OCTO_SNAPSHOT_REST && !booting && !octo_snapshot_kept_goes(snapshots) &&
+        !octo_snapshot_spare_grows(snapshots, step->now))
         return;
     if (step->now < snapshots->retry_at) {
         octo_step_deadline(step, snapshots->retry_at);
@@ -164,14 +180,6 @@ bool octo_snapshots_restoring(const struct octo_snapshots *snapshots)
     return snapshots->work == OCTO_SNAPSHOT_RESTORE;
 }
 
-bool octo_snapshots_freezes(const struct octo_snapshots *snapshots)
-{
-    const struct octo_snapshot_job *job = &snapshots->job;
-
-    return octo_snapshots_restoring(snapshots) ||
-           (job->active && job->leader == 0 && !job->complete);
-}
-
 void octo_snapshots_check(const struct octo_snapshots *snapshots)
 {
     const struct octo_snapshot_job *job = &snapshots->job;
@@ -184,6 +192,9 @@ void octo_snapshots_check(const struct octo_snapshots *snapshots)
     octo_assert(!job->active || job->number <= snapshots->number_max);
     octo_assert(!job->active || job->number > snapshots->newest.number ||
                 snapshots->work == OCTO_SNAPSHOT_RESTORE);
+    octo_assert(snapshots->content.machine->frozen == NULL ||
+                (job->active && job->leader == 0 && !job->complete));
+    octo_assert(job->synced <= job->offset);
     octo_assert(!snapshots->spare_allocated || snapshots->spare);
     octo_assert(snapshots->kept.number == 0 || snapshots->kept.number < snapshots->newest.number);
 }

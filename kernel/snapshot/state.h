@@ -26,6 +26,7 @@ enum octo_snapshot_work {
     OCTO_SNAPSHOT_CREATE, /* the spare; also when there is no snapshot to write */
     OCTO_SNAPSHOT_ALLOCATE,
     OCTO_SNAPSHOT_WRITE,
+    OCTO_SNAPSHOT_SYNC_PART, /* of what has been written so far */
     OCTO_SNAPSHOT_SYNC,
     OCTO_SNAPSHOT_VERIFY,
     OCTO_SNAPSHOT_RENAME,
@@ -58,6 +59,13 @@ struct octo_snapshot_stream {
     uint8_t head[OCTO_SNAPSHOT_MEMBERS_BYTES_MAX]; /* the size, then the limits, then the members */
 };
 
+enum octo_scan_verdict {
+    OCTO_SCAN_GOES_ON = 1,
+    OCTO_SCAN_WHOLE = 2,   /* valid; scan.offset is its size */
+    OCTO_SCAN_DAMAGED = 3, /* or not there, or not to be read */
+    OCTO_SCAN_REFUSED = 4, /* intact, but this node cannot have it: *err */
+};
+
 /* A file that is being read from its beginning, verified, and restored if that is wanted. */
 struct octo_snapshot_scan {
     uint32_t number;
@@ -66,8 +74,13 @@ struct octo_snapshot_scan {
     bool reread;       /* the block that comes next was damaged when it was first read */
     bool probing;      /* the present operation asks whether the disk answers at all */
     uint32_t asked;    /* bytes, by the present one */
+    uint32_t enough;   /* this many gave the last step all its work; 0: it could take more */
     uint32_t failures; /* of reads, in a row */
     struct octo_probes probes;
+    bool waiting; /* `stored` has bytes that are taken once the next read has been submitted */
+    /* If this is not 0, taking them made that read useless, and its completion reports these. */
+    enum octo_scan_verdict verdict;
+    enum octo_err err;
     uint32_t have;   /* bytes in `stored` */
     uint32_t block;  /* number of the next one */
     uint64_t offset; /* in the file, of the first byte in `stored` */
@@ -106,10 +119,19 @@ struct octo_snapshot_job {
     uint32_t block;   /* own: number of the next one */
     uint32_t pending; /* bytes in `stored` that are being written */
     uint64_t offset;  /* bytes written */
+    uint64_t synced;  /* of these */
+    uint64_t logged;  /* bytes of the entries that were applied meanwhile */
     uint64_t seed;
     uint64_t raw_bytes;
     struct octo_position position;
     struct octo_snapshot_reception reception;
+};
+
+/* The state machine's frozen version. It exists while content.machine->frozen is set. */
+struct octo_snapshot_frozen {
+    struct octo_machine_context context; /* This is the copy that `snapshot` receives. */
+    struct octo_arena arena, stale;
+    uint64_t reserve_bytes;
 };
 
 /* A chunk that is being read for a peer. */
@@ -145,13 +167,17 @@ struct octo_snapshots {
     uint32_t discard; /* number of the file that is suspect */
     bool spare;       /* file 0 is there */
     bool spare_allocated;
-    uint32_t candidate;  /* boot: files[candidate - 1] is looked at */
-    uint32_t file_count; /* boot: files found, but the spare; the one that counts most is last */
+    uint64_t spare_grown; /* bytes reserved beyond snapshot_reserve_bytes */
+    octo_time_ns grow_at; /* after a failure: no sooner */
+    uint32_t candidate;   /* boot: files[candidate - 1] is looked at */
+    uint32_t file_count;  /* boot: files found, but the spare; the one that counts most is last */
     uint32_t files[OCTO_SNAPSHOT_FILES_MAX];
     octo_index of[OCTO_SNAPSHOT_FILES_MAX]; /* what each is of; 0: damaged; NEVER: not known yet */
     struct octo_snapshot_stream stream;
     struct octo_snapshot_scan scan;
     struct octo_snapshot_job job;
+    struct octo_snapshot_frozen frozen;
+    octo_time_ns busy_until;                         /* clients count as active until then */
     struct octo_snapshot_send sends[OCTO_NODES_MAX]; /* [slot - 1] */
     octo_time_ns sent_at;                            /* a chunk was last read for somebody */
     bool sent;                                       /* ever */
@@ -221,13 +247,19 @@ enum octo_err octo_snapshot_version_judge(const struct octo_snapshots *snapshots
 enum octo_err octo_snapshot_state_clear(struct octo_snapshots *snapshots,
                                         const struct octo_step *step) OCTO_MUST_USE;
 
-/* scan.c: reading. octo_snapshot_scan_completion says how it stands: */
-enum octo_scan_verdict {
-    OCTO_SCAN_GOES_ON = 1,
-    OCTO_SCAN_WHOLE = 2,   /* valid; scan.offset is its size */
-    OCTO_SCAN_DAMAGED = 3, /* or not there, or not to be read */
-    OCTO_SCAN_REFUSED = 4, /* intact, but this node cannot have it: *err */
-};
+/* pace.c. octo_snapshot_freeze freezes the state machine, and returns false if that cannot be done.
+ * octo_snapshot_thaw ends the frozen version, if there is one. */
+bool octo_snapshot_freeze(struct octo_snapshots *snapshots, const struct octo_step *step);
+void octo_snapshot_thaw(struct octo_snapshots *snapshots, const struct octo_machine *machine);
+/* octo_snapshot_step_bytes returns how many raw bytes a step may work on; UINT32_MAX: any number.
+ * octo_snapshot_pause delays the next operation, if clients come first. */
+uint32_t octo_snapshot_step_bytes(const struct octo_snapshots *snapshots, octo_time_ns now);
+bool octo_snapshot_sync_due(const struct octo_snapshots *snapshots, octo_time_ns now);
+void octo_snapshot_pause(struct octo_snapshots *snapshots, struct octo_step *step);
+
+/* scan.c: reading. octo_snapshot_scan_completion says how it stands. octo_snapshot_scan_overlap
+ * takes the bytes of the previous read, if they wait, while the next read is in flight. */
+void octo_snapshot_scan_overlap(struct octo_snapshots *snapshots, struct octo_step *step);
 enum octo_err octo_snapshot_scan_begin(struct octo_snapshots *snapshots, struct octo_step *step,
                                        uint32_t number, bool restores) OCTO_MUST_USE;
 void octo_snapshot_scan_drive(struct octo_snapshots *snapshots, struct octo_step *step);
@@ -249,6 +281,8 @@ void octo_snapshot_job_begin(struct octo_snapshots *snapshots, struct octo_step 
 /* octo_snapshot_kept_goes begins to remove the one that was kept for a peer, if that is due. REST
  * only. */
 bool octo_snapshot_kept_goes(struct octo_snapshots *snapshots);
+/* octo_snapshot_spare_grows likewise begins to reserve more space, if the state has outgrown it. */
+bool octo_snapshot_spare_grows(struct octo_snapshots *snapshots, octo_time_ns now);
 void octo_snapshot_write_drive(struct octo_snapshots *snapshots, struct octo_step *step);
 void octo_snapshot_write_completion(struct octo_snapshots *snapshots, struct octo_step *step,
                                     const struct octo_event *event);

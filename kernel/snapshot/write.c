@@ -22,6 +22,7 @@ void octo_snapshot_prepare(struct octo_snapshots *snapshots)
 void octo_snapshot_job_begin(struct octo_snapshots *snapshots, struct octo_step *step,
                              const struct octo_position *position, octo_node_id leader)
 {
+    octo_assert(!octo_snapshots_frozen(snapshots));
     snapshots->number_max++;
     snapshots->job = (struct octo_snapshot_job){
         .active = true,
@@ -90,26 +91,31 @@ static void block_make(struct octo_snapshots *snapshots, const struct octo_step 
         job->pending += octo_block_encode(at + job->pending, job->block++, snapshots->raw, size,
                                           job->seed, snapshots->work_memory);
     job->raw_bytes += size;
-    if (job->complete)
-        job->pending += octo_block_encode_last(at + job->pending, job->block, job->raw_bytes,
-                                               octo_hash_end(&snapshots->hash), job->seed);
+    if (!job->complete)
+        return;
+    octo_snapshot_thaw(snapshots, step->effects->machine);
+    job->pending += octo_block_encode_last(at + job->pending, job->block, job->raw_bytes,
+                                           octo_hash_end(&snapshots->hash), job->seed);
 }
 
 /* Makes what the next write brings: the header before the first block, the last one behind the
- * last. */
+ * last. Freezing ends the write, so that waiting entries are applied first. */
 static void blocks_make(struct octo_snapshots *snapshots, const struct octo_step *step)
 {
     struct octo_snapshot_job *job = &snapshots->job;
     const uint32_t block_most = OCTO_BLOCK_HEADER_BYTES +
                                 octo_block_raw_bytes(snapshots->config->snapshot_chunk_bytes) +
                                 OCTO_BLOCK_LAST_BYTES;
+    const uint64_t raw_end = job->raw_bytes + octo_snapshot_step_bytes(snapshots, step->now);
+    const bool frozen = octo_snapshots_frozen(snapshots);
 
     octo_assert(job->pending == 0);
     if (job->offset == 0)
         header_make(snapshots, step);
     do {
         block_make(snapshots, step);
-    } while (!job->complete &&
+    } while (!job->complete && job->raw_bytes < raw_end &&
+             octo_snapshots_frozen(snapshots) == frozen &&
              job->pending + block_most <= snapshots->config->snapshot_write_bytes);
     octo_assert(job->pending <= octo_snapshot_buffer_bytes(snapshots->config));
 }
@@ -144,11 +150,13 @@ void octo_snapshot_write_drive(struct octo_snapshots *snapshots, struct octo_ste
     case OCTO_SNAPSHOT_ALLOCATE:
         op.kind = OCTO_DISK_ALLOCATE;
         op.length = snapshots->config->snapshot_reserve_bytes;
+        op.offset = snapshots->spare_allocated ? op.length + snapshots->spare_grown : 0;
         break;
     case OCTO_SNAPSHOT_WRITE:
         if (!write_due(snapshots, step, &op))
             return;
         break;
+    case OCTO_SNAPSHOT_SYNC_PART:
     case OCTO_SNAPSHOT_SYNC:
         op.kind = OCTO_DISK_SYNC;
         break;
@@ -192,6 +200,9 @@ static void job_fail(struct octo_snapshots *snapshots, struct octo_step *step, e
     octo_step_mark(step, OCTO_MARK_SNAPSHOT_FAILED);
     octo_step_trace(step, OCTO_TRACE_SNAPSHOT_FAILED, snapshots->job.position.index,
                     (uint64_t) - (int64_t)err, snapshots->job.number, 0);
+    if (octo_snapshots_frozen(snapshots))
+        octo_step_mark(step, OCTO_MARK_FROZEN_ABANDONED);
+    octo_snapshot_thaw(snapshots, step->effects->machine);
     snapshots->job.active = false;
     snapshots->kept_over = snapshots->kept_over || err == OCTO_ERR_NO_SPACE;
     snapshots->again_at = step->now + PAUSES * snapshots->config->disk_retry_ns;
@@ -223,12 +234,32 @@ static void created(struct octo_snapshots *snapshots, struct octo_step *step, en
         octo_snapshot_work_set(snapshots, OCTO_SNAPSHOT_REST); /* tried again by who needs it */
 }
 
+bool octo_snapshot_spare_grows(struct octo_snapshots *snapshots, octo_time_ns now)
+{
+    const struct octo_config *config = snapshots->config;
+
+    if (config->snapshot_log_bytes == 0 || snapshots->stage != OCTO_SNAPSHOTS_READY ||
+        !snapshots->spare_allocated || now < snapshots->grow_at ||
+        octo_snapshots_state_bytes(snapshots) <=
+            config->snapshot_reserve_bytes + snapshots->spare_grown)
+        return false;
+    octo_snapshot_work_set(snapshots, OCTO_SNAPSHOT_ALLOCATE);
+    return true;
+}
+
 /* Without space in reserve a snapshot may fit all the same. */
 static void allocated(struct octo_snapshots *snapshots, struct octo_step *step, enum octo_err err)
 {
-    snapshots->spare_allocated = err == OCTO_ERR_OK;
-    if (err != OCTO_ERR_OK)
+    if (err != OCTO_ERR_OK) {
         octo_snapshot_refused(step, err, OCTO_DISK_ALLOCATE);
+        snapshots->grow_at = step->now + PAUSES * snapshots->config->election_timeout_ns;
+    } else if (snapshots->spare_allocated) {
+        octo_step_mark(step, OCTO_MARK_SPARE_GROWN);
+        snapshots->spare_grown += snapshots->config->snapshot_reserve_bytes;
+    } else {
+        snapshots->spare_allocated = true;
+        snapshots->spare_grown = 0;
+    }
     octo_snapshot_work_set(snapshots,
                            snapshots->job.active ? OCTO_SNAPSHOT_WRITE : OCTO_SNAPSHOT_REST);
 }
@@ -254,10 +285,21 @@ static void written(struct octo_snapshots *snapshots, struct octo_step *step,
     job->pending = 0;
     if (job->complete && (job->leader == 0 || job->offset == job->reception.file_bytes))
         octo_snapshot_work_set(snapshots, OCTO_SNAPSHOT_SYNC);
+    else if (octo_snapshot_sync_due(snapshots, step->now))
+        octo_snapshot_work_set(snapshots, OCTO_SNAPSHOT_SYNC_PART);
+    else
+        octo_snapshot_pause(snapshots, step);
 }
 
 static void synced(struct octo_snapshots *snapshots, struct octo_step *step, enum octo_err err)
 {
+    if (err == OCTO_ERR_OK && snapshots->work == OCTO_SNAPSHOT_SYNC_PART) {
+        octo_step_mark(step, OCTO_MARK_SNAPSHOT_PART_SYNCED);
+        snapshots->job.synced = snapshots->job.offset;
+        octo_snapshot_work_set(snapshots, OCTO_SNAPSHOT_WRITE);
+        octo_snapshot_pause(snapshots, step);
+        return;
+    }
     if (err == OCTO_ERR_OK) {
         octo_snapshot_work_set(snapshots, OCTO_SNAPSHOT_VERIFY);
         err = octo_snapshot_scan_begin(snapshots, step, OCTO_SNAPSHOT_SPARE, false);
@@ -282,8 +324,10 @@ static void verify_goes_on(struct octo_snapshots *snapshots, struct octo_step *s
     enum octo_err err;
     enum octo_scan_verdict verdict = octo_snapshot_scan_completion(snapshots, step, event, &err);
 
-    if (verdict == OCTO_SCAN_GOES_ON)
+    if (verdict == OCTO_SCAN_GOES_ON) {
+        octo_snapshot_pause(snapshots, step);
         return;
+    }
     if (verdict == OCTO_SCAN_WHOLE &&
         octo_position_equal(&snapshots->scan.header.position, &snapshots->job.position) &&
         snapshots->scan.offset == snapshots->job.offset && as_announced(snapshots)) {
@@ -347,6 +391,8 @@ static void name_synced(struct octo_snapshots *snapshots, struct octo_step *step
         .position = job->position,
         .bytes = job->offset,
         .content = snapshots->scan.content, /* it was just read back */
+        .raw_bytes = snapshots->scan.raw_bytes,
+        .versioned = snapshots->scan.header.versioned,
     };
     if (job->leader != 0 && job->position.index > *snapshots->content.applied) {
         octo_snapshot_work_set(snapshots, OCTO_SNAPSHOT_RESTORE);
@@ -398,6 +444,7 @@ static void recycled(struct octo_snapshots *snapshots, struct octo_step *step, e
             return;
     } else {
         snapshots->spare = snapshots->spare_allocated = true;
+        snapshots->spare_grown = 0;
     }
     snapshots->old = 0; /* if it is still there, the next boot removes it */
     octo_snapshot_prepare(snapshots);
@@ -439,6 +486,7 @@ void octo_snapshot_write_completion(struct octo_snapshots *snapshots, struct oct
     case OCTO_SNAPSHOT_WRITE:
         written(snapshots, step, event);
         return;
+    case OCTO_SNAPSHOT_SYNC_PART:
     case OCTO_SNAPSHOT_SYNC:
         synced(snapshots, step, err);
         return;

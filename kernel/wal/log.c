@@ -6,12 +6,17 @@
  * unused. So what fits does not depend on where the ring stands: what one node holds, all can. */
 #include "kernel/wal/log.h"
 
+static uint32_t growth(const struct octo_config *config)
+{
+    return config->log_growth != 0 ? config->log_growth : 1;
+}
+
 /* A power of two. */
 static uint64_t slot_count(const struct octo_config *config)
 {
     uint64_t count = 1;
 
-    while (count < config->log_entries_max)
+    while (count < (uint64_t)growth(config) * config->log_entries_max)
         count *= 2;
     return count;
 }
@@ -21,9 +26,9 @@ static size_t slots_bytes(const struct octo_config *config)
     return slot_count(config) * sizeof(struct octo_log_slot);
 }
 
-static uint32_t ring_bytes(const struct octo_config *config)
+static uint64_t ring_bytes(const struct octo_config *config)
 {
-    return (uint32_t)octo_max_u64(config->log_bytes_max, OCTO_LIMITS_BYTES);
+    return octo_max_u64((uint64_t)growth(config) * config->log_bytes_max, OCTO_LIMITS_BYTES);
 }
 
 /* No record that a boot can read is longer than read_bytes. */
@@ -34,7 +39,7 @@ static uint32_t overhang_bytes(const struct octo_config *config)
 
 static size_t payload_bytes(const struct octo_config *config)
 {
-    return octo_align_up((uint64_t)ring_bytes(config) + overhang_bytes(config), 64);
+    return octo_align_up(ring_bytes(config) + overhang_bytes(config), 64);
 }
 
 size_t octo_log_bytes(const struct octo_config *config)
@@ -45,7 +50,7 @@ size_t octo_log_bytes(const struct octo_config *config)
 void octo_log_init(struct octo_log *log, const struct octo_config *config, struct octo_arena *arena)
 {
     *log = (struct octo_log){
-        .entries_max = config->log_entries_max,
+        .entries_max = growth(config) * config->log_entries_max,
         .bytes_max = ring_bytes(config),
         .overhang = overhang_bytes(config),
         .slot_mask = slot_count(config) - 1,
@@ -128,8 +133,7 @@ void octo_log_reset(struct octo_log *log, const struct octo_position *base)
 {
     log->base = *base;
     log->last = base->index;
-    log->bytes_end = 0;
-    log->bytes_round = 0;
+    log->bytes_round = log->bytes_end - log->bytes_end % log->bytes_max;
 }
 
 struct octo_position octo_log_position(const struct octo_log *log, octo_index index)

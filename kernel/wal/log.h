@@ -49,8 +49,8 @@ struct octo_log {
     octo_index last;           /* equal to base.index: empty */
     octo_index members_last;   /* no MEMBERS entry stands after it */
     uint32_t entries_max;
-    uint32_t bytes_max;
     uint32_t overhang; /* bytes behind the ring; no command is longer */
+    uint64_t bytes_max;
     uint64_t slot_mask;
     uint64_t bytes_round;        /* a multiple of bytes_max: the last one up to the first command */
     uint64_t bytes_end;          /* in the stream: where the next command goes */
@@ -151,7 +151,7 @@ static inline uint64_t octo_log_bytes_at(const struct octo_log *log, uint64_t of
 {
     const uint64_t at = offset - log->bytes_round;
 
-    octo_assert(at < 2 * (uint64_t)log->bytes_max);
+    octo_assert(at < 2 * log->bytes_max);
     return at < log->bytes_max ? at : at - log->bytes_max;
 }
 

@@ -264,6 +264,15 @@ bool octo_wal_pressed(const struct octo_wal *wal, octo_index index)
     return octo_wal_segments_covered(wal, covered_by(wal, index)) > 0;
 }
 
+bool octo_wal_frees(const struct octo_wal *wal, octo_index index, uint64_t bytes)
+{
+    const uint64_t each = wal->config.segment_bytes;
+
+    return wal->segments.live * each >= bytes &&
+           octo_wal_segments_covered(wal, covered_by(wal, index)) * each >=
+               octo_wal_segments_covered(wal, covered_by(wal, wal->snapshot)) * each + bytes;
+}
+
 const struct octo_log *octo_wal_log(const struct octo_wal *wal)
 {
     return &wal->log;

@@ -93,6 +93,10 @@ enum octo_disk_state octo_wal_disk_state(const struct octo_wal *wal);
  * would give some back. */
 bool octo_wal_pressed(const struct octo_wal *wal, octo_index index);
 
+/* octo_wal_frees returns true if a snapshot up to index (which the log has) would cover at least
+ * this many more bytes of segments in each log copy than the present one. */
+bool octo_wal_frees(const struct octo_wal *wal, octo_index index, uint64_t bytes);
+
 /* octo_wal_durable is the last index of the log that this node may acknowledge: itself and all
  * before it are durable in both topics and covered by a durable marker, or lie in the snapshot.
  * Judged by sequence, not by index: an old completion never covers an entry that was replaced

@@ -200,7 +200,8 @@
  * - `formats` is the newest set of entry and snapshot formats that it can read. 1 is the base set,
  *   OCTO_FORMATS_CHUNKS adds CHUNK_REQUEST, and OCTO_FORMATS_MEMBERS also adds membership changes.
  *   OCTO_FORMATS_VERSIONS adds the messages above code 22 and the entries above kind 9.
- * - The next four fields are its configured capacity, or 0 if it does not report it.
+ * - The next four fields are its configured capacity, or 0 if it does not report it. The memory
+ *   above 1 GiB counts in units of 64 bytes.
  * - `disk` is an enum octo_disk_state. */
 #define OCTO_MESSAGE_CONFIRM_RESPONSE_FIELDS(F) \
     F(u64, round, 0, UINT64_MAX)                \

@@ -193,7 +193,7 @@ static void put_state(struct octo_buffer *out, const struct octo_server *server,
     octo_put_gauge(out, "octo_keys", report->things, "Keys.");
     octo_put_gauge(out, "octo_memory_used_bytes", report->things_bytes,
                    "Memory that keys and values take.");
-    octo_put_gauge(out, "octo_memory_max_bytes", limits.machine_memory_bytes,
+    octo_put_gauge(out, "octo_memory_max_bytes", octo_limits_memory(&limits),
                    "Memory that they may take: the least memory-bytes of all nodes.");
     octo_put_gauge(out, "octo_sessions", report->sessions,
                    "Connections that write, in the whole cluster.");

@@ -131,6 +131,9 @@ static void advance(struct admin_snapshots *all, struct admin_snapshot *request,
         request->retry_at = request->progressed + all->patience_ns;
     } else if (now >= request->retry_at) {
         request->retry_at = now + RETRY_NS;
+        if (all->asked != 0 && all->asked >= request->index)
+            return;
+        all->asked = view->applied;
         all->take(all->context);
     }
 }

@@ -38,6 +38,9 @@ struct admin_snapshots {
     /* The snapshot of `index` is durable. If `index` is 0, `why` says why there is none. */
     void (*done)(void *context, void *asker, octo_index index, const char *why);
 
+    /* The kernel was asked when it had applied this much. Asking again would cost a second
+     * snapshot, so that happens only after the owner has reset this to 0 for a new kernel. */
+    octo_index asked;
     uint32_t count;
     struct admin_snapshot requests[ADMIN_SNAPSHOTS_MAX];
 };

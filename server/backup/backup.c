@@ -12,7 +12,7 @@
 #define COPY_MARK     "copy"              /* The directory is a scratch copy, and may be removed. */
 #define TIMEOUT_NS    (600 * OCTO_SECOND) /* A log of a million entries is applied in seconds. */
 #define HEARTBEAT_NS  (50 * OCTO_MS)
-#define ATTEMPTS      4u /* Sessions, results and memory may each turn out to be too small. */
+#define ATTEMPTS      16u /* Each limit, and the log, may turn out to be too small. */
 #define MESSAGE_BYTES 256u
 
 struct stopped {
@@ -20,6 +20,8 @@ struct stopped {
     const char *directory; /* This is the node's own directory, which stays unchanged. */
     const char *copy;
     struct octo_owner owner;
+    uint32_t log_doublings; /* The node may have had a larger log than the limits suggest. */
+    bool log_full;          /* The last attempt showed that. */
 
     /* These results are as of the last entry in the log. */
     octo_index index;
@@ -90,7 +92,8 @@ static enum octo_err snapshot_log(struct stopped *stopped, struct octo_runner *r
 {
     const struct octo_storage *storage = stopped->storage;
     const struct octo_node_view *view = &runner->view;
-    const octo_time_ns end = storage->calls->now(storage->context) + TIMEOUT_NS;
+    const octo_time_ns end = storage->calls->now(storage->context) +
+                             TIMEOUT_NS * (1 + runner->config.machine_memory_gib);
     octo_time_ns urge_at = 0;
 
     octo_runner_boot(runner, false);
@@ -133,11 +136,21 @@ static enum octo_err attempt(struct stopped *stopped, struct octo_limits *limits
     options.node_id = stopped->owner.node;
     octo_runner_init(&runner, stopped->storage, &options);
     runner.config.node_count = stopped->owner.nodes;
+    for (uint32_t i = 0;
+         i < stopped->log_doublings && runner.config.log_growth < OCTO_LOG_GROWTH_MAX; i++) {
+        runner.config.log_growth =
+            (uint32_t)octo_min_u64(2 * runner.config.log_growth, OCTO_LOG_GROWTH_MAX);
+        runner.config.segments_max *= 2;
+    }
     enum octo_err err = octo_runner_open(&runner, false);
     if (err != OCTO_ERR_OK)
         return err;
     err = snapshot_log(stopped, &runner);
-    octo_node_limits(runner.node, limits);
+    stopped->log_full =
+        runner.halted == OCTO_ERR_FULL && runner.config.log_growth < OCTO_LOG_GROWTH_MAX;
+    stopped->log_doublings += stopped->log_full;
+    if (!stopped->log_full)
+        octo_node_limits(runner.node, limits);
     octo_node_members(runner.node, &members);
     octo_runner_close(&runner);
     const uint32_t voters = members.outgoing != 0 ? 0 : members.voters;
@@ -164,7 +177,7 @@ static enum octo_err copy_run(struct stopped *stopped)
                                  stopped->directory);
     struct octo_limits limits = stopped->owner.limits;
     enum octo_err err = attempt(stopped, &limits);
-    for (uint32_t i = 1; i < ATTEMPTS && lacks_capacity(err); i++)
+    for (uint32_t i = 1; i < ATTEMPTS && (lacks_capacity(err) || stopped->log_full); i++)
         err = attempt(stopped, &limits);
     if (err == OCTO_ERR_OK && stopped->index == 0)
         return octo_storage_fail(storage, OCTO_ERR_NOT_FOUND,

@@ -154,7 +154,7 @@ static enum octo_err capacity_check(const struct restoring *restoring)
                              err == OCTO_ERR_ROOM_SESSIONS  ? "sessions-max"
                              : err == OCTO_ERR_ROOM_RESULTS ? "request-bytes-max"
                                                             : "memory-bytes",
-                             limits->machine_memory_bytes >> 20, limits->sessions_max);
+                             (uint32_t)(octo_limits_memory(limits) >> 20), limits->sessions_max);
 }
 
 static enum octo_err directory_make(struct restoring *restoring,

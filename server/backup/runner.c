@@ -2,7 +2,9 @@
 #include "server/process/halt.h"
 #include "server/process/options.h"
 
-#define FORMAT_TIMEOUT_NS (30 * OCTO_SECOND)
+#define FORMAT_TIMEOUT_NS                                                  \
+    (30 * OCTO_SECOND) /* This is for each GiB: a restore loads the state. \
+                        */
 
 /* ---- Memory and directory -------------------------------------------------------------------- */
 
@@ -148,7 +150,8 @@ enum octo_err octo_runner_explain(const struct octo_runner *runner, enum octo_er
 static enum octo_err start(struct octo_runner *runner, bool format)
 {
     const struct octo_storage *storage = runner->storage;
-    const octo_time_ns end = storage->calls->now(storage->context) + FORMAT_TIMEOUT_NS;
+    const octo_time_ns end = storage->calls->now(storage->context) +
+                             FORMAT_TIMEOUT_NS * (1 + runner->config.machine_memory_gib);
 
     octo_runner_boot(runner, format);
     while (runner->halted == OCTO_ERR_OK && runner->view.role == OCTO_ROLE_STARTING) {

@@ -13,6 +13,9 @@ struct octo_heap {
      * server may never touch most of it, unless `dense` is set. release gives it back. */
     void *(*reserve)(void *context, size_t size, bool dense);
     void (*release)(void *context, void *block, size_t size);
+    /* forget says that the contents of a part of a reserved block are no longer needed. The part
+     * stays usable. This may be NULL. */
+    void (*forget)(void *context, void *part, size_t size);
 };
 
 /* octo_allocate_raw returns `size` bytes with any contents, or NULL. */

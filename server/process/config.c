@@ -3,6 +3,11 @@
 #include "server/server.h"
 
 #define MIB (1024u * 1024u)
+#define GIB (1024u * MIB)
+
+#define LOG_BYTES                                                                   \
+    (256u * MIB) /* The log grows in such steps until it is as large as the memory. \
+                  */
 
 #define MESSAGE_EXTRA 512u /* A message needs this beside a command (kernel/config.h). */
 #define HEARTBEATS    5u   /* With this many in an election timeout, two may be lost. */
@@ -25,11 +30,13 @@ static octo_time_ns session_timeout_ns(const struct octo_shim_options *options)
 
 static struct octo_config kernel_sizes(const struct octo_shim_options *options)
 {
-    const uint32_t memory =
-        (uint32_t)octo_align_up(options->memory_bytes, OCTO_SERVER_SECTOR_BYTES);
+    const uint64_t memory = octo_align_up(options->memory_bytes, OCTO_SERVER_SECTOR_BYTES);
+    const uint32_t growth = (uint32_t)((memory + LOG_BYTES - 1) / LOG_BYTES);
     const uint32_t command = options->request_bytes_max + OCTO_COMMAND_EXTRA_BYTES;
     const uint32_t flush = (uint32_t)octo_align_up(command, OCTO_SERVER_SECTOR_BYTES) + MIB;
+    struct octo_limits limits;
 
+    octo_limits_memory_set(&limits, memory);
     return (struct octo_config){
         .election_timeout_ns = options->election_timeout_ms * OCTO_MS,
         .heartbeat_ns = options->election_timeout_ms * OCTO_MS / HEARTBEATS,
@@ -42,22 +49,29 @@ static struct octo_config kernel_sizes(const struct octo_shim_options *options)
         .apply_bytes_max = 4 * MIB,
         .apply_keys_max = 8192,
         .log_entries_max = 1u << 20,
-        .log_bytes_max = (uint32_t)octo_max_u64(256 * MIB, 8ull * command),
+        .log_bytes_max = (uint32_t)octo_max_u64(LOG_BYTES, 8ull * command),
         .flush_bytes_max = flush,
         .read_bytes = (uint32_t)octo_max_u64(flush, 4 * MIB),
         .batches_max = 4,
         .segment_bytes = 8 * MIB,
-        .segments_max = 256,
+        .segments_max = 128 * (1 + growth),
+        .log_growth = growth,
         .snapshot_entries = 1u << 19,
         .log_keep_entries = 1u << 16,
         .snapshot_chunk_bytes = 256 * 1024,
-        .snapshot_reserve_bytes = memory,
+        .snapshot_reserve_bytes = (uint32_t)octo_min_u64(memory, GIB),
         .snapshot_write_bytes = MIB,
         .snapshot_window_bytes = 4 * MIB,
+        .snapshot_log_bytes = 128 * MIB,
+        .snapshot_frozen_bytes = 64 * MIB,
+        .snapshot_sync_bytes = 8 * MIB,
+        .snapshot_pause_ns = 4 * OCTO_MS,
+        .release_bytes = 8 * MIB,
         .sessions_max = options->sessions_max,
         .result_bytes_max =
             (uint32_t)octo_max_u64(command, options->reply_bytes_max + OCTO_COMMAND_EXTRA_BYTES),
-        .machine_memory_bytes = memory,
+        .machine_memory_bytes = limits.machine_memory_bytes,
+        .machine_memory_gib = limits.machine_memory_gib,
         .machine_memory_first =
             octo_shim_machine(options) == &octo_machine_kv ? 0 : OCTO_MACHINE_MEMORY_FIRST,
         .session_idle_ns = session_timeout_ns(options),
@@ -68,12 +82,13 @@ struct octo_server_sizes octo_server_sizes(const struct octo_shim_options *optio
 {
     const struct octo_shim_options filled = octo_shim_filled(options);
     const struct octo_config kernel = kernel_sizes(&filled);
+    const uint64_t buffers = octo_min_u64(filled.memory_bytes, GIB);
 
     return (struct octo_server_sizes){
         .kernel = kernel,
         .forwarded_max = 65536,
-        .forwarded_bytes_max = octo_max_u64(filled.memory_bytes, 4ull * kernel.command_bytes_max),
-        .client_memory_bytes = octo_max_u64(filled.memory_bytes, 4 * filled.output_bytes_max),
+        .forwarded_bytes_max = octo_max_u64(buffers, 4ull * kernel.command_bytes_max),
+        .client_memory_bytes = octo_max_u64(buffers, 4 * filled.output_bytes_max),
         .spare_session_ns = OCTO_SECOND,
         .restart_pause_ns = OCTO_SECOND,
         .restart_pause_max_ns = 60 * OCTO_SECOND,
@@ -87,9 +102,14 @@ void octo_server_config(const struct octo_shim_options *options,
 {
     const bool joins = options->joins || options->node_id > options->node_count;
 
-    /* A size of 0 would switch these two features off. */
+    /* A size of 0 would switch these features off. */
     octo_assert(sizes->kernel.snapshot_write_bytes != 0);
     octo_assert(sizes->kernel.snapshot_window_bytes != 0);
+    octo_assert(sizes->kernel.snapshot_log_bytes != 0);
+    octo_assert(sizes->kernel.snapshot_frozen_bytes != 0);
+    octo_assert(sizes->kernel.snapshot_sync_bytes != 0);
+    octo_assert(sizes->kernel.snapshot_pause_ns != 0);
+    octo_assert(sizes->kernel.release_bytes != 0);
     *config = sizes->kernel;
     config->cluster_id = options->cluster_id;
     config->node_id = options->node_id;

@@ -53,6 +53,7 @@ bool server_kernel_boot(struct octo_server *server, struct octo_apply_record *ap
     octo_assert(err == OCTO_ERR_OK);
     kernel->halted = OCTO_ERR_OK;
     kernel->booted = server->now;
+    server->admin.snapshots.asked = 0;
     server_random(server, seed, sizeof seed);
     struct octo_event event = {.kind = OCTO_EVENT_BOOT,
                                .boot = {.seed = octo_get_u64(seed),
@@ -122,6 +123,7 @@ static void execute(struct octo_server *server, const struct octo_effect *effect
 
 void server_kernel_step(struct octo_server *server, struct octo_event *event)
 {
+    const struct octo_heap *heap = &server->setup.allocator;
     struct server_kernel *kernel = &server->kernel;
 
     if (!server_kernel_runs(server))
@@ -138,6 +140,8 @@ void server_kernel_step(struct octo_server *server, struct octo_event *event)
     octo_node_look(kernel->node, &kernel->view);
     for (uint32_t i = 0; i < kernel->effects.count; i++)
         execute(server, &kernel->effects.items[i]);
+    if (kernel->effects.unused_bytes != 0 && heap->forget != NULL)
+        heap->forget(heap->context, kernel->effects.unused, kernel->effects.unused_bytes);
     if (server->digests.awaited)
         server_digests_stepped(server);
 }

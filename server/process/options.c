@@ -93,7 +93,7 @@ static enum octo_err bounds_check(const struct octo_shim_options *options,
     const struct bound bounds[] = {
         {"memory-bytes", options->memory_bytes,
          octo_shim_machine(options) == &octo_machine_kv ? MEMORY_LEAST : OCTO_MACHINE_MEMORY_FIRST,
-         1024 * MIB},
+         OCTO_ALLOCATOR_BYTES_MAX},
         {"sessions-max", options->sessions_max, SESSIONS_LEAST, 1000000},
         {"clients-max", options->clients_max, 1, 1000000},
         {"request-bytes-max", options->request_bytes_max, REQUEST_LEAST, 16 * MIB},
@@ -286,7 +286,7 @@ struct octo_shim_options octo_shim_room(const struct octo_limits *limits)
     struct octo_shim_options options;
 
     octo_shim_defaults(&options);
-    options.memory_bytes = octo_max_u64(limits->machine_memory_bytes, MEMORY_LEAST);
+    options.memory_bytes = octo_max_u64(octo_limits_memory(limits), MEMORY_LEAST);
     options.sessions_max = (uint32_t)octo_max_u64(limits->sessions_max, SESSIONS_LEAST);
     options.request_bytes_max = REQUEST_LEAST;
     if (limits->result_bytes_max > OCTO_COMMAND_EXTRA_BYTES + REQUEST_LEAST)

@@ -14,7 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define COPY_BYTES_MAX (1u << 30)
+#define COPY_BYTES_MAX (2u << 20)
 
 /* ---- Files ----------------------------------------------------------------------------------- */
 
@@ -131,6 +131,14 @@ static enum octo_err on_write(void *context, const char *path, uint64_t offset,
     return result(context, file >= 0 && done == size, file);
 }
 
+/* Gigabytes of dirty pages, written at once by the final sync, would hold up a running node's log.
+ * An error is reported only once, so it counts. */
+static bool written_back(int file)
+{
+    return sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) == 0 ||
+           errno == ENOSYS;
+}
+
 /* copy_file_range may share the blocks, but works only within one file system. */
 static enum octo_err on_copy(void *context, const char *from, const char *to, uint64_t offset)
 {
@@ -139,9 +147,12 @@ static enum octo_err on_copy(void *context, const char *from, const char *to, ui
     ssize_t size = -1;
 
     if (target >= 0 && lseek(target, (off_t)offset, SEEK_SET) >= 0) {
-        while ((size = copy_file_range(source, NULL, target, NULL, COPY_BYTES_MAX, 0)) > 0)
+        while ((size = copy_file_range(source, NULL, target, NULL, COPY_BYTES_MAX, 0)) > 0 &&
+               written_back(target))
             continue;
-        while (size != 0 && (size = sendfile(target, source, NULL, COPY_BYTES_MAX)) > 0)
+        const bool refused = size < 0;
+        while (refused && (size = sendfile(target, source, NULL, COPY_BYTES_MAX)) > 0 &&
+               written_back(target))
             continue;
     }
     const enum octo_err err = result(context, size == 0, target);

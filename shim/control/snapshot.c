@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#define SNAPSHOT_MS 600000u /* The node may have to finish another snapshot first. */
+#define SNAPSHOT_MS 3600000u /* A busy node may have to write two snapshots of 32 GiB. */
 
 enum octo_err octo_shim_snapshot(const char *directory, octo_index *index, char *why,
                                  size_t why_bytes)

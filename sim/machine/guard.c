@@ -420,6 +420,8 @@ bool guard_create(struct octo_world *world)
         .reads = machine->reads != NULL ? guarded_reads : NULL,
         .usage = machine->usage,
         .destroy = states_destroy,
+        .freeze = octo_machine_freezes(machine) ? guarded_freeze : NULL,
+        .thaw = guarded_thaw,
     };
     world->guard = guard;
     return states_create(world, &guard->states) && own_create(world, machine, &guard->own);

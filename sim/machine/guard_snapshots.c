@@ -26,9 +26,11 @@ bool guarded_snapshot(const struct octo_machine_context *context, uint64_t *curs
     struct stream *stream = &guard->out[guard_place()->node];
     const uint64_t from = *cursor;
 
-    if (from == 0)
-        *stream = (struct stream){
-            .hash = HASH_BASIS, .digest = guarded_digest(context), .due = context->due};
+    if (from == 0 && context->frozen == NULL)
+        *stream = (struct stream){.hash = HASH_BASIS,
+                                  .digest = guarded_digest(context),
+                                  .due = context->due,
+                                  .memory = memory_of(context)};
     guard_calls("snapshot");
     const bool done = guard->machine->snapshot(context, cursor, out);
     guard_result_judge("snapshot", out);
@@ -44,10 +46,60 @@ bool guarded_snapshot(const struct octo_machine_context *context, uint64_t *curs
     stream_add(stream, out->bytes, out->size);
     if (done) {
         stream->hash ^= context->version;
-        stream->memory = memory_of(context);
-        guard->saved[guard->saved_count++ % SAVED] = *stream;
+        if (context->frozen == NULL)
+            guard->saved[guard->saved_count++ % SAVED] = *stream;
+        else if (stream->hash != stream->frozen_hash)
+            guard_fail("the snapshot of n%u's frozen version differs from the state that was "
+                       "frozen (does apply save each part before it changes it?)",
+                       guard_place()->node);
     }
     return done;
+}
+
+/* Calls freeze or thaw, which nodes do at different indexes. */
+static void call_unnoticed(struct guard *guard, const char *name,
+                           void (*call)(struct octo_machine_context *),
+                           struct octo_machine_context *context)
+{
+    const uint64_t digest = guarded_digest(context);
+    const uint32_t in_use = context->allocator->in_use;
+
+    guard_calls(name);
+    states_call(&guard->states, context);
+    call(context);
+    states_returned(&guard->states, context);
+    guard_returns();
+    if (guarded_digest(context) != digest || context->allocator->in_use != in_use)
+        guard_fail("%s changes the digest or uses the allocator, on n%u", name,
+                   guard_place()->node);
+}
+
+/* An ordinary snapshot comes first, to learn what the frozen version must give. */
+void guarded_freeze(struct octo_machine_context *context)
+{
+    struct guard *guard = guard_place()->world->guard;
+    struct stream *stream = &guard->out[guard_place()->node];
+    struct octo_machine_context present = *context;
+    uint8_t block[OCTO_BLOCK_RAW_MAX];
+    uint64_t cursor = 0;
+
+    present.frozen = NULL;
+    for (bool done = false; !done;) {
+        struct octo_buffer out = {.bytes = block, .capacity = sizeof block};
+        done = guarded_snapshot(&present, &cursor, &out);
+    }
+    *stream = (struct stream){.hash = HASH_BASIS, .frozen_hash = stream->hash};
+    call_unnoticed(guard, "freeze", guard->machine->freeze, context);
+}
+
+void guarded_thaw(struct octo_machine_context *context)
+{
+    struct guard *guard = guard_place()->world->guard;
+
+    if (guard->machine->thaw != NULL)
+        call_unnoticed(guard, "thaw", guard->machine->thaw, context);
+    context->frozen = NULL;
+    states_returned(&guard->states, context);
 }
 
 /* Where its bytes are known, so is the state that they are of. */

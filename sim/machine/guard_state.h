@@ -33,6 +33,7 @@ struct stream {
     uint64_t digest;  /* out: of the state that it is of */
     octo_time_ns due; /* likewise */
     struct growth_sample memory;
+    uint64_t frozen_hash; /* out: the hash that a frozen version must give */
 };
 
 struct guard {
@@ -70,6 +71,8 @@ uint64_t guard_node_digest(struct guard *guard, const struct octo_machine_contex
 uint64_t guarded_digest(const struct octo_machine_context *context);
 bool guarded_snapshot(const struct octo_machine_context *context, uint64_t *cursor,
                       struct octo_buffer *out);
+void guarded_freeze(struct octo_machine_context *context);
+void guarded_thaw(struct octo_machine_context *context);
 enum octo_err guarded_restore(struct octo_machine_context *context, const uint8_t *bytes,
                               uint32_t size, bool last);
 

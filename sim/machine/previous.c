@@ -1,7 +1,6 @@
 #include "sim/machine/previous.h"
 
-#include "sim/machine/guard.h"
-#include "sim/machine/states.h"
+#include "sim/machine/guard_state.h"
 #include "sim/octo/replicas.h"
 
 #include <stdio.h>
@@ -76,6 +75,19 @@ static enum octo_err previous_restore(struct octo_machine_context *context, cons
     return err;
 }
 
+static void previous_freeze(struct octo_machine_context *context)
+{
+    (void)switched();
+    guarded_freeze(context);
+    guard_code(NULL);
+}
+
+static void previous_thaw(struct octo_machine_context *context)
+{
+    switched()->thaw(context);
+    guard_code(NULL);
+}
+
 static uint64_t previous_digest(const struct octo_machine_context *context)
 {
     const uint64_t digest = switched()->digest(context);
@@ -90,6 +102,8 @@ struct octo_machine previous_guarded(void)
     struct octo_machine machine = *octo_machine_tests()->previous;
 
     machine.version_oldest = 0;
+    machine.freeze = octo_machine_freezes(&machine) ? previous_freeze : NULL;
+    machine.thaw = previous_thaw;
     machine.init = previous_init;
     machine.apply = previous_apply;
     machine.query = machine.query != NULL ? previous_query : NULL;

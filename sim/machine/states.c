@@ -52,6 +52,9 @@ static void state_destroy(struct states *states, struct machine_state *state,
         return;
     states->destroying = true;
     guard_calls("destroy");
+    if (context->frozen != NULL && machine->thaw != NULL) /* Its node was killed. */
+        machine->thaw(context);
+    context->frozen = NULL;
     machine->destroy(context);
     guard_returns();
     states->destroying = false;

@@ -85,7 +85,7 @@ static bool oracles_make(struct octo_world *world)
         .cluster_id = config->cluster_id,
         .node_count = config->node_count,
         .sector_bytes = config->sector_bytes,
-        .log_entries_max = config->log_entries_max,
+        .log_entries_max = config->log_entries_max * (uint32_t)octo_max_u64(config->log_growth, 1),
         .index_max = world->options.operations + world->options.operations / 2 + INDEXES_BASE,
         .operations_max = world->options.operations,
         .machine = guard_machine(world),

@@ -84,6 +84,13 @@ const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
                                                         "full-together",
                                                         "slow-links",
                                                         "slow-apply",
+                                                        "growing-log",
+                                                        "small-reserve",
+                                                        "small-pieces",
+                                                        "slow-snapshots",
+                                                        "small-spare",
+                                                        "due-by-size",
+                                                        "full-store",
                                                         [27] = "listens",
                                                         [30] = "raises-version",
                                                         [31] = "upgrade"};

@@ -11,6 +11,7 @@ foreach name, args : {
   'cluster-by-name': [files('test_by_name.py'), meson.project_build_root()],
   'cluster-members': [files('test_members.py'), meson.project_build_root()],
   'cluster-transfer': [files('test_transfer.py'), meson.project_build_root()],
+  'cluster-large-state': [files('test_large_state.py'), meson.project_build_root()],
   'cluster-leaks': [files('leaks.py'), meson.project_build_root()],
 }
   test(name, python, args: [runner, args], suite: ['cluster', 'timed'], depends: cluster_needs, env: test_env,

@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.request
 
 from rig import Cluster, Programs, free_ports  # This also makes tests/cli importable.
 from service_nodes import BankRollout
@@ -107,6 +108,23 @@ class Octod(unittest.TestCase):
         for node in (1, 2):
             self.restart(node, OLD)
 
+    def test_memory_above_1_gib_waits_for_the_upgrade(self):
+        port = free_ports(1)[0]
+
+        def limit():
+            with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=10) as page:
+                return int(page.read().split(b"\nocto_memory_max_bytes ")[1].split()[0])
+        self.restart(3, OLD, "--memory-bytes", "1GiB")
+        self.restart(2, NEW, "--memory-bytes", "6GiB")
+        self.restart(1, NEW, "--memory-bytes", "5GiB", "--metrics-listen", f"127.0.0.1:{port}")
+        for node in (3, 1):
+            self.lead(node)
+            self.cluster.wait(lambda: limit() == 1 << 30, "a limit of 1 GiB", 60)
+        self.restart(3, NEW, "--memory-bytes", "6GiB", "--defer-upgrade")
+        self.assertEqual(limit(), 1 << 30)
+        self.succeeds("upgrade", self.place(1))
+        self.cluster.wait(lambda: limit() == 5 << 30, "a limit of 5 GiB", 60)
+
     def test_a_deferred_upgrade_is_rolled_back(self):
         for node in (1, 2, 3):
             self.restart(node, NEW, "--defer-upgrade")
@@ -127,6 +145,7 @@ class Octod(unittest.TestCase):
         self.assertEqual(cluster.processes.pop(3).wait(60), 1)
         self.assertIn("written by a newer version of octod", cluster.log(3))
         self.restart(3, NEW)
+        self.restart(1, NEW)  # Its log now begins at its snapshot, which the learner cannot read.
         self.lead(1)
         self.join(4, OLD, leader=1)
         cluster.wait(lambda: "node 4 cannot read the cluster's log" in

@@ -77,11 +77,15 @@ static inline uint8_t *snapshot_of(const struct host *host, uint32_t piece, uint
     *size = 0;
     while (!done) {
         struct octo_buffer out = {.bytes = bytes + *size, .capacity = piece};
+        uint64_t again = cursor;
         done = octo_machine_kv.snapshot(&host->context, &cursor, &out);
+        const uint64_t hash = octo_hash(out.bytes, out.size, done);
+        done = octo_machine_kv.snapshot(&host->context, &again, &out);
         cr_assert_leq(out.size, piece);
         cr_assert(done || out.size == piece, "a piece is as full as it can be");
         *size += out.size;
-        cr_assert_eq(cursor, *size);
+        cr_assert(again == cursor && octo_hash(out.bytes, out.size, done) == hash,
+                  "a piece can be asked for again");
         cr_assert_leq(*size, 1u << 19);
     }
     return bytes;

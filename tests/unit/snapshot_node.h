@@ -260,7 +260,7 @@ static inline void node_work(struct node *node, uint64_t limit)
             return;
         if (node->saved >= 10 * ROUNDS)
             return;
-        if (!octo_snapshots_freezes(node->snapshots) && node->applied < ENTRIES &&
+        if (!octo_snapshots_holds(node->snapshots) && node->applied < ENTRIES &&
             node->applied < node->saved + 12)
             node_apply(node);
         if (node->applied >= node->saved + 10 && octo_snapshots_idle(node->snapshots, node->now)) {

@@ -300,7 +300,7 @@ Test(kv_calls, full)
     }
     cr_assert_eq(ask(&host, "SET more value")[0], '-');
     octo_kv_check(&host.context);
-    host.context.allocator->size = 2 * memory;
+    octo_allocator_grow(host.context.allocator, 2 * memory);
     cr_assert_str_eq(ask(&host, "SET more value"), "+OK");
     octo_kv_check(&host.context);
     host_free(&host);

@@ -121,7 +121,11 @@ Test(server_snapshots, waits_for_what_the_leader_has_applied_and_for_the_disk)
     cr_assert_eq(rig.taken, 1);
     turn(OCTO_ROLE_FOLLOWER, 106, 99); /* one that was on its way already */
     cr_assert_eq(rig.answers, 0);
-    rig.now += OCTO_SECOND; /* the node may have begun anew, and have forgotten */
+    rig.now += OCTO_SECOND;
+    turn(OCTO_ROLE_FOLLOWER, 107, 99);
+    cr_assert_eq(rig.taken, 1, "a long snapshot is not followed by a second one");
+    rig.snapshots.asked = 0; /* the kernel has restarted, and has forgotten */
+    rig.now += OCTO_SECOND;
     turn(OCTO_ROLE_FOLLOWER, 107, 99);
     cr_assert_eq(rig.taken, 2);
     turn(OCTO_ROLE_FOLLOWER, 108, 105);

@@ -42,7 +42,7 @@ const struct command_flag settings_flags[] = {
         "a PEM certificate chain; clients must then use TLS (rediss://)"),
     ROW("tls-key", 0, "FILE", COMMAND_TEXT, tls_key, 0, 0,
         "the PEM private key of that certificate"),
-    ROW("memory-bytes", 0, "SIZE", COMMAND_SIZE, memory_bytes, MIB, 1024 * MIB,
+    ROW("memory-bytes", 0, "SIZE", COMMAND_SIZE, memory_bytes, MIB, OCTO_ALLOCATOR_BYTES_MAX,
         "for keys and values (default 256MiB)"),
     ROW("sessions-max", 0, "N", COMMAND_NUMBER, sessions_max, 16, 1000000,
         "clients that write, in the whole cluster (default 16384)"),

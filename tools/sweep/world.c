@@ -220,6 +220,11 @@ static struct octo_config production_config(octo_node_id id, uint32_t nodes)
     sizes.kernel.result_bytes_max = 128; /* It must exceed the placeholder limits. */
     sizes.kernel.snapshot_write_bytes = 4096;
     sizes.kernel.snapshot_window_bytes = 8192;
+    sizes.kernel.snapshot_log_bytes = 1u << 20;
+    sizes.kernel.snapshot_frozen_bytes = 4096;
+    sizes.kernel.snapshot_sync_bytes = 2048;
+    sizes.kernel.snapshot_pause_ns = OCTO_MS;
+    sizes.kernel.release_bytes = 4096;
     octo_server_config(&options, &sizes, &config);
     return config;
 }

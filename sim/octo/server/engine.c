@@ -9,7 +9,11 @@
 
 static size_t engine_bytes(const struct octo_sim_options *options)
 {
-    return replicas_bytes(options) + options->node_count * (size_t)PROCESS_BYTES;
+    struct octo_config config;
+
+    replicas_config_largest(options, &config);
+    return replicas_bytes(options) +
+           options->node_count * (PROCESS_BYTES + octo_frozen_bytes(config.machine_memory_bytes));
 }
 
 /* A stream neither repeats nor alters bytes, and the server retries for its clients. */
@@ -21,13 +25,15 @@ static bool engine_survives(const struct octo_world *world, enum octo_fault faul
 }
 
 /* The replication window may be as small as one entry. If requests then queue for longer than their
- * timeout, the cluster is overloaded without any fault, and no bound on availability holds. */
+ * timeout, the cluster is overloaded without any fault, and no bound on availability holds. The
+ * same is true if every session expires while its OPEN entry queues. */
 static void window_fit(struct octo_world *world)
 {
     struct server_engine *const servers = servers_of(world);
     struct octo_config *const config = &replicas_of(world)->config;
     const uint32_t needed =
-        server_clients_window(world, servers->options.request_timeout_ms * OCTO_MS);
+        server_clients_window(world, octo_min_u64(servers->options.request_timeout_ms * OCTO_MS,
+                                                  config->session_idle_ns));
 
     while (config->append_entries_max * config->inflight_max < needed)
         servers->sizes.kernel.append_entries_max = ++config->append_entries_max;

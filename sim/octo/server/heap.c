@@ -180,9 +180,15 @@ static void release(void *context, void *block, size_t size)
     region_give(region);
 }
 
+static void forget(void *context, void *part, size_t size)
+{
+    (void)context;
+    memset(part, FREED, size);
+}
+
 struct octo_heap heap_interface(struct heap *heap)
 {
-    return (struct octo_heap){heap, resize, reserve, release};
+    return (struct octo_heap){heap, resize, reserve, release, forget};
 }
 
 size_t heap_discard(struct heap *heap)

@@ -62,6 +62,13 @@ enum unusual {
     UNUSUAL_FULL_TOGETHER,
     UNUSUAL_SLOW_LINKS,
     UNUSUAL_SLOW_APPLY,
+    UNUSUAL_GROWING_LOG,
+    UNUSUAL_SMALL_RESERVE,
+    UNUSUAL_SMALL_PIECES,
+    UNUSUAL_SLOW_SNAPSHOTS,
+    UNUSUAL_SMALL_SPARE,
+    UNUSUAL_DUE_BY_SIZE,
+    UNUSUAL_FULL_STORE,
     UNUSUAL_LISTENS = 27,
     UNUSUAL_RAISES = 30,
 };
@@ -211,6 +218,36 @@ static void options_draw(struct octo_world *world, struct octo_shim_options *opt
         options->sessions_max = 4 + (uint32_t)octo_range(bits, clients + 12);
 }
 
+/* A simulated state has a few KiB. With these sizes it behaves as gigabytes do in production. */
+static void snapshots_draw(struct octo_world *world, struct octo_config *sizes)
+{
+    uint64_t bits;
+
+    sizes->snapshot_write_bytes = sizes->snapshot_frozen_bytes = 32 * KIB;
+    sizes->snapshot_sync_bytes = 128 * KIB;
+    sizes->snapshot_log_bytes = 1024 * KIB;
+    sizes->snapshot_pause_ns = sizes->heartbeat_ns / 16;
+    sizes->release_bytes = 4 * KIB;
+    sizes->log_growth = 1;
+    if (in_swarm(world, UNUSUAL_GROWING_LOG, 3, &bits))
+        sizes->log_growth = 2 + (uint32_t)octo_range(bits, 2);
+    if (unusual(world, UNUSUAL_SMALL_RESERVE, 3, &bits))
+        sizes->snapshot_frozen_bytes = KIB + (uint32_t)octo_range(bits, 3 * KIB);
+    if (unusual(world, UNUSUAL_SMALL_PIECES, 4, &bits)) {
+        sizes->snapshot_write_bytes = 512u << octo_range(bits, 3);
+        sizes->snapshot_sync_bytes = 512u << octo_range(octo_mix(bits), 4);
+        sizes->release_bytes = 64u << octo_range(octo_mix(~bits), 4);
+    }
+    if (unusual(world, UNUSUAL_SLOW_SNAPSHOTS, 2, &bits))
+        sizes->snapshot_pause_ns *= 2 + octo_range(bits, 30);
+    /* A full disk is survived only if the whole snapshot was reserved before. */
+    if (!world->drawing.on[OCTO_FAULT_DISK_FULL] && !world->stage.drawn &&
+        in_swarm(world, UNUSUAL_SMALL_SPARE, 8, &bits))
+        sizes->snapshot_reserve_bytes = 4 * KIB;
+    if (in_swarm(world, UNUSUAL_DUE_BY_SIZE, 6, &bits))
+        sizes->snapshot_log_bytes = 32 * KIB << octo_range(bits, 3);
+}
+
 /* The sizes that follow from the options stay. The others are those of the swarm configuration. */
 static struct octo_config kernel_sizes(struct octo_world *world, const struct octo_config *derived)
 {
@@ -220,7 +257,9 @@ static struct octo_config kernel_sizes(struct octo_world *world, const struct oc
     sizes.sessions_max = derived->sessions_max;
     sizes.session_idle_ns = derived->session_idle_ns;
     sizes.machine_memory_first =
-        derived->machine_memory_first != 0 ? sizes.machine_memory_bytes / 2 : 0;
+        derived->machine_memory_first != 0 || sizes.machine_memory_bytes < 16 * KIB
+            ? sizes.machine_memory_bytes / 2
+            : 0;
     sizes.apply_bytes_max = (uint32_t)swarm_scaled(world, ITEM_APPLY_BYTES, 256, 64 * KIB);
     sizes.apply_keys_max = (uint32_t)swarm_scaled(world, ITEM_APPLY_KEYS, 4, 1024);
     if (world->drawing.fill_together) /* The segments that exist must run out in time. */
@@ -231,7 +270,7 @@ static struct octo_config kernel_sizes(struct octo_world *world, const struct oc
         sizes.segment_bytes = (uint32_t)octo_align_up(sizes.segment_bytes / 4, sizes.sector_bytes);
         sizes.segments_max *= 4;
     }
-    sizes.snapshot_write_bytes = 32 * KIB;
+    snapshots_draw(world, &sizes);
     sizes.snapshot_window_bytes =
         (uint32_t)swarm_between(world, ITEM_SNAPSHOT_WINDOW, 2, 16) * sizes.snapshot_chunk_bytes;
     return sizes;
@@ -290,6 +329,10 @@ void settings_draw(struct octo_world *world)
     uint64_t bits;
     servers->listens = servers->redis || (world->machine != &octo_machine_kv &&
                                           in_swarm(world, UNUSUAL_LISTENS, 3, &bits));
+    if (world->machine == &octo_machine_kv && octo_machine_tests() == NULL &&
+        !tuning_has(&world->options.tuning, OCTO_TUNE_MACHINE_MEMORY) &&
+        in_swarm(world, UNUSUAL_FULL_STORE, 8, &bits))
+        replicas->config.machine_memory_bytes = 2 * KIB << octo_range(bits, 3);
     connections_draw(world);
     slowness_draw(world);
     options_draw(world, options);

@@ -46,7 +46,7 @@ static void heap_release(void *context, void *block, size_t size)
 
 struct octo_heap files_heap(struct backups *backups)
 {
-    return (struct octo_heap){backups, heap_resize, heap_reserve, heap_release};
+    return (struct octo_heap){backups, heap_resize, heap_reserve, heap_release, NULL};
 }
 
 /* ---- The calls ------------------------------------------------------------------------------- */

@@ -1,0 +1,119 @@
+#!/usr/bin/env python3
+"""Real nodes with a state whose snapshot takes a while.
+
+usage: test_large_state.py BUILD [unittest arguments]
+"""
+import json
+import pathlib
+import random
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+
+from rig import Cluster, Programs
+
+PROGRAMS = Programs(pathlib.Path(sys.argv.pop(1)).resolve())
+KEYS, VALUE_BYTES = 150, 500_000  # This is more than the log keeps for a slow follower.
+MIB = 1 << 20
+
+
+class Kills(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory(prefix="octo-large-")
+        self.addCleanup(folder.cleanup)
+        self.cluster = Cluster(PROGRAMS.path("octod"), PROGRAMS.path("octoctl"), folder.name,
+                               settings="request-timeout: 60s\n")
+        self.addCleanup(self.cluster.stop)
+        self.values = {}
+        self.random = random.Random(1)
+
+    def start(self, *nodes):
+        self.cluster.start(*nodes, flags=("--memory-bytes", "5GiB"))
+
+    def write(self, keys):
+        with self.cluster.client(self.cluster.leader(60), 90) as client:
+            for key in keys:
+                self.values[key] = self.random.randbytes(VALUE_BYTES)
+                self.assertEqual(client("SET", key, self.values[key]), b"OK")
+
+    def transferred(self, node, counter):
+        return int(pathlib.Path(f"/proc/{self.cluster.processes[node].pid}/io").read_text().split(counter)[1].split()[0])
+
+    def kill_after(self, node, counter, more):
+        """Kills the node once it has read or written this many more bytes. It runs only in short slices until then."""
+        process = self.cluster.processes[node]
+        process.send_signal(signal.SIGSTOP)
+        goal, end = self.transferred(node, counter) + more, time.monotonic() + 120
+        while self.transferred(node, counter) < goal:
+            self.assertLess(time.monotonic(), end)
+            process.send_signal(signal.SIGCONT)
+            time.sleep(0.001)
+            process.send_signal(signal.SIGSTOP)
+        self.cluster.end(node)
+
+    def since_start(self, node):
+        return self.cluster.log(node).rpartition(" started ")[2]
+
+    def test_in_a_snapshot_an_install_and_a_restart(self):
+        cluster = self.cluster
+        self.start()
+        self.write([0])
+        cluster.wait(lambda: all(cluster.status(node)["machine_version"] > 1 for node in (1, 2, 3)), "the upgrade", 60)
+        cluster.end(3)
+        self.write(range(KEYS))
+
+        saved = cluster.log(2).count("snapshot-saved")
+        with subprocess.Popen([PROGRAMS.path("octoctl"), "snapshot", cluster.path / "n2"], stderr=subprocess.DEVNULL):
+            self.kill_after(2, "wchar:", 16 * MIB)
+        self.assertEqual(cluster.log(2).count("snapshot-saved"), saved)
+        self.start(2)
+        self.write(range(5))
+
+        with subprocess.Popen([PROGRAMS.path("octoctl"), "snapshot", cluster.path / "n1", cluster.path / "n2"],
+                              stdout=subprocess.DEVNULL) as snapshots:
+            self.write(range(5, 15))
+        self.assertEqual(snapshots.returncode, 0)
+        self.start(3)
+        cluster.wait(lambda: cluster.status(3)["role"] != "starting", "node 3 is ready", 60)
+        self.kill_after(3, "rchar:", 8 * MIB)
+        self.assertNotIn("snapshot-installed", cluster.log(3))
+        self.start(3)
+        cluster.wait(lambda: "snapshot-installed" in cluster.log(3), "an install", 120)
+
+        for node in (1, 2, 3):
+            cluster.end(node)
+            self.start(node)
+            self.kill_after(node, "rchar:", 16 * MIB)
+            self.assertNotIn(" ready ", self.since_start(node))
+        self.start()
+        self.write([KEYS])
+        commit = cluster.status(cluster.leader(60))["commit"]
+        for node in (1, 2, 3):
+            cluster.wait(lambda: cluster.status(node)["applied"] >= commit, f"node {node} has caught up", 120)
+            with cluster.client(node, 90) as client:
+                client("READONLY")
+                self.assertEqual([key for key, value in self.values.items() if client("GET", key) != value], [])
+
+    def test_memory_beyond_the_limit_is_refused(self):
+        done = subprocess.run([PROGRAMS.path("octod"), "--config", self.cluster.config(1), "--memory-bytes", "33GiB"],
+                              capture_output=True, text=True, timeout=60)
+        self.assertEqual(done.returncode, 2)
+        self.assertRegex(done.stderr, "memory-bytes.*32 ?GiB")
+
+
+class Benchmark(unittest.TestCase):
+    def test_measures_and_cleans_up(self):
+        with tempfile.TemporaryDirectory() as folder:
+            result = json.loads(subprocess.check_output([
+                pathlib.Path(__file__).parents[2] / "bench/scale", "--build", PROGRAMS.build, "--dir", folder, "--sizes",
+                "8", "--values", "100", "--nodes", "1", "--seconds", "0.2", "--json"]))
+            self.assertEqual(list(pathlib.Path(folder).iterdir()), [])
+        for name in ("fill_mib_s", "restart_s", "catch_up_s", "p99_ms", "resident_mib"):
+            self.assertGreater(result[name], 0, result)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
