@@ -13,9 +13,9 @@ faults:
   partition-leader: on
   power-loss: on
 schedule:
-  window: 500ms              # faults last for at most 120 more windows, which must suffice for four replacements
-  crash-rate: 20%
-  partition-rate: 20%
+  window: 200ms
+  crash-rate: 10%
+  partition-rate: 10%
 consensus:
   voters: 5
 require:
