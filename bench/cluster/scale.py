@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures how octod behaves as its state grows, beside etcd. docs/snapshots.md explains the figures."""
+"""Measures how octod behaves as its state grows, beside etcd."""
 import argparse
 import concurrent.futures
 import json
