@@ -51,7 +51,8 @@ static enum octo_err turn_judge(const struct octo_node *node)
         return OCTO_ERR_NOT_READY;
     if (raft->members.outgoing != 0 || raft->members.index > raft->commit)
         return OCTO_ERR_CHANGING;
-    if (node->probe.token != 0)
+    /* A committed change is answered only when it has been applied. */
+    if (node->probe.token != 0 || node->change_token != 0)
         return OCTO_ERR_CHANGING;
     return formats_judge(node);
 }

@@ -54,19 +54,6 @@ bool admin_change_parse(struct admin_connection *connection)
     return false;
 }
 
-/* Returns the slots in which the peer table has a member. The table follows the log once per turn,
- * so the slot of a node that has just been added may still hold a removed one. */
-static uint32_t slots_current(const struct octo_server *server, const struct octo_members *members)
-{
-    uint32_t slots = octo_members_all(members);
-
-    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
-        if (octo_server_peer(server, slot) != members->items[slot - 1].id)
-            slots &= ~octo_members_bit(slot);
-    }
-    return slots;
-}
-
 /* Checks that the leader can add the node, and describes it in `member`. Returns false if the
  * command has been refused or has to wait. */
 static bool newcomer_admit(struct octo_server *server, struct admin_connection *connection,
@@ -92,7 +79,7 @@ static bool newcomer_admit(struct octo_server *server, struct admin_connection *
         return false;
     }
     const octo_node_id twin =
-        octo_roster_twin(&server->membership.table, slots_current(server, members), node);
+        octo_roster_twin(&server->membership.table, octo_members_all(members), node);
     if (twin == 0)
         return true;
     (void)snprintf(
@@ -130,6 +117,7 @@ void admin_change_begin(struct octo_server *server, struct admin_connection *con
         admin_refuse(server, connection, OCTO_ERR_NOT_READY, 0, "the node does not run, or stops");
         return;
     }
+    server_membership_follow_log(server); /* The previous change may be from this turn. */
     octo_node_members(server->kernel.node, &members);
     /* A kernel that does not lead refuses the change by itself. */
     if (adds && server->kernel.view.role == OCTO_ROLE_LEADER &&

@@ -59,11 +59,13 @@ static void introduce(struct octo_server *server)
 
 /* ---- Changes of the members ------------------------------------------------------------------ */
 
-static void log_follow(struct octo_server *server)
+void server_membership_follow_log(struct octo_server *server)
 {
     struct server_membership *membership = &server->membership;
     struct octo_members members;
 
+    if (!membership->log_changed)
+        return;
     octo_node_members(server->kernel.node, &members);
     octo_roster_log(&membership->table, &members);
     membership->log_changed = false;
@@ -146,8 +148,7 @@ void server_membership_turn(struct octo_server *server)
     if (server->kernel.node == NULL || server->life.stopping)
         return;
     server_founders_turn(server);
-    if (membership->log_changed)
-        log_follow(server);
+    server_membership_follow_log(server);
     removals_follow(server);
     if (membership->table_changed) {
         membership->table_changed = false;

@@ -11,8 +11,10 @@
 #include "sim/workload/clients.h"
 #include "sim/world/vacuous.h"
 
-#define LOOK_NS     (20 * OCTO_MS)
-#define WINDOWS_MAX 120u /* every kind is forced within some 20, if it is possible at all */
+#define LOOK_NS              (20 * OCTO_MS)
+#define WINDOWS_MAX          120u /* every kind is forced within some 20, if it is possible at all */
+/* A scenario may require several procedures in a row, and faults delay each of them. */
+#define REQUIRED_WINDOWS_MAX (4 * WINDOWS_MAX)
 
 /* Returns true if the cluster is at rest. Otherwise it writes the reason to `why`. */
 static bool at_rest(const struct octo_world *world, char *why, size_t size)
@@ -210,7 +212,9 @@ static bool faults_over(const struct octo_world *world)
     if (!schedule_cycles_over(world)) /* half of what a run may take is for its end */
         return world->items > world->items_max / 2;
     if (world->now >= end + WINDOWS_MAX * world->drawing.window_ns)
-        return true;
+        return world->now >= end + REQUIRED_WINDOWS_MAX * world->drawing.window_ns ||
+               world->items > world->items_max / 2 || world->stage.drawn ||
+               !vacuous_required_missing(world);
     if (schedule_missing(world) != OCTO_FAULT_COUNT)
         return false;
     if (world->stage.drawn) /* What is missing may come in the permanent-fault phase. */

@@ -114,7 +114,7 @@ static void metadata_judge(struct octo_world *world, const struct request *reque
     struct newcomer newcomer = request->command.newcomer;
     /* A leader that knows a member under another address cannot recognize this one. */
     if ((operator_of(world)->use_aliases >> request->executor & 1) != 0)
-        newcomer.address_of = newcomer.key_of;
+        newcomer.address_of = 0;
     const octo_node_id twin = newcomer_conflict(world, &newcomer, &others);
     if (twin != 0)
         request_fail(world, request, "adds node %u with the key or the address of node %u", added,

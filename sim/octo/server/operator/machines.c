@@ -181,9 +181,11 @@ octo_node_id newcomer_conflict(struct octo_world *world, const struct newcomer *
         /* Before the first change, only the settings describe the founders. */
         const struct newcomer other =
             machine == 0 ? (struct newcomer){0} : newcomer_of(world, machine);
-        if (member->id != 0 &&
-            (about_has_key(member, &node) || about_has_address(member, &node) ||
-             other.key_of == newcomer->key_of || other.address_of == newcomer->address_of))
+        const bool same_key = about_has_key(member, &node) || other.key_of == newcomer->key_of;
+        const bool same_address =
+            newcomer->address_of != 0 &&
+            (about_has_address(member, &node) || other.address_of == newcomer->address_of);
+        if (member->id != 0 && (same_key || same_address))
             return member->id;
     }
     return 0;

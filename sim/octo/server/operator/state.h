@@ -391,7 +391,8 @@ bool machines_tidy(struct octo_world *world);
 struct newcomer newcomer_absent(struct octo_world *world);
 
 /* newcomer_find returns the member that has the newcomer's addresses and key, or 0.
- * newcomer_conflict returns a member that has its peer address or its key, or 0. */
+ * newcomer_conflict returns a member that has its peer address or its key, or 0. If address_of is
+ * 0, it compares only the key. */
 octo_node_id newcomer_find(struct octo_world *world, const struct newcomer *newcomer,
                            const struct octo_members *members);
 octo_node_id newcomer_conflict(struct octo_world *world, const struct newcomer *newcomer,
