@@ -114,6 +114,7 @@ def measure(cluster: Cluster, mib: int, value_bytes: int, seconds: float) -> dic
     result["long_restart_s"] = start_seconds(cluster, 1)
     snapshot_seconds(cluster)
 
+    cluster.load(keys, value_bytes, lambda: time.sleep(seconds))  # The disk is still busy with the old log.
     term = cluster.status(1)["term"]
     result["writes_s"], result["p99_ms"], _ = cluster.load(keys, value_bytes, lambda: time.sleep(seconds))
     result["writes_inside_s"], result["p99_inside_ms"], result["max_inside_ms"] = cluster.load(

@@ -271,6 +271,16 @@ def cluster(scope: Scope) -> None:
             sys.executable, "tests/run.py", f"tests/cluster/{script}", build.folder, *flags.split()]))
 
 
+def gigabytes(scope: Scope) -> None:
+    """a real node with 16 GiB of state, and backups above 4 GiB; needs 21 GiB of memory and 50 GiB of disk space"""
+    if os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") < 21 << 30:
+        scope.report.skip("gigabytes of state", "this host has less than 21 GiB of memory")
+        return
+    RELEASE.make(scope.report, "all")
+    scope.report.check(Check("gigabytes of state", [
+        sys.executable, "tests/run.py", "tests/cluster/gigabytes.py", RELEASE.folder]))
+
+
 def previous(scope: Scope) -> None:
     """real clusters with nodes of the previous release, which is built from the history"""
     folder = ROOT / f"build-check-{PREVIOUS}"
@@ -383,4 +393,5 @@ def run_postponed(scope: Scope) -> None:
 Stage = Callable[[Scope], None]
 FULL: list[Stage] = [lint, python, builds, hashes, determinism, seeds, scenarios, sweep, plans, bugs, docs, example,
                      bench]
-LONG: list[Stage] = [matrix, soak, hunts, sweeps, previous, libraft, quic, clients, sqlite, recipes, aarch64, cluster]
+LONG: list[Stage] = [matrix, soak, hunts, sweeps, previous, libraft, quic, clients, sqlite, recipes, aarch64, cluster,
+                     gigabytes]

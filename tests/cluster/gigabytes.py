@@ -1,0 +1,90 @@
+#!/usr/bin/env python3
+"""One real node whose state, snapshots and backups pass 4 GiB. It needs 21 GiB of memory and 50 GiB of disk space.
+
+usage: gigabytes.py BUILD [unittest arguments]
+"""
+import pathlib
+import random
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from rig import Cluster, Failure, Programs
+
+PROGRAMS = Programs(pathlib.Path(sys.argv.pop(1)).resolve())
+GIB = 1 << 30
+VALUE_BYTES = 1_000_000
+SECONDS = 900
+
+
+class Gigabytes(unittest.TestCase):
+    def begin(self, gib, pattern):
+        folder = tempfile.TemporaryDirectory(prefix="octo-gigabytes-")
+        self.addCleanup(folder.cleanup)
+        self.cluster = Cluster(PROGRAMS.path("octod"), PROGRAMS.path("octoctl"), folder.name, count=1,
+                               settings="request-timeout: 300s\n")
+        self.addCleanup(self.cluster.stop)
+        self.config, self.data, self.pattern = self.cluster.config(1), self.cluster.path / "n1", pattern
+        self.config.write_text(self.config.read_text().replace("16MiB", f"{gib}GiB"))
+        self.start()
+
+    def start(self):
+        self.cluster.start()
+        self.cluster.leader(SECONDS)
+
+    def value(self, key):
+        return b"%8d" % key + self.pattern[key:key + VALUE_BYTES - 8]
+
+    def write(self, keys):
+        with self.cluster.client(1, SECONDS) as client:
+            for key in keys:
+                self.assertEqual(client("SET", key, self.value(key)), b"OK")
+
+    def assert_holds(self, count, step=1):
+        with self.cluster.client(1, SECONDS) as client:
+            self.assertEqual(client("DBSIZE"), count)
+            self.assertEqual([key for key in range(count - 1, -1, -step) if client("GET", key) != self.value(key)], [])
+
+    def restore(self, backup):
+        self.assertGreater(backup.stat().st_size, 4 * GIB)
+        shutil.rmtree(self.data)
+        self.cluster.control("restore", "--config", self.config, backup)
+        backup.unlink()
+        self.start()
+
+    def test_backups_of_a_running_and_a_stopped_node(self):
+        self.begin(7, random.Random(1).randbytes(2 * VALUE_BYTES))
+        backup = self.cluster.path / "backup"
+        self.write(range(4400))
+        self.cluster.control("backup", self.data, "-o", backup)
+        self.cluster.end(1)
+        self.restore(backup)
+        self.assert_holds(4400, step=10)
+
+        self.write(range(4400, 6000))  # These are only in the log, which is longer than that of any small state.
+        self.cluster.end(1)
+        subprocess.run([PROGRAMS.path("octo-wal"), "verify", "-q", self.data], check=True)
+        self.cluster.control("backup", self.data, "-o", backup)
+        self.restore(backup)
+        self.assert_holds(6000)
+
+    def test_16_gib_fill_up_and_survive_a_kill(self):
+        self.begin(16, bytes(range(251)) * 8000)
+        count = 16 * GIB // (64 * (1 + (VALUE_BYTES + 34) // 60))  # See docs/commands.md.
+        for first in range(0, count, 2700):
+            self.cluster.control("snapshot", self.data)  # This keeps the memory of the log small.
+            self.write(range(first, min(first + 2700, count)))
+        with self.assertRaisesRegex(Failure, "OOM"):
+            self.write([count])
+        self.cluster.end(1)
+        self.start()
+        self.assert_holds(count, step=10)
+        with self.cluster.client(1, SECONDS) as client:
+            self.assertEqual(client("DEL", 0), 1)
+        self.write([count])
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
