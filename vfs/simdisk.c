@@ -586,7 +586,6 @@ static inline void durable_run(const struct octo_simdisk *disk, uint32_t index, 
                                uint32_t count, const uint8_t **bytes)
 {
     static const struct simdisk_leaf holes;
-    const uint8_t *const slots = simdisk_slot(&disk->pool, 0);
     const struct simdisk_sector *sector = NULL;
 
     if (index != SIMDISK_FILE_NONE && first < SIMDISK_SECTOR_NONE)
@@ -594,8 +593,8 @@ static inline void durable_run(const struct octo_simdisk *disk, uint32_t index, 
     if (sector == NULL)
         sector = holes.sectors;
     for (const uint8_t **end = bytes + count; bytes < end; bytes++, sector++) {
-        const size_t slot = sector->durable;
-        *bytes = slot == SIMDISK_SLOT_NONE ? NULL : slots + slot * SIMDISK_SLOT_UNIT;
+        const uint32_t slot = sector->durable;
+        *bytes = slot == SIMDISK_SLOT_NONE ? NULL : simdisk_content(&disk->pool, slot);
     }
 }
 

@@ -116,6 +116,30 @@ static inline void simdisk_slot_clear(void *to)
         memset((uint8_t *)to + at, 0, SIMDISK_SLOT_UNIT);
 }
 
+/* Most of a log with large sectors is padding. A content of only zeros therefore has this bit in
+ * its slot's name, and the slot's memory stays untouched and out of the CPU's caches. The slot of a
+ * lie never has the bit. */
+#define SIMDISK_SLOT_BLANK (1u << 31)
+
+extern const uint8_t simdisk_zeros[SIMDISK_SLOT_BYTES];
+
+/* simdisk_content returns a sector's content for reading. The slot may be blank, or a hole. */
+static inline const uint8_t *simdisk_content(const struct simdisk_pool *pool, uint32_t slot)
+{
+    return slot == SIMDISK_SLOT_NONE || slot >= SIMDISK_SLOT_BLANK ? simdisk_zeros
+                                                                   : simdisk_slot(pool, slot);
+}
+
+/* simdisk_content_edit returns a sector's content for writing. A blank slot changes its name. */
+static inline uint8_t *simdisk_content_edit(const struct simdisk_pool *pool, uint32_t *slot)
+{
+    if (*slot >= SIMDISK_SLOT_BLANK) {
+        *slot -= SIMDISK_SLOT_BLANK;
+        simdisk_slot_clear(simdisk_slot(pool, *slot));
+    }
+    return simdisk_slot(pool, *slot);
+}
+
 /* ---- Files: trees of sectors ----------------------------------------------------------------- */
 
 #define SIMDISK_DIRTY 1u /* on the file's dirty list */

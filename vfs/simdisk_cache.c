@@ -163,11 +163,8 @@ static void slot_write(void *to, const void *from)
 static uint32_t copy_for_write(struct octo_simdisk *disk, uint32_t present, bool whole)
 {
     const uint32_t slot = simdisk_pool_take(&disk->pool);
-    void *to = simdisk_slot(&disk->pool, slot);
-    if (!whole && present != SIMDISK_SLOT_NONE)
-        simdisk_slot_copy(to, simdisk_slot(&disk->pool, present));
-    else if (!whole)
-        simdisk_slot_clear(to);
+    if (!whole)
+        simdisk_slot_copy(simdisk_slot(&disk->pool, slot), simdisk_content(&disk->pool, present));
     return slot;
 }
 
@@ -238,11 +235,14 @@ __attribute__((noinline)) void simdisk_cache_write(struct octo_simdisk *disk, ui
         sector_open(disk, index, number, sector, whole, host);
         octo_assert(sector->inflight < UINT16_MAX);
         sector->inflight++;
-        uint8_t *to = simdisk_slot(&disk->pool, sector->cache);
-        if (whole)
-            slot_write(to, data);
-        else
-            memcpy(to + from, data, piece);
+        if (!whole) {
+            memcpy(simdisk_content_edit(&disk->pool, &sector->cache) + from, data, piece);
+        } else if (octo_get_u64(data) == 0 && memcmp(data, simdisk_zeros, piece) == 0) {
+            sector->cache |= SIMDISK_SLOT_BLANK;
+        } else {
+            sector->cache &= ~SIMDISK_SLOT_BLANK;
+            slot_write(simdisk_slot(&disk->pool, sector->cache), data);
+        }
         data += piece;
         at += piece;
         left -= piece;
@@ -291,15 +291,6 @@ bool simdisk_cache_has_space(const struct octo_simdisk *disk, uint32_t index, ui
 
 /* ---- Reads ----------------------------------------------------------------------------------- */
 
-/* What a read finds in the sector; NULL if that is zeros. */
-static const uint8_t *sector_seen(const struct octo_simdisk *disk,
-                                  const struct simdisk_sector *sector)
-{
-    if (sector == NULL || sector->cache == SIMDISK_SLOT_NONE)
-        return NULL;
-    return simdisk_slot(&disk->pool, sector->cache);
-}
-
 /* A log is read long after it was written: its bytes are fetched from memory while the sector
  * before them is copied. */
 static void slot_fetch(const uint8_t *slot)
@@ -312,13 +303,11 @@ static void slot_fetch(const uint8_t *slot)
 static void piece_read(const struct octo_simdisk *disk, const struct simdisk_file *file,
                        uint64_t at, uint8_t *to, uint32_t size)
 {
-    const uint8_t *seen = sector_seen(
-        disk, simdisk_tree_find(&disk->pool, file, (uint32_t)(at / SIMDISK_SLOT_BYTES)));
+    const struct simdisk_sector *sector =
+        simdisk_tree_find(&disk->pool, file, (uint32_t)(at / SIMDISK_SLOT_BYTES));
+    const uint32_t slot = sector == NULL ? SIMDISK_SLOT_NONE : sector->cache;
 
-    if (seen == NULL)
-        memset(to, 0, size);
-    else
-        memcpy(to, seen + at % SIMDISK_SLOT_BYTES, size);
+    memmove(to, simdisk_content(&disk->pool, slot) + at % SIMDISK_SLOT_BYTES, size);
 }
 
 typedef void sector_copier(void *to, const void *from);
@@ -327,18 +316,15 @@ typedef void sector_copier(void *to, const void *from);
 static inline void leaf_copy(const struct octo_simdisk *disk, const struct simdisk_sector *sector,
                              uint8_t *to, uint32_t count, sector_copier *copy)
 {
-    static const alignas(SIMDISK_SLOT_UNIT) uint8_t hole[SIMDISK_SLOT_BYTES];
-
     if (sector == NULL) {
         for (uint32_t i = 0; i < count; i++)
-            copy(to + (size_t)i * SIMDISK_SLOT_BYTES, hole);
+            copy(to + (size_t)i * SIMDISK_SLOT_BYTES, simdisk_zeros);
         return;
     }
     for (const struct simdisk_sector *last = sector + count - 1; sector <= last; sector++) {
-        if (sector < last)
+        if (sector < last && sector[1].cache < SIMDISK_SLOT_BLANK)
             slot_fetch(simdisk_slot(&disk->pool, sector[1].cache));
-        copy(to,
-             sector->cache == SIMDISK_SLOT_NONE ? hole : simdisk_slot(&disk->pool, sector->cache));
+        copy(to, simdisk_content(&disk->pool, sector->cache));
         to += SIMDISK_SLOT_BYTES;
     }
 }

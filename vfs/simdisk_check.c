@@ -16,7 +16,7 @@ static void tally_slot(struct tally *tally, uint32_t slot)
 {
     octo_assert(slot != SIMDISK_SLOT_NONE);
     tally->slots++;
-    tally->slot_sum += octo_mix(slot);
+    tally->slot_sum += octo_mix(slot & ~SIMDISK_SLOT_BLANK);
 }
 
 /* ---- Sectors --------------------------------------------------------------------------------- */
@@ -168,8 +168,9 @@ static void check_lie(const struct octo_simdisk *disk, const struct simdisk_lie 
         octo_assert(sector->cache == sector->durable || sector->cache == lie->slot);
     if (lie->slot == SIMDISK_SLOT_NONE)
         return;
+    octo_assert(lie->slot < SIMDISK_SLOT_BLANK);
     octo_assert(memcmp(simdisk_slot(&disk->pool, lie->slot),
-                       simdisk_slot(&disk->pool, sector->durable), SIMDISK_SLOT_BYTES) != 0);
+                       simdisk_content(&disk->pool, sector->durable), SIMDISK_SLOT_BYTES) != 0);
     tally_slot(tally, lie->slot);
 }
 

@@ -49,12 +49,8 @@ static void resolve_directory(struct octo_simdisk *disk, const struct octo_disk_
 static void tear(struct octo_simdisk *disk, const struct simdisk_sector *sector, uint32_t from)
 {
     uint8_t *new = simdisk_slot(&disk->pool, sector->cache);
-    const uint32_t size = SIMDISK_SLOT_BYTES - from;
-    if (sector->durable == SIMDISK_SLOT_NONE)
-        memset(new + from, 0, size);
-    else
-        memcpy(new + from, (const uint8_t *)simdisk_slot(&disk->pool, sector->durable) + from,
-               size);
+    memcpy(new + from, simdisk_content(&disk->pool, sector->durable) + from,
+           SIMDISK_SLOT_BYTES - from);
 }
 
 /* Asks what became of a dirty sector. Content that went astray arrives elsewhere, or nowhere,
@@ -68,6 +64,7 @@ static bool resolve_sector(struct octo_simdisk *disk, uint32_t index, uint32_t n
     const uint64_t answer =
         simdisk_ask(host, OCTO_CHANCE_CRASH_SECTOR, simdisk_file_of(disk->durable_names[index]),
                     OCTO_DISK_NONE, number);
+    uint8_t *content = simdisk_content_edit(&disk->pool, &sector->cache);
     if (astray && answer == 1)
         simdisk_lie_land(disk, index, number, sector);
     if (astray || answer == 0) {
@@ -76,7 +73,6 @@ static bool resolve_sector(struct octo_simdisk *disk, uint32_t index, uint32_t n
         return false;
     }
     simdisk_struck(disk, OCTO_CHANCE_CRASH_SECTOR);
-    uint8_t *content = simdisk_slot(&disk->pool, sector->cache);
     if (answer > TORN_MAX)
         simdisk_garbage(content, answer);
     simdisk_cut(content, number, disk->files[index].size);

@@ -70,16 +70,9 @@ static void lie_tidy(struct octo_simdisk *disk, struct simdisk_lie *lie,
 
 /* ---- Telling and ending ---------------------------------------------------------------------- */
 
-/* What a slot holds; without one it is a hole. */
-static const uint8_t *slot_bytes(const struct simdisk_pool *pool, uint32_t slot)
-{
-    static const uint8_t hole[SIMDISK_SLOT_BYTES];
-    return slot == SIMDISK_SLOT_NONE ? hole : simdisk_slot(pool, slot);
-}
-
 static bool slots_equal(const struct simdisk_pool *pool, uint32_t a, uint32_t b)
 {
-    return memcmp(slot_bytes(pool, a), slot_bytes(pool, b), SIMDISK_SLOT_BYTES) == 0;
+    return memcmp(simdisk_content(pool, a), simdisk_content(pool, b), SIMDISK_SLOT_BYTES) == 0;
 }
 
 /* Whether reads see the lie: the sector is clean, and its cached content is not the honest one. */
@@ -102,6 +95,7 @@ static void lie_end(struct octo_simdisk *disk, struct simdisk_lie *lie)
 static void lie_tell(struct octo_simdisk *disk, struct simdisk_lie *lie,
                      const struct simdisk_sector *sector, uint32_t slot)
 {
+    (void)simdisk_content_edit(&disk->pool, &slot);
     if (lie->told && lie->slot != slot && lie->slot != SIMDISK_SLOT_NONE)
         simdisk_pool_give(&disk->pool, lie->slot);
     if (lie->slot != slot)
@@ -177,7 +171,7 @@ static void land(struct octo_simdisk *disk, uint32_t index, uint32_t number, uin
     if (sector == NULL || sector->durable == SIMDISK_SLOT_NONE || !simdisk_lie_room(disk, 1, 1))
         return;
     const uint32_t slot = simdisk_pool_take(&disk->pool);
-    simdisk_slot_copy(simdisk_slot(&disk->pool, slot), simdisk_slot(&disk->pool, content));
+    simdisk_slot_copy(simdisk_slot(&disk->pool, slot), simdisk_content(&disk->pool, content));
     simdisk_cut(simdisk_slot(&disk->pool, slot), number, disk->files[index].durable_size);
     sector_strike(disk, index, number, sector, slot, false);
 }
@@ -380,7 +374,7 @@ bool octo_simdisk_rotten(const struct octo_simdisk *disk, uint32_t *at,
         *rot = (struct octo_simdisk_rot){
             .file = simdisk_file_of(name), .sector = lie->sector, .revealed = lie->revealed};
         if (!lie->unreadable)
-            rot->bytes = slot_bytes(&disk->pool, lie->slot);
+            rot->bytes = simdisk_content(&disk->pool, lie->slot);
         return true;
     }
     return false;
@@ -415,15 +409,6 @@ static uint32_t former_slot(const struct octo_simdisk *disk, uint32_t index, uin
     return SIMDISK_SLOT_NONE;
 }
 
-/* A slot's content; zeros for a hole. */
-static void slot_load(const struct simdisk_pool *pool, uint8_t *to, uint32_t slot)
-{
-    if (slot == SIMDISK_SLOT_NONE)
-        simdisk_slot_clear(to);
-    else
-        simdisk_slot_copy(to, simdisk_slot(pool, slot));
-}
-
 /* Fills `to` with what damage makes of a sector that holds what is in slot present. */
 static void damage_make(const struct octo_simdisk *disk, uint32_t index, uint32_t number,
                         uint32_t present, enum octo_disk_damage damage, uint64_t bits, uint8_t *to)
@@ -433,7 +418,7 @@ static void damage_make(const struct octo_simdisk *disk, uint32_t index, uint32_
     const uint64_t bit = bits % (octo_min_u64(size - start, SIMDISK_SLOT_BYTES) * 8);
     switch (damage) {
     case OCTO_DAMAGE_FLIP:
-        slot_load(&disk->pool, to, present);
+        simdisk_slot_copy(to, simdisk_content(&disk->pool, present));
         to[bit / 8] ^= (uint8_t)(1u << bit % 8);
         break;
     case OCTO_DAMAGE_GARBAGE:
@@ -444,7 +429,7 @@ static void damage_make(const struct octo_simdisk *disk, uint32_t index, uint32_
         simdisk_slot_clear(to);
         break;
     case OCTO_DAMAGE_OLD:
-        slot_load(&disk->pool, to, former_slot(disk, index, number));
+        simdisk_slot_copy(to, simdisk_content(&disk->pool, former_slot(disk, index, number)));
         break;
     }
     simdisk_cut(to, number, size);

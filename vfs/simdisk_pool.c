@@ -27,6 +27,8 @@
 
 _Static_assert(SIMDISK_SLOT_BYTES % SIMDISK_SLOT_UNIT == 0, "slots stay aligned");
 
+const uint8_t simdisk_zeros[SIMDISK_SLOT_BYTES] __attribute__((aligned(SIMDISK_SLOT_UNIT))) = {0};
+
 /* ---- The pool -------------------------------------------------------------------------------- */
 
 static uint32_t take_fresh(struct simdisk_pool *pool)
@@ -51,7 +53,8 @@ __attribute__((noinline)) bool simdisk_pool_grow(struct simdisk_pool *pool, uint
             simdisk_pool_give(pool, take_fresh(pool));
         const size_t offset = (size_t)(chunk - pool->arena->base);
         octo_assert(offset % SIMDISK_SLOT_UNIT == 0);
-        octo_assert(offset / SIMDISK_SLOT_UNIT < UINT32_MAX - SIMDISK_CHUNK_SLOTS * SLOT_UNITS);
+        octo_assert(offset / SIMDISK_SLOT_UNIT <
+                    SIMDISK_SLOT_BLANK - SIMDISK_CHUNK_SLOTS * SLOT_UNITS);
         pool->fresh_first = (uint32_t)(offset / SIMDISK_SLOT_UNIT);
         pool->fresh_count = SIMDISK_CHUNK_SLOTS;
     }
@@ -67,12 +70,14 @@ uint32_t simdisk_pool_take(struct simdisk_pool *pool)
     void *at = simdisk_slot(pool, slot);
     UNPOISON(at);
     pool->free_first = octo_get_u32(at);
+    __builtin_prefetch(simdisk_slot(pool, pool->free_first));
     pool->free_count--;
     return slot;
 }
 
 void simdisk_pool_give(struct simdisk_pool *pool, uint32_t slot)
 {
+    slot &= ~SIMDISK_SLOT_BLANK;
     octo_assert(slot != SIMDISK_SLOT_NONE);
     void *at = simdisk_slot(pool, slot);
     octo_put_u32(at, pool->free_first);

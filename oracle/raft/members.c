@@ -101,7 +101,8 @@ const struct oracle_members *oracle_members_at(const struct octo_oracles *oracle
 {
     const struct oracle_members *newest = &oracles->members.first;
 
-    for (uint32_t i = 0; i < oracles->members.count; i++) {
+    /* The last item is usually the answer, and the others then need no look-up in the log. */
+    for (uint32_t i = oracles->members.count; i-- > 0;) {
         const struct oracle_members *members = &oracles->members.items[i];
         if (members->index > newest->index && members->index <= index &&
             has_entry(oracles, log, members))

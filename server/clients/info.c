@@ -37,26 +37,15 @@ static void expiring_count(const struct octo_machine_context *context, const uin
     result->size = 4;
 }
 
-static void machine_refresh(const struct octo_server *server, struct octo_resp_facts *facts)
+static bool readable(const struct octo_server *server)
 {
-    static const struct octo_machine counter = {.query = expiring_count};
-    uint8_t count[4] = {0};
-
-    facts->machine_version = 0;
-    if (server_kernel_runs(server) && octo_node_readable(server->kernel.node)) {
-        facts->machine_version = octo_node_machine_version(server->kernel.node);
-        if (server->machine == &octo_machine_kv)
-            octo_node_query(server->kernel.node, &counter, count, 0,
-                            &(struct octo_buffer){.bytes = count, .capacity = sizeof count});
-    }
-    facts->keys_expiring = octo_get_u32(count);
+    return server_kernel_runs(server) && octo_node_readable(server->kernel.node);
 }
 
 void server_info_refresh(struct octo_server *server)
 {
     struct octo_resp_facts *facts = &server->redis.protocol.facts;
     const struct octo_node_view *view = &server->kernel.view;
-    struct octo_node_report report;
 
     /* A request outlasts an election, so the node stays ready during one. */
     if (octo_server_unready(server) == NULL)
@@ -64,14 +53,28 @@ void server_info_refresh(struct octo_server *server)
     if (server->redis.count == 0)
         return;
     facts->ready = !server->life.stopping && server->now < server->redis.ready_until;
-    machine_refresh(server, facts);
-    server_kernel_report(server, &report);
+    facts->machine_version = readable(server) ? octo_node_machine_version(server->kernel.node) : 0;
     facts->now = server->now;
     facts->started = server->life.began;
     facts->leader = server_kernel_runs(server) ? view->leader : 0;
     facts->term = view->term;
     facts->committed = view->commit;
     facts->applied = view->applied;
+}
+
+void server_info_complete(void *context)
+{
+    static const struct octo_machine counter = {.query = expiring_count};
+    struct octo_server *server = context;
+    struct octo_resp_facts *facts = &server->redis.protocol.facts;
+    struct octo_node_report report;
+    uint8_t count[4] = {0};
+
+    if (readable(server) && server->machine == &octo_machine_kv)
+        octo_node_query(server->kernel.node, &counter, count, 0,
+                        &(struct octo_buffer){.bytes = count, .capacity = sizeof count});
+    facts->keys_expiring = octo_get_u32(count);
+    server_kernel_report(server, &report);
     facts->keys = report.things;
     facts->memory_bytes = report.things_bytes;
     for (uint32_t i = 0; i < facts->node_count; i++) {

@@ -380,6 +380,7 @@ bool server_redis_create(struct octo_server *server)
                                   .calls_max = server->sizes.pipeline_max,
                                   .waiting_bytes = server->sizes.client_input_bytes,
                                   .output_bytes_max = server->options.output_bytes_max};
+    redis->protocol.complete_facts = server_info_complete;
     redis->protocol.cluster_id = server->options.cluster_id;
     redis->protocol.own.machine = !server_has_kv(server);
     redis->protocol.own.queries = server->machine->query != NULL;

@@ -39,8 +39,10 @@ void server_redis_turn(struct octo_server *server);
 bool server_redis_idle(const struct octo_server *server);
 
 /* info.c keeps what INFO reports up to date. server_info_peers follows the peer table, and
- * server_info_refresh follows the kernel. */
+ * server_info_refresh follows the kernel. server_info_complete adds the facts that are too costly
+ * for every turn. Its context is the server. */
 void server_info_peers(struct octo_server *server);
 void server_info_refresh(struct octo_server *server);
+void server_info_complete(void *context);
 
 #endif

@@ -190,6 +190,8 @@ static bool is_http(struct octo_kv_argument name)
 static void run(struct octo_resp *client, const struct resp_here *here, struct resp_words *words)
 {
     client->last = here->name;
+    if (client->server->complete_facts != NULL)
+        client->server->complete_facts(client->server->memory.context);
     here->run(client, words);
 }
 

@@ -96,6 +96,8 @@ struct octo_resp_server {
     struct octo_resp_memory memory; /* needed */
     struct octo_resp_limits limits;
     struct octo_resp_facts facts;
+    /* If this is set, it is called with memory.context before a command that may report facts. */
+    void (*complete_facts)(void *context);
     bool password; /* clients must tell it first: octo_resp_server_password sets these three */
     uint8_t password_salt[OCTO_RESP_SALT_BYTES];
     uint8_t password_hashes[2][OCTO_RESP_HASH_BYTES]; /* They are equal if there is one password. */

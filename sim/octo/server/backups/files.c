@@ -31,6 +31,8 @@ static struct octo_file name_read(const char *name)
     char written[PATH_BYTES];
 
     for (file.kind = OCTO_FILE_IDENTITY; file.kind <= OCTO_FILE_COMMIT; file.kind++) {
+        if (name[0] != octo_file_kind_text((enum octo_file_kind)file.kind)[0])
+            continue;
         files_name(written, file);
         if (strcmp(written, name) == 0)
             return file;
