@@ -65,7 +65,7 @@ static struct octo_config kernel_sizes(const struct octo_shim_options *options)
         .snapshot_log_bytes = 128 * MIB,
         .snapshot_frozen_bytes = 64 * MIB,
         .snapshot_sync_bytes = 8 * MIB,
-        .snapshot_pause_ns = 4 * OCTO_MS,
+        .snapshot_pause_ns = 8 * OCTO_MS,
         .release_bytes = 8 * MIB,
         .sessions_max = options->sessions_max,
         .result_bytes_max =
