@@ -59,6 +59,13 @@ def snapshot_seconds(cluster: Cluster) -> float:
     return time.monotonic() - began
 
 
+def wait_for_compaction(cluster: Cluster) -> None:
+    """A node deletes the log behind a snapshot in the background. Until then, a restart reads that log too."""
+    files: list[str] = []
+    while files != (files := sorted(os.listdir(cluster.directory / "n1"))):
+        time.sleep(0.5)
+
+
 def start_seconds(cluster: Cluster, node: int) -> float:
     """Starts or restarts a node. Returns the time until it has applied as much as node 1 had."""
     applied = cluster.status(1)["applied"]
@@ -100,6 +107,7 @@ def measure(cluster: Cluster, mib: int, value_bytes: int, seconds: float) -> dic
     settle(cluster)
     result = fill(cluster, keys, value_bytes)
     result["snapshot_s"] = snapshot_seconds(cluster)
+    wait_for_compaction(cluster)
     result["restart_s"] = start_seconds(cluster, 1)
     result["resident_mib"] = cluster.counter("status", "VmRSS") / 1024
 
@@ -113,8 +121,9 @@ def measure(cluster: Cluster, mib: int, value_bytes: int, seconds: float) -> dic
     cluster.write(batches(min(keys, int(LONG_LOG * mib * MIB) // (KEY_BYTES + value_bytes + 8)), value_bytes))
     result["long_restart_s"] = start_seconds(cluster, 1)
     snapshot_seconds(cluster)
+    wait_for_compaction(cluster)
 
-    cluster.load(keys, value_bytes, lambda: time.sleep(seconds))  # The disk is still busy with the old log.
+    cluster.load(keys, value_bytes, lambda: time.sleep(seconds))  # The first seconds after a fill are slower.
     term = cluster.status(1)["term"]
     result["writes_s"], result["p99_ms"], _ = cluster.load(keys, value_bytes, lambda: time.sleep(seconds))
     result["writes_inside_s"], result["p99_inside_ms"], result["max_inside_ms"] = cluster.load(
