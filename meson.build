@@ -29,6 +29,13 @@ yaml = dependency('yaml-0.1')
 manual = get_option('prefix') / get_option('datadir') / 'doc/octo' # messages name its pages
 
 # The layers, in order: each may use only those above it.
+# For all that a simulated event runs through. Packing pairs of words into vectors costs more instructions here than
+# it saves; and what the C library copies and compares is short, so that the jump on the way to it counts.
+simulation_args = strict + cc.get_supported_arguments('-fno-semantic-interposition', '-fno-plt')
+if cc.get_id() == 'gcc'
+  simulation_args += '-fno-tree-slp-vectorize'
+endif
+
 subdir('kernel')
 subdir('server')
 subdir('vfs')

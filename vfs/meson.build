@@ -9,12 +9,6 @@ vfs_sources = files(
   'simdisk_misread.c',
   'simdisk_pool.c',
 )
-# For all that a simulated event runs through. Packing pairs of words into vectors costs more instructions here than
-# it saves; and what the C library copies and compares is short, so that the jump on the way to it counts.
-simulation_args = strict + cc.get_supported_arguments('-fno-semantic-interposition', '-fno-plt')
-if cc.get_id() == 'gcc'
-  simulation_args += '-fno-tree-slp-vectorize'
-endif
 vfs_lib = static_library('octo-vfs', vfs_sources, include_directories: root, c_args: simulation_args)
 vfs = declare_dependency(link_with: vfs_lib, dependencies: kernel)
 

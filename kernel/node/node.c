@@ -309,6 +309,11 @@ void octo_node_step(struct octo_node *node, const struct octo_event *event,
         return;
     }
     node_event(node, &step, event);
+    /* The same holds for a write or sync that ends no batch. */
+    if (step.halfway && node->config.gathers && node->raft.role != OCTO_ROLE_STARTING) {
+        octo_step_deadline(&step, step.now);
+        return;
+    }
     if (step.now < deadline && octo_wal_flush_halfway(node->wal, &step)) {
         octo_step_deadline(&step, deadline);
         node->deadline = deadline;

@@ -69,6 +69,7 @@ void server_membership_follow_log(struct octo_server *server)
     octo_node_members(server->kernel.node, &members);
     octo_roster_log(&membership->table, &members);
     membership->log_changed = false;
+    membership->changed_ever = membership->changed_ever || members.index != 0;
     membership->table_changed = true;
     membership->to_introduce = membership->table.present;
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
@@ -149,7 +150,8 @@ void server_membership_turn(struct octo_server *server)
         return;
     server_founders_turn(server);
     server_membership_follow_log(server);
-    removals_follow(server);
+    if (membership->changed_ever)
+        removals_follow(server);
     if (membership->table_changed) {
         membership->table_changed = false;
         server_peers_renew(server);

@@ -20,6 +20,7 @@ struct server_membership {
     struct octo_roster table;
     struct server_founders founders;
     bool log_changed;      /* The kernel may have another configuration. */
+    bool changed_ever;     /* The log has had a membership change, so a peer may be removed. */
     bool table_changed;    /* The table may have changed. */
     uint32_t to_introduce; /* These slots are due an introduction. */
 };

@@ -260,6 +260,10 @@ static void submit(struct flight *flight)
     if (!is_free(&flight->op))
         return;
     draw_bytes(&m->random, flight->data, flight->op.length);
+    if (draw_below(&m->random, 4) == 0) { /* Sectors of zeros are stored in their own way. */
+        const uint32_t from = draw_below(&m->random, flight->op.length / 2 + 1);
+        memset(flight->data + from, 0, flight->op.length - from);
+    }
     flight->op.data = flight->data;
     model_submit(flight);
     const octo_time_ns latency = octo_simdisk_submit(m->disk, &flight->op, &host, &flight->slot);
