@@ -12,6 +12,7 @@ import os
 import runpy
 import sys
 import threading
+import traceback
 import unittest
 
 FAILED_THREADS = []
@@ -19,7 +20,10 @@ FAILED_THREADS = []
 
 def explain(test, failure):
     if failure is not None and hasattr(test, "explain"):
-        test.explain(failure[1])
+        try:
+            test.explain(failure[1])
+        except Exception:  # The case must still clean up.
+            traceback.print_exc()
 
 
 class Result(unittest.TextTestResult):

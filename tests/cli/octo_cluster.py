@@ -1,5 +1,6 @@
 """Real clusters on loopback, and a Redis client that is no more than a socket: for tests."""
 import contextlib
+import fcntl
 import json
 import os
 import pathlib
@@ -11,6 +12,8 @@ import subprocess
 import time
 
 CRASHES = (signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV)
+PORT_LOCKS = os.open(f"/tmp/octo-test-ports.{os.getuid()}", os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600)
+RESERVED = set()  # The locks of one process do not exclude each other.
 
 
 class Failure(Exception):
@@ -81,31 +84,24 @@ class Client:
 
 
 def free_ports(count):
-    """Ports that nobody has now. They stay bound until all are known, so that they differ; and they
-    are none of those that the system gives to whoever connects, which a node that is down would lose."""
-    with contextlib.ExitStack() as stack:
-        ports = []
-        while len(ports) < count:
-            port = random.randrange(10000, 32768)
-            try:
-                stack.enter_context(socket.socket()).bind(("127.0.0.1", port))
-                ports.append(port)
-            except OSError:
-                pass
-        return ports
+    """Different ports, as free_port_of reserves them."""
+    return [free_port_of(1) for _ in range(count)]
 
 
 def free_port_of(count):
-    """The first of so many in a row that nobody has now."""
+    """Reserves `count` free ports in a row, and returns the first. They are below the ports that the system gives to
+    outgoing connections. A lock on one byte for each port keeps other tests away, also while a node is down."""
     while True:
-        with contextlib.ExitStack() as stack:
-            first = random.randrange(10000, 32768 - count)
-            try:
-                for port in range(first, first + count):
-                    stack.enter_context(socket.socket()).bind(("127.0.0.1", port))
+        first = random.randrange(10000, 32768 - count)
+        ports = range(first, first + count)
+        if RESERVED.isdisjoint(ports):
+            with contextlib.suppress(OSError):
+                fcntl.lockf(PORT_LOCKS, fcntl.LOCK_EX | fcntl.LOCK_NB, count, first)
+                for port in ports:
+                    with socket.socket() as probe:
+                        probe.bind(("127.0.0.1", port))
+                RESERVED.update(ports)
                 return first
-            except OSError:
-                pass
 
 
 def assert_no_crash(status, log):

@@ -5,6 +5,7 @@
 #include "tests/tally.h"
 
 #include <criterion/criterion.h>
+#include <fcntl.h>
 #include <ftw.h>
 #include <netinet/in.h>
 #include <stdio.h>
@@ -23,13 +24,20 @@ struct nodes {
 
 static char why[OCTO_SHIM_WHY_BYTES];
 
-/* So many ports in a row that nobody has now. */
+/* Reserves free ports in a row until the process ends, as tests/cli/octo_cluster.py does. */
 static inline uint16_t free_ports(uint32_t count)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    char path[64];
 
+    snprintf(path, sizeof path, "/tmp/octo-test-ports.%u", (unsigned)getuid());
+    const int locks = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+    cr_assert_geq(locks, 0);
     for (;;) {
         const uint16_t port = (uint16_t)(10000 + rand() % 20000);
+        struct flock lock = {.l_type = F_WRLCK, .l_start = port, .l_len = count};
+        if (fcntl(locks, F_OFD_SETLK, &lock) != 0)
+            continue;
         uint32_t free = 0;
         for (; free < count; free++) {
             const int listener = socket(AF_INET, SOCK_STREAM, 0);
