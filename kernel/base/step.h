@@ -13,16 +13,21 @@ enum octo_directory_user {
     OCTO_DIRECTORY_SNAPSHOTS = 2,
 };
 
+struct octo_directory {
+    enum octo_directory_user user;
+    uint64_t turns; /* This counts how often it was taken. */
+};
+
 struct octo_step {
     const struct octo_config *config;
     struct octo_effects *effects;
     octo_time_ns now;
-    octo_time_ns wall;                   /* the host's wall clock; 0: it has none */
-    uint32_t *marks;                     /* OCTO_MARK_COUNT counters of the node */
-    uint64_t *next_op;                   /* the node's counter of disk operations */
-    enum octo_directory_user *directory; /* likewise; NULL: nobody else is there */
-    bool halfway;                        /* the event is a success of the log that ends no batch */
-    bool unfinished;                     /* work is left for the next step, whatever its event */
+    octo_time_ns wall;                /* the host's wall clock; 0: it has none */
+    uint32_t *marks;                  /* OCTO_MARK_COUNT counters of the node */
+    uint64_t *next_op;                /* the node's counter of disk operations */
+    struct octo_directory *directory; /* likewise; NULL: nobody else is there */
+    bool halfway;                     /* the event is a success of the log that ends no batch */
+    bool unfinished;                  /* work is left for the next step, whatever its event */
     /* The entries that a leader has encoded last, in the effects' bytes: its peers mostly get the
      * same ones. It sends when its log is what the step leaves. */
     struct octo_encoded {
@@ -45,16 +50,17 @@ static inline bool octo_step_directory_take(struct octo_step *step, enum octo_di
 {
     if (step->directory == NULL)
         return true;
-    if (*step->directory != OCTO_DIRECTORY_FREE && *step->directory != user)
-        return false;
-    *step->directory = user;
-    return true;
+    if (step->directory->user == OCTO_DIRECTORY_FREE) {
+        step->directory->user = user;
+        step->directory->turns++;
+    }
+    return step->directory->user == user;
 }
 
 static inline void octo_step_directory_give(struct octo_step *step, enum octo_directory_user user)
 {
-    if (step->directory != NULL && *step->directory == user)
-        *step->directory = OCTO_DIRECTORY_FREE;
+    if (step->directory != NULL && step->directory->user == user)
+        step->directory->user = OCTO_DIRECTORY_FREE;
 }
 
 void octo_step_halt(struct octo_step *step, enum octo_err reason);

@@ -112,6 +112,7 @@ void octo_node_destroy(struct octo_node *node, const struct octo_machine *machin
 /* The step's last words: what is due on the disk, and when to come back. */
 static void node_disk(struct octo_node *node, struct octo_step *step)
 {
+    (void)octo_snapshots_take_directory(node->snapshots, step);
     octo_wal_flush(node->wal, step);
     octo_snapshots_drive(node->snapshots, step);
     if (node->applied < node->raft.commit && !octo_snapshots_holds(node->snapshots))

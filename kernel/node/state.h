@@ -83,7 +83,7 @@ struct octo_node {
     octo_time_ns deadline; /* of the last whole step; 0: the next one has to be whole */
     octo_time_ns time_at;  /* when machine.time last rose */
     uint64_t next_op;      /* id of the next disk operation */
-    enum octo_directory_user directory;
+    struct octo_directory directory;
     bool booted;
     uint32_t marks[OCTO_MARK_COUNT];
     struct octo_proposals *proposals; /* node_request.c */

@@ -76,6 +76,11 @@ bool octo_snapshots_completion(struct octo_snapshots *snapshots, struct octo_ste
  * every step. */
 void octo_snapshots_drive(struct octo_snapshots *snapshots, struct octo_step *step);
 
+/* octo_snapshots_take_directory takes the directory if a snapshot waits for it and it is free. It
+ * returns true if that snapshot has it. Call it before the log is flushed: a busy log would else
+ * keep the directory until it runs out of segments, which only the snapshot can free. */
+bool octo_snapshots_take_directory(struct octo_snapshots *snapshots, struct octo_step *step);
+
 /* octo_snapshots_limits adds what one step can emit at most. */
 void octo_snapshots_limits(const struct octo_config *config, uint64_t *items);
 

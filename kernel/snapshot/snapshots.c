@@ -97,6 +97,7 @@ void octo_snapshot_fail(struct octo_snapshots *snapshots, enum octo_err reason)
 void octo_snapshot_work_set(struct octo_snapshots *snapshots, enum octo_snapshot_work work)
 {
     snapshots->work = work;
+    snapshots->awaited_turn = 0;
     snapshots->retry_at = 0;
     snapshots->failures = 0;
 }

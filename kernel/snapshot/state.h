@@ -156,6 +156,7 @@ struct octo_snapshots {
     enum octo_snapshot_work work; /* while READY */
     uint64_t op;                  /* in flight, 0: none */
     octo_time_ns retry_at;
+    uint64_t awaited_turn; /* The RENAME waits for this turn of the directory to end, or it is 0. */
     octo_time_ns again_at; /* after a failed attempt: when the next one may begin */
     uint32_t failures;     /* in a row */
     struct octo_snapshot_file newest;

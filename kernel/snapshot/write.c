@@ -139,6 +139,18 @@ static bool write_due(struct octo_snapshots *snapshots, const struct octo_step *
 
 /* ---- Operations ---------------------------------------------------------------------------- */
 
+bool octo_snapshots_take_directory(struct octo_snapshots *snapshots, struct octo_step *step)
+{
+    if (snapshots->work != OCTO_SNAPSHOT_RENAME)
+        return false;
+    if (octo_step_directory_take(step, OCTO_DIRECTORY_SNAPSHOTS))
+        return true;
+    if (snapshots->awaited_turn == 0)
+        snapshots->awaited_turn = step->directory->turns;
+    octo_assert(snapshots->awaited_turn == step->directory->turns); /* The log did not overtake. */
+    return false;
+}
+
 void octo_snapshot_write_drive(struct octo_snapshots *snapshots, struct octo_step *step)
 {
     struct octo_disk_op op = {.file = octo_snapshot_name(OCTO_SNAPSHOT_SPARE)};
@@ -165,7 +177,7 @@ void octo_snapshot_write_drive(struct octo_snapshots *snapshots, struct octo_ste
         octo_snapshot_scan_drive(snapshots, step);
         return;
     case OCTO_SNAPSHOT_RENAME:
-        if (!octo_step_directory_take(step, OCTO_DIRECTORY_SNAPSHOTS))
+        if (!octo_snapshots_take_directory(snapshots, step))
             return; /* whoever has it comes by here when it is done */
         op.kind = OCTO_DISK_RENAME;
         op.target = octo_snapshot_name(snapshots->job.number);

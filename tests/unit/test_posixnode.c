@@ -5,7 +5,6 @@
 #include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "kernel/kernel.h"
@@ -58,19 +57,13 @@ struct host {
     char directory[64];
     bool lists_from_start; /* LIST ignores its offset */
     uint64_t replies;
+    octo_time_ns now;
     enum octo_err halted;
 };
 
-static octo_time_ns clock_now(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (octo_time_ns)now.tv_sec * OCTO_SECOND + (octo_time_ns)now.tv_nsec;
-}
-
 static void host_step(struct host *host, struct octo_event *event)
 {
-    event->now = clock_now();
+    event->now = host->now;
     octo_node_step(host->node, event, &host->effects);
     for (uint32_t i = 0; i < host->effects.count; i++) {
         struct octo_effect *effect = &host->effects.items[i];
@@ -79,7 +72,8 @@ static void host_step(struct host *host, struct octo_event *event)
                 effect->disk.offset = 0;
             cr_assert_eq(octo_posixdisk_submit(host->disk, &effect->disk), OCTO_ERR_OK);
         } else if (effect->kind == OCTO_EFFECT_REPLY) {
-            cr_assert_eq(effect->reply.status, OCTO_ERR_OK);
+            cr_assert_eq(effect->reply.status, OCTO_ERR_OK, "%s",
+                         octo_err_text(effect->reply.status));
             host->replies++;
         } else if (effect->kind == OCTO_EFFECT_HALT) {
             host->halted = effect->halt.reason;
@@ -87,18 +81,16 @@ static void host_step(struct host *host, struct octo_event *event)
     }
 }
 
+/* Time passes only while the disk is idle, so the speed of the host does not matter. */
 static void host_turn(struct host *host)
 {
-    struct octo_event event = {0};
-    const octo_time_ns now = clock_now();
-    const octo_time_ns deadline = host->effects.deadline;
+    struct octo_event event = {.kind = OCTO_EVENT_TIMER};
 
-    if (octo_posixdisk_wait(host->disk, deadline > now ? deadline - now : 0, &event)) {
-        host_step(host, &event);
-    } else if (clock_now() >= deadline) {
-        event.kind = OCTO_EVENT_TIMER;
-        host_step(host, &event);
+    if (!octo_posixdisk_wait(host->disk, OCTO_NEVER, &event)) {
+        cr_assert_neq(host->effects.deadline, OCTO_NEVER);
+        host->now = octo_max_u64(host->now, host->effects.deadline);
     }
+    host_step(host, &event);
 }
 
 static struct octo_node_view look(const struct host *host)
@@ -112,7 +104,9 @@ static struct octo_node_view look(const struct host *host)
 static void host_boot(struct host *host, bool format)
 {
     char why[256];
-    const struct octo_posixdisk_options options = {.create = true, .calls = &host->calls};
+    /* With one thread, operations complete in order. */
+    const struct octo_posixdisk_options options = {
+        .create = true, .threads = 1, .calls = &host->calls};
     const size_t bytes = octo_node_bytes(&host->config);
     uint32_t items = 0, buffer = 0;
 
