@@ -14,3 +14,5 @@ consensus:
   voters: 3
 require:
   operator-rollback: 1
+ceilings:
+  excused: 100%    # the node that was rolled back stays out
