@@ -195,7 +195,10 @@ struct octo_trace {
     M(SNAPSHOT_PART_SYNCED, "snapshot-part-synced")                                                \
     M(SNAPSHOT_DEFERRED, "snapshot-deferred") /* the log was still small beside the state */       \
     M(SPARE_GROWN, "spare-grown")             /* more disk space was reserved for a snapshot */    \
-    M(MEMORY_RELEASED, "memory-released")
+    M(MEMORY_RELEASED, "memory-released")                                                          \
+    M(SNAPSHOT_LOADING, "snapshot-loading")                                                        \
+    M(APPEND_WHILE_LOADING, "append-while-loading")                                                \
+    M(READ_BACK_OLD_TERM, "read-back-old-term")
 
 enum octo_mark {
 #define OCTO_MARK_ENUM(name, text) OCTO_MARK_##name,

@@ -23,6 +23,7 @@ oracle_sources = files(
   'kv/calls.c',
   'kv/keys.c',
   'kv/model.c',
+  'kv/pattern.c',
   'kv/replies.c',
   'log_time.c',
   'memory.c',

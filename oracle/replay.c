@@ -292,6 +292,16 @@ static void command_apply(struct replay *replay, octo_index index,
         effect_note(replay, number, index, &replay->result);
 }
 
+/* At the end of a pipeline, a SCAN may have had less space than a query of its own can be given. */
+static bool scan_was_cramped(const struct oracle_operation *operation)
+{
+    struct octo_kv_calls calls;
+
+    return operation->read_capacity == OCTO_KV_RESULT_MIN &&
+           octo_kv_calls_open(operation->read, operation->read_size, &calls) == OCTO_ERR_OK &&
+           octo_kv_calls_next(&calls)->call == OCTO_KV_CALL_SCAN;
+}
+
 /* What the state at index answers is what clients were told. */
 static void reads_judge(struct replay *replay, octo_index index)
 {
@@ -304,7 +314,8 @@ static void reads_judge(struct replay *replay, octo_index index)
             oracle_read_answer(replay->oracles, &replay->context, operation, time, &answer);
         if (replay->model != NULL)
             oracle_kv_queried(replay->model, read, time, &answer);
-        if (!result_fits(&answer, operation) && replay->misread == NOBODY)
+        if (!result_fits(&answer, operation) && !scan_was_cramped(operation) &&
+            replay->misread == NOBODY)
             replay->misread = next - 1;
         if (!operation->stale)
             replay->order[replay->order_count++] = next - 1;

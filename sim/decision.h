@@ -68,7 +68,9 @@ OCTO_C_BEGIN
     D(OPERATOR, "operator")                   /* a procedure or a mistake of the operator */     \
     D(CLIENT_CONNECTION, "client-connection") /* how a client of a server uses its connection */ \
     D(FILE_KEPT, "file-kept")                 /* an unsynced change survives a power loss */     \
-    D(ENGINE, "engine")                       /* an action or a restart of a user's engine */
+    D(ENGINE, "engine")                       /* an action or a restart of a user's engine */    \
+    D(FEATURE, "feature")                     /* a workload or a way to inject faults */         \
+    D(AIMED, "aimed")                         /* a fault just after a coverage probe */
 
 enum octo_decision {
     OCTO_DECIDE_NONE = 0,

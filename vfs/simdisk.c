@@ -662,3 +662,14 @@ bool octo_simdisk_durable_size(const struct octo_simdisk *disk, struct octo_file
     *size = disk->files[index].durable_size;
     return true;
 }
+
+uint64_t octo_simdisk_used(const struct octo_simdisk *disk)
+{
+    uint64_t used = 0;
+
+    for (uint32_t file = 0; file < disk->file_high; file++) {
+        if (disk->names[file] != 0)
+            used += octo_max_u64(disk->files[file].size, disk->files[file].allocated.end);
+    }
+    return used;
+}

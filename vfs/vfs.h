@@ -281,6 +281,9 @@ bool octo_simdisk_durable_size(const struct octo_simdisk *disk, struct octo_file
 /* octo_simdisk_stats returns the disk's counters, which start at its creation. */
 const struct octo_simdisk_stats *octo_simdisk_stats(const struct octo_simdisk *disk);
 
+/* octo_simdisk_used returns the bytes that the files with a name have written or allocated. */
+uint64_t octo_simdisk_used(const struct octo_simdisk *disk);
+
 /* octo_simdisk_check asserts the internal invariants: every sector has one owner or is free. */
 void octo_simdisk_check(const struct octo_simdisk *disk);
 

@@ -70,6 +70,9 @@ static void limits_append(struct octo_node *node, struct octo_step *step,
     octo_limits_encode(bytes, limits);
     if (octo_raft_propose(&node->raft, step, &entry, false) == OCTO_ERR_OK)
         node->limits_index = octo_wal_last(node->wal);
+    else
+        node->limits_after =
+            octo_max_u64(node->limits_after, step->now + node->config.heartbeat_ns);
 }
 
 void octo_node_limits_consider(struct octo_node *node, struct octo_step *step)

@@ -177,7 +177,8 @@ __attribute__((noinline)) static void probe_follow(struct octo_node *node, struc
             (void)octo_raft_confirm(&node->raft);
             probe->asked_at = step->now;
         }
-        octo_step_deadline(step, probe->until);
+        octo_step_deadline(step,
+                           octo_min_u64(probe->until, probe->asked_at + node->config.heartbeat_ns));
         return;
     }
     probe->token = 0;

@@ -457,7 +457,7 @@ void octo_node_check(const struct octo_node *node)
     octo_wal_check(node->wal);
     if (node->raft.role == OCTO_ROLE_STARTING || node->raft.role == OCTO_ROLE_HALTED)
         return;
-    octo_raft_check(&node->raft);
+    octo_raft_state_check(&node->raft, node->now);
     octo_snapshots_check(node->snapshots);
     octo_sessions_check(node->sessions);
     octo_assert(node->applied <= node->raft.commit);

@@ -138,6 +138,8 @@ enum octo_err octo_raft_append_request(struct octo_raft *raft, struct octo_step 
     enum octo_err err = octo_raft_leader_hear(raft, step, message->from, request->round);
     if (err != OCTO_ERR_OK)
         return err;
+    if (octo_snapshots_restoring(raft->snapshots))
+        octo_step_mark(step, OCTO_MARK_APPEND_WHILE_LOADING);
     if (!prev_matches(raft, request)) {
         octo_step_mark(step, OCTO_MARK_APPEND_REJECTED);
         octo_raft_append_refuse(raft, step, message);

@@ -21,6 +21,20 @@ void octo_raft_election_reset(struct octo_raft *raft, const struct octo_step *st
 
     /* Randomised anew each time, so that split votes do not repeat (section 5.2). */
     raft->election_at = step->now + timeout + random_draw(raft) % (timeout + 1);
+    raft->awaited_by = 0;
+}
+
+/* This node may be the only one that can win, so its backoff ends when a peer asks a second time. A
+ * whole timeout has then passed on a clock other than its own. */
+void octo_raft_election_awaited(struct octo_raft *raft, const struct octo_step *step,
+                                octo_node_id peer)
+{
+    const uint32_t bit = octo_raft_bit(octo_slot(peer));
+
+    if ((raft->awaited_by & bit) != 0 && raft->in_vain > IN_VAIN_USUAL)
+        raft->election_at =
+            octo_min_u64(raft->election_at, step->now + raft->config->election_timeout_ns);
+    raft->awaited_by |= bit;
 }
 
 bool octo_raft_able(const struct octo_raft *raft)

@@ -91,6 +91,9 @@ void octo_raft_broadcast(struct octo_raft *raft, struct octo_step *step,
 
 /* election.c */
 void octo_raft_election_reset(struct octo_raft *raft, const struct octo_step *step);
+/* octo_raft_election_awaited notes that a peer without a leader was refused a pre-vote. */
+void octo_raft_election_awaited(struct octo_raft *raft, const struct octo_step *step,
+                                octo_node_id peer);
 /* octo_raft_able: whether this node can lead, and is to. */
 bool octo_raft_able(const struct octo_raft *raft);
 void octo_raft_campaign(struct octo_raft *raft, struct octo_step *step);
@@ -127,6 +130,8 @@ void octo_raft_transfer_vote_request(struct octo_raft *raft, struct octo_step *s
  * may be appended now. octo_raft_prefer: at a leader's heartbeats. */
 void octo_raft_transfer_reset(struct octo_raft *raft, const struct octo_step *step);
 void octo_raft_transfer_follow(struct octo_raft *raft, struct octo_step *step);
+/* octo_raft_transfer_deadline returns when that next has work for the transfer in progress. */
+octo_time_ns octo_raft_transfer_deadline(const struct octo_raft *raft);
 bool octo_raft_transfer_holds(const struct octo_raft *raft);
 void octo_raft_prefer(struct octo_raft *raft, struct octo_step *step);
 enum octo_err octo_raft_timeout_now(struct octo_raft *raft, struct octo_step *step,

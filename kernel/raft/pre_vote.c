@@ -1,6 +1,6 @@
 /* PRE_VOTE_REQUEST and PRE_VOTE_RESPONSE: would you vote for me? (thesis 9.6)
  *
- * A question changes nothing at either end but the asker's role: no term, no vote, no clock.
+ * A question changes nothing at either end but the asker's role: no term and no vote.
  */
 #include "kernel/raft/parts.h"
 
@@ -44,6 +44,8 @@ void octo_raft_pre_vote_request(struct octo_raft *raft, struct octo_step *step,
 
     if (!granted)
         octo_step_mark(step, OCTO_MARK_PRE_VOTE_REFUSED);
+    if (!granted && !octo_raft_leader_alive(raft, step))
+        octo_raft_election_awaited(raft, step, message->from);
     /* A refusal carries our own term: an asker behind it must learn of it, or never win (A21). */
     struct octo_message response = {
         .type = OCTO_MESSAGE_PRE_VOTE_RESPONSE,

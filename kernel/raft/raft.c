@@ -301,8 +301,8 @@ void octo_raft_advance(struct octo_raft *raft, struct octo_step *step)
         return;
     }
     octo_raft_transfer_follow(raft, step);
+    octo_raft_confirm_begin(raft, step); /* A single voter has its answer at once. */
     octo_raft_read_answer_due(raft, step);
-    octo_raft_confirm_begin(raft, step);
     octo_raft_commit_count(raft, step);
 }
 
@@ -313,13 +313,14 @@ void octo_raft_send(struct octo_raft *raft, struct octo_step *step)
         step->unfinished = raft->receiving.index != 0;
         return;
     }
-    step->unfinished = raft->count_due || octo_raft_confirm_waits(raft);
     if (!raft->silent)
         octo_raft_peers_send(raft, step);
+    if (raft->count_due || octo_raft_confirm_waits(raft))
+        octo_step_deadline(step, step->now);
     octo_step_deadline(step, raft->heartbeat_at);
     octo_step_deadline(step, raft->quorum_at);
     if (raft->transfer.to != 0)
-        octo_step_deadline(step, raft->transfer.until);
+        octo_step_deadline(step, octo_max_u64(octo_raft_transfer_deadline(raft), step->now));
 }
 
 /* A follower must be able to hold all uncommitted entries, even if its log does not grow. */
@@ -387,6 +388,41 @@ static void follower_check(const struct octo_raft *raft)
     octo_assert(raft->verified <= octo_raft_log(raft)->last);
     octo_assert(raft->acked <= raft->told);
     octo_assert(raft->told <= raft->verified);
+}
+
+/* Nothing of an earlier term may count for a read or a lease. */
+static void leader_check(const struct octo_raft *raft, octo_time_ns now)
+{
+    const struct octo_log *log = octo_raft_log(raft);
+
+    octo_assert(raft->led == octo_raft_term(raft));
+    octo_assert(raft->term_first <= log->last + 1);
+    octo_assert((raft->term_first <= log->last) == (octo_log_term(log, log->last) == raft->led));
+    octo_assert(raft->confirmed <= raft->confirm_round);
+    octo_assert(raft->confirm_at <= now);
+    octo_assert(raft->transfer.to != raft->config->node_id);
+    for (uint32_t set = octo_raft_others(raft); set != 0; set &= set - 1) {
+        const uint32_t at = (uint32_t)__builtin_ctz(set) - 1;
+        octo_assert(raft->peers[at].stored <= log->last);
+        octo_assert(raft->peers[at].sent_commit <= raft->commit);
+        octo_assert(raft->peers[at].told.round <= raft->confirm_round);
+        octo_assert(raft->lease.peers[at].round <= raft->lease.round);
+        if ((raft->asked_by & octo_raft_bit(at + 1)) == 0)
+            continue;
+        octo_assert(raft->asked[at].round <= raft->confirm_round + 1);
+        octo_assert(raft->asked[at].index >= raft->term_first);
+    }
+}
+
+void octo_raft_state_check(const struct octo_raft *raft, octo_time_ns now)
+{
+    octo_raft_check(raft);
+    octo_assert(raft->asking.answered <= raft->asking.number);
+    octo_assert(raft->asking.number <= raft->asking.answered + 1);
+    octo_assert(raft->grant_to == 0 || raft->grant_to == octo_wal_vote(raft->wal));
+    octo_assert(raft->led <= octo_raft_term(raft));
+    if (raft->role == OCTO_ROLE_LEADER)
+        leader_check(raft, now);
 }
 
 void octo_raft_check(const struct octo_raft *raft)

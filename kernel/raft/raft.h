@@ -46,6 +46,7 @@ struct octo_peer {
     octo_index stored; /* equal to ours and stored there (octo_wal_stored), as last told */
     octo_index next;   /* first entry to send; above match, at most last + 1 */
     octo_time_ns sent_at;
+    octo_index sent_commit;  /* The latest append request had this commit index. */
     octo_time_ns heard_at;   /* This is the time of its last response in this term, or 0. */
     uint32_t inflight_first; /* ring of the last indexes of messages under way */
     uint32_t inflight_count;
@@ -177,10 +178,11 @@ struct octo_raft {
     uint32_t yields;           /* elections in a row that were left to nodes with better disks */
     uint32_t in_vain;          /* since a commit: campaigns, lost leads, pre-votes too soon */
     octo_term led;             /* the last term that it has led since its boot; 0: none */
-    bool too_soon;             /* PRE_CANDIDATE: this round was counted in in_vain */
-    bool requests_unsent;      /* CANDIDATE: its vote for itself is not saved yet */
-    bool handed;               /* CANDIDATE: the leader itself had it stand */
-    enum octo_cause cause;     /* why it stood last */
+    uint32_t awaited_by;   /* These slots were refused a pre-vote during this election timeout. */
+    bool too_soon;         /* PRE_CANDIDATE: this round was counted in in_vain */
+    bool requests_unsent;  /* CANDIDATE: its vote for itself is not saved yet */
+    bool handed;           /* CANDIDATE: the leader itself had it stand */
+    enum octo_cause cause; /* why it stood last */
 
     /* Follower of `leader` in this term. */
     octo_index verified; /* our log equals the leader's up to here */
@@ -391,5 +393,7 @@ void octo_raft_limits(const struct octo_config *config, uint64_t *items, uint64_
 
 /* octo_raft_check asserts the invariants of a started node. */
 void octo_raft_check(const struct octo_raft *raft);
+/* octo_raft_state_check adds the invariants that are too slow to check at every step. */
+void octo_raft_state_check(const struct octo_raft *raft, octo_time_ns now);
 
 #endif

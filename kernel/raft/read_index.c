@@ -78,6 +78,8 @@ void octo_raft_read_follow(struct octo_raft *raft, struct octo_step *step)
         asking->asked = step->now;
     }
     octo_step_deadline(step, asking->asked + raft->config->heartbeat_ns);
+    if (step->now < asking->begun + raft->config->election_timeout_ns)
+        octo_step_deadline(step, asking->begun + raft->config->election_timeout_ns);
 }
 
 void octo_raft_read_index_response(struct octo_raft *raft, const struct octo_message *message)
@@ -130,7 +132,11 @@ void octo_raft_read_answer_due(struct octo_raft *raft, struct octo_step *step)
             .term = octo_raft_term(raft),
             .read_index_response = {.number = asked->number, .index = asked->index},
         };
-        octo_raft_reply(raft, step, &message, raft->peers[slot - 1].id);
+        struct octo_peer *peer = &raft->peers[slot - 1];
+        octo_raft_reply(raft, step, &message, peer->id);
+        /* Its reads wait until it learns that this index is committed. */
+        if (peer->sent_commit < asked->index)
+            peer->heartbeat_due = true;
         raft->asked_by &= ~octo_raft_bit(slot);
     }
 }

@@ -132,6 +132,7 @@ static uint32_t append_send(struct octo_raft *raft, struct octo_step *step, stru
     octo_assert(size > 0);
     octo_step_send(step, message.to, out, size);
     peer->sent_at = step->now;
+    peer->sent_commit = raft->commit;
     peer->heartbeat_due = false; /* any append request is one */
     return message.append_request.entry_count;
 }
@@ -165,6 +166,8 @@ static bool next_ready(struct octo_raft *raft, struct octo_step *step, const str
         !octo_wal_past_seek(raft->wal, peer->id, peer->next, peer->match + 1, step->now))
         return false;
     octo_step_mark(step, OCTO_MARK_ENTRIES_READ_BACK);
+    if (peer->next < raft->term_first)
+        octo_step_mark(step, OCTO_MARK_READ_BACK_OLD_TERM);
     return true;
 }
 
@@ -184,7 +187,8 @@ static void entries_send(struct octo_raft *raft, struct octo_step *step, struct 
         peer->next += count;
         window_push(raft, peer, peer->next - 1);
     }
-    step->unfinished = step->unfinished || peer->next <= last;
+    if (peer->next <= last && peer->inflight_count < raft->config->inflight_max)
+        octo_step_deadline(step, step->now);
 }
 
 static void probe_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer)

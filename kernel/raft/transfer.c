@@ -101,6 +101,18 @@ static void give_up(struct octo_raft *raft, struct octo_step *step, enum octo_er
     raft->transfer = (struct octo_transfer){.failed = why};
 }
 
+/* TIMEOUT_NOW is sent once the peer has the whole log, and then at every heartbeat interval. */
+octo_time_ns octo_raft_transfer_deadline(const struct octo_raft *raft)
+{
+    const struct octo_transfer *transfer = &raft->transfer;
+
+    if (raft->peers[octo_slot(transfer->to) - 1].match < octo_raft_log(raft)->last)
+        return transfer->until;
+    return transfer->sent_at == 0
+               ? 0
+               : octo_min_u64(transfer->until, transfer->sent_at + raft->config->heartbeat_ns);
+}
+
 void octo_raft_transfer_follow(struct octo_raft *raft, struct octo_step *step)
 {
     struct octo_transfer *transfer = &raft->transfer;
@@ -116,8 +128,7 @@ void octo_raft_transfer_follow(struct octo_raft *raft, struct octo_step *step)
         give_up(raft, step, OCTO_ERR_TIMED_OUT);
         return;
     }
-    if (peer->match < octo_raft_log(raft)->last ||
-        (transfer->sent_at != 0 && step->now - transfer->sent_at < raft->config->heartbeat_ns))
+    if (step->now < octo_raft_transfer_deadline(raft))
         return;
     struct octo_message message = {
         .type = OCTO_MESSAGE_TIMEOUT_NOW,

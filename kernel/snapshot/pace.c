@@ -95,6 +95,8 @@ bool octo_snapshots_applied(struct octo_snapshots *snapshots, struct octo_step *
         return true;
     const bool full = octo_snapshots_holds(snapshots);
     octo_step_mark(step, full ? OCTO_MARK_FROZEN_FULL : OCTO_MARK_FROZEN_APPLIED);
+    if (full && snapshots->failures == 0) /* The clients gain nothing from a pause now. */
+        snapshots->retry_at = 0;
     return !full;
 }
 

@@ -195,6 +195,10 @@ void octo_snapshots_check(const struct octo_snapshots *snapshots)
                 snapshots->work == OCTO_SNAPSHOT_RESTORE);
     octo_assert(snapshots->content.machine->frozen == NULL ||
                 (job->active && job->leader == 0 && !job->complete));
+    octo_assert(snapshots->failures < OCTO_SNAPSHOT_FAILURES);
+    octo_assert(snapshots->awaited_turn == 0 || snapshots->work == OCTO_SNAPSHOT_RENAME);
+    if (octo_snapshots_frozen(snapshots) && octo_snapshots_holds(snapshots))
+        octo_assert(snapshots->retry_at == 0 || snapshots->failures > 0);
     octo_assert(job->synced <= job->offset);
     octo_assert(!snapshots->spare_allocated || snapshots->spare);
     octo_assert(snapshots->kept.number == 0 || snapshots->kept.number < snapshots->newest.number);

@@ -407,6 +407,7 @@ static void name_synced(struct octo_snapshots *snapshots, struct octo_step *step
         .versioned = snapshots->scan.header.versioned,
     };
     if (job->leader != 0 && job->position.index > *snapshots->content.applied) {
+        octo_step_mark(step, OCTO_MARK_SNAPSHOT_LOADING);
         octo_snapshot_work_set(snapshots, OCTO_SNAPSHOT_RESTORE);
         err = octo_snapshot_scan_begin(snapshots, step, job->number, true);
         if (err != OCTO_ERR_OK)

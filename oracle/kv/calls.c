@@ -31,6 +31,9 @@ enum {
     PXAT = 1 << 13,
     SYNC = 1 << 14,
     ASYNC = 1 << 15,
+    MATCH = 1 << 16,
+    TYPE = 1 << 17,
+    STRING = 1 << 18,
     UNITS = EX | PX | EXAT | PXAT,
 };
 
@@ -46,9 +49,9 @@ static struct octo_kv_argument next(struct model_run *run)
 
 static uint32_t option_of(struct octo_kv_argument word)
 {
-    static const char words[][8] = {"nx",   "xx",      "px",    "ifeq",    "get",  "gt",
-                                    "lt",   "keepttl", "count", "persist", "ifne", "ex",
-                                    "exat", "pxat",    "sync",  "async"};
+    static const char words[][8] = {"nx",      "xx",    "px",      "ifeq", "get",   "gt",   "lt",
+                                    "keepttl", "count", "persist", "ifne", "ex",    "exat", "pxat",
+                                    "sync",    "async", "match",   "type", "string"};
     uint8_t lower[sizeof words[0]] = {0};
 
     for (uint32_t i = 0; i < word.size && i < sizeof lower; i++)
@@ -410,29 +413,71 @@ static bool is_zero(struct octo_kv_argument cursor)
     return cursor.size == 1 && cursor.bytes[0] == '0';
 }
 
+struct filter {
+    bool from_start, other_type;
+    struct octo_kv_argument pattern;
+};
+
+static struct filter filter_read(struct model_run *run)
+{
+    const struct octo_kv_argument cursor = next(run);
+    struct filter filter = {.pattern = {(const uint8_t *)"*", 1}};
+    uint64_t number = 0;
+
+    for (uint32_t i = 0; i < cursor.size; i++)
+        oracle_kv_fail(run,
+                       cursor.bytes[i] < '0' || cursor.bytes[i] > '9' ||
+                           __builtin_mul_overflow(number, 10, &number) ||
+                           __builtin_add_overflow(number, cursor.bytes[i] - '0', &number),
+                       "ERR invalid cursor");
+    filter.from_start = number == 0;
+    while (run->calls.arguments >= 2) {
+        const uint32_t option = option_of(next(run));
+        const struct octo_kv_argument value = next(run);
+        if (option == MATCH)
+            filter.pattern = value;
+        else if (option == TYPE)
+            filter.other_type = option_of(value) != STRING;
+        else
+            oracle_kv_fail(run, option != COUNT || integer_of(run, value) < 1, SYNTAX);
+    }
+    oracle_kv_fail(run, run->calls.arguments != 0, SYNTAX);
+    oracle_kv_fail(run, filter.pattern.size > MODEL_PATTERN_BYTES,
+                   "ERR pattern is longer than 1024 bytes");
+    return filter;
+}
+
+static bool filter_passes(const struct filter *filter, const struct model_key *key)
+{
+    return key != NULL && key->value.exists && !filter->other_type &&
+           oracle_kv_matches(filter->pattern, (struct octo_kv_argument){key->name, key->name_size});
+}
+
 /* An error in parentheses matches no reply. It tells the reader what was expected. */
 static void scan(struct model_run *run)
 {
+    const struct filter filter = filter_read(run);
+
+    if (run->error != NULL)
+        return;
     struct octo_kv_argument reply = oracle_kv_say_actual(run);
     const uint64_t number = ++run->model->scans;
-    uint64_t count = 0;
-
-    oracle_kv_fail(run, reply.size == 0 && !run->model->journaling, oracle_kv_no_space);
+    oracle_kv_fail(run, reply.size == 0 ? !run->model->journaling : reply.bytes[0] == '-',
+                   oracle_kv_no_space);
     if (reply.size == 0 || reply.bytes[0] == '-')
         return;
     (void)element_take(run, &reply, '*');
-    const bool whole =
-        is_zero(element_take(run, &reply, '$')) && is_zero(next(run)) &&
-        (run->calls.arguments == 0 || (run->calls.arguments == 2 && option_of(next(run)) == COUNT));
+    const bool whole = is_zero(element_take(run, &reply, '$')) && filter.from_start;
     (void)element_take(run, &reply, '*');
-    for (; reply.size > 0 && run->error == NULL; count++) {
+    while (reply.size > 0 && run->error == NULL) {
         struct model_key *key = oracle_kv_find(run->model, element_take(run, &reply, '$'));
-        oracle_kv_fail(run, key == NULL || !key->value.exists || key->scan == number,
-                       "(distinct keys that exist)");
+        oracle_kv_fail(run, !filter_passes(&filter, key) || key->scan == number,
+                       "(distinct keys that exist and match)");
         if (key != NULL)
             key->scan = number;
     }
-    oracle_kv_fail(run, whole && count != run->model->count, "(all keys)");
+    for (const struct model_key *key = run->model->keys; whole && key != NULL; key = key->next)
+        oracle_kv_fail(run, key->scan != number && filter_passes(&filter, key), "(all keys)");
 }
 
 static const struct {

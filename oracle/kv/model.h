@@ -3,8 +3,8 @@
  * The replay runs the same code as the nodes, so a wrong command agrees with itself. The model
  * predicts every result byte for byte, including refusals for lack of memory or of reply space. It
  * takes only the encoding of commands from the kernel. These are not predicted:
- * - The order, filters and errors of SCAN. The keys must exist and differ, and a scan that covers
- * all keys in one call without a filter must miss none.
+ * - The order and the cursors of SCAN. The keys must exist, match and differ, and a scan that
+ *   covers all keys in one call must miss none.
  * - The outcome of WATCH, which oracle/outcome/watch.c checks.
  * - Whether a transaction with FLUSHDB has enough memory, or one with SCAN enough reply space. If
  *   it is aborted, it must have no effect.

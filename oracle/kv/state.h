@@ -47,6 +47,11 @@ void oracle_kv_expire(struct kv_model *model, uint64_t now_ms);
 /* oracle_kv_journal_end keeps or undoes all changes since `journaling` was set. */
 void oracle_kv_journal_end(struct kv_model *model, bool undo);
 
+/* ---- pattern.c ------------------------------------------------------------------------------- */
+
+#define MODEL_PATTERN_BYTES 1024u
+bool oracle_kv_matches(struct octo_kv_argument pattern, struct octo_kv_argument name);
+
 /* ---- calls.c --------------------------------------------------------------------------------- */
 
 /* One command of Redis calls. Its predicted result grows in model->expected. */

@@ -35,7 +35,8 @@ static void query_add(struct octo_oracles *oracles, const struct outcome_query *
     *(struct outcome_query *)oracle_table_at(&outcomes->queries, outcomes->query_count++) = query;
 }
 
-static void pipeline_add(struct octo_oracles *oracles, const struct outcome_query *run,
+/* Each call has the space that the earlier replies have left, which can shorten a SCAN. */
+static void pipeline_add(struct octo_oracles *oracles, struct outcome_query run,
                          struct octo_kv_calls calls, struct octo_kv_replies replies)
 {
     uint32_t size = 0;
@@ -47,13 +48,14 @@ static void pipeline_add(struct octo_oracles *oracles, const struct outcome_quer
             (void)octo_kv_argument_next(&calls);
         if (octo_reply_scan(replies.bytes, replies.size, 3, &size) != OCTO_REPLY_COMPLETE)
             return;
-        query_add(oracles, run,
+        query_add(oracles, &run,
                   (struct outcome_query){
                       .command_hash = oracle_hash(call, (size_t)(calls.at - call), 0),
                       .result_hash = oracle_hash(replies.bytes, size, 0),
                   });
         replies.bytes += size;
         replies.size -= size;
+        run.capacity = (uint32_t)octo_max_u64(run.capacity - size, OCTO_KV_RESULT_MIN);
     }
 }
 
@@ -76,7 +78,7 @@ void octo_outcome_queried(struct octo_oracles *oracles, octo_node_id node,
         return;
     }
     if (outcomes->redis && !outcome_is_transaction(command))
-        pipeline_add(oracles, &run, calls, replies);
+        pipeline_add(oracles, run, calls, replies);
     else
         query_add(oracles, &run, query_of(outcomes, command, size, result->bytes, result->size));
 }

@@ -73,7 +73,8 @@ enum octo_reply_scan octo_reply_element(const uint8_t *bytes, uint32_t size, uin
     if (bytes[0] == '$' || (protocol == 3 && bytes[0] == '='))
         return body_scan(bytes, size, number, element);
     element->children = (uint32_t)(bytes[0] == '%' ? 2 * number : number);
-    return well_formed(bytes[0] == '*' || (protocol == 3 && (bytes[0] == '%' || bytes[0] == '~')));
+    return well_formed(bytes[0] == '*' ||
+                       (protocol == 3 && (bytes[0] == '%' || bytes[0] == '~' || bytes[0] == '>')));
 }
 
 enum octo_reply_scan octo_reply_scan(const uint8_t *bytes, uint32_t size, uint32_t protocol,

@@ -139,6 +139,8 @@ static void window_inject(struct octo_world *world, const struct octo_plan_line 
 
     plan_injected(world, line);
     record_fault(world, (enum octo_fault)line->fault, id, 0, length);
+    if (world->drawing.nearly_full && world->now >= world->ledger.full_until[id])
+        world->ledger.capacity[id] = octo_simdisk_used(world->hosts[id].disk) / 8 * 9;
     if (line->fault == OCTO_FAULT_DISK_FULL)
         world->ledger.full_until[id] = world->now + length;
     else
@@ -148,9 +150,11 @@ static void window_inject(struct octo_world *world, const struct octo_plan_line 
 static void window_strike(struct octo_world *world, enum octo_fault kind, uint64_t bits)
 {
     struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_DAMAGE, kind, wanted(world, bits));
+    const octo_time_ns most_ns = kind == OCTO_FAULT_DISK_FULL && world->drawing.nearly_full
+                                     ? world->drawing.faults_end_ns / 2
+                                     : world->drawing.damage_ns;
 
-    plan_line_set(&line, VALUE_FOR,
-                  1 + octo_range(damage_part(bits, PART_LENGTH), world->drawing.damage_ns));
+    plan_line_set(&line, VALUE_FOR, 1 + octo_range(damage_part(bits, PART_LENGTH), most_ns));
     if (kind == OCTO_FAULT_DISK_FULL && world->drawing.fill_together &&
         world->options.tuning.disk_target == OCTO_SIM_TARGET_DRAWN) {
         for (line.key.actor = 1; line.key.actor <= world->options.node_count; line.key.actor++)

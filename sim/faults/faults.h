@@ -13,8 +13,16 @@ struct octo_chances {
     uint64_t messages, datagrams, reads, writes, syncs, sectors;
 };
 
+/* This is the aimed fault that is about to occur (aimed.c). There is none if `target` is 0. */
+struct octo_aimed {
+    octo_node_id source, target;
+    uint8_t how;
+    octo_time_ns length_ns;
+};
+
 struct octo_schedule {
     struct octo_chances chances;
+    struct octo_aimed aimed;
     uint32_t window;                                 /* This numbers the current one, from 1. */
     uint64_t crash, partition, pause, damage;        /* These are the bits of its decisions. */
     uint8_t crash_kind, partition_kind, damage_kind; /* These are the faults that they chose. */
@@ -50,6 +58,9 @@ void schedule_end(struct octo_world *world);
 /* schedule_missing returns a scheduled kind that is on and has not occurred, or else COUNT. */
 enum octo_fault schedule_missing(const struct octo_world *world);
 
+/* aimed_decide decides whether a fault follows the moment that the key's actor has just reached. */
+bool aimed_decide(struct octo_world *world, const struct octo_key *key);
+
 /* ---- Crashes (crashes.c) and partitions (partitions.c) --------------------------------------- */
 
 /* schedule_cycles_over returns true if every node has crashed as often as the options ask. */
@@ -74,8 +85,9 @@ void shape_links(const struct octo_world *world, enum octo_fault shape, uint64_t
 /* ---- The fault budget (budget.c) and disk damage (disk_damage.c) ----------------------------- */
 
 struct octo_ledger {
-    uint32_t impaired;    /* This minority of nodes may lose data. */
-    uint32_t out;         /* The disks of these nodes were wiped or swapped. */
+    uint64_t capacity[OCTO_SIM_NODES_MAX + 1]; /* A nearly full disk holds this many bytes. */
+    uint32_t impaired;                         /* This minority of nodes may lose data. */
+    uint32_t out;                              /* The disks of these nodes were wiped or swapped. */
     uint32_t rolled_back; /* These nodes are impaired only because of a rollback. */
     octo_time_ns full_until[OCTO_SIM_NODES_MAX + 1];
     octo_time_ns slow_until[OCTO_SIM_NODES_MAX + 1];

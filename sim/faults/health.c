@@ -131,6 +131,12 @@ octo_time_ns health_since(const struct octo_world *world, uint32_t endpoints, oc
         return OCTO_NEVER;
     for (uint32_t i = 0; i < OCTO_QUORUMS_MAX; i++)
         set |= health->quorums.sets[i];
+    for (uint32_t rest = set; rest != 0; rest &= rest - 1) { /* This only shortens the search. */
+        if (health->node_until[__builtin_ctz(rest)] >= health->looked)
+            set &= ~(rest & -rest);
+    }
+    if ((endpoints & ~set) != 0)
+        return OCTO_NEVER;
     const octo_time_ns since =
         octo_max_u64(search(health, set, endpoints, enough), health->quorums_since);
     return since < health->looked ? since : OCTO_NEVER;

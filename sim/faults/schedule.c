@@ -382,6 +382,18 @@ static const struct plan_entry *timed_due(const struct octo_world *world)
     return &plan->faults[plan->faults_done];
 }
 
+void schedule_inject(struct octo_world *world, const struct octo_plan_line *line)
+{
+    if (line->key.purpose == OCTO_DECIDE_CRASH)
+        crash_inject(world, line);
+    else if (line->key.purpose == OCTO_DECIDE_PARTITION)
+        partition_inject(world, line);
+    else if (line->key.purpose == OCTO_DECIDE_PAUSE)
+        pause_inject(world, line);
+    else
+        damage_inject(world, line);
+}
+
 /* Returns whether the line had an effect. */
 static bool timed_inject(struct octo_world *world, const struct plan_entry *entry)
 {
@@ -401,14 +413,8 @@ static bool timed_inject(struct octo_world *world, const struct plan_entry *entr
     world->schedule.injected = false;
     if (line->key.actor > world->options.node_count)
         plan_stale(world, entry, "the cluster has no such node");
-    else if (line->key.purpose == OCTO_DECIDE_CRASH)
-        crash_inject(world, line);
-    else if (line->key.purpose == OCTO_DECIDE_PARTITION)
-        partition_inject(world, line);
-    else if (line->key.purpose == OCTO_DECIDE_PAUSE)
-        pause_inject(world, line);
     else
-        damage_inject(world, line);
+        schedule_inject(world, line);
     if (!world->schedule.injected)
         plan_stale(world, entry, "the fault had no effect: %s",
                    line->key.purpose == OCTO_DECIDE_DAMAGE
@@ -463,7 +469,8 @@ static enum octo_decision strike_family(enum schedule_what what)
 static void drawn_item(struct octo_world *world, uint32_t window, uint64_t token)
 {
     const enum schedule_what what = (enum schedule_what)(token & 0xff);
-    const bool strikes = what != WHAT_WINDOW && what != WHAT_FLAP && what != WHAT_HEAL;
+    const bool strikes =
+        what != WHAT_WINDOW && what != WHAT_FLAP && what != WHAT_HEAL && what != WHAT_AIMED;
 
     if (world->quiet || (strikes && world_calm(world)))
         return;
@@ -493,6 +500,9 @@ static void drawn_item(struct octo_world *world, uint32_t window, uint64_t token
         break;
     case WHAT_FORMAT:
         crash_format_strike(world, token);
+        break;
+    case WHAT_AIMED:
+        aimed_strike(world);
         break;
     case WHAT_DAMAGE:
         damage_strike(world, (enum octo_fault)world->schedule.damage_kind, world->schedule.damage);

@@ -15,6 +15,7 @@ enum schedule_what {
     WHAT_PAUSE = 7,
     WHAT_FORMAT = 8, /* power loss while a new node formats its directory */
     WHAT_DAMAGE = 9,
+    WHAT_AIMED = 10,
 };
 
 /* Independent 64-bit words out of one decision. */
@@ -40,6 +41,10 @@ enum {
 
 /* schedule_leader is the leader; while there is none, the last one; 0 if there never was one. */
 octo_node_id schedule_leader(struct octo_world *world);
+
+/* schedule_inject injects the fault of a timed line now. aimed_strike handles WHAT_AIMED. */
+void schedule_inject(struct octo_world *world, const struct octo_plan_line *line);
+void aimed_strike(struct octo_world *world);
 
 /* crashes.c: what becomes of WHAT_CRASH, WHAT_AGAIN and WHAT_FORMAT. crash_format_begin draws which
  * nodes lose power while they format. */

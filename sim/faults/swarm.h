@@ -23,6 +23,7 @@ struct octo_drawing {
 
     /* An engine that survives these faults draws their rates and injects them. */
     uint32_t reset_ppm, allocation_ppm, look_up_ppm, open_ppm, terminate_ppm;
+    bool nearly_full;   /* A full disk stays so for long, but space that is freed can be used. */
     bool fill_together; /* All disks are full at once, as happens when they hold the same data. */
 
     /* The schedule makes one decision per family of faults and window. */
@@ -47,6 +48,9 @@ struct octo_drawing {
     uint32_t read_ppm;  /* This share of the read-only commands bypasses the write path. */
     uint32_t calls_ppm; /* This share of the commands are Redis commands. */
     struct octo_workload workload;
+    /* If this is set, it may generate a command in place of the state machine, and returns true. */
+    bool (*sample)(const struct octo_world *world, uint64_t random, struct octo_buffer *out);
+    uint32_t reads_from, reads_to; /* The operations with these numbers only read. */
 
     octo_time_ns faults_from_ns, faults_to_ns; /* Faults occur only between these times. */
     octo_time_ns faults_end_ns; /* Faults stop here, or earlier if all operations have ended. */

@@ -92,7 +92,8 @@ static bool check_end(struct octo_world *world, bool rests)
         if (awaited(world, id))
             nodes[id - 1] = replicas->nodes[id].node;
     }
-    return octo_oracles_finish(replicas->oracles, world->events, nodes, &replicas->images);
+    return latency_judge(world) &&
+           octo_oracles_finish(replicas->oracles, world->events, nodes, &replicas->images);
 }
 
 static void marks(const struct octo_world *world, uint64_t counts[OCTO_MARK_COUNT])

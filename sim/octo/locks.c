@@ -2,8 +2,8 @@
  * nobody else gets it.
  *
  * A client believes so from its answer until the lock's life has passed since it asked. Of two that
- * got the lock, one asked for good that life before the other was told. That takes clocks that tell
- * the time (docs/commands.md): where theirs are off or drift, nothing is judged.
+ * got the lock, one asked for good that life before the other was told. Wrong clocks may shorten it
+ * (docs/commands.md), but by no more than their errors differ.
  */
 #include "sim/octo/replicas.h"
 
@@ -28,6 +28,16 @@ static bool lock_command(const struct octo_buffer *command, octo_time_ns *life)
     return true;
 }
 
+/* Log time is set from wall clocks, and then drifts either way with the clocks of the leaders. */
+static octo_time_ns skew_ns(const struct octo_world *world)
+{
+    const struct client_locks *locks = &replicas_of(world)->locks;
+    const uint64_t drift_ppm =
+        world->drawing.on[OCTO_FAULT_CLOCK_DRIFT] ? world->drawing.clock_drift_ppm : 0;
+
+    return locks->lead_most - locks->lead_least + 2 * drift_ppm * (world->now / 1000000 + 1);
+}
+
 void locks_told(struct octo_world *world, const struct octo_buffer *command, octo_time_ns asked,
                 const uint8_t *result, uint32_t size)
 {
@@ -37,14 +47,15 @@ void locks_told(struct octo_world *world, const struct octo_buffer *command, oct
     struct octo_kv_replies replies;
 
     if (locks->flushed || drawing->clockless || world->stage.fault == OCTO_FAULT_CLOCK_RUNS_AWAY ||
-        world->faults[OCTO_FAULT_CLOCK_OFFSET] != 0 || drawing->on[OCTO_FAULT_CLOCK_DRIFT] ||
         !lock_command(command, &taken.life) ||
         octo_kv_replies_read(result, size, &replies) != OCTO_ERR_OK || replies.size == 0 ||
         replies.bytes[0] != '+')
         return;
+    const octo_time_ns skew = skew_ns(world);
     for (uint32_t i = 0; i < octo_min_u64(locks->count, CLIENT_LOCKS); i++) {
         const struct client_lock *other = &locks->items[i];
-        if (taken.told >= other->asked + other->life || other->told >= taken.asked + taken.life)
+        if (taken.told + skew >= other->asked + other->life ||
+            other->told + skew >= taken.asked + taken.life)
             continue;
         octo_oracles_break(replicas_of(world)->oracles, OCTO_PROPERTY_LOCK, world->events,
                            "a lock taken for %llu ms at %llu us is taken again by %llu us",

@@ -8,7 +8,7 @@
  * A *successor* joins in the slot of an earlier node, which is removed first and runs on. */
 #include "sim/octo/replicas.h"
 
-#define CHURN_PPM     125000u /* of the seeds */
+#define CHURN_PPM     250000u /* of the seeds */
 #define SUCCESSOR_PPM 500000u /* of those that join there */
 #define SPARES_PPM    450000u /* This share of the server worlds has spare machines. */
 #define JOINING_MOST  2u      /* of their nodes */

@@ -1,10 +1,13 @@
 /* This observes the steps of kernels, whichever engine runs them. */
+#include "kernel/kv/store.h"
 #include "sim/machine/guard.h"
 #include "sim/octo/replicas.h"
 
 #define CHECK_EVERY        512u /* After this many events a kernel checks all of its state. */
 #define ELECTED_CRASH_NS   (10 * OCTO_MS)
 #define TRUNCATED_CRASH_NS (4 * OCTO_MS)
+
+static const uint32_t NO_MARKS[OCTO_MARK_COUNT];
 
 /* ---- The life of a kernel -------------------------------------------------------------------- */
 
@@ -17,6 +20,7 @@ void replica_begin(struct octo_world *world, octo_node_id id, const struct octo_
     octo_assert(!replica->booted);
     replica->release = release;
     replica->node = node;
+    replica->marks = release == &octo_release_present ? octo_node_marks(node) : NO_MARKS;
     replica->booted = true;
     replica->lies_before = host_lies(&world->hosts[id]);
     octo_oracles_release(replicas->oracles, id, release);
@@ -117,6 +121,9 @@ void replica_traced(struct octo_world *world, octo_node_id id, const struct octo
         host->halted = false;
         repairs_judge(world, id);
     } else if (trace->kind == OCTO_TRACE_ROLE && trace->words[1] == OCTO_ROLE_LEADER) {
+        const struct replica *replica = &replicas_of(world)->nodes[id];
+        replica->release->check(
+            replica->node); /* What is left of an earlier term shows only now. */
         world->elections++;
         crash_elected(world, id, trace->words[2]);
     } else if (trace->kind == OCTO_TRACE_TRUNCATE) {
@@ -206,14 +213,71 @@ octo_time_ns replica_stopwatch(void *world)
     return apply_time(world, replicas_of(world)->stepping);
 }
 
+/* Retries hide a node that refuses a sound message, or that ignores a request. */
+__attribute__((noinline)) static void refusal_judge(struct octo_world *world, octo_node_id id,
+                                                    const struct octo_event *event,
+                                                    const struct octo_effects *effects)
+{
+    struct octo_message message;
+    struct octo_node_view view;
+
+    if (event->kind != OCTO_EVENT_MESSAGE) {
+        if (!replica_look(world, id, &view) || view.role == OCTO_ROLE_LEADER ||
+            view.role == OCTO_ROLE_HALTED)
+            return;
+        world_break(world, OCTO_PROPERTY_LIVENESS, "n%u does not lead, and ignores a request", id);
+        world->over = true;
+        return;
+    }
+    for (uint32_t i = 0; i < effects->count && churn_usual(&world->options); i++) {
+        const struct octo_effect *effect = &effects->items[i];
+        if (effect->kind != OCTO_EFFECT_TRACE || effect->trace.kind != OCTO_TRACE_REFUSE)
+            continue;
+        const enum octo_err err = (enum octo_err) - (int64_t)effect->trace.words[0];
+        if (err == OCTO_ERR_IDENTITY || err == OCTO_ERR_OLD_MACHINE ||
+            octo_message_decode(event->message.bytes, event->message.size,
+                                replicas_of(world)->config.cluster_id, &message) != OCTO_ERR_OK)
+            return;
+        if (message.type == OCTO_MESSAGE_FETCH_RESPONSE) /* It may be from another log. */
+            return;
+        world_break(world, OCTO_PROPERTY_LIVENESS, "n%u refuses a sound %s: %s", id,
+                    octo_message_type_text(message.type), octo_err_text(err));
+        world->over = true;
+    }
+}
+
+static void wall_note(struct client_locks *locks, octo_time_ns lead)
+{
+    if (lead < locks->lead_least || locks->lead_least == 0)
+        locks->lead_least = lead;
+    locks->lead_most = octo_max_u64(locks->lead_most, lead);
+}
+
+static uint64_t store_check(const struct octo_machine_context *context)
+{
+    octo_kv_check(context);
+    return 0;
+}
+
+/* A node shows the context of its state machine only to `digest`. */
+static void invariants_check(const struct octo_world *world, const struct replica *replica)
+{
+    replica->release->check(replica->node);
+    if (world->machine == &octo_machine_kv && world->guard == NULL &&
+        replica->release == &octo_release_present)
+        (void)octo_node_digest(replica->node, &(const struct octo_machine){.digest = store_check});
+}
+
 const struct octo_effects *replica_step(struct octo_host_node *host, const struct octo_event *event,
                                         struct octo_effects *effects)
 {
     struct octo_world *const world = host->world;
     struct octo_replicas *const replicas = replicas_of(world);
     const struct replica *const replica = &replicas->nodes[host->id];
+    const uint32_t refused = replica->marks[OCTO_MARK_MESSAGE_REFUSED];
 
     world->events++;
+    wall_note(&replicas->locks, event->wall - world->now);
     replicas->stepping = effects;
     const enum octo_sim_share share = world_share(world, OCTO_SHARE_KERNEL);
     guard_node(host->id);
@@ -228,8 +292,14 @@ const struct octo_effects *replica_step(struct octo_host_node *host, const struc
     const struct octo_effects *seen = replicas->successors ? renumber(replicas, effects) : effects;
     record_event(world, host, event, seen);
     oracles_look(host, event, seen);
+    if (replica->marks[OCTO_MARK_MESSAGE_REFUSED] != refused ||
+        (seen->count == 0 &&
+         (event->kind == OCTO_EVENT_REQUEST || event->kind == OCTO_EVENT_SESSION)))
+        refusal_judge(world, host->id, event, seen);
+    if (replicas->moments.count != 0)
+        moments_look(world, host->id);
     if (world->events % CHECK_EVERY == 0)
-        replica->release->check(replica->node);
+        invariants_check(world, replica);
     return seen;
 }
 

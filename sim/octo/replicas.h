@@ -21,8 +21,9 @@
 struct replica {
     const struct octo_release *release; /* All calls of the kernel go through this. */
     struct octo_node *node;             /* This is NULL while the host runs no kernel. */
-    bool booted;          /* A kernel has started in this incarnation. It may have halted since. */
-    uint64_t lies_before; /* This is host_lies at the time of that start. */
+    const uint32_t *marks; /* These are its coverage probes, or zeros for an older release. */
+    bool booted;           /* A kernel has started in this incarnation. It may have halted since. */
+    uint64_t lies_before;  /* This is host_lies at the time of that start. */
 
     /* The latest misdirected read was in segment `astray` - 1 (disk_budget.c). */
     uint32_t astray, astray_incarnation;
@@ -48,7 +49,40 @@ struct client_locks {
         octo_time_ns asked, told, life;
     } items[CLIENT_LOCKS];
     uint32_t count;
-    bool flushed; /* A client has sent FLUSHDB, which deletes the lock. */
+    octo_time_ns lead_least, lead_most; /* Wall clocks were this far ahead of virtual time. */
+    bool flushed;                       /* A client has sent FLUSHDB, which deletes the lock. */
+};
+
+/* Faults are aimed at these coverage probes (moments.c). */
+#define MOMENTS_MAX 10u
+struct moments {
+    uint32_t count;
+    struct moment {
+        uint8_t mark, faults;
+        uint32_t seen[OCTO_SIM_NODES_MAX + 1];
+    } items[MOMENTS_MAX];
+};
+
+/* These count the answers to writes [0] and to reads [1] (latency.c). */
+struct latencies {
+    uint32_t answers[2], late[2];
+};
+
+#define LOW_LATENCY_NS \
+    10000u /* A message, a disk operation or a turn then takes about this long. */
+
+/* These are the details of FEATURE decisions. Plans name them as in vocabulary.c. */
+enum feature {
+    FEATURE_AIMED = 1,
+    FEATURE_ALL_COMMANDS,
+    FEATURE_READ_ONLY,
+    FEATURE_NEARLY_FULL,
+    FEATURE_SHIPMENTS,
+    FEATURE_NODE_REQUESTS,
+    FEATURE_DIALOGS,
+    FEATURE_EARLY_TIMERS,
+    FEATURE_LOW_LATENCY,
+    FEATURE_SLOW_INSTALLS,
 };
 
 enum { LEAD_TRANSFERS, LEAD_CAMPAIGNS }; /* These index lead_asked_ns. */
@@ -91,9 +125,13 @@ struct octo_replicas {
     uint32_t snapshot_asks_ppm;    /* This share of the requests also asks for a snapshot. */
     uint32_t near_reads_ppm;       /* This share of the clients reads at a fixed node. */
     octo_time_ns lead_asked_ns[2]; /* These are the intervals of transfers and campaigns, or 0. */
-    struct octo_limits limits;     /* These are in force before the first entry. */
-    octo_time_ns room_from_ns;     /* Nodes that start after this time have their full capacity. */
-    uint64_t room_apart;           /* These bits select each node's capacity until then. */
+    uint32_t features;             /* This is a set of enum feature. */
+    octo_time_ns load_stall_ns;    /* Loading a received snapshot stalls for this long. */
+    uint32_t shipments, node_requests; /* Bare kernels send each other this many. */
+    uint32_t kv_keys, kv_value_bytes;  /* These are the limits of kv_workload.c. */
+    struct octo_limits limits;         /* These are in force before the first entry. */
+    octo_time_ns room_from_ns; /* Nodes that start after this time have their full capacity. */
+    uint64_t room_apart;       /* These bits select each node's capacity until then. */
 
     uint32_t outdated;               /* Bit n is set while node n runs the first release. */
     uint32_t lead_asks;              /* This counts the requests for a transfer or a campaign. */
@@ -102,12 +140,19 @@ struct octo_replicas {
     octo_index catch_up_to;     /* This was committed when the clients had finished, or it is 0. */
     uint64_t unreadable_before; /* Boots had given up this many sectors when faults stopped. */
     struct client_locks locks;
+    struct moments moments;
+    struct latencies latencies;
     struct rollout rollout;
 };
 
 static inline struct octo_replicas *replicas_of(const struct octo_world *world)
 {
     return world->engine_state;
+}
+
+static inline bool feature_on(const struct octo_world *world, enum feature feature)
+{
+    return (replicas_of(world)->features >> feature & 1) != 0;
 }
 
 extern const struct world_engine octo_engine_kernel;
@@ -207,6 +252,16 @@ bool churn_usual(const struct octo_sim_options *options);
 void locks_told(struct octo_world *world, const struct octo_buffer *command, octo_time_ns asked,
                 const uint8_t *result, uint32_t size);
 
+/* kv_workload_sample is `sample` of struct octo_drawing. */
+bool kv_workload_sample(const struct octo_world *world, uint64_t random, struct octo_buffer *out);
+
+/* latency_prepare makes a run without faults fast and nearly idle. latency_answered notes that a
+ * client has its answer. latency_judge returns false, and records a violation, if such a run was
+ * slow. */
+void latency_prepare(struct octo_world *world, uint64_t bits);
+void latency_answered(struct octo_world *world, uint32_t number);
+bool latency_judge(struct octo_world *world);
+
 /* text_answer writes a trace line with a node's answer to a read of a user's state machine. */
 void text_answer(const struct octo_world *world, octo_node_id id, uint64_t read,
                  const struct octo_buffer *command, const struct octo_buffer *answer);
@@ -220,6 +275,10 @@ void churn_draw(struct octo_world *world);
 void room_draw(struct octo_world *world);
 /* replicas_unjudged returns the set of properties that the configuration does not promise. */
 uint32_t replicas_unjudged(const struct octo_world *world);
+
+/* moments_draw selects the moments of a run. moments_look follows each step of a kernel. */
+void moments_draw(struct octo_world *world, uint64_t bits);
+void moments_look(struct octo_world *world, octo_node_id id);
 
 struct octo_images replicas_images(struct octo_world *world);
 /* effects_renumber replaces the node IDs in effects by host numbers. */

@@ -52,12 +52,32 @@ struct octo_images replicas_images(struct octo_world *world)
 
 /* ---- Operations ------------------------------------------------------------------------------ */
 
+/* A simulated snapshot is sent and loaded in a few reads. With stalls, that lasts long enough for a
+ * newer snapshot or another leader, as it does with gigabytes. */
+static void install_stall(struct octo_host_node *host, const struct octo_disk_op *op)
+{
+    struct octo_world *const world = host->world;
+    const struct octo_replicas *replicas = replicas_of(world);
+    const struct octo_node *node = replicas->nodes[host->id].node;
+
+    if (replicas->load_stall_ns == 0 || op->file.kind != OCTO_FILE_SNAPSHOT ||
+        op->file.number == 0 || node == NULL || world_calm(world))
+        return;
+    const bool loads = !octo_node_readable(node);
+    if (loads && op->offset != 0)
+        return;
+    host->disk_stall_ns = loads ? replicas->load_stall_ns : replicas->load_stall_ns / 7;
+    record_fault(world, OCTO_FAULT_DISK_STALL, host->id, 0, host->disk_stall_ns);
+}
+
 bool replica_disk_submit(struct octo_host_node *host, const struct octo_disk_op *op)
 {
     if (host_crash_at_io(host, op, op->file.kind == OCTO_FILE_VOTE ? CRASH_AT_VOTE_WEIGHT : 1))
         return false;
-    if (op->kind == OCTO_DISK_READ && host->ready_seen)
+    if (op->kind == OCTO_DISK_READ && host->ready_seen) {
         rot_read_back(host->world, host->id, op);
+        install_stall(host, op);
+    }
     host_disk_submit(host, op);
     return true;
 }

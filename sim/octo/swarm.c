@@ -1,5 +1,6 @@
 /* This draws the part of the swarm configuration that concerns Octo: the sizes and switches of the
  * kernels, leadership transfers, and the ways in which reads are served. */
+#include "sim/machine_tests.h"
 #include "sim/octo/replicas.h"
 
 #define TURN_MAX_NS   200000u
@@ -10,7 +11,7 @@
 
 #define USUAL_ELECTION_NS (150 * OCTO_MS) /* This is the timeout of octo_config_small. */
 
-#define EIGHTH_PPM      125000u
+#define LEADERSHIP_PPM  300000u
 #define EACH_LEAST_NS   (200 * OCTO_MS)
 #define EACH_MOST_NS    (2 * OCTO_SECOND)
 #define DRIFT_LEAST_PPM 1000u
@@ -83,7 +84,7 @@ static void draw_turn(struct octo_world *world)
     const struct octo_key key = {.purpose = OCTO_DECIDE_TURN};
     uint64_t bits;
 
-    replicas_of(world)->config.gathers = world_chance(world, &key, 125000, false, &bits);
+    replicas_of(world)->config.gathers = world_chance(world, &key, 250000, false, &bits);
     if (!replicas_of(world)->config.gathers)
         return;
     replicas_of(world)->config.snapshot_write_bytes = SNAPSHOT_WRITE_BYTES;
@@ -150,18 +151,19 @@ static void limits_grow(struct octo_world *world)
         *most = (uint32_t)octo_max_u64(*most, least);
 }
 
-/* An eighth of the seeds, unless the scenario says so itself. A runaway clock breaks any lease.
+/* The seed decides, unless the scenario does. A runaway clock breaks any lease.
  * The permanent-fault phase of bare kernels also counts how often the leader changes. */
 static bool strikes(struct octo_world *world, enum octo_decision purpose, enum octo_tune tune,
                     uint64_t *bits)
 {
     const struct octo_key key = {.purpose = (uint8_t)purpose};
-    const bool allowed = !world->stage.drawn ||
-                         (runs_servers(world) && world->stage.fault != OCTO_FAULT_CLOCK_RUNS_AWAY);
+    const bool allowed =
+        !world->stage.drawn || ((runs_servers(world) || purpose != OCTO_DECIDE_TRANSFERS) &&
+                                world->stage.fault != OCTO_FAULT_CLOCK_RUNS_AWAY);
 
     return world->options.faults == OCTO_SIM_FAULTS_SWARM && allowed &&
            !tuning_has(&world->options.tuning, tune) &&
-           world_chance(world, &key, EIGHTH_PPM, false, bits);
+           world_chance(world, &key, LEADERSHIP_PPM, false, bits);
 }
 
 static void draw_leadership(struct octo_world *world)
@@ -186,6 +188,65 @@ static void draw_leadership(struct octo_world *world)
             (uint32_t)octo_max_u64(drawing->clock_drift_ppm, DRIFT_LEAST_PPM);
     if (strikes(world, OCTO_DECIDE_NEAR_READS, OCTO_TUNE_FOLLOWER_READS, &bits))
         replicas_of(world)->near_reads_ppm = NEAR_READS_PPM;
+}
+
+/* Each feature is drawn by itself, so that all pairs occur. Scenarios that tune a run have none. */
+static bool feature_drawn(struct octo_world *world, enum feature feature, uint32_t one_in,
+                          uint64_t *bits)
+{
+    const struct octo_key key = {.purpose = OCTO_DECIDE_FEATURE, .detail = (uint8_t)feature};
+
+    if (!churn_usual(&world->options) || !world_chance(world, &key, 1000000 / one_in, false, bits))
+        return false;
+    *bits = octo_mix(*bits);
+    replicas_of(world)->features |= 1u << feature;
+    return true;
+}
+
+/* These test Octo itself, and would only slow down the tests of a user's state machine. */
+static void draw_own_workloads(struct octo_world *world)
+{
+    struct octo_replicas *const replicas = replicas_of(world);
+    const uint32_t third = world->options.operations / 3;
+    uint64_t bits;
+
+    if (feature_drawn(world, FEATURE_ALL_COMMANDS, 3, &bits)) {
+        world->drawing.sample = kv_workload_sample;
+        replicas->kv_keys = 4u << bits % 8;
+        replicas->kv_value_bytes = 32u << octo_range(bits, 6);
+    }
+    if (feature_drawn(world, FEATURE_READ_ONLY, 4, &bits)) {
+        world->drawing.reads_from = (uint32_t)octo_range(bits, 2 * third + 1);
+        world->drawing.reads_to = world->drawing.reads_from + third;
+    }
+    if (memchr(world->drawing.on, true, sizeof world->drawing.on) == NULL &&
+        !world->drawing.members_change && feature_drawn(world, FEATURE_LOW_LATENCY, 3, &bits))
+        latency_prepare(world, bits);
+    if (runs_servers(world)) {
+        (void)feature_drawn(world, FEATURE_DIALOGS, 3, &bits);
+        return;
+    }
+    (void)feature_drawn(world, FEATURE_EARLY_TIMERS, 2, &bits);
+    if (feature_drawn(world, FEATURE_SHIPMENTS, 4, &bits))
+        replicas->shipments = 8 + (uint32_t)octo_range(bits, 24);
+    if (feature_drawn(world, FEATURE_NODE_REQUESTS, 4, &bits))
+        replicas->node_requests = 500 + (uint32_t)octo_range(bits, 1500);
+}
+
+static void draw_features(struct octo_world *world)
+{
+    uint64_t bits;
+
+    if (world->drawing.on[OCTO_FAULT_DISK_STALL] &&
+        feature_drawn(world, FEATURE_SLOW_INSTALLS, 2, &bits))
+        replicas_of(world)->load_stall_ns =
+            USUAL_ELECTION_NS + octo_range(bits, 5 * USUAL_ELECTION_NS);
+    if (feature_drawn(world, FEATURE_AIMED, 2, &bits))
+        moments_draw(world, bits);
+    world->drawing.nearly_full = world->drawing.on[OCTO_FAULT_DISK_FULL] &&
+                                 feature_drawn(world, FEATURE_NEARLY_FULL, 3, &bits);
+    if (world->machine == &octo_machine_kv && octo_machine_tests() == NULL)
+        draw_own_workloads(world);
 }
 
 /* ---- Scenario settings ----------------------------------------------------------------------- */
@@ -241,6 +302,8 @@ static void tune_replicas(struct octo_replicas *replicas, const struct octo_sim_
     struct octo_config *config = &replicas->config;
 
     tune_consensus(config, tuning);
+    tune_small(tuning, OCTO_TUNE_SHIPMENTS, &replicas->shipments);
+    tune_small(tuning, OCTO_TUNE_NODE_REQUESTS, &replicas->node_requests);
     tune_small(tuning, OCTO_TUNE_SNAPSHOT_ASKS, &replicas->snapshot_asks_ppm);
     tune_small(tuning, OCTO_TUNE_LEASE_DRIFT, &config->lease_drift_ppm);
     tune_small(tuning, OCTO_TUNE_SNAPSHOT_ENTRIES, &config->snapshot_entries);
@@ -285,4 +348,5 @@ void replicas_draw(struct octo_world *world)
     if (!runs_servers(world))
         draw_guards(world);
     draw_leadership(world);
+    draw_features(world);
 }

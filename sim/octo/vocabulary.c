@@ -60,9 +60,20 @@ const char *vocabulary_file(uint32_t kind)
 #define DETAIL_SMALL_MTU  81u
 #define DETAIL_DIGESTS    112u /* The next two follow it. */
 
+/* The names are in the order of enum feature, from 1. */
+static const char *feature_detail(uint8_t detail)
+{
+    static const char *const names[] = {
+        NULL,           "aimed-faults", "all-commands",  "read-only",
+        "nearly-full",  "shipments",    "node-requests", "dialogs",
+        "early-timers", "low-latency",  "slow-installs"};
+
+    return detail < sizeof names / sizeof *names ? names[detail] : NULL;
+}
+
 /* The names are in the order of enum unusual, enum operator_decision and enum connection_detail in
  * sim/octo/server/, from 1. */
-const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
+static const char *server_detail(uint8_t purpose, uint8_t detail)
 {
     static const char *const settings[DETAILS_NAMED] = {NULL,
                                                         "encrypted",
@@ -107,10 +118,9 @@ const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
                                                       [16] = "request-id",
                                                       [17] = "repeats",
                                                       [18] = "awaits",
-                                                      [20] = "watches"};
+                                                      [20] = "watches",
+                                                      [21] = "dialog"};
 
-    if (purpose == OCTO_DECIDE_ENGINE)
-        return user_detail(detail);
     if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_INTRUDER)
         return "intruder";
     if (purpose == OCTO_DECIDE_SERVER && detail == DETAIL_LOG_ERASED)
@@ -128,6 +138,19 @@ const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
     if (purpose == OCTO_DECIDE_OPERATOR)
         return actions[detail];
     return purpose == OCTO_DECIDE_CLIENT_CONNECTION ? client[detail] : NULL;
+}
+
+const char *vocabulary_detail(uint8_t purpose, uint8_t detail)
+{
+    if (purpose == OCTO_DECIDE_ENGINE)
+        return user_detail(detail);
+    if (purpose == OCTO_DECIDE_FEATURE)
+        return feature_detail(detail);
+    if (purpose == OCTO_DECIDE_AIMED)
+        return detail != 0 && detail <= OCTO_MARK_COUNT
+                   ? octo_mark_text((enum octo_mark)(detail - 1))
+                   : NULL;
+    return server_detail(purpose, detail);
 }
 
 #define V(symbol) (1ull << VALUE_##symbol)

@@ -297,6 +297,9 @@ struct plan_form plan_form_of(const struct octo_plan_line *line)
         return crash_form(line->key.detail);
     case OCTO_DECIDE_CRASH_AT_IO:
         return form(V(HOW) | V(DOWN), "before after");
+    case OCTO_DECIDE_AIMED:
+        return form(V(HOW) | V(NODE) | V(AFTER) | V(FOR),
+                    "power-loss kill pause isolate cut-link slow-disk full-disk");
     case OCTO_DECIDE_FILE_KEPT:
         return form(V(HOW) | V(SEED), "whole torn zeros garbage");
     case OCTO_DECIDE_OPEN:

@@ -33,7 +33,8 @@ static struct octo_buffer command_make(const struct octo_world *world, uint32_t 
     struct octo_workload workload = world->drawing.workload;
     workload.calls = choice != plan_usual_choice(random); /* a Redis command has the complement */
     command.size = 0;
-    guard_machine(world)->sample(&workload, random, choice, &command);
+    if (world->drawing.sample == NULL || !world->drawing.sample(world, random, &command))
+        guard_machine(world)->sample(&workload, random, choice, &command);
     octo_assert(command.size <= command.capacity);
     /* A user's workload is called every time, so that a nondeterministic one is noticed. */
     if (world->guard == NULL && command.size <= sizeof kept->bytes) {
@@ -65,6 +66,23 @@ static bool calls_decide(struct octo_world *world, uint32_t number)
     return bits != 0 && octo_strikes(bits, world->drawing.calls_ppm);
 }
 
+static bool only_reads(const struct octo_world *world, const struct client *client)
+{
+    return client->operation >= world->drawing.reads_from &&
+           client->operation < world->drawing.reads_to;
+}
+
+/* Draws commands until one is a read. */
+static void read_find(const struct octo_world *world, struct client *client)
+{
+    for (;; client->random = octo_mix(client->random + 1)) {
+        const struct octo_buffer command = command_make(world, client->operation, client->random,
+                                                        plan_usual_choice(client->random));
+        if (world->machine->reads(command.bytes, command.size))
+            return;
+    }
+}
+
 /* Decides whether the command is sent as a read, which bypasses the write path. */
 static bool read_decide(struct octo_world *world, uint32_t number,
                         const struct octo_buffer *command)
@@ -79,7 +97,8 @@ static bool read_decide(struct octo_world *world, uint32_t number,
         return plan_line_has(&world->clients->clients[number].given->line, VALUE_READ);
     world->clients->reads_possible++;
     const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_READ);
-    return world_chance(world, &key, world->drawing.read_ppm, false, &bits);
+    return world_chance(world, &key, world->drawing.read_ppm,
+                        only_reads(world, &world->clients->clients[number]), &bits);
 }
 
 /* ---- Recording ------------------------------------------------------------------------------- */
@@ -211,7 +230,9 @@ struct octo_buffer workload_begin(struct octo_world *world, uint32_t number)
         const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_COMMAND);
         client->random = world_decide(world, &key);
         client->given = world->seeded ? NULL : plan_current();
-        calls = calls_decide(world, number);
+        calls = !only_reads(world, client) && calls_decide(world, number);
+        if (only_reads(world, client))
+            read_find(world, client);
         client->recorded = records ? operation_record(world, number, calls) : PLAN_NO_LINE;
     }
     client->choice = calls ? ~plan_usual_choice(client->random) : plan_usual_choice(client->random);

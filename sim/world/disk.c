@@ -143,7 +143,9 @@ static uint64_t answer_space(struct octo_world *world, octo_node_id id,
 {
     if (!stage_strikes(world, id, OCTO_FAULT_DISK_STAYS_FULL) &&
         !steps_ail(world, id, OCTO_SIM_FILL) &&
-        (world_healed(world) || world->now >= world->ledger.full_until[id]))
+        (world_healed(world) || world->now >= world->ledger.full_until[id] ||
+         (world->drawing.nearly_full &&
+          octo_simdisk_used(world->hosts[id].disk) < world->ledger.capacity[id])))
         return 0;
     record_fault(world, OCTO_FAULT_DISK_NO_SPACE, id, 0, file_word(question->file));
     return 1;
@@ -297,10 +299,11 @@ __attribute__((noinline)) OCTO_FLAT void host_disk_submit(struct octo_host_node 
         world->over = true;
         return;
     }
-    host->disk_until = octo_max_u64(host->disk_until, world->now + delay);
+    const octo_time_ns due = world->now + delay + host->disk_stall_ns;
+    host->disk_stall_ns = 0;
+    host->disk_until = octo_max_u64(host->disk_until, due);
     const uint64_t incarnation = (uint64_t)host->incarnation << 32;
-    world_at_named(world, world->now + delay, OCTO_ITEM_DISK, host->id, incarnation | slot,
-                   op->id + incarnation);
+    world_at_named(world, due, OCTO_ITEM_DISK, host->id, incarnation | slot, op->id + incarnation);
 }
 
 __attribute__((noinline)) static void crash_at_io_strike(struct octo_host_node *host,

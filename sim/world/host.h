@@ -45,7 +45,8 @@ struct octo_host_node {
 
     struct octo_simdisk *disk;
     struct octo_disk_host disk_host;
-    octo_time_ns disk_until; /* All submitted operations complete by this time. */
+    octo_time_ns disk_stall_ns; /* The next disk operation takes this much longer. */
+    octo_time_ns disk_until;    /* All submitted operations complete by this time. */
 };
 
 /* host_count returns the size of a set of nodes. */

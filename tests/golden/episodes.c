@@ -324,9 +324,7 @@ static void read_follower(void)
     say("A client reads at n2, which asks how far it has to be. n1 makes sure that it leads, and "
         "says.");
     ask_anywhere(2, 7);
-    deliver_all();
-    say("n2 answers only when it has applied that much.");
-    timeout(1);
+    say("n2 answers only when it has applied that much. It need not wait for a heartbeat.");
     deliver_all();
     show();
 }

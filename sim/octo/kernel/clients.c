@@ -73,6 +73,7 @@ static void operation_end(struct octo_world *world, uint32_t number, uint32_t *c
 {
     struct client *client = &world->clients->clients[number];
     (*count)++;
+    latency_answered(world, number);
     availability_answered(world, number);
     client->crash_at = OCTO_NEVER;
     clients_progressed(world, client);

@@ -8,7 +8,8 @@
 #include "sim/octo/kernel/streams.h"
 #include "sim/world/network.h"
 
-#define HALT_PAUSE_NS (200 * OCTO_MS) /* A supervisor restarts a halted node after this long. */
+#define EARLY_TIMER_EVERY 4u
+#define HALT_PAUSE_NS     (200 * OCTO_MS) /* A supervisor restarts a halted node after this long. */
 
 /* ---- Creation -------------------------------------------------------------------------------- */
 
@@ -201,6 +202,7 @@ static void step(struct octo_host_node *host, struct octo_event *event)
     const struct octo_effects *effects = replica_step(host, event, &replicas_of(world)->effects);
     if (world->over)
         return;
+    kernel_of(world)->hosts[host->id].deadline = effects->deadline;
     if (effects->count > 0)
         effects_execute(host, effects);
     if (host->up)
@@ -257,12 +259,56 @@ static void engine_timer(struct octo_host_node *host)
     step(host, &event);
 }
 
+/* Snapshots and periodic reports may wait for a heartbeat, and a busy disk wakes its node. */
+static bool is_urgent(const struct octo_effect *effect, bool disk_busy)
+{
+    const uint64_t unhurried =
+        1ull << OCTO_MESSAGE_CHUNK_REQUEST | 1ull << OCTO_MESSAGE_CHUNK_RESPONSE |
+        1ull << OCTO_MESSAGE_SNAPSHOT_REQUEST | 1ull << OCTO_MESSAGE_SNAPSHOT_RESPONSE |
+        1ull << OCTO_MESSAGE_STANDING | 1ull << OCTO_MESSAGE_FETCH_REQUEST;
+    struct octo_message_name name;
+
+    if (effect->kind == OCTO_EFFECT_SEND &&
+        octo_message_peek(effect->send.bytes, effect->send.size, &name))
+        return (unhurried >> name.type & 1) == 0;
+    if (effect->kind == OCTO_EFFECT_DISK)
+        return !disk_busy && effect->disk.kind == OCTO_DISK_WRITE &&
+               effect->disk.file.kind != OCTO_FILE_SNAPSHOT;
+    return effect->kind != OCTO_EFFECT_TRACE;
+}
+
+/* If a TIMER before the deadline finds work, that work would have waited for some other event. */
+__attribute__((noinline)) static void early_timer(struct octo_host_node *host)
+{
+    struct octo_world *const world = host->world;
+    const struct octo_effects *effects = &replicas_of(world)->effects;
+    const bool disk_busy = octo_max_u64(host->disk_until, host->paused_until) >= world->now ||
+                           stage_strikes(world, host->id, OCTO_FAULT_DISK_HUNG);
+
+    if (host_clock(world, host->id) >= kernel_of(world)->hosts[host->id].deadline)
+        return;
+    engine_timer(host);
+    for (uint32_t i = 0; i < effects->count && !world->over; i++) {
+        if (!is_urgent(&effects->items[i], disk_busy))
+            continue;
+        world_break(world, OCTO_PROPERTY_LIVENESS,
+                    "n%u had work to do, but its deadline had not asked for a timer", host->id);
+        world->over = true;
+    }
+}
+
 static void engine_receive(struct octo_host_node *host, octo_node_id from, uint8_t lane,
                            const uint8_t *bytes, uint32_t size)
 {
     struct octo_event event = {.kind = OCTO_EVENT_MESSAGE,
                                .message = {.bytes = bytes, .size = size}};
 
+    if (feature_on(host->world, FEATURE_EARLY_TIMERS) &&
+        host->world->events % EARLY_TIMER_EVERY == 0) {
+        early_timer(host);
+        if (!host->up || host->world->over)
+            return;
+    }
     if (lane == OCTO_LANE_RPC)
         rpc_received(host->world, host->id, from, bytes, size);
     else if (lane == OCTO_LANE_SHIP)

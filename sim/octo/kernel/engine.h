@@ -26,6 +26,7 @@ struct kernel_host {
     size_t block_bytes;
     bool full_capacity;     /* The kernel was started with its final capacity. */
     octo_time_ns turn_ends; /* A batching kernel gets its next TIMER at this virtual time. */
+    octo_time_ns deadline;  /* The kernel has asked for a TIMER at this time of its clock. */
     uint32_t receiving;     /* OCTO_ITEM_RECEIVING is queued for these senders. */
 };
 

@@ -17,12 +17,13 @@
 #define REQUESTS_MAX 32u /* of a node, on their way */
 #define TASKS_MAX    24u /* that wait at a node */
 
-#define TICK_NS     (4 * OCTO_MS) /* a node may ask something so often */
-#define ASKS_PPM    600000u       /* and does */
-#define PATIENCE_MS 800u          /* the longest that it waits */
-#define TOLD_PPM    120000u       /* of what nodes say wants no answer */
-#define LATER_PPM   300000u       /* of the answers are given later */
-#define LATER_MS    400u          /* at the most */
+#define TICK_NS      (4 * OCTO_MS) /* a node may ask something so often */
+#define IDLE_TICK_NS (50 * OCTO_MS)
+#define ASKS_PPM     600000u /* and does */
+#define PATIENCE_MS  800u    /* the longest that it waits */
+#define TOLD_PPM     120000u /* of what nodes say wants no answer */
+#define LATER_PPM    300000u /* of the answers are given later */
+#define LATER_MS     400u    /* at the most */
 
 #define DETAIL_RPC 32u /* of messages' keys, and the frame's kind: beyond the types of messages */
 #define KIND_AT    9u  /* in a frame */
@@ -154,11 +155,8 @@ static struct octo_rpc_config config_of(const struct octo_sim_options *options, 
     };
 }
 
-static uint32_t asked_max(const struct octo_sim_options *options)
+static uint32_t asked_max(const struct octo_sim_options *options, uint64_t wanted)
 {
-    const uint64_t wanted = tuning_has(&options->tuning, OCTO_TUNE_NODE_REQUESTS)
-                                ? options->tuning.values[OCTO_TUNE_NODE_REQUESTS]
-                                : 0;
     /* And what they ask in the quiet tail. */
     return wanted == 0 ? 0 : (uint32_t)wanted + 200 * options->node_count * options->node_count;
 }
@@ -166,15 +164,16 @@ static uint32_t asked_max(const struct octo_sim_options *options)
 size_t rpc_bytes(const struct octo_sim_options *options)
 {
     const struct octo_rpc_config config = config_of(options, 1);
-    if (asked_max(options) == 0)
+    const uint32_t max = asked_max(options, options->tuning.values[OCTO_TUNE_NODE_REQUESTS]);
+    if (max == 0)
         return 0;
-    return sizeof(struct octo_world_rpc) + asked_max(options) * sizeof(struct asked) +
+    return sizeof(struct octo_world_rpc) + max * sizeof(struct asked) +
            options->node_count * (octo_rpc_bytes(&config) + used->state_bytes) + 4096;
 }
 
 bool rpc_create(struct octo_world *world)
 {
-    const uint32_t max = asked_max(&world->options);
+    const uint32_t max = asked_max(&world->options, replicas_of(world)->node_requests);
     if (max == 0)
         return true;
     struct octo_world_rpc *const rpc = octo_arena_alloc(&world->arena, sizeof *rpc);
@@ -280,6 +279,8 @@ static bool judge_end(struct octo_world *world, octo_node_id id, const struct oc
     else if (event->end == OCTO_RPC_ANSWERED &&
              (asked->answer == 0 || asked->answer != octo_hash(event->bytes, event->size, 0)))
         wrong = "its answer is not what its handler gave";
+    else if (event->end == OCTO_RPC_NO_HANDLER && handler_find(rpc->tests, asked->handler) != NULL)
+        wrong = "its handler is said not to exist";
     else if (event->end == OCTO_RPC_EXPIRED && asked->deadline > host_clock(world, id))
         wrong = "it expires before its deadline";
     asked->end = (uint8_t)event->end;
@@ -479,7 +480,7 @@ static void ask_loudly(struct octo_world *world, octo_node_id id)
                                  .incarnation = world->hosts[id].incarnation,
                                  .identity = {rpc->askers[id].ticks}};
     uint64_t bits = 0;
-    if (rpc->asked_count < world->options.tuning.values[OCTO_TUNE_NODE_REQUESTS] &&
+    if (rpc->asked_count < replicas_of(world)->node_requests &&
         world_chance(world, &key, ASKS_PPM, false, &bits))
         ask(world, id, octo_mix(bits), 0);
 }
@@ -499,7 +500,9 @@ void rpc_turn(struct octo_world *world, const struct octo_item *item)
     if (world->over || world->now < asker->ask_at)
         return;
     judge_deadlines(world, id);
-    asker->ask_at = world->now + TICK_NS;
+    const bool idle = feature_on(world, FEATURE_NODE_REQUESTS) &&
+                      kernel_of(world)->rpc->asked_count >= replicas_of(world)->node_requests;
+    asker->ask_at = world->now + (idle ? IDLE_TICK_NS : TICK_NS);
     asker->ticks++;
     for (uint32_t i = 0; i < TASKS_MAX; i++) {
         struct owed *const owed = &asker->owed[i];
@@ -598,5 +601,6 @@ bool rpc_at_rest(const struct octo_world *world, char *why, size_t size)
 
 bool rpc_vacuous(const struct octo_world *world)
 {
-    return kernel_of(world)->rpc != NULL && kernel_of(world)->rpc->answered == 0;
+    return tuning_has(&world->options.tuning, OCTO_TUNE_NODE_REQUESTS) &&
+           kernel_of(world)->rpc->answered == 0;
 }

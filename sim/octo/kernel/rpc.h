@@ -1,5 +1,5 @@
-/* Nodes send each other requests (kernel/rpc/rpc.h) if the scenario asks for that. Otherwise these
- * functions do nothing. This is private to sim/. */
+/* Nodes send each other requests (kernel/rpc/rpc.h) if the seed or the scenario says so. Otherwise
+ * these functions do nothing. This is private to sim/. */
 #ifndef OCTO_SIM_OCTO_KERNEL_RPC_H
 #define OCTO_SIM_OCTO_KERNEL_RPC_H
 

@@ -394,10 +394,9 @@ void shipping_stop(struct octo_world *world, octo_node_id id, bool power_loss)
 
 bool shipping_create(struct octo_world *world)
 {
-    const uint64_t count = world->options.tuning.values[OCTO_TUNE_SHIPMENTS];
+    const uint64_t count = replicas_of(world)->shipments;
 
-    if (!tuning_has(&world->options.tuning, OCTO_TUNE_SHIPMENTS) || count == 0 ||
-        world->options.node_count == 1)
+    if (count == 0 || world->options.node_count == 1)
         return true;
     struct octo_shipping *const shipping = octo_arena_alloc(&world->arena, sizeof *shipping);
     if (shipping == NULL)

@@ -1,5 +1,5 @@
-/* Nodes ship bulk data to each other (kernel/ship/ship.h) if the scenario asks for that. Otherwise
- * these functions do nothing. This is private to sim/. */
+/* Nodes ship bulk data to each other (kernel/ship/ship.h) if the seed or the scenario says so.
+ * Otherwise these functions do nothing. This is private to sim/. */
 #ifndef OCTO_SIM_OCTO_KERNEL_SHIPPING_H
 #define OCTO_SIM_OCTO_KERNEL_SHIPPING_H
 

@@ -4,6 +4,7 @@
  *     library_calls.c      clients that use the library's calls
  *     redis_connection.c   the connections of Redis clients, and the replies that they expect
  *     redis_commands.c     what Redis clients send
+ *     redis_dialogs.c      the commands that a server answers by itself
  *     redis_watch.c        WATCH, and the other commands of version 2 of the key-value store
  *     remote.h             request IDs, AWAIT, and the Redis clients of a user's state machine
  *     outcomes.c           what the oracles are told
@@ -39,6 +40,7 @@ enum connection_detail {
     CONNECTION_REPEAT = 17,  /* The client loses the reply to that, or does not wait for it. */
     CONNECTION_WATCH = 18,   /* Another connection waits for the result of a read to change. */
     CONNECTION_WATCHES = 20, /* A command of redis_watch.c precedes an operation. */
+    CONNECTION_DIALOG = 21,  /* So does a dialog of redis_dialogs.c. */
 };
 
 /* This is a command whose outcome a client is waiting for. */
@@ -188,7 +190,8 @@ struct expected {
     uint8_t muted;    /* This many commands without a reply precede it. */
     uint32_t echo_at; /* The reply of EXEC has `text` at this position, unless `text` is empty. */
     char text[24];    /* The reply begins with this. */
-    struct sent sent; /* This is set for COMMAND and EXEC. */
+    const char *pattern; /* If this is set, the reply matches it; see redis_dialogs.c. */
+    struct sent sent;    /* This is set for COMMAND and EXEC. */
     /* These mark the commands of redis_watch.c. GUARDED is a transaction that follows WATCH. */
     enum { ROLE_NONE = 0, ROLE_RECENT, ROLE_WATCH, ROLE_GUARDED } role;
     bool bulk; /* The result is a bulk string, or the reply is `text` if that is not empty. */
@@ -256,6 +259,17 @@ void redis_greet(struct octo_world *world, struct redis_connection *connection);
 void redis_write(struct octo_world *world, struct redis_connection *connection, uint32_t number);
 /* redis_translate returns an operation as Redis commands, or an empty buffer if it cannot. */
 struct octo_buffer redis_translate(struct octo_world *world, const struct octo_buffer *command);
+
+/* ---- redis_dialogs.c ------------------------------------------------------------------------- */
+
+/* dialog_pick returns this many exchanges. The unused ones at the end have no command. */
+#define DIALOG_EXCHANGES 4u
+struct exchange {
+    const char *command, *pattern;
+};
+const struct exchange *dialog_pick(uint64_t bits);
+bool dialog_matches(struct octo_world *world, const struct expected *expected, const uint8_t *reply,
+                    uint32_t size);
 
 /* ---- redis_watch.c --------------------------------------------------------------------------- */
 

@@ -111,6 +111,7 @@ void client_command_ended(struct octo_world *world, uint32_t number, enum octo_f
     if (++state->ended < state->commands)
         return;
     const bool failed = unknown || outcome == OCTO_FATE_NO_LEADER || outcome == OCTO_FATE_NOT_READY;
+    latency_answered(world, number);
     if (failed)
         availability_unanswered(world, number);
     else

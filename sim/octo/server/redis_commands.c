@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #define GREETING_PPM  600000u
+#define DIALOG_PPM    100000u
 #define PAUSE_MOST_NS (400 * OCTO_MS)
 #define LONG_KEY      "long"        /* The workload's own keys keep their short values. */
 #define FORBIDDEN     "SET key0 no" /* This stands where no command may be executed. */
@@ -403,6 +404,16 @@ static void local_command(struct writer *writer)
     say(writer, commands[which][0], commands[which][1]);
 }
 
+static void dialog_write(struct writer *writer)
+{
+    const struct exchange *dialog = dialog_pick(octo_mix(writer->bits));
+
+    for (uint32_t i = 0; i < DIALOG_EXCHANGES && dialog[i].command != NULL; i++) {
+        say(writer, dialog[i].command, "");
+        writer->connection->last->pattern = dialog[i].pattern;
+    }
+}
+
 /* Returns a SET of the long key that is a request of `size` bytes. */
 static const struct octo_buffer *long_set(struct writer *writer, uint32_t flags, uint32_t size)
 {
@@ -573,6 +584,9 @@ void redis_write(struct octo_world *world, struct redis_connection *connection, 
     const struct client *client = &world->clients->clients[number];
     struct writer writer = {world, server_clients_of(world), connection, number, 0};
 
+    if (feature_on(world, FEATURE_DIALOGS) &&
+        client_decides(world, number, CONNECTION_DIALOG, DIALOG_PPM, &writer.bits))
+        dialog_write(&writer);
     if (client_decides(world, number, CONNECTION_LONG, writer.clients->long_ppm, &writer.bits))
         long_result(&writer);
     if (client_decides(world, number, CONNECTION_EXTRA, writer.clients->extra_ppm, &writer.bits))

@@ -260,11 +260,13 @@ static enum octo_fate outcome_of(struct reply reply)
 static void text_judge(struct octo_world *world, struct redis_connection *connection,
                        struct reply reply)
 {
-    const char *wanted = connection->first->text;
+    const struct expected *expected = connection->first;
+    const char *wanted = expected->pattern != NULL ? expected->pattern : expected->text;
     char shown[SHOWN_BYTES + 1];
     char why[2 * SHOWN_BYTES];
 
-    if (begins_with(reply, wanted)) {
+    if (expected->pattern != NULL ? dialog_matches(world, expected, reply.bytes, reply.size)
+                                  : begins_with(reply, wanted)) {
         expected_end(world, connection, OCTO_FATE_NONE, NULL);
         return;
     }

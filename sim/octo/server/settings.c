@@ -15,7 +15,8 @@
 #define PASSWORD           "sesame"
 #define ADDRESS_BYTES      24u
 #define BATCHING_PPM       800000u
-#define TURNS_PER_ELECTION 75u /* An election timeout is this many times the longest turn. */
+#define TURNS_PER_ELECTION 75u  /* An election timeout is this many times the longest turn. */
+#define DISK_SEGMENTS_MAX  112u /* A simulated disk has 256 files. */
 #define KEY_SALT           0x6b6579ull
 
 /* These are details of DRAWING decisions, beside those of sim/octo/swarm.c. */
@@ -142,7 +143,7 @@ static void connections_draw(struct octo_world *world)
     servers->plain = octo_transport_plain();
     servers->transport = &servers->plain;
     if (world->options.transport || world->options.quic != OCTO_SIM_QUIC_OFF ||
-        unusual(world, UNUSUAL_NOISE, 64, &bits))
+        unusual(world, UNUSUAL_NOISE, 32, &bits))
         servers->transport = &octo_transport_noise;
     if (selected(world, UNUSUAL_BATCHING, BATCHING_PPM, &bits))
         servers->turn_ns = 1 + octo_range(bits, replicas_of(world)->config.election_timeout_ns /
@@ -152,7 +153,8 @@ static void connections_draw(struct octo_world *world)
         servers->names && in_swarm(world, UNUSUAL_OBSOLETE_ADDRESSES, 6, &bits);
     if (!servers->redis && unusual(world, UNUSUAL_LANES, 4, &bits))
         servers->lanes = 1u << OCTO_LANE_RPC | 1u << OCTO_LANE_SHIP;
-    if (!swarm_chance(world, ITEM_WHOLE_WRITES, 250000)) {
+    if (!swarm_chance(world, ITEM_WHOLE_WRITES, 250000) &&
+        !feature_on(world, FEATURE_LOW_LATENCY)) {
         servers->split_ppm = (uint32_t)swarm_scaled(world, ITEM_SPLIT, 2000, 200000);
         servers->partial_ppm = (uint32_t)swarm_scaled(world, ITEM_PARTIAL, 2000, 200000);
     }
@@ -169,10 +171,10 @@ static void slowness_draw(struct octo_world *world)
     const octo_time_ns election_ns = replicas->config.election_timeout_ns;
     uint64_t bits;
 
-    if (world->drawing.bandwidth_bytes == 0 && in_swarm(world, UNUSUAL_SLOW_LINKS, 32, &bits))
+    if (world->drawing.bandwidth_bytes == 0 && in_swarm(world, UNUSUAL_SLOW_LINKS, 16, &bits))
         world->drawing.bandwidth_bytes = (REQUEST_BYTES * OCTO_SECOND / election_ns)
                                          << octo_range(bits, 5);
-    if (replicas->apply_ns == 0 && in_swarm(world, UNUSUAL_SLOW_APPLY, 32, &bits))
+    if (replicas->apply_ns == 0 && in_swarm(world, UNUSUAL_SLOW_APPLY, 16, &bits))
         replicas->apply_ns = election_ns / 16 >> octo_range(bits, 4);
 }
 
@@ -270,6 +272,9 @@ static struct octo_config kernel_sizes(struct octo_world *world, const struct oc
         sizes.segment_bytes = (uint32_t)octo_align_up(sizes.segment_bytes / 4, sizes.sector_bytes);
         sizes.segments_max *= 4;
     }
+    /* A very fast log uses all of its segments during the pauses of one snapshot. */
+    if (feature_on(world, FEATURE_LOW_LATENCY))
+        sizes.segments_max = (uint32_t)octo_min_u64(sizes.segments_max, DISK_SEGMENTS_MAX);
     snapshots_draw(world, &sizes);
     sizes.snapshot_window_bytes =
         (uint32_t)swarm_between(world, ITEM_SNAPSHOT_WINDOW, 2, 16) * sizes.snapshot_chunk_bytes;
@@ -334,7 +339,10 @@ void settings_draw(struct octo_world *world)
         in_swarm(world, UNUSUAL_FULL_STORE, 8, &bits))
         replicas->config.machine_memory_bytes = 2 * KIB << octo_range(bits, 3);
     connections_draw(world);
-    slowness_draw(world);
+    if (feature_on(world, FEATURE_LOW_LATENCY))
+        servers->turn_ns = octo_min_u64(servers->turn_ns, LOW_LATENCY_NS);
+    else
+        slowness_draw(world);
     options_draw(world, options);
     sizes_draw(world, options, &servers->sizes);
 

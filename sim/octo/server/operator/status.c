@@ -95,6 +95,45 @@ static int64_t metric_of(const char *page, const char *name)
     return -1;
 }
 
+/* These have no counterpart in the kernel, but monitoring depends on them. */
+static void presence_judge(struct octo_world *world, const struct request *request,
+                           const char *text, const char *page)
+{
+    static const char *const keys[] = {
+        "\"version\":",   "\"pid\":",     "\"cluster\":",    "\"machine\":", "\"uptime_ms\":",
+        "\"elections\":", "\"clients\":", "\"disk_syncs\":", "\"commits\":", "\"last_halt\":"};
+    static const char *const metrics[] = {"\nocto_role{",
+                                          "\nocto_recovering",
+                                          "\nocto_elections_started_total",
+                                          "\nocto_election_causes_total{",
+                                          "\nocto_elections_won_total",
+                                          "\nocto_leads_lost_total{",
+                                          "\nocto_requests_total{",
+                                          "\nocto_sessions_max",
+                                          "\nocto_disk_state{",
+                                          "\nocto_disk_sync_seconds_count",
+                                          "\nocto_commit_seconds_count",
+                                          "\nocto_build_info{"};
+    static const char *const twins[][2] = {{"restarts", "octo_restarts_total"},
+                                           {"machine_version", "octo_machine_version"},
+                                           {"machine_code_version", "octo_machine_code_version"},
+                                           {"disk_errors", "octo_disk_errors_total"},
+                                           {"disk_waiting", "octo_disk_operations_waiting"}};
+
+    for (uint32_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        if (strstr(text, keys[i]) == NULL)
+            request_fail(world, request, "leaves out %s", keys[i]);
+    }
+    for (uint32_t i = 0; i < sizeof metrics / sizeof *metrics; i++) {
+        if (strstr(page, metrics[i]) == NULL)
+            request_fail(world, request, "has no metric %s", metrics[i] + 1);
+    }
+    for (uint32_t i = 0; i < sizeof twins / sizeof *twins; i++) {
+        if (answer_number(text, twins[i][0], -2) != metric_of(page, twins[i][1]))
+            request_fail(world, request, "disagrees with its metric %s", twins[i][1]);
+    }
+}
+
 /* The metrics have to say the same. They are left out of inspections, which are many. */
 static void numbers_judge(struct octo_world *world, const struct request *request, const char *text,
                           const struct octo_node_view *view, const struct octo_node_report *report)
@@ -112,6 +151,7 @@ static void numbers_judge(struct octo_world *world, const struct request *reques
         {"commit", "octo_commit_index", view->commit},
         {"applied", "octo_applied_index", view->applied},
         {"snapshot", "octo_snapshot_index", view->snapshot},
+        {"memory_max", NULL, cluster_settings(world, machine)->options.memory_bytes},
         {"lost_below", NULL, view->floor_index},
         {"sessions", "octo_sessions", report->sessions},
         {"keys", "octo_keys", report->things},
@@ -120,8 +160,10 @@ static void numbers_judge(struct octo_world *world, const struct request *reques
     char page[METRICS_BYTES];
     struct octo_buffer out = {.bytes = (uint8_t *)page, .capacity = sizeof page};
 
-    if (!request->command.inspects)
+    if (!request->command.inspects) {
         octo_server_metrics_page(cluster_server(world, machine), &out);
+        presence_judge(world, request, text, page);
+    }
     for (uint32_t i = 0; i < sizeof fields / sizeof *fields; i++) {
         const int64_t value = (int64_t)fields[i].value;
         const int64_t shown = answer_number(text, fields[i].key, -1);

@@ -1,0 +1,52 @@
+/* This checks the latency of a cluster without faults. Work that waits for the next heartbeat by
+ * mistake stays far below the bound of availability.c. It shows only if messages and disks are much
+ * faster than any timer, and if no other client wakes the nodes up. */
+#include "sim/octo/replicas.h"
+#include "sim/workload/clients.h"
+
+#define LATE_NS        (200 * LOW_LATENCY_NS)
+#define CLIENTS_MAX    2u
+#define ANSWERS_ENOUGH 50u
+
+void latency_prepare(struct octo_world *world, uint64_t bits)
+{
+    struct octo_drawing *const drawing = &world->drawing;
+
+    drawing->latency_base_ns = drawing->latency_jitter_ns = LOW_LATENCY_NS;
+    drawing->disk_latency_ns = drawing->disk_jitter_ns = LOW_LATENCY_NS;
+    drawing->client_count = 1 + (uint32_t)(bits % CLIENTS_MAX);
+    drawing->think_ns = 1 + octo_range(bits, 4 * OCTO_MS);
+    drawing->burst_ns = drawing->burst_operations = 0;
+    replicas_of(world)->turn_ns = octo_min_u64(replicas_of(world)->turn_ns, LOW_LATENCY_NS);
+}
+
+void latency_answered(struct octo_world *world, uint32_t number)
+{
+    struct latencies *const latencies = &replicas_of(world)->latencies;
+    const octo_time_ns asked = world->availability.waiters[number].asked;
+    const bool reads = world->clients->clients[number].reads;
+
+    latencies->answers[reads]++;
+    latencies->late[reads] += asked != 0 && world->now - asked > LATE_NS;
+}
+
+/* Elections, snapshots and the operator delay a few answers. */
+bool latency_judge(struct octo_world *world)
+{
+    const struct latencies *const latencies = &replicas_of(world)->latencies;
+
+    if (!feature_on(world, FEATURE_LOW_LATENCY) || world->clients->count > CLIENTS_MAX)
+        return true; /* A plan may have any number of clients. */
+    for (uint32_t reads = 0; reads < 2; reads++) {
+        if (latencies->answers[reads] < ANSWERS_ENOUGH ||
+            3 * latencies->late[reads] < latencies->answers[reads])
+            continue;
+        world_break(
+            world, OCTO_PROPERTY_AVAILABILITY,
+            "nothing failed, and %u of %u %s took more than %u us, while a message takes %u us",
+            latencies->late[reads], latencies->answers[reads], reads ? "reads" : "writes",
+            LATE_NS / 1000, LOW_LATENCY_NS / 1000);
+        return false;
+    }
+    return true;
+}
