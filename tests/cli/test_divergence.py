@@ -39,6 +39,13 @@ class Service(Nodes):
                        and not state["digest_differs_from"] for state in states)
         self.wait(agreed, f"all nodes have the digest {total}")
 
+    def version_recorded(self):
+        """A command that comes before the log's version entry causes a snapshot, which would keep a wrong state."""
+        def recorded(node):
+            done = self.control("upgrade", self.place(node))
+            return done.returncode == 0 or "older code runs on" in done.stderr
+        self.wait(lambda: any(map(recorded, self.nodes)), "the version entry")
+
     def explained(self, node):
         lines = self.control("wal", "explain", "--json", self.place(node)).stdout.splitlines()
         return json.loads(lines[-1])
@@ -47,6 +54,7 @@ class Service(Nodes):
         self.start(1, "miscounts")
         self.start(2)
         self.start(3)
+        self.version_recorded()
         self.assertEqual(self.ask(2, "2"), "2")
         self.agree(2)
         self.ask(2, "7")
@@ -65,6 +73,7 @@ class Service(Nodes):
         self.start(1, "miscounts", "stop")
         self.start(2, "stop")
         self.start(3, "stop")
+        self.version_recorded()
         self.ask(2, "7")
         index = self.logs(1, r"ended as diverged: .* at entry (\d+)")[1]
         self.assertIn(f"error diverged index={index} ", self.log(1))
@@ -83,6 +92,7 @@ class Service(Nodes):
         self.start(3)
         self.start(1, "miscounts", version=2)
         self.start(2, "miscounts", version=2)
+        self.version_recorded()
         self.agree(0)
         self.ask(3, "7")
         for node in (1, 2):
@@ -96,6 +106,7 @@ class Service(Nodes):
         """Sends the deadly command, and returns a node that died with it in its log, and the index."""
         for node in (1, 2, 3):
             self.start(node, "crashes")
+        self.version_recorded()
         self.assertEqual(self.ask(1, "5"), "5")
         self.nodes[1].stdin.write("0\n")
         self.nodes[1].stdin.flush()

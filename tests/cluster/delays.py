@@ -10,6 +10,9 @@ import sys
 import time
 import typing
 
+SUCCESSES_LEAST = 1000  # `check` wants more than these
+UNSUCCESSFUL = ("?", "failed")
+
 
 class Wait(typing.NamedTuple):
     seconds: float
@@ -40,12 +43,18 @@ def longest(lines: typing.Iterable[str]) -> Wait:
         # An indeterminate operation has no return time, but the lines are in the order in which operations ended.
         ended = max(ended, int(sent if returned == "-" else returned))
         waits.append((ended - int(sent), int(sent), line.rstrip()))
-        if answer not in ("?", "failed"):
+        if answer not in UNSUCCESSFUL:
             waits.append((ended - (succeeded or ended), succeeded, "no operation succeeded"))
             succeeded = ended
     waits.append((ended - (succeeded or ended), succeeded, "no operation succeeded until the end"))
     length, began, what = max(waits)
     return Wait(length / 1e9, began / 1e9, what)
+
+
+def enough(history: pathlib.Path) -> bool:
+    """Whether a load that still runs has done enough for `check`. On a fast host the faults end before that."""
+    lines = history.read_text(encoding="ascii").split("\n")[:-1]  # The last one may be incomplete.
+    return sum(line[:1].isdigit() and line.split()[-1] not in UNSUCCESSFUL for line in lines) > SUCCESSES_LEAST
 
 
 def check(report: str, history: pathlib.Path, bound: float) -> None:
@@ -55,6 +64,6 @@ def check(report: str, history: pathlib.Path, bound: float) -> None:
     totals = json.loads(report)
     print(f"{totals['ok']} operations, the longest wait was {wait.seconds * 1000:.0f} ms; the load was at most "
           f"{totals['max_us'] / 1000:.0f} ms behind its schedule", file=sys.stderr)
-    assert totals["ok"] > 1000, report
+    assert totals["ok"] > SUCCESSES_LEAST, report
     if wait.seconds >= bound:
         raise TooLong(wait, bound, report)

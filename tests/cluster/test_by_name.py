@@ -130,7 +130,7 @@ class Named(unittest.TestCase):
 
 
 class ByName(Named):
-    settings = f"request-timeout: 2s\nsessions-max: {SESSIONS}\n"
+    settings = f"request-timeout: 2s\nsession-timeout: 6s\nsessions-max: {SESSIONS}\n"
 
     def test_stale_read(self) -> None:
         """A leader that was deposed without noticing answers from what it knew."""

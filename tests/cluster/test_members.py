@@ -116,6 +116,7 @@ class Members(unittest.TestCase):
             yield
             for _ in range(4):
                 self.served()
+            self.cluster.wait(lambda: delays.enough(history), "enough operations", 60)
         finally:
             load.send_signal(signal.SIGINT)
             answer, errors = load.communicate(timeout=90)

@@ -61,6 +61,7 @@ class Quic(unittest.TestCase):
                 cluster.end(node, number)
                 cluster.start(node, flags=QUIC if node in over_quic else ())
                 settle(cluster, over_quic)
+            cluster.wait(lambda: delays.enough(history), "enough operations", 60)
         finally:
             load.send_signal(signal.SIGINT)
             answer, errors = load.communicate(timeout=60)
