@@ -521,11 +521,17 @@ static int search_run(struct program *program, struct min_search *search, uint64
     (void)signal(SIGTERM, stop);
     (void)signal(SIGALRM, stop);
     min_pool_require(search->pool, search->symptom, 0);
+    struct min_search original = *search;
+    const bool copied = octo_plan_copy(&original.best, &search->best);
     stop_after(program, RESEED_PERCENT);
     if (!min_run_in_sequence(search) && !arguments->same_seed && arguments->plan == NULL)
         min_reseed(search);
     stop_after(program, 100);
     min_shrink(search);
+    if (copied) {
+        min_shrink_listed(search, &original);
+        octo_plan_free(&original.best);
+    }
     (void)alarm(0);
     if (program->terminal && !arguments->quiet)
         fputs("\r\033[K", stderr);

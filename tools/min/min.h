@@ -146,6 +146,11 @@ void min_round_times(struct min_search *search);
 /* min_shrink makes best as short as it can. */
 void min_shrink(struct min_search *search);
 
+/* A small run may fail only because of what idle clients do, which `op` lines cannot express. If a
+ * state machine's failure has ended that way, min_shrink_listed starts again from `original` with
+ * its operations listed, and exchanges the two searches if that gives a shorter plan. */
+void min_shrink_listed(struct min_search *search, struct min_search *original);
+
 /* min_fewer_commands leaves out commands where a machine does wrong on a single node, without any
  * fault. */
 void min_fewer_commands(struct min_search *search);

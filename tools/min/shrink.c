@@ -391,6 +391,19 @@ void min_shrink(struct min_search *search)
     min_round_times(search);
 }
 
+void min_shrink_listed(struct min_search *search, struct min_search *original)
+{
+    if (min_stop || !min_machine_fails(search) || plan_operations(&search->best) > 0 ||
+        !min_list_operations(original))
+        return;
+    min_shrink(original);
+    if (min_stop || min_lines(&original->best) >= min_lines(&search->best))
+        return;
+    const struct min_search longer = *search;
+    *search = *original;
+    *original = longer;
+}
+
 /* ---- Another seed ---------------------------------------------------------------------------- */
 
 /* Some break in one seed of a thousand: where a few seeds of every size did not, more of the small
