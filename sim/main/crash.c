@@ -105,11 +105,11 @@ static void tell(const char *what, const char *why)
         put(&text, "\n  replay    ");
         put(&text, replay);
     }
-    if (replay[0] != '\0' && event > 1) {
+    if (replay[0] != '\0' && place->world->events_before > 0) {
         put(&text, "\n  before    ");
         put(&text, replay);
         put(&text, " --until ");
-        put_number(&text, event - 1);
+        put_number(&text, place->world->events_before);
         put(&text, " --trace -");
     }
     if (replay[0] != '\0') {

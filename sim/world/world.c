@@ -217,6 +217,7 @@ static void world_advance(struct octo_world *world)
     octo_assert(item.time >= world->now);
     sampler_advance(world, item.time);
     world->now = item.time;
+    world->events_before = world->events;
     world_dispatch(world, &item);
 }
 

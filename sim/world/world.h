@@ -36,7 +36,8 @@ struct octo_world {
     const struct octo_machine *machine;
 
     octo_time_ns now;
-    uint64_t events; /* The engine counts the steps of its nodes here. */
+    uint64_t events;        /* The engine counts the steps of its nodes here. */
+    uint64_t events_before; /* before the current item: a run can stop only between items */
     uint64_t hash;
     uint64_t calls, text_calls; /* These count the calls of a user's code; see trap.h. */
     bool over;
