@@ -1,4 +1,4 @@
-/* Aimed faults follow a moment that the engine reports, such as the start of a snapshot transfer.
+/* Aimed faults follow a moment that the engine reports, such as a change of leader.
  * The windows of the schedule rarely hit a state that lasts for one round trip. Only the kinds of
  * fault that are on in the run are used. */
 #include "sim/faults/schedule.h"

@@ -29,10 +29,11 @@ LAYERS = {
 }
 # The benchmark of the durable log drives it without a node around it. The farm makes the runs that
 # octo-sim makes, and names and reports them alike. Histories are judged with the simulator's search.
-# The benchmarks of the kernel use the cluster of the tests.
+# The benchmarks of the kernel use the cluster of the tests. The simulator checks the key-value store's invariants.
 # octo-load reads addresses as octod does. A journal is the durable log with another host around it.
 PRIVATE = {"bench": {"server/resp/resp.h", "tests/memory_cluster.h"},
            "shim": {"server/backup/metadata.h", "server/options.h", "server/outcome.h"},
+           "sim/octo": {"kernel/kv/store.h"},
            "sim/octo/server": {"server/peers/names.h", "server/transport/plain.h"},
            "shim/journal": {"kernel/wal/wal.h", "kernel/snapshot/codec.h"},
            "bench/wal": {"kernel/wal/wal.h", "kernel/wal/record.h"},
