@@ -148,6 +148,10 @@ struct octo_oracles *octo_oracles_create(struct octo_arena *arena,
  * faster than the world's clock. Call it before the first step. The default is no drift. */
 void octo_oracles_drift(struct octo_oracles *oracles, uint32_t drift_ppm);
 
+/* octo_oracles_lease_drift declares lease_drift_ppm of octo_config, which is below a million. A
+ * leader must shorten its leases for that drift. The default is 0. */
+void octo_oracles_lease_drift(struct octo_oracles *oracles, uint32_t drift_ppm);
+
 /* octo_oracles_limits declares the limits that apply before the first log entry. Call it before the
  * first step. The default is the limits of the configuration, which are the full capacity, with
  * sessions that never expire. */

@@ -261,7 +261,8 @@ struct octo_oracles {
     octo_term led;      /* the highest term that was led */
     octo_term stood;    /* the highest one in which anybody stood for election */
     uint32_t drift_ppm; /* of clocks, at most */
-    octo_time_ns time;  /* log time as of the committed entries */
+    uint32_t lease_drift_ppm;
+    octo_time_ns time;                /* log time as of the committed entries */
     octo_time_ns stamped, stamped_at; /* the date that was furthest ahead, and when; virtual */
     bool time_begun;                  /* the leader of `led` has dated an entry */
     octo_time_ns sound_since, service_bound; /* availability.c; virtual, and 0: not judged */

@@ -90,6 +90,7 @@ sim_sources = files(
   'octo/membership.c',
   'octo/moments.c',
   'octo/observe.c',
+  'octo/repairs.c',
   'octo/replicas.c',
   'octo/server/backups/calls.c',
   'octo/server/backups/commands.c',

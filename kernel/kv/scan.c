@@ -117,8 +117,10 @@ static bool keys_return(struct kv_run *run, struct scan *scan, uint32_t *returne
         const struct kv_key key = octo_kv_key_of(run->allocator, at, copy);
         if (hashes == 0 || key.hash != scan->cursor) {
             scan->cursor = key.hash;
-            if (seen >= count || steps >= STEPS_MAX)
+            if (seen >= count || steps >= STEPS_MAX) {
+                octo_assert(seen > 0); /* Every call advances the cursor. */
                 return true;
+            }
             returned_before = *returned;
             out_before = run->out->size;
             hashes++;

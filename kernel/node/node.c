@@ -458,6 +458,8 @@ void octo_node_check(const struct octo_node *node)
     if (node->raft.role == OCTO_ROLE_STARTING || node->raft.role == OCTO_ROLE_HALTED)
         return;
     octo_raft_state_check(&node->raft, node->now);
+    if (node->directory.user == OCTO_DIRECTORY_LOG)
+        octo_wal_directory_check(node->wal, node->now);
     octo_snapshots_check(node->snapshots);
     octo_sessions_check(node->sessions);
     octo_assert(node->applied <= node->raft.commit);

@@ -14,9 +14,11 @@
 /* Where log time is behind, it gains one part in so many. Clocks that drift stay within that. */
 #define CATCH_UP 1000u
 
-void octo_raft_clock_reset(struct octo_raft *raft)
+#define DOUBTS_MAX 2u /* On a slow network every answer is late. */
+
+void octo_raft_clock_reset(struct octo_raft *raft, const struct octo_step *step)
 {
-    raft->clock = (struct octo_log_clock){.runs = false};
+    raft->clock = (struct octo_log_clock){.asked_at = step->now};
 }
 
 octo_time_ns octo_raft_time(const struct octo_raft *raft, octo_time_ns now)
@@ -40,6 +42,26 @@ static octo_time_ns majority_time(const struct octo_raft *raft, const struct oct
             walls[i] = step->wall;
     }
     return octo_members_reach(&raft->members, walls);
+}
+
+/* Answers that were delayed, or waited for a paused leader, would begin log time that far behind.
+ * The next leader would jump over the gap, and end locks early. So the leader asks again. */
+bool octo_raft_clock_doubts(struct octo_raft *raft, const struct octo_step *step, uint64_t round)
+{
+    struct octo_log_clock *clock = &raft->clock;
+    const octo_time_ns time = majority_time(raft, step);
+    const octo_time_ns late_ns = raft->config->heartbeat_ns;
+
+    if (round <= clock->doubted)
+        return true;
+    if (time == 0 || step->wall <= time + late_ns || step->now - clock->asked_at <= late_ns ||
+        clock->doubts == DOUBTS_MAX)
+        return false;
+    clock->asked_at = step->now;
+    clock->doubted = raft->confirm_round;
+    clock->doubts++;
+    raft->confirm_lost = true;
+    return true;
 }
 
 void octo_raft_clock_learn(struct octo_raft *raft, const struct octo_step *step)

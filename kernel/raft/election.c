@@ -21,17 +21,19 @@ void octo_raft_election_reset(struct octo_raft *raft, const struct octo_step *st
 
     /* Randomised anew each time, so that split votes do not repeat (section 5.2). */
     raft->election_at = step->now + timeout + random_draw(raft) % (timeout + 1);
-    raft->awaited_by = 0;
+    raft->awaited_by = raft->awaited_twice = 0;
 }
 
-/* This node may be the only one that can win, so its backoff ends when a peer asks a second time. A
- * whole timeout has then passed on a clock other than its own. */
+/* This node may be the only one that can win, so its backoff ends when the rest of a majority has
+ * asked twice. A whole timeout has then passed on a sound clock, even if a minority runs fast. */
 void octo_raft_election_awaited(struct octo_raft *raft, const struct octo_step *step,
                                 octo_node_id peer)
 {
     const uint32_t bit = octo_raft_bit(octo_slot(peer));
 
-    if ((raft->awaited_by & bit) != 0 && raft->in_vain > IN_VAIN_USUAL)
+    raft->awaited_twice |= raft->awaited_by & bit;
+    if (raft->in_vain > IN_VAIN_USUAL && raft->awaited_twice != 0 &&
+        octo_members_majority(&raft->members, raft->awaited_twice | octo_raft_bit(raft->slot)))
         raft->election_at =
             octo_min_u64(raft->election_at, step->now + raft->config->election_timeout_ns);
     raft->awaited_by |= bit;
@@ -221,7 +223,7 @@ void octo_raft_lead(struct octo_raft *raft, struct octo_step *step)
     octo_raft_role_set(raft, step, OCTO_ROLE_LEADER, raft->config->node_id);
     octo_raft_peers_reset(raft, step);
     octo_raft_confirm_reset(raft);
-    octo_raft_clock_reset(raft);
+    octo_raft_clock_reset(raft, step);
     octo_raft_yield_reset(raft, step);
     octo_raft_transfer_reset(raft, step);
     octo_raft_lease_reset(raft);

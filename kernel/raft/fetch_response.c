@@ -51,6 +51,7 @@ enum octo_err octo_raft_fetch_response(struct octo_raft *raft, struct octo_step 
             return err == OCTO_ERR_FULL ? OCTO_ERR_OK : err;
         at += used;
     }
+    octo_assert(octo_wal_last(raft->wal) < first || log->last >= floor.index); /* all or none */
     if (octo_wal_last(raft->wal) >= first)
         recovered(raft, step, first);
     else if (log->last < floor.index)

@@ -263,10 +263,13 @@ void octo_raft_confirm_count(struct octo_raft *raft, struct octo_step *step);
 enum octo_err octo_raft_confirm_response(struct octo_raft *raft, struct octo_step *step,
                                          const struct octo_message *message) OCTO_MUST_USE;
 
+/* octo_raft_clock_doubts returns true if log time must not begin with the answers to `round`. */
+bool octo_raft_clock_doubts(struct octo_raft *raft, const struct octo_step *step, uint64_t round);
+
 /* clock.c: octo_raft_clock_learn: a peer has told what its clock shows, or a majority was
  * confirmed. octo_raft_clock_waits: nothing may be appended for clients yet. octo_raft_clock_stamp
  * dates an entry that is appended now. */
-void octo_raft_clock_reset(struct octo_raft *raft);
+void octo_raft_clock_reset(struct octo_raft *raft, const struct octo_step *step);
 void octo_raft_clock_learn(struct octo_raft *raft, const struct octo_step *step);
 bool octo_raft_clock_waits(const struct octo_raft *raft, const struct octo_step *step);
 void octo_raft_clock_stamp(const struct octo_raft *raft, const struct octo_step *step,

@@ -76,6 +76,10 @@ struct octo_log_clock {
     octo_time_ns since;
     octo_time_ns time;
     octo_time_ns at;
+    /* Before it runs: no answer that counts is older than asked_at, or of a round up to doubted. */
+    octo_time_ns asked_at;
+    uint64_t doubted;
+    uint32_t doubts;
 };
 
 /* A lead that is being handed over (transfer.c). */
@@ -178,7 +182,8 @@ struct octo_raft {
     uint32_t yields;           /* elections in a row that were left to nodes with better disks */
     uint32_t in_vain;          /* since a commit: campaigns, lost leads, pre-votes too soon */
     octo_term led;             /* the last term that it has led since its boot; 0: none */
-    uint32_t awaited_by;   /* These slots were refused a pre-vote during this election timeout. */
+    uint32_t awaited_by; /* These slots were refused a pre-vote during this election timeout. */
+    uint32_t awaited_twice;
     bool too_soon;         /* PRE_CANDIDATE: this round was counted in in_vain */
     bool requests_unsent;  /* CANDIDATE: its vote for itself is not saved yet */
     bool handed;           /* CANDIDATE: the leader itself had it stand */

@@ -498,3 +498,9 @@ void octo_wal_segments_completion(struct octo_wal *wal, struct octo_step *step,
     if (step_now(prepare)->operation == OCTO_DISK_NONE)
         prepare_done(wal, step);
 }
+
+void octo_wal_directory_check(const struct octo_wal *wal, octo_time_ns now)
+{
+    octo_assert(wal->segments.prepare.mode != WAL_PREPARE_NONE);
+    octo_assert(wal->segments.prepare.not_before <= now);
+}

@@ -200,4 +200,7 @@ bool octo_wal_vote_saved(const struct octo_wal *wal);
 /* octo_wal_check asserts the invariants. */
 void octo_wal_check(const struct octo_wal *wal);
 
+/* octo_wal_directory_check asserts that a running log that holds the directory is using it. */
+void octo_wal_directory_check(const struct octo_wal *wal, octo_time_ns now);
+
 #endif

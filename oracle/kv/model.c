@@ -108,6 +108,10 @@ static enum octo_kv_status predict(struct model_run *run, struct octo_kv_argumen
         if (octo_kv_decode(command.bytes, command.size, &plain) != OCTO_ERR_OK ||
             (query && plain.op != OCTO_KV_GET))
             return OCTO_KV_MALFORMED;
+        /* The three parts end the command. The decoder is not trusted to find them. */
+        plain.expected = command.bytes + command.size - plain.expected_size;
+        plain.value = plain.expected - plain.value_size;
+        plain.key = plain.value - plain.key_size;
         return plain_predict(run, &plain);
     }
     if (octo_kv_calls_open(command.bytes, command.size, &run->calls) != OCTO_ERR_OK)

@@ -11,6 +11,13 @@
 #define AT_ROUND   ORACLE_MESSAGE_FIELDS
 #define AT_PROMISE (ORACLE_MESSAGE_FIELDS + 16u)
 
+#define PPM 1000000u
+
+void octo_oracles_lease_drift(struct octo_oracles *oracles, uint32_t drift_ppm)
+{
+    oracles->lease_drift_ppm = drift_ppm;
+}
+
 static bool took(const struct oracle_step *step, enum octo_message_type type)
 {
     const struct octo_event *input = step->seen->input;
@@ -56,7 +63,10 @@ static void promise_receive(const struct octo_oracles *oracles, const struct ora
         return;
     const octo_time_ns asked =
         lease->asked_at[octo_get_u64(bytes + AT_ROUND) % ORACLE_LEASE_ROUNDS];
-    lease->until[from] = octo_max_u64(lease->until[from], asked + octo_get_u64(bytes + AT_PROMISE));
+    /* The follower's clock may be fast by the configured bound, and the leader's slow. */
+    const uint64_t drift = oracles->lease_drift_ppm;
+    const octo_time_ns lasts = octo_get_u64(bytes + AT_PROMISE) * (PPM - drift) / (PPM + drift);
+    lease->until[from] = octo_max_u64(lease->until[from], asked + lasts);
 }
 
 static void read_judge(struct octo_oracles *oracles, const struct oracle_step *step,

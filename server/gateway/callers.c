@@ -98,6 +98,7 @@ static void attempt(struct octo_gateway *gateway, octo_time_ns now, struct calle
     }
     const struct ask ask = ask_of(gateway, caller, now);
 
+    octo_assert((ask.session == 0) == (ask.kind == ASK_READ));
     if (gateway->host.attempted != NULL && caller->connection != NULL)
         gateway->host.attempted(gateway->host.context, caller->connection,
                                 &(struct octo_gateway_attempt){ask.command, ask.size, ask.session,

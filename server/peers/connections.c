@@ -82,7 +82,8 @@ static void attempt_failed(struct octo_server *server, const struct peer_connect
     const uint32_t slot = octo_slot(connection->node);
     if (!resolving)
         server_name_failed(server, slot, connection->host_hash);
-    if (server->now < server->peers.log_at[slot])
+    const bool removed = address_of(server, connection->node)[0] == '\0';
+    if (removed || server->now < server->peers.log_at[slot])
         return;
     server->peers.log_at[slot] = server->now + LOG_PAUSE_NS;
     if (resolving)

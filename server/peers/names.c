@@ -111,7 +111,7 @@ void server_name_resolved(struct octo_server *server, const struct octo_server_e
     entry->looking_up = false;
     if (event->looked_up.count > 0)
         addresses_update(entry, event);
-    else
+    else if (text[0] != '\0') /* The peer may have been removed meanwhile. */
         server_log(server, OCTO_SHIM_WARNING, "name-not-resolved", "address=%s ms=%llu why=%s",
                    text, (unsigned long long)((server->now - entry->asked) / OCTO_MS),
                    octo_log_quote(event->looked_up.why, strlen(event->looked_up.why), why));

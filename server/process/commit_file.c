@@ -158,6 +158,7 @@ void commit_file_flush(struct octo_server *server)
 
 void commit_file_turn(struct octo_server *server)
 {
+    octo_assert(server->commit_file.doing == OCTO_DISK_NONE || server->kernel.disk_pending > 0);
     if (server->now >= server->commit_file.save_at)
         commit_file_flush(server);
 }

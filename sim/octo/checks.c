@@ -40,6 +40,23 @@ static bool awaited(const struct octo_world *world, octo_node_id id)
     return !world->hosts[id].held && !host_excused(world, id) && !churn_outside(world, id);
 }
 
+/* A node that follows well may still be unable to lead, which would show only at the next fault. */
+static bool replica_healed(const struct octo_world *world, octo_node_id id,
+                           const struct octo_node_view *view, char *why, size_t size)
+{
+    const struct replica *const replica = &replicas_of(world)->nodes[id];
+    struct octo_node_report report;
+
+    if (replica->release != &octo_release_present || !churn_usual(&world->options))
+        return true;
+    octo_node_tell(replica->node, &(const struct octo_machine){.usage = NULL}, &report);
+    if (view->floor_index == 0 && report.disk == OCTO_DISK_STATE_GOOD)
+        return true;
+    (void)snprintf(why, size, "n%u has caught up, and still reports %s", id,
+                   view->floor_index != 0 ? "lost entries" : "a full or failed disk");
+    return false;
+}
+
 static bool replica_at_rest(const struct octo_world *world, octo_node_id id, octo_node_id leader,
                             char *why, size_t size)
 {
@@ -62,7 +79,7 @@ static bool replica_at_rest(const struct octo_world *world, octo_node_id id, oct
     (void)replica_look(world, leader, &first);
     if (view.last == first.last && view.commit == first.last && view.applied == first.last &&
         view.term == first.term)
-        return true;
+        return replica_healed(world, id, &view, why, size);
     (void)snprintf(why, size,
                    "n%u is behind in term %llu: last %llu, commit %llu, applied %llu; the "
                    "leader n%u has %llu in term %llu",
@@ -83,19 +100,6 @@ bool replicas_at_rest(const struct octo_world *world, char *why, size_t size)
     return true;
 }
 
-static bool check_end(struct octo_world *world, bool rests)
-{
-    struct octo_replicas *const replicas = replicas_of(world);
-    const struct octo_node *nodes[OCTO_SIM_NODES_MAX + 1] = {0};
-
-    for (octo_node_id id = 1; rests && id <= world->options.node_count; id++) {
-        if (awaited(world, id))
-            nodes[id - 1] = replicas->nodes[id].node;
-    }
-    return latency_judge(world) &&
-           octo_oracles_finish(replicas->oracles, world->events, nodes, &replicas->images);
-}
-
 static void marks(const struct octo_world *world, uint64_t counts[OCTO_MARK_COUNT])
 {
     const struct octo_replicas *const replicas = replicas_of(world);
@@ -109,6 +113,22 @@ static void marks(const struct octo_world *world, uint64_t counts[OCTO_MARK_COUN
         for (uint32_t i = 0; i < OCTO_MARK_COUNT; i++)
             counts[i] += now[i];
     }
+}
+
+static bool check_end(struct octo_world *world, bool rests)
+{
+    struct octo_replicas *const replicas = replicas_of(world);
+    const struct octo_node *nodes[OCTO_SIM_NODES_MAX + 1] = {0};
+    uint64_t counts[OCTO_MARK_COUNT];
+
+    for (octo_node_id id = 1; rests && id <= world->options.node_count; id++) {
+        if (awaited(world, id))
+            nodes[id - 1] = replicas->nodes[id].node;
+    }
+    marks(world, counts);
+    return latency_judge(world, counts) &&
+           octo_oracles_finish(replicas->oracles, world->events, nodes, &replicas->images) &&
+           repairs_explained(world, counts);
 }
 
 static uint64_t sectors_given_up(const struct octo_world *world)

@@ -47,7 +47,7 @@ static const char *const NUMBERS[] = {"0",
                                       "18446744073709551616"};
 static const char *const PATTERNS[] = {"*",     "x*1",   "*1*2",   "x?",   "x[0-3]*",
                                        "x[^2]", "*[31]", "*[5-2]", "\\x*", "[\\x]0**",
-                                       "x[1",   "",      "*\\"};
+                                       "x?*?1", "x1*1",  "x[1",    "",     "*\\"};
 
 struct generator {
     const struct octo_replicas *replicas;

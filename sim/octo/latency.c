@@ -27,11 +27,31 @@ void latency_answered(struct octo_world *world, uint32_t number)
     const bool reads = world->clients->clients[number].reads;
 
     latencies->answers[reads]++;
+    if (latencies->first_at == 0)
+        latencies->first_at = world->now;
+    latencies->settled_reads +=
+        reads && world->now > latencies->first_at + 3 * world->drawing.election_ns;
     latencies->late[reads] += asked != 0 && world->now - asked > LATE_NS;
 }
 
+/* A lease that is never granted costs each read only one round trip. */
+static bool lease_judge(struct octo_world *world, const uint64_t marks[OCTO_MARK_COUNT])
+{
+    const struct octo_replicas *const replicas = replicas_of(world);
+
+    if (replicas->config.lease_drift_ppm == 0 || world->elections != 1 ||
+        replicas->latencies.settled_reads < ANSWERS_ENOUGH ||
+        marks[OCTO_MARK_TRANSFER_BEGUN] + marks[OCTO_MARK_READ_FOLLOWED] +
+                marks[OCTO_MARK_READ_LEASED] !=
+            0 ||
+        marks[OCTO_MARK_READ_SERVED] < ANSWERS_ENOUGH)
+        return true;
+    world_break(world, OCTO_PROPERTY_AVAILABILITY, "nothing failed, and no read used the lease");
+    return false;
+}
+
 /* Elections, snapshots and the operator delay a few answers. */
-bool latency_judge(struct octo_world *world)
+bool latency_judge(struct octo_world *world, const uint64_t marks[OCTO_MARK_COUNT])
 {
     const struct latencies *const latencies = &replicas_of(world)->latencies;
 
@@ -48,5 +68,5 @@ bool latency_judge(struct octo_world *world)
             LATE_NS / 1000, LOW_LATENCY_NS / 1000);
         return false;
     }
-    return true;
+    return lease_judge(world, marks);
 }

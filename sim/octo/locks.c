@@ -66,3 +66,19 @@ void locks_told(struct octo_world *world, const struct octo_buffer *command, oct
     }
     locks->items[locks->count++ % CLIENT_LOCKS] = taken;
 }
+
+/* What log time begins behind, a lock loses at the next election. A leader that is content with its
+ * first round of answers must therefore be close to the slowest clock. */
+void locks_first_round(struct octo_world *world, octo_node_id leader)
+{
+    const struct octo_replicas *const replicas = replicas_of(world);
+    const octo_time_ns slowest = world->now + replicas->locks.lead_least;
+    struct octo_node_view view;
+
+    if (world->stage.fault == OCTO_FAULT_CLOCK_RUNS_AWAY || !replica_look(world, leader, &view) ||
+        view.clock == 0 || view.clock + 2 * replicas->config.heartbeat_ns >= slowest)
+        return;
+    world_break(world, OCTO_PROPERTY_LOG_TIME, "n%u begins log time %llu ms behind every clock",
+                leader, (unsigned long long)((slowest - view.clock) / OCTO_MS));
+    world->over = true;
+}

@@ -126,6 +126,8 @@ void replica_traced(struct octo_world *world, octo_node_id id, const struct octo
             replica->node); /* What is left of an earlier term shows only now. */
         world->elections++;
         crash_elected(world, id, trace->words[2]);
+    } else if (trace->kind == OCTO_TRACE_CONFIRMED && trace->words[0] == 1) {
+        locks_first_round(world, id);
     } else if (trace->kind == OCTO_TRACE_TRUNCATE) {
         crash_truncated(world, id, trace->words[0]);
     } else if (trace->kind == OCTO_TRACE_ROLLED_BACK || trace->kind == OCTO_TRACE_COMMIT_CONFLICT) {

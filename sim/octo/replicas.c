@@ -101,6 +101,7 @@ static bool oracles_make(struct octo_world *world)
     if (replicas->oracles == NULL)
         return false;
     octo_oracles_drift(replicas->oracles, world->drawing.clock_drift_ppm);
+    octo_oracles_lease_drift(replicas->oracles, replicas->config.lease_drift_ppm);
     octo_oracles_limits(replicas->oracles, &replicas->limits);
     octo_oracles_members(replicas->oracles, churn_voters(world));
     for (octo_node_id id = 1; id <= world->options.node_count; id++)

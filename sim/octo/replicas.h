@@ -66,6 +66,8 @@ struct moments {
 /* These count the answers to writes [0] and to reads [1] (latency.c). */
 struct latencies {
     uint32_t answers[2], late[2];
+    octo_time_ns first_at;
+    uint32_t settled_reads; /* long enough after the first answer for a lease to exist */
 };
 
 #define LOW_LATENCY_NS \
@@ -83,6 +85,7 @@ enum feature {
     FEATURE_EARLY_TIMERS,
     FEATURE_LOW_LATENCY,
     FEATURE_SLOW_INSTALLS,
+    FEATURE_INTACT_DISKS,
 };
 
 enum { LEAD_TRANSFERS, LEAD_CAMPAIGNS }; /* These index lead_asked_ns. */
@@ -255,12 +258,20 @@ void locks_told(struct octo_world *world, const struct octo_buffer *command, oct
 /* kv_workload_sample is `sample` of struct octo_drawing. */
 bool kv_workload_sample(const struct octo_world *world, uint64_t random, struct octo_buffer *out);
 
+/* locks_first_round judges the log time of a leader whose first round was just confirmed. */
+void locks_first_round(struct octo_world *world, octo_node_id leader);
+
 /* latency_prepare makes a run without faults fast and nearly idle. latency_answered notes that a
  * client has its answer. latency_judge returns false, and records a violation, if such a run was
  * slow. */
 void latency_prepare(struct octo_world *world, uint64_t bits);
 void latency_answered(struct octo_world *world, uint32_t number);
-bool latency_judge(struct octo_world *world);
+bool latency_judge(struct octo_world *world, const uint64_t marks[OCTO_MARK_COUNT]);
+
+/* repairs_spare_disks turns off I/O errors and corruption. repairs_explained returns false, and
+ * records a violation, if the coverage probes of a run show a repair that no fault explains. */
+void repairs_spare_disks(struct octo_world *world);
+bool repairs_explained(struct octo_world *world, const uint64_t marks[OCTO_MARK_COUNT]);
 
 /* text_answer writes a trace line with a node's answer to a read of a user's state machine. */
 void text_answer(const struct octo_world *world, octo_node_id id, uint64_t read,

@@ -324,6 +324,9 @@ void replicas_draw(struct octo_world *world)
     drawing->founders = churn_voters(world);
     drawing->members_change = churn_on(world) && !runs_servers(world);
     swarm_draw_faults(world);
+    uint64_t bits;
+    if (feature_drawn(world, FEATURE_INTACT_DISKS, 4, &bits))
+        repairs_spare_disks(world);
     if (world->options.faults != OCTO_SIM_FAULTS_ALL) {
         draw_limits(world);
         draw_storage(world);

@@ -74,10 +74,21 @@ static bool is_plain(uint8_t byte)
     return byte > ' ' && byte < 127 && byte != '"' && byte != '\'' && byte != '\\';
 }
 
+static void put_escaped(struct writer *writer, uint8_t byte)
+{
+    static const char digits[] = "0123456789abcdef";
+    static const char named[] = "\n\r\t\b\a\\\"'", names[] = "nrtba\\\"'";
+    const char *const found = memchr(named, byte, sizeof named - 1);
+    char escape[] = {'\\', 'x', digits[byte >> 4], digits[byte & 15]};
+
+    if (found != NULL)
+        escape[1] = names[found - named];
+    put(writer, escape, found != NULL ? 2 : sizeof escape);
+}
+
 /* A word is quoted if it has to be, and also if its size is a multiple of four. */
 static void put_typed(struct writer *writer, const uint8_t *bytes, uint32_t size)
 {
-    static const char digits[] = "0123456789abcdef";
     uint32_t plain = 0;
 
     while (plain < size && is_plain(bytes[plain]))
@@ -89,13 +100,17 @@ static void put_typed(struct writer *writer, const uint8_t *bytes, uint32_t size
         put(writer, quote, strlen(quote));
         return;
     }
-    put(writer, "\"", 1);
+    const bool single = size % 2 == 0 && memchr(bytes, '\'', size) != NULL &&
+                        memchr(bytes, '\\', size) == NULL && memchr(bytes, '\n', size) == NULL &&
+                        memchr(bytes, '\0', size) == NULL;
+    put(writer, single ? "'" : "\"", 1);
     for (uint32_t i = 0; i < size; i++) {
-        const char escape[] = {'\\', 'x', digits[bytes[i] >> 4], digits[bytes[i] & 15]};
-        put(writer, is_plain(bytes[i]) ? (const char *)&bytes[i] : escape,
-            is_plain(bytes[i]) ? 1 : sizeof escape);
+        if (single ? bytes[i] != '\'' : is_plain(bytes[i]))
+            put(writer, &bytes[i], 1);
+        else
+            put_escaped(writer, bytes[i]);
     }
-    put(writer, "\"", 1);
+    put(writer, single ? "'" : "\"", 1);
 }
 
 static void put_word(struct writer *writer, const void *bytes, uint32_t size, bool last)
