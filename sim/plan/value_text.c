@@ -1,4 +1,5 @@
 /* The named values of plan lines as text: docs/plans.md. */
+#include "sim/main/object.h"
 #include "sim/plan/parse.h"
 
 #define ENDPOINTS (OCTO_SIM_NODES_MAX + 1) /* 0 is the clients */
@@ -67,12 +68,16 @@ static void links_put(struct plan_text *text, const struct octo_plan_line *line)
 static void quoted_put(struct plan_text *text, struct plan_bytes bytes)
 {
     plan_put(text, "\"");
-    for (uint32_t i = 0; i < bytes.size; i++) {
+    for (uint32_t i = 0; i < bytes.size;) {
         const uint8_t byte = bytes.bytes[i];
-        if (byte < ' ' || byte == 0x7f)
+        char letter[5] = "";
+        memcpy(letter, bytes.bytes + i, octo_min_u64(sizeof letter - 1, bytes.size - i));
+        const uint32_t size = (uint32_t)sim_utf8_size(letter);
+        if (byte < ' ' || byte == 0x7f || size == 0)
             plan_put(text, "\\x%02x", byte);
         else
-            plan_put(text, byte == '"' || byte == '\\' ? "\\%c" : "%c", byte);
+            plan_put(text, byte == '"' || byte == '\\' ? "\\%.*s" : "%.*s", (int)size, letter);
+        i += size == 0 ? 1 : size;
     }
     plan_put(text, "\"");
 }

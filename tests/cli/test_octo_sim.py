@@ -305,6 +305,14 @@ class Hosts(unittest.TestCase):
                     plan.write_text(f"octo-plan 2\nscenario {scenario}\nseed {seed}\n")
                     self.assertEqual(run_json("--replay", plan)[1]["host"], unnamed)
 
+    def test_a_recording_with_binary_values_is_utf8(self):
+        with tempfile.TemporaryDirectory() as folder:
+            plan, again = pathlib.Path(folder) / "given.plan", pathlib.Path(folder) / "again.plan"
+            command = r'command="redis set key \xff\xc3(é"'
+            plan.write_text(f"octo-plan 2\nop {command}\n", encoding="utf-8")
+            self.assertEqual(run_json("--replay", plan, "--record", again)[0], 0)
+            self.assertIn(command, again.read_text(encoding="utf-8"))
+
     def test_a_scenario_sets_the_size_of_the_session_table(self):
         with tempfile.TemporaryDirectory() as folder:
             scenario = pathlib.Path(folder) / "own.yaml"
