@@ -297,6 +297,9 @@ bool octo_wal_past_drive(struct octo_wal *wal, struct octo_step *step)
         octo_step_mark(step, OCTO_MARK_READ_BACK_FAILED);
     past->rescued = past->lost = false;
     past->over = ends(wal, step->now);
+    const octo_time_ns next_reader_at = past->used_at + wal->config.election_timeout_ns;
+    if (past->reader != 0 && step->now < next_reader_at)
+        octo_step_deadline(step, next_reader_at);
     for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)
         octo_wal_reader_drive(step, &wal->readers[topic]);
     if (!past->over || reading(wal)) /* no segment goes while it is read */

@@ -129,6 +129,7 @@ struct octo_replicas {
     uint32_t near_reads_ppm;       /* This share of the clients reads at a fixed node. */
     octo_time_ns lead_asked_ns[2]; /* These are the intervals of transfers and campaigns, or 0. */
     uint32_t features;             /* This is a set of enum feature. */
+    uint32_t early_timer_every;    /* events */
     octo_time_ns load_stall_ns;    /* Loading a received snapshot stalls for this long. */
     uint32_t shipments, node_requests; /* Bare kernels send each other this many. */
     uint32_t kv_keys, kv_value_bytes;  /* These are the limits of kv_workload.c. */

@@ -8,8 +8,7 @@
 #include "sim/octo/kernel/streams.h"
 #include "sim/world/network.h"
 
-#define EARLY_TIMER_EVERY 4u
-#define HALT_PAUSE_NS     (200 * OCTO_MS) /* A supervisor restarts a halted node after this long. */
+#define HALT_PAUSE_NS (200 * OCTO_MS) /* A supervisor restarts a halted node after this long. */
 
 /* ---- Creation -------------------------------------------------------------------------------- */
 
@@ -304,7 +303,7 @@ static void engine_receive(struct octo_host_node *host, octo_node_id from, uint8
                                .message = {.bytes = bytes, .size = size}};
 
     if (feature_on(host->world, FEATURE_EARLY_TIMERS) &&
-        host->world->events % EARLY_TIMER_EVERY == 0) {
+        host->world->events % replicas_of(host->world)->early_timer_every == 0) {
         early_timer(host);
         if (!host->up || host->world->over)
             return;
