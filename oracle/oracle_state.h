@@ -559,6 +559,8 @@ void oracle_floor_follow(struct octo_oracles *oracles, const struct oracle_step 
 struct oracle_point oracle_floor_position(const struct oracle_node *node,
                                           const struct oracle_log *log);
 bool oracle_floor_ahead(const struct oracle_node *node, const struct oracle_log *log);
+/* oracle_floor_durable is the position that it would vote by after a power loss. */
+struct oracle_point oracle_floor_durable(const struct oracle_node *node);
 
 /* oracle_predict: the node's process ended; `lies`: its disk does not hold what it was told.
  * oracle_predicted judges the next READY by it. */

@@ -29,10 +29,11 @@ static void image_floor_raise(const struct oracle_node *node, struct oracle_poin
                                      (b->sequence == a->sequence && b->place > a->place));
     const struct oracle_marker *marker = second ? b : a;
 
-    if (marker->found) {
+    if (!marker->found)
+        return;
+    if (!node->ready)
         position_raise(position, marker->term, marker->index);
-        position_raise(position, marker->floor_term, marker->floor_index);
-    }
+    position_raise(position, marker->floor_term, marker->floor_index);
 }
 
 struct oracle_point oracle_floor_position(const struct oracle_node *node,
@@ -48,6 +49,15 @@ struct oracle_point oracle_floor_position(const struct oracle_node *node,
     position_raise(&position, node->floor_term, node->floor_index);
     if (!node->ready)
         image_floor_raise(node, &position);
+    return position;
+}
+
+/* A running node that has its lost entries back in memory keeps its floor on disk. */
+struct oracle_point oracle_floor_durable(const struct oracle_node *node)
+{
+    struct oracle_point position = oracle_floor_position(node, oracle_image_log(node));
+
+    image_floor_raise(node, &position);
     return position;
 }
 

@@ -86,7 +86,7 @@ void oracle_reply(struct octo_oracles *oracles, const struct oracle_step *step,
  */
 static bool would_vote(const struct oracle_log *candidate, const struct oracle_node *voter)
 {
-    const struct oracle_point own = oracle_floor_position(voter, oracle_image_log(voter));
+    const struct oracle_point own = oracle_floor_durable(voter);
 
     /* Its next boot finds the log gone, and it then votes for no log that ends in its term. */
     if (voter->log_erased)

@@ -288,7 +288,12 @@ __attribute__((noinline)) static void early_timer(struct octo_host_node *host)
         return;
     engine_timer(host);
     for (uint32_t i = 0; i < effects->count && !world->over; i++) {
-        if (!is_urgent(&effects->items[i], disk_busy))
+        const struct octo_effect *effect = &effects->items[i];
+        /* A leader polls for log space for its own entries, and a flush may just have made some. */
+        if (disk_busy && effect->kind == OCTO_EFFECT_TRACE &&
+            effect->trace.kind == OCTO_TRACE_APPEND)
+            return;
+        if (!is_urgent(effect, disk_busy))
             continue;
         world_break(world, OCTO_PROPERTY_LIVENESS,
                     "n%u had work to do, but its deadline had not asked for a timer", host->id);
