@@ -6,6 +6,8 @@ host: server
 nodes: 3
 operations: 120
 mix: none
+storage:
+  segment-bytes: 32KiB       # a burst would fill the smallest logs, and a leader with a full log steps down
 workload:
   reads: 0%
   apply-time: 35ms

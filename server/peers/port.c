@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #define ERROR_PAUSE_NS (5 * OCTO_SECOND)
-#define NAME_PAUSE_NS  OCTO_SECOND /* This applies unless the sizes give a time to redial. */
+#define SHORT_PAUSE_NS OCTO_SECOND /* This applies unless the sizes give a time to redial. */
 
 static void listen_at(struct octo_server *server, const struct octo_address *address)
 {
@@ -29,13 +29,17 @@ void server_port_open(struct octo_server *server)
         listen_at(server, &address);
 }
 
+/* This follows an error that may pass by itself. */
+static octo_time_ns short_pause(const struct octo_server *server)
+{
+    return server->sizes.redial_ns != 0 ? server->sizes.redial_ns : SHORT_PAUSE_NS;
+}
+
 /* A name may appear in the name service, or move to this host, some time after the start. */
 static void name_retry(struct octo_server *server, const char *why)
 {
-    const octo_time_ns pause = server->sizes.redial_ns;
-
     server->port.opening = false;
-    server->port.retry_at = server->now + (pause != 0 ? pause : NAME_PAUSE_NS);
+    server->port.retry_at = server->now + short_pause(server);
     server_admin_listening(server, OCTO_ERR_RANGE, why);
 }
 
@@ -122,7 +126,8 @@ void server_port_listening(struct octo_server *server, const struct octo_server_
         return;
     }
     if (err != OCTO_ERR_OK) { /* The node started alone, and it continues to serve. */
-        server->port.retry_at = server->now + ERROR_PAUSE_NS;
+        const octo_time_ns pause = err == OCTO_ERR_FULL ? short_pause(server) : ERROR_PAUSE_NS;
+        server->port.retry_at = server->now + pause;
         server_log_why(server, OCTO_SHIM_ERROR, "nodes-not-reached", why);
     }
     server_admin_listening(server, err, why);
