@@ -303,6 +303,9 @@ bool stage_overdue(const struct octo_world *world)
                         world->availability.health.quorums.candidates == 0;
     const octo_time_ns asked = world->engine->clients_waiting(world);
 
+    /* Clients that were never answered may keep their last operations for the quiet tail. */
+    if (asked == OCTO_NEVER && world->clients->acked == 0)
+        return world->now > world->stage.sound_since + 3 * availability_bound(world);
     return asked != OCTO_NEVER && world->now > octo_max_u64(asked, world->stage.sound_since) +
                                                    (exempt ? 1 : 3) * availability_bound(world);
 }

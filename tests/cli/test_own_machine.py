@@ -421,7 +421,7 @@ class FatalBugs(unittest.TestCase):
             self.assertRegex(done.stdout, f"(?s)received signal {stop}.*own_apply.*octo_sim_main")
 
     def test_due(self):
-        words = ("--seeds", "1..20", "--nodes", "3", "--ops", "300", "--keep-going", "-q")
+        words = ("--seeds", "1..80", "--nodes", "3", "--ops", "300", "--keep-going", "-q")
         for fault in "due", "due-early":
             done = run(fault, *words)
             self.assertEqual((done.returncode, done.stdout), (0, ""))

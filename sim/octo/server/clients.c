@@ -234,9 +234,16 @@ static bool operations_held_back(const struct octo_world *world)
     const uint32_t operations = world->options.operations;
     char why[OCTO_WHY_BYTES / 2];
 
-    if (clients->acked > 0 || clients->script != NULL || world->stage.begun ||
+    if (clients->acked > 0 || clients->script != NULL ||
         clients->begun + (operations + 9) / 10 < operations)
         return false;
+    /* A short run keeps its few operations for the check of availability. */
+    if (world->stage.begun && operations < 100)
+        return false;
+    /* A sound majority serves within the bound. Without one, the permanent fault has to end. */
+    if (world->stage.begun && !world->quiet)
+        return world->now < world->stage.sound_since + availability_bound(world) ||
+               clients->begun + operations / 50 >= operations;
     /* The sessions of crashed nodes may fill a small table until they expire. */
     const octo_time_ns full = server_clients_of(world)->refusals.sessions_full;
     if (clients->begun + 1 == operations && full != 0 &&
