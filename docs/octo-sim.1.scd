@@ -113,7 +113,8 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 
 *--io-errors* _PERCENT_
 	Make reads, writes and fsyncs fail at this rate, and tear unsynced sectors on
-	power loss, in addition to the faults that the seed chooses: 1 to 50.
+	power loss, in addition to the faults that the seed chooses: 1 to 50. The
+	reads of unmodified programs do not fail.
 
 *--crash-cycles* _N_
 	Crash and restart every node at least _N_ times, extending the run as needed:

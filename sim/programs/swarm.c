@@ -75,6 +75,10 @@ static void disks_draw(struct octo_world *world, bool alone)
         (uint32_t)swarm_scaled(world, ITEM_WRITE_ERROR, 500, 8000);
     drawing->disk_ppm[OCTO_CHANCE_SYNC_ERROR] =
         (uint32_t)swarm_scaled(world, ITEM_SYNC_ERROR, 1000, 16000);
+    if (world->options.io_error_ppm > 0) {
+        drawing->disk_ppm[OCTO_CHANCE_WRITE_ERROR] = world->options.io_error_ppm;
+        drawing->disk_ppm[OCTO_CHANCE_SYNC_ERROR] = world->options.io_error_ppm;
+    }
     drawing->damage_ns = swarm_scaled(world, ITEM_DAMAGE, 200 * OCTO_MS, 6 * OCTO_SECOND);
     if (!alone)
         return;

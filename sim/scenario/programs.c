@@ -176,7 +176,8 @@ static bool asks_for(const struct octo_sim_tuning *tuning, bool (*is)(enum octo_
 
 bool programs_disks_fail(const struct octo_sim_options *options)
 {
-    return asks_for(&options->tuning, is_error, OCTO_SIM_FILL, OCTO_SIM_FAIL);
+    return options->io_error_ppm > 0 ||
+           asks_for(&options->tuning, is_error, OCTO_SIM_FILL, OCTO_SIM_FAIL);
 }
 
 bool programs_have_disks(const struct octo_sim_options *options)
@@ -192,6 +193,9 @@ bool programs_have_disks(const struct octo_sim_options *options)
 
 bool programs_survive(const struct octo_sim_options *options, enum octo_fault fault)
 {
+    if (options->io_error_ppm > 0 &&
+        (fault == OCTO_FAULT_DISK_WRITE_ERROR || fault == OCTO_FAULT_DISK_SYNC_ERROR))
+        return true;
     if (is_of_power(fault) || is_error(fault))
         return is_error(fault) ? is_asked(&options->tuning, fault) : programs_have_disks(options);
     return (fault <= OCTO_FAULT_PARTITION_CLIENTS && fault != OCTO_FAULT_MESSAGE_CORRUPTED) ||
@@ -230,8 +234,7 @@ static const char *foreign_setting(const struct octo_sim_options *options)
     }
     if (options->operations != octo_sim_options_default().operations)
         return "operations";
-    return options->io_error_ppm > 0                            ? "io-errors"
-           : options->crash_cycles > 0                          ? "crash-cycles"
+    return options->crash_cycles > 0                            ? "crash-cycles"
            : options->unbounded                                 ? "unbounded"
            : options->transport || options->quic                ? "transport"
            : tuning->pre_vote != 0 || tuning->check_quorum != 0 ? "consensus"
