@@ -4,6 +4,15 @@
 
 #include <inttypes.h>
 
+void memory_hash_add(const struct process *process)
+{
+    struct linux_model *const model = process->computer->model;
+
+    if (process->threads != NULL && model->settings.hashes_memory)
+        model->memory_hash =
+            octo_mix(model->memory_hash ^ tracer_memory_hash(process->threads->tracee));
+}
+
 uint64_t linux_memory_hash(const struct linux_model *model)
 {
     uint64_t hash = model->memory_hash;

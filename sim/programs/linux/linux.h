@@ -107,8 +107,8 @@ bool linux_lists(const char *name, bool top);
 
 /* ---- Inspection (inspect.c) ---- */
 
-/* linux_memory_hash hashes the memory of all processes that linux_kill has ended so far and of
- * those that run. It needs settings.hashes_memory. */
+/* linux_memory_hash hashes the memory of all processes that have exited or that linux_kill has
+ * ended, and of those that run. It needs settings.hashes_memory. */
 uint64_t linux_memory_hash(const struct linux_model *model);
 /* linux_dump describes the processes, threads and descriptors of a computer. */
 void linux_dump(const struct linux_model *model, uint32_t computer, const struct octo_watch *watch);

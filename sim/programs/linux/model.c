@@ -294,9 +294,7 @@ void linux_kill(struct linux_model *model, uint32_t number)
 
     for (struct process *process = computer->processes; process != NULL; process = process->next) {
         process->parent_death_signal = 0;
-        if (process->threads != NULL && model->settings.hashes_memory)
-            model->memory_hash =
-                octo_mix(model->memory_hash ^ tracer_memory_hash(process->threads->tracee));
+        memory_hash_add(process);
     }
     for (struct process *process = computer->processes; process != NULL; process = process->next)
         process_exit(process, SIGKILL, false);

@@ -282,6 +282,8 @@ void signals_drop(struct linux_model *model, struct pending_signal **list);
  * the observer if `reported`. thread_end ends one thread of several. */
 void process_first(struct computer *computer, struct tracee *tracee);
 void process_exit(struct process *process, int status, bool reported);
+/* memory_hash_add adds a process that is about to end to the memory hash, if the run has one. */
+void memory_hash_add(const struct process *process);
 void thread_end(struct thread *thread);
 /* process_find returns the process with this ID, or NULL. 0 is the caller's. */
 struct process *process_find(const struct thread *caller, int id);

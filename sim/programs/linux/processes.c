@@ -329,6 +329,7 @@ void process_exit(struct process *process, int status, bool reported)
 
 int64_t call_exit_group(struct thread *thread, const uint64_t *arg)
 {
+    memory_hash_add(thread->process);
     process_exit(thread->process, (int)(arg[0] & 0xff) << 8, true);
     return CALL_SETTLED;
 }
