@@ -90,7 +90,8 @@ class Disks(Case):
         seed = self.first_failure()
         self.run_seed("--check-determinism", seed=seed)
         done = self.tool("octo-min", "--scenario", "test.yaml", "--seed", seed, "--for", 0, status=0)
-        self.assertIn("because its directory was not synced before the promise", done.stdout + done.stderr)
+        self.assertRegex(done.stdout + done.stderr, r"because its directory was not synced before the promise at \S+ ms "
+                                                    r"\(missing: fsync of the working directory\)")
 
     def sweep(self, *flags, status):
         done = self.tool("octo-sim", "--scenario", "test.yaml", "--sweep", "plans", "--json", *flags, status=status)

@@ -327,11 +327,12 @@ bool story_of_programs(struct story *story);
 __attribute__((format(printf, 2, 3))) void story_add(char *text, const char *format, ...);
 
 /* These tell the lines of one kind that follow each other from `line` on: the calls of an event,
- * and what a power loss left. story_file_calls returns the last of its lines. */
+ * and what a power loss left. story_file_calls returns the last of its lines. `with_call` adds the
+ * system call that was missing. */
 bool story_is_file_call(const struct parts *parts);
 uint32_t story_file_calls(struct story *story, uint32_t line, char *text);
 bool story_is_file_outcome(struct parts parts);
-void story_file_outcomes(struct story *story, uint32_t line, char *text);
+void story_file_outcomes(struct story *story, uint32_t line, bool with_call, char *text);
 
 /* ---- The search ------------------------------------------------------------------------------ */
 

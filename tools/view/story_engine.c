@@ -178,7 +178,7 @@ static void fault_write(struct story *story, uint32_t line, char *text)
     }
     struct parts parts = story_read(story, line);
     if (story_is_file_outcome(parts)) {
-        story_file_outcomes(story, line, text);
+        story_file_outcomes(story, line, false, text);
         return;
     }
     const struct text name = text_word(&parts.detail);

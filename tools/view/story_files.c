@@ -223,8 +223,9 @@ static uint32_t weight_of(const struct change *change)
     return 1 + 4u * change->promised + 2u * (change->before[0] != '\0') + change->of_name;
 }
 
-/* A write in place that is torn has lacked no sync, unless something has relied on it. */
-static void harm_add(char *text, const struct change *harm, const struct change *survivor)
+/* A write in place that is torn has lacked no sync, unless something has relied on it.
+ * Returns whether a sync was missing. */
+static bool harm_add(char *text, const struct change *harm, const struct change *survivor)
 {
     const bool overtaken = survivor->line != VIEW_NONE && survivor->line > harm->line;
     const char *const before = harm->before[0] != '\0' ? harm->before
@@ -233,14 +234,31 @@ static void harm_add(char *text, const struct change *harm, const struct change 
                                                        : NULL;
 
     story_add(text, " %s %s", outcomes[harm->outcome][1], harm->phrase);
-    if (before != NULL && harm->file[0] != '\0')
-        story_add(text, ", because %s was not synced before %s",
-                  harm->of_name ? "its directory" : harm->file, before);
+    if (before == NULL || harm->file[0] == '\0')
+        return false;
+    story_add(text, ", because %s was not synced before %s",
+              harm->of_name ? "its directory" : harm->file, before);
+    return true;
+}
+
+/* Names the system call that would have made a change durable. */
+static void missing_call_add(char *text, const struct change *harm)
+{
+    const char *const space = strrchr(harm->file, ' ');
+    const char *const path = space != NULL ? space + 1 : harm->file; /* A rename has two. */
+    const char *const slash = strrchr(path, '/');
+
+    if (!harm->of_name)
+        story_add(text, " (missing: fsync of %s)", path);
+    else if (slash != NULL)
+        story_add(text, " (missing: fsync of the directory %.*s)", (int)(slash - path), path);
+    else
+        story_add(text, " (missing: fsync of the working directory)");
 }
 
 /* After `min`, a power loss harms only the changes that the failure needs. Otherwise the likeliest
  * causes are told, and the rest is counted. */
-void story_file_outcomes(struct story *story, uint32_t line, char *text)
+void story_file_outcomes(struct story *story, uint32_t line, bool with_call, char *text)
 {
     struct change change, harms[ITEMS_MAX], survivor = {.line = VIEW_NONE};
     uint32_t told = 0, harmed = 0, kept = 0;
@@ -261,7 +279,8 @@ void story_file_outcomes(struct story *story, uint32_t line, char *text)
     }
     for (uint32_t i = 0; i < told; i++) {
         story_add(text, "%s", i > 0 ? ";" : "");
-        harm_add(text, &harms[i], &survivor);
+        if (harm_add(text, &harms[i], &survivor) && with_call && i == 0)
+            missing_call_add(text, &harms[i]);
     }
     if (harmed > told)
         story_add(text, "; loses %u more change%s", harmed - told, harmed - told > 1 ? "s" : "");

@@ -124,7 +124,7 @@ static void sentence_write(struct story *story, uint32_t line, char *text)
     }
     if (story_is_file_outcome(parts)) {
         story_add(text, "n%u", parts.node);
-        story_file_outcomes(story, line, text);
+        story_file_outcomes(story, line, true, text);
         return;
     }
     if (parts.what == WHAT_CALM) {
