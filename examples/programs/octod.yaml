@@ -1,10 +1,21 @@
 # Needs Debian's python3-redis. octod and octoctl are found beside octo-sim.
 name: octod
-summary: the real octod stays linearizable in partitions, kills, pauses and clock faults
+summary: the real octod stays linearizable in partitions and power losses, with failing, full, slow and rotting disks
 host: programs
 nodes: 3
+faults:
+  power-loss: on
+  disk-write-error: on
+  disk-sync-error: on
+  disk-full: on
+  disk-slow: on
+  disk-rot: on
+  disk-unreadable: on
+steps:
+  - at 5800ms power off all
+  - at 5900ms start
 programs:
-  setup: sh $OCTO_FILES/octod-setup.sh
+  setup-once: sh $OCTO_FILES/octod-setup.sh
   node: exec octod --config octod.yaml
   client: python3 $OCTO_FILES/octod_client.py
   clients: 3

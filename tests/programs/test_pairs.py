@@ -92,20 +92,21 @@ class Minimized(Case):
 
 
 class Power(Pairs):
-    """Each example that must fail does, and the runs of its control pass in equal pairs."""
+    """Each example that must fail does, its control passes, and the runs of both are equal in pairs."""
 
     def contrast(self, failing, control, program, module):
         self.needs(program, module=module)
         run = next(run for seed in range(1, 61)
                    if (run := self.run_seed(scenario=EXAMPLES / f"{failing}.yaml", seed=seed))["verdict"] != "ok")
         self.assertIn(run["property"], ("always", "crash", "linearizable", "liveness"), run["why"])
+        self.pairs(EXAMPLES / f"{failing}.yaml", ("ok", "broken"))
         self.pairs(EXAMPLES / f"{control}.yaml")
 
     def test_redis(self):
         self.contrast("redis-everysec", "redis-always", "redis-server", "redis")
 
     def test_etcd(self):
-        self.contrast("etcd-no-fsync", "etcd-power", "etcd", "etcd3")
+        self.contrast("etcd-no-fsync", "etcd", "etcd", "etcd3")
 
     def test_postgres(self):
         self.contrast("postgres-async", "postgres", "pg_ctlcluster", "psycopg2")
@@ -118,11 +119,6 @@ class Power(Pairs):
 
     def test_leveldb(self):
         self.contrast("leveldb", "leveldb-ext4", "python3", "plyvel")
-
-    def test_octod(self):
-        self.needs("python3", module="redis")
-        for name in "power", "write-errors", "sync-errors":
-            self.pairs(EXAMPLES / f"octod-{name}.yaml")
 
 
 class Findings(Case):
