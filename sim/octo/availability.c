@@ -1,6 +1,6 @@
 /* This tells sim/faults/availability.h about Octo: its configurations, the faults that only the
  * nodes' state shows, and the bound. */
-#include "sim/octo/server/operator.h"
+#include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/state.h"
 
 #define BULK_SILENCES 4u /* A connection for snapshots has this many times the idle timeout. */

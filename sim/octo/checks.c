@@ -1,6 +1,6 @@
 /* These are the checks that the world asks of Octo's engines. Most of them call the oracles. */
 #include "sim/octo/replicas.h"
-#include "sim/octo/server/operator.h"
+#include "sim/octo/server/operator/operator.h"
 #include "sim/workload/clients.h"
 
 #include <stdio.h>

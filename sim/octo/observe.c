@@ -156,7 +156,7 @@ static void halt_judge(struct octo_world *world, octo_node_id id, enum octo_err 
 
 void replica_halted(struct octo_world *world, octo_node_id id, enum octo_err reason)
 {
-    /* sim/octo/server/digests.c judges a node whose state is said to differ. */
+    /* sim/octo/server/checks/digests.c judges a node whose state is said to differ. */
     if (reason != OCTO_ERR_DIVERGED && !room_halted(world, id, reason))
         halt_judge(world, id, reason);
 }

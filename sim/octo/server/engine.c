@@ -1,6 +1,6 @@
 /* This is the engine of whole servers: each node is a process that runs server/server.h. */
-#include "sim/octo/server/clients.h"
-#include "sim/octo/server/operator.h"
+#include "sim/octo/server/clients/clients.h"
+#include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/state.h"
 #include "sim/workload/clients.h"
 

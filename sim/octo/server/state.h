@@ -1,30 +1,23 @@
 /* The state of the server engine, and the calls between its files.
  *
- *     engine.c       the engine's table, and the check that the servers are at rest
- *     settings.c     what a seed selects: sizes, options, addresses and keys
- *     supervisor.c   when processes start and end
- *     process.c      the event loop of a process, its directory and its library calls
- *     connection.c   the connections of a process, and name look-ups
- *     socket.c       byte streams
- *     datagrams.c    datagrams, and checks of what QUIC promises
- *     heap.c         the memory of a process
- *     contract.c     checks of what a server promises its host
- *     monitor.c      checks of what the transport promises
- *     intruder.c     connections from something that is not a peer
- *     digests.c      the comparison of digests, and a node whose state differs
- *     apply_crash.c  processes that die in an entry
- *     overload.c     runs with far more clients than the cluster can serve
- *     trace.c        the trace hash and the trace text
+ *     engine.c     the engine's table, and the check that the servers are at rest
+ *     settings.c   what a seed selects: sizes, options, addresses and keys
+ *     trace.c      the trace hash and the trace text
+ *     host/        what the shim does for a real server: processes, connections, memory, timers
+ *     clients/     Redis clients, library calls, overloads and intruders
+ *     checks/      what a server promises its host, its peers and its clients
+ *     operator/    the procedures of the manual
+ *     backups/     init, backup, restore and recover
  */
 #ifndef OCTO_SIM_OCTO_SERVER_STATE_H
 #define OCTO_SIM_OCTO_SERVER_STATE_H
 
 #include "sim/octo/replicas.h"
-#include "sim/octo/server/datagrams.h"
-#include "sim/octo/server/heap.h"
-#include "sim/octo/server/overload.h"
-#include "sim/octo/server/rollback.h"
-#include "sim/octo/server/socket.h"
+#include "sim/octo/server/host/datagrams.h"
+#include "sim/octo/server/host/heap.h"
+#include "sim/octo/server/clients/overload.h"
+#include "sim/octo/server/host/rollback.h"
+#include "sim/octo/server/host/socket.h"
 
 #define ITEM_TIMER                OCTO_ITEM_ENGINE /* The token is the offset of a timer in the world. */
 #define OBSERVERS_MAX             4u

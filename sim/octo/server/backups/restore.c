@@ -1,6 +1,6 @@
 /* A restore on all machines, and the new history that it begins. */
 #include "sim/octo/server/backups/state.h"
-#include "sim/octo/server/clients.h"
+#include "sim/octo/server/clients/clients.h"
 
 #include <inttypes.h>
 

@@ -16,7 +16,7 @@
 
 #include "oracle/backup/backup.h"
 #include "server/backup/backup.h"
-#include "sim/octo/server/backups.h"
+#include "sim/octo/server/backups/backups.h"
 #include "sim/octo/server/state.h"
 
 #define BACKUPS_DIRECTORY  "/backups"

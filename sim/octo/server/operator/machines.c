@@ -1,5 +1,5 @@
 /* Which machine is which member, and what the operator writes into the machines' settings. */
-#include "sim/octo/server/operator.h"
+#include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/operator/state.h"
 
 #include <stdio.h>

@@ -4,7 +4,7 @@
  * snapshot, and make a mistake. Once the faults stop it begins nothing new. It completes its
  * procedure, stops the machines that are no members, and inspects the status of the others.
  */
-#include "sim/octo/server/operator.h"
+#include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/operator/state.h"
 
 #include <stdio.h>

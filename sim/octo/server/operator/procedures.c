@@ -1,5 +1,5 @@
 /* The procedures of docs/running.md, as lists of steps. */
-#include "sim/octo/server/backups.h"
+#include "sim/octo/server/backups/backups.h"
 #include "sim/octo/server/operator/state.h"
 
 #define CAREFUL_PPM 750000u

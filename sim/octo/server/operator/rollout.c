@@ -3,7 +3,7 @@
  * numbers, so that Octo's own seeds test how the version rises. */
 #include "sim/machine/guard.h"
 #include "sim/machine/previous.h"
-#include "sim/octo/server/operator.h"
+#include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/operator/state.h"
 
 #include <inttypes.h>

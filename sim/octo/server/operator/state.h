@@ -23,7 +23,7 @@
 
 #include "sim/octo/replicas.h"
 #include "sim/octo/server/cluster.h"
-#include "sim/octo/server/rollback.h"
+#include "sim/octo/server/host/rollback.h"
 
 #define OPERATOR_POLL_NS     (20 * OCTO_MS) /* The operator looks this often while it waits. */
 #define OPERATOR_STEPS_MAX   (6u * OCTO_SIM_NODES_MAX + 28u)

@@ -1,7 +1,7 @@
 /* The steps of a procedure. Each step names a goal, and the operator repeats its command until the
  * committed membership or an answer shows that the goal is reached. The operator never gives up, so
  * a procedure that does not succeed once the faults have stopped violates liveness. */
-#include "sim/octo/server/backups.h"
+#include "sim/octo/server/backups/backups.h"
 #include "sim/octo/server/operator/state.h"
 #include "sim/workload/clients.h"
 

@@ -1,6 +1,6 @@
 /* An orderly stop begins when it is asked for, or when the node learns of its removal. A leader
  * hands over first, and the process exits with status 0 within its stop timeout. */
-#include "sim/octo/server/operator.h"
+#include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/operator/state.h"
 
 static void stop_fail(struct octo_world *world, octo_node_id machine, const char *what)

@@ -2,8 +2,8 @@
  * of the founders, and must halt at its first contact with the cluster. The operator initializes it
  * again, as the message says. */
 #include "oracle/backup/backup.h"
-#include "sim/octo/server/backups.h"
-#include "sim/octo/server/operator.h"
+#include "sim/octo/server/backups/backups.h"
+#include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/operator/state.h"
 
 #define STRAY_ONE_IN 3u

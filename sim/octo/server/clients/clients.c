@@ -1,0 +1,419 @@
+/* The life of a client: it thinks, sends an operation to a node, and waits for the outcome. */
+#include "sim/octo/server/clients/remote.h"
+#include "sim/workload/user_commands.h"
+
+#define PAUSE_NS     (20 * OCTO_MS) /* A client waits this long after a failure, or twice as long. */
+#define HABITS_PPM   900000u
+#define STAYS_PPM    500000u
+#define LONG_PPM     400000u
+#define SESSIONS_FEW 40u
+#define BUFFER_MORE  1024u /* A scratch buffer exceeds the longest command by this much. */
+
+static struct client *client_of(const struct octo_world *world, uint32_t number)
+{
+    return &world->clients->clients[number];
+}
+
+static struct server_client *state_of(const struct octo_world *world, uint32_t number)
+{
+    return &server_clients_of(world)->clients[number];
+}
+
+bool client_decides(struct octo_world *world, uint32_t number, enum connection_detail detail,
+                    uint32_t ppm, uint64_t *bits)
+{
+    struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_CONNECTION);
+
+    key.detail = (uint8_t)detail;
+    if (!world_chance(world, &key, ppm, false, bits))
+        return false;
+    *bits = octo_mix(*bits);
+    return true;
+}
+
+static void client_timer(struct octo_world *world, uint32_t number, octo_time_ns due)
+{
+    timer_set(world, &state_of(world, number)->timer,
+              octo_min_u64(due, client_of(world, number)->crash_at));
+}
+
+/* ---- The end of an operation ----------------------------------------------------------------- */
+
+static void client_rest(struct octo_world *world, uint32_t number, octo_time_ns least_ns)
+{
+    client_of(world, number)->state = CLIENT_IDLE;
+    if (overload_paces(world)) {
+        client_timer(world, number, overload_next_start(world, number, least_ns != 0));
+        return;
+    }
+    const octo_time_ns start = client_next_start(world, number);
+
+    client_timer(world, number, octo_max_u64(start, world->now + least_ns));
+}
+
+static void operation_end(struct octo_world *world, uint32_t number, uint32_t *count)
+{
+    struct octo_clients *clients = world->clients;
+    struct client *client = client_of(world, number);
+    struct server_client *state = state_of(world, number);
+
+    (*count)++;
+    client->crash_at = OCTO_NEVER;
+    state->connection = NULL;
+    state->call = NULL;
+    clients_progressed(world, client);
+    const uint32_t waiting = clients->script != NULL ? script_ended(world, number) : number;
+    if (waiting != number)
+        client_timer(world, waiting, script_start(world, waiting));
+    /* Without a pause, a node that refuses at once would use up all operations of the run. */
+    client_rest(world, number, count == &clients->acked || clients->script != NULL ? 0 : PAUSE_NS);
+}
+
+static void operation_answered(struct octo_world *world, uint32_t number, const uint8_t *result,
+                               uint32_t size)
+{
+    const struct client *client = client_of(world, number);
+    const octo_time_ns asked = client->give_up_at - world->drawing.give_up_ns;
+
+    world->clients->reads_answered += client->reads;
+    if (!cluster_speaks_redis(world)) {
+        asking_ended(world, number, OCTO_ASKED_ANSWERED, result, size);
+        if (!world->seeded)
+            workload_answered(world, number, result, size);
+    }
+    if (world->guard == NULL && state_of(world, number)->commands == 1) {
+        const struct octo_buffer command =
+            clients_command(world, client->operation, client->random, client->choice);
+        locks_told(world, &command, asked, result, size);
+    }
+    operation_end(world, number, &world->clients->acked);
+}
+
+/* A client often leaves a node that has not served it. If it stays, its next command follows one
+ * with an unknown outcome on the same connection. */
+static void client_disappointed(struct octo_world *world, uint32_t number)
+{
+    struct server_client *state = state_of(world, number);
+    uint64_t bits;
+
+    if (!world_healed(world) && client_decides(world, number, CONNECTION_STAYS, STAYS_PPM, &bits))
+        return;
+    state->moves = true;
+    if (state->connection != NULL)
+        redis_retire(world, state->connection);
+}
+
+void client_command_ended(struct octo_world *world, uint32_t number, enum octo_fate outcome,
+                          const uint8_t *result, uint32_t size)
+{
+    struct server_client *state = state_of(world, number);
+    const bool executed = outcome == OCTO_FATE_DONE || outcome == OCTO_FATE_FORGOTTEN;
+    const bool unknown = outcome == OCTO_FATE_NONE || outcome == OCTO_FATE_UNKNOWN;
+
+    state->answered += outcome == OCTO_FATE_DONE;
+    state->refused += !executed && !unknown;
+    if (++state->ended < state->commands)
+        return;
+    /* A node that sheds load serves nobody by that, unless the run overloads it on purpose. */
+    const bool failed = unknown || outcome == OCTO_FATE_NO_LEADER ||
+                        outcome == OCTO_FATE_NOT_READY ||
+                        (state->shed && !feature_on(world, FEATURE_OVERLOAD));
+    latency_answered(world, number);
+    if (overload_paces(world))
+        overload_ended(world, number, outcome);
+    if (failed)
+        availability_unanswered(world, number);
+    else
+        availability_answered(world, number);
+    if ((failed || outcome == OCTO_FATE_BUSY) && !overload_paces(world))
+        client_disappointed(world, number);
+    if (state->answered == state->commands) {
+        operation_answered(world, number, result, size);
+    } else if (state->refused == state->commands) {
+        asking_ended(world, number, OCTO_ASKED_REFUSED, NULL, 0);
+        operation_end(world, number, &world->clients->failed);
+    } else {
+        operation_end(world, number, &world->clients->unknown);
+    }
+}
+
+void client_refused(struct octo_world *world, uint32_t number, enum octo_fate reason)
+{
+    state_of(world, number)->commands = 1;
+    /* An earlier attempt with a request ID may have taken effect. */
+    client_command_ended(world, number, once_repeats(world, number) ? OCTO_FATE_NONE : reason, NULL,
+                         0);
+}
+
+/* ---- Sending --------------------------------------------------------------------------------- */
+
+static bool machine_serves(const struct octo_world *world, octo_node_id machine)
+{
+    return cluster_enabled(world, machine) && cluster_server(world, machine) != NULL;
+}
+
+bool client_machine_choose(struct octo_world *world, uint32_t number)
+{
+    struct client *client = client_of(world, number);
+    struct server_client *state = state_of(world, number);
+    const uint32_t nodes = world->options.node_count;
+    octo_node_id candidates[OCTO_SIM_NODES_MAX];
+    uint32_t count = 0;
+
+    /* The list begins behind the previous choice, and omits that if it has failed the client. */
+    for (uint32_t i = 0; i < nodes; i++) {
+        const octo_node_id machine = 1 + (client->target + i) % nodes;
+        if (machine_serves(world, machine) &&
+            !(machine == client->target && state->moves && count > 0))
+            candidates[count++] = machine;
+    }
+    if (count == 0)
+        return false;
+    if (overload_paces(world)) {
+        client->target = candidates[0];
+        overload_target(world, number, &client->target);
+        state->moves = false;
+        return true;
+    }
+    struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_TARGET);
+    key.attempt = client->attempt;
+    const uint64_t bits = world_decide(world, &key);
+    /* Once faults have stopped or are permanent, a client that is not served tries each node. */
+    const uint64_t drawn = state->moves && world_healed(world) ? 0 : octo_range(bits, count);
+    client->target = (octo_node_id)world_value_in(world, VALUE_NODE, candidates[drawn], 1, nodes);
+    state->moves = false;
+    return true;
+}
+
+void client_postpone(struct octo_world *world, uint32_t number)
+{
+    struct client *client = client_of(world, number);
+    struct server_client *state = state_of(world, number);
+    struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_THINK);
+
+    key.detail = CLIENT_PAUSING;
+    key.attempt = client->attempt;
+    availability_unanswered(world, number);
+    client->state = CLIENT_PAUSING;
+    state->connection = NULL;
+    state->moves = true;
+    client_timer(world, number, world->now + PAUSE_NS + client_delay(world, &key, PAUSE_NS));
+}
+
+static void operation_send(struct octo_world *world, uint32_t number)
+{
+    struct client *client = client_of(world, number);
+    const struct server_client *state = state_of(world, number);
+
+    client->attempt++;
+    client->state = CLIENT_WAITING;
+    client_timer(world, number, OCTO_NEVER);
+    /* If a user's service listens, every other client is remote. */
+    if (cluster_speaks_redis(world) || (cluster_listens(world) && number % 2 == 0))
+        redis_send(world, number);
+    else
+        library_send(world, number);
+    if (client->state == CLIENT_WAITING)
+        availability_asks(world, number,
+                          state->connection != NULL ? state->connection->machine : client->target);
+}
+
+/* The crash takes the connection with it, and so the operations of the clients that share it. */
+static void client_crash(struct octo_world *world, uint32_t number)
+{
+    const struct client *client = client_of(world, number);
+    const struct server_client *state = state_of(world, number);
+    enum socket_ending ending = client->sequence % 2 == 0 ? SOCKET_CLOSE : SOCKET_RESET;
+
+    record_fault(world, OCTO_FAULT_CLIENT_CRASH, 0, client->target, client->operation);
+    asking_forgets(world, number);
+    availability_excused(world, number);
+    if (state->connection != NULL) {
+        /* Only its idle timeout frees a server from a client that is gone without notice. */
+        if (client->sequence % 3 == 0 &&
+            cluster_settings(world, state->connection->machine)->options.idle_timeout_ms != 0)
+            ending = SOCKET_VANISH;
+        redis_close(world, state->connection, ending);
+    } else if (state->call != NULL) {
+        library_abandon(world, number);
+    }
+    if (client->state != CLIENT_IDLE)
+        operation_end(world, number, &world->clients->unknown);
+}
+
+/* Refusals and timeouts use up operations. As long as none has been answered, the last ones wait
+ * for a healthy cluster, or the run would show nothing. */
+static bool operations_held_back(const struct octo_world *world)
+{
+    const struct octo_clients *clients = world->clients;
+    const uint32_t operations = world->options.operations;
+    char why[OCTO_WHY_BYTES / 2];
+
+    if (clients->acked > 0 || clients->script != NULL ||
+        clients->begun + (operations + 9) / 10 < operations)
+        return false;
+    /* A short run keeps its few operations for the check of availability. */
+    if (world->stage.begun && operations < 100)
+        return false;
+    /* A sound majority serves within the bound. Without one, the permanent fault has to end. */
+    if (world->stage.begun && !world->quiet)
+        return world->now < world->stage.sound_since + availability_bound(world) ||
+               clients->begun + operations / 50 >= operations;
+    /* The sessions of crashed nodes may fill a small table until they expire. */
+    const octo_time_ns full = server_clients_of(world)->refusals.sessions_full;
+    if (clients->begun + 1 == operations && full != 0 &&
+        world->now < full + replicas_of(world)->config.session_idle_ns)
+        return true;
+    /* A new cluster serves once its second entry has set the limits. */
+    return (operations > 1 && !world_rests(world)) || replicas_leader(world) == 0 ||
+           octo_oracles_committed(replicas_of(world)->oracles) < 2 ||
+           !replicas_at_rest(world, why, sizeof why);
+}
+
+static void operation_begin(struct octo_world *world, uint32_t number)
+{
+    struct octo_clients *clients = world->clients;
+    struct client *client = client_of(world, number);
+    struct server_client *state = state_of(world, number);
+
+    if (clients->begun == clients_allowed(world)) {
+        client->state = CLIENT_DONE;
+        return;
+    }
+    if (overload_paces(world) ? overload_holds(world, number) : operations_held_back(world)) {
+        client_timer(world, number, world->now + PAUSE_NS);
+        return;
+    }
+    client->woke = world->now;
+    client->operation = clients->begun++;
+    client->sequence++;
+    client->attempt = 0;
+    client->give_up_at = world->now + world->drawing.give_up_ns;
+    state->commands = state->ended = state->answered = state->refused = 0;
+    state->shed = false;
+    (void)workload_begin(world, number);
+    if (!world_calm(world))
+        clients->begun_loud = clients->begun;
+    client->crash_at = client_crash_time(world, number);
+    const bool crashes = client->crash_at <= world->now;
+    operation_send(world, number);
+    if (crashes)
+        client_crash(world, number);
+}
+
+static void client_wakes(struct octo_world *world, void *context)
+{
+    const uint32_t number = ((const struct server_client *)context)->number;
+    struct client *client = client_of(world, number);
+
+    if (client->crash_at <= world->now) {
+        client->crash_at = OCTO_NEVER;
+        if (!world_rests(world)) {
+            client_crash(world, number);
+            return;
+        }
+    }
+    if (client->state == CLIENT_IDLE)
+        operation_begin(world, number);
+    else if (client->state == CLIENT_PAUSING && world->now >= client->give_up_at &&
+             !world_healed(world))
+        client_refused(world, number, OCTO_FATE_NOT_READY);
+    else if (client->state == CLIENT_PAUSING)
+        operation_send(world, number);
+}
+
+void server_clients_continue(struct octo_world *world)
+{
+    if (world->clients->begun == clients_allowed(world))
+        return;
+    for (uint32_t number = 0; number < world->clients->count; number++) {
+        if (client_of(world, number)->state == CLIENT_DONE)
+            client_rest(world, number, 0);
+    }
+}
+
+/* ---- Creation -------------------------------------------------------------------------------- */
+
+/* Returns 0 in a quarter of the runs, and else `least` doubled up to five times. */
+static uint32_t rate_of(uint64_t bits, uint32_t least)
+{
+    return bits % 4 == 0 ? 0 : least << octo_range(bits, 6);
+}
+
+static void habits_draw(struct octo_world *world, struct server_clients *clients)
+{
+    const struct octo_key key = {.purpose = OCTO_DECIDE_CLIENT_CONNECTION,
+                                 .detail = CONNECTION_HABITS};
+    uint64_t bits;
+
+    clients->sharing = 1;
+    if (feature_on(world, FEATURE_OVERLOAD) || !world_chance(world, &key, HABITS_PPM, false, &bits))
+        return;
+    clients->sharing = 1 + (uint32_t)octo_range(octo_mix(bits), 8);
+    clients->extra_ppm = rate_of(octo_mix(bits + 1), 6000);
+    clients->ending_ppm = rate_of(octo_mix(bits + 2), 4000);
+    clients->stale_ppm = rate_of(octo_mix(bits + 3), 10000);
+    /* A scenario that counts operations or sessions can rely on the absence of these. */
+    if (world->options.faults == OCTO_SIM_FAULTS_SWARM) {
+        clients->once_ppm = rate_of(octo_mix(bits + 16), 20000);
+        clients->watch_ppm = rate_of(octo_mix(bits + 17), 4000);
+        /* FLUSHDB leaves no key to the check of histories, so few runs have it. */
+        const uint64_t watches = octo_range(octo_mix(bits + 20), 16);
+        clients->watches_ppm =
+            watches < 6 && cluster_speaks_redis(world) ? 800000u >> watches % 3 : 0;
+        clients->flushes = watches < 2;
+    }
+    /* A small session table also has little space for results. */
+    if (replicas_of(world)->config.sessions_max <= SESSIONS_FEW)
+        clients->long_ppm = LONG_PPM;
+}
+
+static struct octo_buffer buffer_take(struct server_clients *clients, uint32_t capacity)
+{
+    return (struct octo_buffer){.bytes = pool_take(&clients->pool, capacity), .capacity = capacity};
+}
+
+bool server_clients_create(struct octo_world *world)
+{
+    const uint32_t count = world->clients->count;
+    const uint32_t command_bytes = world->clients->command.capacity + BUFFER_MORE;
+    struct server_clients *clients = octo_arena_alloc(&world->arena, sizeof *clients);
+
+    if (clients == NULL)
+        return false;
+    *clients = (struct server_clients){.pool = {.arena = &world->arena}};
+    servers_of(world)->clients = clients;
+    clients->clients = pool_take(&clients->pool, count * sizeof *clients->clients);
+    clients->current = pool_take(&clients->pool, count * sizeof(struct redis_connection *));
+    clients->output = buffer_take(clients, 4 * command_bytes);
+    clients->command = buffer_take(clients, command_bytes);
+    clients->calls = buffer_take(clients, command_bytes);
+    clients->result = buffer_take(clients, world->clients->answer.capacity + BUFFER_MORE);
+    habits_draw(world, clients);
+    for (uint32_t number = 0; number < count; number++) {
+        struct client *client = client_of(world, number);
+        struct server_client *state = &clients->clients[number];
+        clients->current[number] = NULL;
+        *state = (struct server_client){.number = number, .moves = true};
+        timer_init(&state->timer, client_wakes, state, OCTO_ACTOR_CLIENT + number);
+        client->session = 1 + number; /* This only names the client's decisions. */
+        client->state = CLIENT_IDLE;
+        client->crash_at = OCTO_NEVER;
+        client_timer(world, number, client_first_start(world, number));
+    }
+    causes_create(world);
+    remote_create(world);
+    crowds_create(world);
+    failover_create(world);
+    return octo_outcome_enable(replicas_of(world)->oracles, cluster_speaks_redis(world));
+}
+
+bool server_clients_restart(struct octo_world *world)
+{
+    struct server_clients *clients = server_clients_of(world);
+
+    once_restart(world);
+    while (clients->open != NULL)
+        redis_close(world, clients->open, SOCKET_RESET);
+    return octo_outcome_enable(replicas_of(world)->oracles, cluster_speaks_redis(world));
+}

@@ -1,0 +1,29 @@
+/* The clients of a world of whole servers, as the server engine sees them. */
+#ifndef OCTO_SIM_OCTO_SERVER_CLIENTS_CLIENTS_H
+#define OCTO_SIM_OCTO_SERVER_CLIENTS_CLIENTS_H
+
+#include "sim/octo/server/cluster.h"
+
+/* server_clients_create requires world->clients and the machines' settings. It returns false if the
+ * arena is full. */
+bool server_clients_create(struct octo_world *world) OCTO_MUST_USE;
+
+/* server_clients_window returns how many entries a leader must have in flight to serve one request
+ * of every client within this time. It needs only the swarm configuration. */
+uint32_t server_clients_window(const struct octo_world *world, octo_time_ns within_ns);
+
+/* server_clients_continue is `clients_continue` of the engine. */
+void server_clients_continue(struct octo_world *world);
+
+/* A restore begins a new history with new oracles. server_clients_restart must be called after they
+ * are created, while no process runs. Operations in progress end with an unknown outcome. */
+bool server_clients_restart(struct octo_world *world) OCTO_MUST_USE;
+
+/* These are `attempted` and `kernel_query` of struct octo_server_setup. */
+void server_clients_attempted(struct octo_world *world, octo_node_id machine,
+                              const struct octo_server_attempt *attempt);
+void server_clients_query(struct octo_world *world, octo_node_id machine,
+                          const struct octo_node *node, const uint8_t *command, uint32_t size,
+                          struct octo_buffer *result);
+
+#endif

@@ -1,0 +1,216 @@
+/* Commands that are requests of their own, and the Redis clients of a user's state machine. */
+#include "sim/machine/guard.h"
+#include "sim/octo/server/clients/remote.h"
+
+#include <stdio.h>
+
+#define LINE_BYTES 96u
+
+/* The server has not yet gone past this command of a connection. */
+struct remote_command {
+    struct remote_command *next;
+    uint32_t position;
+    struct sent sent;
+};
+
+void remote_create(struct octo_world *world)
+{
+    once_create(world);
+    watcher_create(world);
+}
+
+/* ---- Encoding -------------------------------------------------------------------------------- */
+
+static void word_add(struct octo_buffer *output, const void *bytes, size_t size)
+{
+    octo_assert(size + LINE_BYTES <= output->capacity - output->size);
+    output->size += (uint32_t)sprintf((char *)output->bytes + output->size, "$%zu\r\n", size);
+    if (size > 0)
+        memcpy(output->bytes + output->size, bytes, size);
+    memcpy(output->bytes + output->size + size, "\r\n", 2);
+    output->size += (uint32_t)size + 2;
+}
+
+/* Begins a command with the words of `text`, which `more` words will follow. */
+static void command_begin(struct octo_buffer *output, const char *text, uint32_t more)
+{
+    for (const char *at = text; *at != '\0'; at++)
+        more += at == text || *at == ' ';
+    output->size = (uint32_t)sprintf((char *)output->bytes, "*%u\r\n", more);
+    while (*text != '\0') {
+        const size_t size = strcspn(text, " ");
+        word_add(output, text, size);
+        text += size + (text[size] == ' ');
+    }
+}
+
+static void command_end(struct octo_world *world, struct redis_connection *connection)
+{
+    struct octo_buffer *output = &server_clients_of(world)->output;
+
+    socket_write(world, connection->socket, output->bytes, output->size);
+    output->size = 0;
+    connection->position++;
+}
+
+void remote_say(struct octo_world *world, struct redis_connection *connection, const char *text,
+                struct octo_kv_calls *calls)
+{
+    struct octo_buffer *output = &server_clients_of(world)->output;
+    const char *name = calls != NULL ? octo_kv_calls_next(calls)->name : NULL;
+
+    command_begin(output, text, calls != NULL ? 1 + calls->arguments : 0);
+    if (name != NULL)
+        word_add(output, name, strlen(name));
+    while (calls != NULL && calls->arguments > 0) {
+        const struct octo_kv_argument argument = octo_kv_argument_next(calls);
+        word_add(output, argument.bytes, argument.size);
+    }
+    command_end(world, connection);
+}
+
+static void own_write(struct octo_world *world, struct redis_connection *connection,
+                      const char *prefix, const struct octo_buffer *command, bool reads)
+{
+    struct octo_buffer *output = &server_clients_of(world)->output;
+
+    command_begin(output, prefix, 2);
+    word_add(output, reads ? "QUERY" : "PROPOSE", reads ? 5 : 7);
+    word_add(output, command->bytes, command->size);
+    command_end(world, connection);
+}
+
+/* Returns true if the calls are a transaction. */
+static bool calls_write(struct octo_world *world, struct redis_connection *connection,
+                        const char *prefix, const struct octo_buffer *command)
+{
+    struct octo_kv_calls calls;
+    char text[LINE_BYTES];
+    const enum octo_err err = octo_kv_calls_open(command->bytes, command->size, &calls);
+
+    octo_assert(err == OCTO_ERR_OK);
+    if ((calls.flags & OCTO_KV_CALLS_ALL) == 0) {
+        remote_say(world, connection, prefix, &calls);
+        return false;
+    }
+    watch_cancel(world, connection);
+    remote_say(world, connection, "MULTI", NULL);
+    (void)redis_expect(world, connection, "+OK\r\n");
+    while (calls.calls > 0) {
+        remote_say(world, connection, "", &calls);
+        (void)redis_expect(world, connection, "+QUEUED\r\n");
+    }
+    (void)snprintf(text, sizeof text, "%s EXEC", prefix);
+    remote_say(world, connection, text, NULL);
+    return true;
+}
+
+/* ---- Requests -------------------------------------------------------------------------------- */
+
+void remote_send(struct octo_world *world, struct redis_connection *connection, const char *prefix,
+                 const struct octo_buffer *command, const struct sent *sent)
+{
+    const bool own = !cluster_speaks_redis(world);
+    const bool executes = !own && calls_write(world, connection, prefix, command);
+
+    if (own)
+        own_write(world, connection, prefix, command, sent->reads);
+    struct expected *expected = redis_expect(world, connection, "");
+    expected->kind = executes ? EXPECT_EXEC : EXPECT_COMMAND;
+    expected->bulk = own;
+    expected->sent = *sent;
+
+    struct remote_command **end = &connection->remote;
+    while (*end != NULL)
+        end = &(*end)->next;
+    *end = pool_take(&server_clients_of(world)->pool, sizeof **end);
+    **end = (struct remote_command){.position = connection->position - 1, .sent = *sent};
+}
+
+void remote_attempted(struct octo_world *world, struct redis_connection *connection,
+                      const struct octo_server_attempt *attempt, struct octo_outcome_attempt *seen)
+{
+    while (connection->remote != NULL && connection->remote->position < attempt->position) {
+        struct remote_command *passed = connection->remote;
+        connection->remote = passed->next;
+        pool_give(&server_clients_of(world)->pool, passed, sizeof *passed);
+    }
+    if (connection->remote == NULL || connection->remote->position != attempt->position)
+        return;
+    const struct sent *sent = &connection->remote->sent;
+    seen->connection = 0;
+    seen->number = sent->number;
+    watcher_attempted(world, connection);
+    if (!cluster_speaks_redis(world))
+        operation_identify(world, sent, attempt);
+    if (sent->remote != REMOTE_ONCE ||
+        (attempt->session == sent->session && attempt->sequence == sent->sequence))
+        return;
+    world_break(
+        world, OCTO_PROPERTY_OUTCOME,
+        sent->session == 0 ? SAY_NODE
+            " accepts a session of the cluster before the restore, for operation " SAY_OPERATION
+                           : SAY_NODE " does not send operation " SAY_OPERATION
+                                      " under the request ID that it has",
+        sent->machine, sent->operation);
+    world->over = true;
+}
+
+/* ---- Operations ------------------------------------------------------------------------------ */
+
+static void own_operation_write(struct octo_world *world, struct redis_connection *connection,
+                                uint32_t number, const struct octo_buffer *command)
+{
+    const struct octo_machine_tests *tests = guard_tests(world);
+    const bool reads = world->clients->clients[number].reads;
+    uint64_t bits;
+
+    /* A user's `ask` relies on the results that it is given. */
+    if (connection->stale && tests != NULL && tests->ask != NULL) {
+        connection->stale = false;
+        connection->was_fresh = true;
+        remote_say(world, connection, "READWRITE", NULL);
+        (void)redis_expect(world, connection, "+OK\r\n");
+    }
+    const struct sent sent =
+        outcome_sent(world, number,
+                     &(struct octo_outcome_command){.node = connection->machine,
+                                                    .reads = reads,
+                                                    .stale = reads && connection->stale,
+                                                    .bytes = command->bytes,
+                                                    .size = command->size});
+    server_clients_of(world)->clients[number].commands = 1;
+    remote_send(world, connection, "", command, &sent);
+    if (client_decides(world, number, CONNECTION_ENDING, server_clients_of(world)->ending_ppm,
+                       &bits))
+        redis_retire(world, connection);
+}
+
+bool remote_write(struct octo_world *world, struct redis_connection *connection, uint32_t number)
+{
+    const struct client *client = &world->clients->clients[number];
+    const bool own = !cluster_speaks_redis(world);
+    struct octo_buffer command =
+        clients_command(world, client->operation, client->random, client->choice);
+
+    if (!own)
+        command = redis_translate(world, &command);
+    if (command.size == 0 ||
+        command.size > cluster_settings(world, connection->machine)->options.request_bytes_max) {
+        if (own)
+            client_refused(world, number, OCTO_FATE_TOO_LARGE);
+        return own;
+    }
+    /* Several commands outside of a transaction are not one request. */
+    const bool single = own || octo_get_u16(command.bytes + 2) == 1;
+    const bool transaction = !own && (command.bytes[1] & OCTO_KV_CALLS_ALL) != 0;
+    const bool reads =
+        own ? client->reads : octo_kv_calls_only(command.bytes, command.size, OCTO_KV_READ);
+    if (reads && single && !transaction && !once_repeats(world, number))
+        watcher_consider(world, number, &command);
+    if ((own ? !reads : single || transaction) && once_write(world, connection, number, &command))
+        return true;
+    if (own)
+        own_operation_write(world, connection, number, &command);
+    return own;
+}

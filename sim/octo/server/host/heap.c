@@ -1,0 +1,212 @@
+/* A heap fills new and freed blocks with patterns, so that a server that reads them goes wrong in
+ * the same way in every run. It detects overruns, double frees, wrong sizes and leaks. */
+#include "sim/octo/server/host/heap.h"
+
+#include "sim/machine/states.h"
+#include "sim/octo/server/state.h"
+#include "sim/world/poison.h"
+
+#define PAGE_BYTES    4096u
+#define PATTERN_BYTES 1024u /* A pattern covers at most this much of a block. */
+#define FRESH         0xcdu
+#define FREED         0xddu
+#define CANARY        0x6f63746f68656170ull
+#define FAILURES_MOST 4u /* A shortage fails up to this many allocations in a row. */
+
+/* The caller's bytes follow this header, and a canary follows them. */
+struct heap_block {
+    struct heap_block *next, **link;
+    uint64_t size;
+    uint64_t canary; /* This is 0 once the block is free. */
+};
+
+struct heap_region {
+    struct heap_region *next;
+    uint8_t *bytes;
+    size_t size;
+    bool used;
+};
+
+void heap_init(struct heap *heap, struct octo_host_node *host)
+{
+    *heap = (struct heap){.host = host, .pool = {.arena = &host->world->arena}};
+}
+
+static bool allocation_fails(struct heap *heap, size_t size)
+{
+    struct octo_world *const world = heap->host->world;
+    const uint32_t ppm = world->drawing.allocation_ppm;
+    const struct octo_key key = {.purpose = OCTO_DECIDE_ALLOCATION,
+                                 .actor = (uint8_t)heap->host->id,
+                                 .incarnation = heap->host->incarnation,
+                                 .identity = {size, heap->allocations++}};
+    uint64_t bits;
+
+    if (ppm == 0 || heap->reliable || world_calm(world)) {
+        heap->failing = 0;
+        return false;
+    }
+    if (heap->failing > 0)
+        heap->failing--;
+    else if (!world_chance(world, &key, ppm, false, &bits))
+        return false;
+    else if (octo_strikes(octo_mix(bits), 250000))
+        heap->failing = (uint32_t)octo_range(octo_mix(~bits), FAILURES_MOST);
+    heap->failures++;
+    record_fault(world, OCTO_FAULT_ALLOCATION_FAILED, heap->host->id, 0, size);
+    OBSERVERS_NOTIFY(world, allocation_failed, heap->host->id);
+    return true;
+}
+
+/* ---- Blocks ---------------------------------------------------------------------------------- */
+
+static size_t block_bytes(size_t size)
+{
+    return sizeof(struct heap_block) + size + sizeof(uint64_t);
+}
+
+static void *block_take(struct heap *heap, size_t size)
+{
+    struct heap_block *const block = pool_take(&heap->pool, block_bytes(size));
+    uint8_t *const bytes = (uint8_t *)(block + 1);
+
+    *block = (struct heap_block){heap->blocks, &heap->blocks, size, CANARY};
+    if (block->next != NULL)
+        block->next->link = &block->next;
+    heap->blocks = block;
+    UNPOISON(bytes, size + sizeof(uint64_t));
+    memset(bytes, FRESH, octo_min_u64(size, PATTERN_BYTES));
+    octo_put_u64(bytes + size, CANARY);
+    return bytes;
+}
+
+static void block_give(struct heap *heap, struct heap_block *block)
+{
+    uint8_t *const bytes = (uint8_t *)(block + 1);
+
+    *block->link = block->next;
+    if (block->next != NULL)
+        block->next->link = block->link;
+    block->canary = 0;
+    UNPOISON(bytes, block->size);
+    memset(bytes, FREED, octo_min_u64(block->size, PATTERN_BYTES));
+    POISON(bytes, block->size);
+    pool_give(&heap->pool, block, block_bytes(block->size));
+}
+
+static struct heap_block *block_of(void *bytes, size_t size)
+{
+    struct heap_block *const block = (struct heap_block *)bytes - 1;
+    const bool block_is_allocated = block->canary == CANARY;
+
+    octo_assert(block_is_allocated);
+    octo_assert(block->size == size);
+    const bool block_is_not_overrun = octo_get_u64((uint8_t *)bytes + size) == CANARY;
+    octo_assert(block_is_not_overrun);
+    return block;
+}
+
+/* A block always moves, so that a pointer into the old one is never valid by luck. */
+static void *resize(void *context, void *old, size_t old_size, size_t size)
+{
+    struct heap *const heap = context;
+    struct heap_block *const block = old != NULL ? block_of(old, old_size) : NULL;
+
+    if (size > 0 && allocation_fails(heap, size))
+        return NULL;
+    void *const bytes = size > 0 ? block_take(heap, size) : NULL;
+    if (block == NULL)
+        return bytes;
+    if (bytes != NULL)
+        memcpy(bytes, old, octo_min_u64(size, old_size));
+    block_give(heap, block);
+    return bytes;
+}
+
+/* ---- Large blocks ---------------------------------------------------------------------------- */
+
+static struct heap_region *region_create(struct heap *heap, size_t size)
+{
+    struct heap_region *const region = pool_take(&heap->pool, sizeof *region);
+    uint8_t *const bytes = octo_arena_alloc(heap->pool.arena, size + PAGE_BYTES);
+
+    octo_assert(bytes != NULL);
+    *region = (struct heap_region){
+        .next = heap->regions,
+        .bytes = bytes + (PAGE_BYTES - (uintptr_t)bytes % PAGE_BYTES) % PAGE_BYTES,
+        .size = size,
+    };
+    heap->regions = region;
+    return region;
+}
+
+static void region_give(struct heap_region *region)
+{
+    region->used = false;
+    octo_memory_unpoison(region->bytes, region->size);
+    memset(region->bytes, FREED, octo_min_u64(region->size, PATTERN_BYTES));
+    POISON(region->bytes, region->size);
+}
+
+static void *reserve(void *context, size_t size, bool dense)
+{
+    struct heap *const heap = context;
+    struct heap_region *region = heap->regions;
+
+    (void)dense;
+    if (allocation_fails(heap, size))
+        return NULL;
+    while (region != NULL && (region->used || region->size != size))
+        region = region->next;
+    if (region == NULL)
+        region = region_create(heap, size);
+    region->used = true;
+    octo_memory_unpoison(region->bytes, size);
+    return region->bytes;
+}
+
+static void release(void *context, void *block, size_t size)
+{
+    const struct heap *const heap = context;
+    struct heap_region *region = heap->regions;
+
+    while (region != NULL && region->bytes != block)
+        region = region->next;
+    const bool block_is_reserved = region != NULL && region->used;
+    octo_assert(block_is_reserved);
+    octo_assert(region->size == size);
+    const bool state_is_destroyed = states_discard(heap->host->world, block, size) == 0;
+    octo_assert(state_is_destroyed);
+    region_give(region);
+}
+
+static void forget(void *context, void *part, size_t size)
+{
+    (void)context;
+    memset(part, FREED, size);
+}
+
+struct octo_heap heap_interface(struct heap *heap)
+{
+    return (struct octo_heap){heap, resize, reserve, release, forget};
+}
+
+size_t heap_discard(struct heap *heap)
+{
+    size_t bytes = 0;
+
+    while (heap->blocks != NULL) {
+        bytes += heap->blocks->size;
+        block_give(heap, heap->blocks);
+    }
+    for (struct heap_region *region = heap->regions; region != NULL; region = region->next) {
+        if (!region->used)
+            continue;
+        bytes += region->size;
+        (void)states_discard(heap->host->world, region->bytes, region->size);
+        region_give(region);
+    }
+    heap->allocations = heap->failures = 0;
+    heap->failing = 0;
+    return bytes;
+}

@@ -1,0 +1,28 @@
+/* The heap of a simulated process. It lies in the world's arena, and checks how it is used. */
+#ifndef OCTO_SIM_OCTO_SERVER_HOST_HEAP_H
+#define OCTO_SIM_OCTO_SERVER_HOST_HEAP_H
+
+#include "sim/octo/server/cluster.h"
+#include "sim/octo/server/host/pool.h"
+
+struct heap {
+    struct octo_host_node *host;
+    struct pool pool;
+    struct heap_block *blocks;   /* This lists the blocks in use. */
+    struct heap_region *regions; /* This lists all large blocks, in use or not. */
+    uint64_t allocations;        /* These two count since the process started. */
+    uint64_t failures;
+    uint32_t failing; /* This many further allocations fail. */
+    bool reliable;    /* If this is set, no allocation fails. */
+};
+
+void heap_init(struct heap *heap, struct octo_host_node *host);
+
+/* heap_interface returns the heap as a server uses it. */
+struct octo_heap heap_interface(struct heap *heap);
+
+/* heap_discard frees everything, as the end of a process does. It returns the number of bytes that
+ * were still allocated. */
+size_t heap_discard(struct heap *heap);
+
+#endif

@@ -1,0 +1,43 @@
+/* A node starts on an older copy of its directory, or on one that was initialized again.
+ *
+ * Such a node breaks the assumptions of Raft, and Octo promises only to halt it where the leader
+ * can witness the loss. The node therefore hears nobody but that leader, and only while the leader
+ * is a witness. The oracles count its disk as lost, and do not see its steps.
+ */
+#ifndef OCTO_SIM_OCTO_SERVER_HOST_ROLLBACK_H
+#define OCTO_SIM_OCTO_SERVER_HOST_ROLLBACK_H
+
+#include "sim/world/world.h"
+
+struct rollback {
+    bool active;
+    bool booted;          /* The node has been ready on the older directory. */
+    octo_node_id witness; /* This machine leads `term`. */
+    octo_term term;
+    octo_index last;    /* The log of the older directory ends here at most. */
+    enum octo_err halt; /* A process has exited with this reason. */
+};
+
+/* rollback_copy copies the directory of a running machine. With `initialized`, the machine is to
+ * get a new directory instead. The function returns false if the node is not suitable. */
+bool rollback_copy(struct octo_world *world, octo_node_id machine, bool initialized);
+
+/* rollback_begin puts that directory on the machine, which is down, if the leader would witness it.
+ * Otherwise it returns false. rollback_cancel only discards the copy. */
+bool rollback_begin(struct octo_world *world, octo_node_id machine, bool initialized);
+void rollback_cancel(struct octo_world *world);
+
+/* rollback_halted returns true once a process of the machine has halted and exited. Until then,
+ * rollback_witnessed says whether that is still due. If it is not, rollback_abandon wipes the disk
+ * of the machine, which must be down. */
+bool rollback_halted(const struct octo_world *world, octo_node_id machine);
+bool rollback_witnessed(const struct octo_world *world, octo_node_id machine);
+void rollback_abandon(struct octo_world *world, octo_node_id machine);
+
+/* rollback_active returns true if the machine has a rolled-back directory. rollback_kernel_step
+ * then takes the place of replica_kernel_step. */
+bool rollback_active(const struct octo_world *world, octo_node_id machine);
+void rollback_kernel_step(struct octo_world *world, octo_node_id machine, struct octo_node *node,
+                          const struct octo_event *event, struct octo_effects *effects);
+
+#endif

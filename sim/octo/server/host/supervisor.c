@@ -1,0 +1,209 @@
+/* This starts and ends the processes of a machine, as a service manager and an operator do. */
+#include "sim/octo/server/backups/backups.h"
+#include "sim/octo/server/state.h"
+#include "sim/octo/storage.h"
+
+#define RESTART_NS     (50 * OCTO_MS) /* The supervisor restarts a process after this long. */
+#define RESTART_HALTED (2 * OCTO_SECOND)
+#define LIFE_WINDOWS   16u /* A fault's SIGTERM comes within this many windows of the start. */
+#define LOG_ERASED_PPM 100000u
+
+/* ---- Addresses ------------------------------------------------------------------------------- */
+
+octo_node_id machine_at(const struct octo_world *world, uint8_t address)
+{
+    octo_node_id found = 0;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const struct machine *const machine = machine_of(world, id);
+        if (machine->process.server != NULL && machine->process.settings.address_of == address)
+            return id;
+        if (machine->settings.address_of == address && (found == 0 || !machine->host->held))
+            found = id;
+    }
+    return found;
+}
+
+bool machine_listens(const struct octo_world *world, octo_node_id id, enum octo_port port,
+                     uint8_t address)
+{
+    const struct process *const process = &machine_of(world, id)->process;
+
+    return (process->ports >> port & 1) != 0 &&
+           (port != OCTO_PORT_PEER || process->settings.address_of == address);
+}
+
+bool cluster_peer_port_open(const struct octo_world *world, octo_node_id id)
+{
+    return (machine_of(world, id)->process.ports >> OCTO_PORT_PEER & 1) != 0;
+}
+
+/* ---- Signals --------------------------------------------------------------------------------- */
+
+static void terminate(struct machine *machine)
+{
+    struct octo_server_event event = {.kind = OCTO_SERVER_STOP, .stop = {"SIGTERM"}};
+
+    machine->process.stop_requests++;
+    machine->process.contract.hurried = machine->process.stopping;
+    process_deliver(machine, &event);
+}
+
+static void terminate_draw(struct machine *machine)
+{
+    struct octo_world *const world = machine->world;
+    const struct octo_key key = {.purpose = OCTO_DECIDE_CRASH,
+                                 .detail = OCTO_CRASH_TERMINATED,
+                                 .actor = (uint8_t)machine->id,
+                                 .incarnation = machine->host->incarnation};
+    const uint32_t ppm = world->drawing.terminate_ppm;
+    uint64_t bits;
+
+    if (ppm == 0 || world->quiet || !world_chance(world, &key, ppm, false, &bits))
+        return;
+    const octo_time_ns life = octo_range(octo_mix(bits), LIFE_WINDOWS * world->drawing.window_ns);
+    timer_set(world, &machine->terminated, world->now + world_value(world, VALUE_AFTER, life));
+    machine->impatient =
+        world_value(world, VALUE_HOW, octo_strikes(octo_mix(bits + 1), 250000)) != 0;
+    machine->down_ns = world_value(world, VALUE_DOWN, crash_down(world, octo_mix(~bits)));
+}
+
+static void on_terminated(struct octo_world *world, void *context)
+{
+    struct machine *const machine = context;
+
+    if (world_calm(world) || machine_defers(machine, &machine->terminated))
+        return;
+    if (machine->impatient && machine->process.stop_requests == 0)
+        timer_set(world, &machine->terminated, world->now + OCTO_MS);
+    record_fault(world, OCTO_FAULT_TERMINATE, machine->id, 0, machine->host->incarnation);
+    terminate(machine);
+}
+
+/* ---- The operator's orders ------------------------------------------------------------------- */
+
+static void on_ordered(struct octo_world *world, void *context)
+{
+    struct machine *const machine = context;
+
+    if (machine->order == ORDER_START) {
+        if (!steps_ail(world, machine->id, OCTO_SIM_STOP))
+            host_start(world, machine->id);
+    } else if (!machine->host->up) {
+        return;
+    } else if (machine->order == ORDER_KILL) {
+        host_end(world, machine->id, false);
+    } else if (!machine_defers(machine, &machine->ordered)) {
+        terminate(machine);
+    }
+}
+
+static void order(struct octo_world *world, octo_node_id id, enum order what)
+{
+    struct machine *const machine = machine_of(world, id);
+
+    machine->order = what;
+    machine->host->held = what != ORDER_START;
+    timer_set(world, &machine->ordered, world->now);
+}
+
+void cluster_start(struct octo_world *world, octo_node_id machine)
+{
+    order(world, machine, ORDER_START);
+}
+
+void cluster_stop(struct octo_world *world, octo_node_id machine)
+{
+    order(world, machine, ORDER_STOP);
+}
+
+void cluster_kill(struct octo_world *world, octo_node_id machine)
+{
+    order(world, machine, ORDER_KILL);
+}
+
+void cluster_expect_stop(struct octo_world *world, octo_node_id machine)
+{
+    machine_of(world, machine)->process.stop_requests++;
+}
+
+uint32_t cluster_stop_requests(const struct octo_world *world, octo_node_id machine)
+{
+    return machine_of(world, machine)->process.stop_requests;
+}
+
+bool cluster_enabled(const struct octo_world *world, octo_node_id machine)
+{
+    return !world->hosts[machine].held;
+}
+
+/* ---- Starts and ends ------------------------------------------------------------------------- */
+
+void supervisor_create(struct machine *machine)
+{
+    timer_init(&machine->ordered, on_ordered, machine, 0x400u + machine->id);
+    timer_init(&machine->terminated, on_terminated, machine, 0x500u + machine->id);
+}
+
+/* In the default mix, a node that may lose data sometimes comes back without its log files. */
+static void log_erase_draw(const struct machine *machine)
+{
+    struct octo_world *const world = machine->world;
+    const struct octo_key key = {.purpose = OCTO_DECIDE_SERVER,
+                                 .detail = SERVER_DETAIL_LOG_ERASED,
+                                 .actor = (uint8_t)machine->id,
+                                 .incarnation = machine->host->incarnation};
+    uint64_t bits;
+
+    if (world->options.faults == OCTO_SIM_FAULTS_SWARM && !world_calm(world) &&
+        world->drawing.on[OCTO_FAULT_DISK_ROT_DOUBLE] && machine->host->formatted &&
+        !machine->rollback.active && (world->ledger.out & 1u << machine->id) == 0 &&
+        budget_allows_double(world, machine->id) &&
+        world_chance(world, &key, LOG_ERASED_PPM, false, &bits))
+        world->engine->storage->erase_log(world, machine->id);
+}
+
+void supervisor_start(struct octo_world *world, octo_node_id id)
+{
+    struct machine *const machine = machine_of(world, id);
+
+    if (machine->powerless)
+        sockets_retry(world);
+    machine->powerless = false;
+    machine->down_ns = RESTART_NS;
+    terminate_draw(machine);
+    if (machine->host->formatted)
+        backups_while_down(world, id);
+    else if (!machine->rollback.active)
+        backups_init(world, id);
+    log_erase_draw(machine);
+    process_begin(machine);
+}
+
+void supervisor_stop(struct octo_world *world, octo_node_id id, bool power_loss)
+{
+    struct machine *const machine = machine_of(world, id);
+
+    machine->powerless = power_loss;
+    timer_set(world, &machine->terminated, OCTO_NEVER);
+    process_end(machine, power_loss);
+}
+
+void supervisor_exited(struct machine *machine)
+{
+    struct octo_world *const world = machine->world;
+    const enum octo_exit status = machine->process.exit.exit.status;
+    octo_time_ns pause = status == OCTO_EXIT_HALTED ? RESTART_HALTED : RESTART_NS;
+
+    if (status == OCTO_EXIT_STOPPED && !world_calm(world))
+        pause = machine->down_ns;
+    if (status == OCTO_EXIT_HALTED && machine->rollback.active)
+        machine->rollback.halt = machine->process.exit.exit.reason;
+    if (digests_exited(machine))
+        pause = RESTART_NS;
+    contract_exited(machine);
+    if (world->over)
+        return;
+    host_end(world, machine->id, false);
+    world_at(world, world->now + pause, OCTO_ITEM_START, machine->id, machine->host->incarnation);
+}
