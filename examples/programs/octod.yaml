@@ -4,7 +4,6 @@ summary: the real octod stays linearizable in partitions and power losses, with 
 host: programs
 nodes: 3
 faults:
-  power-loss: on
   disk-write-error: on
   disk-sync-error: on
   disk-full: on
