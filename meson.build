@@ -36,15 +36,13 @@ if cc.get_id() == 'gcc'
   simulation_args += '-fno-tree-slp-vectorize'
 endif
 
+subdir('common')
 subdir('kernel')
 subdir('server')
 subdir('vfs')
 subdir('oracle')
-subdir('tools/command')
-subdir('tools/view')
 subdir('sim')
 subdir('shim')
-subdir('tools/farm')
 
 meson.override_dependency('octo-kernel', kernel)
 meson.override_dependency('octo-sim', sim)

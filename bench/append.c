@@ -1,7 +1,7 @@
 /* A follower's append, through octo_node_step alone. */
 #include "bench/bench.h"
 
-#include "tests/memory_cluster.h"
+#include "bench/memory_cluster.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
  * answers; no disk, no network and no state machine behind them. */
 #include "bench/bench.h"
 
-#include "tests/memory_cluster.h"
+#include "bench/memory_cluster.h"
 
 #include <stdio.h>
 #include <stdlib.h>

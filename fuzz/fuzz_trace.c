@@ -2,7 +2,7 @@
 #define _POSIX_C_SOURCE 200809L /* fmemopen */
 
 #include "fuzz/replay.h"
-#include "tools/view/model.h"
+#include "sim/view/model.h"
 
 #include <stdlib.h>
 

@@ -22,7 +22,7 @@ fuzz_needs = [server, history, view, sim]
 if shim_sources.length() > 0
   fuzzers += {'settings': files('fuzz_settings.c', 'replay.c', '../tools/octod/settings.c'),
     'backup': files('fuzz_backup.c', 'replay.c')}
-  fuzz_needs += [shim, command]
+  fuzz_needs += [shim, common]
 endif
 quic_network = declare_dependency(dependencies: [quic, cc.find_library('dl', required: false)])
 if has_quic

@@ -5,19 +5,11 @@
  *     memory.c          tables in the arena
  *     hash.c            XXH3 and the chain of docs/formats.md
  *     chains.c          the chains of the newest entries, kept
- *     election.c        election-safety, vote-once
- *     log_matching.c    a node's log, entry by entry
- *     lead.c            steady-lead
- *     leader.c          leader-append-only, leader-completeness
- *     commit.c          commit-monotone, state-machine-safety, what "committed" rests on
- *     durable_ack.c     what a node promised
- *     floor.c           what a node may lose, and what starting again gives
- *     repair.c          what a start mends
+ *     raft/             Raft's safety properties, leases and steady-lead
+ *     image/            the durable files, what a node promised, and what it may lose
  *     snapshots.c       snapshots that nodes say they have
- *     image.h, image*.c the durable image
  *     reads.c           reads without a log entry, and the end of a lead
- *     client_history.c  what clients asked and were told
- *     linearizable.c, linearizable_search.c   any history of registers
+ *     history/          what clients asked and were told, and its linearizability
  *     replay.c          no-lost-write, exactly-once
  *     sessions.h, .c    the session rule, for the replay
  *     replies.c         every answer, whether anybody waits for it or not
@@ -198,7 +190,7 @@ struct oracle_clients {
     uint32_t count;
 };
 
-/* ---- Operations (client_history.c) --------------------------------------------------------- */
+/* ---- Operations (history/clients.c) --------------------------------------------------------- */
 
 enum oracle_outcome {
     ORACLE_PENDING = 1, /* at the end: unknown */
@@ -447,7 +439,7 @@ void oracle_time_stamped(struct octo_oracles *oracles, const struct oracle_step 
 void oracle_time_committed(struct octo_oracles *oracles, octo_index index,
                            const struct octo_entry *entry);
 
-/* ---- lead.c -------------------------------------------------------------------------------- */
+/* ---- raft/stable_leader.c ------------------------------------------------------------------ */
 
 /* oracle_lead_message: the node took a message. oracle_lead_follow: what it is now, before the
  * state takes it over. oracle_lead_helped: it says that it would vote for candidate.
@@ -635,7 +627,7 @@ void oracle_replies_judge(const struct octo_oracles *oracles,
                           struct octo_buffer *answer, struct oracle_wrong *wrong);
 void oracle_reply_broken(struct octo_oracles *oracles, const struct oracle_wrong *wrong);
 
-/* ---- client_history.c ---------------------------------------------------------------------- */
+/* ---- history/clients.c --------------------------------------------------------------------- */
 
 static inline struct oracle_operation *oracle_operation_at(const struct octo_oracles *oracles,
                                                            uint32_t operation)
@@ -648,7 +640,7 @@ static inline struct oracle_operation *oracle_operation_at(const struct octo_ora
  */
 void oracle_history_check(struct octo_oracles *oracles, struct octo_arena scratch, bool witness);
 
-/* ---- calls_history.c ----------------------------------------------------------------------- */
+/* ---- history/redis_calls.c ----------------------------------------------------------------- */
 
 /* oracle_calls_history makes of a command of Redis's calls an operation of a register, if it is
  * one: then true, and *call is what it calls. If not, the keys that it may write are left out of

@@ -77,7 +77,7 @@ server_sources = files(
   'transport/key.c',
   'transport/lanes.c',
   'transport/noise.c',
-  'transport/plain.c',
+  'plain/plain.c',
   'transport/pool.c',
   'transport/queue.c',
   'transport/record.c',

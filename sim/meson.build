@@ -70,7 +70,6 @@ sim_sources = files(
   'main/known.c',
   'main/main.c',
   'main/many.c',
-  'main/object.c',
   'main/outcome.c',
   'main/pairs.c',
   'main/process.c',
@@ -211,40 +210,42 @@ sim_sources = files(
 )
 # The minimizer: a machine's own program has it, too.
 min_sources = files(
-  '../tools/min/arguments.c',
-  '../tools/min/commands.c',
-  '../tools/min/crashes.c',
-  '../tools/min/fewer.c',
-  '../tools/min/losses.c',
-  '../tools/min/main.c',
-  '../tools/min/no_return.c',
-  '../tools/min/operations.c',
-  '../tools/min/output.c',
-  '../tools/min/perturb.c',
-  '../tools/min/picture.c',
-  '../tools/min/pool.c',
-  '../tools/min/programs.c',
-  '../tools/min/readable.c',
-  '../tools/min/repeat.c',
-  '../tools/min/report.c',
-  '../tools/min/reseed.c',
-  '../tools/min/search.c',
-  '../tools/min/settings.c',
-  '../tools/min/shrink.c',
-  '../tools/min/story.c',
-  '../tools/min/waiting.c',
+  'min/arguments.c',
+  'min/commands.c',
+  'min/crashes.c',
+  'min/fewer.c',
+  'min/losses.c',
+  'min/main.c',
+  'min/no_return.c',
+  'min/operations.c',
+  'min/output.c',
+  'min/perturb.c',
+  'min/picture.c',
+  'min/pool.c',
+  'min/programs.c',
+  'min/readable.c',
+  'min/repeat.c',
+  'min/report.c',
+  'min/reseed.c',
+  'min/search.c',
+  'min/settings.c',
+  'min/shrink.c',
+  'min/story.c',
+  'min/waiting.c',
 )
 scenario_files = files(run_command('sh', '-c', 'ls "$1"/*.yaml', 'sh',
   meson.project_source_root() / 'scenarios', check: true).stdout().strip().split('\n'))
 scenario_builtin = custom_target('scenario-builtin', input: scenario_files, output: 'scenario_builtin.c',
   command: [python, files('scenario/embed.py'), '@OUTPUT@', '@INPUT@'])
+subdir('view')
 subdir('history')
 subdir('release')
 # One archive that a user's program links to become a simulator (octo_sim_main).
-sim_lib = static_library('octo-sim', sim_sources, min_sources, command_sources, view_sources, scenario_builtin,
+sim_lib = static_library('octo-sim', sim_sources, min_sources, common_sources, view_sources, scenario_builtin,
   objects: first_objects, dependencies: [yaml, lz4], include_directories: root,
   c_args: simulation_args + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version()),
     '-DOCTO_MANUAL="@0@"'.format(manual)])
 sim = declare_dependency(link_with: sim_lib, dependencies: [oracle, vfs, server, kernel, yaml, lz4])
 subdir('foreign')
 subdir('programs')
+subdir('farm')

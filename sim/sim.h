@@ -543,7 +543,7 @@ int octo_sim_main(int argc, char **argv, const struct octo_machine *machine);
 int octo_min_main(int argc, char **argv, const struct octo_machine *machine);
 
 /* octo_sim_farm_use registers the function that implements `PROGRAM farm ...`. Programs normally
- * call octo_farm_use (tools/farm/farm.h), which calls this function. */
+ * call octo_farm_use (sim/farm/farm.h), which calls this function. */
 void octo_sim_farm_use(int (*farm)(int argc, char **argv, const struct octo_machine *machine));
 
 OCTO_C_END

@@ -31,7 +31,7 @@ hook = declare_dependency(link_whole: static_library('assert-hook', hook_source,
 unit_tests = {
   'adopt': [hook, vfs],
   'availability': [hook, vfs],
-  'command': command,
+  'command': common,
   'calls_history': [hook, oracle],
   'config': [hook, kernel],
   'decision': sim,

@@ -12,10 +12,10 @@ octo_sim = executable('octo-sim', 'octo-sim.c', dependencies: [programs_engine, 
 octo_min = executable('octo-min', 'octo-min.c', dependencies: [programs_engine, sim, quic], c_args: strict, kwargs: optional_fixed,
   install: true)
 
-octo_view = executable('octo-view', 'octo-view.c', dependencies: [view, command],
+octo_view = executable('octo-view', 'octo-view.c', dependencies: [view, common],
   c_args: strict + ['-D_GNU_SOURCE'], kwargs: optional_lto, install: true)
 
-octo_check = executable('octo-check', 'octo-check.c', 'history/explain.c', dependencies: [sim, history],
+octo_check = executable('octo-check', 'octo-check.c', dependencies: [sim, history],
   c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
   kwargs: optional_lto, install: true)
 
@@ -37,9 +37,9 @@ wal_tool_sources = files(
   'wal/vote.c',
 )
 wal_tool_lib = static_library('octo-wal-tool', wal_tool_sources, include_directories: root,
-  dependencies: [kernel, command, dependency('liblz4'), xxhash.partial_dependency(compile_args: true, includes: true)],
+  dependencies: [kernel, common, dependency('liblz4'), xxhash.partial_dependency(compile_args: true, includes: true)],
   c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())])
-wal_tool = declare_dependency(link_with: wal_tool_lib, dependencies: [kernel, command, dependency('liblz4')])
+wal_tool = declare_dependency(link_with: wal_tool_lib, dependencies: [kernel, common, dependency('liblz4')])
 octo_wal = executable('octo-wal', 'octo-wal.c', dependencies: wal_tool,
   c_args: strict + ['-D_GNU_SOURCE'], kwargs: optional_lto, install: true)
 
@@ -53,7 +53,7 @@ sweep_sources = files(
   'sweep/script.c',
   'sweep/world.c',
 )
-octo_sweep = executable('octo-sweep', sweep_sources, dependencies: [vfs, server, command],
+octo_sweep = executable('octo-sweep', sweep_sources, dependencies: [vfs, server, common],
   c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
   install: true)
 
@@ -62,13 +62,13 @@ octo_farm = executable('octo-farm', 'octo-farm.c', dependencies: [programs_engin
 
 # A node of a real cluster, and what people do to it.
 if shim_sources.length() > 0
-  octod = executable('octod', 'octod.c', 'octod/settings.c', dependencies: [shim, command],
+  octod = executable('octod', 'octod.c', 'octod/settings.c', dependencies: [shim, common],
     c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
     install: true)
   octoctl = executable('octoctl', 'octoctl.c', 'octoctl/backup.c', 'octoctl/can_stop.c',
     'octoctl/members.c', 'octoctl/transfer.c',
     'octoctl/upgrade.c', 'octod/settings.c',
-    'octod/status.c', dependencies: [shim, command, wal_tool, dependency('jansson')],
+    'octod/status.c', dependencies: [shim, common, wal_tool, dependency('jansson')],
     c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
     kwargs: optional_lto, install: true)
 
@@ -84,10 +84,9 @@ if shim_sources.length() > 0
     'load/report.c',
     'load/tally.c',
     'load/workload.c',
-    '../sim/main/object.c',
   )
   octo_load = executable('octo-load', 'octo-load.c', load_sources, include_directories: root,
-    dependencies: [shim, command, history],
+    dependencies: [shim, common, history],
     c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())],
     kwargs: optional_lto, install: true)
   # systemd looks in lib, whatever libdir is.

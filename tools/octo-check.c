@@ -1,6 +1,6 @@
 /* octo-check: is what clients of a store saw linearizable? */
-#include "tools/command/command.h"
-#include "tools/history/explain.h"
+#include "common/command/command.h"
+#include "sim/history/history.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -116,12 +116,12 @@ static bool options_settle(struct options *options)
 static int refuse(const struct options *options, const char *path, const struct history *history)
 {
     if (options->json) {
-        struct sim_object object = {.out = stdout};
-        sim_object_text(&object, "file", path);
-        sim_object_text(&object, "verdict", history->out_of_memory ? "undecided" : "refused");
-        sim_object_number(&object, "line", history->error_line);
-        sim_object_text(&object, "error", history->error);
-        sim_object_line(&object);
+        struct octo_json object = {.out = stdout};
+        octo_json_text(&object, "file", path);
+        octo_json_text(&object, "verdict", history->out_of_memory ? "undecided" : "refused");
+        octo_json_number(&object, "line", history->error_line);
+        octo_json_text(&object, "error", history->error);
+        octo_json_line(&object);
     } else if (history->out_of_memory) {
         (void)printf("%s: undecided (%s)\n", path, history->error);
     } else if (history->error_line == 0) {
@@ -136,17 +136,17 @@ static void print_json(const char *path, const struct history *history,
                        const struct history_judgement *judgement)
 {
     static const char *const verdicts[] = {"", "ok", "broken", "undecided"};
-    struct sim_object object = {.out = stdout};
+    struct octo_json object = {.out = stdout};
 
-    sim_object_text(&object, "file", path);
-    sim_object_text(&object, "verdict", verdicts[judgement->verdict]);
-    sim_object_text(&object, "format", formats[history->format]);
-    sim_object_text(&object, "model", models[history->model]);
-    sim_object_number(&object, "operations", history->count);
-    sim_object_number(&object, "steps", judgement->steps);
+    octo_json_text(&object, "file", path);
+    octo_json_text(&object, "verdict", verdicts[judgement->verdict]);
+    octo_json_text(&object, "format", formats[history->format]);
+    octo_json_text(&object, "model", models[history->model]);
+    octo_json_number(&object, "operations", history->count);
+    octo_json_number(&object, "steps", judgement->steps);
     if (judgement->count > 0)
         explain_json(&object, history, judgement);
-    sim_object_line(&object);
+    octo_json_line(&object);
 }
 
 /* limited: the system gave the search less memory than --memory allows. */

@@ -1,5 +1,5 @@
 /* octo-farm: the farm with the built-in key-value machine. */
-#include "tools/farm/farm.h"
+#include "sim/farm/farm.h"
 
 #include "server/quic/quic.h"
 #include "server/transport/transport.h"

@@ -1,5 +1,5 @@
 /* octo-sweep: every point at which a node's disk can fail, one after the other. */
-#include "tools/command/command.h"
+#include "common/command/command.h"
 #include "tools/sweep/points.h"
 
 #include <stdlib.h>
@@ -25,7 +25,7 @@ struct arguments {
     bool json;
 };
 
-/* Every flag, as tools/command/line.h has them; the help names the sweeps behind the first. */
+/* Every flag, as common/command/line.h has them; the help names the sweeps behind the first. */
 #define ONLY_FLAG(F) F(ONLY, "only", "SWEEP", 0, "one sweep alone:")
 #define OTHER_FLAGS(F)                                                                            \
     F(NODES, "nodes", "N", 0, "the workload of one voter alone (1), or of three (3)")             \

@@ -1,6 +1,6 @@
 /* octo-view: a picture of a run, from its trace. */
-#include "tools/command/command.h"
-#include "tools/view/view.h"
+#include "common/command/command.h"
+#include "sim/view/view.h"
 
 #include <errno.h>
 #include <string.h>

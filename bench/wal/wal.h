@@ -5,7 +5,6 @@
 #ifndef OCTO_BENCH_WAL_WAL_H
 #define OCTO_BENCH_WAL_WAL_H
 
-#include "kernel/wal/record.h"
 #include "kernel/wal/wal.h"
 #include "vfs/vfs.h"
 

@@ -86,7 +86,7 @@ struct octo_node {
     struct octo_directory directory;
     bool booted;
     uint32_t marks[OCTO_MARK_COUNT];
-    struct octo_proposals *proposals; /* node_request.c */
+    struct octo_proposals *proposals; /* request.c */
     uint64_t limits_round;     /* confirm round that tells whether the limits may rise; 0: none */
     octo_index limits_index;   /* of the last LIMITS entry that this leader appended */
     octo_time_ns limits_after; /* when to ask again */
@@ -109,7 +109,7 @@ struct octo_node {
     } released; /* The host has been told of these streams up to here (release.c). */
 };
 
-/* node_time.c. octo_node_time_apply: log time is that of an entry which is about to be applied;
+/* log_time.c. octo_node_time_apply: log time is that of an entry which is about to be applied;
  * calls the machine if that is due. octo_node_time_set: it is that of a snapshot.
  * octo_node_time_tick, at the end of a whole step: has an entry committed if the machine is due and
  * none is on its way, or says when to come back. octo_node_time_ask: what a query is told. */

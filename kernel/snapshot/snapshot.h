@@ -19,6 +19,7 @@
 
 #include "kernel/node/sessions.h"
 #include "kernel/base/step.h"
+#include "kernel/snapshot/codec.h"
 #include "kernel/wal/log.h"
 
 struct octo_snapshots; /* complete in kernel/snapshot/state.h */

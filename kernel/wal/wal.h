@@ -20,6 +20,7 @@
 #include "kernel/limits.h"
 #include "kernel/base/step.h"
 #include "kernel/wal/log.h"
+#include "kernel/wal/record.h"
 #include "kernel/wire/messages.h"
 
 struct octo_wal; /* complete in kernel/wal/wal_state.h */

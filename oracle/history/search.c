@@ -10,8 +10,8 @@
  *   - Operations with unknown outcomes are tried last.
  *   - Of several with the same effect only the one that returns first is tried.
  *   - What somebody must still find in the register is not changed, unless it can be made again
- *     (linearizable_needs.c).
- *   - What would be hidden at once is taken in one order only (linearizable_vain.c).
+ *     (requirements.c).
+ *   - What would be hidden at once is taken in one order only (pruning.c).
  *   - The memo: a set of operations with a register that has failed once fails again. Sets are
  *     remembered by 128-bit hashes; that two of them ever collide in a run is out of the question.
  *   - Where it is stuck for long, it leaps back and goes another way (roam).

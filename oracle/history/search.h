@@ -124,7 +124,7 @@ enum octo_linearizability search_run(struct search *search);
 /* search_apply is what operation does to value: true if its outcome is one that it may have had. */
 bool search_apply(const struct octo_history_operation *operation, struct octo_history_value *value);
 
-/* ---- What must be found (linearizable_needs.c) ------------------------------------------------
+/* ---- What must be found (requirements.c) ------------------------------------------------
  */
 
 /* search_needs_make lists who must find and who can make what. returns: the known operations by
@@ -162,7 +162,7 @@ uint32_t search_maker_of(const struct search *search, uint32_t operation, uint64
 void search_needs_take(struct search *search, uint32_t operation);
 void search_needs_give_back(struct search *search, uint32_t operation);
 
-/* ---- What was in vain (linearizable_vain.c) ---------------------------------------------------
+/* ---- What was in vain (pruning.c) ---------------------------------------------------
  */
 
 /* search_writes_due is how many writes that are not in the order return before `operation`, which

@@ -1,11 +1,11 @@
 /* What a node's disk holds durably, as docs/formats.md says. Private to oracle/.
  *
  *     image.c           what changed, and questions
- *     image_topic.c     from records to a log
- *     image_record.c    one record
- *     image_snapshot.c  the snapshot that counts
- *     image_vote.c      term and vote
- *     image_compare.c   read step by step, and as a whole
+ *     topic.c     from records to a log
+ *     record.c    one record
+ *     snapshot.c  the snapshot that counts
+ *     vote.c      term and vote
+ *     compare.c   read step by step, and as a whole
  *
  * Nothing here shares code with the kernel, but for the magics of kernel/format.h.
  */
@@ -195,7 +195,7 @@ struct oracle_scratch {
     struct oracle_decoded decoded[ORACLE_DECODED_COUNT]; /* by content */
 };
 
-/* What came of verifying the newest records of a node: image_record.c. No part of what is known. */
+/* What came of verifying the newest records of a node: record.c. No part of what is known. */
 struct oracle_verified;
 
 /* All that a node's disk holds durably. */
@@ -252,7 +252,7 @@ struct oracle_found oracle_image_found(struct octo_oracles *oracles, struct orac
 /* oracle_topics_agree: both decode to the same log with the same marker. */
 bool oracle_topics_agree(const struct oracle_topic *a, const struct oracle_topic *b);
 
-/* ---- image_topic.c ------------------------------------------------------------------------- */
+/* ---- topic.c ------------------------------------------------------------------------- */
 
 static inline struct octo_file oracle_topic_file(uint32_t topic, uint32_t number)
 {
@@ -287,7 +287,7 @@ bool oracle_topic_echo(const struct oracle_reading *reading, const struct oracle
 void oracle_topic_segments(struct octo_oracles *oracles, octo_node_id node, uint32_t topic,
                            const struct octo_images *images);
 
-/* ---- image_record.c ------------------------------------------------------------------------ */
+/* ---- record.c ------------------------------------------------------------------------ */
 
 #define ORACLE_RUN_SECTORS 16u
 
@@ -339,7 +339,7 @@ struct oracle_verified *oracle_verified_create(struct octo_arena *arena) OCTO_MU
 /* oracle_record_read verifies the record at offset at; false if there is none. */
 bool oracle_record_read(struct oracle_reader *reader, uint64_t at, struct oracle_record *record);
 
-/* ---- image_snapshot.c, image_vote.c -------------------------------------------------------- */
+/* ---- snapshot.c, vote.c -------------------------------------------------------- */
 
 /* oracle_snapshot_read finds the snapshot that counts. What is `known` already, by number and
  * checksum, is not decoded again. */
@@ -356,7 +356,7 @@ bool oracle_snapshot_durable(struct octo_oracles *oracles, octo_node_id node, oc
 struct oracle_ballot oracle_vote_read(const struct octo_oracles *oracles, octo_node_id node,
                                       const struct octo_images *images);
 
-/* ---- image_compare.c ----------------------------------------------------------------------- */
+/* ---- compare.c ----------------------------------------------------------------------- */
 
 /* oracle_image_compare decodes the whole image anew; ASSERT breaks if that gives anything else. */
 void oracle_image_compare(struct octo_oracles *oracles, struct oracle_node *node,

@@ -7,7 +7,7 @@
  *
  * The leader is a hint, left out if it does not fit: the asker's own node soon knows who leads.
  * Integers are little-endian. The transport says who sent a frame, and keeps its bytes. Frames
- * that begin with 3 are the host's (shim/contacts.c).
+ * that begin with 3 are not the gateway's.
  */
 #ifndef OCTO_SERVER_GATEWAY_FRAMES_H
 #define OCTO_SERVER_GATEWAY_FRAMES_H

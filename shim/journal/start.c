@@ -3,7 +3,7 @@
  *
  *     WRITE 0, SYNC, RENAME to the next number ── twice ──> DIR_SYNC ──> the ones before go
  */
-#include "kernel/snapshot/codec.h"
+#include "kernel/snapshot/snapshot.h"
 #include "shim/journal/state.h"
 
 #include <stdlib.h>

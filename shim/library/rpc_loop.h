@@ -5,7 +5,7 @@
  * ended: its address is the label that kernel/rpc/ brings back. An answer that its connection does
  * not take now waits for the next turn, until nobody wants it any more.
  *
- * Files: rpc.c (from any thread), rpc_desk.c (the loop), rpc_open.c (the start). */
+ * Files: rpc.c (from any thread), rpc_loop.c (the loop), rpc_open.c (the start). */
 #ifndef OCTO_SHIM_LIBRARY_RPC_LOOP_H
 #define OCTO_SHIM_LIBRARY_RPC_LOOP_H
 

@@ -2,7 +2,7 @@
 #ifndef OCTO_SIM_HISTORY_APPENDS_H
 #define OCTO_SIM_HISTORY_APPENDS_H
 
-#include "sim/history/history.h"
+#include "sim/history/read.h"
 
 /* appends_place finds out what the key held before each append that a read, or the like, has seen.
  * Who reads "ab" and knows that "a" and "b" were written once each, and nothing else that begins

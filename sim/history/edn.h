@@ -6,7 +6,7 @@
 #ifndef OCTO_SIM_HISTORY_EDN_H
 #define OCTO_SIM_HISTORY_EDN_H
 
-#include "sim/history/history.h"
+#include "sim/history/read.h"
 
 #define EDN_DEPTH_MAX 64u
 #define EDN_TOO_DEEP  "collections are nested more than 64 deep"

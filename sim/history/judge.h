@@ -2,7 +2,7 @@
 #ifndef OCTO_SIM_HISTORY_JUDGE_H
 #define OCTO_SIM_HISTORY_JUDGE_H
 
-#include "sim/history/history.h"
+#include "sim/history/read.h"
 
 /* Numbers of operations are those of history->operations. */
 struct history_judgement {

@@ -5,6 +5,7 @@ history_sources = files(
   'edn_number.c',
   'edn_value.c',
   'events.c',
+  'explain.c',
   'history.c',
   'jepsen_edn.c',
   'jepsen_log.c',
@@ -16,5 +17,5 @@ history_sources = files(
   'write.c',
 )
 history_lib = static_library('octo-history', history_sources, include_directories: root,
-  dependencies: oracle, c_args: strict + ['-D_GNU_SOURCE'])
-history = declare_dependency(link_with: history_lib, dependencies: oracle)
+  dependencies: [oracle, view, common], c_args: strict + ['-D_GNU_SOURCE'])
+history = declare_dependency(link_with: history_lib, dependencies: [oracle, view, common])

@@ -2,7 +2,7 @@
 #ifndef OCTO_SIM_HISTORY_READER_H
 #define OCTO_SIM_HISTORY_READER_H
 
-#include "sim/history/history.h"
+#include "sim/history/read.h"
 
 #include <string.h>
 

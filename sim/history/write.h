@@ -16,7 +16,7 @@
 #ifndef OCTO_SIM_HISTORY_WRITE_H
 #define OCTO_SIM_HISTORY_WRITE_H
 
-#include "oracle/history/linearizable.h"
+#include "oracle/history/history.h"
 
 #include <stdio.h>
 

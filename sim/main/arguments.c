@@ -3,7 +3,7 @@
 #include "sim/main/folder.h"
 #include "sim/plan/values.h"
 #include "sim/scenario/programs.h"
-#include "tools/command/command.h"
+#include "common/command/command.h"
 
 #include <errno.h>
 #include <stdarg.h>

@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-/* Every flag, as tools/command/line.h has them. */
+/* Every flag, as common/command/line.h has them. */
 #define SIM_FLAGS(F)                                                                              \
     F(SEED, "seed", "N", 0, "the run to make: 0 to 18446744073709551615 (default 1)")             \
     F(SEEDS, "seeds", "A..B", 0, "every run from seed A to seed B, both included")                \

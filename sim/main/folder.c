@@ -3,7 +3,7 @@
 #include "sim/main/crash.h"
 #include "sim/main/isolate.h"
 #include "sim/main/known.h"
-#include "sim/main/object.h"
+#include "common/json/json.h"
 #include "sim/main/replay.h"
 
 #include <errno.h>
@@ -217,13 +217,13 @@ static void trial_print(const struct sim_program *program, const char *path,
     single.arguments.replay = path;
     sim_replay_text(&single, &single.arguments.options, replay);
     if (program->arguments.json) {
-        struct sim_object object = {.out = program->out};
-        sim_object_text(&object, "plan", path);
-        sim_object_text(&object, "result", result_texts[result]);
-        sim_object_text(&object, "signature", trial->signature[0] != 0 ? trial->signature : NULL);
-        sim_object_text(&object, "why", result != PASSED ? trial->why : NULL);
-        sim_object_text(&object, "replay", replay);
-        sim_object_line(&object);
+        struct octo_json object = {.out = program->out};
+        octo_json_text(&object, "plan", path);
+        octo_json_text(&object, "result", result_texts[result]);
+        octo_json_text(&object, "signature", trial->signature[0] != 0 ? trial->signature : NULL);
+        octo_json_text(&object, "why", result != PASSED ? trial->why : NULL);
+        octo_json_text(&object, "replay", replay);
+        octo_json_line(&object);
         return;
     }
     if (program->arguments.quiet && (result == PASSED || result == KNOWN))
@@ -240,14 +240,14 @@ static void trial_print(const struct sim_program *program, const char *path,
 static void counts_print(const struct sim_program *program, const uint64_t counts[RESULT_COUNT],
                          size_t plans)
 {
-    struct sim_object object = {.out = program->out};
+    struct octo_json object = {.out = program->out};
 
     if (program->arguments.json) {
-        sim_object_bool(&object, "summary", true);
-        sim_object_number(&object, "plans", plans);
+        octo_json_bool(&object, "summary", true);
+        octo_json_number(&object, "plans", plans);
         for (enum result result = 0; result < RESULT_COUNT; result++)
-            sim_object_number(&object, result_texts[result], counts[result]);
-        sim_object_line(&object);
+            octo_json_number(&object, result_texts[result], counts[result]);
+        octo_json_line(&object);
     } else if (!program->arguments.quiet) {
         fprintf(program->out, "%zu plan%s:", plans, plans == 1 ? "" : "s");
         for (enum result result = 0; result < RESULT_COUNT; result++) {

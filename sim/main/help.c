@@ -1,7 +1,7 @@
 #include "sim/main/arguments.h"
 
 #include "sim/engine/registry.h"
-#include "tools/command/command.h"
+#include "common/command/command.h"
 
 static const char intro[] =
     "Runs a whole cluster of %s nodes in virtual time, through crashes, partitions and lying\n"

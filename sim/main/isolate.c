@@ -3,7 +3,7 @@
 #include "sim/main/block.h"
 #include "sim/main/site.h"
 #include "sim/octo/kernel/rpc.h"
-#include "tools/command/command.h"
+#include "common/command/command.h"
 
 #include <errno.h>
 #include <execinfo.h>

@@ -2,15 +2,15 @@
 
 #include "oracle/verdict/verdict.h"
 #include "sim/engine/registry.h"
-#include "sim/main/object.h"
+#include "common/json/json.h"
 
-static void put_map(struct sim_object *object, const char *name, size_t count,
+static void put_map(struct octo_json *object, const char *name, size_t count,
                     const char *(*text)(size_t), const uint64_t *values)
 {
-    struct sim_object map = sim_object_open(object, name);
+    struct octo_json map = octo_json_open(object, name);
     for (size_t i = 0; i < count; i++)
-        sim_object_number(&map, text(i), values[i]);
-    sim_object_close(&map);
+        octo_json_number(&map, text(i), values[i]);
+    octo_json_close(&map);
 }
 
 static const char *fault_text(size_t fault)
@@ -28,7 +28,7 @@ static const char *excuse_text(size_t excuse)
     return sim_excuse_text((enum octo_excuse)excuse);
 }
 
-static void put_maps(struct sim_object *object, const uint64_t *faults, const uint64_t *marks,
+static void put_maps(struct octo_json *object, const uint64_t *faults, const uint64_t *marks,
                      const uint64_t *excuses)
 {
     put_map(object, "faults", OCTO_FAULT_COUNT, fault_text, faults);
@@ -36,52 +36,52 @@ static void put_maps(struct sim_object *object, const uint64_t *faults, const ui
     put_map(object, "excuses", OCTO_EXCUSE_COUNT, excuse_text, excuses);
 }
 
-static void put_availability(struct sim_object *object, const struct octo_sim_availability *counts)
+static void put_availability(struct octo_json *object, const struct octo_sim_availability *counts)
 {
-    struct sim_object inner = sim_object_open(object, "availability");
+    struct octo_json inner = octo_json_open(object, "availability");
 
-#define AVAILABILITY_PUT(name) sim_object_number(&inner, #name, counts->name);
+#define AVAILABILITY_PUT(name) octo_json_number(&inner, #name, counts->name);
     SIM_AVAILABILITY_FIELDS(AVAILABILITY_PUT)
 #undef AVAILABILITY_PUT
-    sim_object_close(&inner);
+    octo_json_close(&inner);
 }
 
-static void put_own_marks(struct sim_object *object, const uint64_t *counts)
+static void put_own_marks(struct octo_json *object, const uint64_t *counts)
 {
     if (octo_own_mark_text(0) == NULL)
         return;
-    struct sim_object map = sim_object_open(object, "own_marks");
+    struct octo_json map = octo_json_open(object, "own_marks");
     for (uint32_t i = 0; octo_own_mark_text(i) != NULL; i++)
-        sim_object_number(&map, octo_own_mark_text(i), counts[i]);
-    sim_object_close(&map);
+        octo_json_number(&map, octo_own_mark_text(i), counts[i]);
+    octo_json_close(&map);
 }
 
 /* For each kind of command, whether it has ever succeeded. */
-static void put_commands(struct sim_object *object, const struct command_kinds *kinds)
+static void put_commands(struct octo_json *object, const struct command_kinds *kinds)
 {
     if (kinds->count == 0 || kinds->abandoned)
         return;
-    struct sim_object map = sim_object_open(object, "commands");
+    struct octo_json map = octo_json_open(object, "commands");
     for (uint32_t i = 0; i < kinds->count; i++)
-        sim_object_bool(&map, kinds->kinds[i].name, kinds->kinds[i].succeeded);
-    sim_object_close(&map);
+        octo_json_bool(&map, kinds->kinds[i].name, kinds->kinds[i].succeeded);
+    octo_json_close(&map);
 }
 
-static void put_cluster(struct sim_object *object, const struct sim_program *program,
+static void put_cluster(struct octo_json *object, const struct sim_program *program,
                         const struct octo_sim_options *options)
 {
-    sim_object_number(object, "nodes", options->node_count);
-    sim_object_text(object, "scenario",
-                    program->arguments.scenario_name != NULL ? program->arguments.scenario.name
-                                                             : "default");
-    sim_object_text(object, "host", octo_sim_host_text(options->host));
-    sim_object_text(object, "fault_mix", octo_sim_faults_text(options->faults));
-    sim_object_number(object, "ops", options->operations);
-    sim_object_text(object, "machine", program->machine->name);
-    sim_object_text(object, "build", sim_build_text());
+    octo_json_number(object, "nodes", options->node_count);
+    octo_json_text(object, "scenario",
+                   program->arguments.scenario_name != NULL ? program->arguments.scenario.name
+                                                            : "default");
+    octo_json_text(object, "host", octo_sim_host_text(options->host));
+    octo_json_text(object, "fault_mix", octo_sim_faults_text(options->faults));
+    octo_json_number(object, "ops", options->operations);
+    octo_json_text(object, "machine", program->machine->name);
+    octo_json_text(object, "build", sim_build_text());
 }
 
-static void put_verdict(struct sim_object *object, const struct sim_program *program,
+static void put_verdict(struct octo_json *object, const struct sim_program *program,
                         const struct sim_outcome *outcome)
 {
     const struct octo_verdict *verdict = &outcome->result.verdict;
@@ -91,134 +91,134 @@ static void put_verdict(struct sim_object *object, const struct sim_program *pro
     char replay[SIM_REPLAY_BYTES];
     sim_replay_text(program, &outcome->options, replay);
 
-    sim_object_text(object, "verdict", sim_outcome_text(outcome));
-    sim_object_text(object, "property", broken ? octo_property_text(verdict->property) : NULL);
+    octo_json_text(object, "verdict", sim_outcome_text(outcome));
+    octo_json_text(object, "property", broken ? octo_property_text(verdict->property) : NULL);
     if (broken)
-        sim_object_number(object, "event", verdict->event);
+        octo_json_number(object, "event", verdict->event);
     else
-        sim_object_text(object, "event", NULL);
-    sim_object_text(object, "why", why);
-    sim_object_text(object, "replay", replay);
-    sim_object_text(object, "signature", broken ? finding.signature : NULL);
+        octo_json_text(object, "event", NULL);
+    octo_json_text(object, "why", why);
+    octo_json_text(object, "replay", replay);
+    octo_json_text(object, "signature", broken ? finding.signature : NULL);
     if (outcome->repeats != SIM_REPEATS_UNTRIED)
-        sim_object_bool(object, "repeats", outcome->repeats == SIM_REPEATS_ALIKE);
+        octo_json_bool(object, "repeats", outcome->repeats == SIM_REPEATS_ALIKE);
     if (sim_repeats_warning(outcome->repeats) != NULL)
-        sim_object_text(object, "warning", sim_repeats_warning(outcome->repeats));
+        octo_json_text(object, "warning", sim_repeats_warning(outcome->repeats));
     if (user_engine() != NULL) {
         char text[CAUSES_TEXT_BYTES];
-        sim_object_text(object, "causes", user_causes_text(outcome->result.engine_causes, text));
+        octo_json_text(object, "causes", user_causes_text(outcome->result.engine_causes, text));
         const uint32_t notices = outcome->result.engine_checks;
-        sim_object_text(object, "real_calls", user_real_calls_text(notices, text));
-        sim_object_bool(object, "written_back", (notices >> NOTICE_WRITTEN_BACK & 1) != 0);
+        octo_json_text(object, "real_calls", user_real_calls_text(notices, text));
+        octo_json_bool(object, "written_back", (notices >> NOTICE_WRITTEN_BACK & 1) != 0);
     }
     if (outcome->options.host == OCTO_SIM_HOST_PROGRAMS) {
         char text[17];
         (void)snprintf(text, sizeof text, "%016llx", (unsigned long long)outcome->memory_hash);
-        sim_object_text(object, "memory_hash", outcome->memory_hash != 0 ? text : NULL);
+        octo_json_text(object, "memory_hash", outcome->memory_hash != 0 ? text : NULL);
     }
-    sim_object_bool(object, "complete", !outcome->stopped);
+    octo_json_bool(object, "complete", !outcome->stopped);
     if (program->arguments.replay != NULL)
-        sim_object_text(object, "stale", outcome->stale[0] != '\0' ? outcome->stale : NULL);
+        octo_json_text(object, "stale", outcome->stale[0] != '\0' ? outcome->stale : NULL);
 }
 
-static void put_difference(struct sim_object *object, const struct sim_difference *difference)
+static void put_difference(struct octo_json *object, const struct sim_difference *difference)
 {
-    sim_object_bool(object, "deterministic", !difference->found);
+    octo_json_bool(object, "deterministic", !difference->found);
     if (!difference->found)
         return;
-    sim_object_text(object, "differs_in", difference->where);
-    sim_object_number(object, "differs_at", difference->event);
-    sim_object_text(object, "differs_first", difference->first);
-    sim_object_text(object, "differs_second", difference->second);
+    octo_json_text(object, "differs_in", difference->where);
+    octo_json_number(object, "differs_at", difference->event);
+    octo_json_text(object, "differs_first", difference->first);
+    octo_json_text(object, "differs_second", difference->second);
 }
 
 void sim_json_run(const struct sim_program *program, const struct sim_outcome *outcome,
                   const struct sim_difference *difference)
 {
     const struct octo_sim_result *result = &outcome->result;
-    struct sim_object object = {.out = program->out};
+    struct octo_json object = {.out = program->out};
     char hash[17];
     (void)snprintf(hash, sizeof hash, "%016llx", (unsigned long long)result->hash);
 
-    sim_object_number(&object, "seed", outcome->options.seed);
+    octo_json_number(&object, "seed", outcome->options.seed);
     put_cluster(&object, program, &outcome->options);
     put_verdict(&object, program, outcome);
-    sim_object_text(&object, "hash", hash);
-    sim_object_number(&object, "events", result->events);
-    sim_object_number(&object, "deliveries", result->deliveries);
-    sim_object_number(&object, "virtual_ns", result->virtual_ns);
-    sim_object_number(&object, "wall_ns", outcome->wall_ns);
-    sim_object_number(&object, "used_bytes", result->used_bytes);
-    sim_object_number(&object, "acked", result->acked);
-    sim_object_number(&object, "failed", result->failed);
-    sim_object_number(&object, "unknown", result->unknown);
-    sim_object_number(&object, "elections", result->elections);
-    sim_object_number(&object, "crashes", result->crashes);
-    sim_object_number(&object, "restarts", result->restarts);
-    sim_object_number(&object, "impaired", result->impaired);
-    sim_object_number(&object, "lies_told", result->lies_told);
-    sim_object_number(&object, "lies_ended", result->lies_ended);
+    octo_json_text(&object, "hash", hash);
+    octo_json_number(&object, "events", result->events);
+    octo_json_number(&object, "deliveries", result->deliveries);
+    octo_json_number(&object, "virtual_ns", result->virtual_ns);
+    octo_json_number(&object, "wall_ns", outcome->wall_ns);
+    octo_json_number(&object, "used_bytes", result->used_bytes);
+    octo_json_number(&object, "acked", result->acked);
+    octo_json_number(&object, "failed", result->failed);
+    octo_json_number(&object, "unknown", result->unknown);
+    octo_json_number(&object, "elections", result->elections);
+    octo_json_number(&object, "crashes", result->crashes);
+    octo_json_number(&object, "restarts", result->restarts);
+    octo_json_number(&object, "impaired", result->impaired);
+    octo_json_number(&object, "lies_told", result->lies_told);
+    octo_json_number(&object, "lies_ended", result->lies_ended);
     put_maps(&object, result->faults, result->marks, outcome->excuses);
     put_own_marks(&object, result->own_marks);
     put_availability(&object, &result->availability);
     if (difference != NULL)
         put_difference(&object, difference);
-    sim_object_line(&object);
+    octo_json_line(&object);
 }
 
 void sim_json_sums(const struct sim_program *program, const struct sim_sums *sums)
 {
     const struct sim_arguments *arguments = &program->arguments;
-    struct sim_object object = {.out = program->out};
+    struct octo_json object = {.out = program->out};
 
-    sim_object_bool(&object, "summary", true);
-    sim_object_number(&object, "first", arguments->first);
-    sim_object_number(&object, "last", sums->last);
-    sim_object_bool(&object, "complete", sums->last == arguments->last);
+    octo_json_bool(&object, "summary", true);
+    octo_json_number(&object, "first", arguments->first);
+    octo_json_number(&object, "last", sums->last);
+    octo_json_bool(&object, "complete", sums->last == arguments->last);
     put_cluster(&object, program, &arguments->options);
-    sim_object_number(&object, "runs", sums->runs);
-    sim_object_number(&object, "server_runs", sums->server_runs);
-    sim_object_number(&object, "ok", sums->ok);
-    sim_object_number(&object, "broken", sums->broken);
+    octo_json_number(&object, "runs", sums->runs);
+    octo_json_number(&object, "server_runs", sums->server_runs);
+    octo_json_number(&object, "ok", sums->ok);
+    octo_json_number(&object, "broken", sums->broken);
     if (arguments->known != NULL)
-        sim_object_number(&object, "known", sums->known);
-    sim_object_number(&object, "undecided", sums->undecided);
-    sim_object_number(&object, "without_faults", sums->calm);
-    sim_object_number(&object, "events", sums->events);
-    sim_object_number(&object, "virtual_ns", sums->virtual_ns);
-    sim_object_number(&object, "wall_ns", sums->wall_ns);
-    sim_object_number(&object, "used_bytes", sums->used_bytes);
-    sim_object_number(&object, "acked", sums->acked);
-    sim_object_number(&object, "failed", sums->failed);
-    sim_object_number(&object, "unknown", sums->unknown);
-    sim_object_number(&object, "elections", sums->elections);
-    sim_object_number(&object, "crashes", sums->crashes);
-    sim_object_number(&object, "restarts", sums->restarts);
-    sim_object_number(&object, "impaired", sums->impaired);
-    sim_object_number(&object, "lies_told", sums->lies_told);
-    sim_object_number(&object, "lies_ended", sums->lies_ended);
+        octo_json_number(&object, "known", sums->known);
+    octo_json_number(&object, "undecided", sums->undecided);
+    octo_json_number(&object, "without_faults", sums->calm);
+    octo_json_number(&object, "events", sums->events);
+    octo_json_number(&object, "virtual_ns", sums->virtual_ns);
+    octo_json_number(&object, "wall_ns", sums->wall_ns);
+    octo_json_number(&object, "used_bytes", sums->used_bytes);
+    octo_json_number(&object, "acked", sums->acked);
+    octo_json_number(&object, "failed", sums->failed);
+    octo_json_number(&object, "unknown", sums->unknown);
+    octo_json_number(&object, "elections", sums->elections);
+    octo_json_number(&object, "crashes", sums->crashes);
+    octo_json_number(&object, "restarts", sums->restarts);
+    octo_json_number(&object, "impaired", sums->impaired);
+    octo_json_number(&object, "lies_told", sums->lies_told);
+    octo_json_number(&object, "lies_ended", sums->lies_ended);
     put_maps(&object, sums->faults, sums->marks, sums->excuses);
     put_own_marks(&object, sums->own_marks);
     put_commands(&object, &sums->kinds);
     put_availability(&object, &sums->availability);
-    sim_object_text(&object, "unmet", sums->unmet[0] != '\0' ? sums->unmet : NULL);
+    octo_json_text(&object, "unmet", sums->unmet[0] != '\0' ? sums->unmet : NULL);
     if (arguments->check_determinism)
-        sim_object_number(&object, "different", sums->different);
-    sim_object_line(&object);
+        octo_json_number(&object, "different", sums->different);
+    octo_json_line(&object);
 }
 
 void sim_json_scenario(const struct sim_program *program, const struct octo_scenario *scenario)
 {
-    struct sim_object object = {.out = program->out};
+    struct octo_json object = {.out = program->out};
 
-    sim_object_text(&object, "scenario", scenario->name);
-    sim_object_text(&object, "summary", scenario->summary);
-    sim_object_number(&object, "nodes", scenario->options.node_count);
-    sim_object_number(&object, "ops", scenario->options.operations);
-    sim_object_text(&object, "host", octo_sim_host_text(scenario->options.host));
-    sim_object_number(&object, "seeds", scenario->seeds);
-    sim_object_text(&object, "fault_mix", octo_sim_faults_text(scenario->options.faults));
-    sim_object_number(&object, "excused_max_ppm", scenario->excused_max_ppm);
-    sim_object_number(&object, "undecided_max_ppm", scenario->undecided_max_ppm);
-    sim_object_line(&object);
+    octo_json_text(&object, "scenario", scenario->name);
+    octo_json_text(&object, "summary", scenario->summary);
+    octo_json_number(&object, "nodes", scenario->options.node_count);
+    octo_json_number(&object, "ops", scenario->options.operations);
+    octo_json_text(&object, "host", octo_sim_host_text(scenario->options.host));
+    octo_json_number(&object, "seeds", scenario->seeds);
+    octo_json_text(&object, "fault_mix", octo_sim_faults_text(scenario->options.faults));
+    octo_json_number(&object, "excused_max_ppm", scenario->excused_max_ppm);
+    octo_json_number(&object, "undecided_max_ppm", scenario->undecided_max_ppm);
+    octo_json_line(&object);
 }

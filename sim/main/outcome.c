@@ -5,7 +5,7 @@
 #include "sim/main/crash.h"
 #include "sim/scenario/programs.h"
 #include "sim/world/world.h"
-#include "tools/command/command.h"
+#include "common/command/command.h"
 
 void sim_outcome_take(struct sim_outcome *outcome, const struct octo_world *world,
                       const struct octo_sim_options *options, uint64_t wall_ns)

@@ -2,7 +2,7 @@
 
 #include "sim/main/crash.h"
 #include "sim/world/trap.h"
-#include "tools/view/view.h"
+#include "sim/view/view.h"
 
 #include <errno.h>
 

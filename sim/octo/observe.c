@@ -1,5 +1,5 @@
 /* This observes the steps of kernels, whichever engine runs them. */
-#include "kernel/kv/store.h"
+#include "kernel/kv/kv.h"
 #include "sim/machine/guard.h"
 #include "sim/octo/replicas.h"
 

@@ -143,7 +143,7 @@ struct octo_replicas {
     uint32_t near_reads_ppm;       /* This share of the clients reads at a fixed node. */
     octo_time_ns lead_asked_ns[2]; /* These are the intervals of transfers and campaigns, or 0. */
     uint32_t features;             /* This is a set of enum feature. */
-    uint64_t overload_bits;        /* These select the kind of overload (server/overload.c). */
+    uint64_t overload_bits;        /* These select the kind of overload (overload.c). */
     uint32_t early_timer_every;    /* events */
     octo_time_ns load_stall_ns;    /* Loading a received snapshot stalls for this long. */
     uint32_t shipments, node_requests; /* Bare kernels send each other this many. */

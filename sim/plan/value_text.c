@@ -1,5 +1,5 @@
 /* The named values of plan lines as text: docs/plans.md. */
-#include "sim/main/object.h"
+#include "common/json/json.h"
 #include "sim/plan/parse.h"
 
 #define ENDPOINTS (OCTO_SIM_NODES_MAX + 1) /* 0 is the clients */
@@ -72,7 +72,7 @@ static void quoted_put(struct plan_text *text, struct plan_bytes bytes)
         const uint8_t byte = bytes.bytes[i];
         char letter[5] = "";
         memcpy(letter, bytes.bytes + i, octo_min_u64(sizeof letter - 1, bytes.size - i));
-        const uint32_t size = (uint32_t)sim_utf8_size(letter);
+        const uint32_t size = (uint32_t)octo_utf8_size(letter);
         if (byte < ' ' || byte == 0x7f || size == 0)
             plan_put(text, "\\x%02x", byte);
         else

@@ -3,7 +3,7 @@
 #define OCTO_SIM_SCENARIO_APPLY_H
 
 #include "sim/scenario.h"
-#include "tools/command/command.h"
+#include "common/command/command.h"
 
 /* entries_apply sets the scenario from the entries; false as entries_read. The scenario is
  * complete: what the file leaves out has its default. */

@@ -2,7 +2,7 @@
 #ifndef OCTO_SIM_SCENARIO_SOURCE_H
 #define OCTO_SIM_SCENARIO_SOURCE_H
 
-#include "tools/command/command.h"
+#include "common/command/command.h"
 
 /* source_keep remembers the entries under the scenario's name, in place of what it had. Without
  * memory it forgets them. */

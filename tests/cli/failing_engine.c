@@ -2,7 +2,7 @@
  * mistake that comes in two variants takes the one that the tunable `variant` selects. */
 #include "sim/engine_raft.h"
 #include "sim/sim.h"
-#include "tools/farm/farm.h"
+#include "sim/farm/farm.h"
 
 #include <signal.h>
 #include <stdio.h>

@@ -5,8 +5,8 @@
  * `octo-farm-trapped quota GROUPS ROOT` prints the CPU quota of a mock cgroup hierarchy, and
  * `octo-farm-trapped --replay PLAN` replays a plan. */
 #include "sim/sim.h"
-#include "tools/farm/farm.h"
-#include "tools/farm/host.h"
+#include "sim/farm/farm.h"
+#include "sim/farm/host.h"
 
 #include <signal.h>
 #include <stdio.h>

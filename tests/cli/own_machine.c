@@ -4,7 +4,7 @@
  *
  *     command = sum u8 | amount u8      result = value u32 */
 #include "sim/sim.h"
-#include "tools/farm/farm.h"
+#include "sim/farm/farm.h"
 
 #include <assert.h>
 #include <pthread.h>

@@ -1,7 +1,7 @@
 /* A SQLite database in memory as a state machine, for test_heaps.py. A command is a statement, its
  * result is the first value, and a snapshot is the pages of the database. */
 #include "sim/sim.h"
-#include "tools/farm/farm.h"
+#include "sim/farm/farm.h"
 
 #include <sqlite3.h>
 #include <stdio.h>

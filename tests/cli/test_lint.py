@@ -70,13 +70,19 @@ class Lint(unittest.TestCase):
 
     def test_layers_hold_for_both_forms_of_include(self):
         self.assertEqual(self.lint("headers.py", ".", "gcc"), (1, []), "an empty tree")
-        for folder in ("kernel", "server", "vfs", "oracle", "sim", "shim", "tools", "examples", "bench", "fuzz"):
+        for folder in ("common", "kernel", "server", "vfs", "oracle", "sim", "shim", "tools", "examples", "bench", "fuzz"):
             (self.path / folder).mkdir()
         (self.path / "sim/sim.h").write_text("int simulate(void);\n")
         for name in ('"sim/sim.h"', "<sim/sim.h>"):
             (self.path / "vfs/disk.c").write_text(f"#include {name}\n")
             self.assertEqual(self.lint("headers.py", ".", "gcc"),
                              (1, ["vfs/disk.c: includes sim/sim.h: vfs/ may not use sim/"]))
+        (self.path / "kernel/private.h").write_text("int hidden(void);\n")
+        (self.path / "vfs/disk.c").write_text('/* See sim/sim.h, sim/gone.h and gone.c. */\n#include "kernel/private.h"\n')
+        self.assertEqual(self.lint("headers.py", ".", "gcc"),
+                         (1, ["vfs/disk.c: includes kernel/private.h: it is private to kernel/",
+                              "vfs/disk.c: a comment names sim/gone.h, which does not exist",
+                              "vfs/disk.c: a comment names gone.c, which does not exist"]))
 
 
 if __name__ == "__main__":

@@ -6,7 +6,7 @@
  * sends numbered messages to the next one. Its only durable state is the term of the Raft store.
  */
 #include "sim/engine_raft.h"
-#include "tools/farm/farm.h"
+#include "sim/farm/farm.h"
 
 #include <assert.h>
 #include <stdlib.h>

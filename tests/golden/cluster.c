@@ -1,6 +1,6 @@
 #include "tests/golden/cluster.h"
 
-#include "tests/memory_cluster.h"
+#include "bench/memory_cluster.h"
 
 #include <stdarg.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 #define OCTO_TESTS_MEMBERS_H
 
 #include "snapshot_disk.h"
-#include "tests/memory_cluster.h"
+#include "bench/memory_cluster.h"
 
 #include <criterion/criterion.h>
 

@@ -1,5 +1,5 @@
 /* Command lines and files of settings. */
-#include "tools/command/command.h"
+#include "common/command/command.h"
 
 #include <criterion/criterion.h>
 #include <criterion/redirect.h>

@@ -1,5 +1,5 @@
 /* What octo-view makes of a trace: who sent what to whom, and what became of it. */
-#include "tools/view/model.h"
+#include "sim/view/model.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>

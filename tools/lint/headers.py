@@ -1,59 +1,39 @@
 #!/usr/bin/env python3
 """Checks headers and includes: each header compiles alone and twice, and layers are kept.
-Also checks that the generic part of the simulator names nothing of Octo's engines.
+Also checks that the generic part of the simulator names nothing of Octo's engines, and that the files that comments
+name exist.
 
 usage: headers.py ROOT COMPILER...
 
-A file may include its own folder's headers, and from other folders only their doors
-(folder/folder.h), of layers that it may use; PRIVATE lists the exceptions. Each part of shim/ has a
-door of its own (shim/part/part.h), and so has what a node can do without. Fuzzers look inside, as unit tests do. Exit status 0 or 1.
+A file may include every header of its own layer, which is its top folder. From the folders that LAYERS names for it, it
+may include the installed headers and the one that is named after its folder. Fuzzers look inside, as unit tests do.
+
+Exit status 0 or 1.
 """
 import concurrent.futures
+import fnmatch
 import os
 import pathlib
 import re
 import subprocess
 import sys
 
+# Each layer, with the folders that it may use. It may name only earlier layers, so there is no circle.
 LAYERS = {
-    "kernel": {"kernel"},
-    "server": {"server", "kernel"},
-    "vfs": {"vfs", "kernel"},
-    "oracle": {"oracle", "kernel"},
-    "sim": {"sim", "server", "kernel", "vfs", "oracle"},
-    "shim": {"shim", "server", "kernel", "vfs"},
-    "tools": {"tools", "sim", "shim", "server", "kernel", "vfs", "oracle"},
-    "examples": {"sim", "shim", "kernel", "tools"},
-    "bench": {"bench", "tests", "sim", "shim", "server", "kernel", "vfs", "oracle"},
-    "fuzz": {"fuzz", "kernel", "server", "vfs", "oracle", "sim", "shim", "tools"},
+    "common": [],
+    "kernel": [],
+    "server": ["common/json", "kernel", "kernel/ship"],
+    "vfs": ["kernel"],
+    "oracle": ["kernel"],
+    "sim": ["common/*", "kernel", "kernel/kv", "kernel/ship", "server", "server/*", "vfs", "oracle", "oracle/backup",
+            "oracle/history", "oracle/outcome", "oracle/verdict"],
+    "shim": ["common/json", "kernel", "kernel/ship", "kernel/snapshot", "kernel/wal", "server", "server/*", "vfs"],
+    "tools": ["common/*", "kernel", "server", "server/*", "vfs", "oracle", "sim", "sim/farm", "sim/history",
+              "sim/programs", "sim/view", "shim", "shim/*"],
+    "examples": ["kernel", "kernel/ship", "sim", "sim/farm", "shim", "shim/journal"],
+    "bench": ["kernel", "kernel/wal", "server", "server/*", "vfs", "oracle", "sim", "shim"],
+    "fuzz": ["common*", "kernel*", "server*", "vfs*", "oracle*", "sim*", "shim*", "tools*"],
 }
-# The benchmark of the durable log drives it without a node around it. The farm makes the runs that
-# octo-sim makes, and names and reports them alike. Histories are judged with the simulator's search.
-# The benchmarks of the kernel use the cluster of the tests. The simulator checks the key-value store's invariants.
-# octo-load reads addresses as octod does. A journal is the durable log with another host around it.
-PRIVATE = {"bench": {"server/resp/resp.h", "tests/memory_cluster.h"},
-           "shim": {"server/backup/metadata.h", "server/options.h", "server/outcome.h"},
-           "sim/octo": {"kernel/kv/store.h"},
-           "sim/octo/server": {"server/peers/names.h", "server/transport/plain.h"},
-           "shim/journal": {"kernel/wal/wal.h", "kernel/snapshot/codec.h"},
-           "bench/wal": {"kernel/wal/wal.h", "kernel/wal/record.h"},
-           "tools/farm": {"sim/main/outcome.h", "sim/main/object.h", "sim/main/scenarios.h", "sim/main/crash.h",
-                          "sim/main/folder.h", "sim/main/isolate.h", "sim/main/known.h", "sim/workload/kinds.h",
-                          "sim/engine/registry.h", "sim/main/confirm.h"},
-           "sim/history": {"oracle/history/linearizable.h"},
-           "tools": {"sim/history/history.h", "sim/history/judge.h", "sim/programs/programs.h"},
-           "tools/history": {"sim/history/judge.h", "sim/history/reader.h", "sim/main/object.h"},
-           "examples": {"sim/service_main.h"},
-           "examples/project": {"sim/service_main.h"},
-           "examples/engines": {"sim/engine.h", "sim/engine_raft.h", "tools/farm/farm.h"},
-           "tools/min": {"sim/engine/registry.h", "sim/files/words.h", "sim/scenario/programs.h",
-                         "sim/main/confirm.h", "sim/main/isolate.h", "sim/main/object.h", "sim/plan/values.h",
-                         "sim/plan/vocabulary.h"},
-           "tools/load": {"server/base/address.h", "sim/history/write.h", "sim/main/object.h"}}
-# Command lines and files of settings, and pictures of traces: layers of their own below sim/, which
-# know nothing of Octo.
-BELOW = ("tools/command", "tools/view")
-PARTS = ("shim/", "server/", "kernel/ship/", "oracle/backup/", "oracle/outcome/", "oracle/verdict/")
 # The generic part of the simulator knows its nodes only through sim/world/engine.h. It may speak of
 # leaders and majorities, and use the kernel's basic types and its disk operations.
 GENERIC = ("sim/world", "sim/faults", "sim/plan", "sim/workload")
@@ -66,18 +46,28 @@ ENGINE_WORDS = re.compile(
 SYSTEM_IN_KERNEL = {"stdalign.h", "stdbool.h", "stddef.h", "stdint.h", "string.h", "limits.h",
                     "stdatomic.h", "xxhash.h", "lz4.h", "sodium.h"}
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]', re.M)
+COMMENT = re.compile(r'"(?:\\.|[^"\\\n])*"|(/\*.*?\*/)', re.S)
+SOURCE_NAME = re.compile(r"(?<![\w/.*<-])((?:[\w-]+/)*[a-z][\w-]*\.[ch])(?![\w(-]|\.\w)")
 
 
 def includes(path):
     return INCLUDE.findall(path.read_text())
 
 
-def is_door(name):
-    folder, _, header = name.rpartition("/")
-    return header == folder.split("/")[-1] + ".h" and (folder.count("/") == 0 or name.startswith(PARTS))
+def installed_headers(root):
+    listing = root / "tools/sdk/meson.build"
+    return set(re.findall(r"'([\w/]+\.h)'", listing.read_text())) if listing.is_file() else set()
+
+
+def circle_offences():
+    for number, (layer, uses) in enumerate(LAYERS.items()):
+        for used in uses:
+            if used.split("/")[0].rstrip("*") not in list(LAYERS)[:number]:
+                yield f"{layer}/ may use {used}, which is not below it"
 
 
 def layer_offences(root):
+    installed = installed_headers(root)
     for folder, allowed in LAYERS.items():
         for path in sorted((root / folder).rglob("*.[ch]")):
             for kind, name in includes(path):
@@ -88,19 +78,15 @@ def layer_offences(root):
                     continue
                 if folder == "examples" and "/" not in name and (path.parent / name).is_file():
                     continue  # users compile the examples outside of the tree
-                target = name.split("/")[0]
+                target = pathlib.PurePosixPath(name)
                 if not (root / name).is_file():
                     yield f"{where}: no such header from the project's root"
-                elif path.parent in [root / below for below in BELOW]:
-                    if path.parent != (root / name).parent:
-                        yield f"{where}: {path.parent.relative_to(root)}/ may use nothing else"
-                elif name in [f"{below}/{below[6:]}.h" for below in BELOW] and folder in ("sim", "tools"):
+                elif target.parts[0] == folder:
                     continue
-                elif target not in allowed:
-                    yield f"{where}: {folder}/ may not use {target}/"
-                elif (folder not in (target, "fuzz") and not is_door(name) and
-                      name not in PRIVATE.get(path.parent.relative_to(root).as_posix(), ())):
-                    yield f"{where}: use the door {target}/{target}.h"
+                elif not any(fnmatch.fnmatch(str(target.parent), pattern) for pattern in allowed):
+                    yield f"{where}: {folder}/ may not use {target.parent}/"
+                elif folder != "fuzz" and name not in installed and target.stem != target.parent.name:
+                    yield f"{where}: it is private to {target.parts[0]}/"
 
 
 def private_includes(root, path, seen):
@@ -122,6 +108,19 @@ def generic_offences(root):
         for number, line in enumerate(path.read_text().splitlines(), 1):
             if word := ENGINE_WORDS.search(line):
                 yield f"{where}:{number}: '{word[0]}' belongs to an engine: use sim/world/engine.h"
+
+
+def comment_offences(root):
+    """A comment names a source file by its name alone, or by its path from a folder above the comment."""
+    sources = sorted(path for folder in [*LAYERS, "tests"] for path in (root / folder).rglob("*.[ch]")
+                     if "released" not in path.parts)
+    for path in sources:
+        folders = [root / folder for folder in path.relative_to(root).parents]
+        for comment in COMMENT.findall(path.read_text()):
+            for name in SOURCE_NAME.findall(comment):
+                if not any((folder / name).is_file() for folder in folders) and not (
+                        "/" not in name and any(source.name == name for source in sources)):
+                    yield f"{path.relative_to(root)}: a comment names {name}, which does not exist"
 
 
 def compile_offences(root, compiler):
@@ -146,7 +145,8 @@ def main():
     if missing:
         print(f"{root} has no folder {', '.join(missing)}: nothing was checked")
         return 1
-    offences = [*layer_offences(root), *generic_offences(root), *compile_offences(root, sys.argv[2:])]
+    offences = [*circle_offences(), *layer_offences(root), *generic_offences(root), *comment_offences(root),
+                *compile_offences(root, sys.argv[2:])]
     for offence in offences:
         print(offence)
     print(f"{len(offences)} offences")

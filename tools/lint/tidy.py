@@ -18,11 +18,11 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-# The other files of tools/farm/ and tools/min/, and the other folders, are older than this check.
-CHECKED = re.compile(r"(kernel|server|vfs|oracle|sim|shim|tests/unit|tools/(command|history|view|load|octod|octoctl))/|"
-                     r"tools/farm/(baseline|host|markdown|merge|never|pairs|pairs_report|plans|progress|schedule)\.c|"
-                     r"tools/min/(crashes|fewer|losses|no_return|operations|perturb|programs|readable|repeat|reseed)\.c|"
-                     r"tools/min/(search|settings|story|waiting)\.c|"
+# The other files of sim/farm/ and sim/min/, and the other folders, are older than this check.
+CHECKED = re.compile(r"(common|kernel|server|vfs|oracle|sim(?!/farm/|/min/)|shim|tests/unit|tools/(load|octod|octoctl))/|"
+                     r"sim/farm/(baseline|host|markdown|merge|never|pairs|pairs_report|plans|progress|schedule)\.c|"
+                     r"sim/min/(crashes|fewer|losses|no_return|operations|perturb|programs|readable|repeat|reseed)\.c|"
+                     r"sim/min/(search|settings|story|waiting)\.c|"
                      r"fuzz/fuzz_plan\.c|tests/cli/min_machine\.c")
 # The static analyzer chases pointers through a large heap, and is a fifth faster with huge pages.
 ENVIRONMENT = {**os.environ, "GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}

@@ -1,6 +1,6 @@
 #include "tools/load/link.h"
 
-#include "tools/command/command.h"
+#include "common/command/command.h"
 
 #include <stdlib.h>
 #include <string.h>

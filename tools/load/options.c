@@ -1,6 +1,6 @@
 #include "tools/load/options.h"
 
-#include "server/base/address.h"
+#include "server/server.h"
 
 #include <netdb.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #ifndef OCTO_TOOLS_LOAD_OPTIONS_H
 #define OCTO_TOOLS_LOAD_OPTIONS_H
 
-#include "tools/command/command.h"
+#include "common/command/command.h"
 
 #include <sys/socket.h>
 

@@ -2,7 +2,7 @@
 #ifndef OCTO_TOOLS_LOAD_RECORD_H
 #define OCTO_TOOLS_LOAD_RECORD_H
 
-#include "sim/history/write.h"
+#include "sim/history/history.h"
 #include "tools/load/workload.h"
 
 struct record {

@@ -1,6 +1,6 @@
 #include "tools/load/report.h"
 
-#include "sim/main/object.h"
+#include "common/json/json.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -123,65 +123,65 @@ void report_table(const struct report *report, FILE *out)
 
 /* ---- For programs ---------------------------------------------------------------------------- */
 
-static void members(struct sim_object *object, const struct sum *sum)
+static void members(struct octo_json *object, const struct sum *sum)
 {
-    sim_object_number(object, "operations", sum->ok + sum->failed + sum->unknown);
-    sim_object_number(object, "ok", sum->ok);
-    sim_object_number(object, "failed", sum->failed);
-    sim_object_number(object, "unknown", sum->unknown);
-    sim_object_number(object, "per_second", sum->per_second);
-    sim_object_number(object, "p50_us", sum->median);
-    sim_object_number(object, "p99_us", sum->p99);
-    sim_object_number(object, "p999_us", sum->p999);
-    sim_object_number(object, "max_us", sum->largest);
+    octo_json_number(object, "operations", sum->ok + sum->failed + sum->unknown);
+    octo_json_number(object, "ok", sum->ok);
+    octo_json_number(object, "failed", sum->failed);
+    octo_json_number(object, "unknown", sum->unknown);
+    octo_json_number(object, "per_second", sum->per_second);
+    octo_json_number(object, "p50_us", sum->median);
+    octo_json_number(object, "p99_us", sum->p99);
+    octo_json_number(object, "p999_us", sum->p999);
+    octo_json_number(object, "max_us", sum->largest);
 }
 
-static void nodes_write(struct sim_object *object, const struct report *report)
+static void nodes_write(struct octo_json *object, const struct report *report)
 {
-    struct sim_object nodes = sim_object_open(object, "nodes");
+    struct octo_json nodes = octo_json_open(object, "nodes");
 
     for (uint32_t i = 0; i < report->nodes->count; i++) {
         const struct node *node = &report->nodes->items[i];
-        struct sim_object one = sim_object_open(&nodes, node->address->name);
-        sim_object_number(&one, "ok", node->ok);
-        sim_object_number(&one, "broken", node->broken);
-        sim_object_number(&one, "longest_gap_ms", node->gap.longest / MS_NS);
-        sim_object_number(&one, "longest_gap_at_ms",
-                          (node->gap.began - report->tally->begin) / MS_NS);
-        sim_object_bool(&one, "leader", node == report->nodes->leader);
-        sim_object_close(&one);
+        struct octo_json one = octo_json_open(&nodes, node->address->name);
+        octo_json_number(&one, "ok", node->ok);
+        octo_json_number(&one, "broken", node->broken);
+        octo_json_number(&one, "longest_gap_ms", node->gap.longest / MS_NS);
+        octo_json_number(&one, "longest_gap_at_ms",
+                         (node->gap.began - report->tally->begin) / MS_NS);
+        octo_json_bool(&one, "leader", node == report->nodes->leader);
+        octo_json_close(&one);
     }
-    sim_object_close(&nodes);
+    octo_json_close(&nodes);
 }
 
 void report_json(const struct report *report, FILE *out)
 {
     const struct tally *tally = report->tally;
     const struct sum all = sum_all(tally);
-    struct sim_object object = {.out = out};
+    struct octo_json object = {.out = out};
 
     members(&object, &all);
-    sim_object_number(&object, "longest_gap_ms", tally->gap.longest / MS_NS);
-    sim_object_number(&object, "longest_gap_at_ms", (tally->gap.began - tally->begin) / MS_NS);
-    sim_object_number(&object, "unsent", tally->unsent);
-    sim_object_number(&object, "time_ms", (tally->end - tally->begin) / MS_NS);
-    sim_object_number(&object, "processor_ms", processor_ms());
-    sim_object_number(&object, "clients", report->options->clients);
-    sim_object_number(&object, "seed", report->options->seed);
-    struct sim_object kinds = sim_object_open(&object, "kinds");
+    octo_json_number(&object, "longest_gap_ms", tally->gap.longest / MS_NS);
+    octo_json_number(&object, "longest_gap_at_ms", (tally->gap.began - tally->begin) / MS_NS);
+    octo_json_number(&object, "unsent", tally->unsent);
+    octo_json_number(&object, "time_ms", (tally->end - tally->begin) / MS_NS);
+    octo_json_number(&object, "processor_ms", processor_ms());
+    octo_json_number(&object, "clients", report->options->clients);
+    octo_json_number(&object, "seed", report->options->seed);
+    struct octo_json kinds = octo_json_open(&object, "kinds");
     for (uint32_t i = 0; i < LOAD_KIND_COUNT; i++) {
         const struct sum sum = sum_of(tally, &tally->kinds[i]);
         if (report->options->weights[i] == 0)
             continue;
-        struct sim_object kind = sim_object_open(&kinds, load_kind_name((enum load_kind)i));
+        struct octo_json kind = octo_json_open(&kinds, load_kind_name((enum load_kind)i));
         members(&kind, &sum);
-        sim_object_close(&kind);
+        octo_json_close(&kind);
     }
-    sim_object_close(&kinds);
+    octo_json_close(&kinds);
     nodes_write(&object, report);
-    struct sim_object errors = sim_object_open(&object, "errors");
+    struct octo_json errors = octo_json_open(&object, "errors");
     for (uint32_t i = 0; i < tally->complaint_count; i++)
-        sim_object_number(&errors, tally->complaints[i].text, tally->complaints[i].count);
-    sim_object_close(&errors);
-    sim_object_line(&object);
+        octo_json_number(&errors, tally->complaints[i].text, tally->complaints[i].count);
+    octo_json_close(&errors);
+    octo_json_line(&object);
 }

@@ -3,7 +3,7 @@
 #ifndef OCTO_TOOLS_OCTOCTL_COMMANDS_H
 #define OCTO_TOOLS_OCTOCTL_COMMANDS_H
 
-#include "tools/command/command.h"
+#include "common/command/command.h"
 
 enum { EXIT_DONE = 0, EXIT_FAILED = 1, EXIT_USAGE = 2 };
 

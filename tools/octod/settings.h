@@ -4,7 +4,7 @@
 #define OCTO_TOOLS_OCTOD_SETTINGS_H
 
 #include "shim/shim.h"
-#include "tools/command/command.h"
+#include "common/command/command.h"
 
 #define SETTINGS_PATH_BYTES     4096u
 #define SETTINGS_PASSWORD_BYTES 1024u

@@ -1,5 +1,5 @@
 /* The command line of octo-wal. */
-#include "tools/command/command.h"
+#include "common/command/command.h"
 #include "tools/wal/tool.h"
 
 #define TOOL_FLAGS(F)                                                                      \

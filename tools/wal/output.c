@@ -1,5 +1,5 @@
 /* What every report needs: JSON, colour, complaints, memory. */
-#include "tools/command/command.h"
+#include "common/command/command.h"
 #include "tools/wal/tool.h"
 
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* The settings of the servers of a world. They are the production settings with smaller sizes, and
  * with the options that a user can set selected by the seed. */
-#include "server/transport/plain.h"
+#include "server/plain/plain.h"
 #include "server/transport/transport.h"
 #include "sim/machine/guard.h"
 #include "sim/octo/server/state.h"

@@ -185,7 +185,7 @@ struct server_engine {
     struct sockets sockets;
     struct corruption corruption;
     struct overload overload;
-    struct server_clients *clients; /* See client_state.h. */
+    struct server_clients *clients; /* See clients/state.h. */
     struct machine *stepping;       /* This machine's server is in a step. */
     struct addresses *addresses[UINT8_MAX + 1];
     const struct cluster_observer *observers[OBSERVERS_MAX];

@@ -4,7 +4,7 @@
  *
  * A server numbers its connections to peers by the transport's streams, after its look-ups.
  */
-#include "server/peers/names.h"
+#include "server/peers/peers.h"
 #include "sim/machine/guard.h"
 #include "sim/octo/server/state.h"
 

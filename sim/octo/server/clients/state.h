@@ -9,7 +9,7 @@
  *     redis_crowd.c        crowds of clients whose bytes are expensive to read
  *     redis_failover.c     a Sentinel's subscriber, and nodes that send their clients away
  *     remote.h             request IDs, AWAIT, and the Redis clients of a user's state machine
- *     outcomes.c           what the oracles are told
+ *     checks/outcomes.c    what the oracles are told
  *     causes.c             whether a refusal, a timeout or a dropped connection has a cause
  *
  * A client has one operation at a time, and sends a write again only with a request ID. Several

@@ -1,0 +1,348 @@
+#include "common/command/command.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define HELP_COLUMN    24
+#define HELP_WIDTH     92
+#define FLAG_FIRST     256 /* above every character, so that getopt's '?' and ':' stay apart */
+#define FLAG_HELP      (FLAG_FIRST + (int)COMMAND_FLAGS_MAX)
+#define FLAG_VERSION   (FLAG_HELP + 1)
+#define QUOTED_BYTES   72u
+#define FILE_BYTES_MAX 65536u
+
+void command_complain(const struct command *command, const char *format, ...)
+{
+    va_list list;
+    va_start(list, format);
+    fprintf(stderr, "%s: ", command->name);
+    vfprintf(stderr, format, list);
+    fputc('\n', stderr);
+    va_end(list);
+}
+
+/* ---- Help ------------------------------------------------------------------------------------ */
+
+/* Prints text from HELP_COLUMN on, wrapped. */
+static void print_wrapped(FILE *out, const char *text)
+{
+    int column = HELP_COLUMN;
+
+    while (*text != '\0') {
+        const int size = (int)strcspn(text, " ");
+        if (column > HELP_COLUMN && column + 1 + size > HELP_WIDTH) {
+            fprintf(out, "\n%*s", HELP_COLUMN, "");
+            column = HELP_COLUMN;
+        } else if (column > HELP_COLUMN) {
+            fputc(' ', out);
+            column++;
+        }
+        fprintf(out, "%.*s", size, text);
+        column += size;
+        text += size;
+        text += strspn(text, " ");
+    }
+    fputc('\n', out);
+}
+
+void command_flag_print(FILE *out, const char *name, char letter, const char *value,
+                        const char *help)
+{
+    char left[HELP_COLUMN + 40];
+    const char short_form[] = {'-', letter, ',', ' ', '\0'};
+    const int size = snprintf(left, sizeof left, "  %s--%s%s%s", letter != 0 ? short_form : "",
+                              name, value[0] != '\0' ? " " : "", value);
+
+    fprintf(out, "%-*s%s", HELP_COLUMN, left, size >= HELP_COLUMN ? " " : "");
+    print_wrapped(out, help);
+}
+
+void command_help(const struct command *command, FILE *out)
+{
+    fprintf(out, "usage: %s\n\n%s\nFlags (never abbreviated; --flag VALUE or --flag=VALUE):\n",
+            command->usage, command->about);
+    for (uint32_t i = 0; i < command->flag_count; i++) {
+        const struct command_flag *flag = &command->flags[i];
+        command_flag_print(out, flag->name, flag->letter, flag->value, flag->help);
+    }
+    command_flag_print(out, "help", 'h', "", "show this text");
+    command_flag_print(out, "version", 0, "", "show the version");
+    if (command->notes != NULL)
+        fprintf(out, "\n%s", command->notes);
+}
+
+/* ---- Values ---------------------------------------------------------------------------------- */
+
+static enum command_unit unit_of(enum command_kind kind)
+{
+    return kind == COMMAND_DURATION ? COMMAND_TIME
+           : kind == COMMAND_SIZE   ? COMMAND_BYTES
+                                    : COMMAND_COUNT;
+}
+
+/* What the flag wants, for "wants ..., not '...'". */
+static void wants_text(const struct command_flag *flag, char *out, size_t bytes)
+{
+    char low[32];
+    char high[32];
+
+    if (flag->kind == COMMAND_SWITCH) {
+        (void)snprintf(out, bytes, COMMAND_SWITCH_WORDS);
+    } else if (flag->kind == COMMAND_TEXT || flag->kind == COMMAND_LINE_ONLY) {
+        (void)snprintf(out, bytes, "a value that is not empty");
+    } else {
+        command_measure_text(unit_of(flag->kind), flag->minimum, low, sizeof low);
+        command_measure_text(unit_of(flag->kind), flag->maximum, high, sizeof high);
+        (void)snprintf(out, bytes, "%s from %s to %s", command_unit_text(unit_of(flag->kind)), low,
+                       high);
+    }
+}
+
+static bool value_set(const struct command_flag *flag, const char *word, void *values)
+{
+    char *const member = (char *)values + flag->member;
+    uint64_t number;
+
+    switch (flag->kind) {
+    case COMMAND_SWITCH:
+        return command_switch(word, (bool *)member);
+    case COMMAND_NUMBER:
+    case COMMAND_DURATION:
+    case COMMAND_SIZE:
+        if (!command_measure(word, unit_of(flag->kind), &number) || number < flag->minimum ||
+            number > flag->maximum)
+            return false;
+        memcpy(member, &number, sizeof number);
+        return true;
+    case COMMAND_TEXT:
+    case COMMAND_LINE_ONLY:
+        memcpy(member, &word, sizeof word);
+        return word[0] != '\0';
+    }
+    return false;
+}
+
+/* ---- The line -------------------------------------------------------------------------------- */
+
+struct table {
+    struct option options[COMMAND_FLAGS_MAX + 3];
+    char letters[2 * COMMAND_FLAGS_MAX + 4];
+};
+
+/* getopt's tables. '+' keeps the words in their order, ':' tells a missing value apart. */
+static void table_make(const struct command *command, struct table *table)
+{
+    size_t used = 0;
+
+    memset(table, 0, sizeof *table);
+    table->letters[used++] = '+';
+    table->letters[used++] = ':';
+    table->letters[used++] = 'h';
+    for (uint32_t i = 0; i < command->flag_count; i++) {
+        const struct command_flag *flag = &command->flags[i];
+        const bool valued = flag->kind != COMMAND_SWITCH;
+        table->options[i] = (struct option){.name = flag->name,
+                                            .has_arg = valued ? required_argument : no_argument,
+                                            .val = FLAG_FIRST + (int)i};
+        if (flag->letter != 0)
+            table->letters[used++] = flag->letter;
+        if (flag->letter != 0 && valued)
+            table->letters[used++] = ':';
+    }
+    table->options[command->flag_count] = (struct option){.name = "help", .val = FLAG_HELP};
+    table->options[command->flag_count + 1] =
+        (struct option){.name = "version", .val = FLAG_VERSION};
+}
+
+static const struct command_flag *flag_of(const struct command *command, int found)
+{
+    if (found >= FLAG_FIRST && found < FLAG_FIRST + (int)command->flag_count)
+        return &command->flags[found - FLAG_FIRST];
+    for (uint32_t i = 0; i < command->flag_count; i++) {
+        if (command->flags[i].letter != 0 && command->flags[i].letter == found)
+            return &command->flags[i];
+    }
+    return NULL;
+}
+
+static enum command_verdict refuse_word(const struct command *command, const char *format,
+                                        const char *word)
+{
+    char quoted[QUOTED_BYTES];
+    char text[2 * QUOTED_BYTES];
+
+    (void)snprintf(text, sizeof text, format, command_quote(word, quoted, sizeof quoted));
+    command_complain(command, "%s; see --help", text);
+    return COMMAND_REFUSED;
+}
+
+static enum command_verdict word_take(const struct command *command, const char *word,
+                                      struct command_given *given)
+{
+    if (given->word_count == command->words_max)
+        return refuse_word(command, "unexpected argument '%s'", word);
+    given->words[given->word_count++] = word;
+    return COMMAND_RUN;
+}
+
+static enum command_verdict flag_take(const struct command *command,
+                                      const struct command_flag *flag, const char *value,
+                                      void *values, struct command_given *given)
+{
+    char quoted[QUOTED_BYTES];
+    char wants[128];
+
+    given->flags |= 1ull << (flag - command->flags);
+    if (value_set(flag, flag->kind == COMMAND_SWITCH ? "on" : value, values))
+        return COMMAND_RUN;
+    wants_text(flag, wants, sizeof wants);
+    command_complain(command, "--%s wants %s, not '%s'", flag->name, wants,
+                     command_quote(value, quoted, sizeof quoted));
+    return COMMAND_REFUSED;
+}
+
+static enum command_verdict found_take(const struct command *command, const struct line *line,
+                                       void *values, struct command_given *given)
+{
+    if (line->flag == 'h' || line->flag == FLAG_HELP) {
+        command_help(command, stdout);
+        return COMMAND_SHOWN;
+    }
+    if (line->flag == FLAG_VERSION) {
+        printf("%s %s\n", command->name, OCTO_VERSION);
+        return COMMAND_SHOWN;
+    }
+    return flag_take(command, flag_of(command, line->flag), line->value, values, given);
+}
+
+enum command_verdict command_parse(const struct command *command, int argc, char **argv,
+                                   void *values, struct command_given *given)
+{
+    struct table table;
+    struct line line = {
+        .argc = argc, .argv = argv, .options = table.options, .letters = table.letters};
+    enum command_verdict verdict = COMMAND_RUN;
+
+    table_make(command, &table);
+    given->flags = 0;
+    given->word_count = 0;
+    while (verdict == COMMAND_RUN) {
+        switch (line_next(&line)) {
+        case LINE_END:
+            return COMMAND_RUN;
+        case LINE_WORD:
+            verdict = word_take(command, line.word, given);
+            break;
+        case LINE_FLAG:
+            verdict = found_take(command, &line, values, given);
+            break;
+        case LINE_UNKNOWN:
+            return refuse_word(command,
+                               line.letter != 0 ? "unknown flag '%s'"
+                                                : "unknown flag '%s' (flags are never abbreviated)",
+                               line.word);
+        case LINE_NO_VALUE:
+            return refuse_word(command, "%s wants a value", line.word);
+        case LINE_VALUED:
+            return refuse_word(command, "unknown flag '%s'", line.word);
+        }
+    }
+    return verdict;
+}
+
+/* ---- The file -------------------------------------------------------------------------------- */
+
+static bool text_read(const struct command *command, const char *path, char *text, size_t *size)
+{
+    FILE *file = fopen(path, "rb");
+
+    if (file == NULL) {
+        command_complain(command, "cannot read '%s': %s", path, strerror(errno));
+        return false;
+    }
+    errno = 0;
+    *size = fread(text, 1, FILE_BYTES_MAX + 1, file);
+    const int problem = ferror(file) != 0 ? errno : 0;
+    (void)fclose(file);
+    if (problem != 0)
+        command_complain(command, "cannot read '%s': %s", path, strerror(problem));
+    else if (*size > FILE_BYTES_MAX)
+        command_complain(command, "%s: a configuration has at most %u bytes", path, FILE_BYTES_MAX);
+    return problem == 0 && *size <= FILE_BYTES_MAX;
+}
+
+bool command_load(const struct command *command, const char *path, struct entries *entries)
+{
+    char error[ENTRIES_ERROR_BYTES];
+    char *text = malloc(FILE_BYTES_MAX + 1);
+    size_t size;
+    bool good = false;
+
+    entries->file = path;
+    entries->what = "configuration";
+    entries->error = error;
+    entries->lists = false;
+    if (text == NULL) {
+        command_complain(command, "no memory to read '%s'", path);
+    } else if (text_read(command, path, text, &size)) {
+        good = entries_read(entries, text, size);
+        if (!good)
+            command_complain(command, "%s", error);
+    }
+    free(text);
+    entries->error = NULL;
+    return good;
+}
+
+bool command_password(const struct command *command, const char *path, char *password, size_t bytes)
+{
+    FILE *file = fopen(path, "rb");
+
+    if (file == NULL) {
+        command_complain(command, "cannot read the password in '%s': %s", path, strerror(errno));
+        return false;
+    }
+    const bool read = fgets(password, (int)bytes, file) != NULL;
+    (void)fclose(file);
+    password[strcspn(password, "\r\n")] = '\0';
+    if (!read || password[0] == '\0')
+        command_complain(command, "%s: its first line is empty: no password", path);
+    return read && password[0] != '\0';
+}
+
+static const struct command_flag *flag_named(const struct command *command, const char *name)
+{
+    for (uint32_t i = 0; i < command->flag_count; i++) {
+        if (strcmp(command->flags[i].name, name) == 0 &&
+            command->flags[i].kind != COMMAND_LINE_ONLY)
+            return &command->flags[i];
+    }
+    return NULL;
+}
+
+bool command_settle(const struct command *command, const struct entries *entries, void *values)
+{
+    for (uint32_t i = 0; i < entries->count; i++) {
+        const struct entry *entry = &entries->items[i];
+        char quoted[QUOTED_BYTES];
+        char wants[128];
+        if (entry->is_section || entry->section[0] != '\0')
+            continue;
+        const struct command_flag *flag = flag_named(command, entry->key);
+        if (flag == NULL) {
+            command_complain(command, "%s:%u: there is no setting '%s'; --help names them",
+                             entries->file, entry->line,
+                             command_quote(entry->key, quoted, sizeof quoted));
+            return false;
+        }
+        if (value_set(flag, entry->value, values))
+            continue;
+        wants_text(flag, wants, sizeof wants);
+        command_complain(command, "%s:%u: '%s' wants %s, not '%s'", entries->file, entry->line,
+                         flag->name, wants, command_quote(entry->value, quoted, sizeof quoted));
+        return false;
+    }
+    return true;
+}

@@ -1,0 +1,392 @@
+/* YAML events to entries. */
+#include "common/command/entries.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <yaml.h>
+
+bool entries_refuse(const struct entries *entries, uint32_t line, const char *format, ...)
+{
+    va_list list;
+    int used = line == 0
+                   ? snprintf(entries->error, ENTRIES_ERROR_BYTES, "%s: ", entries->file)
+                   : snprintf(entries->error, ENTRIES_ERROR_BYTES, "%s:%u: ", entries->file, line);
+
+    if (used >= (int)ENTRIES_ERROR_BYTES)
+        return false;
+    va_start(list, format);
+    (void)vsnprintf(entries->error + used, ENTRIES_ERROR_BYTES - (size_t)used, format, list);
+    va_end(list);
+    return false;
+}
+
+#define ADDRESS_HINT " (put an IPv6 address in quotes: \"[::1]:7001\")"
+
+/* Where the reader stands. */
+struct reader {
+    struct entries *entries;
+    size_t texts_used;
+    struct entry next; /* its key has been read */
+    char section[ENTRY_KEY_BYTES];
+    uint32_t depth; /* mappings that are open */
+    bool has_key, in_list, done;
+    bool no_yaml;        /* that is what is wrong */
+    bool bracket_failed; /* a value starts with '[', and may be an address instead of a list */
+    yaml_mark_t bracket;
+};
+
+static uint32_t line_of(const yaml_event_t *event)
+{
+    return (uint32_t)event->start_mark.line + 1;
+}
+
+static bool scalar_copy(const struct reader *reader, const yaml_event_t *event, char *out,
+                        size_t bytes, const char *what)
+{
+    const char *text = (const char *)event->data.scalar.value;
+    const size_t size = event->data.scalar.length;
+    const uint32_t line = line_of(event);
+
+    if (event->data.scalar.anchor != NULL)
+        return entries_refuse(reader->entries, line, "anchors (&name) are not used here");
+    if (event->data.scalar.tag != NULL)
+        return entries_refuse(reader->entries, line, "tags (!name) are not used here");
+    if (size >= bytes)
+        return entries_refuse(reader->entries, line, "a %s has at most %zu bytes, not %zu", what,
+                              bytes - 1, size);
+    for (size_t i = 0; i < size; i++) {
+        const bool lines = bytes > ENTRY_VALUE_BYTES && (text[i] == '\n' || text[i] == '\t');
+        if ((unsigned char)text[i] < 32 && !lines)
+            return entries_refuse(reader->entries, line, "a %s is one line of text", what);
+    }
+    memcpy(out, text, size);
+    out[size] = '\0';
+    return true;
+}
+
+static bool entry_add(struct reader *reader, bool is_section)
+{
+    struct entries *entries = reader->entries;
+    struct entry *next = &reader->next;
+
+    for (uint32_t i = 0; i < entries->count && !next->is_item; i++) {
+        const struct entry *item = &entries->items[i];
+        if (strcmp(item->key, next->key) == 0 && strcmp(item->section, next->section) == 0)
+            return entries_refuse(entries, next->line, "'%s' is given twice, first in line %u",
+                                  next->key, item->line);
+    }
+    if (entries->count == ENTRIES_MAX)
+        return entries_refuse(entries, next->line, "more than %u lines of settings", ENTRIES_MAX);
+    next->is_section = is_section;
+    entries->items[entries->count++] = *next;
+    reader->has_key = false;
+    return true;
+}
+
+static bool take_text(struct reader *reader, const yaml_event_t *event)
+{
+    char *const text = reader->entries->texts + reader->texts_used;
+    const size_t space = ENTRIES_TEXT_BYTES - reader->texts_used;
+
+    if (event->data.scalar.length + ENTRY_VALUE_BYTES >= space)
+        return entries_refuse(
+            reader->entries, line_of(event),
+            "the section '%s' has at most %u bytes; put longer commands into files",
+            reader->section, ENTRIES_TEXT_BYTES - ENTRY_VALUE_BYTES - 1);
+    if (!scalar_copy(reader, event, text, space, "value"))
+        return false;
+    reader->texts_used += strlen(text) + 1;
+    reader->next.text = text;
+    (void)snprintf(reader->next.value, sizeof reader->next.value, "%s", text);
+    return entry_add(reader, false);
+}
+
+static bool take_scalar(struct reader *reader, const yaml_event_t *event)
+{
+    if (reader->depth == 0)
+        return entries_refuse(reader->entries, line_of(event), "a %s is lines of 'key: value'",
+                              reader->entries->what);
+    if (!reader->has_key) {
+        reader->next = (struct entry){.line = line_of(event), .is_item = reader->in_list};
+        memcpy(reader->next.section, reader->section, sizeof reader->section);
+        if (reader->in_list)
+            return scalar_copy(reader, event, reader->next.value, sizeof reader->next.value,
+                               "value") &&
+                   entry_add(reader, false);
+        reader->has_key = true;
+        return scalar_copy(reader, event, reader->next.key, sizeof reader->next.key, "key");
+    }
+    const char *const long_section = reader->entries->lists ? reader->entries->long_section : NULL;
+    if (long_section != NULL && strcmp(reader->section, long_section) == 0)
+        return take_text(reader, event);
+    return scalar_copy(reader, event, reader->next.value, sizeof reader->next.value, "value") &&
+           entry_add(reader, false);
+}
+
+static bool take_mapping(struct reader *reader, const yaml_event_t *event)
+{
+    const uint32_t line = line_of(event);
+
+    if (event->data.mapping_start.anchor != NULL || event->data.mapping_start.tag != NULL)
+        return entries_refuse(reader->entries, line, "anchors and tags are not used here");
+    if (reader->in_list)
+        return entries_refuse(reader->entries, line, "a list's item is a text without ': '");
+    if (reader->depth == 2 || (reader->depth == 1 && !reader->has_key))
+        return entries_refuse(reader->entries, line, "sections hold settings, not more sections");
+    if (reader->depth == 1) {
+        memcpy(reader->section, reader->next.key, sizeof reader->section);
+        if (!entry_add(reader, true))
+            return false;
+    }
+    reader->depth++;
+    return true;
+}
+
+/* In place of a section. */
+static bool take_list(struct reader *reader, const yaml_event_t *event)
+{
+    const uint32_t line = line_of(event);
+
+    if (!reader->entries->lists || reader->depth != 1 || !reader->has_key) {
+        reader->bracket_failed = !reader->entries->lists && reader->has_key &&
+                                 event->data.sequence_start.style == YAML_FLOW_SEQUENCE_STYLE;
+        reader->bracket = event->start_mark;
+        return entries_refuse(reader->entries, line, "lists are not used here%s",
+                              reader->bracket_failed ? ADDRESS_HINT : "");
+    }
+    if (event->data.sequence_start.anchor != NULL || event->data.sequence_start.tag != NULL)
+        return entries_refuse(reader->entries, line, "anchors and tags are not used here");
+    memcpy(reader->section, reader->next.key, sizeof reader->section);
+    reader->in_list = true;
+    return entry_add(reader, true);
+}
+
+static bool take_document(const struct reader *reader, const yaml_event_t *event)
+{
+    if (reader->done)
+        return entries_refuse(reader->entries, line_of(event), "a file holds one %s",
+                              reader->entries->what);
+    if (event->data.document_start.version_directive != NULL ||
+        event->data.document_start.tag_directives.start !=
+            event->data.document_start.tag_directives.end)
+        return entries_refuse(reader->entries, line_of(event), "directives (%%) are not used here");
+    return true;
+}
+
+static bool take_event(struct reader *reader, const yaml_event_t *event)
+{
+    switch (event->type) {
+    case YAML_NO_EVENT:
+    case YAML_STREAM_START_EVENT:
+    case YAML_STREAM_END_EVENT:
+        return true;
+    case YAML_DOCUMENT_START_EVENT:
+        return take_document(reader, event);
+    case YAML_DOCUMENT_END_EVENT:
+        reader->done = true;
+        return true;
+    case YAML_ALIAS_EVENT:
+        return entries_refuse(reader->entries, line_of(event), "aliases (*name) are not used here");
+    case YAML_SCALAR_EVENT:
+        return take_scalar(reader, event);
+    case YAML_SEQUENCE_START_EVENT:
+        return take_list(reader, event);
+    case YAML_SEQUENCE_END_EVENT:
+        reader->in_list = false;
+        reader->section[0] = '\0';
+        return true;
+    case YAML_MAPPING_START_EVENT:
+        return take_mapping(reader, event);
+    case YAML_MAPPING_END_EVENT:
+        reader->depth--;
+        reader->section[0] = '\0';
+        return true;
+    }
+    return true;
+}
+
+/* What the parser cannot even decode it gives no line for. */
+static bool refuse_bytes(const struct reader *reader, const yaml_parser_t *parser)
+{
+    const char *text = (const char *)parser->input.string.start;
+    const char *end = (const char *)parser->input.string.end;
+    uint32_t line = 1;
+
+    for (size_t i = 0; i < parser->problem_offset && text + i < end; i++)
+        line += text[i] == '\n';
+    return entries_refuse(reader->entries, line, "this is no UTF-8 text: save the file as UTF-8");
+}
+
+static bool refuse_syntax(struct reader *reader, const yaml_parser_t *parser)
+{
+    if (parser->error == YAML_READER_ERROR)
+        return refuse_bytes(reader, parser);
+    reader->no_yaml = true;
+    const char *problem = parser->problem != NULL ? parser->problem : "unreadable";
+    const bool colon = strstr(problem, "mapping values") != NULL;
+    const bool token = strstr(problem, "start any token") != NULL;
+    const bool address = strstr(problem, "unexpected ':'") != NULL;
+
+    return entries_refuse(
+        reader->entries, (uint32_t)parser->problem_mark.line + 1, "this is not YAML: %s%s", problem,
+        colon     ? " (is it indented as the lines above? a value with ': ' in it wants "
+                    "quotes)"
+        : token   ? " (tabs do not indent: use blanks; '@', '`' and '%' want quotes)"
+        : address ? ADDRESS_HINT
+                  : "");
+}
+
+static bool parse(struct reader *reader, yaml_parser_t *parser)
+{
+    for (bool more = true; more;) {
+        yaml_event_t event;
+        if (yaml_parser_parse(parser, &event) == 0)
+            return refuse_syntax(reader, parser);
+        more = event.type != YAML_STREAM_END_EVENT;
+        const bool good = take_event(reader, &event);
+        yaml_event_delete(&event);
+        if (!good)
+            return false;
+    }
+    return true;
+}
+
+/* There is one level of sections: whatever stands before a line, blanks or tabs, says no more than
+ * that it is in one. NULL: no memory. */
+static char *indents_even(const char *text, size_t size, size_t *even_size)
+{
+    char *even = malloc(2 * size + 2);
+    size_t used = 0;
+
+    for (size_t at = 0; even != NULL && at < size;) {
+        const size_t from = at;
+        while (at < size && (text[at] == ' ' || text[at] == '\t'))
+            at++;
+        for (uint32_t i = 0; i < 2 && at > from; i++)
+            even[used++] = ' ';
+        for (bool ended = false; at < size && !ended; at++) {
+            ended = text[at] == '\n';
+            even[used++] = text[at];
+        }
+    }
+    *even_size = used;
+    return even;
+}
+
+/* The byte offset of a parser position in UTF-8 text, or size if there is no such position. The
+ * parser counts characters, and does not count a byte-order mark. */
+static size_t mark_offset(const char *text, size_t size, yaml_mark_t mark)
+{
+    size_t line = 0;
+    size_t column = 0;
+
+    for (size_t at = size >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0; at < size; at++) {
+        if (((unsigned char)text[at] & 0xc0) == 0x80)
+            continue;
+        if (line == mark.line && column == mark.column)
+            return at;
+        const bool crlf = text[at] == '\r' && at + 1 < size && text[at + 1] == '\n';
+        const bool ends = text[at] == '\n' || (text[at] == '\r' && !crlf);
+        line += ends;
+        column = ends ? 0 : column + 1;
+    }
+    return size;
+}
+
+/* The length of the word "[HOST]:PORT" at the start of text, or 0 if it has another form. Whether
+ * host and port are valid is checked where the address is used. */
+static size_t address_size(const char *text, size_t size)
+{
+    size_t used = 0;
+
+    while (used < size && (unsigned char)text[used] > ' ' && strchr(",}'", text[used]) == NULL)
+        used++;
+    const char *close = memchr(text, ']', used);
+    const bool has_port = close != NULL && (size_t)(close - text) + 2 < used && close[1] == ':';
+    return has_port && text[0] == '[' ? used : 0;
+}
+
+/* A copy of text, two bytes longer, with the address at the mark in quotes. NULL: there is no
+ * address at the mark, or no memory. */
+static char *address_quote(const char *text, size_t size, yaml_mark_t mark)
+{
+    const size_t from = mark_offset(text, size, mark);
+    const size_t to = from + address_size(text + from, size - from);
+    char *quoted = to > from ? malloc(size + 2) : NULL;
+
+    if (quoted == NULL)
+        return NULL;
+    memcpy(quoted, text, from);
+    quoted[from] = '\'';
+    memcpy(quoted + from + 1, text + from, to - from);
+    quoted[to + 1] = '\'';
+    memcpy(quoted + to + 2, text + to, size - to);
+    return quoted;
+}
+
+static bool text_parse(struct reader *reader, const char *text, size_t size)
+{
+    yaml_parser_t parser;
+
+    reader->entries->count = 0;
+    if (yaml_parser_initialize(&parser) == 0)
+        return entries_refuse(reader->entries, 0, "no memory to read it");
+    yaml_parser_set_input_string(&parser, (const unsigned char *)text, size);
+    const bool good = parse(reader, &parser);
+    yaml_parser_delete(&parser);
+    return good;
+}
+
+/* To YAML, an unquoted [::1]:7001 is the start of a list. Quote it where the parser stopped and
+ * parse again; this never touches a comment or the inside of another value. Each round gets one
+ * entry further, so ENTRIES_MAX bounds the rounds. */
+static bool text_read(struct entries *entries, const char *text, size_t size, bool *no_yaml)
+{
+    for (char *copy = NULL;; size += 2) {
+        struct reader reader = {.entries = entries};
+        const bool good = text_parse(&reader, text, size);
+        char *quoted = reader.bracket_failed ? address_quote(text, size, reader.bracket) : NULL;
+
+        free(copy);
+        *no_yaml = reader.no_yaml;
+        if (quoted == NULL)
+            return good;
+        text = copy = quoted;
+    }
+}
+
+static bool indented_read(struct entries *entries, const char *text, size_t size)
+{
+    char first[ENTRIES_ERROR_BYTES];
+    size_t even_size = 0;
+    bool no_yaml = false;
+    bool good = text_read(entries, text, size, &no_yaml);
+
+    if (good || !no_yaml)
+        return good;
+    memcpy(first, entries->error, sizeof first);
+    char *even = indents_even(text, size, &even_size);
+    good = even != NULL && text_read(entries, even, even_size, &no_yaml);
+    free(even);
+    if (!good)
+        memcpy(entries->error, first, sizeof first);
+    return good;
+}
+
+bool entries_read(struct entries *entries, const char *text, size_t size)
+{
+    if (indented_read(entries, text, size))
+        return true;
+    /* Text pasted from a web page looks correct, so the parser's error alone would not help. */
+    for (size_t at = 0, line = 1; at + 3 <= size; line += text[at++] == '\n') {
+        if (memcmp(text + at, ":\xc2\xa0", 3) != 0)
+            continue;
+        const size_t used = strlen(entries->error);
+        (void)snprintf(entries->error + used, ENTRIES_ERROR_BYTES - used,
+                       "; line %zu has a no-break space after ':', use an ordinary space", line);
+        break;
+    }
+    return false;
+}

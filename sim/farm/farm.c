@@ -1,0 +1,217 @@
+/* octo_farm_main: the whole program octo-farm, for any machine. */
+#include "sim/farm/farm.h"
+
+#include "sim/farm/baseline.h"
+#include "sim/farm/forms.h"
+#include "sim/farm/merge.h"
+#include "sim/farm/pictures.h"
+#include "sim/farm/plans.h"
+#include "sim/farm/report.h"
+#include "sim/farm/schedule.h"
+#include "sim/farm/signatures.h"
+
+#include "sim/main/scenarios.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <time.h>
+#include <unistd.h>
+
+#define COMMIT_NS OCTO_SECOND
+#define SHOW_NS   (200 * OCTO_MS)
+#define BAR_WIDTH 24u
+
+struct farm {
+    const struct farm_arguments *arguments;
+    const struct octo_machine *machine;
+    struct farm_store store;
+    struct farm_schedule schedule;
+    uint64_t done, failed; /* runs of this invocation */
+    uint64_t begin_ns, committed_ns, shown_ns;
+    bool shows_progress;
+};
+
+static volatile sig_atomic_t interrupted;
+
+static void interrupt(int number)
+{
+    (void)number;
+    interrupted = 1;
+}
+
+static bool next(void *context, struct farm_task *task)
+{
+    struct farm *farm = context;
+    return !interrupted &&
+           farm_schedule_next(&farm->schedule, sim_clock_ns() - farm->begin_ns, task);
+}
+
+/* ---- Progress ---------------------------------------------------------------------------------
+ */
+
+static void show_bar(const struct farm *farm, double rate)
+{
+    const uint64_t done = farm->done + farm->schedule.kept;
+    const uint32_t full = (uint32_t)(done * BAR_WIDTH / farm->schedule.total);
+    const double left = rate > 0 ? (double)(farm->schedule.total - done) / rate : 0;
+    fputs(" [", stderr);
+    for (uint32_t i = 0; i < BAR_WIDTH; i++)
+        fputc(i < full ? '#' : '.', stderr);
+    fprintf(stderr, "] %.0f s left", left);
+}
+
+static void progress(struct farm *farm)
+{
+    const uint64_t now = sim_clock_ns();
+    if (!farm->shows_progress || now - farm->shown_ns < SHOW_NS)
+        return;
+    const double rate = (double)farm->done * 1e9 / (double)(now - farm->begin_ns + 1);
+    const unsigned long long done = farm->done + farm->schedule.kept, failed = farm->failed;
+    farm->shown_ns = now;
+    fprintf(stderr, "\r\033[K%llu runs, %.0f/s, %llu failed", done, rate, failed);
+    if (farm->schedule.total != 0)
+        show_bar(farm, rate);
+}
+
+static enum farm_wish wish(void *context)
+{
+    struct farm *farm = context;
+    progress(farm);
+    if (farm->store.open && sim_clock_ns() - farm->committed_ns > COMMIT_NS) {
+        farm_store_try_commit(&farm->store);
+        farm->committed_ns = sim_clock_ns();
+    }
+    return interrupted || farm->store.failed ? FARM_STOP : FARM_GO_ON;
+}
+
+static void take(void *context, const struct farm_result *result)
+{
+    struct farm *farm = context;
+    farm_schedule_done(&farm->schedule, result);
+    farm->done++;
+    farm->failed += result->fate != FARM_OK && result->fate != FARM_UNDECIDED;
+    farm_store_put(&farm->store, farm->arguments, farm->machine, result);
+}
+
+/* ---- The programs -----------------------------------------------------------------------------
+ */
+
+static enum sim_exit run(const struct farm_arguments *arguments, const struct octo_machine *machine)
+{
+    static struct farm farm;
+    const struct sigaction action = {.sa_handler = interrupt};
+    const struct farm_owner owner = {&farm, next, take, wish};
+    farm = (struct farm){.arguments = arguments, .machine = machine, .begin_ns = sim_clock_ns()};
+    farm.shows_progress = !arguments->quiet && isatty(STDERR_FILENO) == 1;
+    if (!farm_baseline_check(arguments, machine->name) || !farm_forms_check(arguments) ||
+        !farm_plans_check(arguments) || !farm_store_create(&farm.store, arguments, machine))
+        return SIM_EXIT_USAGE;
+    if (!farm_baseline_load(&farm.store, arguments) || !farm_baseline_keep(&farm.store)) {
+        (void)farm_store_close(&farm.store);
+        return SIM_EXIT_USAGE;
+    }
+    farm_store_know(&farm.store, arguments);
+    farm_schedule_init(&farm.schedule, arguments, &farm.store);
+    (void)sigaction(SIGINT, &action, NULL);
+    (void)sigaction(SIGTERM, &action, NULL);
+    struct timespec began;
+    (void)clock_gettime(CLOCK_REALTIME, &began);
+    const bool good = farm_pool_run(arguments, machine, &owner);
+    if (good && !interrupted)
+        farm_store_end(&farm.store);
+    farm_store_commit(&farm.store);
+    if (farm.shows_progress)
+        fputs("\r\033[K", stderr);
+    farm_signatures_confirm(&farm.store, arguments, began.tv_sec * 1000 + began.tv_nsec / 1000000,
+                            &interrupted);
+    farm_pictures_make(&farm.store, arguments, &interrupted);
+    enum sim_exit status = farm_report(&farm.store, arguments);
+    if (interrupted)
+        farm_complain("interrupted: %llu runs are done%s", (unsigned long long)farm.done,
+                      arguments->db == NULL ? "" : "; the same command goes on from here");
+    if (!farm_store_close(&farm.store) || !good || (interrupted && status == SIM_EXIT_OK))
+        status = SIM_EXIT_HARNESS;
+    return status;
+}
+
+static enum sim_exit report(const struct farm_arguments *arguments)
+{
+    struct farm_store store;
+    char machine[64];
+    if (!farm_store_read(&store, arguments->files[0]))
+        return SIM_EXIT_USAGE;
+    farm_store_says(&store, "machine", machine, sizeof machine);
+    if (!farm_baseline_check(arguments, machine) || !farm_baseline_load(&store, arguments) ||
+        !farm_forms_check(arguments) || !farm_plans_check(arguments)) {
+        (void)farm_store_close(&store);
+        return SIM_EXIT_USAGE;
+    }
+    farm_store_know(&store, arguments);
+    farm_pictures_make(&store, arguments, &interrupted);
+    const enum sim_exit status = farm_report(&store, arguments);
+    return farm_store_close(&store) ? status : SIM_EXIT_HARNESS;
+}
+
+static enum sim_exit dispatch(const struct farm_arguments *arguments,
+                              const struct octo_machine *machine)
+{
+    if (arguments->help) {
+        farm_help_print(stdout);
+        return SIM_EXIT_OK;
+    }
+    if (arguments->version) {
+        printf("%s %s (machine %s)\n", farm_called(), farm_build_text(), machine->name);
+        return SIM_EXIT_OK;
+    }
+    if (arguments->list_scenarios) {
+        const struct sim_program program = {.machine = machine, .out = stdout};
+        sim_scenarios_print(&program);
+        return SIM_EXIT_OK;
+    }
+    switch (arguments->command) {
+    case FARM_RUN:
+        return run(arguments, machine);
+    case FARM_REPORT:
+        return report(arguments);
+    case FARM_MERGE:
+        return farm_merge(arguments);
+    }
+    octo_assert(false);
+}
+
+/* What repeats the runs of a machine that has a program of its own. */
+static const char *simulator = "octo-sim";
+
+static int farm_of_program(int argc, char **argv, const struct octo_machine *machine)
+{
+    static char name[256];
+    const char *slash = strrchr(argv[0], '/');
+
+    (void)snprintf(name, sizeof name, "%s farm", slash == NULL ? argv[0] : slash + 1);
+    farm_call(name);
+    simulator = argv[0];
+    return octo_farm_main(argc, argv, machine);
+}
+
+/* The package's flags make the linker take this object, so that linking the package is enough. */
+__attribute__((constructor)) void octo_farm_use(void)
+{
+    octo_sim_farm_use(farm_of_program);
+}
+
+int octo_farm_main(int argc, char **argv, const struct octo_machine *machine)
+{
+    static struct farm_arguments arguments;
+    if (!farm_arguments_parse(&arguments, argc, argv))
+        return SIM_EXIT_USAGE;
+    arguments.machine = machine;
+    arguments.simulator = arguments.relative_paths ? simulator : farm_anywhere(simulator);
+    enum sim_exit status = dispatch(&arguments, machine);
+    errno = 0;
+    if (fflush(stdout) != 0 || ferror(stdout) != 0) {
+        farm_complain("cannot write to standard output: %s",
+                      errno == 0 ? "not all of it was taken" : strerror(errno));
+        status = SIM_EXIT_HARNESS;
+    }
+    return (int)status;
+}

@@ -1,0 +1,445 @@
+/* Why a history is not linearizable: an order that goes as far as any, and what stops it. */
+#include "sim/history/explain.h"
+#include "sim/history/reader.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SHOWN_LAST    10u /* operations of the order that people see */
+#define TEXT_BYTES    256u
+#define WRITERS_MAX   4u
+#define CONTEXT_BYTES 16u /* of two long values, bytes before their first difference */
+
+/* ---- Values ---------------------------------------------------------------------------------- */
+
+/* A value as the file writes it, without the quotes of a string. */
+struct word {
+    const char *at;
+    size_t size;
+    bool quoted;
+};
+
+static struct word word_make(const struct history *history, const char *at, size_t size)
+{
+    if (history->format == HISTORY_FORMAT_OCTO)
+        return (struct word){at, size == 1 && at[0] == '%' ? 0 : size, false};
+    if (size >= 2 && at[0] == '"')
+        return (struct word){at + 1, size - 2, true};
+    return (struct word){at, size, size == 0};
+}
+
+static struct word word_of(const struct history *history, struct history_slice slice)
+{
+    return word_make(history, history->text + slice.at, slice.size);
+}
+
+/* What the key holds. */
+struct held {
+    char *bytes;
+    size_t size;
+    bool quoted;
+    bool absent;
+};
+
+static void held_join(struct held *held, struct word word)
+{
+    char *longer = realloc(held->bytes, held->size + word.size + 1);
+
+    if (longer == NULL)
+        return; /* the explanation is poorer */
+    held->bytes = longer;
+    memcpy(longer + held->size, word.at, word.size);
+    held->size += word.size;
+    held->quoted = word.quoted;
+    held->absent = false;
+}
+
+static void held_take(struct held *held, const struct history *history, uint32_t number)
+{
+    const struct octo_history_operation *operation = &history->operations[number];
+    const bool looks =
+        operation->kind == OCTO_HISTORY_READ || (operation->outcomes & OCTO_OUTCOME_OK) == 0;
+
+    if (looks)
+        return;
+    if (operation->kind != OCTO_HISTORY_APPEND)
+        held->size = 0;
+    held_join(held, word_of(history, history->sources[number].value));
+    held->absent =
+        operation->kind == OCTO_HISTORY_DELETE || operation->value.size == OCTO_HISTORY_ABSENT;
+}
+
+/* What it holds after the order. */
+static struct held held_make(const struct history *history,
+                             const struct history_judgement *judgement)
+{
+    const char *initial = history->initial.text;
+    struct held held = {.bytes = NULL};
+
+    held_join(&held, word_make(history, initial == NULL ? "" : initial,
+                               initial == NULL ? 0 : strlen(initial)));
+    held.absent = initial == NULL;
+    for (uint32_t i = 0; i < judgement->explained; i++)
+        held_take(&held, history, judgement->order[i]);
+    return held;
+}
+
+/* A value for people: of a long one, what stands around `from`. */
+static const char *shown(struct word word, size_t from, char out[TEXT_BYTES])
+{
+    const size_t begin = from > 2 * CONTEXT_BYTES ? from - CONTEXT_BYTES : 0;
+    const size_t count = octo_min_u64(word.size - begin, 3 * CONTEXT_BYTES);
+    const char *quote = word.quoted ? "\"" : "";
+
+    if (word.size == 0 && !word.quoted)
+        return "%";
+    (void)snprintf(out, TEXT_BYTES, "%s%s%.*s%s%s", quote, begin > 0 ? "..." : "", (int)count,
+                   word.at + begin, begin + count < word.size ? "..." : "", quote);
+    for (char *at = out; *at != '\0'; at++)
+        *at = (char)((uint8_t)*at < ' ' ? ' ' : *at);
+    return out;
+}
+
+/* ---- Operations ------------------------------------------------------------------------------ */
+
+static const char *name_of(const struct history *history, uint8_t kind)
+{
+    static const char *const octo[] = {"", "get", "set", "del", "cas", "append"};
+    static const char *const kv[] = {"", "get", "put", "delete", "cas", "append"};
+    static const char *const registers[] = {"", "read", "write", "delete", "cas", "append"};
+
+    if (history->format == HISTORY_FORMAT_OCTO)
+        return octo[kind];
+    return history->model == HISTORY_MODEL_KV ? kv[kind] : registers[kind];
+}
+
+static const char *answer_of(const struct octo_history_operation *operation)
+{
+    if (operation->returned == OCTO_NEVER)
+        return " (never answered)";
+    if (operation->kind == OCTO_HISTORY_CAS && (operation->outcomes & OCTO_OUTCOME_OK) == 0)
+        return " -> refused";
+    if (operation->kind == OCTO_HISTORY_DELETE)
+        return operation->outcomes == OCTO_OUTCOME_MISSING ? " -> 0" : " -> 1";
+    return "";
+}
+
+/* "cas 2 3 -> refused", "get -> x". */
+static const char *operation_text(const struct history *history, uint32_t number,
+                                  char out[TEXT_BYTES])
+{
+    const struct octo_history_operation *operation = &history->operations[number];
+    const struct history_source *source = &history->sources[number];
+    char expected[HISTORY_SHOWN_BYTES];
+    char value[HISTORY_SHOWN_BYTES];
+    const bool is_cas = operation->kind == OCTO_HISTORY_CAS;
+    const bool has_value = operation->kind != OCTO_HISTORY_DELETE;
+
+    (void)snprintf(out, TEXT_BYTES, "%s%s%s%s%s%s", name_of(history, operation->kind),
+                   is_cas ? " " : "",
+                   is_cas ? history_shown(history, source->expected, expected) : "",
+                   operation->kind == OCTO_HISTORY_READ ? " -> "
+                   : has_value                          ? " "
+                                                        : "",
+                   !has_value                ? ""
+                   : source->value.size == 0 ? "nil"
+                                             : history_shown(history, source->value, value),
+                   answer_of(operation));
+    return out;
+}
+
+/* ---- What it needs --------------------------------------------------------------------------- */
+
+static size_t common_prefix(struct word a, struct word b)
+{
+    size_t same = 0;
+
+    while (same < a.size && same < b.size && a.at[same] == b.at[same])
+        same++;
+    return same;
+}
+
+/* What the key would have to hold for the operation that cannot be placed, and what it holds. */
+struct need {
+    char needs[TEXT_BYTES];
+    char holds[TEXT_BYTES];
+};
+
+static void need_make(const struct history *history, const struct history_judgement *judgement,
+                      struct need *need)
+{
+    const struct octo_history_operation *operation = &history->operations[judgement->blocked];
+    const struct history_source *source = &history->sources[judgement->blocked];
+    const bool is_cas = operation->kind == OCTO_HISTORY_CAS;
+    const bool refused = is_cas && (operation->outcomes & OCTO_OUTCOME_OK) == 0;
+    const bool absent =
+        (is_cas ? operation->expected.size : operation->value.size) == OCTO_HISTORY_ABSENT;
+    const struct word wanted = word_of(history, is_cas ? source->expected : source->value);
+    struct held held = held_make(history, judgement);
+    const struct word word = {held.bytes, held.size, held.quoted};
+    const size_t same = common_prefix(word, wanted);
+    char text[TEXT_BYTES];
+
+    (void)snprintf(need->holds, TEXT_BYTES, "%.200s",
+                   held.absent ? "nothing" : shown(word, same, text));
+    if (operation->kind == OCTO_HISTORY_APPEND && (operation->length < operation->value.size ||
+                                                   operation->length == HISTORY_LENGTH_IMPOSSIBLE))
+        (void)snprintf(need->needs, TEXT_BYTES, "an answer that is not less than its own length");
+    else if (operation->kind == OCTO_HISTORY_APPEND)
+        (void)snprintf(need->needs, TEXT_BYTES, "a value of %" PRIu64 " bytes",
+                       (uint64_t)operation->length - operation->value.size);
+    else if (operation->kind == OCTO_HISTORY_DELETE)
+        (void)snprintf(need->needs, TEXT_BYTES, "%s",
+                       operation->outcomes == OCTO_OUTCOME_MISSING ? "nothing" : "something");
+    else
+        (void)snprintf(need->needs, TEXT_BYTES, "%s%.200s", refused ? "anything but " : "",
+                       absent ? "nothing" : shown(wanted, same, text));
+    free(held.bytes);
+}
+
+/* ---- Lines ----------------------------------------------------------------------------------- */
+
+/* Offsets of the ends of lines, for as many look-ups as there are operations. */
+struct lines {
+    const struct history *history;
+    uint32_t *ends; /* NULL: there was no memory for them */
+    uint32_t count;
+};
+
+static struct lines lines_make(const struct history *history)
+{
+    struct lines lines = {.history = history};
+    const char *const end = history->text + history->size;
+
+    for (const char *at = history->text; (at = memchr(at, '\n', (size_t)(end - at))) != NULL; at++)
+        lines.count++;
+    lines.ends = malloc((lines.count + (size_t)1) * sizeof *lines.ends);
+    lines.count = 0;
+    if (lines.ends == NULL)
+        return lines;
+    for (const char *at = history->text; (at = memchr(at, '\n', (size_t)(end - at))) != NULL; at++)
+        lines.ends[lines.count++] = (uint32_t)(at - history->text);
+    return lines;
+}
+
+static uint32_t line_of(const struct lines *lines, uint32_t offset)
+{
+    uint32_t low = 0;
+    uint32_t high = lines->count;
+
+    if (lines->ends == NULL)
+        return history_line(lines->history, offset);
+    while (low < high) {
+        const uint32_t middle = low + (high - low) / 2;
+        if (lines->ends[middle] < offset)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low + 1;
+}
+
+/* ---- For people ------------------------------------------------------------------------------ */
+
+static void print_operation(FILE *out, const struct history *history, const struct lines *lines,
+                            uint32_t number)
+{
+    const struct history_source *source = &history->sources[number];
+    char client[HISTORY_SHOWN_BYTES];
+    char text[TEXT_BYTES];
+
+    (void)fprintf(out, "    line %-7" PRIu32 " client %-5s %s\n", line_of(lines, source->called),
+                  history_shown(history, source->client, client),
+                  operation_text(history, number, text));
+}
+
+static bool writes(const struct octo_history_operation *operation, struct octo_history_value value)
+{
+    return (operation->kind == OCTO_HISTORY_WRITE || operation->kind == OCTO_HISTORY_CAS) &&
+           operation->value.hash == value.hash && operation->value.size == value.size;
+}
+
+/* Prints who writes what the operation needs: a hint at where it came from. */
+static void print_writers(FILE *out, const struct history *history,
+                          const struct history_judgement *judgement, const struct lines *lines)
+{
+    const struct octo_history_operation *operation = &history->operations[judgement->blocked];
+    const bool is_cas = operation->kind == OCTO_HISTORY_CAS;
+    const struct octo_history_value value = is_cas ? operation->expected : operation->value;
+    uint32_t found = 0;
+    bool appended = false; /* the value may be a sum */
+
+    if ((operation->kind != OCTO_HISTORY_READ && !is_cas) ||
+        (operation->outcomes & OCTO_OUTCOME_OK) == 0)
+        return;
+    for (uint32_t i = 0; i < judgement->count; i++) {
+        const uint32_t number = judgement->operations[i];
+        appended = appended || history->operations[number].kind == OCTO_HISTORY_APPEND;
+        if (!writes(&history->operations[number], value))
+            continue;
+        if (found < WRITERS_MAX)
+            (void)fprintf(out, "%s%" PRIu32, found == 0 ? "  Written in line " : ", ",
+                          line_of(lines, history->sources[number].called));
+        found++;
+    }
+    for (uint32_t i = 0; i < history->failure_count && found == 0; i++) {
+        const struct history_failure *failure = &history->failures[i];
+        if (failure->operation.key != operation->key || !writes(&failure->operation, value))
+            continue;
+        (void)fprintf(out, "  Written only in line %" PRIu32 ", and that failed",
+                      line_of(lines, failure->called));
+        found++;
+    }
+    if (found == 0 && appended)
+        return;
+    (void)fprintf(out, "%s.\n",
+                  found == 0            ? "  Nobody ever writes that"
+                  : found > WRITERS_MAX ? " and others"
+                                        : "");
+}
+
+/* Names the flag for a convention of Jepsen tests that would explain the violation. */
+static void print_hint(FILE *out, const struct history *history,
+                       const struct history_judgement *judgement)
+{
+    const struct octo_history_operation *blocked = &history->operations[judgement->blocked];
+
+    if (history->format == HISTORY_FORMAT_OCTO || judgement->verdict != OCTO_NOT_LINEARIZABLE)
+        return;
+    if (blocked->outcomes == OCTO_OUTCOME_MISSING && history->format == HISTORY_FORMAT_EDN)
+        (void)fputs("  If nil stands for an unknown value, use --nil-read nothing.\n", out);
+    if (blocked->outcomes == OCTO_OUTCOME_OK && judgement->explained == 0 &&
+        history->initial.text == NULL)
+        (void)fputs("  If every key starts with that value, set it with --initial.\n", out);
+}
+
+void explain_text(FILE *out, const struct history *history,
+                  const struct history_judgement *judgement)
+{
+    const struct history_source *source = &history->sources[judgement->blocked];
+    const uint32_t explained = judgement->explained;
+    const uint32_t hidden = explained > SHOWN_LAST ? explained - SHOWN_LAST : 0;
+    const bool keyed = source->key.size > 0;
+    struct lines lines = lines_make(history);
+    char key[HISTORY_SHOWN_BYTES];
+    struct need need;
+
+    need_make(history, judgement, &need);
+    (void)fprintf(out, "  %s%s%s longest order explains %" PRIu32 " of %" PRIu32 " operations%s\n",
+                  keyed ? "Key " : "", keyed ? history_shown(history, source->key, key) : "",
+                  keyed ? ": the" : "The", explained, judgement->count,
+                  explained == 0 ? "."
+                  : hidden > 0   ? "; the last of them:"
+                                 : ":");
+    for (uint32_t i = hidden; i < explained; i++)
+        print_operation(out, history, &lines, judgement->order[i]);
+    (void)fputs("  What must come next cannot:\n", out);
+    print_operation(out, history, &lines, judgement->blocked);
+    (void)fprintf(out, "  It needs %s; the %s holds %s.", need.needs, keyed ? "key" : "register",
+                  need.holds);
+    if (source->answered != source->called)
+        (void)fprintf(out, " Its answer is in line %" PRIu32 ".",
+                      line_of(&lines, source->answered));
+    (void)fputc('\n', out);
+    print_writers(out, history, judgement, &lines);
+    print_hint(out, history, judgement);
+    free(lines.ends);
+}
+
+/* ---- For programs ---------------------------------------------------------------------------- */
+
+void explain_json(struct octo_json *object, const struct history *history,
+                  const struct history_judgement *judgement)
+{
+    const struct history_source *source = &history->sources[judgement->blocked];
+    struct lines lines = lines_make(history);
+    uint64_t *order = malloc((judgement->explained + (size_t)1) * sizeof *order);
+    char text[TEXT_BYTES];
+    struct need need;
+
+    need_make(history, judgement, &need);
+    octo_json_text(object, "key",
+                   source->key.size == 0 ? NULL : history_shown(history, source->key, text));
+    octo_json_number(object, "key_operations", judgement->count);
+    for (uint32_t i = 0; i < judgement->explained && order != NULL; i++)
+        order[i] = line_of(&lines, history->sources[judgement->order[i]].called);
+    octo_json_numbers(object, "order", order, order == NULL ? 0 : judgement->explained);
+    octo_json_text(object, "holds", need.holds);
+    octo_json_text(object, "operation", operation_text(history, judgement->blocked, text));
+    octo_json_text(object, "client", history_shown(history, source->client, text));
+    octo_json_number(object, "called_line", line_of(&lines, source->called));
+    octo_json_number(object, "answered_line", line_of(&lines, source->answered));
+    octo_json_text(object, "needs", need.needs);
+    free(order);
+    free(lines.ends);
+}
+
+/* ---- For pictures ---------------------------------------------------------------------------- */
+
+/* One operation as a bar, and its words: "client 0  get x -> 1". */
+static bool picture_add(struct view *view, const struct history *history, uint32_t number,
+                        uint32_t line, uint32_t place)
+{
+    const struct octo_history_operation *operation = &history->operations[number];
+    const struct history_source *source = &history->sources[number];
+    char client[HISTORY_SHOWN_BYTES], key[HISTORY_SHOWN_BYTES], words[TEXT_BYTES], text[640];
+    const bool keyed = source->key.size > 0;
+
+    (void)history_shown(history, source->client, client);
+    (void)snprintf(text, sizeof text, "line %" PRIu32 "  client %s%s%s  %s", line, client,
+                   keyed ? "  key " : "", keyed ? history_shown(history, source->key, key) : "",
+                   operation_text(history, number, words));
+    const struct view_operation bar = {
+        .client = strtoull(client, NULL, 10),
+        .asked = (double)operation->invoked,
+        .answered = operation->returned == OCTO_NEVER ? -1 : (double)operation->returned,
+        .read = operation->kind == OCTO_HISTORY_READ,
+        .place = place,
+        .text = text,
+    };
+    return view_operation(view, &bar);
+}
+
+static bool picture_judge(struct view *view, const struct history *history,
+                          const struct history_judgement *judgement, uint32_t blocked)
+{
+    static const char *const results[] = {"", "ok", "broken", "undecided"};
+    struct need need;
+    char why[3 * TEXT_BYTES] = "";
+
+    if (judgement->count > 0) {
+        need_make(history, judgement, &need);
+        (void)snprintf(why, sizeof why,
+                       "the longest order explains %" PRIu32 " of %" PRIu32
+                       " operations; what must come next needs %s, and there is %s",
+                       judgement->explained, judgement->count, need.needs, need.holds);
+    }
+    return view_judge(view, results[judgement->verdict], why, blocked);
+}
+
+bool explain_picture(struct view *view, const struct history *history,
+                     const struct history_judgement *judgement)
+{
+    const bool some = judgement->count > 0;
+    const uint32_t count = some ? judgement->count : history->count;
+    struct lines lines = lines_make(history);
+    uint32_t *places = malloc((history->count + (size_t)1) * sizeof *places);
+    uint32_t blocked = UINT32_MAX;
+    bool good = places != NULL && lines.ends != NULL;
+
+    for (uint32_t i = 0; good && i < history->count; i++)
+        places[i] = UINT32_MAX;
+    for (uint32_t i = 0; good && i < judgement->explained; i++)
+        places[judgement->order[i]] = i;
+    for (uint32_t i = 0; good && i < count; i++) {
+        const uint32_t number = some ? judgement->operations[i] : i;
+        if (some && number == judgement->blocked)
+            blocked = i;
+        good = picture_add(view, history, number, line_of(&lines, history->sources[number].called),
+                           places[number]);
+    }
+    free(places);
+    free(lines.ends);
+    return good && picture_judge(view, history, judgement, blocked);
+}

@@ -1,0 +1,117 @@
+/* Recorded histories of clients, read for the search of oracle/history/linearizable.h.
+ *
+ * Octo's own format (write.h), Jepsen's EDN and Jepsen's log; docs/histories.md says what each may
+ * contain and how it is understood.
+ */
+#ifndef OCTO_SIM_HISTORY_READ_H
+#define OCTO_SIM_HISTORY_READ_H
+
+#include "oracle/history/history.h"
+
+enum history_format {
+    HISTORY_FORMAT_SEEN = 0, /* from the content */
+    HISTORY_FORMAT_OCTO = 1,
+    HISTORY_FORMAT_EDN = 2, /* maps, in one vector or one after the other */
+    HISTORY_FORMAT_LOG = 3, /* process, type, function, value: one event a line */
+};
+
+enum history_model {
+    HISTORY_MODEL_SEEN = 0,
+    HISTORY_MODEL_REGISTER = 1,
+    HISTORY_MODEL_CAS_REGISTER = 2,
+    HISTORY_MODEL_KV = 3,
+};
+
+/* What a CAS that failed says. */
+enum history_refusal {
+    HISTORY_REFUSAL_SEEN = 0,      /* as the format has it */
+    HISTORY_REFUSAL_NOTHING = 1,   /* it had no effect, for whatever reason */
+    HISTORY_REFUSAL_DIFFERENT = 2, /* the register held something else */
+};
+
+/* What a successful read of nil says, in EDN and in a log. */
+enum history_nil_read {
+    HISTORY_NIL_READ_SEEN = 0,      /* UNWRITTEN in EDN, ABSENT in a log */
+    HISTORY_NIL_READ_ABSENT = 1,    /* the key held nil */
+    HISTORY_NIL_READ_UNWRITTEN = 2, /* it held nil, or it had not been written yet */
+    HISTORY_NIL_READ_NOTHING = 3,   /* the value is unknown, as in Knossos */
+};
+
+struct history_options {
+    enum history_format format;
+    enum history_model model;
+    enum history_refusal refusal;
+    enum history_nil_read nil_read;
+    const char *initial; /* what keys hold at the beginning, as the format writes it; NULL: usual */
+};
+
+/* A part of the text. size 0: there is none. */
+struct history_slice {
+    uint32_t at;
+    uint32_t size;
+};
+
+/* Where an operation stands in the text. */
+struct history_source {
+    struct history_slice client;
+    struct history_slice key;
+    struct history_slice value;    /* a READ's: what was seen */
+    struct history_slice expected; /* CAS */
+    uint32_t called;               /* offset of its call */
+    uint32_t answered;             /* of its answer; the same where one line has both */
+};
+
+/* A write, or the like, that certainly had no effect. */
+struct history_failure {
+    struct octo_history_operation operation;
+    uint32_t called;
+};
+
+struct history_initial {
+    struct octo_history_value value;
+    const char *text; /* as the format writes it; NULL: nothing. The options', or a constant */
+};
+
+/* What `among` of an operation points to. */
+struct history_places {
+    struct history_places *next;
+    struct octo_history_value values[];
+};
+
+#define HISTORY_ERROR_BYTES 320u
+
+struct history {
+    char *text;    /* UTF-8, without byte-order mark, lines end in \n */
+    uint32_t size; /* of it */
+    enum history_format format;
+    enum history_model model;
+    struct octo_history_operation *operations; /* sorted by call; what tells nothing is left out */
+    struct history_source *sources;            /* of each */
+    uint32_t count;
+    struct history_failure *failures; /* nothing depends on them; they may explain a violation */
+    uint32_t failure_count;
+    struct history_initial initial; /* what every key holds at the beginning */
+
+    uint32_t error_line; /* from 1; 0: of the whole file */
+    char error[HISTORY_ERROR_BYTES];
+    bool out_of_memory; /* the error is not the file's fault */
+
+    uint32_t capacity; /* of the arrays */
+    struct history_places *places;
+};
+
+#define HISTORY_BYTES_MAX (UINT32_MAX - 1)
+
+/* history_load reads the file at path ("-": standard input) into history->text; history_take takes
+ * over size bytes that malloc gave, with room for one more. history_parse makes operations of the
+ * text. False: error says what is wrong and how to fix it. history_free frees what there is, after
+ * an error too; a zeroed history is an empty one. */
+bool history_load(struct history *history, const char *path) OCTO_MUST_USE;
+bool history_take(struct history *history, char *bytes, size_t size) OCTO_MUST_USE;
+bool history_parse(struct history *history, const struct history_options *options) OCTO_MUST_USE;
+void history_free(struct history *history);
+
+/* history_line is the line, from 1, in which the byte at offset stands. */
+uint32_t history_line(const struct history *history, uint32_t offset);
+
+#endif

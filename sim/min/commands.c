@@ -1,0 +1,189 @@
+/* Fewer commands: where a machine does wrong by itself, neither faults nor nodes matter, but what
+ * it is asked. The words of which clients made the commands that were applied are given to a run of
+ * fewer operations, in the same order; then some are left out, as long as it breaks alike. */
+#include "sim/min/min.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define CLIENTS 1000u /* sessions of one client are so far apart: sim/workload/clients.h */
+
+struct command {
+    struct octo_key key; /* of the decision */
+    uint64_t bits;
+    bool read; /* answered without a log entry */
+};
+
+/* In the order in which they were answered. */
+struct commands {
+    const struct octo_plan *plan;
+    struct command *items;
+    uint32_t count, capacity;
+    bool full;
+    struct {
+        uint64_t session, opened; /* as the client calls it, and as the cluster does */
+        uint64_t sequence;
+    } clients[CLIENTS];
+};
+
+/* Those of the plan without `size` of them, which are given to the operations of `slots`. */
+struct fewer {
+    const struct octo_plan *best;
+    const struct commands *commands;
+    struct commands slots; /* of a run of so many operations */
+    uint32_t from, size;
+};
+
+static uint64_t bits_of(const struct octo_plan *plan, const struct octo_key *key)
+{
+    for (uint32_t i = 0; i < plan->count; i++) {
+        if (octo_key_hash(0, &plan->lines[i].key) == octo_key_hash(0, key))
+            return plan->lines[i].bits;
+    }
+    return octo_base_seeded(0, key); /* of the calm base: sim/plan/decide.c */
+}
+
+static void command_add(struct commands *commands, uint32_t client, uint64_t sequence, bool read)
+{
+    if (commands->count == commands->capacity) {
+        commands->full = true;
+        return;
+    }
+    struct command *command = &commands->items[commands->count++];
+    memset(command, 0, sizeof *command);
+    command->key.purpose = OCTO_DECIDE_CLIENT_COMMAND;
+    command->key.actor = (uint8_t)(OCTO_ACTOR_CLIENT + client);
+    command->key.identity[0] = commands->clients[client].session;
+    command->key.identity[1] = commands->clients[client].sequence = sequence;
+    command->bits = bits_of(commands->plan, &command->key);
+    command->read = read;
+}
+
+/* The number of the client that nodes know by this id. */
+static uint32_t client_of(struct commands *commands, uint64_t id)
+{
+    uint32_t client = 0;
+
+    if (id < OCTO_CLIENT_OPENED) {
+        client = (uint32_t)((id - 1) % CLIENTS);
+        commands->clients[client].session = id;
+        return client;
+    }
+    while (client < CLIENTS - 1 && commands->clients[client].opened != id)
+        client++;
+    return client;
+}
+
+/* A read has no sequence in the trace: it is the client's next one. */
+static void take_line(void *context, uint64_t event, const char *text)
+{
+    struct commands *commands = context;
+    const char *what = strlen(text) > 37 ? text + 37 : "";
+    unsigned long long id = 0, number = 0;
+
+    (void)event;
+    if (sscanf(what, "  session token=%llu client=%llu", &number, &id) == 2 && number != 0) {
+        commands->clients[(number - 1) % CLIENTS].session = number;
+        commands->clients[(number - 1) % CLIENTS].opened = id;
+    } else if (sscanf(what, "  trace apply index=%*u term=%*u client=%llu sequence=%llu", &id,
+                      &number) == 2 &&
+               id != 0) {
+        command_add(commands, client_of(commands, id), number, false);
+    } else if (sscanf(what, "  answer client=%llu", &id) == 1) {
+        const uint32_t client = client_of(commands, id);
+        command_add(commands, client, commands->clients[client].sequence + 1, true);
+    }
+}
+
+/* What is answered in a replay; false: no memory, or more than there is room for. */
+static bool commands_make(struct commands *commands, const struct min_search *search,
+                          const struct octo_plan *plan)
+{
+    const struct octo_watch watch = {.context = commands, .line = take_line};
+    struct octo_sim_result result;
+
+    *commands = (struct commands){.plan = plan, .capacity = plan->options.operations};
+    commands->items = malloc(commands->capacity * sizeof *commands->items);
+    return commands->items != NULL && min_run(plan, search->machine, UINT64_MAX, &watch, &result) &&
+           !commands->full;
+}
+
+/* Without those from `from + number * size` on. */
+static bool without_some(void *context, uint32_t number, struct octo_plan *plan)
+{
+    const struct fewer *fewer = context;
+    const struct commands *commands = fewer->commands;
+    const uint64_t from = fewer->from + (uint64_t)number * fewer->size;
+    uint32_t slot = 0;
+
+    if (from + fewer->size > commands->count || (fewer->size == 0 && number > 0))
+        return false;
+    *plan = *fewer->best;
+    plan->options.operations = commands->count - fewer->size;
+    plan->lines = NULL;
+    plan->count = plan->capacity = 0;
+    for (uint32_t i = 0; i < commands->count && slot < fewer->slots.count; i++) {
+        struct octo_plan_line line = {.bits = commands->items[i].bits};
+        if (i >= from && i < from + fewer->size)
+            continue;
+        line.key = fewer->slots.items[slot++].key;
+        bool added = octo_plan_add(plan, &line);
+        line.key.purpose = OCTO_DECIDE_CLIENT_READ;
+        line.bits = 0;
+        added = added && (!commands->items[i].read || octo_plan_add(plan, &line));
+        if (!added)
+            return false;
+    }
+    return true;
+}
+
+/* Whether leaving out `size` of them somewhere breaks alike: then that is the best. */
+static bool take_fewer(struct min_search *search, struct commands *commands, uint32_t size,
+                       uint32_t *from)
+{
+    const struct min_cost bound = {.events = 2 * search->cost.events + 2000,
+                                   .deliveries = UINT64_MAX};
+    struct fewer fewer = {.best = &search->best, .commands = commands, .from = *from, .size = size};
+    struct octo_plan plan = search->best;
+    struct min_replay replay;
+    uint32_t number = UINT32_MAX;
+
+    plan.options.operations = commands->count - size;
+    plan.lines = NULL;
+    plan.count = plan.capacity = 0;
+    if (commands_make(&fewer.slots, search, &plan))
+        number = min_pool_first(search->pool, search->signature, bound, without_some, &fewer, &plan,
+                                &replay);
+    free(fewer.slots.items);
+    if (number == UINT32_MAX)
+        return false;
+    octo_plan_free(&search->best);
+    search->best = plan;
+    search->cost = replay.cost;
+    *from += number * size;
+    commands->count -= size;
+    memmove(&commands->items[*from], &commands->items[*from + size],
+            (commands->count - *from) * sizeof *commands->items);
+    return true;
+}
+
+void min_fewer_commands(struct min_search *search)
+{
+    struct commands commands;
+    struct min_replay replay;
+    uint32_t from = 0;
+
+    if (search->best.options.node_count != 1 || strncmp(search->signature, "machine:", 8) != 0)
+        return;
+    if (commands_make(&commands, search, &search->best) && commands.count > 0 &&
+        take_fewer(search, &commands, 0, &from)) {
+        for (uint32_t size = commands.count / 2; size > 0 && !min_stop; size /= 2) {
+            from = 0;
+            while (from < commands.count && commands.count > size && !min_stop &&
+                   take_fewer(search, &commands, size, &from)) {
+            }
+        }
+        (void)min_normalize(&search->best, search->machine, UINT64_MAX, &replay);
+    }
+    free(commands.items);
+}

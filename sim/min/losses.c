@@ -1,0 +1,76 @@
+/* Power losses of nodes with files: each loses only the changes that matter. */
+#include "sim/engine/registry.h"
+#include "sim/files/words.h"
+#include "sim/min/min.h"
+
+void min_profile_fix(struct octo_plan *plan, const struct octo_machine *machine)
+{
+    static const enum octo_fs_profile profiles[] = {OCTO_FS_EXT4, OCTO_FS_XFS, OCTO_FS_BTRFS};
+    struct octo_sim_result result;
+
+    if (user_engine() == NULL || !min_run(plan, machine, 1, NULL, &result))
+        return;
+    for (uint32_t i = 0; i < sizeof profiles / sizeof profiles[0]; i++) {
+        if ((result.engine_checks >> (NOTICE_EXT4 + i) & 1) != 0)
+            plan->options.tuning.file_system = profiles[i];
+    }
+}
+
+/* ---- Fewer lost changes ---------------------------------------------------------------------- */
+
+struct chunk {
+    const struct octo_plan *best;
+    uint32_t from, size; /* in FILE_LOST lines */
+};
+
+static uint32_t losses_of(const struct octo_plan *plan)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < plan->count; i++)
+        count += plan->lines[i].key.purpose == OCTO_DECIDE_FILE_LOST;
+    return count;
+}
+
+static bool without_losses(void *context, uint32_t number, struct octo_plan *plan)
+{
+    const struct chunk *const chunk = context;
+    const uint64_t from = chunk->from + (uint64_t)number * chunk->size;
+    uint64_t seen = 0;
+
+    if (from >= losses_of(chunk->best) || !octo_plan_copy(plan, chunk->best))
+        return false;
+    plan->count = 0;
+    for (uint32_t i = 0; i < chunk->best->count; i++) {
+        const struct octo_plan_line *const line = &chunk->best->lines[i];
+        if (line->key.purpose != OCTO_DECIDE_FILE_LOST || seen++ - from >= chunk->size)
+            plan->lines[plan->count++] = *line;
+    }
+    return true;
+}
+
+static void losses_delete(struct min_search *search)
+{
+    for (uint32_t size = losses_of(&search->best); size > 0 && !min_stop;) {
+        struct chunk chunk = {.best = &search->best, .size = size};
+        bool any = false;
+        for (uint32_t number; (number = min_take_first(search, without_losses, &chunk,
+                                                       min_bound(search))) != UINT32_MAX;
+             any = true)
+            chunk.from += number * size;
+        min_progress(search, "fewer losses");
+        size = (uint32_t)octo_min_u64(size == 1 && !any ? 0 : (size + 1) / 2,
+                                      losses_of(&search->best));
+    }
+}
+
+/* The lines of the survivors stay. They say nothing new, but the story names those changes. */
+void min_fewer_losses(struct min_search *search)
+{
+    simfs_record_losses = true;
+    const bool listed = !min_stop && min_make_readable(search);
+    simfs_record_losses = false;
+
+    for (bool more = listed; more; more = min_fewer_crashes(search))
+        losses_delete(search);
+}

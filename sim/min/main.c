@@ -1,0 +1,338 @@
+/* octo_min_main: the shortest plan that still breaks the same property in the same way, for any
+ * machine. */
+#include "sim/engine/registry.h"
+#include "sim/main/confirm.h"
+#include "sim/min/program.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/time.h>
+#include <time.h>
+#include <unistd.h>
+
+/* Each phase ends, at the latest, after this percentage of --for. */
+enum {
+    GIVEN_RUN_PERCENT = 25, /* if the search may move to another run */
+    RESEED_PERCENT = 65,
+    OTHER_RUN_PERCENT = 80,
+    PROGRAMS_PERCENT = 70, /* Their point of no return needs many slow replays. */
+    SHRINK_PERCENT = 88,
+    LOSSES_PERCENT = 95,
+};
+
+/* The given run is minimized with this many replayed events before other runs are considered, and
+ * to the end if that leaves few lines. */
+#define GIVEN_RUN_EVENTS 2000000u
+#define PROMISING_LINES  100u
+
+#define VACUOUS "non-vacuous:" /* what breaks is the run itself: it showed too little */
+
+static uint64_t clock_ns(clockid_t clock)
+{
+    struct timespec time;
+    (void)clock_gettime(clock, &time);
+    return (uint64_t)time.tv_sec * OCTO_SECOND + (uint64_t)time.tv_nsec;
+}
+
+static uint64_t clock_ms(void)
+{
+    return clock_ns(CLOCK_MONOTONIC) / OCTO_MS;
+}
+
+/* ---- The search ------------------------------------------------------------------------------ */
+
+struct program {
+    const struct arguments *arguments;
+    uint64_t began_ms;
+    bool terminal; /* standard error is one: progress goes there */
+};
+
+static volatile sig_atomic_t interrupted; /* by somebody, not by the clock */
+
+static void stop(int signal)
+{
+    if (signal != SIGALRM)
+        interrupted = 1;
+    min_stop = 1;
+}
+
+/* Stops the search `percent` of --for after its beginning. */
+static void stop_after(const struct program *program, uint32_t percent)
+{
+    const uint64_t limit_ms = program->arguments->seconds * UINT64_C(10) * percent;
+    const uint64_t spent_ms = clock_ms() - program->began_ms;
+    const uint64_t left_ms = spent_ms < limit_ms ? limit_ms - spent_ms : 1;
+    const struct itimerval timer = {.it_value = {.tv_sec = (time_t)(left_ms / 1000),
+                                                 .tv_usec = (suseconds_t)(left_ms % 1000 * 1000)}};
+
+    (void)alarm(0); /* what has not rung yet must not end what follows */
+    min_stop = 0;
+    if (limit_ms > 0)
+        (void)setitimer(ITIMER_REAL, &timer, NULL);
+    if (interrupted)
+        min_stop = 1;
+}
+
+static void progress(void *context, const struct min_search *search, const char *phase)
+{
+    const struct program *program = context;
+
+    if (!program->terminal || program->arguments->quiet)
+        return;
+    fprintf(stderr, "\r\033[K%5.1f s  %-16s %u lines, %llu events, %llu messages, %llu replays",
+            (double)(clock_ms() - program->began_ms) / 1000.0, phase, min_lines(&search->best),
+            (unsigned long long)search->cost.events, (unsigned long long)search->cost.deliveries,
+            (unsigned long long)min_pool_replays(search->pool));
+    fflush(stderr);
+}
+
+/* Reads the plan that was given. */
+static bool plan_load(const struct arguments *arguments, const struct octo_machine *machine,
+                      struct octo_plan *plan)
+{
+    char error[OCTO_PLAN_ERROR_BYTES];
+    if (octo_plan_load(plan, arguments->plan, error) && octo_plan_fits(plan, machine, error))
+        return true;
+    min_complain("%s", error);
+    return false;
+}
+
+/* ---- The program ----------------------------------------------------------------------------- */
+
+/* An unchanged recording is minimized from its seed. The search then has more freedom: it can have
+ * commands generated again, and faults drawn again. */
+static void seed_prefer(struct octo_plan *given, const struct octo_machine *machine)
+{
+    const struct octo_plan seeded = {.options = given->options, .base = OCTO_BASE_SEEDED};
+    struct octo_sim_result recorded, fresh;
+
+    if (min_lines(given) == given->count || plan_operations(given) > 0 ||
+        !min_run(given, machine, UINT64_MAX, NULL, &recorded) ||
+        recorded.verdict.property == OCTO_PROPERTY_NONE ||
+        !min_run(&seeded, machine, recorded.events + 1, NULL, &fresh) ||
+        fresh.hash != recorded.hash || strcmp(fresh.verdict.why, recorded.verdict.why) != 0)
+        return;
+    octo_plan_free(given);
+    given->base = OCTO_BASE_SEEDED;
+    given->luck = 0;
+}
+
+/* The run that was given, as a plan on the calm base in search->best; EXIT_OK, or what is wrong
+ * with it. */
+static int take_run(const struct arguments *arguments, struct min_search *search,
+                    struct min_replay *before)
+{
+    struct octo_plan given = {.options = arguments->options, .base = OCTO_BASE_SEEDED};
+    struct octo_plan *best = &search->best;
+    struct min_replay again;
+
+    if (arguments->scenario != NULL && !octo_plan_named(&given, arguments->scenario)) {
+        min_complain(OCTO_PLAN_NAMED_WANTS ", not '%.200s'", arguments->scenario);
+        return EXIT_USAGE;
+    }
+    if (arguments->plan != NULL && !plan_load(arguments, search->machine, &given)) {
+        octo_plan_free(&given);
+        return EXIT_USAGE;
+    }
+    seed_prefer(&given, search->machine);
+    best->form = OCTO_PLAN_BITS;
+    const bool ran = min_record(&given, search->machine, best, before);
+    memcpy(best->scenario, given.scenario, sizeof given.scenario);
+    memcpy(best->bug, given.bug, sizeof given.bug);
+    if (given.base == OCTO_BASE_CALM)
+        best->quiet_ns = given.quiet_ns;
+    octo_plan_free(&given);
+    if (!ran) {
+        min_complain("cannot create a world: %s", strerror(errno));
+        return EXIT_HARNESS;
+    }
+    if (before->signature[0] == '\0') {
+        min_complain("this run breaks nothing: there is nothing to minimize%s",
+                     arguments->users ? ". If it failed among other seeds, " SIM_CONFIRM_CAUSE
+                                      : "");
+        return EXIT_HELD;
+    }
+    if (strncmp(before->signature, VACUOUS, strlen(VACUOUS)) == 0) {
+        min_complain("this run breaks nothing, but shows nothing, either (%s): there is nothing to "
+                     "minimize",
+                     before->signature);
+        return EXIT_HELD;
+    }
+    if (best->count > MIN_LINES_MAX) {
+        min_complain("this run has %u lines, and octo-min takes %u at most: give it fewer --ops",
+                     best->count, MIN_LINES_MAX);
+        return EXIT_USAGE;
+    }
+    if (best->data_size > MIN_DATA_MAX / 2) {
+        min_complain("the commands of this plan have %u bytes, and octo-min takes %u at most",
+                     best->data_size, MIN_DATA_MAX / 2);
+        return EXIT_USAGE;
+    }
+    if (!min_normalize(best, search->machine, UINT64_MAX, &again) ||
+        strcmp(again.signature, before->signature) != 0) {
+        min_complain(
+            "the recording of this run does not break as the run did (%s); " SIM_CONFIRM_CAUSE,
+            before->signature);
+        return EXIT_HARNESS;
+    }
+    min_profile_fix(best, search->machine);
+    memcpy(search->signature, before->signature, sizeof search->signature);
+    search->symptom = before->symptom;
+    search->culprit = before->culprit;
+    search->cost = before->cost;
+    return EXIT_OK;
+}
+
+/* Another run may show another bug, so it has to be worth that risk. */
+static bool is_much_shorter(const struct octo_plan *plan, const struct octo_plan *than)
+{
+    const uint64_t operations = plan->options.operations, lines = min_lines(plan);
+
+    return 2 * (operations + lines) < (uint64_t)than->options.operations + min_lines(than) ||
+           (2 * operations < than->options.operations &&
+            lines <= 2 * (uint64_t)min_lines(than) + 2);
+}
+
+/* Whether the plan is so short that no other run could be much shorter in a way that matters, or
+ * shows a failure of the state machine that depends on nothing but its commands. */
+static bool is_short(const struct min_search *search)
+{
+    const uint32_t lines = min_lines(&search->best);
+
+    return (search->best.options.operations <= 2 && lines <= 8) ||
+           (min_machine_fails(search) && lines == 0);
+}
+
+/* Minimizes the given run. If that remains long, it also minimizes a smaller run that has the same
+ * failure. `other` begins as a copy of the given run, and ends as the plan that was not chosen. */
+static void runs_shrink(const struct program *program, struct min_search *search,
+                        struct min_search *other)
+{
+    const struct arguments *arguments = program->arguments;
+
+    stop_after(program, SHRINK_PERCENT);
+    if (min_run_in_sequence(search) || arguments->same_seed || arguments->plan != NULL) {
+        min_shrink(search);
+        return;
+    }
+    stop_after(program, GIVEN_RUN_PERCENT);
+    min_pool_budget(search->pool, GIVEN_RUN_EVENTS);
+    min_shrink(search);
+    min_pool_budget(search->pool, UINT64_MAX);
+    if (min_stop && min_lines(&search->best) <= PROMISING_LINES) {
+        stop_after(program, OTHER_RUN_PERCENT);
+        min_shrink(search);
+    }
+    const bool finished = !min_stop;
+    stop_after(program, RESEED_PERCENT);
+    if (!is_short(search) && min_reseed(other)) {
+        stop_after(program, OTHER_RUN_PERCENT);
+        min_shrink(other);
+    }
+    const bool moves = other->moved && is_much_shorter(&other->best, &search->best);
+    const bool unfinished = moves ? min_stop : !finished;
+    if (moves)
+        min_exchange(search, other);
+    stop_after(program, SHRINK_PERCENT);
+    if (unfinished)
+        min_shrink(search);
+}
+
+static int search_run(struct program *program, struct min_search *search, uint64_t usual_ns)
+{
+    const struct arguments *arguments = program->arguments;
+    struct min_search other;
+    struct min_replay replay;
+
+    search->pool =
+        min_pool_create(arguments->jobs, &search->best.options, search->machine, usual_ns);
+    if (search->pool == NULL || !min_copy(&other, search)) {
+        min_complain("cannot start processes: %s", strerror(errno));
+        return EXIT_HARNESS;
+    }
+    (void)signal(SIGINT, stop);
+    (void)signal(SIGTERM, stop);
+    (void)signal(SIGALRM, stop);
+    if (search->best.options.host == OCTO_SIM_HOST_PROGRAMS) {
+        stop_after(program, PROGRAMS_PERCENT);
+        min_programs(search);
+    } else {
+        runs_shrink(program, search, &other);
+    }
+    octo_plan_free(&other.best);
+    stop_after(program, LOSSES_PERCENT);
+    if (user_engine() != NULL)
+        min_fewer_losses(search);
+    (void)alarm(0);
+    if (program->terminal && !arguments->quiet)
+        fputs("\r\033[K", stderr);
+    memcpy(search->best.expect, search->signature, sizeof search->best.expect);
+    if (min_normalize(&search->best, search->machine, UINT64_MAX, &replay) &&
+        strcmp(replay.signature, search->signature) == 0 &&
+        min_confirm(&search->best, search->machine))
+        return EXIT_OK;
+    min_complain(
+        "the shortest plan does not break when it is replayed once more; " SIM_CONFIRM_CAUSE);
+    return EXIT_HARNESS;
+}
+
+/* Gives the plan its final form, and the mark of its point of no return. */
+static void plan_finish(const struct program *program, struct min_search *search,
+                        struct summary *summary)
+{
+    if (!min_make_readable(search))
+        min_complain(
+            "note: the failure depends on how commands are generated, so the plan has bits");
+    stop_after(program, 100);
+    summary->no_return = min_no_return_find(search);
+    (void)alarm(0);
+    if (summary->no_return.at_ns != OCTO_NEVER &&
+        !plan_no_return_set(&search->best, summary->no_return.at_ns))
+        summary->no_return.at_ns = OCTO_NEVER;
+    summary->seconds = (double)(clock_ms() - program->began_ms) / 1000.0;
+}
+
+static int minimize(const struct arguments *arguments, const struct octo_machine *machine)
+{
+    struct program program = {arguments, clock_ms(), isatty(STDERR_FILENO) == 1};
+    struct min_search search = {.machine = machine, .progress = progress, .context = &program};
+    struct summary summary = {.lines = 0};
+    struct min_output output = {.path = NULL}, page = {.path = NULL};
+
+    const uint64_t core_ns = clock_ns(CLOCK_PROCESS_CPUTIME_ID);
+    int status = take_run(arguments, &search, &summary.replay);
+    summary.seed = search.best.options.seed;
+    summary.lines = min_lines(&search.best);
+    summary.operations = search.best.options.operations;
+    /* Before the search, which must not be in vain. */
+    if (status == EXIT_OK && !min_output_open(&output, arguments->output))
+        status = min_cannot_write(&output);
+    else if (status == EXIT_OK && !min_output_open(&page, arguments->html))
+        status = min_cannot_write(&page);
+    if (status == EXIT_OK)
+        status = search_run(&program, &search, clock_ns(CLOCK_PROCESS_CPUTIME_ID) - core_ns);
+    if (status == EXIT_OK) {
+        plan_finish(&program, &search, &summary);
+        status = min_result_write(arguments, &output, &search, &summary);
+        if (arguments->html != NULL &&
+            !min_picture(&search.best, machine, arguments->output, &page))
+            status = status == EXIT_OK ? min_cannot_write(&page) : status;
+        if (status == EXIT_OK && arguments->users && !min_repeats(&search))
+            status = EXIT_HARNESS;
+    } else {
+        min_output_drop(&output);
+        min_output_drop(&page);
+    }
+    min_pool_destroy(search.pool);
+    octo_plan_free(&search.best);
+    return status;
+}
+
+int octo_min_main(int argc, char **argv, const struct octo_machine *machine)
+{
+    struct arguments arguments;
+
+    min_arguments_parse(&arguments, argc, argv, machine);
+    return minimize(&arguments, machine);
+}

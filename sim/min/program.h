@@ -1,0 +1,47 @@
+/* The parts of the program around the search: arguments.c, main.c, repeat.c and report.c. */
+#ifndef OCTO_SIM_MIN_PROGRAM_H
+#define OCTO_SIM_MIN_PROGRAM_H
+
+#include "sim/min/min.h"
+
+enum { EXIT_OK = 0, EXIT_HELD = 1, EXIT_USAGE = 2, EXIT_HARNESS = 3 };
+
+struct arguments {
+    struct octo_sim_options options;
+    const char *plan;     /* to begin with; NULL: the options' seed */
+    const char *scenario; /* NULL: none */
+    const char *output;   /* NULL: standard output */
+    const char *html;     /* a diagram of the shortest plan; NULL: none */
+    uint32_t jobs;
+    uint32_t seconds; /* 0: no limit */
+    bool same_seed, quiet, json;
+    bool users; /* The program has a user's code, and is its own simulator. */
+};
+
+/* min_arguments_parse exits after bad usage, --help and --version. */
+void min_arguments_parse(struct arguments *arguments, int argc, char **argv,
+                         const struct octo_machine *machine);
+
+/* min_complain writes one line to standard error, after the name of the program. */
+void min_complain(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+/* The run that was given, and what the search adds to the shortest plan. */
+struct summary {
+    struct min_replay replay;
+    uint64_t seed;
+    uint32_t lines, operations;
+    double seconds;
+    struct min_no_return no_return;
+};
+
+/* min_repeats warns unless the best plan has its failure in a fresh process of a user's program. It
+ * returns false if that process passed, or failed in another way. */
+bool min_repeats(const struct min_search *search);
+
+/* min_result_write writes the report, the plan and its story, and closes `output`.
+ * min_cannot_write reports errno for a file. Both return an exit status. */
+int min_result_write(const struct arguments *arguments, struct min_output *output,
+                     const struct min_search *search, const struct summary *summary);
+int min_cannot_write(const struct min_output *output);
+
+#endif

@@ -1,0 +1,84 @@
+/* The last step: the plan gets named values instead of bits, and its times are rounded. */
+#include "sim/min/min.h"
+
+#define LINES_ROUNDED_MAX 400u /* one by one; nobody reads a longer plan line by line */
+#define PLACES            (OCTO_PLAN_LINE_VALUES + 1) /* of a line: its values, and then its time */
+
+static const octo_time_ns grains[] = {100 * OCTO_MS, 10 * OCTO_MS, OCTO_MS, OCTO_MS / 10, 1000};
+#define GRAINS (sizeof grains / sizeof grains[0])
+
+bool min_make_readable(struct min_search *search)
+{
+    struct octo_plan plan = {.form = OCTO_PLAN_READABLE};
+    struct min_replay replay;
+    struct octo_sim_result result;
+    bool alike = min_record(&search->best, search->machine, &plan, &replay);
+
+    if (alike) {
+        min_plan_header(&plan, &search->best);
+        alike = min_run(&plan, search->machine, min_bound(search).events, NULL, &result);
+    }
+    if (alike) {
+        octo_sim_signature(&result.verdict, replay.signature);
+        replay.symptom = result.symptom;
+        alike = min_alike(search, &replay);
+    }
+    if (alike)
+        min_adopt(search, &plan, &replay);
+    octo_plan_free(&plan);
+    return alike;
+}
+
+/* Returns the time or duration at a place of the line, or NULL if something else is there. */
+static uint64_t *time_at(struct octo_plan_line *line, uint32_t place)
+{
+    if (place == OCTO_PLAN_LINE_VALUES)
+        return line->timed ? &line->at_ns : NULL;
+    if (line->names[place] == VALUE_UNUSED ||
+        plan_value_info((enum plan_value)line->names[place])->type != PLAN_TYPE_DURATION)
+        return NULL;
+    return &line->values[place];
+}
+
+/* A positive value stays positive, and keeps its order of magnitude. */
+static void time_round(uint64_t *time, uint32_t grain)
+{
+    while (grain < GRAINS && *time < grains[grain])
+        grain++;
+    if (grain < GRAINS)
+        *time = (*time + grains[grain] / 2) / grains[grain] * grains[grain];
+}
+
+struct rounding {
+    const struct min_search *search;
+    uint32_t from, to; /* places, counted through all lines */
+};
+
+static bool rounded(void *context, uint32_t grain, struct octo_plan *plan)
+{
+    const struct rounding *rounding = context;
+
+    if (grain >= GRAINS || !octo_plan_copy(plan, &rounding->search->best))
+        return false;
+    for (uint32_t i = rounding->from; i < rounding->to; i++) {
+        uint64_t *time = time_at(&plan->lines[i / PLACES], i % PLACES);
+        if (time != NULL)
+            time_round(time, grain);
+    }
+    return true;
+}
+
+void min_round_times(struct min_search *search)
+{
+    const uint32_t places = search->best.count * PLACES;
+    struct rounding rounding = {search, 0, places};
+
+    if (min_stop || min_take_first(search, rounded, &rounding, min_bound(search)) == 0 ||
+        search->best.count > LINES_ROUNDED_MAX)
+        return;
+    for (uint32_t i = 0; i < places && !min_stop; i++) {
+        rounding = (struct rounding){search, i, i + 1};
+        if (time_at(&search->best.lines[i / PLACES], i % PLACES) != NULL)
+            (void)min_take_first(search, rounded, &rounding, min_bound(search));
+    }
+}

@@ -1,0 +1,155 @@
+/* What the minimizer writes: its figures, the plan and the story. */
+#include "sim/engine/registry.h"
+#include "common/json/json.h"
+#include "sim/min/program.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define NOTE_BYTES 256u
+
+/* Returns false if the plan is one of the given run. */
+static bool move_describe(const struct min_search *search, const struct summary *summary,
+                          char note[NOTE_BYTES])
+{
+    const uint64_t seed = search->best.options.seed;
+    const int size =
+        seed == summary->seed
+            ? snprintf(note, NOTE_BYTES, "Moved to another run of seed %" PRIu64, seed)
+            : snprintf(note, NOTE_BYTES, "Moved from seed %" PRIu64 " to seed %" PRIu64,
+                       summary->seed, seed);
+
+    (void)snprintf(note + size, NOTE_BYTES - (size_t)size,
+                   ", which has the same signature but may show another bug; see --same-seed.");
+    return search->moved;
+}
+
+static void no_return_write(FILE *out, const struct min_no_return *point)
+{
+    if (point->at_ns == OCTO_NEVER) {
+        fputs("  the search stopped before it found the point of no return\n", out);
+        return;
+    }
+    fprintf(out, "  point of no return: %.3f ms", (double)point->at_ns / OCTO_MS);
+    if (point->after_ns != OCTO_NEVER)
+        fprintf(out, " or earlier, but after %.3f ms", (double)point->after_ns / OCTO_MS);
+    fputc('\n', out);
+}
+
+static void report(FILE *out, const struct arguments *arguments, const struct min_search *search,
+                   const struct summary *summary)
+{
+    const uint32_t lines = min_lines(&search->best);
+    const double factor = (double)summary->lines / (lines == 0 ? 1.0 : (double)lines);
+    char note[NOTE_BYTES];
+
+    if (arguments->json) {
+        octo_json_text(&(struct octo_json){.out = out}, "signature", search->signature);
+        fprintf(out,
+                ",\"host\":\"%s\",\"nodes\":%u,\"ops\":%u,\"lines_before\":%u,"
+                "\"lines\":%u,"
+                "\"events_before\":%llu,\"events\":%llu,\"deliveries_before\":%llu,"
+                "\"deliveries\":%llu,\"replays\":%llu,\"cached\":%llu,\"seconds\":%.1f",
+                octo_sim_host_text(search->best.options.host), search->best.options.node_count,
+                search->best.options.operations, summary->lines, lines,
+                (unsigned long long)summary->replay.cost.events,
+                (unsigned long long)search->cost.events,
+                (unsigned long long)summary->replay.cost.deliveries,
+                (unsigned long long)search->cost.deliveries,
+                (unsigned long long)min_pool_replays(search->pool),
+                (unsigned long long)min_pool_cached(search->pool), summary->seconds);
+        fprintf(out,
+                ",\"seed\":%" PRIu64 ",\"moved\":%s,\"no_return_ns\":", search->best.options.seed,
+                search->moved ? "true" : "false");
+        if (summary->no_return.at_ns == OCTO_NEVER)
+            fputs("null}\n", out);
+        else
+            fprintf(out, "%" PRIu64 "}\n", summary->no_return.at_ns);
+        return;
+    }
+    fprintf(out, "%s\n", search->signature);
+    fprintf(out, "                    before      after\n");
+    fprintf(out, "  lines         %10u %10u   (%.0f times fewer)\n", summary->lines, lines, factor);
+    if (search->best.options.host != OCTO_SIM_HOST_PROGRAMS)
+        fprintf(out, "  operations    %10u %10u\n", summary->operations,
+                search->best.options.operations);
+    fprintf(out, "  events        %10llu %10llu\n", (unsigned long long)summary->replay.cost.events,
+            (unsigned long long)search->cost.events);
+    fprintf(out, "  deliveries    %10llu %10llu\n",
+            (unsigned long long)summary->replay.cost.deliveries,
+            (unsigned long long)search->cost.deliveries);
+    fprintf(out, "  %llu replays, %llu known, %.1f s\n",
+            (unsigned long long)min_pool_replays(search->pool),
+            (unsigned long long)min_pool_cached(search->pool), summary->seconds);
+    no_return_write(out, &summary->no_return);
+    if (move_describe(search, summary, note))
+        fprintf(out, "%s\n", note);
+    fputc('\n', out);
+}
+
+int min_cannot_write(const struct min_output *output)
+{
+    min_complain("cannot write '%s': %s", output->path == NULL ? "-" : output->path,
+                 strerror(errno));
+    return EXIT_USAGE;
+}
+
+static void story_write(const char *story, const char *before, FILE *out)
+{
+    for (const char *line = story; *line != '\0';) {
+        const size_t length = strcspn(line, "\n") + 1;
+        fprintf(out, "%s%.*s", before, (int)length, line);
+        line += length;
+    }
+}
+
+/* For an engine, this names the faults and actions that are left in the plan. */
+static void needs_write(const struct min_search *search, const char *before, FILE *out)
+{
+    struct octo_sim_result result;
+    char causes[CAUSES_TEXT_BYTES];
+
+    if (user_engine() != NULL && min_run(&search->best, search->machine, UINT64_MAX, NULL, &result))
+        fprintf(out, "\n%sFaults that it needs: %s\n", before,
+                user_causes_text(result.engine_causes, causes));
+}
+
+int min_result_write(const struct arguments *arguments, struct min_output *output,
+                     const struct min_search *search, const struct summary *summary)
+{
+    const bool words = output->path != NULL || (!arguments->quiet && !arguments->json);
+    char *story = words ? min_story(&search->best, search->machine) : NULL;
+    char note[NOTE_BYTES], build[NOTE_BYTES + 64];
+    const bool moved = move_describe(search, summary, note);
+    bool wrote = true;
+
+    /* The plan's first comment has the note, so that it is also seen with --quiet. */
+    (void)snprintf(build, sizeof build, "octo-min %s%s%s", OCTO_VERSION, moved ? "\n# " : "",
+                   moved ? note : "");
+    if (!arguments->quiet)
+        report(stdout, arguments, search, summary);
+    if (output->path != NULL || !arguments->json)
+        wrote = octo_plan_write(&search->best, output->file, build);
+    if (output->path != NULL && story != NULL) {
+        needs_write(search, "# ", output->file);
+        fputs("\n# What happens:\n", output->file);
+        story_write(story, "# ", output->file);
+    }
+    if (!arguments->quiet && !arguments->json && story != NULL) {
+        needs_write(search, "", stdout);
+        puts("\nWhat happens:");
+        story_write(story, "", stdout);
+    }
+    const int status = min_output_close(output, wrote) ? EXIT_OK : min_cannot_write(output);
+    if (status != EXIT_OK && output->path != NULL) { /* what took a minute to find is not lost */
+        min_complain("the plan goes to standard output instead");
+        if (!octo_plan_write(&search->best, stdout, build))
+            min_complain("that cannot be written, either: %s", strerror(errno));
+    }
+    if (words && story == NULL)
+        min_complain("no memory for another replay: the plan has no story");
+    const bool told = !words || story != NULL;
+    free(story);
+    return status == EXIT_OK && !told ? EXIT_HARNESS : status;
+}

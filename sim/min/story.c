@@ -1,0 +1,59 @@
+/* The story of a plan: its run is replayed into a view, which finds the causes of the violation
+ * (sim/view/story.h). */
+#include "sim/min/min.h"
+
+#include "sim/view/view.h"
+
+#include <stdlib.h>
+
+#define TAIL_EVENTS 200000u /* of a run that has too many lines for a view */
+
+struct reader {
+    struct view *view;
+    uint64_t from; /* the first event that the view gets */
+    bool failed;
+};
+
+static void take_line(void *context, uint64_t event, const char *text)
+{
+    struct reader *const reader = context;
+
+    if (event >= reader->from)
+        reader->failed = !view_line(reader->view, text, strlen(text));
+}
+
+/* False: the replay had no memory. If only the view had none, reader->failed is set. */
+static bool replay_read(const struct octo_plan *plan, const struct octo_machine *machine,
+                        struct reader *reader, struct octo_sim_result *result)
+{
+    const struct octo_watch watch = {.context = reader, .line = take_line};
+
+    reader->view = view_create();
+    if (reader->view == NULL || !min_run(plan, machine, UINT64_MAX, &watch, result))
+        return false;
+    octo_sim_last_lines(result, min_simulator, &watch);
+    return true;
+}
+
+char *min_story(const struct octo_plan *plan, const struct octo_machine *machine)
+{
+    struct reader reader = {.from = 0};
+    struct octo_sim_result result;
+    char *text = NULL;
+    size_t size = 0;
+
+    bool told = replay_read(plan, machine, &reader, &result);
+    if (told && reader.failed && result.events > TAIL_EVENTS) {
+        view_destroy(reader.view);
+        reader = (struct reader){.from = result.events - TAIL_EVENTS};
+        told = replay_read(plan, machine, &reader, &result);
+    }
+    FILE *const out = told ? open_memstream(&text, &size) : NULL;
+    told = out != NULL && view_story(reader.view, result.verdict.why, out);
+    told = out != NULL && fclose(out) == 0 && told;
+    view_destroy(reader.view);
+    if (told)
+        return text;
+    free(text);
+    return NULL;
+}

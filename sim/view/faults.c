@@ -1,0 +1,303 @@
+/* Faults that last, as bands: partitions with the links that they cut, pauses, disks that are full,
+ * slow or do not answer, and what a stage breaks for good. A trace says when they begin and mostly
+ * how long they last; that a link is open again shows when something comes through. */
+#include "sim/view/model.h"
+
+#include <string.h>
+
+#define DISK_WAITS_US 20000.0 /* an operation that takes longer is shown */
+
+static struct band_row *band_at(const struct view *view, uint32_t band)
+{
+    return (struct band_row *)view->bands.rows + band;
+}
+
+/* 0: until it shows that it is over. */
+static uint32_t band_add(struct view *view, struct text kind, uint8_t node, double from, double to,
+                         uint32_t line)
+{
+    struct band_row *const band = table_add(&view->bands);
+    if (band == NULL)
+        return VIEW_NONE;
+    if (to != 0 && to < from)
+        to = from;
+    *band = (struct band_row){.from = from,
+                              .to = to,
+                              .line = line,
+                              .kind = words_find(&view->fault_words, kind.at, kind.size),
+                              .node = node};
+    return view->bands.count - 1;
+}
+
+/* ---- Links ----------------------------------------------------------------------------------- */
+
+/* Nobody of `to` hears anybody of `from`. */
+static void cut(struct band_row *band, uint32_t from, uint32_t to)
+{
+    for (uint32_t id = 0; id < VIEW_NODES; id++) {
+        if ((from >> id & 1) != 0)
+            band->cuts[id] |= (uint16_t)(to & ~(1u << id));
+    }
+}
+
+/* "clients+n1+n3", as bits; what follows is left in text. */
+static uint32_t set_parse(struct text *text)
+{
+    uint32_t set = 0;
+    while (text->size > 0) {
+        size_t size = 0;
+        while (size < text->size && strchr("+|>,", text->at[size]) == NULL)
+            size++;
+        const struct text word = {text->at, size};
+        set |= text_is(word, "clients") ? 1u : text_node(word) != 0 ? 1u << text_node(word) : 0;
+        const bool more = size < text->size && text->at[size] == '+';
+        text->at += size + more;
+        text->size -= size + more;
+        if (!more)
+            break;
+    }
+    return set;
+}
+
+/* "n1|n2+n3", "n1>n2", or a list of those. */
+static void cut_parse(struct band_row *band, struct text list)
+{
+    while (list.size > 0) {
+        const uint32_t from = set_parse(&list);
+        if (list.size == 0 || (list.at[0] != '|' && list.at[0] != '>'))
+            return;
+        const char how = list.at[0];
+        list.at++;
+        list.size--;
+        const uint32_t to = set_parse(&list);
+        cut(band, from, to);
+        if (how == '|')
+            cut(band, to, from);
+        if (list.size > 0) {
+            list.at++;
+            list.size--;
+        }
+    }
+}
+
+static bool find_cut(struct text detail, struct text *list)
+{
+    for (struct text word = text_word(&detail); word.size > 0; word = text_word(&detail)) {
+        if (word.size > 4 && memcmp(word.at, "cut=", 4) == 0) {
+            *list = (struct text){word.at + 4, word.size - 4};
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool cuts(const struct band_row *band, uint8_t from, uint8_t to)
+{
+    return (band->cuts[from] >> to & 1) != 0;
+}
+
+/* Bands that cut links and are not over: what comes through ends them. */
+static void watch(struct view *view, uint32_t band)
+{
+    if (view->cutting_count == CUTTING_MAX)
+        memmove(view->cutting, view->cutting + 1, --view->cutting_count * sizeof *view->cutting);
+    view->cutting[view->cutting_count++] = band;
+}
+
+/* ---- What strikes ---------------------------------------------------------------------------- */
+
+static bool partition(struct view *view, struct text kind, const struct parts *parts, uint32_t line)
+{
+    struct text list;
+    if (view->partition != VIEW_NONE && band_at(view, view->partition)->to > parts->time)
+        band_at(view, view->partition)->to = parts->time; /* one at a time */
+    const double length = (double)text_detail(parts->detail) / 1000;
+    view->partition = band_add(view, kind, 0, parts->time, parts->time + length, line);
+    if (view->partition == VIEW_NONE)
+        return false;
+    if (find_cut(parts->detail, &list))
+        cut_parse(band_at(view, view->partition), list);
+    if (!text_is(kind, "partition-flapping")) /* whose links are open half of the time */
+        watch(view, view->partition);
+    return true;
+}
+
+/* A stage cuts a node off from the others, one way or both. */
+static bool stays(struct view *view, struct text kind, const struct parts *parts, uint32_t line)
+{
+    const uint32_t self = 1u << parts->node, nodes = ((1u << VIEW_NODES) - 2) & ~self;
+    const bool mute = text_is(kind, "node-mute"), deaf = text_is(kind, "node-deaf");
+    const uint32_t others = text_is(kind, "node-alone") ? nodes : nodes | 1;
+    const uint32_t band = band_add(view, kind, parts->node, parts->time, 0, line);
+    if (band == VIEW_NONE)
+        return false;
+    if (memcmp(kind.at, "node-", 5) != 0 || text_is(kind, "node-late"))
+        return true;
+    if (!mute)
+        cut(band_at(view, band), others, self);
+    if (!deaf)
+        cut(band_at(view, band), self, others);
+    watch(view, band);
+    return true;
+}
+
+static bool is_one_of(struct text word, const char *const *names)
+{
+    for (; *names != NULL; names++) {
+        if (text_is(word, *names))
+            return true;
+    }
+    return false;
+}
+
+bool faults_struck(struct view *view, const struct parts *parts, uint32_t line)
+{
+    static const char *const lasting[] = {"disk-full", "disk-slow", NULL};
+    static const char *const staying[] = {"node-deaf",       "node-mute",       "node-alone",
+                                          "node-cut-off",    "node-late",       "disk-dead",
+                                          "disk-hung",       "disk-crawls",     "disk-stays-full",
+                                          "partition-stays", "clock-runs-away", NULL};
+    static const char *const crashes[] = {"power-loss", "kill", "crash-at-io", "power", NULL};
+    struct text words = parts->detail;
+    const struct text kind = text_word(&words);
+    const double detail = (double)text_detail(parts->detail) / 1000;
+
+    if (parts->untimed && text_is(kind, "is")) { /* "n1 is cut off" */
+        static const struct text cut_off = {"node-cut-off", 12};
+        return stays(view, cut_off, parts, line);
+    }
+    if (text_is(kind, "message-lost") && parts->node != 0 && text_node(text_word(&words)) == 0) {
+        clients_missed(view, parts->node, text_detail(parts->detail));
+        return true;
+    }
+    if (kind.size > 8 && memcmp(kind.at, "message-", 8) == 0)
+        return messages_struck(view, parts, line);
+    if (is_one_of(kind, staying))
+        return stays(view, kind, parts, line);
+    if (kind.size > 10 && memcmp(kind.at, "partition-", 10) == 0)
+        return partition(view, kind, parts, line);
+    if (text_is(kind, "pause"))
+        return band_add(view, kind, parts->node, parts->time, detail, line) != VIEW_NONE;
+    if (is_one_of(kind, lasting))
+        return band_add(view, kind, parts->node, parts->time, parts->time + detail, line) !=
+               VIEW_NONE;
+    if (is_one_of(kind, crashes) && parts->node != 0) {
+        view->nodes[parts->node].crash = line;
+        return faults_down(view, parts->node, parts->time) &&
+               mark_add(view, "crash", parts->node, parts->time, line);
+    }
+    char name[WORD_BYTES];
+    (void)snprintf(name, sizeof name, "%.*s", (int)kind.size, kind.at);
+    return mark_add(view, name, parts->node, parts->time, line);
+}
+
+/* ---- What shows ------------------------------------------------------------------------------ */
+
+void faults_heard(struct view *view, uint8_t from, uint8_t to, double sent)
+{
+    for (uint32_t i = 0; i < view->cutting_count; i++) {
+        struct band_row *const band = band_at(view, view->cutting[i]);
+        if (band->from >= sent || !cuts(band, from, to))
+            continue;
+        if (band->to == 0 || band->to > sent)
+            band->to = sent;
+        view->cutting[i--] = view->cutting[--view->cutting_count];
+    }
+}
+
+/* Whether the message set out, or would have arrived, while its link was cut. */
+bool faults_cut(const struct view *view, const struct message_row *message)
+{
+    for (uint32_t i = 0; i < view->bands.count; i++) {
+        const struct band_row *const band = band_at(view, i);
+        if (band->from <= message->arrived && (band->to == 0 || band->to >= message->sent) &&
+            cuts(band, message->from, message->to))
+            return true;
+    }
+    return false;
+}
+
+void faults_calm(struct view *view, double time)
+{
+    for (uint32_t i = 0; i < view->bands.count; i++) {
+        struct band_row *const band = band_at(view, i);
+        if (band->to == 0 || band->to > time)
+            band->to = time > band->from ? time : band->from;
+    }
+}
+
+/* ---- Disks ----------------------------------------------------------------------------------- */
+
+/* One band for all operations of a node that wait at the same time. */
+static bool waited(struct view *view, uint8_t id, double from, double to, uint32_t line)
+{
+    static const struct text waits = {"disk-waits", 10};
+    struct node *const node = &view->nodes[id];
+
+    if (node->waits != VIEW_NONE && band_at(view, node->waits)->to >= from) {
+        struct band_row *const band = band_at(view, node->waits);
+        band->from = from < band->from ? from : band->from;
+        band->to = to;
+        return true;
+    }
+    node->waits = band_add(view, waits, id, from, to, line);
+    return node->waits != VIEW_NONE;
+}
+
+bool faults_disk(struct view *view, const struct parts *parts, uint32_t line)
+{
+    struct text number = parts->detail;
+    if (number.size < 2 || number.at[0] != '#' || parts->node == 0)
+        return true;
+    number.at++;
+    number.size--;
+    const uint64_t id = text_digits(&number);
+    struct pending *const pending = &view->nodes[parts->node].pending[id % PENDING];
+    if (id == 0)
+        return true; /* no operation has that number */
+    if (parts->what == WHAT_DISK_DO) {
+        *pending = (struct pending){id, line};
+        return true;
+    }
+    if (pending->id != id)
+        return true;
+    const double since = view_line_at(view, pending->line)->time;
+    view_line_at(view, line)->cause = pending->line;
+    pending->id = 0;
+    return parts->time - since < DISK_WAITS_US ||
+           waited(view, parts->node, since, parts->time, view_line_at(view, line)->cause);
+}
+
+bool faults_down(struct view *view, uint8_t id, double time)
+{
+    double since = time - DISK_WAITS_US;
+    uint32_t oldest = VIEW_NONE;
+    for (uint32_t i = 0; i < PENDING; i++) {
+        struct pending *const pending = &view->nodes[id].pending[i];
+        if (pending->id != 0 && view_line_at(view, pending->line)->time < since) {
+            since = view_line_at(view, pending->line)->time;
+            oldest = pending->line;
+        }
+        pending->id = 0;
+    }
+    return oldest == VIEW_NONE || waited(view, id, since, time, oldest);
+}
+
+/* ---- The end --------------------------------------------------------------------------------- */
+
+bool faults_end(struct view *view)
+{
+    for (uint32_t i = 0; i < view->bands.count; i++) {
+        for (uint8_t a = 0; a < VIEW_NODES; a++) {
+            for (uint8_t b = 0; b < VIEW_NODES; b++) {
+                if (!cuts(band_at(view, i), a, b) || a > view->node_count || b > view->node_count)
+                    continue;
+                struct link_row *const link = table_add(&view->links);
+                if (link == NULL)
+                    return false;
+                *link = (struct link_row){i, a, b};
+            }
+        }
+    }
+    return true;
+}

@@ -1,0 +1,17 @@
+# Diagrams and stories. The simulator's archive contains these sources too.
+view_scripts = files('page/arrows.js', 'page/clients.js', 'page/clock.js', 'page/detail.js', 'page/disks.js',
+  'page/find.js', 'page/frame.js', 'page/hands.js', 'page/history.js', 'page/lanes.js', 'page/legend.js',
+  'page/marks.js', 'page/model.js', 'page/page.js', 'page/pen.js', 'page/picture.js', 'page/repeats.js',
+  'page/no_return.js', 'page/run.js', 'page/unpack.js', 'page/view.js', 'page/words.js')
+view_page = custom_target('view-page', output: 'view_page.c',
+  input: [files('page/index.html', 'page/style.css'), view_scripts],
+  command: [python, files('embed.py'), '@OUTPUT@', '@INPUT@'])
+view_sources = files('base64.c', 'clients.c', 'faults.c', 'history.c', 'line.c', 'messages.c', 'model.c', 'packed.c',
+  'no_return.c', 'page.c', 'perfetto.c', 'read.c', 'shiviz.c', 'story.c', 'story_causes.c', 'story_engine.c', 'story_facts.c',
+  'story_files.c', 'story_programs.c', 'story_roots.c',
+  'story_steps.c', 'story_verdict.c',
+  'story_old_verdict.c', 'story_rounds.c', 'story_words.c', 'story_words_raft.c',
+  'story_words_server.c', 'story_words_storage.c', 'tables.c') + [view_page]
+view_lib = static_library('octo-view-model', view_sources, include_directories: root,
+  dependencies: lz4, c_args: strict + ['-D_GNU_SOURCE'])
+view = declare_dependency(link_with: view_lib, include_directories: root, dependencies: lz4)

@@ -1,0 +1,284 @@
+/* Messages: what arrives is brought together with what was sent.
+ *
+ * A trace says of each arrival, and of each fault of a message, which event sent it and as which of
+ * its messages ("sent=804.2"). Older traces do not, nor do runs over a real transport: there the
+ * oldest message of the same words between the same nodes is meant that did not arrive yet.
+ */
+#include "sim/view/model.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define SAME_MAX 64u /* messages of the same words that are looked at */
+
+const char *view_fate_text(enum fate fate)
+{
+    static const char *const texts[] = {
+#define FATE_TEXT(name, text) [FATE_##name] = (text),
+        VIEW_FATES(FATE_TEXT)
+#undef FATE_TEXT
+    };
+    return texts[fate];
+}
+
+static struct message_row *message_at(const struct view *view, uint32_t row)
+{
+    return (struct message_row *)view->messages.rows + row;
+}
+
+/* Whose words these are: without what names the sending. */
+static uint64_t words_hash(uint8_t from, uint8_t to, struct text words)
+{
+    uint64_t hash = 0xcbf29ce484222325u + from * 16u + to;
+    for (size_t i = 0; i < words.size; i++) {
+        if (words.at[i] == ' ' && words.size - i > 6 && memcmp(words.at + i, " sent=", 6) == 0)
+            break;
+        hash = (hash ^ (uint8_t)words.at[i]) * 0x100000001b3u;
+    }
+    return hash ^ hash >> 29;
+}
+
+/* The other node, which the detail begins with; of an episode both: "n1 -> n2". */
+static uint8_t other_node(const struct parts *parts, struct text *words)
+{
+    *words = parts->detail;
+    const uint8_t first = text_node(text_word(words));
+    if (!parts->untimed)
+        return first;
+    (void)text_word(words);
+    const uint8_t second = text_node(text_word(words));
+    return first == parts->node ? second : first;
+}
+
+bool messages_sent(struct view *view, const struct parts *parts, uint32_t line)
+{
+    struct text words;
+    const uint8_t to = other_node(parts, &words);
+    if (to == 0)
+        return true;
+    struct text rest = words;
+    const struct text kind =
+        parts->untimed ? (text_word(&rest), text_word(&rest)) : text_word(&rest);
+    uint64_t term = parts->term, entries = 0;
+    (void)text_number(words, "term", &term);
+    (void)text_number(words, "entry_count", &entries);
+    uint32_t *const newest = map_at(&view->by_words, words_hash(parts->node, to, words));
+    struct message_row *const row = table_add(&view->messages);
+    if (newest == NULL || row == NULL)
+        return false;
+    *row = (struct message_row){
+        .sent = parts->time,
+        .term = (double)term,
+        .entries = (uint32_t)entries,
+        .sent_line = line,
+        .arrived_line = VIEW_NONE,
+        .from = parts->node,
+        .to = to,
+        .kind = words_find(&view->message_words, kind.at, kind.size),
+        .fate = FATE_ON_ITS_WAY,
+        .before = *newest,
+    };
+    *newest = view->messages.count - 1;
+    if (view->send_line == VIEW_NONE)
+        view->send_line = *newest;
+    return true;
+}
+
+/* ---- Which one it was ------------------------------------------------------------------------ */
+
+static uint32_t event_of(const struct view *view, uint32_t row)
+{
+    return view_line_at(view, message_at(view, row)->sent_line)->event;
+}
+
+/* " sent=804.2" at the end of the words; false: the trace does not say. */
+static bool name_of(struct text words, uint64_t *event, uint32_t *number)
+{
+    size_t at = words.size;
+    while (at > 0 && words.at[at - 1] != ' ')
+        at--;
+    struct text word = {words.at + at, words.size - at};
+    if (word.size < 8 || memcmp(word.at, "sent=", 5) != 0)
+        return false;
+    word.at += 5;
+    word.size -= 5;
+    *event = text_digits(&word);
+    if (word.size < 2 || word.at[0] != '.')
+        return false;
+    word.at++;
+    word.size--;
+    *number = (uint32_t)text_digits(&word);
+    return *number > 0;
+}
+
+static uint32_t find_by_name(const struct view *view, uint64_t event, uint32_t number)
+{
+    uint32_t first = 0, end = view->messages.count;
+    while (first < end) {
+        const uint32_t middle = first + (end - first) / 2;
+        if (event_of(view, middle) < event)
+            first = middle + 1;
+        else
+            end = middle;
+    }
+    const uint64_t row = (uint64_t)first + number - 1;
+    if (row >= view->messages.count || event_of(view, (uint32_t)row) != event)
+        return VIEW_NONE;
+    return (uint32_t)row;
+}
+
+/* The oldest that is on its way; if there is none, the newest that arrived. */
+static uint32_t find_by_words(struct view *view, uint8_t from, uint8_t to, struct text words)
+{
+    const uint32_t *const newest = map_at(&view->by_words, words_hash(from, to, words));
+    uint32_t found = newest == NULL ? VIEW_NONE : *newest;
+    uint32_t row = found;
+    for (uint32_t i = 0; i < SAME_MAX && row != VIEW_NONE; i++) {
+        const struct message_row *const message = message_at(view, row);
+        if (message->fate == FATE_ON_ITS_WAY || message->fate == FATE_LATE)
+            found = message->arrived_line == VIEW_NONE ? row : found;
+        row = message->before;
+    }
+    return found;
+}
+
+/* ---- Arrivals -------------------------------------------------------------------------------- */
+
+static bool arrive_again(struct view *view, uint32_t row, const struct parts *parts, uint32_t line)
+{
+    struct message_row *const copy = table_add(&view->copies);
+    if (copy == NULL)
+        return false;
+    *copy = *message_at(view, row);
+    copy->fate = FATE_DUPLICATE;
+    copy->arrived = parts->time;
+    copy->arrived_line = line;
+    return true;
+}
+
+bool messages_arrived(struct view *view, const struct parts *parts, uint32_t line)
+{
+    struct text words;
+    uint64_t event;
+    uint32_t number;
+    const uint8_t from = other_node(parts, &words);
+    const uint32_t row = name_of(words, &event, &number) ? find_by_name(view, event, number)
+                         : from == 0                     ? VIEW_NONE
+                                     : find_by_words(view, from, parts->node, words);
+    if (row == VIEW_NONE)
+        return true;
+    struct message_row *const message = message_at(view, row);
+    if (message->to != parts->node)
+        return true;
+    view_line_at(view, line)->cause = message->sent_line;
+    if (!view->of_programs) /* Their connections deliver what was sent during a partition. */
+        faults_heard(view, message->from, message->to, message->sent);
+    if (message->arrived_line != VIEW_NONE)
+        return arrive_again(view, row, parts, line);
+    message->arrived = parts->time;
+    message->arrived_line = line;
+    struct text rest = words;
+    if (text_is(text_word(&rest), "damaged"))
+        message->fate = FATE_DAMAGED;
+    else if (message->fate != FATE_LATE)
+        message->fate = FATE_ARRIVED;
+    const double took = message->arrived - message->sent;
+    if (message->fate == FATE_ARRIVED)
+        view->usual += view->usual == 0 ? took : (took - view->usual) / 64;
+    return true;
+}
+
+/* ---- Faults ---------------------------------------------------------------------------------- */
+
+/* The first message of the last event to that node that nothing has struck yet. */
+static uint32_t find_struck(const struct view *view, uint8_t from, uint8_t to)
+{
+    for (uint32_t row = view->send_line; row < view->messages.count; row++) {
+        const struct message_row *const message = message_at(view, row);
+        if (message->from == from && message->to == to && message->fate == FATE_ON_ITS_WAY)
+            return row;
+    }
+    return VIEW_NONE;
+}
+
+bool messages_struck(struct view *view, const struct parts *parts, uint32_t line)
+{
+    struct text words = parts->detail;
+    uint64_t event;
+    uint32_t number;
+    const struct text fault = text_word(&words);
+    const uint8_t to = text_node(text_word(&words));
+    const uint32_t row = name_of(words, &event, &number) ? find_by_name(view, event, number)
+                                                         : find_struck(view, parts->node, to);
+    if (parts->node == 0 || to == 0 || row == VIEW_NONE)
+        return true;
+    struct message_row *const message = message_at(view, row);
+    view_line_at(view, line)->cause = message->sent_line;
+    if (text_is(fault, "message-lost"))
+        message->fate = FATE_LOST;
+    else if (text_is(fault, "message-delayed"))
+        message->fate = FATE_LATE;
+    return true;
+}
+
+/* ---- The end --------------------------------------------------------------------------------- */
+
+static bool down_between(const struct view *view, const struct message_row *message)
+{
+    const struct state_row *const states = view->states.rows;
+    uint32_t first = 0, end = view->states.count;
+    while (first < end) { /* states are sorted by when they begin */
+        const uint32_t middle = first + (end - first) / 2;
+        if (states[middle].from <= message->arrived)
+            first = middle + 1;
+        else
+            end = middle;
+    }
+    while (first-- > 0) {
+        if (states[first].node == message->to)
+            return states[first].role == '-' || states[first].from > message->sent;
+    }
+    return true; /* it never was there */
+}
+
+static int by_time(const void *a, const void *b)
+{
+    const struct message_row *const one = a, *const other = b;
+    if (one->sent_line != other->sent_line)
+        return one->sent_line < other->sent_line ? -1 : 1;
+    return one->arrived < other->arrived ? -1 : one->arrived > other->arrived;
+}
+
+bool messages_end(struct view *view)
+{
+    const double last =
+        view->lines.count == 0 ? 0 : view_line_at(view, view->lines.count - 1)->time;
+    for (uint32_t row = 0; row < view->messages.count; row++) {
+        struct message_row *const message = message_at(view, row);
+        if (message->arrived_line != VIEW_NONE)
+            continue;
+        message->arrived = message->sent + view->usual;
+        if (message->fate == FATE_LOST)
+            message->arrived = message->sent + view->usual / 2;
+        else if (faults_cut(view, message))
+            message->fate = FATE_CUT_OFF;
+        else if (message->arrived >= last)
+            message->fate = FATE_ON_ITS_WAY;
+        else if (down_between(view, message))
+            message->fate = FATE_NODE_DOWN;
+        else
+            message->fate = FATE_LOST;
+        if (message->arrived > last)
+            message->arrived = last;
+    }
+    if (view->copies.count == 0)
+        return true;
+    for (uint32_t row = 0; row < view->copies.count; row++) {
+        struct message_row *const message = table_add(&view->messages);
+        if (message == NULL)
+            return false;
+        *message = ((const struct message_row *)view->copies.rows)[row];
+    }
+    qsort(view->messages.rows, view->messages.count, sizeof(struct message_row), by_time);
+    return true;
+}

@@ -1,0 +1,26 @@
+/* The page's template, as sim/view/embed.py puts it together, and what is written into it.
+ * Private to sim/view/. */
+#ifndef OCTO_SIM_VIEW_PAGE_H
+#define OCTO_SIM_VIEW_PAGE_H
+
+#include "sim/view/model.h"
+
+/* What stands before the data, and behind them. */
+extern const char view_page_head[], view_page_tail[];
+extern const size_t view_page_head_bytes, view_page_tail_bytes;
+
+/* Bytes that are written as base64, in pieces of any size. */
+struct base64 {
+    FILE *out;
+    size_t bytes; /* so far */
+    uint32_t kept_count;
+    uint8_t kept[3];
+};
+
+void base64_add(struct base64 *base64, const void *data, size_t bytes);
+void base64_end(struct base64 *base64);
+
+/* json_text writes a string with its quotes. */
+void json_text(FILE *out, const char *text, size_t size);
+
+#endif
