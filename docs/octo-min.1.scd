@@ -21,7 +21,7 @@ as well.
 
 *octo-min* prints the size of the run before and after, the plan, and the story:
 the events that caused the violation, in at most 40 lines
-(@manual@/docs/stories.md).
+(@manual@/docs/failures.md).
 
 The search has these steps:
 
@@ -47,7 +47,7 @@ cached. The report counts operations separately from the other lines.
 
 The result lists its commands, so it remains a regression test when the workload
 changes. Replay it with *octo-sim*(1) and its strict flag to detect when it no
-longer does what was recorded. _docs/plans.md_ describes the format.
+longer does what was recorded. _docs/failures.md_ describes the format.
 
 # FLAGS
 

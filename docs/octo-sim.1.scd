@@ -178,7 +178,7 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 *--branch* _TIME_:_SEED_
 	Follow the seed or the plan up to this virtual time, at most 365 days, and
 	draw every later decision from this other seed, as in *1.5s:7*. Several seeds
-	show how likely a failure was at that time (@manual@/docs/plans.md).
+	show how likely a failure was at that time (@manual@/docs/failures.md).
 
 *--until* _EVENT_
 	Stop after this event: 1 to 18446744073709551615. If no property has been
@@ -333,7 +333,7 @@ _differs_at_, _differs_first_ and _differs_second_ describe the first difference
 	With *--strict*: the plan is stale.
 
 If a user's state machine gets a fatal signal, the program writes its report and
-its files, and then ends with that signal. @manual@/docs/crashes.md lists the
+its files, and then ends with that signal. @manual@/docs/machines.md lists the
 exceptions.
 
 # ENVIRONMENT

@@ -63,7 +63,7 @@ struct octo_config {
     uint32_t segments_max;
     /* If this is set, the node acknowledges records as soon as they are durable and writes the
      * commit marker later. That saves one fsync, but after a torn tail the node has to recover from
-     * its peers. Leave it off unless you have measured a benefit (docs/durability.md). */
+     * its peers. Leave it off unless you have measured a benefit (docs/guarantees.md). */
     bool marker_lazy;
 
     /* The node takes a snapshot after applying this many entries since the previous one. 0 disables
@@ -170,7 +170,7 @@ struct octo_config {
     /* If any member sets this, the state machine's version rises only after an UPGRADE event. */
     bool defers_upgrade;
 
-    /* The remaining fields are for large states (docs/snapshots.md). 0 disables each of them. */
+    /* The remaining fields are for large states (docs/running.md). 0 disables each of them. */
 
     /* The state machine has this many GiB on top of machine_memory_bytes, which must then be at
      * least

@@ -10,7 +10,7 @@
 #include "oracle/oracle_state.h"
 
 #define PPM      1000000u
-#define CATCH_UP 1000u /* Log time may gain one part in so many (docs/commands.md, "Expiry"). */
+#define CATCH_UP 1000u /* Log time may gain one part in so many (docs/clients.md, "Expiry"). */
 
 void octo_oracles_drift(struct octo_oracles *oracles, uint32_t drift_ppm)
 {

@@ -1,4 +1,4 @@
-/* These are the disks of an engine's nodes (sim/engine.h). docs/engine-disks.md is the guide.
+/* These are the disks of an engine's nodes (sim/engine.h). docs/engine-reference.md is the guide.
  *
  * Each node has a file system of its own, which is empty at first and survives crashes. An engine
  * without a file format can use the record log at the end of this header instead.
@@ -20,7 +20,7 @@ OCTO_C_BEGIN
 struct octo_at;
 
 /* A profile says what a power loss may do to changes that have not been synced.
- * docs/engine-disks.md has all rules, with their sources. */
+ * docs/engine-reference.md has all rules, with their sources. */
 enum octo_fs_profile {
     OCTO_FS_DEFAULT = 0, /* This selects OCTO_FS_POSIX. */
     /* Changes persist in any order. A write may be torn at any byte, and may leave garbage in all

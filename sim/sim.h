@@ -330,7 +330,7 @@ enum octo_sim_host {
     OCTO_SIM_HOST_PROGRAMS = 3,
 };
 
-/* This selects the servers that use QUIC with their peers (docs/quic.md). */
+/* This selects the servers that use QUIC with their peers (docs/transport.md). */
 enum octo_sim_quic {
     OCTO_SIM_QUIC_OFF = 0,
     OCTO_SIM_QUIC_ALL = 1,
@@ -502,7 +502,7 @@ void octo_world_result(const struct octo_world *world, struct octo_sim_result *r
 #define OCTO_SIGNATURE_BYTES 192u
 void octo_sim_signature(const struct octo_verdict *verdict, char signature[OCTO_SIGNATURE_BYTES]);
 
-/* A watcher receives every transition as one line of text with fixed columns (docs/trace.md). The
+/* A watcher receives every transition as one line of text with fixed columns (docs/formats.md). The
  * text is valid only during the call. A watcher is outside the world and does not affect the
  * run. */
 struct octo_watch {

@@ -70,7 +70,7 @@ static enum octo_err execute_sync(struct octo_posixdisk *disk, struct posixdisk_
  * through the page cache. But two files written, waited for and synced together, as a log does with
  * its topics, took 1.06, 1.02 and 1.00 of it: a write that waits for the device costs a round trip
  * that the page cache saves. (Means of alternating runs; devices differ.) With log_synced, where
- * one thread writes and syncs, there is no such round trip, and it pays: docs/performance.md. */
+ * one thread writes and syncs, there is no such round trip, and it pays: docs/measurements.md. */
 static int direct_for(struct octo_posixdisk *disk, struct posixdisk_file *file)
 {
     return disk->direct_writes ? posixdisk_file_direct(disk, file) : -1;

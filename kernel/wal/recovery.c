@@ -1,5 +1,5 @@
 /* Recovery: from the records of two topics to the log in memory (docs/formats.md, "What the records
- * mean"; docs/durability.md has the argument).
+ * mean"; docs/guarantees.md has the argument).
  *
  * The log begins after the snapshot that counts. Records come in the order of their places, each
  * from whichever topic has it intact. Whether one belongs to the log is decided by its chain: that

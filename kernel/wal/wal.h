@@ -3,7 +3,7 @@
  * Private to kernel/. Everything is asynchronous: calls change memory and at most emit disk
  * operations; completions come back through octo_wal_completion. What may be promised is asked,
  * never assumed (K3): octo_wal_durable for entries, octo_wal_vote_saved for term and vote.
- * docs/durability.md has the argument.
+ * docs/guarantees.md has the argument.
  *
  *     append ──> log in memory ──batch──> WRITE both topics ──> SYNC both topics ──> marker due
  *                                           ^ the marker of what is durable rides along │

@@ -1,4 +1,4 @@
-/* The commands of docs/remote.md: SESSION, ONCE and AWAIT for every state machine, and PROPOSE and
+/* The commands of docs/library.md: SESSION, ONCE and AWAIT for every state machine, and PROPOSE and
  * QUERY for a user's. Each of them is a request of its own, which no other command joins. */
 #ifndef OCTO_SERVER_RESP_REMOTE_H
 #define OCTO_SERVER_RESP_REMOTE_H

@@ -491,7 +491,7 @@ static bool fourth(const struct sim_program *program, struct octo_plan *recordin
         octo_world_destroy(world);
         octo_world_result(world, &result);
         if (outcome->result.verdict.property == OCTO_PROPERTY_NON_VACUOUS)
-            result.verdict = outcome->result.verdict; /* no matter in a plan: docs/plans.md */
+            result.verdict = outcome->result.verdict; /* no matter in a plan: docs/failures.md */
         if (!results_equal(&outcome->result, &result))
             results_differ(difference, "replay of its recording", &outcome->result, &result);
     }

@@ -91,7 +91,7 @@ static bool is_like(const struct octo_key *key, const char *op, const char *path
            (key->detail == FS_DETAIL_RECORD || simfs_tag(path) == key->identity[0]);
 }
 
-/* Follows the lines of the trace (docs/trace.md) for starts and file operations. An asynchronous
+/* Follows the lines of the trace (docs/formats.md) for starts and file operations. An asynchronous
  * operation counts when it takes effect. The counts are only where the search begins. */
 static void merge_watch(void *context, uint64_t event, const char *text)
 {

@@ -37,7 +37,7 @@ static void time_add(struct times *times, octo_time_ns time)
     times->items[times->count++] = time;
 }
 
-/* Reads the second column of the trace (docs/trace.md). */
+/* Reads the second column of the trace (docs/formats.md). */
 static void times_watch(void *context, uint64_t event, const char *text)
 {
     unsigned long long us, ns;

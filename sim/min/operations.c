@@ -79,7 +79,7 @@ static void sequence_take(struct sequence *sequence, uint64_t client, uint64_t n
     next->at_ns = sequence->count == 1 ? time : octo_max_u64(time, next[-1].at_ns + GAP_NS);
 }
 
-/* Follows the lines of the trace (docs/trace.md) that apply an entry or answer a read. */
+/* Follows the lines of the trace (docs/formats.md) that apply an entry or answer a read. */
 static void sequence_watch(void *context, uint64_t event, const char *text)
 {
     struct sequence *sequence = context;

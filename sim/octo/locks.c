@@ -3,7 +3,7 @@
  *
  * A client believes so from its answer until the lock's life has passed since it asked. Of two that
  * got the lock, one asked for good that life before the other was told. Wrong clocks may shorten it
- * (docs/commands.md), but by no more than their errors differ.
+ * (docs/clients.md), but by no more than their errors differ.
  */
 #include "sim/octo/replicas.h"
 

@@ -1,4 +1,4 @@
-/* The words for the fields of a decision's key: docs/plans.md. */
+/* The words for the fields of a decision's key: docs/failures.md. */
 #include "sim/plan/key_words.h"
 
 #include "sim/files/words.h"

@@ -1,4 +1,4 @@
-/* Reads one line of a plan from text: docs/plans.md. */
+/* Reads one line of a plan from text: docs/failures.md. */
 #include "sim/files/words.h"
 #include "sim/plan/key_words.h"
 #include "sim/plan/parse.h"

@@ -1,4 +1,4 @@
-/* Writes one line of a plan as text: docs/plans.md. */
+/* Writes one line of a plan as text: docs/failures.md. */
 #include <stdarg.h>
 
 #include "sim/files/words.h"

@@ -1,4 +1,4 @@
-/* Reads plans from text: docs/plans.md. */
+/* Reads plans from text: docs/failures.md. */
 #include "sim/plan/parse.h"
 
 #include <unistd.h>

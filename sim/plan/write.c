@@ -1,4 +1,4 @@
-/* Writes plans as text: docs/plans.md. */
+/* Writes plans as text: docs/failures.md. */
 #include "sim/plan/parse.h"
 
 static void marks_write(const struct octo_plan *plan, FILE *file)

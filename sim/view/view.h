@@ -1,4 +1,4 @@
-/* A run to look at: reads its trace (docs/trace.md), works out who sent what to whom and what
+/* A run to look at: reads its trace (docs/formats.md), works out who sent what to whom and what
  * became of it, and writes that as one HTML page, or for other programs that draw.
  *
  *     view = view_create(); view_line(view, ...) ...; view_page(view, &about, out);

@@ -1,5 +1,5 @@
 /* The trace hash covers everything that happens in a run, and the trace text shows it line by line
- * (docs/trace.md). This is private to sim/. */
+ * (docs/formats.md). This is private to sim/. */
 #ifndef OCTO_SIM_WORLD_TRACE_H
 #define OCTO_SIM_WORLD_TRACE_H
 

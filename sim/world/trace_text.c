@@ -1,4 +1,4 @@
-/* The trace as text: one line for each event, effect and fault, in fixed columns (docs/trace.md),
+/* The trace as text: one line for each event, effect and fault, in fixed columns (docs/formats.md),
  * and the state of one node. */
 #include "sim/foreign/foreign.h"
 #include "sim/plan/vocabulary.h"

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Finds the defects of libraft 0.15.0 that docs/engine-libraft.md lists.
+"""Finds the defects of libraft 0.15.0 that docs/findings.md lists.
 
 usage: test_libraft.py LIBRAFT [Short | Long]
 

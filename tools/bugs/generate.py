@@ -1,4 +1,4 @@
-"""Makes small changes by rule in kernel/ and server/, and hunts each with the default seeds (docs/mutants.md).
+"""Makes small changes by rule in kernel/ and server/, and hunts each with the default seeds (docs/measurements.md).
 
 exit status: 0 every mutant is caught or argued to be harmless; 1 another one survived; 2 bad usage or input;
 3 the harness failed, or the hunt is incomplete

@@ -166,7 +166,7 @@ static bool marked_is_there(const struct survey *survey)
     return survey->tail <= log->last; /* what stands there now came later */
 }
 
-/* The log that a boot comes to, and what it owes: docs/durability.md. */
+/* The log that a boot comes to, and what it owes: docs/guarantees.md. */
 static void boot_foresee(struct survey *survey)
 {
     const struct log *log = &survey->log;

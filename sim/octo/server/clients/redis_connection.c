@@ -288,7 +288,7 @@ static void crowded_out(struct octo_world *world, struct redis_connection *conne
     redis_close(world, connection, SOCKET_CLOSE);
 }
 
-/* Takes the result from the reply to a command of docs/remote.md, or to any other. */
+/* Takes the result from the reply to a command of docs/library.md, or to any other. */
 static bool result_take(struct redis_connection *connection, struct reply reply,
                         struct octo_buffer *result)
 {
