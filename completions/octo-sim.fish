@@ -29,6 +29,7 @@ complete -c octo-sim -l branch -x -d 'draw the decisions after this time from an
 complete -c octo-sim -l until -x -d 'stop after this event'
 complete -c octo-sim -l dump -x -a '1 2 3 4 5 6 7 8 9 10 11 12 13 14 15' -d 'show the view of this node'
 complete -c octo-sim -l check-determinism -d 'run thrice and compare after every event'
+complete -c octo-sim -l counters -d 'report every counter of a single run'
 complete -c octo-sim -l json -d 'one JSON object a run'
 complete -c octo-sim -s q -l quiet -d 'report only what went wrong'
 complete -c octo-sim -s h -l help -d 'show the flags'

@@ -223,6 +223,10 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	prints both trace lines. Finally it replays the plan recorded by the first
 	execution, which must produce the same trace hash.
 
+*--counters*
+	Report every counter of a single run instead of a summary. The report of
+	*--seeds* always has them.
+
 *--json*
 	Print one JSON object per run, one per line. With *--seeds*, the output ends with
 	an object that contains _"summary": true_.

@@ -80,6 +80,7 @@ sim_sources = files(
   'main/service_main.c',
   'main/single.c',
   'main/site.c',
+  'main/summary.c',
   'main/sweep.c',
   'main/watching.c',
   'octo/availability.c',

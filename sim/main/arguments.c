@@ -226,6 +226,8 @@ static bool flag_take(struct sim_program *program, const struct line *line, uint
         return programs_inspection.memory = true;
     case FLAG_CHECK_DETERMINISM:
         return arguments->check_determinism = true;
+    case FLAG_COUNTERS:
+        return arguments->counters = true;
     case FLAG_JSON:
         return arguments->json = true;
     case FLAG_QUIET:

@@ -62,6 +62,7 @@
     F(CHECK_DETERMINISM, "check-determinism", "", 0,                                              \
       "run again in another process, at another address, over other memory, saved and "           \
       "restored midway, and as a replay of what was recorded; compare")                           \
+    F(COUNTERS, "counters", "", 0, "report every counter of a single run instead of a summary")   \
     F(JSON, "json", "", 0, "one JSON object a run, each on a line, instead of the report")        \
     F(QUIET, "quiet", "", 'q', "report only what went wrong")                                     \
     F(HELP, "help", "", 'h', "show this text")                                                    \
@@ -84,7 +85,7 @@ struct sim_arguments {
     octo_time_ns branch_ns;
     uint64_t branch_seed;
     octo_node_id dump; /* 0: none */
-    bool strict, check_determinism, json, quiet, help, version;
+    bool strict, check_determinism, counters, json, quiet, help, version;
 };
 
 /* What every part of the program needs to know. */

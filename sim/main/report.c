@@ -1,6 +1,7 @@
 #include "sim/main/report.h"
 
 #include "sim/engine/registry.h"
+#include "sim/main/summary.h"
 #include "sim/scenario/programs.h"
 
 #include <stdlib.h>
@@ -61,9 +62,9 @@ static void lie_rows(const struct sim_program *program, uint64_t impaired, uint6
 {
     if (!runs_octo(program))
         return;
-    row(program, "impaired nodes", impaired);
-    row(program, "sectors that lied", told);
-    inner_row(program, "written anew", ended);
+    row(program, "nodes that may lose data", impaired);
+    row(program, "silently wrong sectors", told);
+    inner_row(program, "overwritten", ended);
 }
 
 /* The clients of an engine without `request` only set the length of a run. */
@@ -190,6 +191,24 @@ static void failure_lines(const struct sim_program *program, const struct sim_ou
         fprintf(program->out, "  warning   %s\n", sim_repeats_warning(outcome->repeats));
 }
 
+static void counter_rows(const struct sim_program *program, const struct sim_outcome *outcome)
+{
+    const struct octo_sim_result *result = &outcome->result;
+    row(program, "events", result->events);
+    row(program, "elections", result->elections);
+    row(program, "crashes", result->crashes);
+    row(program, "restarts", result->restarts);
+    lie_rows(program, result->impaired, result->lies_told, result->lies_ended);
+    fault_rows(program, result->faults);
+    operation_rows(program, result->acked, result->failed, result->unknown);
+    excuse_rows(program, outcome->excuses);
+    seconds_row(program, "virtual time", result->virtual_ns);
+    seconds_row(program, "wall time", outcome->wall_ns);
+    row(program, "events per second", sim_rate(result->events, outcome->wall_ns));
+    if (!runs_programs(program))
+        memory_row(program, "memory", result->used_bytes);
+}
+
 void sim_report_run(const struct sim_program *program, const struct sim_outcome *outcome,
                     bool statistics)
 {
@@ -201,37 +220,35 @@ void sim_report_run(const struct sim_program *program, const struct sim_outcome 
     user_notices_print(result->engine_checks, program->out);
     if (!statistics)
         return;
-    row(program, "events", result->events);
-    row(program, "elections", result->elections);
-    row(program, "crashes", result->crashes);
-    row(program, "restarts", result->restarts);
-    lie_rows(program, result->impaired, result->lies_told, result->lies_ended);
-    fault_rows(program, result->faults);
-    operation_rows(program, result->acked, result->failed, result->unknown);
-    if (!runs_octo(program) && !outcome->stopped && sim_outcome_exit(outcome) == SIM_EXIT_OK)
+    const bool counters = program->arguments.counters;
+    const bool passed = !outcome->stopped && sim_outcome_exit(outcome) == SIM_EXIT_OK;
+    const int columns = counters ? LABEL_COLUMNS : 0;
+    if (counters)
+        counter_rows(program, outcome);
+    else
+        sim_summary_print(program->out, outcome);
+    if (passed && !runs_octo(program))
         check_rows(program, result->engine_checks);
-    excuse_rows(program, outcome->excuses);
-    seconds_row(program, "virtual time", result->virtual_ns);
-    seconds_row(program, "wall time", outcome->wall_ns);
-    row(program, "events per second", sim_rate(result->events, outcome->wall_ns));
-    if (!runs_programs(program))
-        memory_row(program, "memory", result->used_bytes);
+    else if (passed && !counters)
+        sim_summary_checks(program, outcome);
     if (outcome->compared)
         fprintf(program->out, "  %-*s runs are equal after every event, and so is the replay\n",
-                LABEL_COLUMNS, "determinism");
+                columns, "determinism");
     if (outcome->compared && outcome->outside)
         fprintf(program->out,
                 "  %-*s the machine's state is outside the world (%s), so no world was restored "
                 "from a copy\n",
-                LABEL_COLUMNS, "",
+                columns, "",
                 program->machine->destroy != NULL
                     ? "it has a destroy"
                     : "it uses the heap, and has no destroy to free it");
-    fprintf(program->out, "  %-*s %016llx\n", LABEL_COLUMNS, "trace hash",
+    fprintf(program->out, "  %-*s %016llx\n", columns, "trace hash",
             (unsigned long long)result->hash);
     if (programs_inspection.memory)
-        fprintf(program->out, "  %-*s %016llx\n", LABEL_COLUMNS, "memory hash",
+        fprintf(program->out, "  %-*s %016llx\n", columns, "memory hash",
                 (unsigned long long)programs_inspection.memory_hash);
+    if (!counters)
+        sim_summary_next(program, outcome);
 }
 
 /* Names of what never happened, on one line. */

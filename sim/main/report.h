@@ -6,7 +6,7 @@
 #include "sim/main/outcome.h"
 
 /* sim_report_run prints the verdict, on failure what broke and how to repeat it, and (with
- * statistics) the run's numbers. */
+ * statistics) the run's summary or counters. */
 void sim_report_run(const struct sim_program *program, const struct sim_outcome *outcome,
                     bool statistics);
 

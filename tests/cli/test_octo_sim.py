@@ -167,7 +167,7 @@ class Usage(unittest.TestCase):
         for word in ("0", "1", "2", "3", "4"):
             self.assertRegex(done.stdout, rf"(?s)Exit status.*\b{word} ")
         self.assertEqual(help_flags(), {
-            "--history", "--keep", "--sweep", "--calls", "--memory-hash",
+            "--history", "--keep", "--sweep", "--calls", "--memory-hash", "--counters",
             "--seed", "--seeds", "--keep-going", "--known", "--scenario", "--list-scenarios", "--host", "--nodes", "--ops", "--faults",
             "--io-errors", "--crash-cycles", "--machine-memory", "--file-system", "--unbounded", "--trace", "--html", "--record", "--replay", "--strict",
             "--known", "--branch", "--until", "--dump", "--check-determinism", "--json", "--quiet", "--help", "--version"})
@@ -194,13 +194,25 @@ class Usage(unittest.TestCase):
 
 
 class Runs(unittest.TestCase):
-    def test_report(self):
-        done = sim("--seed", 42, *SMALL)
+    def test_summary(self):
+        _, run = run_json("--seed", 42, *SMALL, "--faults", "all")
+        report = sim("--seed", 42, *SMALL, "--faults", "all").stdout
+        self.assertLessEqual(len(report.splitlines()), 13)
+        self.assertLessEqual(max(map(len, report.splitlines())), 100)
+        self.assertIn(f"{run['acked']} acknowledged, {run['failed']} failed, {run['unknown']} with an unknown", report)
+        self.assertEqual("are allowed" in report, run["acked"] < 60)
+        injected = re.search(r"(?s)injected(.*)clients", report)[1]
+        self.assertEqual(sum(map(int, re.findall(r"\d+", injected))), sum(run["faults"].values()))
+        self.assertRegex(report, rf"(?s)checked .*linearizability.*trace hash {run['hash']}\n  next .*--counters")
+        self.assertNotIn("linearizability", sim("--seed", 42, *SMALL, "--unbounded").stdout)
+
+    def test_counters(self):
+        done = sim("--seed", 42, *SMALL, "--counters")
         self.assertIn(done.returncode, (0, 1, 4))
         first = done.stdout.splitlines()[0]
         self.assertRegex(first, r"^seed 42: (ok|broken|undecided).*\(3 (nodes|servers), 60 operations\)$")
-        for label in ("events ", "elections", "crashes", "restarts", "impaired nodes",
-                      "sectors that lied", "faults", "acknowledged",
+        for label in ("events ", "elections", "crashes", "restarts", "nodes that may lose data",
+                      "silently wrong sectors", "faults", "acknowledged",
                       "failed", "unknown", "virtual time", "wall time", "events per second"):
             self.assertIn(label, done.stdout)
         self.assertRegex(done.stdout, r"trace hash +[0-9a-f]{16}\n")
