@@ -112,6 +112,31 @@ bool programs_begin(const struct entries *entries, struct octo_scenario *scenari
     return true;
 }
 
+/* Few programs claim to survive these, so no seed draws them unasked. */
+static bool is_error(enum octo_fault fault)
+{
+    return fault == OCTO_FAULT_DISK_WRITE_ERROR || fault == OCTO_FAULT_DISK_SYNC_ERROR ||
+           fault == OCTO_FAULT_DISK_FULL || fault == OCTO_FAULT_DISK_NO_SPACE ||
+           fault == OCTO_FAULT_DISK_ROT || fault == OCTO_FAULT_DISK_UNREADABLE;
+}
+
+/* Reads names of kinds, which commas or spaces separate. */
+static bool survives_read(const struct apply *apply, const char *text, struct programs *programs)
+{
+    for (size_t size; *(text += strspn(text, ", \t\n")) != '\0'; text += size) {
+        size = strcspn(text, ", \t\n");
+        enum octo_fault fault = 0;
+        while (fault < OCTO_FAULT_COUNT && (strncmp(octo_fault_text(fault), text, size) != 0 ||
+                                            octo_fault_text(fault)[size] != '\0'))
+            fault++;
+        if (!is_error(fault))
+            return value_refuse(apply, "some of disk-write-error, disk-sync-error, disk-full, "
+                                       "disk-rot and disk-unreadable");
+        programs->survives[fault] = true;
+    }
+    return true;
+}
+
 bool programs_read(const struct apply *apply, size_t number)
 {
     static const char *const models[] = {"register", "cas-register", "kv", NULL};
@@ -131,6 +156,8 @@ bool programs_read(const struct apply *apply, size_t number)
     if (number == PROGRAMS_MODEL &&
         !value_word(apply, models, "register, cas-register or kv", &model))
         return false;
+    if (number == PROGRAMS_SURVIVES && !survives_read(apply, text, programs))
+        return false;
     if (text[strspn(text, " \t\n")] == '\0')
         return value_refuse(apply, number < PROGRAMS_LEADER ? "a shell command" : "a text");
     programs->texts[number] = strdup(number == PROGRAMS_MODEL ? models[model] : text);
@@ -147,14 +174,6 @@ static bool is_of_power(enum octo_fault fault)
            fault == OCTO_FAULT_DISK_SECTOR_LOST || fault == OCTO_FAULT_DISK_SECTOR_TORN ||
            fault == OCTO_FAULT_DISK_SECTOR_GARBAGE || fault == OCTO_FAULT_DISK_ENTRY_LOST ||
            fault == OCTO_FAULT_DISK_SIZE_WRONG || fault == OCTO_FAULT_DISK_SLOW;
-}
-
-/* Few programs claim to survive these, so no seed draws them unasked. */
-static bool is_error(enum octo_fault fault)
-{
-    return fault == OCTO_FAULT_DISK_WRITE_ERROR || fault == OCTO_FAULT_DISK_SYNC_ERROR ||
-           fault == OCTO_FAULT_DISK_FULL || fault == OCTO_FAULT_DISK_NO_SPACE ||
-           fault == OCTO_FAULT_DISK_ROT || fault == OCTO_FAULT_DISK_UNREADABLE;
 }
 
 static bool is_asked(const struct octo_sim_tuning *tuning, enum octo_fault fault)
@@ -176,7 +195,10 @@ static bool asks_for(const struct octo_sim_tuning *tuning, bool (*is)(enum octo_
 
 bool programs_disks_fail(const struct octo_sim_options *options)
 {
+    const struct programs *const programs = programs_of(options);
+
     return options->io_error_ppm > 0 ||
+           (programs != NULL && programs->texts[PROGRAMS_SURVIVES] != NULL) ||
            asks_for(&options->tuning, is_error, OCTO_SIM_FILL, OCTO_SIM_FAIL);
 }
 
@@ -196,8 +218,10 @@ bool programs_survive(const struct octo_sim_options *options, enum octo_fault fa
     if (options->io_error_ppm > 0 &&
         (fault == OCTO_FAULT_DISK_WRITE_ERROR || fault == OCTO_FAULT_DISK_SYNC_ERROR))
         return true;
-    if (is_of_power(fault) || is_error(fault))
-        return is_error(fault) ? is_asked(&options->tuning, fault) : programs_have_disks(options);
+    if (is_error(fault))
+        return is_asked(&options->tuning, fault) || programs_of(options)->survives[fault];
+    if (is_of_power(fault))
+        return programs_have_disks(options);
     return (fault <= OCTO_FAULT_PARTITION_CLIENTS && fault != OCTO_FAULT_MESSAGE_CORRUPTED) ||
            fault == OCTO_FAULT_KILL || fault == OCTO_FAULT_MAJORITY_CRASH ||
            fault == OCTO_FAULT_PAUSE || fault == OCTO_FAULT_CLOCK_OFFSET ||

@@ -15,7 +15,7 @@
 #define PROGRAMS_TEXTS(T) \
     T(NODE, "node") T(CLIENT, "client") T(SETUP, "setup") T(CHECK, "check") \
     T(CHECK_NODE, "check-node") T(SETUP_ONCE, "setup-once") \
-    T(LEADER, "leader") T(MODEL, "model") T(INITIAL, "initial")
+    T(LEADER, "leader") T(MODEL, "model") T(INITIAL, "initial") T(SURVIVES, "survives")
 /* clang-format on */
 
 enum programs_text {
@@ -34,8 +34,9 @@ struct programs {
     char *folder;                     /* of the scenario, absolute; NULL: it was not found */
     char *inputs;  /* the paths that runs in this process have depended on, a line each, or NULL */
     char *changes; /* how the host differs from that of the plan, a line each, or NULL */
-    int images;    /* a file in memory for what `setup-once` leaves */
-    bool makes_images; /* This process runs that command, as `setup`. */
+    bool survives[OCTO_FAULT_COUNT]; /* Seeds may draw these errors of disks. */
+    int images;                      /* a file in memory for what `setup-once` leaves */
+    bool makes_images;               /* This process runs that command, as `setup`. */
 };
 
 /* programs_of returns the section of options whose host is OCTO_SIM_HOST_PROGRAMS, or else NULL. */

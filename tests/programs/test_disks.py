@@ -62,6 +62,17 @@ class Disks(Case):
         self.saver("careless-replace-fsync-directory", more=ERRORS + SECTORS)
         self.first_failure()
 
+    def test_seeds_draw_the_errors_that_a_program_survives(self):
+        self.scenario(node="for i in $(seq 100); do echo $i >state && sync state || exit; done", time="100ms",
+                      survives="disk-sync-error", **{"check-node": "true"})
+        self.assertEqual(self.run_seed()["faults"]["disk-sync-error"], 0, "the mix is none")
+        done = self.tool("octo-sim", "--scenario", "test.yaml", "--faults", "all", "--seeds", "1..6", status=0)
+        self.assertRegex(done.stdout, r"disk-sync-error +\d")
+        self.assertNotIn("disk-write-error", done.stdout)
+        self.assertGreater(self.run_seed("--io-errors", 20)["faults"]["disk-write-error"], 0)
+        self.scenario(node="true", check="true", survives="disk-full, kill")
+        self.assertIn("disk-unreadable", self.tool("octo-sim", "--scenario", "test.yaml", status=2).stderr)
+
     def rotting(self, kind, profile, node, check):
         self.scenario(setup="yes | head -c 8192 >data", node=node, time="2s",
                       more=f"faults:\n  {kind}: on\ndisk:\n  file-system: {profile}\n", **{"check-node": check})
