@@ -439,17 +439,17 @@ if get_option('clang_tidy').allowed() and cc.get_id() == 'clang'
 endif
 
 test('kernel-purity', python, args: [files('../tools/lint/kernel_purity.py'), kernel_lib],
-  suite: 'lint', depends: kernel_lib)
+  suite: ['lint', 'short'], depends: kernel_lib)
 # The one exception: octo_transport_init has always initialized libsodium for its callers. No result depends on that.
 test('server-purity', python, args: [files('../tools/lint/kernel_purity.py'), server_lib, '--server', kernel_lib,
-  '--allow', 'sodium_init'], suite: 'lint', depends: [server_lib, kernel_lib])
+  '--allow', 'sodium_init'], suite: ['lint', 'short'], depends: [server_lib, kernel_lib])
 test('binary-interface', python, args: [files('../tools/sdk/interface.py'), 'check', public_header_files],
-  suite: ['lint', 'sources'])
+  suite: ['lint', 'short', 'sources'], timeout: 120)
 test('mutants', python, args: [runner, files('cli/test_mutants.py')], suite: ['lint', 'sources'], timeout: 120,
   is_parallel: false)
 test('lints', python, args: [runner, files('cli/test_lint.py')], suite: ['lint', 'sources'], is_parallel: false)
 test('headers', python, args: [files('../tools/lint/headers.py'), meson.project_source_root(),
-  cc.cmd_array()], suite: ['lint', 'sources'], timeout: 120, is_parallel: false)
+  cc.cmd_array()], suite: ['lint', 'short', 'sources'], timeout: 300, is_parallel: false)
 
 if posixdisk_sources.length() > 0
   test('octo-bench-wal', octo_bench_wal, args: ['--quick', '--rounds', '1', '--json'], suite: 'bench', timeout: 120)

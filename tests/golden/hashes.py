@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Compares the trace hashes of fixed seeds with those stored in hashes.txt.
+"""Compares the trace hashes of fixed seeds.
 
-usage: hashes.py OCTO-SIM [--update]
+usage: hashes.py OCTO-SIM OTHER-OCTO-SIM...     every build gives the same hashes
+       hashes.py OCTO-SIM [--update]            the build gives the hashes of hashes.txt, or stores them
 
-Every build must give the same hashes. They change only when the kernel, the server or the simulator behaves
-differently: if that is intended, --update stores the new ones.
+The two stored hashes show that other computers give the same runs, and that a change has altered simulated runs.
 """
 import json
 import pathlib
@@ -12,12 +12,14 @@ import subprocess
 import sys
 
 STORED = pathlib.Path(__file__).with_name("hashes.txt")
-RUNS = [("kernel", 3, 8), ("kernel", 5, 8), ("kernel", 7, 8), ("server", 3, 6), ("server", 5, 4)]  # host, nodes, seeds
+# host, nodes, seeds
+COMPARED = [("kernel", 3, 8), ("kernel", 5, 8), ("kernel", 7, 8), ("server", 3, 6), ("server", 5, 4)]
+KEPT = [("kernel", 5, 1), ("server", 3, 1)]
 
 
-def hashes(sim):
+def hashes(sim, kinds):
     lines = []
-    for host, nodes, seeds in RUNS:
+    for host, nodes, seeds in kinds:
         flags = f"--nodes {nodes} --ops 300 --host {host}"
         done = subprocess.run([sim, "--seeds", f"1..{seeds}", *flags.split(), "--json"], check=True, text=True,
                               stdout=subprocess.PIPE)
@@ -28,16 +30,17 @@ def hashes(sim):
 
 
 def main():
-    if len(sys.argv) < 2 or sys.argv[2:] not in ([], ["--update"]):
+    if len(sys.argv) < 2:
         print(__doc__)
         return 2
-    found = hashes(sys.argv[1])
-    if sys.argv[2:]:
+    sim, *others = (word for word in sys.argv[1:] if word != "--update")
+    found = hashes(sim, COMPARED if others else KEPT)
+    if "--update" in sys.argv and not others:
         STORED.write_text("".join(line + "\n" for line in found))
-    different = [pair for pair in zip(STORED.read_text().splitlines(), found, strict=True) if pair[0] != pair[1]]
-    for stored, line in different:
-        print(f"stored {stored}\n found {line}")
-    print(f"{len(found)} trace hashes, {len(different)} differ" + "; --update stores them" * bool(different))
+    expected = {other: hashes(other, COMPARED) for other in others} or {STORED.name: STORED.read_text().splitlines()}
+    different = [f"{source}: {line}\n{sim}: {own}" for source, lines in expected.items()
+                 for line, own in zip(lines, found, strict=True) if line != own]
+    print(*different, f"{len(found)} trace hashes, {len(different)} differ", sep="\n")
     return 1 if different else 0
 
 

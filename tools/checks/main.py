@@ -1,8 +1,9 @@
 """Runs the project's checks, and first installs the Debian packages that they need.
 
-By default it makes one build and runs the short part of each stage: format and type checks, unit
-and golden tests, fuzz corpora, samples of earlier releases, one real cluster, stored trace hashes,
-300 seeds, one seed of each scenario, and the kept plans.
+By default it makes one build and runs the short part of each stage: format and type checks, the
+checks of purity, layers and the binary interface, unit and golden tests, fuzz corpora, samples of
+earlier releases, one real cluster, stored trace hashes, 300 seeds, one seed of each scenario, and
+the kept plans.
 
 The last line is "N passed, N failed, N skipped". The exit status is 0 if nothing failed, 1 if
 something did, and 2 for bad usage. Builds are kept in build-check-* and reused.
@@ -30,6 +31,8 @@ def arguments() -> argparse.Namespace:
     extent.add_argument("--remaining", action="store_true", help="only what --full adds to the default")
     extent.add_argument("--long", action="store_true",
                         help="--full, and the long stages: " + ", ".join(stage.__name__ for stage in stages.LONG))
+    extent.add_argument("--update", action="store_true",
+                        help="refresh all golden data: hashes, traces, diagrams, the manual's output, known seeds")
     parser.add_argument("--quick", action="store_true", help="fewer seeds and crash points in each stage")
     parser.add_argument("--only", choices=STAGES, metavar="STAGE", action="append",
                         help="all of this stage and nothing else; may be repeated")
@@ -59,12 +62,13 @@ def main() -> int:
     scope = stages.Scope(Report(options.fail_on_skip), short=not options.remaining, quick=options.quick,
                          remaining=options.full or options.remaining or options.long or bool(options.only))
     packages = ("--long" if {stages.recipes, stages.aarch64} & set(chosen) else
-                "--full" if scope.remaining else "--check")
+                "--full" if scope.remaining or options.update else "--check")
     if subprocess.run([ROOT / "tools/install", packages]).returncode != 0:
         return 1
     try:
-        for stage in [*(stage for stage in chosen if stage in stages.FULL), stages.run_postponed,
-                      *(stage for stage in chosen if stage in stages.LONG)]:
+        for stage in [stages.update] if options.update else [
+                *(stage for stage in chosen if stage in stages.FULL), stages.run_postponed,
+                *(stage for stage in chosen if stage in stages.LONG)]:
             stage_began, before = clocks(), scope.report.count()
             stage(scope)
             if scope.report.count() > before:

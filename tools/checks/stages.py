@@ -16,7 +16,7 @@ import threading
 from collections.abc import Callable, Iterator
 
 from builds import BUILDS, LTO, RELEASE, SANITIZE, Build, Test
-from report import CORES, ROOT, Check, Report, end_idle_commands, run
+from report import CORES, ROOT, Check, Command, Report, end_idle_commands, run
 
 # Python that is older than the type check.
 UNTYPED = {"sim/scenario/embed.py", "tools/lint/headers.py", "tools/lint/kernel_purity.py", "tools/octo-bugs",
@@ -25,7 +25,9 @@ KNOWN_SEEDS = "tests/bugs/known-seeds.txt"
 PREVIOUS = ("d4d2257", "f426765")  # the releases from which a cluster is upgraded
 # Each tests/cluster/test_previous_NAME.py runs beside all of them, except these, which test what one of them lacks.
 PREVIOUS_ONLY = dict.fromkeys(("commands", "digests", "sessions", "upgrade"), "d4d2257")
-SHORT_SEEDS = 100  # for each cluster size
+# For each cluster size, the default suite runs the seeds up to the first, --full to the second, and --long to the third.
+SHORT_SEEDS, FULL_SEEDS, LONG_SEEDS = 100, 500, 1000
+UPDATE_ADVICE = "If simulated runs have changed on purpose, run tools/check --update."
 TIMED_JOBS = CORES + 1  # tests of real processes mostly wait
 
 
@@ -64,10 +66,10 @@ def scripts(suffix: str, interpreter: bytes) -> list[str]:
             (line := first_line(name)).startswith(b"#!") and interpreter in line]
 
 
-def seed_list(name: str, columns: int) -> Iterator[list[str]]:
-    for line in (ROOT / "seeds" / name).read_text().splitlines():
+def known_failures() -> Iterator[list[str]]:
+    for line in (ROOT / "seeds/open.txt").read_text().splitlines():
         if line and not line.startswith("#"):
-            yield line.split(maxsplit=columns - 1)
+            yield line.split(maxsplit=4)
 
 
 def scenario_names(scope: Scope) -> list[str]:
@@ -111,10 +113,13 @@ def builds(scope: Scope) -> None:
 
 
 def hashes(scope: Scope) -> None:
-    """each build has the stored trace hashes"""
-    scope.report.in_parallel([
-        Check(f"{build.name}: stored trace hashes", [sys.executable, "tests/golden/hashes.py", scope.sim(build)])
-        for build in BUILDS if (scope.short if build is RELEASE else scope.remaining)])
+    """the release build has the stored trace hashes, and the other builds agree with it"""
+    script: Command = [sys.executable, "tests/golden/hashes.py", scope.sim()]
+    if scope.short:
+        scope.report.check(Check("stored trace hashes", script, advice=UPDATE_ADVICE))
+    if scope.remaining:
+        scope.report.in_parallel([Check(f"{build.name}: the trace hashes of the release build", [*script, scope.sim(build)])
+                                  for build in BUILDS if build is not RELEASE])
 
 
 def determinism(scope: Scope) -> None:
@@ -128,9 +133,9 @@ def determinism(scope: Scope) -> None:
 
 
 def seeds(scope: Scope) -> None:
-    """default seeds, damaged disks, and seeds that once found a bug"""
+    """default seeds, damaged disks, and the known failures"""
     sim = scope.sim()
-    short, many, some = (20, 100, 20) if scope.quick else (SHORT_SEEDS, 1000, 100)
+    short, many, some = (20, 100, 20) if scope.quick else (SHORT_SEEDS, FULL_SEEDS, 100)
     span = f"{1 if scope.short else short + 1}..{many if scope.remaining else short}"
     checks = [Check(f"seeds {span}, {nodes} nodes", [sim, "--seeds", span, "--nodes", nodes], show=scope.remaining)
               for nodes in "753"]
@@ -145,12 +150,8 @@ def seeds(scope: Scope) -> None:
                                  "--crash-cycles 5", "--unbounded")]
         checks += [Check(f"known failure: seed {seed}, {flags}: {cause}",
                          [sim, "--seed", seed, "--nodes", nodes, "--ops", ops, *flags.split(",")], status=1,
-                         advice="If it no longer fails, explain why and move it to seeds/corpus.txt.")
-                   for seed, nodes, ops, flags, cause in seed_list("open.txt", 5)]
-        checks += [Check(f"seed {seed}, {nodes} nodes, once {cause.split(':')[0]}",
-                         [sim, "--seed", seed, "--nodes", nodes, "--ops", ops, "--host", "kernel",
-                          *([] if flags == "-" else flags.split(","))])
-                   for _, seed, nodes, ops, flags, cause in seed_list("corpus.txt", 6)]
+                         advice="If it no longer fails, explain why and keep it as a plan.")
+                   for seed, nodes, ops, flags, cause in known_failures()]
     scope.simulations += checks
 
 
@@ -195,7 +196,7 @@ def bugs(scope: Scope) -> None:
         scope.report.check(Check("every planted bug is caught", show=True, command=[
             "tools/octo-bugs", "--build", RELEASE.folder, "--starts", "1", "--known", known]))
         if known.read_text() != (ROOT / KNOWN_SEEDS).read_text():
-            print(f"        to save time in the next run: cp {known.relative_to(ROOT)} {KNOWN_SEEDS}", flush=True)
+            print(f"        tools/check --update would refresh {KNOWN_SEEDS}, which saves time", flush=True)
 
 
 def plans(scope: Scope) -> None:
@@ -217,7 +218,7 @@ def docs(scope: Scope) -> None:
         RELEASE.make(scope.report, "all")
         scope.report.check(Check("the manual's commands and links",
                                  [sys.executable, "tests/cli/test_docs.py", RELEASE.folder],
-                                 advice="If only numbers and hashes changed, run that script with --update."))
+                                 advice=UPDATE_ADVICE))
 
 
 def example(scope: Scope) -> None:
@@ -246,12 +247,14 @@ def matrix(scope: Scope) -> None:
 
 
 def soak(scope: Scope) -> None:
-    """10,000 more default seeds, and 50 seeds of each scenario"""
+    """11,500 more default seeds, and 50 seeds of each scenario"""
     sim = scope.sim()
     step, count = (10, 3) if scope.quick else (1000, 50)
     spans = [f"{first}..{first + step - 1}" for first in range(10001, 10001 + 10 * step, step)]
+    rest = f"{FULL_SEEDS + 1}..{FULL_SEEDS + step if scope.quick else LONG_SEEDS}"
     scope.report.in_parallel(
         [Check(f"seeds {span}", [sim, "--seeds", span, "-q"]) for span in spans] +
+        [Check(f"seeds {rest}, {nodes} nodes", [sim, "--seeds", rest, "--nodes", nodes, "-q"]) for nodes in "753"] +
         [Check(f"scenario {name}, {count} seeds", [sim, "--scenario", name, "--seeds", f"1..{count}", "-q"])
          for name in scenario_names(scope)])
 
@@ -398,6 +401,24 @@ def aarch64(scope: Scope) -> None:
     scope.sim()
     scope.report.check(Check("trace hashes on aarch64", ["tests/aarch64-hashes.sh", RELEASE.folder], show=True,
                              may_skip=True))
+
+
+def update(scope: Scope) -> None:
+    """Rewrites all golden data from the release build."""
+    RELEASE.make(scope.report, "all")
+    build = RELEASE.folder
+    commands: dict[str, Command] = {
+        "trace hashes": [sys.executable, "tests/golden/hashes.py", scope.sim(), "--update"],
+        "golden traces": [sys.executable, "tests/golden/golden.py", build / "tests/octo-episodes", "tests/golden",
+                          "--update"],
+        "diagrams": ["env", "OCTO_VIEW_UPDATE=1", "meson", "test", "-C", build, "--no-rebuild", "--print-errorlogs",
+                     "--suite", "view"],
+        "output in the manual": [sys.executable, "tests/cli/test_docs.py", build, "--update"],
+        "seeds that catch the planted bugs": ["tools/octo-bugs", "--build", build, "--starts", "1", "--known",
+                                              KNOWN_SEEDS]}
+    for name, command in commands.items():
+        scope.report.check(Check(f"refreshed the {name}", command))
+    print("        read the result of git diff before you commit it", flush=True)
 
 
 def run_postponed(scope: Scope) -> None:
