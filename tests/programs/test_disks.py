@@ -63,7 +63,7 @@ class Disks(Case):
         self.first_failure()
 
     def test_seeds_draw_the_errors_that_a_program_survives(self):
-        self.scenario(node="for i in $(seq 100); do echo $i >state && sync state || exit; done", time="100ms",
+        self.scenario(node="dd if=/dev/zero of=state bs=1 count=300 oflag=dsync", time="1s",
                       survives="disk-sync-error", **{"check-node": "true"})
         self.assertEqual(self.run_seed()["faults"]["disk-sync-error"], 0, "the mix is none")
         done = self.tool("octo-sim", "--scenario", "test.yaml", "--faults", "all", "--seeds", "1..6", status=0)
