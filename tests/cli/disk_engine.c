@@ -183,6 +183,14 @@ static void *probe_start(struct octo_at *at, uint32_t id, uint32_t nodes)
     node->fd = octo_fs_open(at, "file", OCTO_FS_O_CREATE);
     for (uint32_t i = 0; is("probe-large") && id == 1 && i < 20; i++)
         (void)octo_fs_write(at, node->fd, megabyte, sizeof megabyte, 0);
+    if (is("probe-names")) {
+        octo_always(at, octo_fs_mkdir(at, "d") == 0, "created");
+        octo_always(at, octo_fs_rename(at, "file", "d/file") == 0, "moved-in");
+        octo_always(at, octo_fs_rmdir(at, "d") == -ENOTEMPTY, "not-empty");
+        octo_always(at, octo_fs_rename(at, "d/file", "file") == 0, "moved-out");
+        octo_always(at, octo_fs_rmdir(at, "d") == 0, "removed");
+        octo_always(at, octo_fs_stat(at, "d") == -ENOENT, "gone");
+    }
     if (is("probe-failing")) {
         (void)octo_fs_rename(at, "missing", "other");
         (void)octo_fs_mkdir(at, "file");

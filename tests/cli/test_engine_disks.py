@@ -101,6 +101,9 @@ class Disks(Case):
             self.assertRegex(self.sim(DISK, *seeds, *words, STORE="probe-large"), "warning: .* made durable")
         self.assertTrue(self.last(DISK, "--seed", "1", *words, STORE="probe-large")["written_back"])
 
+    def test_only_an_empty_directory_is_removed(self):
+        self.sim(DISK, "--seed", "1", "--faults", "none", "--ops", "1", STORE="probe-names")
+
     def test_story_tells_failed_calls_as_such(self):
         self.assertIn("starts; creates file, fails to rename missing to other (ENOENT), fails to create file (EEXIST)",
                       self.sim(DISK, "min", "--seed", "1", "--faults", "none", "--jobs", "1", STORE="probe-failing"))

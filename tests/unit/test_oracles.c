@@ -40,6 +40,15 @@ Test(oracles, right_is_right)
     rig_close();
 }
 
+Test(oracles, an_id_gives_the_number_of_its_node)
+{
+    for (octo_node_id slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        cr_assert_eq(octo_oracles_number(slot), slot);
+        for (octo_node_id number = 1; number <= OCTO_NODES_MAX; number++)
+            cr_assert_eq(octo_oracles_number(OCTO_NODES_MAX * number + slot), number);
+    }
+}
+
 /* ---- Elections ------------------------------------------------------------------------------- */
 
 Test(oracles, two_leaders_of_one_term)

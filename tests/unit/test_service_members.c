@@ -85,6 +85,34 @@ Test(service_members, a_node_takes_the_place_of_another)
     nodes_drop(&nodes);
 }
 
+/* Either node may lead, so each is asked to hand over to the other. */
+static bool handed_over(const struct nodes *nodes)
+{
+    for (octo_node_id from = 1; from <= 2; from++) {
+        const char *directory = nodes->options[from - 1].directory;
+        octo_node_id leader;
+        if (octo_shim_transfer(directory, 3 - from, &leader, why, sizeof why) == OCTO_ERR_OK) {
+            cr_assert_eq(leader, 3 - from);
+            return true;
+        }
+    }
+    return false;
+}
+
+Test(service_members, the_leader_transfers_its_leadership)
+{
+    static struct nodes nodes;
+
+    nodes_make(&nodes, 2);
+    struct octo_service *one = started(&nodes.options[0], NULL);
+    struct octo_service *two = started(&nodes.options[1], NULL);
+    SOON(handed_over(&nodes))
+    SOON(of(one).elections[OCTO_CAUSE_TRANSFER] + of(two).elections[OCTO_CAUSE_TRANSFER] > 0)
+    octo_service_free(one);
+    octo_service_free(two);
+    nodes_drop(&nodes);
+}
+
 Test(service_members, a_change_that_needs_a_stopped_node_has_to_be_forced)
 {
     static struct nodes nodes;
