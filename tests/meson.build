@@ -237,15 +237,12 @@ test('blocks', blocks, args: ['--seeds', '1..3', '--scenario', 'snapshot-under-l
   env: test_env)
 
 # Nodes of the release and of this tree in one cluster.
-upgrade = executable('upgrade', 'upgrade/main.c', dependencies: cc.find_library('dl', required: false), kwargs: plain,
-  c_args: ['-D_GNU_SOURCE'])
 upgrade_new = shared_module('upgrade-new', 'upgrade/host.c', 'upgrade/directory.c', dependencies: kernel, name_prefix: '',
   kwargs: plain, c_args: ['-D_GNU_SOURCE'])
 upgrade_old = custom_target('upgrade-1b6dbea.so', output: 'upgrade-1b6dbea.so',
   depend_files: files('upgrade/host.c', 'upgrade/host.h', 'upgrade/directory.c', 'upgrade/directory.h'),
   input: ['upgrade/build.py', first_archive],
   command: [python, '@INPUT0@', '@INPUT1@', '@OUTPUT@', cc.cmd_array()])
-test('upgrade', upgrade, args: [upgrade_old, upgrade_new, '30'], suite: 'cli', timeout: 120, env: test_env)
 upgrade_node = executable('upgrade-node', 'upgrade/node.c', dependencies: cc.find_library('dl', required: false),
   kwargs: plain, c_args: ['-D_GNU_SOURCE'])
 test('upgrade-processes', python, args: [runner, files('upgrade/test_processes.py'), upgrade_node, upgrade_old, upgrade_new],

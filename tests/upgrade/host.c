@@ -12,11 +12,9 @@ struct host {
     struct octo_effects effects;
     struct octo_node *node;
     void *block;
-    struct disk *disk;
     const struct world_calls *world;
     struct octo_disk_op todo[4096]; /* a ring */
     uint32_t first, count;
-    uint64_t now;
     bool halted;
 };
 
@@ -98,115 +96,6 @@ static const struct octo_machine machine = {
     .digest = counts_digest,
 };
 
-/* ---- The disk ----------------------------------------------------------------------------------
- */
-
-static struct disk_file *find(struct disk *disk, struct octo_file name)
-{
-    for (uint32_t i = 0; i < disk->count; i++)
-        if (disk->files[i].kind == name.kind && disk->files[i].number == name.number)
-            return &disk->files[i];
-    return NULL;
-}
-
-static void file_remove(struct disk *disk, struct disk_file *file)
-{
-    free(file->bytes);
-    *file = disk->files[--disk->count];
-}
-
-static void file_grow(struct disk_file *file, uint64_t size)
-{
-    if (size <= file->size)
-        return;
-    file->bytes = realloc(file->bytes, size);
-    octo_assert(file->bytes != NULL);
-    memset(file->bytes + file->size, 0, size - file->size);
-    file->size = (uint32_t)size;
-}
-
-static uint32_t list(const struct disk *disk, const struct octo_disk_op *op, uint8_t *out)
-{
-    uint32_t size = 0;
-
-    for (uint32_t number = (uint32_t)op->offset; size + 4 <= op->length;) {
-        const struct disk_file *next = NULL;
-        for (uint32_t i = 0; i < disk->count; i++) {
-            const struct disk_file *file = &disk->files[i];
-            if (file->kind == op->file.kind && file->number >= number &&
-                (next == NULL || file->number < next->number))
-                next = file;
-        }
-        if (next == NULL)
-            break;
-        octo_put_u32(out + size, next->number);
-        size += 4;
-        number = next->number + 1;
-    }
-    return size;
-}
-
-static void execute(struct host *host, const struct octo_disk_op *op, struct octo_event *event)
-{
-    static uint8_t answer[1 << 20];
-
-    *event = (struct octo_event){.kind = OCTO_EVENT_DISK, .now = host->now, .disk = {.id = op->id}};
-    if (host->disk == NULL) {
-        directory_execute(op, event);
-        return;
-    }
-    struct disk_file *file = find(host->disk, op->file);
-    switch (op->kind) {
-    case OCTO_DISK_CREATE:
-        if (file == NULL) {
-            octo_assert(host->disk->count < 256);
-            host->disk->files[host->disk->count++] =
-                (struct disk_file){.kind = op->file.kind, .number = op->file.number};
-        }
-        return;
-    case OCTO_DISK_LIST:
-        octo_assert(op->length <= sizeof answer);
-        event->disk.length = list(host->disk, op, answer);
-        event->disk.data = answer;
-        return;
-    case OCTO_DISK_SYNC:
-    case OCTO_DISK_DIR_SYNC:
-        return;
-    default:
-        break;
-    }
-    if (file == NULL) {
-        event->disk.result = OCTO_ERR_NOT_FOUND;
-    } else if (op->kind == OCTO_DISK_READ) {
-        const uint64_t there = op->offset < file->size ? file->size - op->offset : 0;
-        octo_assert(op->length <= sizeof answer);
-        event->disk.length = (uint32_t)octo_min_u64(op->length, there);
-        if (event->disk.length > 0)
-            memcpy(answer, file->bytes + op->offset, event->disk.length);
-        event->disk.data = answer;
-    } else if (op->kind == OCTO_DISK_WRITE) {
-        file_grow(file, op->offset + op->length);
-        memcpy(file->bytes + op->offset, op->data, op->length);
-        event->disk.length = op->length;
-    } else if (op->kind == OCTO_DISK_ALLOCATE) {
-        file_grow(file, op->offset + op->length);
-    } else if (op->kind == OCTO_DISK_UNLINK) {
-        file_remove(host->disk, file);
-    } else if (op->kind == OCTO_DISK_RENAME) {
-        struct disk_file *target = find(host->disk, op->target);
-        if (target != NULL && target != file) {
-            free(target->bytes);
-            *target =
-                (struct disk_file){op->target.kind, op->target.number, file->size, file->bytes};
-            file->bytes = NULL;
-            file_remove(host->disk, file);
-        } else {
-            file->kind = op->target.kind;
-            file->number = op->target.number;
-        }
-    }
-}
-
 /* ---- Steps -------------------------------------------------------------------------------------
  */
 
@@ -238,27 +127,26 @@ static void drive(struct host *host, uint64_t now, struct octo_event *event)
 {
     if (host->halted)
         return;
-    host->now = event->now = now;
+    event->now = now;
     step(host, event);
     while (host->count > 0 && !host->halted) {
         const struct octo_disk_op op = host->todo[host->first];
-        struct octo_event done;
+        struct octo_event done = {.kind = OCTO_EVENT_DISK, .now = now, .disk = {.id = op.id}};
         host->first = (host->first + 1) % 4096;
         host->count--;
-        execute(host, &op, &done);
+        directory_execute(&op, &done);
         step(host, &done);
     }
 }
 
 static struct host *start(uint32_t id, uint32_t nodes, uint64_t seed, bool format, uint64_t now,
-                          struct disk *disk, const struct world_calls *world)
+                          const struct world_calls *world)
 {
     struct host *host = calloc(1, sizeof *host);
     uint32_t items;
     uint32_t bytes;
 
     octo_assert(host != NULL);
-    host->disk = disk;
     host->world = world;
     octo_config_small(&host->config, 7, id, nodes, 2000);
     host->config.snapshot_entries = 100;
@@ -276,14 +164,6 @@ static struct host *start(uint32_t id, uint32_t nodes, uint64_t seed, bool forma
     drive(host, now,
           &(struct octo_event){.kind = OCTO_EVENT_BOOT, .boot = {.seed = seed, .format = format}});
     return host;
-}
-
-static void stop(struct host *host)
-{
-    free(host->block);
-    free(host->effects.items);
-    free(host->effects.bytes);
-    free(host);
 }
 
 static void message(struct host *host, uint64_t now, const uint8_t *bytes, uint32_t size)
@@ -319,11 +199,9 @@ static void look(const struct host *host, struct host_state *state)
     octo_node_look(host->node, &view);
     *state = (struct host_state){.leads = view.role == OCTO_ROLE_LEADER,
                                  .applied = view.applied,
-                                 .commit = view.commit,
-                                 .snapshot = view.snapshot,
                                  .base = view.base,
                                  .digest = octo_node_digest(host->node, &machine)};
 }
 
 extern const struct host_calls host_calls;
-const struct host_calls host_calls = {start, stop, message, request, timer, look};
+const struct host_calls host_calls = {start, message, request, timer, look};

@@ -4,7 +4,7 @@
  * usage: upgrade-node RELEASE.so format|start ID PORT PORT PORT
  *
  * A client sends "do CLIENT SEQUENCE" and is answered "SEQUENCE OK COUNT"; or "look", and is
- * answered "LEADS APPLIED DIGEST".
+ * answered "LEADS APPLIED BASE DIGEST".
  */
 #include "host.h"
 
@@ -72,8 +72,8 @@ static void receive(const struct host_calls *calls, struct host *host)
         struct host_state state;
         calls->look(host, &state);
         say(&from, bytes,
-            (size_t)snprintf(bytes, sizeof bytes, "%d %" PRIu64 " %" PRIu64, state.leads,
-                             state.applied, state.digest));
+            (size_t)snprintf(bytes, sizeof bytes, "%d %" PRIu64 " %" PRIu64 " %" PRIu64,
+                             state.leads, state.applied, state.base, state.digest));
     } else if (strncmp(bytes, "do ", 3) == 0) {
         char *sequence;
         const uint64_t client = strtoull(bytes + 3, &sequence, 10);
@@ -108,7 +108,7 @@ int main(int argc, char **argv)
         return 1;
     }
     struct host *host =
-        calls->start(id, NODES, now(), strcmp(argv[2], "format") == 0, now(), NULL, &world);
+        calls->start(id, NODES, now(), strcmp(argv[2], "format") == 0, now(), &world);
     for (;;) {
         const uint64_t began = now();
         const uint64_t due = calls->timer(host, began);

@@ -5,6 +5,7 @@ usage: test_processes.py UPGRADE-NODE OLD.so NEW.so
 
 Each client counts: the answer to its n-th command has to be n, or one was lost or applied twice.
 """
+import contextlib
 import pathlib
 import socket
 import subprocess
@@ -42,6 +43,7 @@ class Client(threading.Thread):
         super().__init__()
         self.number, self.ports = number, ports
         self.done, self.slowest, self.wrong, self.stop = 0, 0.0, [], False
+        self.turn = threading.Lock()  # Whoever holds it stops the client before its next command.
 
     def run(self):
         node, began = 0, time.monotonic()
@@ -52,7 +54,8 @@ class Client(threading.Thread):
                     self.wrong.append((sequence, count))
                 if ok and sequence == self.done + 1:
                     self.done, self.slowest = sequence, max(self.slowest, time.monotonic() - began)
-                    began = time.monotonic()
+                    with self.turn:
+                        began = time.monotonic()
                 elif not ok:
                     node = (node + 1) % len(NODES)
                     time.sleep(0.005)  # as a client backs off
@@ -72,22 +75,38 @@ class Upgrade(unittest.TestCase):
 
     def look(self, node):
         with open_end() as end:
-            return dict(zip(("leads", "applied", "digest"), ask(end, self.ports[node - 1], "look") or (0,) * 3))
+            return dict(zip(("leads", "applied", "base", "digest"), ask(end, self.ports[node - 1], "look") or (0,) * 4))
 
     def wait(self, condition, what):
         until = time.monotonic() + 60
-        while not condition():
+        while not (value := condition()):
             self.assertLess(time.monotonic(), until, what)
             time.sleep(0.02)
+        return value
 
     def served(self, count):
         wanted = sum(client.done for client in self.clients) + count
         self.wait(lambda: sum(client.done for client in self.clients) >= wanted, "clients are answered")
 
+    def agree(self):
+        """Pauses the clients until all nodes have the same state, and returns its index."""
+        def agreed():
+            states = {(state["applied"], state["digest"]) for state in map(self.look, NODES)}
+            return len(states) == 1 and states.pop()[0]
+
+        with contextlib.ExitStack() as paused:
+            for client in self.clients:
+                paused.enter_context(client.turn)
+            return self.wait(agreed, "all nodes have the same state")
+
     def restart(self, node, release, away):
+        before = self.agree()
         self.assertIsNone(self.processes[node].poll())
         self.kill(self.processes[node])
         self.served(away)
+        if away == FAR:
+            self.wait(lambda: all(self.look(other)["base"] > before + FAR // 2 for other in NODES if other != node),
+                      f"no log has the entries that node {node} lacks")
         self.start(node, release, "start")
         applied = max(self.look(other)["applied"] for other in NODES)
         self.wait(lambda: self.look(node)["applied"] > applied, f"node {node} has caught up")
@@ -108,15 +127,13 @@ class Upgrade(unittest.TestCase):
             client.start()
         self.addCleanup(self.end_clients)
         self.served(200)
-        self.wait(lambda: all(self.look(node)["applied"] for node in NODES), "all have begun")
         self.restart(1, NEW, FAR)  # the first release sends today's a snapshot
         self.restart(2, NEW, 50)
         self.restart(3, OLD, FAR)  # and today's sends it one
         self.restart(3, NEW, 50)
         self.served(200)
         self.end_clients()
-        self.wait(lambda: len({(state["applied"], state["digest"]) for state in map(self.look, NODES)}) == 1
-                  and self.look(1)["applied"] > 2 * FAR, "all nodes have the same state")
+        self.assertGreater(self.agree(), 2 * FAR)
         slowest = max(client.slowest for client in self.clients)
         print(f"{sum(client.done for client in self.clients)} commands, the slowest took {slowest * 1000:.0f} ms",
               file=sys.stderr)
