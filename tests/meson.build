@@ -225,13 +225,30 @@ endif
 if shim_sources.length() > 0
   released = [executable('released-1b6dbea-counter', 'released/1b6dbea/counter.c', dependencies: sim, c_args: '-w',
     kwargs: plain)]
-  foreach name : ['bank', 'counter', 'lease', 'log', 'node', 'requests', 'ship']
-    released += executable('released-' + name, 'released/d4d2257/programs' / name + '.c', dependencies: [shim, sim],
-      c_args: ['-w', '-D_GNU_SOURCE'], kwargs: plain)
+  # The other examples of f426765 differ from those of d4d2257 only in comments.
+  samples = {
+    'd4d2257': {'bank': [], 'counter': [], 'lease': [], 'log': [], 'node': [], 'requests': [], 'ship': []},
+    'f426765': {'bank': [], 'bank2': [], 'blocks': [], 'queue': [], 'engines/primary-backup': []} +
+      (raft.found() ? {'engines/libraft': [farm, raft]} : {}) +
+      (sqlite_engines.length() == 0 ? {} : {'engines/sqlite': [wrap, declare_dependency(sources: sqlite_object),
+        sqlite.partial_dependency(compile_args: true), cc.find_library('m'), dependency('dl')]}),
+  }
+  foreach release, sources : samples
+    foreach name, needs : sources
+      released += executable('released-@0@-@1@'.format(release, fs.name(name)),
+        'released' / release / 'programs' / name + '.c', dependencies: [shim, sim, needs],
+        c_args: ['-w', '-D_GNU_SOURCE'], kwargs: plain)
+    endforeach
   endforeach
-  test('released', python, args: [runner, files('cli/test_released.py'), meson.project_build_root()],
+  released_test = [runner, files('cli/test_released.py'), meson.project_build_root()]
+  test('released', python, args: [released_test, 'Files', 'Programs', 'Nodes'],
     depends: [released, octo_sim, octo_farm, octo_check, octo_view, octod, octoctl], suite: ['cli', 'short', 'timed'],
     timeout: 300, env: test_env)
+  if get_option('b_sanitize') == 'none' # A sanitizer would have to be loaded before Python.
+    test('released-languages', find_program('/usr/bin/python3', 'python3'), args: [released_test, 'Languages'],
+      depends: [released, sdk_libraries], suite: ['cli', 'unsanitized', 'timed'], timeout: 300, env: test_env,
+      is_parallel: false)
+  endif
 endif
 test('blocks', blocks, args: ['--seeds', '1..3', '--scenario', 'snapshot-under-load', '-q'], suite: 'cli', timeout: 300,
   env: test_env)

@@ -3,10 +3,13 @@
 
 usage: test_released.py BUILD [unittest's arguments]
 
-The node directories of 1b6dbea are opened by test_octo_wal.py and test_octod_disk.py.
+The node directories of 1b6dbea are opened by test_octo_wal.py and test_octod_disk.py, and a snapshot of version 4 by
+test_backup.py.
 """
+import importlib.util
 import json
 import lzma
+import os
 import pathlib
 import re
 import shutil
@@ -17,9 +20,11 @@ import tempfile
 import time
 import unittest
 
-from octo_cluster import Cluster
+from octo_cluster import Cluster, free_port_of
 
 SAMPLES = pathlib.Path(__file__).resolve().parent.parent / "released"
+PROGRAMS = SAMPLES / "f426765/programs"
+RELEASES = ("d4d2257", "f426765")  # These have the same kinds of samples; 1b6dbea has fewer.
 BUILD = pathlib.Path()
 YEAR_2099_S = 129 * 365 * 86400
 
@@ -28,9 +33,10 @@ class Released(unittest.TestCase):
     def setUp(self):
         self.path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def succeeds(self, program, *words, text=""):
-        done = subprocess.run([BUILD / program, *words], input=text, capture_output=True, text=True, cwd=self.path)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+    def execute(self, program, *words, text="", status=0):
+        done = subprocess.run([BUILD / program, *words], input=text, capture_output=True, text=True, cwd=self.path,
+                              env={**os.environ, "LD_LIBRARY_PATH": str(BUILD / "tools/sdk")})
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done
 
     def unpacked(self, name):
@@ -41,66 +47,124 @@ class Released(unittest.TestCase):
 
 class Files(Released):
     def test_scenario_of_1b6dbea(self):
-        done = self.succeeds("tools/octo-sim", "--scenario", SAMPLES / "1b6dbea/scenario.yaml", "--seeds", "1..10")
+        done = self.execute("tools/octo-sim", "--scenario", SAMPLES / "1b6dbea/scenario.yaml", "--seeds", "1..10")
         self.assertEqual(done.stderr, "")
         self.assertIn("10 runs, 10 ok", done.stdout)
 
-    def test_scenarios_of_d4d2257(self):
+    def test_scenarios(self):
         """Each is read, and its first events run. The scenarios that are built in run to their end elsewhere."""
-        with tarfile.open(SAMPLES / "d4d2257/scenarios.tar.xz") as archive:
-            archive.extractall(self.path)
-        scenarios = sorted(self.path.glob("scenarios/*.yaml"))
-        self.assertEqual(len(scenarios), 97)
-        for scenario in scenarios:
-            with self.subTest(scenario.name):
-                self.succeeds("tools/octo-sim", "--scenario", scenario, "--seed", "1", "--until", "200")
+        scenarios = {}  # Most have the same text in both releases.
+        for release, count in zip(RELEASES, (97, 122)):
+            with tarfile.open(SAMPLES / release / "scenarios.tar.xz") as archive:
+                archive.extractall(self.path / release)
+            paths = sorted((self.path / release).glob("scenarios/*.yaml"))
+            self.assertEqual(len(paths), count)
+            scenarios.update((path.read_text(), path) for path in paths)
+        for scenario in scenarios.values():
+            with self.subTest(scenario):
+                self.execute("tools/octo-sim", "--scenario", scenario, "--seed", "1", "--until", "200")
 
     def test_plans(self):
         for plan, operations in ((SAMPLES / "1b6dbea/minimized.plan", 12), ("1b6dbea/recorded.plan.xz", 20),
-                                 ("d4d2257/recorded.plan.xz", 50)):
+                                 ("d4d2257/recorded.plan.xz", 50), ("f426765/recorded.plan.xz", 50)):
             with self.subTest(plan):
-                done = self.succeeds("tools/octo-sim", "--replay", self.unpacked(plan) if isinstance(plan, str) else plan)
+                done = self.execute("tools/octo-sim", "--replay", self.unpacked(plan) if isinstance(plan, str) else plan)
                 self.assertIn(f"ok (3 nodes, {operations} operations)", done.stdout)
 
     def test_farms(self):
-        for release in ("1b6dbea", "d4d2257"):
+        for release in ("1b6dbea", *RELEASES):
             with self.subTest(release):
                 shutil.copyfile(SAMPLES / release / "farm.db", self.path / f"{release}.db")
-                self.assertEqual(self.succeeds("tools/octo-farm", "report", f"{release}.db").stdout,
+                self.assertEqual(self.execute("tools/octo-farm", "report", f"{release}.db").stdout,
                                  (SAMPLES / release / "farm.report.txt").read_text())
 
-    def test_history(self):
-        self.assertIn(": linearizable (kv, 200 operations)",
-                      self.succeeds("tools/octo-check", SAMPLES / "d4d2257/history").stdout)
+    def test_histories(self):
+        for release in RELEASES:
+            with self.subTest(release):
+                self.assertIn(": linearizable (kv, 200 operations)",
+                              self.execute("tools/octo-check", SAMPLES / release / "history").stdout)
 
-    def test_trace(self):
-        self.succeeds("tools/octo-view", self.unpacked("d4d2257/run.trace.xz"), "--perfetto", "run.json")
-        self.assertGreater(len(json.loads((self.path / "run.json").read_text())["traceEvents"]), 1000)
+    def test_traces(self):
+        for release in RELEASES:
+            with self.subTest(release):
+                self.execute("tools/octo-view", self.unpacked(f"{release}/run.trace.xz"), "--perfetto", f"{release}.json")
+                self.assertGreater(len(json.loads((self.path / f"{release}.json").read_text())["traceEvents"]), 1000)
 
 
 class Programs(Released):
     """tests/meson.build compiles them unchanged."""
 
     def test_state_machines(self):
-        for program, *words in (["1b6dbea-counter"], ["counter"], ["bank"], ["lease"], ["node"], ["ship", "sim"],
-                                ["requests", "sim"]):
+        for program, *words in (["1b6dbea-counter"], ["d4d2257-counter"], ["d4d2257-bank"], ["d4d2257-lease"],
+                                ["d4d2257-node"], ["d4d2257-ship", "sim"], ["d4d2257-requests", "sim"],
+                                ["f426765-bank"], ["f426765-bank2"], ["f426765-blocks"], ["f426765-queue"]):
             with self.subTest(program):
-                done = self.succeeds(f"tests/released-{program}", *words, "--seeds", "1..5", "--ops", "200")
+                done = self.execute(f"tests/released-{program}", *words, "--seeds", "1..5", "--ops", "200")
                 self.assertIn("5 runs, 5 ok", done.stdout)
 
     def test_log(self):
-        self.assertEqual(self.succeeds("tests/released-log", text="a note\n").stdout, "1\n")
-        self.assertEqual(self.succeeds("tests/released-log").stdout, "1: a note\n")
+        self.assertEqual(self.execute("tests/released-d4d2257-log", text="a note\n").stdout, "1\n")
+        self.assertEqual(self.execute("tests/released-d4d2257-log").stdout, "1: a note\n")
+
+    def engine(self, name, *words, status=0):
+        program = BUILD / f"tests/released-f426765-{name}"
+        if not program.exists():
+            self.skipTest(f"the static library of {name} is not installed")
+        return self.execute(program, *words, status=status).stdout
+
+    def test_primary_backup_still_fails(self):
+        self.assertIn("broken: ", self.engine("primary-backup", "--seeds", "1..1000", status=1))
+
+    def test_sqlite_still_passes(self):
+        scenario = PROGRAMS / "engines/sqlite-power.yaml"
+        self.assertIn("3 runs, 3 ok", self.engine("sqlite", "--scenario", scenario, "--seeds", "1..3"))
+
+    def test_libraft_has_its_farm(self):
+        """It includes tools/farm/farm.h, which now forwards to another header."""
+        (self.path / "calm.yaml").write_text("name: calm\nsummary: no faults\nmix: none\noperations: 40\n"
+                                             "engine:\n  transfer: off\n  change-members: off\n")
+        self.assertRegex(self.engine("libraft", "farm", "--scenario", "./calm.yaml", "--seeds", "1..2"), r"\ncalm +2 +2 ")
+        self.engine("libraft", "--scenario", PROGRAMS / "engines/libraft-transfers.yaml", "--seed", "1", "--until", "200")
+
+
+class Languages(Released):
+    """The examples in C++ and Python. Those with a state machine use the shared library."""
+
+    @unittest.skipUnless(shutil.which("c++"), "no C++ compiler")
+    def test_names(self):
+        self.execute(shutil.which("c++"), "-std=c++17", f"-I{SAMPLES.parents[1]}", PROGRAMS / "names.cpp",
+                      BUILD / "tools/sdk/libocto-sim.so.1", "-o", "names")
+        self.assertIn("5 runs, 5 ok", self.execute(self.path / "names", "--seeds", "1..5", "--ops", "200").stdout)
+
+    def test_stock(self):
+        done = self.execute(sys.executable, PROGRAMS / "stock.py", "--seeds", "1..3", "--nodes", "3", "--ops", "100")
+        self.assertIn("3 runs, 3 ok", done.stdout)
+
+    @unittest.skipUnless(importlib.util.find_spec("redis"), "redis-py is not installed")
+    def test_queue_worker(self):
+        def start(*words, **options):
+            process = self.enterContext(subprocess.Popen(list(map(str, words)), cwd=self.path, **options))
+            self.addCleanup(process.kill)
+            return process
+
+        port = free_port_of(6)
+        for node in (1, 2, 3):
+            start(BUILD / "tests/released-f426765-queue", node, port, stdout=subprocess.DEVNULL)
+        worker = (sys.executable, PROGRAMS / "queue_worker.py", "--nodes",
+                  ",".join(f"127.0.0.1:{port + 2 + node}" for node in (1, 2, 3)))
+        self.assertEqual(self.execute(*worker, "add", "first", "second").stdout, "1\n2\n")
+        jobs = start(*worker, "work", stdout=subprocess.PIPE, text=True).stdout
+        self.assertEqual([jobs.readline(), jobs.readline()], ["job 1: first\n", "job 2: second\n"])
 
 
 class Nodes(Released):
-    """A cluster of d4d2257 after a membership change and a snapshot, and its backup."""
+    """A cluster of each release after a membership change and a snapshot, and its backups."""
 
-    def setUp(self):
-        super().setUp()
+    def prepare(self, release):
+        """Unpacks the sample into cluster/, and gives self.cluster its settings but no directories."""
         self.cluster = Cluster(BUILD / "tools/octod", BUILD / "tools/octoctl", self.path)
         self.addCleanup(self.cluster.stop)
-        with tarfile.open(SAMPLES / "d4d2257/cluster.tar.xz") as archive:
+        with tarfile.open(SAMPLES / release / "cluster.tar.xz") as archive:
             archive.extractall(self.path)
         ports = {**{7400 + node: port for node, port in self.cluster.ports.items()},
                  **{7500 + node: port for node, port in self.cluster.node_ports.items()}}
@@ -120,15 +184,34 @@ class Nodes(Released):
                 self.assertGreater(client("TTL", "lasting") + time.time(), YEAR_2099_S)
                 self.assertEqual(client("INCR", "written-today"), node)
 
-    def test_directories(self):
+    def assert_starts(self, release):
+        self.prepare(release)
         for node in self.cluster.nodes():
             (self.path / f"cluster/n{node}").rename(self.path / f"n{node}")
         self.assert_serves_the_sample()
 
-    def test_backup(self):
+    def assert_restores(self, release, backup="cluster.backup"):
+        self.prepare(release)
         for node in self.cluster.nodes():
-            self.cluster.control("restore", "--config", self.cluster.config(node), SAMPLES / "d4d2257/cluster.backup")
+            self.cluster.control("restore", "--config", self.cluster.config(node), SAMPLES / release / backup)
         self.assert_serves_the_sample()
+
+    def test_directories_of_d4d2257(self):
+        self.assert_starts("d4d2257")
+
+    def test_directories_of_f426765(self):
+        """They have snapshots of version 5, an entry of kind 10 and the file `commit`."""
+        self.assert_starts("f426765")
+
+    def test_backup_of_d4d2257(self):
+        self.assert_restores("d4d2257")
+
+    def test_backup_of_f426765(self):
+        self.assert_restores("f426765")
+
+    def test_backup_with_watched_keys(self):
+        """A client was watching key:1 and an absent key, so the key-value snapshot has version 3."""
+        self.assert_restores("f426765", "watched.backup")
 
 
 if __name__ == "__main__":
