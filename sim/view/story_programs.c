@@ -76,8 +76,9 @@ static void events_tell(struct telling *telling, bool small, uint32_t most)
 {
     for (uint32_t line = telling->focus + 1; line-- > 0 && most > 0;) {
         const struct line_row *const row = view_line_at(telling->story->view, line);
-        if (row->time == 0 || (row->what != WHAT_FAULT && row->what != WHAT_BOOT &&
-                               row->what != WHAT_CALM && row->what != WHAT_OTHER))
+        if (row->time == 0 ||
+            (row->what != WHAT_FAULT && row->what != WHAT_BOOT && row->what != WHAT_CALM &&
+             row->what != WHAT_OTHER && row->what != WHAT_OTHER_DONE))
             continue;
         const struct parts parts = story_read(telling->story, line);
         if (story_is_file_outcome(parts)) { /* One sentence tells all of a power loss. */
@@ -87,6 +88,8 @@ static void events_tell(struct telling *telling, bool small, uint32_t most)
             }
             continue;
         }
+        if (row->what == WHAT_OTHER_DONE)
+            continue;
         if (row->what == WHAT_OTHER && !text_is(parts.word, "leader") &&
             !text_is(parts.word, "exit") && !text_is(parts.word, "check"))
             continue;

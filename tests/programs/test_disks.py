@@ -104,6 +104,11 @@ class Disks(Case):
         self.assertRegex(done.stdout + done.stderr, r"because its directory was not synced before the promise at \S+ ms "
                                                     r"\(missing: fsync of the working directory\)")
 
+    def test_the_story_names_the_missing_sync_of_a_file_whose_name_survives(self):
+        self.saver("replace-directory")
+        done = self.tool("octo-min", "--scenario", "test.yaml", "--seed", self.first_failure(), "--for", 0, status=0)
+        self.assertRegex(done.stdout + done.stderr, r"(\S+) was not synced before [^;\n]* \(missing: fsync of \1\)")
+
     def sweep(self, *flags, status):
         done = self.tool("octo-sim", "--scenario", "test.yaml", "--sweep", "plans", "--json", *flags, status=status)
         return [json.loads(line) for line in done.stdout.splitlines()]
