@@ -293,5 +293,5 @@ $ octod --config /etc/octo/octod.yaml
 # SEE ALSO
 
 *octoctl*(1), *octo-load*(1), *octo-wal*(1), *redis-cli*(1).
-@manual@/docs/clients.md and @manual@/docs/clients.md list the supported commands.
+@manual@/docs/clients.md lists the supported commands.
 @manual@/docs/library.md describes *SESSION*, *ONCE* and *AWAIT*.
