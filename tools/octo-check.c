@@ -30,29 +30,29 @@ struct options {
 
 static const struct command_flag flags[] = {
     {"format", 'f', "FORMAT", "octo, edn or log; by default detected from the content",
-     COMMAND_TEXT, offsetof(struct options, format), 0, 0},
+     COMMAND_TEXT, COMMAND_INTO(struct options, format)},
     {"model", 'm', "MODEL", "register, cas-register or kv; by default detected from the operations",
-     COMMAND_TEXT, offsetof(struct options, model), 0, 0},
+     COMMAND_TEXT, COMMAND_INTO(struct options, model)},
     {"initial", 0, "VALUE", "initial value of every key, in the file's syntax; by default none",
-     COMMAND_TEXT, offsetof(struct options, history.initial), 0, 0},
+     COMMAND_TEXT, COMMAND_INTO(struct options, history.initial)},
     {"failed-cas", 0, "MEANING",
      "different: the key held a different value; nothing: it may have failed for any reason; the "
      "default depends on the format",
-     COMMAND_TEXT, offsetof(struct options, refusal), 0, 0},
+     COMMAND_TEXT, COMMAND_INTO(struct options, refusal)},
     {"nil-read", 0, "MEANING",
      "absent: the key held nil (default for logs); unwritten: it held nil or had not been written "
      "(default for EDN); nothing: the value is unknown, as in Knossos",
-     COMMAND_TEXT, offsetof(struct options, nil_read), 0, 0},
+     COMMAND_TEXT, COMMAND_INTO(struct options, nil_read)},
     {"steps", 0, "N", "stop a search after N steps", COMMAND_NUMBER,
-     offsetof(struct options, steps), 1, UINT64_MAX},
+     COMMAND_INTO(struct options, steps), 1, UINT64_MAX},
     {"memory", 0, "SIZE", "memory limit of the search, not counting the history", COMMAND_SIZE,
-     offsetof(struct options, memory_bytes), 1u << 20, 1ull << 44},
+     COMMAND_INTO(struct options, memory_bytes), 1u << 20, 1ull << 44},
     {"html", 0, "FILE", "write an HTML page that shows the operations and the violation",
-     COMMAND_TEXT, offsetof(struct options, html), 0, 0},
+     COMMAND_TEXT, COMMAND_INTO(struct options, html)},
     {"json", 0, "", "print one JSON object per file", COMMAND_SWITCH,
-     offsetof(struct options, json), 0, 0},
+     COMMAND_INTO(struct options, json)},
     {"quiet", 'q', "", "print nothing for linearizable histories", COMMAND_SWITCH,
-     offsetof(struct options, quiet), 0, 0},
+     COMMAND_INTO(struct options, quiet)},
 };
 
 static const struct command command = {

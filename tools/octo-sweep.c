@@ -5,10 +5,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#if !defined(OCTO_VERSION)
-#define OCTO_VERSION "0.0.0"
-#endif
-
 enum { EXIT_HELD = 0, EXIT_BROKEN = 1, EXIT_USAGE = 2, EXIT_HARNESS = 3 };
 
 static const struct {
@@ -25,74 +21,28 @@ struct arguments {
     bool json;
 };
 
-/* Every flag, as common/command/line.h has them; the help names the sweeps behind the first. */
-#define ONLY_FLAG(F) F(ONLY, "only", "SWEEP", 0, "one sweep alone:")
-#define OTHER_FLAGS(F)                                                                            \
-    F(NODES, "nodes", "N", 0, "the workload of one voter alone (1), or of three (3)")             \
-    F(CONFIG, "config", "NAME", 0,                                                                \
-      "only with the server's switches (production), or only without (basic)")                    \
-    F(SPLIT, "split", "", 0, "run each row under one configuration only, in turn: half the time") \
-    F(QUICK, "quick", "", 0, "every 7th point only: not exhaustive, for a quick look")            \
-    F(EVERY, "every", "", 0,                                                                      \
-      "run again what a power loss leaves just as another one left it: bytes on the disk, roles " \
-      "and logs of the others, commands asked for and committed")                                 \
-    F(POINT, "point", "N", 0, "with --only: this point alone, with every transition of its run")  \
-    F(FAILURES, "failures", "N", 0, "tell at most so many failures of a row (default 10)")        \
-    F(JSON, "json", "", 0, "one JSON object instead of the table")                                \
-    F(HELP, "help", "", 'h', "show this text")                                                    \
-    F(VERSION, "version", "", 0, "show the version")
-#define FLAGS(F) ONLY_FLAG(F) OTHER_FLAGS(F)
-
-enum { FLAGS(LINE_ROW) };
-enum flag { FLAGS(LINE_FLAG_CODE) };
-static const struct option flags[] = {FLAGS(LINE_OPTION){NULL, 0, NULL, 0}};
-
-static const char intro[] =
-    "usage: octo-sweep [--only SWEEP] [--nodes N] [--config NAME | --split] [--quick] [--json]\n"
-    "       octo-sweep --only SWEEP --point N\n"
-    "\n"
-    "Runs one fixed workload over a simulated disk, again and again, and makes the disk fail at\n"
-    "every point in turn: nothing is drawn, and nothing is left out. After each run every\n"
-    "acknowledged command must be applied exactly once, in order, on every node.\n"
-    "\n"
-    "Flags (never abbreviated; --flag VALUE or --flag=VALUE):\n";
-
-static const char ending[] =
-    "\n"
-    "Exit status: 0 all points held; 1 one did not; 2 bad usage; 3 the program itself failed.\n";
-
-static void help_print(FILE *out)
+static bool only_take(void *member, const char *name)
 {
-    fputs(intro, out);
-    ONLY_FLAG(LINE_HELP)
-#define SWEEP_HELP(NAME, name, text) fprintf(out, "    %-20s%s\n", (name), (text));
-    SWEEP_SWEEPS(SWEEP_HELP)
-#undef SWEEP_HELP
-    OTHER_FLAGS(LINE_HELP)
-    fputs(ending, out);
-}
+    enum sweep_kind *sweep = member;
 
-static int usage(const char *format, const char *value)
-{
-    fprintf(stderr, "octo-sweep: ");
-    fprintf(stderr, format, value); /* NOLINT: the formats are below */
-    fprintf(stderr, " (see octo-sweep --help)\n");
-    return EXIT_USAGE;
-}
-
-static bool sweep_named(const char *name, enum sweep_kind *sweep)
-{
-    for (uint32_t i = 0; i < SWEEP_KIND_COUNT; i++) {
-        if (strcmp(name, sweep_name((enum sweep_kind)i)) == 0) {
-            *sweep = (enum sweep_kind)i;
+    for (*sweep = 0; *sweep < SWEEP_KIND_COUNT; (*sweep)++) {
+        if (strcmp(name, sweep_name(*sweep)) == 0)
             return true;
-        }
     }
     return false;
 }
 
-static bool config_named(const char *name, enum sweep_config *config)
+static bool nodes_take(void *member, const char *value)
 {
+    uint64_t *nodes = member;
+
+    return command_number(value, 1, 3, nodes) && *nodes != 2;
+}
+
+static bool config_take(void *member, const char *name)
+{
+    enum sweep_config *config = member;
+
     for (*config = 0; *config < SWEEP_CONFIG_COUNT; (*config)++) {
         if (strcmp(name, sweep_config_name(*config)) == 0)
             return true;
@@ -100,86 +50,73 @@ static bool config_named(const char *name, enum sweep_config *config)
     return false;
 }
 
-/* Returns an exit status, or -1 to go on. */
-static int take(struct arguments *arguments, enum flag flag, const char *value)
+#define INTO(field)                  COMMAND_INTO(struct arguments, field)
+#define SWEEP_HELP(NAME, name, text) "\n" name "\t" text
+#define SEE_HELP                     " (see octo-sweep --help)"
+
+static const struct command_flag flags[] = {
+    {"only", 0, "SWEEP", "one sweep alone:" SWEEP_SWEEPS(SWEEP_HELP), COMMAND_CUSTOM, INTO(only),
+     .take = only_take, .wants = "fail, crash, twice, damage or mend"},
+    {"nodes", 0, "N", "the workload of one voter alone (1), or of three (3)", COMMAND_CUSTOM,
+     INTO(options.nodes), .take = nodes_take, .wants = "1 or 3"},
+    {"config", 0, "NAME", "only with the server's switches (production), or only without (basic)",
+     COMMAND_CUSTOM, INTO(options.config), .take = config_take, .wants = "basic or production"},
+    {"split", 0, "", "run each row under one configuration only, in turn: half the time",
+     COMMAND_SWITCH, INTO(options.split)},
+    {"quick", 0, "", "every 7th point only: not exhaustive, for a quick look", COMMAND_SWITCH,
+     INTO(options.quick)},
+    {"every", 0, "",
+     "run again what a power loss leaves just as another one left it: bytes on the disk, roles and "
+     "logs of the others, commands asked for and committed",
+     COMMAND_SWITCH, INTO(options.every)},
+    {"point", 0, "N", "with --only: this point alone, with every transition of its run",
+     COMMAND_NUMBER, INTO(options.point), 1, UINT64_MAX, .wants = "a number from 1 on"},
+    {"failures", 0, "N", "tell at most so many failures of a row (default 10)", COMMAND_NUMBER,
+     INTO(options.failures_max), 1, UINT64_MAX, .wants = "a number from 1 on"},
+    {"json", 0, "", "one JSON object instead of the table", COMMAND_SWITCH, INTO(json)},
+};
+
+static const struct command command = {
+    .name = "octo-sweep",
+    .usage = "octo-sweep [--only SWEEP] [--nodes N] [--config NAME | --split] [--quick] [--json]\n"
+             "       octo-sweep --only SWEEP --point N",
+    .about =
+        "Runs one fixed workload over a simulated disk, again and again, and makes the disk fail "
+        "at\n"
+        "every point in turn: nothing is drawn, and nothing is left out. After each run every\n"
+        "acknowledged command must be applied exactly once, in order, on every node.\n",
+    .notes = "Exit status: 0 all points held; 1 one did not; 2 bad usage; 3 the program itself "
+             "failed.\n",
+    .flags = flags,
+    .flag_count = sizeof flags / sizeof flags[0],
+    .refusals.unknown = "unknown flag %s" SEE_HELP,
+    .refusals.unknown_letter = "unknown flag %s" SEE_HELP,
+    .refusals.no_value = "%s wants a value" SEE_HELP,
+    .refusals.valued = "%s takes no value" SEE_HELP,
+    .refusals.unexpected = "unexpected \"%s\"" SEE_HELP,
+    .refusals.bad_value = "--%s wants %s, not \"%s\"" SEE_HELP,
+};
+
+static int usage(const char *text)
 {
-    switch (flag) {
-    case FLAG_ONLY:
-        if (!sweep_named(value, &arguments->only))
-            return usage("--only wants fail, crash, twice, damage or mend, not \"%s\"", value);
-        return -1;
-    case FLAG_NODES:
-        if (!command_number(value, 1, 3, &arguments->options.nodes) ||
-            arguments->options.nodes == 2)
-            return usage("--nodes wants 1 or 3, not \"%s\"", value);
-        return -1;
-    case FLAG_CONFIG:
-        if (!config_named(value, &arguments->options.config))
-            return usage("--config wants basic or production, not \"%s\"", value);
-        return -1;
-    case FLAG_POINT:
-        if (!command_number(value, 1, UINT64_MAX, &arguments->options.point))
-            return usage("--point wants a number from 1 on, not \"%s\"", value);
-        return -1;
-    case FLAG_FAILURES:
-        if (!command_number(value, 1, UINT64_MAX, &arguments->options.failures_max))
-            return usage("--failures wants a number from 1 on, not \"%s\"", value);
-        return -1;
-    case FLAG_SPLIT:
-        arguments->options.split = true;
-        return -1;
-    case FLAG_QUICK:
-        arguments->options.quick = true;
-        return -1;
-    case FLAG_EVERY:
-        arguments->options.every = true;
-        return -1;
-    case FLAG_JSON:
-        arguments->json = true;
-        return -1;
-    case FLAG_VERSION:
-        printf("octo-sweep %s\n", OCTO_VERSION);
-        return EXIT_HELD;
-    case FLAG_HELP:
-        help_print(stdout);
-        return EXIT_HELD;
-    }
-    octo_assert(false);
+    command_complain(&command, "%s" SEE_HELP, text);
+    return EXIT_USAGE;
 }
 
+/* Returns an exit status, or -1 to go on. */
 static int parse(struct arguments *arguments, int argc, char **argv)
 {
-    struct line line = {.argc = argc, .argv = argv, .options = flags, .letters = "+:h"};
-    const char *unexpected = NULL;
-    int status = -1;
+    struct command_given given = {.words = NULL};
+    const enum command_verdict verdict = command_parse(&command, argc, argv, arguments, &given);
 
-    for (int i = 1; i < argc; i++) { /* told even behind --help */
-        if (strncmp(argv[i], "--", 2) == 0 && argv[i][2] != '\0' &&
-            command_flag_name(flags, argv[i]) == NULL)
-            return usage("unknown flag %s", argv[i]);
-    }
-    for (enum line_found found; (found = line_next(&line)) != LINE_END && status < 0;) {
-        if (found == LINE_UNKNOWN)
-            return usage("unknown flag %s", line.word);
-        if (found == LINE_NO_VALUE)
-            return usage("%s wants a value", line.word);
-        if (found == LINE_VALUED)
-            return usage("%s takes no value", line.word);
-        if (found == LINE_FLAG)
-            status = take(arguments, (enum flag)line.flag, line.value);
-        else if (unexpected == NULL)
-            unexpected = line.word;
-    }
-    if (status >= 0)
-        return status;
-    if (unexpected != NULL)
-        return usage("unexpected \"%s\"", unexpected);
+    if (verdict != COMMAND_RUN)
+        return verdict == COMMAND_SHOWN ? EXIT_HELD : EXIT_USAGE;
     if (arguments->options.point != 0 && arguments->only == SWEEP_KIND_COUNT)
-        return usage("%s", "--point counts the points of a sweep: say which with --only");
+        return usage("--point counts the points of a sweep: say which with --only");
     if (arguments->options.point != 0 && arguments->options.quick)
-        return usage("%s", "--point and --quick exclude each other");
+        return usage("--point and --quick exclude each other");
     if (arguments->options.split && arguments->options.config != SWEEP_CONFIG_COUNT)
-        return usage("%s", "--split and --config exclude each other");
+        return usage("--split and --config exclude each other");
     return -1;
 }
 
@@ -319,7 +256,7 @@ static int run_all(const struct arguments *arguments)
         }
     }
     if (arguments->options.point != 0 && runs == 0)
-        return usage("%s", "there is no point of that number");
+        return usage("there is no point of that number");
     const bool exhaustive = !arguments->options.quick && arguments->options.point == 0;
     if (arguments->json)
         print_json(rows, count, exhaustive);
@@ -339,7 +276,7 @@ int main(int argc, char **argv)
         return status;
     const int result = run_all(&arguments);
     if (fflush(stdout) != 0 || ferror(stdout) != 0) {
-        fprintf(stderr, "octo-sweep: cannot write to standard output\n");
+        command_complain(&command, "cannot write to standard output");
         return EXIT_HARNESS;
     }
     return result;

@@ -18,15 +18,15 @@ static const struct command_flag flags[] = {
      "where the page goes; - is standard output. Usual is the trace's name with .html, and "
      "standard "
      "output for a trace from standard input",
-     COMMAND_TEXT, offsetof(struct options, output), 0, 0},
+     COMMAND_TEXT, COMMAND_INTO(struct options, output)},
     {"whole", 0, "", "open with all of the run in sight, not with its last second", COMMAND_SWITCH,
-     offsetof(struct options, whole), 0, 0},
+     COMMAND_INTO(struct options, whole)},
     {"perfetto", 0, "FILE", "write trace events for Perfetto and chrome://tracing, not the page",
-     COMMAND_TEXT, offsetof(struct options, perfetto), 0, 0},
+     COMMAND_TEXT, COMMAND_INTO(struct options, perfetto)},
     {"shiviz", 0, "FILE", "write a log with vector clocks for ShiViz, not the page", COMMAND_TEXT,
-     offsetof(struct options, shiviz), 0, 0},
+     COMMAND_INTO(struct options, shiviz)},
     {"story", 0, "FILE", "write the causes of the violation as text, not the page", COMMAND_TEXT,
-     offsetof(struct options, story), 0, 0},
+     COMMAND_INTO(struct options, story)},
 };
 
 static const struct command command = {

@@ -120,11 +120,11 @@ struct show {
 
 static const struct command_flag show_flags[] = {
     {"json", 0, "", "one JSON object a node, each on a line", COMMAND_SWITCH,
-     offsetof(struct show, json), 0, 0},
+     COMMAND_INTO(struct show, json)},
     {"require-leader", 0, "", "fail if a node knows of no leader", COMMAND_SWITCH,
-     offsetof(struct show, require_leader), 0, 0},
+     COMMAND_INTO(struct show, require_leader)},
     {"require-ready", 0, "", "fail if a node is not ready, as /ready does", COMMAND_SWITCH,
-     offsetof(struct show, require_ready), 0, 0}};
+     COMMAND_INTO(struct show, require_ready)}};
 
 static int status(int argc, char **argv)
 {

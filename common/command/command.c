@@ -1,7 +1,8 @@
 #include "common/command/command.h"
 
+#include "common/command/line.h"
+
 #include <errno.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,25 +14,15 @@
 #define QUOTED_BYTES   72u
 #define FILE_BYTES_MAX 65536u
 
-void command_complain(const struct command *command, const char *format, ...)
-{
-    va_list list;
-    va_start(list, format);
-    fprintf(stderr, "%s: ", command->name);
-    vfprintf(stderr, format, list);
-    fputc('\n', stderr);
-    va_end(list);
-}
-
 /* ---- Help ------------------------------------------------------------------------------------ */
 
-/* Prints text from HELP_COLUMN on, wrapped. */
-static void print_wrapped(FILE *out, const char *text)
+/* Prints the first line of text from HELP_COLUMN on, wrapped. Returns what follows that line. */
+static const char *print_wrapped(FILE *out, const char *text)
 {
     int column = HELP_COLUMN;
 
-    while (*text != '\0') {
-        const int size = (int)strcspn(text, " ");
+    while (*text != '\0' && *text != '\n') {
+        const int size = (int)strcspn(text, " \n");
         if (column > HELP_COLUMN && column + 1 + size > HELP_WIDTH) {
             fprintf(out, "\n%*s", HELP_COLUMN, "");
             column = HELP_COLUMN;
@@ -45,10 +36,11 @@ static void print_wrapped(FILE *out, const char *text)
         text += strspn(text, " ");
     }
     fputc('\n', out);
+    return text;
 }
 
-void command_flag_print(FILE *out, const char *name, char letter, const char *value,
-                        const char *help)
+static void flag_print(FILE *out, const char *name, char letter, const char *value,
+                       const char *help)
 {
     char left[HELP_COLUMN + 40];
     const char short_form[] = {'-', letter, ',', ' ', '\0'};
@@ -56,26 +48,32 @@ void command_flag_print(FILE *out, const char *name, char letter, const char *va
                               name, value[0] != '\0' ? " " : "", value);
 
     fprintf(out, "%-*s%s", HELP_COLUMN, left, size >= HELP_COLUMN ? " " : "");
-    print_wrapped(out, help);
+    for (const char *item = print_wrapped(out, help); *item++ == '\n';) {
+        const int term = (int)strcspn(item, "\t");
+        fprintf(out, "    %-*.*s", HELP_COLUMN - 4, term, item);
+        item = print_wrapped(out, item + term + 1);
+    }
 }
 
-void command_help(const struct command *command, FILE *out)
+static void help_print(const struct command *command, FILE *out)
 {
-    fprintf(out, "usage: %s\n\n%s\nFlags (never abbreviated; --flag VALUE or --flag=VALUE):\n",
-            command->usage, command->about);
+    fputs("usage: ", out);
+    fprintf(out, command->usage, command->name);
+    fprintf(out, "\n\n%s\nFlags (never abbreviated; --flag VALUE or --flag=VALUE):\n",
+            command->about);
     for (uint32_t i = 0; i < command->flag_count; i++) {
         const struct command_flag *flag = &command->flags[i];
-        command_flag_print(out, flag->name, flag->letter, flag->value, flag->help);
+        flag_print(out, flag->name, flag->letter, flag->value, flag->help);
     }
-    command_flag_print(out, "help", 'h', "", "show this text");
-    command_flag_print(out, "version", 0, "", "show the version");
+    flag_print(out, "help", 'h', "", "show this text");
+    flag_print(out, "version", 0, "", "show the version");
     if (command->notes != NULL)
         fprintf(out, "\n%s", command->notes);
 }
 
 /* ---- Values ---------------------------------------------------------------------------------- */
 
-static enum command_unit unit_of(enum command_kind kind)
+static enum command_unit unit_of(enum command_flag_kind kind)
 {
     return kind == COMMAND_DURATION ? COMMAND_TIME
            : kind == COMMAND_SIZE   ? COMMAND_BYTES
@@ -88,7 +86,9 @@ static void wants_text(const struct command_flag *flag, char *out, size_t bytes)
     char low[32];
     char high[32];
 
-    if (flag->kind == COMMAND_SWITCH) {
+    if (flag->wants != NULL) {
+        (void)snprintf(out, bytes, "%s", flag->wants);
+    } else if (flag->kind == COMMAND_SWITCH) {
         (void)snprintf(out, bytes, COMMAND_SWITCH_WORDS);
     } else if (flag->kind == COMMAND_TEXT || flag->kind == COMMAND_LINE_ONLY) {
         (void)snprintf(out, bytes, "a value that is not empty");
@@ -114,12 +114,18 @@ static bool value_set(const struct command_flag *flag, const char *word, void *v
         if (!command_measure(word, unit_of(flag->kind), &number) || number < flag->minimum ||
             number > flag->maximum)
             return false;
-        memcpy(member, &number, sizeof number);
+        number *= flag->scale != 0 ? flag->scale : 1;
+        if (flag->bytes == sizeof(uint32_t))
+            memcpy(member, &(uint32_t){(uint32_t)number}, sizeof(uint32_t));
+        else
+            memcpy(member, &number, sizeof number);
         return true;
     case COMMAND_TEXT:
     case COMMAND_LINE_ONLY:
         memcpy(member, &word, sizeof word);
         return word[0] != '\0';
+    case COMMAND_CUSTOM:
+        return flag->take(member, word);
     }
     return false;
 }
@@ -167,24 +173,33 @@ static const struct command_flag *flag_of(const struct command *command, int fou
     return NULL;
 }
 
-static enum command_verdict refuse_word(const struct command *command, const char *format,
-                                        const char *word)
+static const char *either(const char *own, const char *usual)
 {
-    char quoted[QUOTED_BYTES];
-    char text[2 * QUOTED_BYTES];
-
-    (void)snprintf(text, sizeof text, format, command_quote(word, quoted, sizeof quoted));
-    command_complain(command, "%s; see --help", text);
-    return COMMAND_REFUSED;
+    return own != NULL ? own : usual;
 }
 
-static enum command_verdict word_take(const struct command *command, const char *word,
-                                      struct command_given *given)
+static enum command_verdict refuse(const struct command *command, enum line_found found,
+                                   const struct line *line)
 {
-    if (given->word_count == command->words_max)
-        return refuse_word(command, "unexpected argument '%s'", word);
-    given->words[given->word_count++] = word;
-    return COMMAND_RUN;
+    const struct command_refusals *own = &command->refusals;
+    const char *format = either(own->unexpected, "unexpected argument '%s'; see --help");
+    char quoted[QUOTED_BYTES];
+
+    (void)command_quote(line->word, quoted, sizeof quoted);
+    if (found == LINE_UNKNOWN && line->letter == 0) {
+        format = either(own->unknown, COMMAND_UNKNOWN_FLAG);
+    } else if (found == LINE_UNKNOWN) {
+        format = either(own->unknown_letter, "unknown flag '%s'; see --help");
+    } else if (found == LINE_NO_VALUE) {
+        format = either(own->no_value, "%s wants a value; see --help");
+    } else if (found == LINE_VALUED && own->valued_flag != NULL) {
+        format = own->valued_flag;
+        quoted[strcspn(quoted, "=")] = '\0';
+    } else if (found == LINE_VALUED) {
+        format = either(own->valued, "unknown flag '%s'; see --help");
+    }
+    command_complain(command, format, quoted);
+    return COMMAND_REFUSED;
 }
 
 static enum command_verdict flag_take(const struct command *command,
@@ -195,11 +210,15 @@ static enum command_verdict flag_take(const struct command *command,
     char wants[128];
 
     given->flags |= 1ull << (flag - command->flags);
+    given->groups |= flag->groups;
     if (value_set(flag, flag->kind == COMMAND_SWITCH ? "on" : value, values))
         return COMMAND_RUN;
     wants_text(flag, wants, sizeof wants);
-    command_complain(command, "--%s wants %s, not '%s'", flag->name, wants,
-                     command_quote(value, quoted, sizeof quoted));
+    if (flag->kind == COMMAND_TEXT && flag->wants != NULL)
+        command_complain(command, "--%s wants %s", flag->name, wants);
+    else if (flag->kind != COMMAND_CUSTOM || flag->wants != NULL)
+        command_complain(command, either(command->refusals.bad_value, "--%s wants %s, not '%s'"),
+                         flag->name, wants, command_quote(value, quoted, sizeof quoted));
     return COMMAND_REFUSED;
 }
 
@@ -207,11 +226,14 @@ static enum command_verdict found_take(const struct command *command, const stru
                                        void *values, struct command_given *given)
 {
     if (line->flag == 'h' || line->flag == FLAG_HELP) {
-        command_help(command, stdout);
+        help_print(command, stdout);
         return COMMAND_SHOWN;
     }
     if (line->flag == FLAG_VERSION) {
-        printf("%s %s\n", command->name, OCTO_VERSION);
+        if (command->version_print != NULL)
+            command->version_print(values);
+        else
+            printf("%s %s\n", command->name, OCTO_VERSION);
         return COMMAND_SHOWN;
     }
     return flag_take(command, flag_of(command, line->flag), line->value, values, given);
@@ -226,28 +248,18 @@ enum command_verdict command_parse(const struct command *command, int argc, char
     enum command_verdict verdict = COMMAND_RUN;
 
     table_make(command, &table);
-    given->flags = 0;
-    given->word_count = 0;
-    while (verdict == COMMAND_RUN) {
-        switch (line_next(&line)) {
-        case LINE_END:
-            return COMMAND_RUN;
-        case LINE_WORD:
-            verdict = word_take(command, line.word, given);
+    *given = (struct command_given){.words = given->words, .rest = argc};
+    for (enum line_found found; verdict == COMMAND_RUN && (found = line_next(&line)) != LINE_END;) {
+        if (found == LINE_WORD && command->flags_first) {
+            given->rest = line.next - 1;
             break;
-        case LINE_FLAG:
-            verdict = found_take(command, &line, values, given);
-            break;
-        case LINE_UNKNOWN:
-            return refuse_word(command,
-                               line.letter != 0 ? "unknown flag '%s'"
-                                                : "unknown flag '%s' (flags are never abbreviated)",
-                               line.word);
-        case LINE_NO_VALUE:
-            return refuse_word(command, "%s wants a value", line.word);
-        case LINE_VALUED:
-            return refuse_word(command, "unknown flag '%s'", line.word);
         }
+        if (found == LINE_WORD && given->word_count < command->words_max)
+            given->words[given->word_count++] = line.word;
+        else if (found == LINE_FLAG)
+            verdict = found_take(command, &line, values, given);
+        else
+            verdict = refuse(command, found, &line);
     }
     return verdict;
 }

@@ -3,7 +3,7 @@
  *
  *     static const struct command_flag flags[] = {
  *         {"node", 0, "N", "which node this is: 1 to 15", COMMAND_NUMBER,
- *          offsetof(struct options, node), 1, 15},
+ *          COMMAND_INTO(struct options, node), 1, 15},
  *         ...
  *     };
  *
@@ -16,40 +16,63 @@
 #define OCTO_COMMON_COMMAND_COMMAND_H
 
 #include "common/command/entries.h"
-#include "common/command/line.h"
 #include "common/command/words.h"
+#include "common/text/text.h"
 
 #include <stdio.h>
 
-enum command_kind {
+enum command_flag_kind {
     COMMAND_SWITCH = 1,    /* bool; in a file: COMMAND_SWITCH_WORDS */
-    COMMAND_NUMBER = 2,    /* uint64_t: a count, minimum to maximum */
+    COMMAND_NUMBER = 2,    /* uint64_t or uint32_t: a count, minimum to maximum */
     COMMAND_DURATION = 3,  /* uint64_t: nanoseconds */
     COMMAND_SIZE = 4,      /* uint64_t: bytes */
     COMMAND_TEXT = 5,      /* const char *: not empty, and as long-lived as the line or the file */
     COMMAND_LINE_ONLY = 6, /* const char *, likewise; no key of files */
+    COMMAND_CUSTOM = 7,    /* whatever `take` makes of it */
 };
 
 struct command_flag {
     const char *name;  /* without dashes */
     char letter;       /* a short form; 0: none */
     const char *value; /* what the help calls its value; "" of a switch */
-    const char *help;
-    enum command_kind kind;
-    size_t member; /* where it goes: offset in the program's struct */
+    const char *help;  /* may end with a list: "\nNAME\tTEXT" for each item */
+    enum command_flag_kind kind;
+    size_t member, bytes; /* where it goes in the program's struct: COMMAND_INTO */
     uint64_t minimum, maximum;
+    uint64_t scale; /* a number is stored multiplied by this; 0: as it is */
+    /* It returns false for a bad value. If `wants` is NULL, it has then said why. */
+    bool (*take)(void *member, const char *value);
+    const char *wants; /* for "--name wants ..."; NULL: it follows from the kind and the range */
+    uint32_t groups;   /* bits of the program's choice: see struct command_given */
+};
+
+#define COMMAND_INTO(type, field) \
+    .member = offsetof(type, field), .bytes = sizeof(((type *)NULL)->field)
+
+#define COMMAND_UNKNOWN_FLAG "unknown flag '%s' (flags are never abbreviated); see --help"
+
+/* A program's own words for bad usage. Each is a format with a %s for the argument; NULL selects
+ * the usual words. */
+struct command_refusals {
+    const char *unknown, *unknown_letter, *no_value, *unexpected;
+    const char *valued;      /* a switch was given a value */
+    const char *valued_flag; /* the same, where %s is only what precedes the '=' */
+    const char *bad_value;   /* This has three: the flag's name, what it wants, and the value. */
 };
 
 #define COMMAND_FLAGS_MAX 64u
 
 struct command {
     const char *name;  /* of the program, in messages */
-    const char *usage; /* "octod --config FILE [FLAG]...": lines after "usage: " */
+    const char *usage; /* the lines after "usage: ", in which %1$s is the name */
     const char *about; /* what it does; ends in a newline */
     const char *notes; /* below the flags; ends in a newline. NULL: none */
     const struct command_flag *flags;
     uint32_t flag_count; /* at most COMMAND_FLAGS_MAX */
     uint32_t words_max;  /* that are no flags */
+    bool flags_first;    /* The first word ends the flags: see `rest` in struct command_given. */
+    struct command_refusals refusals;
+    void (*version_print)(const void *values); /* NULL: the name and the version */
 };
 
 /* What stood on the line, beside the values. */
@@ -57,6 +80,8 @@ struct command_given {
     uint64_t flags;     /* bit n: flags[n] */
     const char **words; /* in their order; words_max of them, the caller's */
     uint32_t word_count;
+    uint32_t groups; /* those of all flags that were given */
+    int rest;        /* with flags_first: the index in argv of the first word, or argc */
 };
 
 enum command_verdict {
@@ -80,19 +105,11 @@ bool command_load(const struct command *command, const char *path, struct entrie
 bool command_settle(const struct command *command, const struct entries *entries, void *values)
     __attribute__((warn_unused_result));
 
-/* command_complain prints "name: ..." and a newline on standard error. printf-like. */
-void command_complain(const struct command *command, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+#define command_complain(command, ...) octo_complain_as((command)->name, __VA_ARGS__)
 
 /* command_password reads the first line of the file at path into password, of `bytes` bytes with
  * its end. False: said why. */
 bool command_password(const struct command *command, const char *path, char *password, size_t bytes)
     __attribute__((warn_unused_result));
-
-void command_help(const struct command *command, FILE *out);
-
-/* command_flag_print writes the help's lines of one flag; letter 0 and value "": it has none. */
-void command_flag_print(FILE *out, const char *name, char letter, const char *value,
-                        const char *help);
 
 #endif

@@ -1,8 +1,18 @@
 #include "common/command/line.h"
 
-#include "common/command/words.h"
-
 #include <string.h>
+
+/* getopt_long accepts abbreviations. We do not: a script must not change its meaning when a flag is
+ * added. */
+static bool is_whole_name(const struct option *option, const char *name)
+{
+    const size_t size = strcspn(name, "=");
+
+    while (option->name != NULL &&
+           (strncmp(name, option->name, size) != 0 || option->name[size] != '\0'))
+        option++;
+    return option->name != NULL;
+}
 
 static enum line_found word_next(struct line *line)
 {
@@ -33,11 +43,11 @@ enum line_found line_next(struct line *line)
     if (line->flag == -1)
         return word_next(line);
     line->word = line->argv[at];
+    const bool is_long = strncmp(line->word, "--", 2) == 0;
+    if (is_long && !is_whole_name(line->options, line->word + 2))
+        return LINE_UNKNOWN;
     if (line->flag == ':')
         return LINE_NO_VALUE;
-    const bool is_long = strncmp(line->word, "--", 2) == 0;
-    if (is_long && command_flag_name(line->options, line->word) == NULL)
-        return LINE_UNKNOWN;
     if (line->flag != '?')
         return LINE_FLAG;
     line->letter = (char)(is_long ? 0 : optopt);

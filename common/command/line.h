@@ -1,31 +1,9 @@
-/* What stands on a command line, one thing after the other, in its order: every program's flags go
- * through here, and each says in its own words what is wrong with them. */
+/* The words and flags of a command line, in their order. Private to common/command/. */
 #ifndef OCTO_COMMON_COMMAND_LINE_H
 #define OCTO_COMMON_COMMAND_LINE_H
 
 #include <getopt.h>
 #include <stdbool.h>
-
-/* A program has its flags in one list, of which all else is made:
- *
- *     #define FLAGS(F)                                     \
- *         F(NODES, "nodes", "N", 0, "how many nodes")      \
- *         F(QUIET, "quiet", "", 'q', "no report")
- *
- *     enum { FLAGS(LINE_ROW) };
- *     enum flag { FLAGS(LINE_FLAG_CODE) };
- *     static const struct option options[] = {FLAGS(LINE_OPTION){NULL, 0, NULL, 0}};
- *
- * "" is the value of one that takes none, 0 the letter of one without a short form. The code of a
- * flag, FLAG_QUIET, is its letter, or above every character. FLAGS(LINE_HELP) is statements that
- * write the help's lines to `out`. */
-#define LINE_ROW(NAME, name, value, letter, help) FLAG_ROW_##NAME,
-#define LINE_FLAG_CODE(NAME, name, value, letter, help) \
-    FLAG_##NAME = (letter) != 0 ? (letter) : 256 + FLAG_ROW_##NAME,
-#define LINE_OPTION(NAME, name, value, letter, help) \
-    {(name), sizeof(value) > 1 ? required_argument : no_argument, NULL, FLAG_##NAME},
-#define LINE_HELP(NAME, name, value, letter, help) \
-    command_flag_print(out, (name), (letter), (value), (help));
 
 enum line_found {
     LINE_END = 1,

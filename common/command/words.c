@@ -44,19 +44,6 @@ bool command_switch(const char *word, bool *on)
     return false;
 }
 
-const char *command_flag_name(const struct option *options, const char *word)
-{
-    if (strncmp(word, "--", 2) != 0)
-        return NULL;
-    for (const struct option *option = options; option->name != NULL; option++) {
-        const size_t size = strlen(option->name);
-        if (strncmp(word + 2, option->name, size) == 0 &&
-            (word[2 + size] == '\0' || word[2 + size] == '='))
-            return option->name;
-    }
-    return NULL;
-}
-
 /* ---- Numbers with units ---------------------------------------------------------------------- */
 
 #define DECIMALS_MAX 6 /* of the largest unit they still fit */

@@ -2,7 +2,6 @@
 #ifndef OCTO_COMMON_COMMAND_WORDS_H
 #define OCTO_COMMON_COMMAND_WORDS_H
 
-#include <getopt.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -43,11 +42,6 @@ const char *command_unit_text(enum command_unit unit);
 /* command_quote copies a user's word for one line of a message: control characters become '?', and
  * what is too long ends in "...". Returns out. bytes is at least 8. */
 char *command_quote(const char *word, char *out, size_t bytes);
-
-/* command_flag_name is the name of the long flag that word is, "--name" or "--name=...", NULL if
- * there is none. getopt_long accepts abbreviations; we do not: a script must not change its meaning
- * when a flag is added. word is the argument as it stands on the command line. */
-const char *command_flag_name(const struct option *options, const char *word);
 
 /* command_same_file: whether two paths are of one file, or would be if both were written. A device
  * or a pipe is the same as nothing: it can be written twice. */

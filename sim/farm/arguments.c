@@ -1,30 +1,18 @@
 #include "sim/farm/arguments.h"
 
-#include "common/command/command.h"
 #include "sim/farm/host.h"
+#include "sim/farm/store.h"
+#include "sim/main/run_flags.h"
 
 #include <limits.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #define SHARDS_MAX 1000000u
+#define FILE_NAME  "the name of a file"
+#define OUTPUT     FILE_NAME ", or - for standard output"
 
-enum { FARM_FLAGS(LINE_ROW) };
-enum flag { FARM_FLAGS(LINE_FLAG_CODE) };
-static const struct option options[] = {FARM_FLAGS(LINE_OPTION){NULL, 0, NULL, 0}};
-
-static const char *called = "octo-farm";
-
-void farm_call(const char *name)
-{
-    called = name;
-}
-
-const char *farm_called(void)
-{
-    return called;
-}
+const char *farm_called = "octo-farm";
 
 const char *farm_anywhere(const char *path)
 {
@@ -42,44 +30,6 @@ const char *farm_anywhere(const char *path)
     return whole != NULL ? whole : path;
 }
 
-void farm_complain(const char *format, ...)
-{
-    va_list list;
-    va_start(list, format);
-    fprintf(stderr, "%s: ", called);
-    vfprintf(stderr, format, list);
-    fputc('\n', stderr);
-    va_end(list);
-}
-
-void farm_help_print(FILE *out)
-{
-    fprintf(
-        out,
-        "usage: %s [--scenario NAME]... [--seeds A..B] [--for TIME] [--db FILE] "
-        "[FLAG]...\n"
-        "       %s report [--ndjson FILE] [--junit FILE] [--html FILE [--pictures]] "
-        "[FLAG]... DB\n"
-        "       %s merge OUT IN...\n\n"
-        "Runs many seeds of many scenarios in parallel. A run that crashes, hangs or needs too "
-        "much\n"
-        "memory is recorded as a failure. report prints the results of a database. merge combines\n"
-        "the databases of shards, and says which shards are stopped or missing.\n\n"
-        "Flags (never abbreviated; --flag VALUE or --flag=VALUE):\n",
-        called, called, called);
-    FARM_FLAGS(LINE_HELP)
-    fprintf(
-        out,
-        "\nOCTO_SCENARIO_SEEDS in the environment is the count of seeds of every scenario, where "
-        "neither\n--seeds nor --for is given.\n\n"
-        "Exit status: 0 all properties held, or --known lists every failure; 1 one broke, or a "
-        "run\n"
-        "crashed, hung or grew too large, or more runs were excused than the scenario allows; 2 "
-        "bad\n"
-        "usage or bad input; 3 the farm itself failed, or was interrupted, or --require-complete\n"
-        "found runs missing; 4 more checks were undecided than the scenario allows.\n");
-}
-
 uint64_t farm_seeds_whole(const struct farm_arguments *arguments, uint32_t scenario)
 {
     if (arguments->for_ns != 0)
@@ -94,51 +44,37 @@ uint64_t farm_seeds_share(uint64_t whole, uint32_t shard, uint32_t shards)
     return whole < shard ? 0 : (whole - shard) / shards + 1;
 }
 
-static bool number(const struct line *line, uint64_t minimum, uint64_t maximum, uint64_t *value)
+/* ---- The flags ------------------------------------------------------------------------------- */
+
+static bool seeds_take(void *values, const char *word)
 {
-    if (command_number(line->value, minimum, maximum, value))
-        return true;
-    farm_complain("--%s wants a whole number from %llu to %llu, not '%.60s'",
-                  command_flag_name(options, line->word), (unsigned long long)minimum,
-                  (unsigned long long)maximum, line->value);
-    return false;
+    struct farm_arguments *arguments = values;
+
+    arguments->ranged = true;
+    return command_range(word, FARM_SEED_MAX, &arguments->first, &arguments->last);
 }
 
-static bool seed_range(struct farm_arguments *arguments, const char *word)
-{
-    if (command_range(word, FARM_SEED_MAX, &arguments->first, &arguments->last))
-        return arguments->ranged = true;
-    farm_complain("--seeds wants A..B with whole numbers A <= B up to %llu, not '%.60s'",
-                  (unsigned long long)FARM_SEED_MAX, word);
-    return false;
-}
-
-static bool duration(struct farm_arguments *arguments, const char *word)
+static bool duration_take(void *member, const char *word)
 {
     uint64_t value;
     const char *rest = command_digits(word, &value);
-    if (rest != NULL && 0 < value && value <= 1000000 && strlen(rest) == 1) {
-        const uint64_t unit = *rest == 's' ? 1 : *rest == 'm' ? 60 : *rest == 'h' ? 3600 : 0;
-        arguments->for_ns = value * unit * OCTO_SECOND;
-        if (unit != 0)
-            return true;
-    }
-    farm_complain("--for wants a time as 90s, 10m or 2h, not '%.60s'", word);
-    return false;
+
+    return rest != NULL && 0 < value && value <= 1000000 && strlen(rest) == 1 &&
+           command_measure(word, COMMAND_TIME, member);
 }
 
-static bool shard(struct farm_arguments *arguments, const char *word)
+static bool shard_take(void *values, const char *word)
 {
-    uint64_t number_of, count;
-    const char *rest = command_digits(word, &number_of);
-    if (rest != NULL && *rest == '/' && 1 <= number_of &&
-        command_number(rest + 1, number_of, SHARDS_MAX, &count)) {
-        arguments->shard = (uint32_t)number_of;
-        arguments->shards = (uint32_t)count;
-        return true;
-    }
-    farm_complain("--shard wants I/N with 1 <= I <= N, as in 2/4, not '%.60s'", word);
-    return false;
+    struct farm_arguments *arguments = values;
+    uint64_t number, count;
+    const char *rest = command_digits(word, &number);
+
+    if (rest == NULL || *rest != '/' || number == 0 ||
+        !command_number(rest + 1, number, SHARDS_MAX, &count))
+        return false;
+    arguments->shard = (uint32_t)number;
+    arguments->shards = (uint32_t)count;
+    return true;
 }
 
 static bool scenario_add(struct farm_arguments *arguments, const struct octo_scenario *scenario,
@@ -180,7 +116,7 @@ static bool scenario_add_all(struct farm_arguments *arguments)
     return true;
 }
 
-static bool scenario_take(struct farm_arguments *arguments, const char *word)
+static bool scenario_take(void *arguments, const char *word)
 {
     char error[OCTO_SCENARIO_ERROR_BYTES];
     struct octo_scenario scenario;
@@ -192,112 +128,121 @@ static bool scenario_take(struct farm_arguments *arguments, const char *word)
     return false;
 }
 
-static bool output(const struct line *line, const char **path)
+static bool baseline_take(void *values, const char *path)
 {
-    *path = line->value;
-    if (line->value[0] == '\0')
-        farm_complain("--%s wants the name of a file%s", command_flag_name(options, line->word),
-                      line->flag == FLAG_DB || line->flag == FLAG_BASELINE ||
-                              line->flag == FLAG_KNOWN || line->flag == FLAG_PLANS
-                          ? ""
-                          : ", or - for standard output");
-    return line->value[0] != '\0';
+    struct farm_arguments *arguments = values;
+
+    if (arguments->baseline_count == FARM_BASELINES_MAX) {
+        farm_complain("a farm takes at most %u baselines: merge them first", FARM_BASELINES_MAX);
+        return false;
+    }
+    arguments->baselines[arguments->baseline_count++] = path;
+    if (path[0] == '\0')
+        farm_complain("--baseline wants " FILE_NAME);
+    return path[0] != '\0';
 }
 
-static bool baseline_take(struct farm_arguments *arguments, const struct line *line)
+static bool known_take(void *values, const char *path)
 {
-    if (arguments->baseline_count < FARM_BASELINES_MAX)
-        return output(line, &arguments->baselines[arguments->baseline_count++]);
-    farm_complain("a farm takes at most %u baselines: merge them first", FARM_BASELINES_MAX);
-    return false;
-}
-
-static bool known_take(struct farm_arguments *arguments, const struct line *line)
-{
-    char error[SIM_KNOWN_ERROR_BYTES];
+    struct farm_arguments *arguments = values;
+    char error[SIM_KNOWN_ERROR_BYTES] = "--known wants " FILE_NAME;
 
     if (arguments->known_path != NULL) {
         farm_complain("--known takes one file");
         return false;
     }
-    if (!output(line, &arguments->known_path))
-        return false;
-    if (sim_known_read(&arguments->known, line->value, error))
+    arguments->known_path = path;
+    if (path[0] != '\0' && sim_known_read(&arguments->known, path, error))
         return true;
     farm_complain("%s", error);
     return false;
 }
 
-static bool flag_take(struct farm_arguments *arguments, const struct line *line)
-{
-    uint64_t value = 0;
+#define INTO(field) COMMAND_INTO(struct farm_arguments, field)
 
-    switch ((enum flag)line->flag) {
-    case FLAG_SCENARIO:
-        return scenario_take(arguments, line->value);
-    case FLAG_HOST:
-        arguments->host_given = octo_sim_host_parse(line->value, &arguments->host);
-        if (!arguments->host_given)
-            farm_complain("--host wants kernel, server or any, not '%.60s'", line->value);
-        return arguments->host_given;
-    case FLAG_SEEDS:
-        return seed_range(arguments, line->value);
-    case FLAG_FOR:
-        return duration(arguments, line->value);
-    case FLAG_SHARD:
-        return shard(arguments, line->value);
-    case FLAG_JOBS:
-        if (!number(line, 1, FARM_JOBS_MAX, &value))
-            return false;
-        arguments->jobs = (uint32_t)value;
-        return true;
-    case FLAG_BUDGET:
-        if (!number(line, 1, 86400, &value))
-            return false;
-        arguments->budget_ns = value * OCTO_SECOND;
-        return true;
-    case FLAG_MEMORY:
-        if (!number(line, 64, 65536, &value))
-            return false;
-        arguments->memory_bytes = value << 20;
-        return true;
-    case FLAG_MENDED:
-        return arguments->mended = true;
-    case FLAG_DB:
-        return output(line, &arguments->db);
-    case FLAG_BASELINE:
-        return baseline_take(arguments, line);
-    case FLAG_KNOWN:
-        return known_take(arguments, line);
-    case FLAG_PLANS:
-        return output(line, &arguments->plans);
-    case FLAG_MARKDOWN:
-        return output(line, &arguments->outputs[FARM_MARKDOWN]);
-    case FLAG_RELATIVE:
-        return arguments->relative_paths = true;
-    case FLAG_NDJSON:
-        return output(line, &arguments->outputs[FARM_NDJSON]);
-    case FLAG_JUNIT:
-        return output(line, &arguments->outputs[FARM_JUNIT]);
-    case FLAG_PAIRS:
-        return output(line, &arguments->outputs[FARM_PAIRS]);
-    case FLAG_HTML:
-        return output(line, &arguments->outputs[FARM_HTML]);
-    case FLAG_PICTURES:
-        return arguments->pictures = true;
-    case FLAG_REQUIRE_COMPLETE:
-        return arguments->require_complete = true;
-    case FLAG_LIST_SCENARIOS:
-        return arguments->list_scenarios = true;
-    case FLAG_QUIET:
-        return arguments->quiet = true;
-    case FLAG_HELP:
-        return arguments->help = true;
-    case FLAG_VERSION:
-        return arguments->version = true;
-    }
-    octo_assert(false);
+static const struct command_flag flags[] = {
+    {"scenario", 0, "NAME", "run this scenario, or all; may be repeated (default all)",
+     COMMAND_CUSTOM, .take = scenario_take},
+    SIM_HOST_FLAG("run the scenarios under this host, not their own: kernel, server or any",
+                  INTO(host)),
+    {"seeds", 0, "A..B", "run the seeds A to B of each scenario (default: 1 to its own count)",
+     COMMAND_CUSTOM, .take = seeds_take,
+     .wants = "A..B with whole numbers A <= B up to 9223372036854775807"},
+    {"for", 0, "TIME", "run for so long (90s, 10m, 2h), sharing the time between the scenarios",
+     COMMAND_CUSTOM, INTO(for_ns), .take = duration_take, .wants = "a time as 90s, 10m or 2h"},
+    {"shard", 0, "I/N", "run only every Nth seed, starting with the Ith", COMMAND_CUSTOM,
+     .take = shard_take, .wants = "I/N with 1 <= I <= N, as in 2/4"},
+    {"jobs", 0, "N",
+     "worker processes: 1 to 1024 (default: the CPUs that affinity and cgroup quota allow)",
+     COMMAND_NUMBER, INTO(jobs), 1, FARM_JOBS_MAX},
+    {"budget", 0, "SECONDS",
+     "a run that uses more CPU time, or sleeps that long, is a hang: 1 to 86400 (default 60)",
+     COMMAND_NUMBER, INTO(budget_ns), 1, 86400, .scale = OCTO_SECOND},
+    {"memory", 0, "MIB", "a run that needs more is a failure: 64 to 65536 (default 1024)",
+     COMMAND_NUMBER, INTO(memory_bytes), 64, 65536, .scale = 1u << 20},
+    {"db", 0, "FILE", "store the results in this database, and resume it if it exists",
+     COMMAND_TEXT, INTO(db), .wants = FILE_NAME},
+    {"mended", 0, "",
+     "reuse the --db of an earlier build: discard its results, and run its failures first",
+     COMMAND_SWITCH, INTO(mended)},
+    {"baseline", 0, "DB",
+     "an earlier database: repeat its failures, and with --for skip its seeds; may be repeated",
+     COMMAND_CUSTOM, .take = baseline_take},
+    {"known", 0, "FILE", "failures whose signatures FILE lists do not fail the farm",
+     COMMAND_CUSTOM, .take = known_take},
+    {"plans", 0, "FOLDER",
+     "write a minimized plan of each failure that is not known, unless the folder has one",
+     COMMAND_TEXT, INTO(plans), .wants = FILE_NAME},
+    {"markdown", 0, "FILE", "write a summary for a CI job, with the failures' stories",
+     COMMAND_TEXT, INTO(outputs[FARM_MARKDOWN]), .wants = OUTPUT},
+    {"ndjson", 0, "FILE", "write one line of JSON per run; - is standard output", COMMAND_TEXT,
+     INTO(outputs[FARM_NDJSON]), .wants = OUTPUT},
+    {"junit", 0, "FILE", "write the runs as tests in JUnit XML", COMMAND_TEXT,
+     INTO(outputs[FARM_JUNIT]), .wants = OUTPUT},
+    {"pairs", 0, "FILE", "write the pairs of features, faults and probes that never met",
+     COMMAND_TEXT, INTO(outputs[FARM_PAIRS]), .wants = OUTPUT},
+    {"html", 0, "FILE", "write a self-contained page with plots", COMMAND_TEXT,
+     INTO(outputs[FARM_HTML]), .wants = OUTPUT},
+    {"pictures", 0, "",
+     "with --html: write a minimized plan and a diagram of each failure group next to the page",
+     COMMAND_SWITCH, INTO(pictures)},
+    {"relative-paths", 0, "",
+     "replay commands name files as they were given, so that they work in another checkout",
+     COMMAND_SWITCH, INTO(relative_paths)},
+    {"require-complete", 0, "",
+     "exit with 3 if runs or shards are missing, or a scenario had no run", COMMAND_SWITCH,
+     INTO(require_complete)},
+    {"list-scenarios", 0, "", "list the built-in scenarios", COMMAND_SWITCH, INTO(list_scenarios)},
+    {"quiet", 'q', "", "no progress, no summary unless something failed", COMMAND_SWITCH,
+     INTO(quiet)},
+};
+
+static const char usage[] =
+    "%1$s [--scenario NAME]... [--seeds A..B] [--for TIME] [--db FILE] [FLAG]...\n"
+    "       %1$s report [--ndjson FILE] [--junit FILE] [--html FILE [--pictures]] [FLAG]... DB\n"
+    "       %1$s merge OUT IN...";
+
+static const char about[] =
+    "Runs many seeds of many scenarios in parallel. A run that crashes, hangs or needs too much\n"
+    "memory is recorded as a failure. report prints the results of a database. merge combines\n"
+    "the databases of shards, and says which shards are stopped or missing.\n";
+
+static const char notes[] =
+    "OCTO_SCENARIO_SEEDS in the environment is the count of seeds of every scenario, where "
+    "neither\n--seeds nor --for is given.\n\n"
+    "Exit status: 0 all properties held, or --known lists every failure; 1 one broke, or a run\n"
+    "crashed, hung or grew too large, or more runs were excused than the scenario allows; 2 bad\n"
+    "usage or bad input; 3 the farm itself failed, or was interrupted, or --require-complete\n"
+    "found runs missing; 4 more checks were undecided than the scenario allows.\n";
+
+static void version_print(const void *values)
+{
+    const struct farm_arguments *arguments = values;
+
+    printf("%s %s (machine %s)\n", farm_called, farm_build_text(), arguments->machine->name);
 }
+
+/* ---- Flags that go together ------------------------------------------------------------------ */
 
 /* OCTO_SCENARIO_SEEDS, where neither --seeds nor --for is given. */
 static bool environment(struct farm_arguments *arguments)
@@ -458,39 +403,26 @@ static bool finish(struct farm_arguments *arguments)
     return (!arguments->host_given || hosts_override(arguments)) && environment(arguments);
 }
 
-/* Every flag, up to the first word: there the files begin. False: one was refused. */
-static bool take_all(struct farm_arguments *arguments, struct line *line)
+bool farm_arguments_parse(struct farm_arguments *arguments, int argc, char **argv,
+                          const struct octo_machine *machine)
 {
-    while (!arguments->help && !arguments->version && !arguments->list_scenarios) {
-        const enum line_found found = line_next(line);
-        if (found == LINE_END)
-            return true;
-        if (found == LINE_WORD) {
-            arguments->files = line->argv + line->next - 1;
-            arguments->file_count = line->argc - line->next + 1;
-            return true;
-        }
-        if (found == LINE_NO_VALUE && command_flag_name(options, line->word) != NULL) {
-            farm_complain("%.60s wants a value; see --help", line->word);
-            return false;
-        }
-        if (found != LINE_FLAG) {
-            farm_complain("unknown flag '%.60s' (flags are never abbreviated); see --help",
-                          line->word);
-            return false;
-        }
-        if (!flag_take(arguments, line))
-            return false;
-    }
-    return true;
-}
-
-bool farm_arguments_parse(struct farm_arguments *arguments, int argc, char **argv)
-{
-    struct line line = {.argc = argc, .argv = argv, .options = options, .letters = "+:qh"};
+    const struct command command = {
+        .name = farm_called,
+        .usage = usage,
+        .about = about,
+        .notes = notes,
+        .flags = flags,
+        .flag_count = sizeof flags / sizeof flags[0],
+        .flags_first = true,
+        .refusals.unknown_letter = COMMAND_UNKNOWN_FLAG,
+        .refusals.valued = COMMAND_UNKNOWN_FLAG,
+        .version_print = version_print,
+    };
+    struct command_given given = {.words = NULL};
 
     *arguments =
-        (struct farm_arguments){.first = 1,
+        (struct farm_arguments){.machine = machine,
+                                .first = 1,
                                 .shard = 1,
                                 .shards = 1,
                                 .budget_ns = 60 * OCTO_SECOND,
@@ -501,10 +433,14 @@ bool farm_arguments_parse(struct farm_arguments *arguments, int argc, char **arg
     else if (argc > 1 && strcmp(argv[1], "merge") == 0)
         arguments->command = FARM_MERGE;
     if (arguments->command != FARM_RUN) { /* a line of its own, as if it were the program's name */
-        line.argc--;
-        line.argv++;
+        argc--;
+        argv++;
     }
-    if (!take_all(arguments, &line))
-        return false;
-    return arguments->help || arguments->version || arguments->list_scenarios || finish(arguments);
+    const enum command_verdict verdict = command_parse(&command, argc, argv, arguments, &given);
+    arguments->shown = verdict == COMMAND_SHOWN;
+    arguments->host_given = given.groups != 0;
+    arguments->files = argv + given.rest;
+    arguments->file_count = argc - given.rest;
+    return verdict == COMMAND_RUN ? arguments->list_scenarios || finish(arguments)
+                                  : arguments->shown;
 }

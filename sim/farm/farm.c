@@ -155,14 +155,8 @@ static enum sim_exit report(const struct farm_arguments *arguments)
 static enum sim_exit dispatch(const struct farm_arguments *arguments,
                               const struct octo_machine *machine)
 {
-    if (arguments->help) {
-        farm_help_print(stdout);
+    if (arguments->shown)
         return SIM_EXIT_OK;
-    }
-    if (arguments->version) {
-        printf("%s %s (machine %s)\n", farm_called(), farm_build_text(), machine->name);
-        return SIM_EXIT_OK;
-    }
     if (arguments->list_scenarios) {
         const struct sim_program program = {.machine = machine, .out = stdout};
         sim_scenarios_print(&program);
@@ -188,7 +182,7 @@ static int farm_of_program(int argc, char **argv, const struct octo_machine *mac
     const char *slash = strrchr(argv[0], '/');
 
     (void)snprintf(name, sizeof name, "%s farm", slash == NULL ? argv[0] : slash + 1);
-    farm_call(name);
+    farm_called = name;
     simulator = argv[0];
     return octo_farm_main(argc, argv, machine);
 }
@@ -202,9 +196,8 @@ __attribute__((constructor)) void octo_farm_use(void)
 int octo_farm_main(int argc, char **argv, const struct octo_machine *machine)
 {
     static struct farm_arguments arguments;
-    if (!farm_arguments_parse(&arguments, argc, argv))
+    if (!farm_arguments_parse(&arguments, argc, argv, machine))
         return SIM_EXIT_USAGE;
-    arguments.machine = machine;
     arguments.simulator = arguments.relative_paths ? simulator : farm_anywhere(simulator);
     enum sim_exit status = dispatch(&arguments, machine);
     errno = 0;

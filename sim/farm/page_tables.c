@@ -207,7 +207,7 @@ void farm_page_groups(const struct farm_page *page)
     if (count > FARM_GROUPS_SHOWN) {
         fprintf(page->out, "<p class=\"soft\">%" PRIu64 " more groups are not shown; ",
                 count - FARM_GROUPS_SHOWN);
-        farm_markup(page->out, farm_called());
+        farm_markup(page->out, farm_called);
         fputs(" report names them.</p>\n", page->out);
     }
     fputs("</section>\n", page->out);

@@ -1,9 +1,10 @@
 /* Files as people save them: what they are encoded in, and how their lines end. */
 #include "sim/history/reader.h"
 
+#include "common/text/text.h"
+
 #include <errno.h>
 #include <fcntl.h>
-#include <iconv.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -105,42 +106,25 @@ static bool is_foreign(struct history *history)
 
 /* ---- Encoding -------------------------------------------------------------------------------- */
 
-/* The encoding that the first bytes tell, of those that are not UTF-8. */
-static const char *wide_encoding(const char *text, uint32_t size)
+/* UTF-16 begins with a byte-order mark, or with an ASCII character, one of whose bytes is zero. */
+static bool narrow(struct history *history)
 {
-    if (size < 2)
-        return NULL;
-    if (memcmp(text, "\xff\xfe", 2) == 0)
-        return "UTF-16LE";
-    if (memcmp(text, "\xfe\xff", 2) == 0)
-        return "UTF-16BE";
-    if (text[0] != '\0' && text[1] == '\0')
-        return "UTF-16LE"; /* without a mark */
-    if (text[0] == '\0' && text[1] != '\0')
-        return "UTF-16BE";
-    return NULL;
-}
+    const char *const wide = history->text;
+    size_t size;
 
-static bool narrow(struct history *history, const char *encoding)
-{
-    size_t left = history->size;
-    size_t room = left / 2 * 3 + 4; /* two bytes become three at most */
-    char *from = history->text;
-    char *text = malloc(room + 1);
-    char *to = text;
-
+    if (history->size < 2)
+        return true;
+    const bool big = memcmp(wide, "\xfe\xff", 2) == 0 || (wide[0] == '\0' && wide[1] != '\0');
+    const bool little = memcmp(wide, "\xff\xfe", 2) == 0 || (wide[0] != '\0' && wide[1] == '\0');
+    if (!big && !little)
+        return true;
+    char *text = malloc((size_t)history->size / 2 * 3 + 1);
     if (text == NULL)
         return history_exhausted(history);
-    const iconv_t converter = iconv_open("UTF-8", encoding);
-    if (converter == (iconv_t)-1) {
-        free(text);
-        return refuse_file(history, "is UTF-16, which could not be converted: save it as UTF-8");
-    }
-    const bool good = iconv(converter, &from, &left, &to, &room) != (size_t)-1;
-    (void)iconv_close(converter);
+    const bool good = octo_utf16_decode(wide, history->size, big, text, &size);
     free(history->text);
     history->text = text;
-    history->size = (uint32_t)(to - text);
+    history->size = (uint32_t)size;
     return good || refuse_file(history, "is damaged UTF-16: save it as UTF-8");
 }
 
@@ -176,10 +160,7 @@ bool history_take(struct history *history, char *bytes, size_t size)
     if (size > HISTORY_BYTES_MAX)
         return refuse_file(history, TOO_LARGE);
     history->size = (uint32_t)size;
-    if (is_foreign(history))
-        return false;
-    const char *encoding = wide_encoding(history->text, history->size);
-    if (encoding != NULL && !narrow(history, encoding))
+    if (is_foreign(history) || !narrow(history))
         return false;
     drop_mark(history);
     line_ends_convert(history);

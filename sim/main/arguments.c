@@ -1,35 +1,25 @@
 #include "sim/main/arguments.h"
 
+#include "sim/engine/registry.h"
 #include "sim/main/folder.h"
+#include "sim/main/run_flags.h"
 #include "sim/plan/values.h"
 #include "sim/scenario/programs.h"
-#include "common/command/command.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#define OPERATIONS_MAX 100000u
-#define QUOTED_BYTES   72u
+#define QUOTED_BYTES 72u
+#define ABOUT_BYTES  1024u
 
-/* Flags that say which run it is: a plan says that itself. */
-#define GIVEN_SEED 1u
-#define GIVEN_RUN  2u
-
-enum { SIM_FLAGS(LINE_ROW) };
-enum flag { SIM_FLAGS(LINE_FLAG_CODE) };
-static const struct option options[] = {SIM_FLAGS(LINE_OPTION){NULL, 0, NULL, 0}};
-
-void sim_complain(const struct sim_program *program, const char *format, ...)
-{
-    va_list list;
-    va_start(list, format);
-    fprintf(stderr, "%s: ", program->name);
-    vfprintf(stderr, format, list);
-    fputc('\n', stderr);
-    va_end(list);
-}
+#if defined(__clang__)
+#define COMPILER "clang " __clang_version__
+#elif defined(__GNUC__)
+#define COMPILER "gcc " __VERSION__
+#else
+#define COMPILER "unknown compiler"
+#endif
 
 /* The user's word, fit for one line of a message. */
 struct quoted {
@@ -43,225 +33,174 @@ static struct quoted quote(const char *word)
     return quoted;
 }
 
-static bool number(const struct sim_program *program, const struct line *line, uint64_t minimum,
-                   uint64_t maximum, uint64_t *value)
+/* ---- The flags ------------------------------------------------------------------------------- */
+
+static bool seeds_take(void *values, const char *value)
 {
-    if (command_number(line->value, minimum, maximum, value))
-        return true;
-    sim_complain(program, "--%s wants a whole number from %llu to %llu, not '%s'",
-                 command_flag_name(options, line->word), (unsigned long long)minimum,
-                 (unsigned long long)maximum, quote(line->value).text);
-    return false;
+    struct sim_arguments *arguments = &((struct sim_program *)values)->arguments;
+
+    arguments->many = true;
+    return command_range(value, UINT64_MAX, &arguments->first, &arguments->last);
 }
 
-static bool small_number(const struct sim_program *program, const struct line *line,
-                         uint32_t maximum, uint32_t *value)
+static bool branch_take(void *values, const char *value)
 {
-    uint64_t wide;
-    if (!number(program, line, 1, maximum, &wide))
-        return false;
-    *value = (uint32_t)wide;
-    return true;
-}
-
-static bool seed_range(struct sim_program *program, const char *value)
-{
-    struct sim_arguments *arguments = &program->arguments;
-    if (command_range(value, UINT64_MAX, &arguments->first, &arguments->last))
-        return arguments->many = true;
-    sim_complain(program,
-                 "--seeds wants A..B with whole numbers A <= B up to %llu, as in 1..1000, not '%s'",
-                 (unsigned long long)UINT64_MAX, quote(value).text);
-    return false;
-}
-
-static bool fault_mix(struct sim_program *program, const char *value)
-{
-    if (octo_sim_faults_parse(value, &program->arguments.options.faults))
-        return true;
-    sim_complain(program, "--faults wants swarm, none, all or disk, not '%s'", quote(value).text);
-    return false;
-}
-
-static bool host(struct sim_program *program, const char *value)
-{
-    if (octo_sim_host_parse(value, &program->arguments.options.host))
-        return true;
-    sim_complain(program, "--host wants kernel, server or any, not '%s'", quote(value).text);
-    return false;
-}
-
-static bool machine_memory(struct sim_program *program, const char *value)
-{
-    struct octo_sim_tuning *tuning = &program->arguments.options.tuning;
-    uint64_t bytes = 0;
-
-    if (command_measure(value, COMMAND_BYTES, &bytes) && bytes >= 65536 && bytes <= 268435456) {
-        tuning->set |= 1ull << OCTO_TUNE_MACHINE_MEMORY;
-        tuning->values[OCTO_TUNE_MACHINE_MEMORY] = bytes;
-        return true;
-    }
-    sim_complain(program,
-                 "--machine-memory wants a size from 64KiB to 256MiB, as in 4MiB, not '%s'",
-                 quote(value).text);
-    return false;
-}
-
-static bool file_system(struct sim_program *program, const char *value)
-{
-    if (octo_fs_profile_parse(value, &program->arguments.options.tuning.file_system))
-        return true;
-    sim_complain(program, "--file-system wants " OCTO_FS_PROFILE_NAMES ", not '%s'",
-                 quote(value).text);
-    return false;
-}
-
-static bool branch(struct sim_program *program, const char *value)
-{
-    struct sim_arguments *arguments = &program->arguments;
+    struct sim_arguments *arguments = &((struct sim_program *)values)->arguments;
     const size_t length = strcspn(value, ":");
     char time[32];
 
+    arguments->branches = true;
     (void)snprintf(time, sizeof time, "%.*s", (int)octo_min_u64(length, sizeof time), value);
-    if (length < sizeof time && value[length] == ':' &&
-        command_measure(time, COMMAND_TIME, &arguments->branch_ns) &&
-        arguments->branch_ns <= PLAN_TIME_MAX &&
-        command_number(value + length + 1, 0, UINT64_MAX, &arguments->branch_seed))
-        return arguments->branches = true;
-    sim_complain(program,
-                 "--branch wants a virtual time up to " PLAN_TIME_MAX_TEXT
-                 " and a seed, as in 1.5s:7, not '%s'",
-                 quote(value).text);
-    return false;
+    return length < sizeof time && value[length] == ':' &&
+           command_measure(time, COMMAND_TIME, &arguments->branch_ns) &&
+           arguments->branch_ns <= PLAN_TIME_MAX &&
+           command_number(value + length + 1, 0, UINT64_MAX, &arguments->branch_seed);
 }
 
-static bool file_name(const struct sim_program *program, const struct line *line, const char **path)
+#define INTO(field) COMMAND_INTO(struct sim_program, arguments.field)
+#define OUTPUT      "the name of a file, or - for standard output"
+
+static const struct command_flag flags[] = {
+    SIM_SEED_FLAG,
+    {"seeds", 0, "A..B", "every run from seed A to seed B, both included", COMMAND_CUSTOM,
+     .take = seeds_take,
+     .wants = "A..B with whole numbers A <= B up to 18446744073709551615, as in 1..1000"},
+    {"keep-going", 0, "", "with --seeds: do not stop at the first failure", COMMAND_SWITCH,
+     INTO(keep_going)},
+    {"known", 0, "FILE",
+     "with --seeds or a folder of plans: failures whose signatures FILE lists are expected",
+     COMMAND_TEXT, INTO(known)},
+    {"scenario", 0, "NAME|FILE",
+     "what to live through; other flags go over it. Without --seed and --seeds: its seeds",
+     COMMAND_TEXT, INTO(scenario_name)},
+    {"list-scenarios", 0, "", "name the built-in scenarios, a line each", COMMAND_SWITCH,
+     INTO(list_scenarios)},
+    SIM_RUN_FLAGS,
+    {"trace", 0, "FILE",
+     "write one line a transition; - is standard output (the report then goes to standard error)",
+     COMMAND_TEXT, INTO(trace), .wants = OUTPUT},
+    {"html", 0, "FILE",
+     "write the run as a page to look at, for any browser; - is standard output (the report then "
+     "goes to standard error)",
+     COMMAND_TEXT, INTO(html), .wants = OUTPUT},
+    {"record", 0, "PLAN",
+     "write everything that was done to the cluster as a plan, a text to read, change and replay; "
+     "- is standard output (the report then goes to standard error)",
+     COMMAND_TEXT, INTO(record), .wants = OUTPUT},
+    {"replay", 0, "PLAN",
+     "run what a plan says, instead of a seed; - is standard input; a folder: all its plans",
+     COMMAND_TEXT, INTO(replay), .wants = "the name of a file, or - for standard input"},
+    {"strict", 0, "", "with --replay: exit with status 5 if the plan is stale", COMMAND_SWITCH,
+     INTO(strict)},
+    {"branch", 0, "TIME:SEED",
+     "follow the seed or the plan up to this virtual time, and draw every later decision from this "
+     "other seed, as in 1.5s:7",
+     COMMAND_CUSTOM, .take = branch_take,
+     .wants = "a virtual time up to " PLAN_TIME_MAX_TEXT " and a seed, as in 1.5s:7"},
+    {"until", 0, "EVENT", "stop after this event: 1 to 18446744073709551615", COMMAND_NUMBER,
+     INTO(until), 1, UINT64_MAX},
+    {"dump", 0, "NODE", "show this node's view at --until, or at the end of the run",
+     COMMAND_NUMBER, INTO(dump), 1, OCTO_SIM_NODES_MAX},
+    {"history", 0, "FILE", "programs: write their operations in Jepsen's EDN", COMMAND_TEXT,
+     INTO(history)},
+    {"keep", 0, "FOLDER",
+     "programs: save their output and directories in a new folder; with --dump, core files too",
+     COMMAND_TEXT, INTO(keep)},
+    {"sweep", 0, "FOLDER",
+     "programs: cut the power at each file operation in turn; plans of failures go to FOLDER",
+     COMMAND_TEXT, INTO(sweep), .wants = OUTPUT},
+    {"calls", 0, "", "programs: the trace has a line for each system call", COMMAND_SWITCH,
+     INTO(calls)},
+    {"memory-hash", 0, "", "programs: also report a hash of all their memory", COMMAND_SWITCH,
+     INTO(memory_hash)},
+    {"check-determinism", 0, "",
+     "run again in another process, at another address, over other memory, saved and restored "
+     "midway, and as a replay of what was recorded; compare",
+     COMMAND_SWITCH, INTO(check_determinism)},
+    {"counters", 0, "", "report every counter of a single run instead of a summary", COMMAND_SWITCH,
+     INTO(counters)},
+    {"json", 0, "", "one JSON object a run, each on a line, instead of the report", COMMAND_SWITCH,
+     INTO(json)},
+    {"quiet", 'q', "", "report only what went wrong", COMMAND_SWITCH, INTO(quiet)},
+};
+
+/* ---- Help and version ------------------------------------------------------------------------ */
+
+#define USAGE                                                          \
+    "%1$s [--seed N] [--nodes N] [--ops N] [--faults MIX] [FLAG]...\n" \
+    "       %1$s --seeds A..B [--keep-going] [FLAG]...\n"              \
+    "       %1$s --scenario NAME|FILE [--seed N|--seeds A..B] [FLAG]..."
+
+static const char usage_with_tools[] =
+    USAGE "\n       %1$s min ...    the shortest run that breaks alike; %1$s min --help"
+          "\n       %1$s farm ...   many runs on every core; %1$s farm --help";
+
+static const char intro[] =
+    "Runs a whole cluster of %.200s nodes in virtual time, through crashes, partitions and lying\n"
+    "disks that follow from one number, the seed, while oracles watch that nothing promised is\n"
+    "lost. The same seed gives the same run and the same trace hash, on every machine.\n";
+
+static const char ending[] =
+    "Exit status: 0 all properties held (or --until stopped the run before one broke);\n"
+    "1 a property broke; 2 bad usage, a bad plan or scenario, or a file that cannot be written;\n"
+    "3 the simulator itself failed, or two runs of one seed differed; 4 a check ran out of\n"
+    "budget: undecided; 5 with --strict, the plan is stale: the replay did not do what it says.\n"
+    "\n"
+    "A run that breaks a property prints the property, the event, why, and the line that\n"
+    "repeats it. Colour and progress appear only on a terminal; NO_COLOR turns colour off.\n";
+
+const char *sim_build_text(void)
 {
-    *path = line->value;
-    if (line->value[0] == '\0')
-        sim_complain(program, "--%s wants the name of a file, or - for standard %s",
-                     command_flag_name(options, line->word),
-                     line->flag == FLAG_REPLAY ? "input" : "output");
-    return line->value[0] != '\0';
+    return OCTO_VERSION " " COMPILER;
 }
 
-static bool flag_take(struct sim_program *program, const struct line *line, uint32_t *given)
+static void version_print(const void *values)
 {
-    struct sim_arguments *arguments = &program->arguments;
+    const struct sim_program *program = values;
 
-    switch ((enum flag)line->flag) {
-    case FLAG_SEED:
-        *given |= GIVEN_SEED;
-        return number(program, line, 0, UINT64_MAX, &arguments->options.seed);
-    case FLAG_SEEDS:
-        return seed_range(program, line->value);
-    case FLAG_KEEP_GOING:
-        return arguments->keep_going = true;
-    case FLAG_KNOWN:
-        arguments->known = line->value;
-        return true;
-    case FLAG_SCENARIO:
-        arguments->scenario_name = line->value;
-        return true;
-    case FLAG_LIST_SCENARIOS:
-        return arguments->list_scenarios = true;
-    case FLAG_HOST:
-        *given |= GIVEN_RUN;
-        return host(program, line->value);
-    case FLAG_NODES:
-        *given |= GIVEN_RUN;
-        arguments->options.tuning.node_counts = 0;
-        return small_number(program, line, OCTO_SIM_NODES_MAX, &arguments->options.node_count);
-    case FLAG_OPS:
-        *given |= GIVEN_RUN;
-        return small_number(program, line, OPERATIONS_MAX, &arguments->options.operations);
-    case FLAG_FAULTS:
-        *given |= GIVEN_RUN;
-        return fault_mix(program, line->value);
-    case FLAG_IO_ERRORS:
-        *given |= GIVEN_RUN;
-        if (!small_number(program, line, 50, &arguments->options.io_error_ppm))
-            return false;
-        arguments->options.io_error_ppm *= 10000;
-        return true;
-    case FLAG_CRASH_CYCLES:
-        *given |= GIVEN_RUN;
-        return small_number(program, line, 100, &arguments->options.crash_cycles);
-    case FLAG_UNBOUNDED:
-        *given |= GIVEN_RUN;
-        return arguments->options.unbounded = true;
-    case FLAG_MACHINE_MEMORY:
-        *given |= GIVEN_RUN;
-        return machine_memory(program, line->value);
-    case FLAG_FILE_SYSTEM:
-        *given |= GIVEN_RUN;
-        return file_system(program, line->value);
-    case FLAG_TRACE:
-        return file_name(program, line, &arguments->trace);
-    case FLAG_HTML:
-        return file_name(program, line, &arguments->html);
-    case FLAG_RECORD:
-        return file_name(program, line, &arguments->record);
-    case FLAG_REPLAY:
-        return file_name(program, line, &arguments->replay);
-    case FLAG_STRICT:
-        return arguments->strict = true;
-    case FLAG_BRANCH:
-        return branch(program, line->value);
-    case FLAG_UNTIL:
-        return number(program, line, 1, UINT64_MAX, &arguments->until);
-    case FLAG_DUMP:
-        return small_number(program, line, OCTO_SIM_NODES_MAX, &arguments->dump);
-    case FLAG_HISTORY:
-        programs_inspection.history = line->value;
-        return true;
-    case FLAG_KEEP:
-        programs_inspection.keep = line->value;
-        return true;
-    case FLAG_SWEEP:
-        return file_name(program, line, &arguments->sweep);
-    case FLAG_CALLS:
-        return programs_inspection.calls = true;
-    case FLAG_MEMORY_HASH:
-        return programs_inspection.memory = true;
-    case FLAG_CHECK_DETERMINISM:
-        return arguments->check_determinism = true;
-    case FLAG_COUNTERS:
-        return arguments->counters = true;
-    case FLAG_JSON:
-        return arguments->json = true;
-    case FLAG_QUIET:
-        return arguments->quiet = true;
-    case FLAG_HELP:
-        return arguments->help = true;
-    case FLAG_VERSION:
-        return arguments->version = true;
-    }
-    octo_assert(false);
+    printf("%s %s (machine %s, version %u; built by %s)\n", program->name, OCTO_VERSION,
+           program->machine->name, program->machine->version, COMPILER);
 }
 
-static void refuse(const struct sim_program *program, const struct line *line,
-                   enum line_found found)
+/* Applies every flag over the present options. False: the line was refused. */
+static bool take_all(struct sim_program *program, int argc, char **argv, uint32_t *groups)
 {
-    const char *name = command_flag_name(options, line->word);
+    char about[ABOUT_BYTES];
+    const struct command command = {
+        .name = program->name,
+        .usage = strcmp(program->name, "octo-sim") == 0 ? USAGE : usage_with_tools,
+        .about = about,
+        .notes = ending,
+        .flags = flags,
+        .flag_count = sizeof flags / sizeof flags[0],
+        .refusals.unknown_letter = COMMAND_UNKNOWN_FLAG,
+        .refusals.valued_flag = "%s takes no value; see --help",
+        .refusals.unexpected = "unexpected argument '%s': everything is given by flags; see --help",
+        .version_print = version_print,
+    };
+    struct command_given given = {.words = NULL};
 
-    if (found == LINE_WORD)
-        sim_complain(program, "unexpected argument '%s': everything is given by flags; see --help",
-                     quote(line->word).text);
-    else if (name == NULL)
-        sim_complain(program, "unknown flag '%s' (flags are never abbreviated); see --help",
-                     quote(line->word).text);
-    else
-        sim_complain(program, "--%s %s; see --help", name,
-                     found == LINE_NO_VALUE ? "wants a value" : "takes no value");
+    const size_t size = (size_t)snprintf(about, sizeof about, intro, program->machine->name);
+    if (user_engine() != NULL)
+        (void)snprintf(
+            about + size, sizeof about - size,
+            "This is an engine (docs/engines.md). Its defaults are --nodes %u --ops %u, and\n"
+            "--host, --unbounded and --machine-memory do not apply.\n",
+            user_engine()->nodes, user_engine()->operations);
+    const enum command_verdict verdict = command_parse(&command, argc, argv, program, &given);
+    program->arguments.shown = verdict == COMMAND_SHOWN;
+    *groups = given.groups;
+    return verdict != COMMAND_REFUSED;
 }
+
+/* ---- Flags that go together ------------------------------------------------------------------ */
 
 /* What is written must not take the place of what is read or written, too. */
 static bool files_differ(const struct sim_program *program)
 {
     const struct sim_arguments *arguments = &program->arguments;
     const char *const files[] = {arguments->replay, arguments->record, arguments->trace,
-                                 arguments->html, programs_inspection.history};
+                                 arguments->html, arguments->history};
 
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
         for (size_t j = 0; j < i; j++) {
@@ -287,8 +226,7 @@ static const char *sweep_flaw(const struct sim_arguments *arguments)
                "section 'faults'";
     if (arguments->record != NULL || arguments->trace != NULL || arguments->html != NULL ||
         arguments->until != UINT64_MAX || arguments->dump != 0 || arguments->branches ||
-        arguments->check_determinism || programs_inspection.history != NULL ||
-        programs_inspection.keep != NULL)
+        arguments->check_determinism || arguments->history != NULL || arguments->keep != NULL)
         return "--sweep makes many runs: to record or inspect one, replay the plan that it writes";
     return NULL;
 }
@@ -302,7 +240,7 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
 
     if (arguments->sweep != NULL && sweep_flaw(arguments) != NULL)
         text = sweep_flaw(arguments);
-    else if (arguments->many && (given & GIVEN_SEED) != 0)
+    else if (arguments->many && (given & SIM_GIVEN_SEED) != 0)
         text = "--seed and --seeds exclude each other: give one run or a range";
     else if (arguments->replay != NULL &&
              (arguments->many || given != 0 || arguments->scenario_name != NULL))
@@ -331,7 +269,7 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
     else if (arguments->check_determinism &&
              (arguments->trace != NULL || arguments->html != NULL || looks))
         text = "--check-determinism goes without --trace, --html, --until and --dump";
-    else if ((programs_inspection.history != NULL || programs_inspection.keep != NULL) &&
+    else if ((arguments->history != NULL || arguments->keep != NULL) &&
              (arguments->many || arguments->check_determinism || sim_is_folder(arguments->replay)))
         text = "--history and --keep are for one run: give --seed or --replay PLAN";
     else if (arguments->json && arguments->dump != 0)
@@ -357,25 +295,6 @@ static bool is_consistent(const struct sim_program *program, uint32_t given)
     return true;
 }
 
-/* Every flag, over what the options are before; false: one was refused. */
-static bool take_all(struct sim_program *program, int argc, char **argv, uint32_t *given)
-{
-    struct line line = {.argc = argc, .argv = argv, .options = options, .letters = "+:qh"};
-
-    while (!program->arguments.help && !program->arguments.version) {
-        const enum line_found found = line_next(&line);
-        if (found == LINE_END)
-            return true;
-        if (found != LINE_FLAG) {
-            refuse(program, &line, found);
-            return false;
-        }
-        if (!flag_take(program, &line, given))
-            return false;
-    }
-    return true;
-}
-
 /* The scenario that the flags name; then the flags once more, over its options, so that their order
  * is of no account. */
 static bool take_scenario(struct sim_program *program, int argc, char **argv, uint32_t *given)
@@ -392,7 +311,7 @@ static bool take_scenario(struct sim_program *program, int argc, char **argv, ui
     arguments->options = arguments->scenario.options;
     if (!take_all(program, argc, argv, given))
         return false;
-    if ((*given & GIVEN_SEED) == 0 && !arguments->many && arguments->sweep == NULL) {
+    if ((*given & SIM_GIVEN_SEED) == 0 && !arguments->many && arguments->sweep == NULL) {
         arguments->many = true;
         arguments->first = 1;
         arguments->last = seeds;
@@ -433,8 +352,12 @@ bool sim_arguments_parse(struct sim_program *program, int argc, char **argv)
     arguments->options.host = OCTO_SIM_HOST_USUAL;
     if (!take_all(program, argc, argv, &given))
         return false;
-    if (arguments->help || arguments->version || arguments->list_scenarios)
+    if (arguments->shown || arguments->list_scenarios)
         return true;
+    programs_inspection = (struct programs_inspection){.calls = arguments->calls,
+                                                       .memory = arguments->memory_hash,
+                                                       .history = arguments->history,
+                                                       .keep = arguments->keep};
     if (arguments->scenario_name != NULL && !take_scenario(program, argc, argv, &given))
         return false;
     if (!octo_sim_host_narrow(&arguments->options, error)) {

@@ -25,14 +25,8 @@ static enum sim_exit dispatch(struct sim_program *program)
 {
     const struct sim_arguments *arguments = &program->arguments;
     int status;
-    if (arguments->help) {
-        sim_help_print(program, stdout);
+    if (arguments->shown)
         return SIM_EXIT_OK;
-    }
-    if (arguments->version) {
-        sim_version_print(program, stdout);
-        return SIM_EXIT_OK;
-    }
     if (arguments->list_scenarios) {
         sim_scenarios_print(program);
         return SIM_EXIT_OK;

@@ -2,6 +2,7 @@
 #ifndef OCTO_SIM_MIN_PROGRAM_H
 #define OCTO_SIM_MIN_PROGRAM_H
 
+#include "common/text/text.h"
 #include "sim/min/min.h"
 
 enum { EXIT_OK = 0, EXIT_HELD = 1, EXIT_USAGE = 2, EXIT_HARNESS = 3 };
@@ -22,8 +23,8 @@ struct arguments {
 void min_arguments_parse(struct arguments *arguments, int argc, char **argv,
                          const struct octo_machine *machine);
 
-/* min_complain writes one line to standard error, after the name of the program. */
-void min_complain(const char *format, ...) __attribute__((format(printf, 1, 2)));
+extern const char *min_called; /* how the program was started: "octo-min", or "PROGRAM min" */
+#define min_complain(...) octo_complain_as(min_called, __VA_ARGS__)
 
 /* The run that was given, and what the search adds to the shortest plan. */
 struct summary {

@@ -1,4 +1,5 @@
 /* Reads plans from text: docs/failures.md. */
+#include "common/text/text.h"
 #include "sim/plan/parse.h"
 
 #include <unistd.h>
@@ -254,44 +255,28 @@ static void line_trim(char *text)
 struct source {
     FILE *file;
     enum { SOURCE_NEW = 0, SOURCE_BYTES, SOURCE_LITTLE, SOURCE_BIG } kind;
-    char more[4];  /* the rest of a character */
+    char decoded[6]; /* the current character of UTF-16, as UTF-8 */
+    size_t decoded_at, decoded_size;
     bool returned; /* the last one was a carriage return: a newline behind it is its own */
 };
 
-/* The next unit of UTF-16; EOF: there is none. */
-static int unit_read(const struct source *source)
-{
-    const int first = getc_unlocked(source->file);
-    const int second = first == EOF ? EOF : getc_unlocked(source->file);
-
-    if (second == EOF)
-        return EOF;
-    return source->kind == SOURCE_LITTLE ? second << 8 | first : first << 8 | second;
-}
-
 static int wide_read(struct source *source)
 {
-    const int unit = unit_read(source);
-    if (unit < 0x80)
-        return unit;
-    uint32_t code = (uint32_t)unit;
-    if (code >> 10 == 0x36) /* the first of two */
-        code = 0x10000 + ((code & 0x3ff) << 10) + ((uint32_t)unit_read(source) & 0x3ff);
-    const uint32_t tails = code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-    for (uint32_t i = 0; i < tails; i++)
-        source->more[i] = (char)(0x80 | (code >> 6 * i & 0x3f)); /* the last one first */
-    static const uint8_t heads[] = {0, 0xc0, 0xe0, 0xf0};
-    return (int)(heads[tails] | code >> 6 * tails);
+    const bool big = source->kind == SOURCE_BIG;
+    char units[4];
+
+    if (source->decoded_at == source->decoded_size) {
+        size_t size = fread(units, 1, 2, source->file);
+        if (size == 2 && (units[!big] & 0xfc) == 0xd8) /* the first of a surrogate pair */
+            size += fread(units + 2, 1, 2, source->file);
+        (void)octo_utf16_decode(units, size, big, source->decoded, &source->decoded_size);
+        source->decoded_at = 0;
+    }
+    return source->decoded_size == 0 ? EOF : (uint8_t)source->decoded[source->decoded_at++];
 }
 
 static int byte_read(struct source *source)
 {
-    for (int i = sizeof source->more - 1; i >= 0 && source->kind >= SOURCE_LITTLE; i--) {
-        const int byte = (uint8_t)source->more[i];
-        source->more[i] = 0;
-        if (byte != 0)
-            return byte;
-    }
     if (source->kind >= SOURCE_LITTLE)
         return wide_read(source);
     const int byte = getc_unlocked(source->file);

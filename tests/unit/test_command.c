@@ -12,14 +12,14 @@ struct values {
 };
 
 static const struct command_flag flags[] = {
-    {"quiet", 'q', "", "say less", COMMAND_SWITCH, offsetof(struct values, quiet), 0, 0},
-    {"node", 0, "N", "which node", COMMAND_NUMBER, offsetof(struct values, node), 1, 15},
-    {"timeout", 't', "TIME", "how long", COMMAND_DURATION, offsetof(struct values, timeout_ns),
+    {"quiet", 'q', "", "say less", COMMAND_SWITCH, COMMAND_INTO(struct values, quiet)},
+    {"node", 0, "N", "which node", COMMAND_NUMBER, COMMAND_INTO(struct values, node), 1, 15},
+    {"timeout", 't', "TIME", "how long", COMMAND_DURATION, COMMAND_INTO(struct values, timeout_ns),
      1000000, 60000000000},
-    {"memory", 0, "SIZE", "how much", COMMAND_SIZE, offsetof(struct values, memory_bytes), 1 << 20,
-     1 << 30},
-    {"directory", 0, "DIR", "where", COMMAND_TEXT, offsetof(struct values, directory), 0, 0},
-    {"config", 0, "FILE", "the file", COMMAND_LINE_ONLY, offsetof(struct values, config), 0, 0},
+    {"memory", 0, "SIZE", "how much", COMMAND_SIZE, COMMAND_INTO(struct values, memory_bytes),
+     1 << 20, 1 << 30},
+    {"directory", 0, "DIR", "where", COMMAND_TEXT, COMMAND_INTO(struct values, directory)},
+    {"config", 0, "FILE", "the file", COMMAND_LINE_ONLY, COMMAND_INTO(struct values, config)},
 };
 static const struct command command = {
     .name = "thing",

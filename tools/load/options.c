@@ -13,10 +13,10 @@
 #define PART_BYTES 300u
 #define CONNECT    "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003"
 
-#define ROW(name, letter, value, kind, member, least, most, help)                                  \
-    {                                                                                              \
-        (name), (letter), (value), (help), (kind), offsetof(struct load_options, member), (least), \
-            (most)                                                                                 \
+#define ROW(name, letter, value, kind, field, least, most, help)                             \
+    {                                                                                        \
+        (name), (letter), (value), (help), (kind), COMMAND_INTO(struct load_options, field), \
+            (least), (most)                                                                  \
     }
 
 static const struct command_flag flags[] = {

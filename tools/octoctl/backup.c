@@ -68,10 +68,10 @@ struct backup {
 static const struct command_flag backup_flags[] = {
     {"output", 'o', "FILE",
      "where the backup goes; a file of that name is replaced when it is whole", COMMAND_TEXT,
-     offsetof(struct backup, output), 0, 0},
+     COMMAND_INTO(struct backup, output)},
     {"before-crash", 0, "",
      "of a stopped node: the state before the entry in which its process died", COMMAND_SWITCH,
-     offsetof(struct backup, before_crash), 0, 0}};
+     COMMAND_INTO(struct backup, before_crash)}};
 
 int octoctl_backup(int argc, char **argv)
 {
@@ -123,7 +123,7 @@ static const struct command_flag founders_flag = {
     .value = "ID,ID...",
     .help = "the voters of the new cluster; give the same list on every machine",
     .kind = COMMAND_LINE_ONLY,
-    .member = offsetof(struct restore, founders)};
+    COMMAND_INTO(struct restore, founders)};
 
 /* This returns the number of IDs, or 0 if the text is not a list of them. */
 static uint32_t founders_parse(const char *text, octo_node_id ids[OCTO_NODES_MAX])

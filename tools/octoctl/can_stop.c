@@ -16,9 +16,9 @@ struct can_stop {
 
 static const struct command_flag flags[] = {
     {"wait", 0, "TIME", "wait up to this long until the node can be stopped", COMMAND_DURATION,
-     offsetof(struct can_stop, wait_ns), 0, 86400 * OCTO_SECOND},
+     COMMAND_INTO(struct can_stop, wait_ns), 0, 86400 * OCTO_SECOND},
     {"trust-old", 0, "", "count nodes of earlier releases as ready if they are connected",
-     COMMAND_SWITCH, offsetof(struct can_stop, trust_old), 0, 0}};
+     COMMAND_SWITCH, COMMAND_INTO(struct can_stop, trust_old)}};
 
 struct verdict {
     enum { CAN_STOP = 1, NOT_YET, NEVER } kind;

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#define ROW(name, letter, value, kind, member, least, most, help)                              \
-    {                                                                                          \
-        (name), (letter), (value), (help), (kind), offsetof(struct settings, member), (least), \
-            (most)                                                                             \
+#define ROW(name, letter, value, kind, field, least, most, help)                                  \
+    {                                                                                             \
+        (name), (letter), (value), (help), (kind), COMMAND_INTO(struct settings, field), (least), \
+            (most)                                                                                \
     }
 
 #define MIB (UINT64_C(1) << 20)

@@ -2,84 +2,47 @@
 #include "common/command/command.h"
 #include "tools/wal/tool.h"
 
-#define TOOL_FLAGS(F)                                                                      \
-    F(TOPIC, "topic", "TOPIC", 0, "dump: main or recovery; only what that topic holds")    \
-    F(SEGMENT, "segment", "N", 0, "dump: only segment N")                                  \
-    F(FROM, "from", "SEQ", 0, "dump: only records of sequence SEQ and above")              \
-    F(LIMIT, "limit", "N", 0, "dump: at most N records")                                   \
-    F(CLUSTER, "cluster", "ID", 0,                                                         \
-      "whose directory it is, where the identity is damaged; where "                       \
-      "it is not, they are compared")                                                      \
-    F(NODE, "node", "N", 0, "likewise: its number")                                        \
-    F(JSON, "json", "", 0, "JSON, one object a line")                                      \
-    F(QUIET, "quiet", "", 'q', "dump: no heading; verify: only damage; explain: no hints") \
-    F(HELP, "help", "", 'h', "show this text")                                             \
-    F(VERSION, "version", "", 0, "show the version")
-
-enum { TOOL_FLAGS(LINE_ROW) };
-enum flag { TOOL_FLAGS(LINE_FLAG_CODE) };
-static const struct option options[] = {TOOL_FLAGS(LINE_OPTION){NULL, 0, NULL, 0}};
-
-/* ---- Values ---------------------------------------------------------------------------------- */
-
-static bool number(const struct line *line, uint64_t minimum, uint64_t maximum, uint64_t *value)
+static bool topic_take(void *member, const char *value)
 {
-    if (command_number(line->value, minimum, maximum, value))
-        return true;
-    complain("--%s wants a whole number from %llu to %llu, not '%s'",
-             command_flag_name(options, line->word), (unsigned long long)minimum,
-             (unsigned long long)maximum, quoted(line->value));
-    return false;
+    uint32_t *topics = member;
+
+    *topics = strcmp(value, "main") == 0       ? IN_MAIN
+              : strcmp(value, "recovery") == 0 ? IN_RECOVERY
+                                               : 0;
+    return *topics != 0;
 }
 
-static bool small_number(const struct line *line, uint32_t maximum, uint32_t *value)
-{
-    uint64_t given;
+#define INTO(field) COMMAND_INTO(struct tool_arguments, field)
 
-    if (!number(line, 1, maximum, &given))
-        return false;
-    *value = (uint32_t)given;
-    return true;
-}
+static const struct command_flag flags[] = {
+    {"topic", 0, "TOPIC", "dump: main or recovery; only what that topic holds", COMMAND_CUSTOM,
+     INTO(topics), .take = topic_take, .wants = "main or recovery"},
+    {"segment", 0, "N", "dump: only segment N", COMMAND_NUMBER, INTO(segment), 1, UINT32_MAX},
+    {"from", 0, "SEQ", "dump: only records of sequence SEQ and above", COMMAND_NUMBER, INTO(from),
+     0, UINT64_MAX},
+    {"limit", 0, "N", "dump: at most N records", COMMAND_NUMBER, INTO(limit), 1, UINT64_MAX},
+    {"cluster", 0, "ID",
+     "whose directory it is, where the identity is damaged; where it is not, they are compared",
+     COMMAND_NUMBER, INTO(cluster), 1, UINT64_MAX},
+    {"node", 0, "N", "likewise: its number", COMMAND_NUMBER, INTO(node), 1, OCTO_NODE_ID_MAX},
+    {"json", 0, "", "JSON, one object a line", COMMAND_SWITCH, INTO(json)},
+    {"quiet", 'q', "", "dump: no heading; verify: only damage; explain: no hints", COMMAND_SWITCH,
+     INTO(quiet)},
+};
 
-static bool topic(const struct line *line, struct tool_arguments *arguments)
-{
-    arguments->topics = strcmp(line->value, "main") == 0       ? IN_MAIN
-                        : strcmp(line->value, "recovery") == 0 ? IN_RECOVERY
-                                                               : 0;
-    if (arguments->topics == 0)
-        complain("--topic wants main or recovery, not '%s'", quoted(line->value));
-    return arguments->topics != 0;
-}
+static const char usage[] = "%1$s dump DIR [--topic TOPIC] [--segment N] [--from SEQ] [--limit N]\n"
+                            "       %1$s verify DIR\n"
+                            "       %1$s explain DIR";
 
-static bool flag_take(const struct line *line, struct tool_arguments *arguments)
-{
-    switch ((enum flag)line->flag) {
-    case FLAG_TOPIC:
-        return topic(line, arguments);
-    case FLAG_SEGMENT:
-        return small_number(line, UINT32_MAX, &arguments->segment);
-    case FLAG_FROM:
-        return number(line, 0, UINT64_MAX, &arguments->from);
-    case FLAG_LIMIT:
-        return number(line, 1, UINT64_MAX, &arguments->limit);
-    case FLAG_CLUSTER:
-        return number(line, 1, UINT64_MAX, &arguments->cluster);
-    case FLAG_NODE:
-        return small_number(line, OCTO_NODE_ID_MAX, &arguments->node);
-    case FLAG_JSON:
-        return arguments->json = true;
-    case FLAG_QUIET:
-        return arguments->quiet = true;
-    case FLAG_HELP:
-        return arguments->help = true;
-    case FLAG_VERSION:
-        return arguments->version = true;
-    }
-    return false;
-}
+static const char about[] =
+    "Looks at a node's directory and changes nothing. dump prints one line a record of the\n"
+    "log; verify checks every file, says what is damaged, whether its twin has it and what a\n"
+    "node would do about it; explain tells what happened here and what the next start does.\n";
 
-/* ---- The line -------------------------------------------------------------------------------- */
+static const char notes[] =
+    "Exit status: 0 all is sound; 1 something is damaged, or the node would not start;\n"
+    "2 bad usage, or no directory of a node; 3 the program itself failed. dump: 1 never.\n"
+    "Colour appears only on a terminal; NO_COLOR turns it off.\n";
 
 static bool word_parse(struct tool_arguments *arguments, const char *word)
 {
@@ -92,18 +55,6 @@ static bool word_parse(struct tool_arguments *arguments, const char *word)
     if (arguments->command == TOOL_NONE)
         complain("'%s' is no command: dump, verify or explain", quoted(word));
     return arguments->command != TOOL_NONE;
-}
-
-static bool word_take(const char *word, struct tool_arguments *arguments)
-{
-    if (arguments->command == TOOL_NONE)
-        return word_parse(arguments, word);
-    if (arguments->path != NULL) {
-        complain("one directory at a time: what is '%s'?", quoted(word));
-        return false;
-    }
-    arguments->path = word;
-    return true;
 }
 
 static bool together(const struct tool_arguments *arguments)
@@ -129,60 +80,28 @@ static bool together(const struct tool_arguments *arguments)
 /* Flags may stand before, between and after the two words. */
 bool arguments_parse(struct tool_arguments *arguments, int argc, char **argv)
 {
-    struct line line = {.argc = argc, .argv = argv, .options = options, .letters = "+:qh"};
-    bool good = true;
+    const struct command command = {
+        .name = tool_name,
+        .usage = usage,
+        .about = about,
+        .notes = notes,
+        .flags = flags,
+        .flag_count = sizeof flags / sizeof flags[0],
+        .words_max = 2,
+        .refusals.unknown = "no such flag: %s; try --help",
+        .refusals.unknown_letter = "no such flag: %s; try --help",
+        .refusals.no_value = "%s wants a value",
+        .refusals.valued = "%s takes no value",
+        .refusals.unexpected = "one directory at a time: what is '%s'?",
+    };
+    const char *words[2] = {NULL, NULL};
+    struct command_given given = {.words = words};
 
     *arguments = (struct tool_arguments){.topics = IN_BOTH, .limit = UINT64_MAX};
-    while (good) {
-        switch (line_next(&line)) {
-        case LINE_END:
-            return arguments->help || arguments->version || together(arguments);
-        case LINE_WORD:
-            good = word_take(line.word, arguments);
-            break;
-        case LINE_FLAG:
-            good = flag_take(&line, arguments);
-            break;
-        case LINE_UNKNOWN:
-            if (line.letter != 0)
-                complain("no such flag: -%c; try --help", line.letter);
-            else
-                complain("no such flag: %s; try --help", quoted(line.word));
-            return false;
-        case LINE_NO_VALUE:
-            complain("%s wants a value", quoted(line.word));
-            return false;
-        case LINE_VALUED:
-            complain("%s takes no value", quoted(line.word));
-            return false;
-        }
-    }
-    return false;
-}
-
-/* ---- Help ------------------------------------------------------------------------------------ */
-
-void help_print(FILE *out)
-{
-    fprintf(out,
-            "usage: %s dump DIR [--topic TOPIC] [--segment N] [--from SEQ] [--limit N]\n"
-            "       %s verify DIR\n"
-            "       %s explain DIR\n\n",
-            tool_name, tool_name, tool_name);
-    fputs(
-        "Looks at a node's directory and changes nothing. dump prints one line a record of the\n"
-        "log; verify checks every file, says what is damaged, whether its twin has it and what a\n"
-        "node would do about it; explain tells what happened here and what the next start does.\n"
-        "\nFlags (never abbreviated; --flag VALUE or --flag=VALUE):\n",
-        out);
-    TOOL_FLAGS(LINE_HELP)
-    fputs("\nExit status: 0 all is sound; 1 something is damaged, or the node would not start;\n"
-          "2 bad usage, or no directory of a node; 3 the program itself failed. dump: 1 never.\n"
-          "Colour appears only on a terminal; NO_COLOR turns it off.\n",
-          out);
-}
-
-void version_print(FILE *out)
-{
-    fprintf(out, "%s " OCTO_VERSION "\n", tool_name);
+    const enum command_verdict verdict = command_parse(&command, argc, argv, arguments, &given);
+    arguments->shown = verdict == COMMAND_SHOWN;
+    arguments->path = words[1];
+    if (verdict != COMMAND_RUN)
+        return arguments->shown;
+    return (words[0] == NULL || word_parse(arguments, words[0])) && together(arguments);
 }

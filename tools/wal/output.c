@@ -10,17 +10,6 @@
 
 const char *tool_name = "octo-wal";
 
-void complain(const char *format, ...)
-{
-    va_list list;
-
-    va_start(list, format);
-    fprintf(stderr, "%s: ", tool_name);
-    vfprintf(stderr, format, list);
-    fputc('\n', stderr);
-    va_end(list);
-}
-
 static _Noreturn void no_memory(void)
 {
     complain("out of memory");

@@ -39,10 +39,8 @@ int wal_tool_run(const char *name, int argc, char **argv)
         texts_free(NULL);
         return TOOL_USAGE;
     }
-    if (arguments.help || arguments.version) {
-        (arguments.help ? help_print : version_print)(stdout);
+    if (arguments.shown)
         return (int)finish(TOOL_SOUND);
-    }
     if (!survey_make(&survey, &arguments)) {
         survey_free(&survey);
         texts_free(NULL);

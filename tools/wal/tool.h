@@ -20,6 +20,7 @@
 #ifndef OCTO_TOOLS_WAL_TOOL_H
 #define OCTO_TOOLS_WAL_TOOL_H
 
+#include "common/text/text.h"
 #include "kernel/kernel.h"
 
 #include <stdarg.h>
@@ -47,7 +48,8 @@ enum { TOPIC_MAIN = 0, TOPIC_RECOVERY = 1, TOPICS = 2 };
 struct tool_arguments {
     enum tool_command command;
     const char *path;
-    bool json, quiet, help, version;
+    bool json, quiet;
+    bool shown;       /* --help or --version has been answered */
     uint64_t cluster; /* 0: not given */
     uint32_t node;    /* 0: not given */
     uint32_t topics;  /* dump: IN_MAIN, IN_RECOVERY or IN_BOTH */
@@ -61,16 +63,12 @@ struct tool_arguments {
 /* arguments_parse fills arguments. On bad usage it prints one line on standard error and returns
  * false. */
 bool arguments_parse(struct tool_arguments *arguments, int argc, char **argv) OCTO_MUST_USE;
-void help_print(FILE *out);
-void version_print(FILE *out);
 
 /* ---- output.c -------------------------------------------------------------------------------- */
 
 /* What the user calls the program. */
 extern const char *tool_name;
-
-/* complain prints that name, ": ..." and a newline on standard error. */
-void complain(const char *format, ...) __attribute__((format(printf, 1, 2)));
+#define complain(...) octo_complain_as(tool_name, __VA_ARGS__)
 
 /* tool_grow returns a block of count items of size bytes that begins with what `block` held. There
  * is no return without memory: exit status TOOL_BROKEN. */
