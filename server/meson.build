@@ -83,7 +83,7 @@ server_sources = files(
   'transport/record.c',
   'transport/suite_sodium.c',
 )
-server_lib = static_library('octo-server', server_sources, include_directories: root,
+server_lib = static_library('octo-server', server_sources, json_sources, include_directories: root,
   c_args: simulation_args + ['-D_GNU_SOURCE', '-DOCTO_VERSION="@0@"'.format(meson.project_version())], dependencies: kernel)
 server = declare_dependency(link_with: server_lib, dependencies: kernel)
 

@@ -116,7 +116,7 @@ static bool options_settle(struct options *options)
 static int refuse(const struct options *options, const char *path, const struct history *history)
 {
     if (options->json) {
-        struct octo_json object = {.out = stdout};
+        struct octo_json object = octo_json_to(stdout);
         octo_json_text(&object, "file", path);
         octo_json_text(&object, "verdict", history->out_of_memory ? "undecided" : "refused");
         octo_json_number(&object, "line", history->error_line);
@@ -136,7 +136,7 @@ static void print_json(const char *path, const struct history *history,
                        const struct history_judgement *judgement)
 {
     static const char *const verdicts[] = {"", "ok", "broken", "undecided"};
-    struct octo_json object = {.out = stdout};
+    struct octo_json object = octo_json_to(stdout);
 
     octo_json_text(&object, "file", path);
     octo_json_text(&object, "verdict", verdicts[judgement->verdict]);

@@ -1,5 +1,6 @@
 /* octo-sweep: every point at which a node's disk can fail, one after the other. */
 #include "common/command/command.h"
+#include "common/json/json.h"
 #include "tools/sweep/points.h"
 
 #include <stdlib.h>
@@ -174,46 +175,48 @@ static void print_table(const struct sweep_row *rows, uint32_t count, bool quick
            (unsigned long long)all.broken, (unsigned long long)all.out, all.seconds);
 }
 
-static void print_json_row(const struct sweep_row *row)
+static void print_json_row(struct octo_json *list, const struct sweep_row *row)
 {
-    const char *comma = "";
+    struct octo_json object = octo_json_open(list, NULL);
 
-    printf("{\"sweep\":\"%s\",\"config\":\"%s\",\"workload\":\"%s\",\"node\":%u,\"points\":%llu,"
-           "\"run\":%llu,"
-           "\"same\":%llu,"
-           "\"out\":%llu,\"lost\":%llu,\"diverged\":%llu,\"broken\":%llu,\"seconds\":%.3f,"
-           "\"power_losses\":%llu,\"kills\":%llu,\"damaged\":%llu,\"halts\":%llu,\"faults\":{",
-           sweep_name(row->sweep), sweep_config_name(row->config), row->scenario->name, row->struck,
-           (unsigned long long)row->points, (unsigned long long)row->runs,
-           (unsigned long long)row->same, (unsigned long long)row->out,
-           (unsigned long long)row->lost, (unsigned long long)row->diverged,
-           (unsigned long long)row->broken, row->seconds, (unsigned long long)row->power_losses,
-           (unsigned long long)row->kills, (unsigned long long)row->damaged,
-           (unsigned long long)row->halts);
-    for (uint32_t kind = OCTO_CHANCE_LATENCY + 1; kind < OCTO_CHANCE_COUNT; kind++) {
-        printf("%s\"%s\":%llu", comma, octo_disk_chance_text((enum octo_disk_chance_kind)kind),
-               (unsigned long long)row->faults[kind]);
-        comma = ",";
-    }
-    printf("},\"marks\":{");
-    comma = "";
-    for (uint32_t mark = 0; mark < OCTO_MARK_COUNT; mark++) {
-        printf("%s\"%s\":%llu", comma, octo_mark_text((enum octo_mark)mark),
-               (unsigned long long)row->marks[mark]);
-        comma = ",";
-    }
-    printf("}}");
+    octo_json_text(&object, "sweep", sweep_name(row->sweep));
+    octo_json_text(&object, "config", sweep_config_name(row->config));
+    octo_json_text(&object, "workload", row->scenario->name);
+    octo_json_number(&object, "node", row->struck);
+    octo_json_number(&object, "points", row->points);
+    octo_json_number(&object, "run", row->runs);
+    octo_json_number(&object, "same", row->same);
+    octo_json_number(&object, "out", row->out);
+    octo_json_number(&object, "lost", row->lost);
+    octo_json_number(&object, "diverged", row->diverged);
+    octo_json_number(&object, "broken", row->broken);
+    octo_json_format(&object, "seconds", "%.3f", row->seconds);
+    octo_json_number(&object, "power_losses", row->power_losses);
+    octo_json_number(&object, "kills", row->kills);
+    octo_json_number(&object, "damaged", row->damaged);
+    octo_json_number(&object, "halts", row->halts);
+    struct octo_json counts = octo_json_open(&object, "faults");
+    for (uint32_t kind = OCTO_CHANCE_LATENCY + 1; kind < OCTO_CHANCE_COUNT; kind++)
+        octo_json_number(&counts, octo_disk_chance_text((enum octo_disk_chance_kind)kind),
+                         row->faults[kind]);
+    octo_json_close(&counts);
+    counts = octo_json_open(&object, "marks");
+    for (uint32_t mark = 0; mark < OCTO_MARK_COUNT; mark++)
+        octo_json_number(&counts, octo_mark_text((enum octo_mark)mark), row->marks[mark]);
+    octo_json_close(&counts);
+    octo_json_close(&object);
 }
 
 static void print_json(const struct sweep_row *rows, uint32_t count, bool exhaustive)
 {
-    printf("{\"exhaustive\":%s,\"rows\":[", exhaustive ? "true" : "false");
-    for (uint32_t i = 0; i < count; i++) {
-        if (i > 0)
-            printf(",");
-        print_json_row(&rows[i]);
-    }
-    printf("]}\n");
+    struct octo_json object = octo_json_to(stdout);
+
+    octo_json_bool(&object, "exhaustive", exhaustive);
+    struct octo_json list = octo_json_open_list(&object, "rows");
+    for (uint32_t i = 0; i < count; i++)
+        print_json_row(&list, &rows[i]);
+    octo_json_close(&list);
+    octo_json_line(&object);
 }
 
 /* ---- The program ----------------------------------------------------------------------------- */

@@ -1,5 +1,7 @@
 #include "shim/system/log.h"
 
+#include "common/json/json.h"
+
 #include <poll.h>
 #include <stdarg.h>
 #include <pthread.h>
@@ -98,70 +100,56 @@ static void put(const char *line, size_t size)
 
 /* ---- JSON ------------------------------------------------------------------------------------ */
 
-struct object {
-    size_t size;
+struct json_line {
+    size_t size; /* It exceeds the capacity if something did not fit. */
     char text[LINE_BYTES];
 };
 
-/* What does not fit is left out; room for the end is always there. */
-static void object_put(struct object *object, const char *bytes, size_t size)
+static void json_put(void *sink, const char *bytes, size_t size)
 {
-    if (object->size + size + sizeof "\"}" > sizeof object->text)
-        return;
-    memcpy(object->text + object->size, bytes, size);
-    object->size += size;
+    struct json_line *line = sink;
+
+    if (line->size + size <= sizeof line->text)
+        memcpy(line->text + line->size, bytes, size);
+    line->size += size;
 }
 
-/* A value up to its end; \\xHH of octo_log_quote becomes \\u00HH. */
-static const char *object_value(struct object *object, const char *at)
+/* Writes the value at `at`, and returns what follows it. */
+static const char *json_value(struct octo_json *object, const char *key, const char *at)
 {
     const bool quoted = *at == '"';
-    const char *end = quoted ? strchr(++at, '"') : at + strcspn(at, " ");
-    const bool number = !quoted && end != at && end - at <= 15 &&
-                        strspn(at, "0123456789") == (size_t)(end - at) &&
-                        (*at != '0' || end - at == 1);
+    const size_t size = quoted ? strcspn(++at, "\"") : strcspn(at, " ");
 
-    if (end == NULL)
-        end = at + strlen(at);
-    if (!number)
-        object_put(object, "\"", 1);
-    while (at < end) {
-        const bool escaped = at[0] == '\\' && at[1] == 'x';
-        object_put(object, escaped ? "\\u00" : at, escaped ? 4 : 1);
-        at += escaped ? 2 : 1;
-    }
-    if (!number)
-        object_put(object, "\"", 1);
-    return quoted && *end == '"' ? end + 1 : end;
+    if (!quoted && size != 0 && size <= 15 && strspn(at, "0123456789") == size &&
+        (*at != '0' || size == 1))
+        octo_json_format(object, key, "%.*s", (int)size, at);
+    else
+        octo_json_slice(object, key, at, size);
+    return at + size + (at[size] == '"');
 }
 
-/* The words key=value of a line, as members. */
-static void object_words(struct object *object, const char *at)
-{
-    while (*at != '\0') {
-        const size_t key = strcspn(at, "= ");
-        if (at[key] != '=') {
-            at += key + (at[key] == ' ');
-            continue;
-        }
-        object_put(object, ",\"", 2);
-        object_put(object, at, key);
-        object_put(object, "\":", 2);
-        at = object_value(object, at + key + 1);
-    }
-}
-
+/* Each word key=value becomes a member, unless it does not fit. */
 static void put_json(const char *time, enum octo_shim_level level, const char *what,
                      const char *words)
 {
-    struct object object;
+    struct json_line line = {.size = 0};
+    struct octo_json object = {.put = json_put, .sink = &line, .escapes = OCTO_JSON_HEX_INPUT};
+    char key[WORDS_BYTES];
 
-    object.size = (size_t)snprintf(object.text, sizeof object.text,
-                                   "{\"time\":\"%s\",\"level\":\"%s\",\"event\":\"%s\"", time,
-                                   level_text(level), what);
-    object_words(&object, words);
-    memcpy(object.text + object.size, "}\n", 2);
-    put(object.text, object.size + 2);
+    octo_json_text(&object, "time", time);
+    octo_json_text(&object, "level", level_text(level));
+    octo_json_text(&object, "event", what);
+    for (const char *at = words; *at != '\0';) {
+        const size_t size = strcspn(at, "= ");
+        const size_t before = line.size;
+        (void)snprintf(key, sizeof key, "%.*s", (int)size, at);
+        at = at[size] == '=' ? json_value(&object, key, at + size + 1)
+                             : at + size + (at[size] == ' ');
+        if (line.size + strlen("}\n") > sizeof line.text)
+            line.size = before;
+    }
+    octo_json_line(&object);
+    put(line.text, line.size);
 }
 
 /* ---- octo_log -------------------------------------------------------------------------------- */

@@ -1,8 +1,6 @@
 /* One JSON object a line: the runs, named as octo-sim --json names things, then the summary. */
 #include "sim/farm/forms.h"
 
-#include <inttypes.h>
-
 #include "common/json/json.h"
 #include "sim/farm/rows.h"
 
@@ -46,7 +44,7 @@ static void put_number(struct octo_json *object, const char *name, bool is_there
 
 static void put_run(FILE *out, const struct farm_summary *summary, const struct farm_run *run)
 {
-    struct octo_json object = {.out = out};
+    struct octo_json object = octo_json_to(out);
     octo_json_number(&object, "seed", run->seed);
     octo_json_number(&object, "nodes", run->nodes);
     octo_json_text(&object, "scenario", run->scenario);
@@ -118,9 +116,7 @@ static void put_unused(struct octo_json *object, const struct farm_summary *summ
 static void put_summary(FILE *out, const struct farm_summary *summary, struct farm_store *store)
 {
     const struct farm_tally *total = &summary->total;
-    struct octo_json object = {.out = out};
-    char digest[17];
-    (void)snprintf(digest, sizeof digest, "%016" PRIx64, summary->digest);
+    struct octo_json object = octo_json_to(out);
     octo_json_bool(&object, "summary", true);
     octo_json_text(&object, "never_hit", summary->never.probes);
     octo_json_text(&object, "never_succeeded", summary->never.commands);
@@ -149,7 +145,7 @@ static void put_summary(FILE *out, const struct farm_summary *summary, struct fa
     octo_json_number(&object, "events", total->events);
     octo_json_number(&object, "wall_ns", total->wall_ns);
     octo_json_number(&object, "exit_status", (uint64_t)summary->status);
-    octo_json_text(&object, "digest", digest);
+    octo_json_hash(&object, "digest", summary->digest);
     struct octo_json runs = octo_json_open(&object, "scenario_runs");
     for (uint32_t i = 0; i < summary->scenario_count; i++)
         octo_json_number(&runs, summary->scenarios[i].name, summary->scenarios[i].tally.runs);

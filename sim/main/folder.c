@@ -217,7 +217,7 @@ static void trial_print(const struct sim_program *program, const char *path,
     single.arguments.replay = path;
     sim_replay_text(&single, &single.arguments.options, replay);
     if (program->arguments.json) {
-        struct octo_json object = {.out = program->out};
+        struct octo_json object = octo_json_to(program->out);
         octo_json_text(&object, "plan", path);
         octo_json_text(&object, "result", result_texts[result]);
         octo_json_text(&object, "signature", trial->signature[0] != 0 ? trial->signature : NULL);
@@ -240,7 +240,7 @@ static void trial_print(const struct sim_program *program, const char *path,
 static void counts_print(const struct sim_program *program, const uint64_t counts[RESULT_COUNT],
                          size_t plans)
 {
-    struct octo_json object = {.out = program->out};
+    struct octo_json object = octo_json_to(program->out);
 
     if (program->arguments.json) {
         octo_json_bool(&object, "summary", true);

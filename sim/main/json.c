@@ -136,14 +136,12 @@ void sim_json_run(const struct sim_program *program, const struct sim_outcome *o
                   const struct sim_difference *difference)
 {
     const struct octo_sim_result *result = &outcome->result;
-    struct octo_json object = {.out = program->out};
-    char hash[17];
-    (void)snprintf(hash, sizeof hash, "%016llx", (unsigned long long)result->hash);
+    struct octo_json object = octo_json_to(program->out);
 
     octo_json_number(&object, "seed", outcome->options.seed);
     put_cluster(&object, program, &outcome->options);
     put_verdict(&object, program, outcome);
-    octo_json_text(&object, "hash", hash);
+    octo_json_hash(&object, "hash", result->hash);
     octo_json_number(&object, "events", result->events);
     octo_json_number(&object, "deliveries", result->deliveries);
     octo_json_number(&object, "virtual_ns", result->virtual_ns);
@@ -169,7 +167,7 @@ void sim_json_run(const struct sim_program *program, const struct sim_outcome *o
 void sim_json_sums(const struct sim_program *program, const struct sim_sums *sums)
 {
     const struct sim_arguments *arguments = &program->arguments;
-    struct octo_json object = {.out = program->out};
+    struct octo_json object = octo_json_to(program->out);
 
     octo_json_bool(&object, "summary", true);
     octo_json_number(&object, "first", arguments->first);
@@ -209,7 +207,7 @@ void sim_json_sums(const struct sim_program *program, const struct sim_sums *sum
 
 void sim_json_scenario(const struct sim_program *program, const struct octo_scenario *scenario)
 {
-    struct octo_json object = {.out = program->out};
+    struct octo_json object = octo_json_to(program->out);
 
     octo_json_text(&object, "scenario", scenario->name);
     octo_json_text(&object, "summary", scenario->summary);

@@ -37,6 +37,33 @@ static void no_return_write(FILE *out, const struct min_no_return *point)
     fputc('\n', out);
 }
 
+static void report_json(FILE *out, const struct min_search *search, const struct summary *summary)
+{
+    const struct octo_sim_options *options = &search->best.options;
+    struct octo_json object = octo_json_to(out);
+
+    octo_json_text(&object, "signature", search->signature);
+    octo_json_text(&object, "host", octo_sim_host_text(options->host));
+    octo_json_number(&object, "nodes", options->node_count);
+    octo_json_number(&object, "ops", options->operations);
+    octo_json_number(&object, "lines_before", summary->lines);
+    octo_json_number(&object, "lines", min_lines(&search->best));
+    octo_json_number(&object, "events_before", summary->replay.cost.events);
+    octo_json_number(&object, "events", search->cost.events);
+    octo_json_number(&object, "deliveries_before", summary->replay.cost.deliveries);
+    octo_json_number(&object, "deliveries", search->cost.deliveries);
+    octo_json_number(&object, "replays", min_pool_replays(search->pool));
+    octo_json_number(&object, "cached", min_pool_cached(search->pool));
+    octo_json_format(&object, "seconds", "%.1f", summary->seconds);
+    octo_json_number(&object, "seed", options->seed);
+    octo_json_bool(&object, "moved", search->moved);
+    if (summary->no_return.at_ns == OCTO_NEVER)
+        octo_json_text(&object, "no_return_ns", NULL);
+    else
+        octo_json_number(&object, "no_return_ns", summary->no_return.at_ns);
+    octo_json_line(&object);
+}
+
 static void report(FILE *out, const struct arguments *arguments, const struct min_search *search,
                    const struct summary *summary)
 {
@@ -45,27 +72,7 @@ static void report(FILE *out, const struct arguments *arguments, const struct mi
     char note[NOTE_BYTES];
 
     if (arguments->json) {
-        octo_json_text(&(struct octo_json){.out = out}, "signature", search->signature);
-        fprintf(out,
-                ",\"host\":\"%s\",\"nodes\":%u,\"ops\":%u,\"lines_before\":%u,"
-                "\"lines\":%u,"
-                "\"events_before\":%llu,\"events\":%llu,\"deliveries_before\":%llu,"
-                "\"deliveries\":%llu,\"replays\":%llu,\"cached\":%llu,\"seconds\":%.1f",
-                octo_sim_host_text(search->best.options.host), search->best.options.node_count,
-                search->best.options.operations, summary->lines, lines,
-                (unsigned long long)summary->replay.cost.events,
-                (unsigned long long)search->cost.events,
-                (unsigned long long)summary->replay.cost.deliveries,
-                (unsigned long long)search->cost.deliveries,
-                (unsigned long long)min_pool_replays(search->pool),
-                (unsigned long long)min_pool_cached(search->pool), summary->seconds);
-        fprintf(out,
-                ",\"seed\":%" PRIu64 ",\"moved\":%s,\"no_return_ns\":", search->best.options.seed,
-                search->moved ? "true" : "false");
-        if (summary->no_return.at_ns == OCTO_NEVER)
-            fputs("null}\n", out);
-        else
-            fprintf(out, "%" PRIu64 "}\n", summary->no_return.at_ns);
+        report_json(out, search, summary);
         return;
     }
     fprintf(out, "%s\n", search->signature);

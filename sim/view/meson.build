@@ -14,4 +14,4 @@ view_sources = files('base64.c', 'clients.c', 'faults.c', 'history.c', 'line.c',
   'story_words_server.c', 'story_words_storage.c', 'tables.c') + [view_page]
 view_lib = static_library('octo-view-model', view_sources, include_directories: root,
   dependencies: lz4, c_args: strict + ['-D_GNU_SOURCE'])
-view = declare_dependency(link_with: view_lib, include_directories: root, dependencies: lz4)
+view = declare_dependency(link_with: view_lib, include_directories: root, dependencies: [lz4, common])

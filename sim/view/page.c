@@ -4,6 +4,8 @@
  *
  * little-endian, as base64. The header says where each column stands. */
 #include "sim/view/page.h"
+
+#include "common/json/json.h"
 #include "sim/view/story.h"
 
 #include <stdlib.h>
@@ -150,44 +152,39 @@ static void column_write(const struct view *view, const struct column *column,
 
 /* ---- Header ---------------------------------------------------------------------------------- */
 
-void json_text(FILE *out, const char *text, size_t size)
+static void words_write(struct octo_json *object, const char *name, const struct words *words)
 {
-    fputc('"', out);
-    for (size_t i = 0; i < size; i++) {
-        const unsigned char letter = (unsigned char)text[i];
-        if (letter == '"' || letter == '\\')
-            fprintf(out, "\\%c", letter);
-        else if (letter < 32)
-            fprintf(out, "\\u%04x", letter);
-        else
-            fputc(letter, out);
-    }
-    fputc('"', out);
+    struct octo_json list = octo_json_open_list(object, name);
+
+    for (uint32_t i = 0; i < words->count; i++)
+        octo_json_slice(&list, NULL, words->text[i], words->sizes[i]);
+    octo_json_close(&list);
 }
 
-static void member(FILE *out, const char *name, const char *text, size_t size)
+static void vocabulary_write(struct octo_json *header, const struct view *view)
 {
-    fprintf(out, ",\"%s\":", name);
-    json_text(out, text, size);
-}
+    struct octo_json words = octo_json_open(header, "words");
+    struct octo_json list = octo_json_open_list(&words, "what");
 
-static void words_write(FILE *out, const char *name, const struct words *words)
-{
-    fprintf(out, ",\"%s\":[", name);
-    for (uint32_t i = 0; i < words->count; i++) {
-        if (i > 0)
-            fputc(',', out);
-        json_text(out, words->text[i], words->sizes[i]);
-    }
-    fputc(']', out);
+    for (uint32_t what = 0; what < WHAT_COUNT; what++)
+        octo_json_text(&list, NULL, what == 0 ? "other" : view_what_text((enum view_what)what));
+    octo_json_close(&list);
+    words_write(&words, "message", &view->message_words);
+    list = octo_json_open_list(&words, "fate");
+    for (uint32_t fate = 0; fate < FATE_COUNT; fate++)
+        octo_json_text(&list, NULL, view_fate_text((enum fate)fate));
+    octo_json_close(&list);
+    words_write(&words, "fault", &view->fault_words);
+    words_write(&words, "status", &view->status_words);
+    words_write(&words, "mark", &view->mark_words);
+    octo_json_close(&words);
 }
 
 /* "broken PROPERTY event=N: why", "undecided: why", "ok". */
-static void verdict_write(FILE *out, const struct view *view)
+static void verdict_write(struct octo_json *header, const struct view *view)
 {
     struct text text = {view->verdict, strlen(view->verdict)};
     const char *const colon = strstr(view->verdict, ": ");
-    const struct text why = {colon == NULL ? "" : colon + 2, colon == NULL ? 0 : strlen(colon + 2)};
     struct text result = text_word(&text);
     const bool broken = text_is(result, "broken");
     struct text property = broken ? text_word(&text) : (struct text){"", 0};
@@ -196,77 +193,79 @@ static void verdict_write(FILE *out, const struct view *view)
 
     result.size -= result.size > 0 && result.at[result.size - 1] == ':';
     property.size -= property.size > 0 && property.at[property.size - 1] == ':';
-    fputs(",\"verdict\":{\"result\":", out);
-    json_text(out, result.size == 0 ? "none" : result.at, result.size == 0 ? 4 : result.size);
-    member(out, "property", property.at, property.size);
-    member(out, "why", why.at, why.size);
-    fprintf(out, ",\"event\":%llu,\"line\":%u,\"node\":%u,\"time\":%.3f}",
-            (unsigned long long)view->verdict_event, view->broke_line, is_there ? line->node : 0u,
-            is_there ? line->time : -1.0);
+    struct octo_json verdict = octo_json_open(header, "verdict");
+    octo_json_slice(&verdict, "result", result.size == 0 ? "none" : result.at,
+                    result.size == 0 ? 4 : result.size);
+    octo_json_slice(&verdict, "property", property.at, property.size);
+    octo_json_text(&verdict, "why", colon == NULL ? "" : colon + 2);
+    octo_json_number(&verdict, "event", view->verdict_event);
+    octo_json_number(&verdict, "line", view->broke_line);
+    octo_json_number(&verdict, "node", is_there ? line->node : 0u);
+    octo_json_format(&verdict, "time", "%.3f", is_there ? line->time : -1.0);
+    octo_json_close(&verdict);
 }
 
 /* Where the page opens: all of it, or the last second before the verdict. */
-static void opens_write(FILE *out, const struct view *view, bool whole)
+static void opens_write(struct octo_json *header, const struct view *view, bool whole)
 {
     const double end = view->lines.count == 0 ? 0 : view_line_at(view, view->lines.count - 1)->time;
     const double broke =
         view->broke_line == VIEW_NONE ? end : view_line_at(view, view->broke_line)->time;
     const double from = whole || view->untimed || broke < 2e6 ? 0 : broke - 1e6;
     const double to = whole || view->untimed ? end : broke + (broke - from) / 20;
-    fprintf(out, ",\"opens\":[%.3f,%.3f]", from, to > end ? end : to);
+    octo_json_format(header, "opens", "[%.3f,%.3f]", from, to > end ? end : to);
 }
 
-static void story_write(FILE *out, const struct story *story)
+static void story_write(struct octo_json *header, const struct story *story)
 {
-    fprintf(out, ",\"story\":{\"operation\":%u,\"incomplete\":%s,\"events\":[", story->operation,
-            story->incomplete ? "true" : "false");
+    struct octo_json object = octo_json_open(header, "story");
+
+    octo_json_number(&object, "operation", story->operation);
+    octo_json_bool(&object, "incomplete", story->incomplete);
+    struct octo_json list = octo_json_open_list(&object, "events");
     for (uint32_t i = 0; i < story->subject.events.count; i++)
-        fprintf(out, "%s%u", i == 0 ? "" : ",", story->subject.events.items[i]);
-    fputs("],\"steps\":[", out);
+        octo_json_number(&list, NULL, story->subject.events.items[i]);
+    octo_json_close(&list);
+    list = octo_json_open_list(&object, "steps");
     for (uint32_t i = 0; i < story->count; i++) {
-        const struct sentence *const sentence = &story->sentences[i];
-        fprintf(out, "%s{\"line\":%u", i == 0 ? "" : ",", sentence->line);
-        member(out, "text", sentence->text, strlen(sentence->text));
-        fputc('}', out);
+        struct octo_json step = octo_json_open(&list, NULL);
+        octo_json_number(&step, "line", story->sentences[i].line);
+        octo_json_text(&step, "text", story->sentences[i].text);
+        octo_json_close(&step);
     }
-    fputs("]}", out);
+    octo_json_close(&list);
+    octo_json_close(&object);
 }
 
 static void header_write(FILE *out, const struct view *view, const struct story *story,
                          const struct view_about *about)
 {
     static const char *const types[] = {[U8] = "u8", [U32] = "u32", [F64] = "f64"};
+    struct octo_json header = octo_json_to(out);
     size_t at = 0;
 
-    fputs("{\"version\":1", out);
-    member(out, "title", about->title, strlen(about->title));
-    member(out, "command", view->run, strlen(view->run));
-    verdict_write(out, view);
-    story_write(out, story);
-    fprintf(out, ",\"nodes\":%u,\"untimed\":%s,\"history\":%s", view->node_count,
-            view->untimed ? "true" : "false", view->is_history ? "true" : "false");
-    fputs(view->of_programs ? ",\"programs\":true" : "", out);
-    opens_write(out, view, about->whole);
-    fputs(",\"words\":{\"what\":[\"other\"", out);
-    for (uint32_t what = 1; what < WHAT_COUNT; what++)
-        fprintf(out, ",\"%s\"", view_what_text((enum view_what)what));
-    fputc(']', out);
-    words_write(out, "message", &view->message_words);
-    fputs(",\"fate\":[", out);
-    for (uint32_t fate = 0; fate < FATE_COUNT; fate++)
-        fprintf(out, "%s\"%s\"", fate == 0 ? "" : ",", view_fate_text((enum fate)fate));
-    fputc(']', out);
-    words_write(out, "fault", &view->fault_words);
-    words_write(out, "status", &view->status_words);
-    words_write(out, "mark", &view->mark_words);
-    fputs("},\"arrays\":{", out);
+    octo_json_number(&header, "version", 1);
+    octo_json_text(&header, "title", about->title);
+    octo_json_text(&header, "command", view->run);
+    verdict_write(&header, view);
+    story_write(&header, story);
+    octo_json_number(&header, "nodes", view->node_count);
+    octo_json_bool(&header, "untimed", view->untimed);
+    octo_json_bool(&header, "history", view->is_history);
+    if (view->of_programs)
+        octo_json_bool(&header, "programs", true);
+    opens_write(&header, view, about->whole);
+    vocabulary_write(&header, view);
+    struct octo_json arrays = octo_json_open(&header, "arrays");
     for (size_t i = 0; i < COLUMNS; i++) {
-        fprintf(out, "%s\"%s\":{\"type\":\"%s\",\"at\":%zu,\"count\":%u}", i == 0 ? "" : ",",
-                columns[i].name, types[columns[i].type], at, table_of(view, &columns[i])->count);
+        octo_json_format(&arrays, columns[i].name, "{\"type\":\"%s\",\"at\":%zu,\"count\":%u}",
+                         types[columns[i].type], at, table_of(view, &columns[i])->count);
         at += column_bytes(view, &columns[i]);
     }
-    fprintf(out, "},\"text\":{\"at\":%zu,\"bytes\":%zu,\"blocks\":%u}}", at, view->packed.size,
-            view->packed.blocks.count);
+    octo_json_close(&arrays);
+    octo_json_format(&header, "text", "{\"at\":%zu,\"bytes\":%zu,\"blocks\":%u}", at,
+                     view->packed.size, view->packed.blocks.count);
+    octo_json_close(&header);
 }
 
 /* ---- The page -------------------------------------------------------------------------------- */

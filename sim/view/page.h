@@ -20,7 +20,4 @@ struct base64 {
 void base64_add(struct base64 *base64, const void *data, size_t bytes);
 void base64_end(struct base64 *base64);
 
-/* json_text writes a string with its quotes. */
-void json_text(FILE *out, const char *text, size_t size);
-
 #endif

@@ -1,6 +1,7 @@
 /* Chrome's trace events, for Perfetto and chrome://tracing: a process a node, with tracks for its
  * role, for what it sends and for what reaches it; messages are flows from the one to the other.
  * What lasts and may overlap (faults, clients' operations) are asynchronous events. */
+#include "common/json/json.h"
 #include "sim/view/page.h"
 
 #include <stdlib.h>
@@ -71,7 +72,8 @@ static void states_write(const struct view *view, FILE *out)
     for (uint32_t i = 0; i < view->marks.count; i++) {
         event(out, "i", marks[i].time, marks[i].node, TRACK_ROLE);
         fputs(marks[i].node == 0 ? ",\"s\":\"g\",\"name\":" : ",\"s\":\"t\",\"name\":", out);
-        json_text(out, view->mark_words.text[marks[i].kind], view->mark_words.sizes[marks[i].kind]);
+        octo_json_string(octo_json_to(out), view->mark_words.text[marks[i].kind],
+                         view->mark_words.sizes[marks[i].kind]);
         fputc('}', out);
     }
 }
@@ -85,7 +87,7 @@ static void span(FILE *out, const char *category, uint32_t id, double from, doub
     for (uint32_t end = 0; end < 2; end++) {
         event(out, end == 0 ? "b" : "e", end == 0 ? from : to, process, 0);
         fprintf(out, ",\"cat\":\"%s\",\"id\":%u,\"name\":", category, id);
-        json_text(out, name, size);
+        octo_json_string(octo_json_to(out), name, size);
         fputc('}', out);
     }
 }
@@ -146,8 +148,8 @@ static void ends_write(const struct view *view, struct end *ends, uint32_t count
         const double most = (after[end->node] - end->time) * 0.9;
         event(out, "X", end->time, end->node, sent ? TRACK_SENT : TRACK_HEARD);
         fprintf(out, ",\"dur\":%.3f,\"name\":", most < LONGEST_US ? most : LONGEST_US);
-        json_text(out, view->message_words.text[message->kind],
-                  view->message_words.sizes[message->kind]);
+        octo_json_string(octo_json_to(out), view->message_words.text[message->kind],
+                         view->message_words.sizes[message->kind]);
         fprintf(out, ",\"args\":{\"%s\":\"n%u\",\"term\":%.0f,\"fate\":\"%s\"}}",
                 sent ? "to" : "from", sent ? message->to : message->from, message->term,
                 view_fate_text((enum fate)message->fate));

@@ -158,7 +158,7 @@ void report_json(const struct report *report, FILE *out)
 {
     const struct tally *tally = report->tally;
     const struct sum all = sum_all(tally);
-    struct octo_json object = {.out = out};
+    struct octo_json object = octo_json_to(out);
 
     members(&object, &all);
     octo_json_number(&object, "longest_gap_ms", tally->gap.longest / MS_NS);

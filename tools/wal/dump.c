@@ -47,26 +47,26 @@ static const char *state_text(const struct record *record, const char *meaning)
 static void print_json(const struct dump *dump, const struct record *record, const char *state,
                        bool counts)
 {
-    struct json json = {.out = dump->out};
+    struct octo_json json = json_begin(dump->out);
 
-    json_text(&json, "topic", topics_text(record->topics));
-    json_number(&json, "segment", record->segment);
-    json_number(&json, "offset", record->offset);
-    json_text(&json, "type", type_text(record->type));
-    json_number(&json, "sequence", record->sequence);
-    json_number(&json, "index", record->index);
-    json_number(&json, "term", record->term);
-    json_hash(&json, "chain", record->chain);
-    json_text(&json, "kind", kind_text(record->kind));
-    json_number(&json, record->type == OCTO_RECORD_MARKER ? "floor_term" : "client",
-                record->client);
-    json_number(&json, record->type == OCTO_RECORD_MARKER ? "floor_index" : "client_sequence",
-                record->client_sequence);
-    json_number(&json, "size", command_size(record));
-    json_number(&json, "time", record->time);
-    json_bool(&json, "counts", counts);
-    json_text(&json, "state", state);
-    json_end(&json);
+    octo_json_text(&json, "topic", topics_text(record->topics));
+    octo_json_number(&json, "segment", record->segment);
+    octo_json_number(&json, "offset", record->offset);
+    octo_json_text(&json, "type", type_text(record->type));
+    octo_json_number(&json, "sequence", record->sequence);
+    octo_json_number(&json, "index", record->index);
+    octo_json_number(&json, "term", record->term);
+    octo_json_hash(&json, "chain", record->chain);
+    octo_json_text(&json, "kind", kind_text(record->kind));
+    octo_json_number(&json, record->type == OCTO_RECORD_MARKER ? "floor_term" : "client",
+                     record->client);
+    octo_json_number(&json, record->type == OCTO_RECORD_MARKER ? "floor_index" : "client_sequence",
+                     record->client_sequence);
+    octo_json_number(&json, "size", command_size(record));
+    octo_json_number(&json, "time", record->time);
+    octo_json_bool(&json, "counts", counts);
+    octo_json_text(&json, "state", state);
+    octo_json_line(&json);
 }
 
 static void print_line(const struct dump *dump, const struct record *record, const char *state)

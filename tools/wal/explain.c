@@ -18,10 +18,10 @@ static void tell(const struct survey *survey, FILE *out, const char *topic, cons
     const char *text = text_of_list(format, list);
     va_end(list);
     if (survey->arguments->json) {
-        struct json json = {.out = out};
-        json_text(&json, "topic", topic);
-        json_text(&json, "text", text);
-        json_end(&json);
+        struct octo_json json = json_begin(out);
+        octo_json_text(&json, "topic", topic);
+        octo_json_text(&json, "text", text);
+        octo_json_line(&json);
         return;
     }
     coloured(out, COLOUR_DIM, topic, 10);

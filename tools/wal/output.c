@@ -89,61 +89,12 @@ const char *quoted(const char *word)
 
 /* ---- JSON ------------------------------------------------------------------------------------ */
 
-/* Bytes above 127 are written as if they were Latin-1: names need not be UTF-8, JSON must. */
-static void string(FILE *out, const char *text)
+struct octo_json json_begin(FILE *out)
 {
-    fputc('"', out);
-    for (; *text != '\0'; text++) {
-        const unsigned char letter = (unsigned char)*text;
-        if (letter == '"' || letter == '\\')
-            fprintf(out, "\\%c", letter);
-        else if (letter < 32 || letter > 126)
-            fprintf(out, "\\u%04x", letter);
-        else
-            fputc(letter, out);
-    }
-    fputc('"', out);
-}
+    struct octo_json json = octo_json_to(out);
 
-static void key(struct json *json, const char *name)
-{
-    fputc(json->begun ? ',' : '{', json->out);
-    json->begun = true;
-    string(json->out, name);
-    fputc(':', json->out);
-}
-
-void json_number(struct json *json, const char *name, uint64_t value)
-{
-    key(json, name);
-    fprintf(json->out, "%llu", (unsigned long long)value);
-}
-
-void json_text(struct json *json, const char *name, const char *value)
-{
-    key(json, name);
-    if (value == NULL)
-        fputs("null", json->out);
-    else
-        string(json->out, value);
-}
-
-void json_bool(struct json *json, const char *name, bool value)
-{
-    key(json, name);
-    fputs(value ? "true" : "false", json->out);
-}
-
-void json_hash(struct json *json, const char *name, uint64_t value)
-{
-    key(json, name);
-    fprintf(json->out, "\"%016llx\"", (unsigned long long)value);
-}
-
-void json_end(struct json *json)
-{
-    fputs(json->begun ? "}\n" : "{}\n", json->out);
-    json->begun = false;
+    json.escapes = OCTO_JSON_LATIN_1; /* The names of files need not be UTF-8. */
+    return json;
 }
 
 /* ---- Colour ---------------------------------------------------------------------------------- */

@@ -20,6 +20,7 @@
 #ifndef OCTO_TOOLS_WAL_TOOL_H
 #define OCTO_TOOLS_WAL_TOOL_H
 
+#include "common/json/json.h"
 #include "common/text/text.h"
 #include "kernel/kernel.h"
 
@@ -90,17 +91,7 @@ void texts_free(const struct text *mark);
 /* A word from outside, fit for one line: control characters become '?', long words are cut. */
 const char *quoted(const char *word);
 
-/* An object being written: one line. */
-struct json {
-    FILE *out;
-    bool begun;
-};
-
-void json_number(struct json *json, const char *name, uint64_t value);
-void json_text(struct json *json, const char *name, const char *value);
-void json_bool(struct json *json, const char *name, bool value);
-void json_hash(struct json *json, const char *name, uint64_t value); /* as 16 hexadecimal digits */
-void json_end(struct json *json);
+struct octo_json json_begin(FILE *out);
 
 enum colour { COLOUR_GOOD, COLOUR_BAD, COLOUR_DIM };
 /* coloured prints text, padded to width, in colour where there is any: on a terminal, and not if

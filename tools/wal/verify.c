@@ -103,12 +103,12 @@ static void file_print(const struct survey *survey, FILE *out, const char *name,
     const bool sound = worst_of(survey, name) == SEVERITY_NOTE;
 
     if (survey->arguments->json) {
-        struct json json = {.out = out};
-        json_text(&json, "file", name);
-        json_text(&json, "state", sound ? "ok" : "damaged");
-        json_number(&json, "bytes", bytes);
-        json_text(&json, "what", text);
-        json_end(&json);
+        struct octo_json json = json_begin(out);
+        octo_json_text(&json, "file", name);
+        octo_json_text(&json, "state", sound ? "ok" : "damaged");
+        octo_json_number(&json, "bytes", bytes);
+        octo_json_text(&json, "what", text);
+        octo_json_line(&json);
         return;
     }
     if (survey->arguments->quiet && sound)
@@ -144,17 +144,17 @@ void findings_json(const struct survey *survey, FILE *out)
 {
     for (uint32_t i = 0; i < survey->finding_count; i++) {
         const struct finding *finding = &survey->findings[i];
-        struct json json = {.out = out};
-        json_text(&json, "finding", severity_text(finding->severity));
-        json_text(&json, "file", finding->file[0] != '\0' ? finding->file : NULL);
+        struct octo_json json = json_begin(out);
+        octo_json_text(&json, "finding", severity_text(finding->severity));
+        octo_json_text(&json, "file", finding->file[0] != '\0' ? finding->file : NULL);
         if (finding->placed) {
-            json_number(&json, "offset", finding->offset);
-            json_number(&json, "bytes", finding->bytes);
+            octo_json_number(&json, "offset", finding->offset);
+            octo_json_number(&json, "bytes", finding->bytes);
         }
-        json_text(&json, "what", finding->what);
-        json_text(&json, "twin", finding->twin[0] != '\0' ? finding->twin : NULL);
-        json_text(&json, "remedy", finding->remedy[0] != '\0' ? finding->remedy : NULL);
-        json_end(&json);
+        octo_json_text(&json, "what", finding->what);
+        octo_json_text(&json, "twin", finding->twin[0] != '\0' ? finding->twin : NULL);
+        octo_json_text(&json, "remedy", finding->remedy[0] != '\0' ? finding->remedy : NULL);
+        octo_json_line(&json);
     }
 }
 
@@ -184,44 +184,45 @@ void summary_json(const struct survey *survey, FILE *out)
 {
     const struct log *log = &survey->log;
     const struct position *floor = &survey->floor;
-    struct json json = {.out = out};
+    struct octo_json json = json_begin(out);
 
-    json_bool(&json, "summary", true);
-    json_number(&json, "status", (uint64_t)survey->status);
-    json_bool(&json, "starts", survey->starts);
-    json_text(&json, "refusal", survey->refusal);
-    json_number(&json, "cluster", survey->owner.cluster);
-    json_number(&json, "node", survey->owner.node);
-    json_number(&json, "term", survey->votes.slots[survey->votes.slot].term);
-    json_number(&json, "vote", survey->votes.slots[survey->votes.slot].vote);
-    json_number(&json, "snapshot", survey->snapshot != NULL ? survey->snapshot->position.index : 0);
-    json_number(&json, "snapshot_term",
-                survey->snapshot != NULL ? survey->snapshot->position.term : 0);
-    json_hash(&json, "snapshot_chain",
-              survey->snapshot != NULL ? survey->snapshot->position.chain : 0);
-    json_number(&json, "base", survey->base.index);
-    json_number(&json, "last", survey->last);
+    octo_json_bool(&json, "summary", true);
+    octo_json_number(&json, "status", (uint64_t)survey->status);
+    octo_json_bool(&json, "starts", survey->starts);
+    octo_json_text(&json, "refusal", survey->refusal);
+    octo_json_number(&json, "cluster", survey->owner.cluster);
+    octo_json_number(&json, "node", survey->owner.node);
+    octo_json_number(&json, "term", survey->votes.slots[survey->votes.slot].term);
+    octo_json_number(&json, "vote", survey->votes.slots[survey->votes.slot].vote);
+    octo_json_number(&json, "snapshot",
+                     survey->snapshot != NULL ? survey->snapshot->position.index : 0);
+    octo_json_number(&json, "snapshot_term",
+                     survey->snapshot != NULL ? survey->snapshot->position.term : 0);
+    octo_json_hash(&json, "snapshot_chain",
+                   survey->snapshot != NULL ? survey->snapshot->position.chain : 0);
+    octo_json_number(&json, "base", survey->base.index);
+    octo_json_number(&json, "last", survey->last);
     const struct position end = log_unfounded(log) ? survey->base : log_position(log, survey->last);
-    json_number(&json, "last_term", end.term);
-    json_hash(&json, "chain", end.chain);
-    json_number(&json, "unmarked_from", survey->tail);
-    json_bool(&json, "marked", log->marked);
-    json_number(&json, "marker_sequence", log->marker.sequence);
-    json_number(&json, "marker_index", log->marker.at.index);
-    json_number(&json, "crashed_index", crash_note_read(survey).index);
-    json_number(&json, "diverged_index", diverged_index_read(survey));
-    json_bool(&json, "recovering", survey->recovering);
-    json_bool(&json, "floor_unknown", survey->floor_unknown);
-    json_number(&json, "floor_index",
-                survey->recovering && !survey->floor_unknown ? floor->index : 0);
-    json_number(&json, "floor_term", survey->recovering ? floor->term : 0);
-    json_bool(&json, "unfounded", log_unfounded(log));
-    json_number(&json, "entries", survey->counts[OCTO_RECORD_ENTRY]);
-    json_number(&json, "markers", survey->counts[OCTO_RECORD_MARKER]);
-    json_number(&json, "bases", survey->counts[OCTO_RECORD_BASE]);
-    json_number(&json, "cuts", survey->counts[OCTO_RECORD_CUT]);
-    json_number(&json, "passed_over", survey->passed_over);
-    json_end(&json);
+    octo_json_number(&json, "last_term", end.term);
+    octo_json_hash(&json, "chain", end.chain);
+    octo_json_number(&json, "unmarked_from", survey->tail);
+    octo_json_bool(&json, "marked", log->marked);
+    octo_json_number(&json, "marker_sequence", log->marker.sequence);
+    octo_json_number(&json, "marker_index", log->marker.at.index);
+    octo_json_number(&json, "crashed_index", crash_note_read(survey).index);
+    octo_json_number(&json, "diverged_index", diverged_index_read(survey));
+    octo_json_bool(&json, "recovering", survey->recovering);
+    octo_json_bool(&json, "floor_unknown", survey->floor_unknown);
+    octo_json_number(&json, "floor_index",
+                     survey->recovering && !survey->floor_unknown ? floor->index : 0);
+    octo_json_number(&json, "floor_term", survey->recovering ? floor->term : 0);
+    octo_json_bool(&json, "unfounded", log_unfounded(log));
+    octo_json_number(&json, "entries", survey->counts[OCTO_RECORD_ENTRY]);
+    octo_json_number(&json, "markers", survey->counts[OCTO_RECORD_MARKER]);
+    octo_json_number(&json, "bases", survey->counts[OCTO_RECORD_BASE]);
+    octo_json_number(&json, "cuts", survey->counts[OCTO_RECORD_CUT]);
+    octo_json_number(&json, "passed_over", survey->passed_over);
+    octo_json_line(&json);
 }
 
 static void boot_print(const struct survey *survey, FILE *out)
