@@ -9,17 +9,16 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #define QUEUE_LENGTH 4u /* tasks a worker holds, so that it never waits for the next one */
 
+_Static_assert(FARM_JOBS_MAX <= SIM_WORKERS_MAX, "each job has a worker");
+
 struct worker {
-    pid_t process;
-    int socket;
+    uint32_t number;
     uint64_t begin_ns;       /* when the first task of the queue began, at the latest */
     struct farm_meter meter; /* of that task */
     bool retried;            /* that task has already been killed once from outside */
@@ -38,6 +37,7 @@ struct pool {
     const struct farm_arguments *arguments;
     const struct octo_machine *machine;
     const struct farm_owner *owner;
+    struct sim_workers children;
     struct worker workers[FARM_JOBS_MAX];
     struct pollfd polled[FARM_JOBS_MAX];
     struct farm_result result;
@@ -112,73 +112,51 @@ static bool run_task(const struct pool *pool, const struct sim_block *block,
 }
 
 /* Runs what comes over the socket until the farm is gone. */
-static void work(const struct pool *pool, int socket, struct command_kinds *kinds)
+static void work(void *context, uint32_t number, int socket)
 {
+    const struct pool *pool = context;
     static struct farm_result result;
     struct sim_block block;
     const struct rlimit none = {0, 0};
     (void)setrlimit(RLIMIT_CORE, &none);
     if (!map_largest(pool->arguments, &block))
         _exit(SIM_EXIT_HARNESS);
-    while (recv(socket, &result.task, sizeof result.task, 0) == (ssize_t)sizeof result.task) {
-        if (!run_task(pool, &block, kinds, &result))
+    while (sim_worker_receive(socket, &result.task, sizeof result.task)) {
+        if (!run_task(pool, &block, &pool->kinds[number], &result))
             _exit(SIM_EXIT_HARNESS);
         result.fate = fate_of(&result.outcome);
         if (result.outcome.result.used_bytes > pool->arguments->memory_bytes)
             too_large(&result, &block);
         result.worker_cpu_ns = farm_cpu_ns(0);
-        if (send(socket, &result, sizeof result, MSG_NOSIGNAL) != (ssize_t)sizeof result)
-            break;
+        sim_worker_send(socket, &result, sizeof result);
     }
-    _exit(0);
 }
 
 /* ---- In the farm ----------------------------------------------------------------------------- */
 
 /* The first task of the queue begins when the worker has used cpu_ns. */
-static void begin_task(struct worker *worker, uint64_t cpu_ns)
+static void begin_task(const struct pool *pool, struct worker *worker, uint64_t cpu_ns)
 {
     worker->begin_ns = sim_clock_ns();
-    worker->meter = farm_meter_start(worker->process, cpu_ns);
+    worker->meter = farm_meter_start(pool->children.processes[worker->number], cpu_ns);
 }
 
 static bool start(struct pool *pool, struct worker *worker)
 {
-    int ends[2];
-    const pid_t farm = getpid();
     worker->killed_for = 0;
     worker->late = false;
-    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
+    if (!sim_worker_start(&pool->children, worker->number)) {
         farm_complain("cannot start a worker: %s", strerror(errno));
         return false;
     }
-    worker->process = fork();
-    if (worker->process == 0) {
-        (void)signal(SIGINT, SIG_IGN); /* the farm decides when to stop */
-        (void)signal(SIGTERM, SIG_DFL);
-        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-        if (getppid() != farm)
-            _exit(0);
-        (void)close(ends[0]);
-        for (uint32_t i = 0; i < pool->arguments->jobs; i++) {
-            if (pool->workers[i].socket >= 0)
-                (void)close(pool->workers[i].socket);
-        }
-        work(pool, ends[1], &pool->kinds[worker - pool->workers]);
-    }
-    (void)close(ends[1]);
-    worker->socket = ends[0];
-    begin_task(worker, 0);
-    if (worker->process > 0)
-        return true;
-    farm_complain("cannot start a worker: %s", strerror(errno));
-    return false;
+    begin_task(pool, worker, 0);
+    return true;
 }
 
-static bool send_task(const struct worker *worker, uint32_t number)
+static void send_task(const struct pool *pool, const struct worker *worker, uint32_t place)
 {
-    const struct farm_task *task = &worker->queue[number];
-    return send(worker->socket, task, sizeof *task, MSG_NOSIGNAL) == (ssize_t)sizeof *task;
+    sim_worker_send(pool->children.sockets[worker->number], &worker->queue[place],
+                    sizeof worker->queue[0]);
 }
 
 /* Fills the worker's queue. What cannot be sent is sent to its successor. */
@@ -193,9 +171,9 @@ static void feed(struct pool *pool, struct worker *worker)
             return;
         }
         if (worker->length == 0)
-            begin_task(worker, worker->meter.begin_cpu_ns);
+            begin_task(pool, worker, worker->meter.begin_cpu_ns);
         worker->queue[worker->length++] = task;
-        (void)send_task(worker, worker->length - 1);
+        send_task(pool, worker, worker->length - 1);
     }
 }
 
@@ -264,17 +242,12 @@ static bool deserves_retry(const struct worker *worker, int status)
  * worker. */
 static bool replace(struct pool *pool, struct worker *worker)
 {
-    int status = 0;
-    (void)close(worker->socket);
-    worker->socket = -1;
-    (void)waitpid(worker->process, &status, 0);
-    worker->process = 0;
+    const int status = sim_worker_collect(&pool->children, worker->number);
     if (WIFEXITED(status) && WEXITSTATUS(status) == SIM_EXIT_HARNESS) {
         farm_complain("a worker cannot make worlds: is there memory left?");
         return false;
     }
-    if (worker->length != 0 && !worker->late &&
-        !kinds_broke_run(&pool->kinds[worker - pool->workers])) {
+    if (worker->length != 0 && !worker->late && !kinds_broke_run(&pool->kinds[worker->number])) {
         worker->retried = deserves_retry(worker, status);
         if (!worker->retried)
             died(pool, worker, status);
@@ -282,43 +255,41 @@ static bool replace(struct pool *pool, struct worker *worker)
     if (!start(pool, worker))
         return false;
     for (uint32_t i = 0; i < worker->length; i++)
-        (void)send_task(worker, i);
+        send_task(pool, worker, i);
     return true;
 }
 
 static bool hear(struct pool *pool, struct worker *worker)
 {
-    for (;;) {
-        const ssize_t size = recv(worker->socket, &pool->result, sizeof pool->result, MSG_DONTWAIT);
-        if (size == (ssize_t)sizeof pool->result) {
-            const uint64_t cpu_ns = pool->result.worker_cpu_ns;
-            if (pool->result.task.explain)
-                blame(pool, worker, pool->result.outcome.result.verdict);
-            else
-                pool->owner->result(pool->owner->context, &pool->result);
-            shift(worker);
-            begin_task(worker, cpu_ns);
-        } else if (size < 0 && errno == ECONNRESET) {
-            continue; /* it died with tasks unread; the results that it sent come after this */
-        } else if (size < 0 && (errno == EAGAIN || errno == EINTR)) {
-            return true;
-        } else {
+    const int socket = pool->children.sockets[worker->number];
+
+    while (sim_worker_is_ready(socket, 0)) {
+        if (!sim_worker_receive(socket, &pool->result, sizeof pool->result))
             return replace(pool, worker);
-        }
+        const uint64_t cpu_ns = pool->result.worker_cpu_ns;
+        if (pool->result.task.explain)
+            blame(pool, worker, pool->result.outcome.result.verdict);
+        else
+            pool->owner->result(pool->owner->context, &pool->result);
+        shift(worker);
+        begin_task(pool, worker, cpu_ns);
     }
+    return true;
 }
 
 /* Ends what takes too long or too much; hear() then finds the worker gone. */
 static void watch(struct pool *pool, struct worker *worker)
 {
+    const pid_t process = pool->children.processes[worker->number];
+
     if (worker->length == 0 || worker->killed_for != 0)
         return;
     if (farm_meter_read(&worker->meter) > pool->arguments->budget_ns)
         worker->killed_for = FARM_HANG;
-    else if (farm_is_too_large(worker->process, pool->arguments->memory_bytes))
+    else if (farm_is_too_large(process, pool->arguments->memory_bytes))
         worker->killed_for = FARM_MEMORY;
     if (worker->killed_for != 0)
-        (void)kill(worker->process, SIGKILL);
+        (void)kill(process, SIGKILL);
 }
 
 static bool serve(struct pool *pool)
@@ -330,7 +301,7 @@ static bool serve(struct pool *pool)
         for (uint32_t i = 0; i < jobs; i++) {
             feed(pool, &pool->workers[i]);
             busy += pool->workers[i].length != 0;
-            pool->polled[i] = (struct pollfd){.fd = pool->workers[i].socket, .events = POLLIN};
+            pool->polled[i] = (struct pollfd){.fd = pool->children.sockets[i], .events = POLLIN};
         }
         if (busy == 0 || pool->owner->wish(pool->owner->context) == FARM_STOP)
             return true;
@@ -353,24 +324,22 @@ bool farm_pool_run(const struct farm_arguments *arguments, const struct octo_mac
 {
     static struct pool pool;
     bool good = true;
-    pool = (struct pool){.arguments = arguments, .machine = machine, .owner = owner};
+    pool = (struct pool){.arguments = arguments,
+                         .machine = machine,
+                         .owner = owner,
+                         .children = {.work = work, .context = &pool}};
     pool.kinds = sim_shared_map(arguments->jobs * sizeof *pool.kinds);
     if (pool.kinds == NULL) {
         farm_complain("cannot map shared memory: %s", strerror(errno));
         return false;
     }
     for (uint32_t i = 0; i < arguments->jobs; i++)
-        pool.workers[i].socket = -1;
+        pool.workers[i].number = i;
     for (uint32_t i = 0; i < arguments->jobs && good; i++)
         good = start(&pool, &pool.workers[i]);
     good = good && serve(&pool);
-    for (uint32_t i = 0; i < arguments->jobs; i++) {
-        if (pool.workers[i].process <= 0)
-            continue;
-        (void)kill(pool.workers[i].process, SIGKILL);
-        (void)waitpid(pool.workers[i].process, NULL, 0);
-        (void)close(pool.workers[i].socket);
-    }
+    for (uint32_t i = 0; i < arguments->jobs; i++)
+        (void)sim_worker_end(&pool.children, i);
     sim_shared_unmap(pool.kinds, arguments->jobs * sizeof *pool.kinds);
     return good;
 }

@@ -1,5 +1,5 @@
 /* Worker processes: what kills a run kills a worker, and becomes the run's result. Private to
- * tools/farm/. */
+ * sim/farm/. */
 #ifndef OCTO_FARM_POOL_H
 #define OCTO_FARM_POOL_H
 

@@ -8,11 +8,13 @@
 #include <errno.h>
 #include <execinfo.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -119,6 +121,75 @@ __attribute__((noinline)) void sim_isolate_call(void (*body)(void *context), voi
 #endif
     body(context);
     __asm__ volatile("" : : : "memory"); /* a tail call would remove the frame */
+}
+
+/* ---- Workers --------------------------------------------------------------------------------- */
+
+bool sim_worker_start(struct sim_workers *workers, uint32_t number)
+{
+    struct sim_death unused;
+    int ends[2];
+
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
+        return false;
+    const pid_t child = sim_isolate_fork(&unused);
+    if (child == 0) {
+        (void)signal(SIGINT, SIG_IGN);
+        (void)signal(SIGTERM, SIG_DFL);
+        (void)close(ends[0]);
+        for (uint32_t i = 0; i < SIM_WORKERS_MAX; i++) {
+            if (workers->processes[i] != 0)
+                (void)close(workers->sockets[i]);
+        }
+        workers->work(workers->context, number, ends[1]);
+        _exit(0);
+    }
+    (void)close(ends[1]);
+    if (child < 0)
+        (void)close(ends[0]);
+    workers->processes[number] = child < 0 ? 0 : child;
+    workers->sockets[number] = child < 0 ? -1 : ends[0];
+    return child > 0;
+}
+
+int sim_worker_collect(struct sim_workers *workers, uint32_t number)
+{
+    const pid_t process = workers->processes[number];
+
+    (void)close(workers->sockets[number]);
+    workers->sockets[number] = -1;
+    workers->processes[number] = 0;
+    return sim_isolate_wait(process);
+}
+
+int sim_worker_end(struct sim_workers *workers, uint32_t number)
+{
+    if (workers->processes[number] == 0)
+        return SIGKILL;
+    (void)kill(workers->processes[number], SIGKILL);
+    return sim_worker_collect(workers, number);
+}
+
+void sim_worker_send(int socket, const void *message, size_t size)
+{
+    while (send(socket, message, size, MSG_NOSIGNAL) < 0 && errno == EINTR) {
+    }
+}
+
+/* ECONNRESET means that the other process left messages unread. Those that it sent come next. */
+bool sim_worker_receive(int socket, void *message, size_t size)
+{
+    ssize_t got;
+
+    do
+        got = recv(socket, message, size, 0);
+    while (got < 0 && (errno == EINTR || errno == ECONNRESET));
+    return got == (ssize_t)size;
+}
+
+bool sim_worker_is_ready(int socket, int wait_ms)
+{
+    return poll(&(struct pollfd){.fd = socket, .events = POLLIN}, 1, wait_ms) > 0;
 }
 
 /* ---- Traps ----------------------------------------------------------------------------------- */

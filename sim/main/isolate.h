@@ -1,5 +1,5 @@
 /* Runs a user's callbacks in a child process, and turns the child's death into a trap
- * (sim/world/trap.h). Private to sim/main/ and sim/min/. docs/machines.md describes what users
+ * (sim/world/trap.h). Private to sim/. docs/machines.md describes what users
  * see. */
 #ifndef OCTO_SIM_MAIN_ISOLATE_H
 #define OCTO_SIM_MAIN_ISOLATE_H
@@ -34,6 +34,30 @@ void sim_isolate_silence(struct sim_death *death);
 
 /* sim_isolate_call calls body. No C++ exception unwinds out of it. */
 void sim_isolate_call(void (*body)(void *context), void *context);
+
+/* The pool of the minimizer and of the farm. Each worker exchanges messages with its parent over a
+ * socket, dies with it, and leaves Ctrl-C to it. */
+#define SIM_WORKERS_MAX 1024u
+struct sim_workers {
+    void (*work)(void *context, uint32_t number, int socket); /* The worker exits afterwards. */
+    void *context;
+    pid_t processes[SIM_WORKERS_MAX]; /* 0: none */
+    int sockets[SIM_WORKERS_MAX];     /* the parent's ends */
+};
+
+/* sim_worker_start starts a worker that does not exist. False: errno. sim_worker_collect waits for
+ * the end of one, and returns its wait status. sim_worker_end kills it first, if it exists. */
+bool sim_worker_start(struct sim_workers *workers, uint32_t number) OCTO_MUST_USE;
+int sim_worker_collect(struct sim_workers *workers, uint32_t number);
+int sim_worker_end(struct sim_workers *workers, uint32_t number);
+
+/* These pass one message, in either direction. If the other process is gone, a message to it is
+ * lost, and sim_worker_receive returns false once it has delivered all that had been sent. */
+void sim_worker_send(int socket, const void *message, size_t size);
+bool sim_worker_receive(int socket, void *message, size_t size) OCTO_MUST_USE;
+
+/* sim_worker_is_ready waits so long for a socket at which sim_worker_receive would not block. */
+bool sim_worker_is_ready(int socket, int wait_ms);
 
 /* sim_signal_text writes a name such as "SIGKILL", and returns it. */
 #define SIM_SIGNAL_BYTES 24u

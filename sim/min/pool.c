@@ -1,5 +1,5 @@
 /* Processes that replay plans. Each worker shares memory with the parent, which puts a candidate's
- * lines there, and has a pipe in each direction. A worker that dies in a user's callback is
+ * lines there, and has a socket for orders and answers. A worker that dies in a user's callback is
  * replaced, and the candidate is replayed with a trap that gives it a verdict (sim/world/trap.h).
  * Any other death counts as a candidate that does not fail alike. So does a replay that takes far
  * more CPU time than the original run; the load on the host decides nothing. */
@@ -7,8 +7,6 @@
 
 #include "sim/main/isolate.h"
 
-#include <errno.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -41,12 +39,6 @@ struct order {
     uint8_t data[MIN_DATA_MAX];
 };
 
-struct worker {
-    pid_t process;
-    int orders, answers; /* the parent's ends of two pipes */
-    struct order *order;
-};
-
 struct cached {
     uint64_t name; /* of the plan and the bound; 0: free */
     struct min_replay replay;
@@ -54,9 +46,9 @@ struct cached {
 
 struct min_pool {
     uint32_t jobs;
-    struct worker workers[JOBS_MAX];
+    struct sim_workers workers;
+    struct order *orders[JOBS_MAX];
     const struct octo_machine *machine;
-    void *block;
     size_t block_bytes;
     uint32_t trial_s; /* of a core: the most that a replay may take */
     bool failed;      /* no process can be started any more */
@@ -246,18 +238,6 @@ bool min_confirm(const struct octo_plan *plan, const struct octo_machine *machin
 
 /* ---- Workers --------------------------------------------------------------------------------- */
 
-static bool read_all(int file, void *bytes, size_t size)
-{
-    size_t have = 0;
-    while (have < size) {
-        const ssize_t got = read(file, (char *)bytes + have, size - have);
-        if (got == 0 || (got < 0 && errno != EINTR))
-            return false;
-        have += got > 0 ? (size_t)got : 0;
-    }
-    return true;
-}
-
 /* The process dies when it has computed for so long from now on; 0: it does not. */
 static void trial_limit(uint32_t seconds)
 {
@@ -268,7 +248,7 @@ static void trial_limit(uint32_t seconds)
 struct work {
     const struct min_pool *pool;
     struct order *order;
-    int orders, answers;
+    int socket;
 };
 
 static void work_loop(void *context)
@@ -279,7 +259,7 @@ static void work_loop(void *context)
     void *block = block_map(pool->block_bytes);
     char go;
 
-    while (block != NULL && read_all(work->orders, &go, 1)) {
+    while (block != NULL && sim_worker_receive(work->socket, &go, 1)) {
         struct min_replay replay = {0};
         struct octo_sim_result result;
         struct octo_plan plan = order->plan;
@@ -290,65 +270,19 @@ static void work_loop(void *context)
         if (replay_in(block, pool->block_bytes, &plan, order->events, pool->machine, NULL, &result))
             replay_take(&result, &replay);
         trial_limit(0);
-        if (write(work->answers, &replay, sizeof replay) != (ssize_t)sizeof replay)
-            break;
+        sim_worker_send(work->socket, &replay, sizeof replay);
     }
 }
 
-static _Noreturn void work(const struct min_pool *pool, struct order *order, int orders,
-                           int answers)
+static void work(void *context, uint32_t job, int socket)
 {
-    (void)signal(SIGINT, SIG_IGN); /* the parent's to answer */
-    (void)signal(SIGTERM, SIG_DFL);
+    const struct min_pool *pool = context;
+    struct order *order = pool->orders[job];
+
     (void)signal(SIGPROF, SIG_DFL); /* ends a replay that takes too long */
     sim_isolate_silence(&order->death);
     sim_death_limit(isolation.limit_ns, false);
-    sim_isolate_call(work_loop, &(struct work){pool, order, orders, answers});
-    _exit(0);
-}
-
-static bool worker_start(struct min_pool *pool, struct worker *worker)
-{
-    int down[2];
-    int up[2];
-
-    if (pipe(down) != 0)
-        return false;
-    if (pipe(up) != 0) {
-        (void)close(down[0]);
-        (void)close(down[1]);
-        return false;
-    }
-    worker->process = sim_isolate_fork(&worker->order->death);
-    if (worker->process == 0) {
-        for (uint32_t i = 0; i < pool->jobs; i++) { /* the others' pipes */
-            if (pool->workers[i].process > 0 && &pool->workers[i] != worker) {
-                (void)close(pool->workers[i].orders);
-                (void)close(pool->workers[i].answers);
-            }
-        }
-        (void)close(down[1]);
-        (void)close(up[0]);
-        work(pool, worker->order, down[0], up[1]);
-    }
-    (void)close(down[0]);
-    (void)close(up[1]);
-    worker->orders = down[1];
-    worker->answers = up[0];
-    return worker->process > 0;
-}
-
-/* Returns the wait status. */
-static int worker_end(struct worker *worker)
-{
-    if (worker->process <= 0)
-        return SIGKILL;
-    (void)close(worker->orders);
-    (void)close(worker->answers);
-    (void)kill(worker->process, SIGKILL);
-    const int status = sim_isolate_wait(worker->process);
-    worker->process = 0;
-    return status;
+    sim_isolate_call(work_loop, &(struct work){pool, order, socket});
 }
 
 struct min_pool *min_pool_create(uint32_t jobs, const struct octo_sim_options *largest,
@@ -358,6 +292,8 @@ struct min_pool *min_pool_create(uint32_t jobs, const struct octo_sim_options *l
     if (pool == NULL)
         return NULL;
     pool->jobs = jobs < 1 ? 1 : jobs > JOBS_MAX ? JOBS_MAX : jobs;
+    pool->workers.work = work;
+    pool->workers.context = pool;
     pool->machine = machine;
     pool->budget = UINT64_MAX;
     pool->trial_s = TRIAL_S + (uint32_t)(TRIAL_TIMES * usual_ns / OCTO_SECOND);
@@ -366,12 +302,10 @@ struct min_pool *min_pool_create(uint32_t jobs, const struct octo_sim_options *l
     bool made = pool->cache != NULL;
     (void)signal(SIGPIPE, SIG_IGN);
     for (uint32_t i = 0; i < pool->jobs && made; i++) {
-        struct worker *worker = &pool->workers[i];
-        void *order = mmap(NULL, sizeof *worker->order, PROT_READ | PROT_WRITE,
+        void *order = mmap(NULL, sizeof(struct order), PROT_READ | PROT_WRITE,
                            MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-        made = order != MAP_FAILED;
-        worker->order = made ? order : NULL;
-        made = made && worker_start(pool, worker);
+        pool->orders[i] = order != MAP_FAILED ? order : NULL;
+        made = order != MAP_FAILED && sim_worker_start(&pool->workers, i);
     }
     if (made)
         return pool;
@@ -384,9 +318,9 @@ void min_pool_destroy(struct min_pool *pool)
     if (pool == NULL)
         return;
     for (uint32_t i = 0; i < pool->jobs; i++) {
-        (void)worker_end(&pool->workers[i]);
-        if (pool->workers[i].order != NULL)
-            (void)munmap(pool->workers[i].order, sizeof *pool->workers[i].order);
+        (void)sim_worker_end(&pool->workers, i);
+        if (pool->orders[i] != NULL)
+            (void)munmap(pool->orders[i], sizeof(struct order));
     }
     free(pool->cache);
     free(pool);
@@ -437,10 +371,10 @@ static struct cached *cache_slot(struct min_pool *pool, uint64_t name)
 
 /* ---- A list of candidates -------------------------------------------------------------------- */
 
-static void order_send(struct min_pool *pool, struct worker *worker, const struct octo_plan *plan,
+static void order_send(struct min_pool *pool, uint32_t job, const struct octo_plan *plan,
                        uint64_t events)
 {
-    struct order *order = worker->order;
+    struct order *order = pool->orders[job];
 
     octo_assert(plan->count <= MIN_LINES_MAX);
     order->plan = *plan;
@@ -452,41 +386,41 @@ static void order_send(struct min_pool *pool, struct worker *worker, const struc
     if (plan->data_size > 0)
         memcpy(order->data, plan->data, plan->data_size);
     pool->replays++;
-    (void)!write(worker->orders, "g", 1); /* that it is dead is found out when its answer is read */
+    sim_worker_send(pool->workers.sockets[job], "g", 1);
 }
 
 /* The worker is gone or has to go: its successor. */
-static void worker_replace(struct min_pool *pool, struct worker *worker)
+static void worker_replace(struct min_pool *pool, uint32_t job)
 {
-    (void)worker_end(worker);
-    if (worker_start(pool, worker))
+    (void)sim_worker_end(&pool->workers, job);
+    pool->orders[job]->death = (struct sim_death){.cause = 0};
+    if (sim_worker_start(&pool->workers, job))
         return;
     perror("octo-min: cannot start a process; what was found so far is the result");
     pool->failed = true;
 }
 
 /* Waits for an answer; false, and the replay is ended, when the search is stopped before. */
-static bool answer_take(struct min_pool *pool, struct worker *worker, struct min_replay *replay)
+static bool answer_take(struct min_pool *pool, uint32_t job, struct min_replay *replay)
 {
-    struct order *order = worker->order;
+    struct order *order = pool->orders[job];
 
     *replay = (struct min_replay){0};
     for (uint32_t attempt = 1;; attempt++) {
-        struct pollfd polled = {.fd = worker->answers, .events = POLLIN};
-        while (poll(&polled, 1, LOOK_MS) <= 0) {
+        while (!sim_worker_is_ready(pool->workers.sockets[job], LOOK_MS)) {
             if (min_stop) {
-                worker_replace(pool, worker);
+                worker_replace(pool, job);
                 return false;
             }
         }
-        if (read_all(worker->answers, replay, sizeof *replay))
+        if (sim_worker_receive(pool->workers.sockets[job], replay, sizeof *replay))
             return true;
-        const int status = worker_end(worker);
+        const int status = sim_worker_end(&pool->workers, job);
         const bool trapped = sim_isolate_learn(&order->death, status, &order->traps);
-        worker_replace(pool, worker);
+        worker_replace(pool, job);
         if (!trapped || pool->failed || attempt == SIM_ISOLATE_ATTEMPTS)
             return true;
-        (void)!write(worker->orders, "g", 1);
+        sim_worker_send(pool->workers.sockets[job], "g", 1);
     }
 }
 
@@ -512,14 +446,14 @@ static void trial_begin(struct min_pool *pool, struct trial *trial, uint32_t job
         return;
     }
     trial->worker = job;
-    order_send(pool, &pool->workers[job], &trial->plan, events);
+    order_send(pool, job, &trial->plan, events);
 }
 
 static void trial_end(struct min_pool *pool, struct trial *trial, uint64_t events)
 {
     if (!trial->exists || trial->worker == UINT32_MAX)
         return;
-    if (answer_take(pool, &pool->workers[trial->worker], &trial->replay)) {
+    if (answer_take(pool, trial->worker, &trial->replay)) {
         const uint64_t name = plan_name(&trial->plan, events);
         *cache_slot(pool, name) = (struct cached){name, trial->replay};
     }
