@@ -32,6 +32,7 @@ unit_tests = {
   'adopt': [hook, vfs],
   'availability': [hook, vfs],
   'command': common,
+  'text': common,
   'calls_history': [hook, oracle],
   'config': [hook, kernel],
   'decision': sim,

@@ -61,6 +61,36 @@ Test(command, a_line_sets_what_it_names)
     cr_assert_eq(given.flags, 1u << 0 | 1u << 1 | 1u << 2 | 1u << 4);
 }
 
+static bool take_initial(void *member, const char *value)
+{
+    *(char *)member = value[0];
+    return value[0] != '\0';
+}
+
+Test(command, rows_can_scale_convert_and_end_at_the_first_word)
+{
+    struct more {
+        uint32_t ppm, behind;
+        char initial;
+    } more = {.behind = 7};
+    const struct command_flag rows[] = {
+        {"percent", 0, "N", "", COMMAND_NUMBER, COMMAND_INTO(struct more, ppm), 1, 50,
+         .scale = 10000, .groups = 2},
+        {"name", 0, "NAME", "", COMMAND_CUSTOM, COMMAND_INTO(struct more, initial),
+         .take = take_initial, .groups = 4},
+    };
+    const struct command own = {.name = "own", .flags = rows, .flag_count = 2, .flags_first = true};
+    char *argv[] = {"own", "--percent=3", "--name", "xy", "word", "--percent=99", NULL};
+    struct command_given given = {.words = NULL};
+
+    cr_assert_eq(command_parse(&own, 6, argv, &more, &given), COMMAND_RUN);
+    cr_assert_eq(more.ppm, 30000);
+    cr_assert_eq(more.behind, 7);
+    cr_assert_eq(more.initial, 'x');
+    cr_assert_eq(given.groups, 6);
+    cr_assert_eq(given.rest, 4);
+}
+
 Test(command, a_wrong_line_is_refused_with_its_reason, .init = cr_redirect_stderr)
 {
     static const struct {
