@@ -182,7 +182,8 @@ static void tell_crash(const struct survey *survey, FILE *out)
     tell(survey, out, "crash", "A process died while it applied entry %llu (%llu in a row). %s",
          wide(crash.index), wide(crash.times),
          crash.index > log->base.index && crash.index <= log->last
-             ? text_of("To see it: octo-wal dump DIR --from %llu --limit 1", wide(crash.index))
+             ? text_of("To see it: octo-wal dump DIR --from %llu --limit 1",
+                       wide(log->slots[crash.index - log->base.index - 1].sequence))
              : "This log lacks it, but that of another node has it.");
     tell(survey, out, "crash", "The next start applies it again. %s",
          (survey->snapshot != NULL ? survey->snapshot->position.index : 0) + 1 == crash.index
