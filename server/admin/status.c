@@ -222,9 +222,7 @@ void admin_status(const struct octo_server *server, struct octo_buffer *out)
     octo_json_number(&status, "keys", report.things);
     octo_json_number(&status, "memory", report.things_bytes);
     octo_json_number(&status, "memory_max", server->options.memory_bytes);
-    octo_put(out, ",");
-    server_digests_status(server, out);
-    out->size--; /* It ends with a comma, which the next member brings itself. */
+    server_digests_status(server, &status);
     put_nodes(&status, server, &report);
     put_elections(&status, &server->meter);
     octo_json_number(&status, "disk_waiting", server->kernel.disk_pending);

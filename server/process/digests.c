@@ -293,24 +293,23 @@ static bool differs(const struct octo_server *server, uint32_t slot)
     return id != 0 && id == octo_server_peer(server, slot);
 }
 
-void server_digests_status(const struct octo_server *server, struct octo_buffer *out)
+void server_digests_status(const struct octo_server *server, struct octo_json *status)
 {
     const struct server_digests *digests = &server->digests;
-    const char *comma = "";
 
-    octo_put(out, digests->index != 0 ? "\"digest\":\"%016" PRIx64 "\"," : "\"digest\":null,",
-             digests->digest);
-    octo_put(out,
-             "\"digest_index\":%" PRIu64 ",\"digest_comparisons\":%" PRIu64
-             ",\"digest_mismatches\":%" PRIu64 ",\"digest_differs_from\":[",
-             digests->index, digests->comparisons, digests->mismatches);
+    if (digests->index != 0)
+        octo_json_hash(status, "digest", digests->digest);
+    else
+        octo_json_text(status, "digest", NULL);
+    octo_json_number(status, "digest_index", digests->index);
+    octo_json_number(status, "digest_comparisons", digests->comparisons);
+    octo_json_number(status, "digest_mismatches", digests->mismatches);
+    struct octo_json nodes = octo_json_open_list(status, "digest_differs_from");
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
-        if (!differs(server, slot))
-            continue;
-        octo_put(out, "%s%u", comma, digests->differing[slot - 1]);
-        comma = ",";
+        if (differs(server, slot))
+            octo_json_number(&nodes, NULL, digests->differing[slot - 1]);
     }
-    octo_put(out, "],");
+    octo_json_close(&nodes);
 }
 
 void server_digests_metrics(const struct octo_server *server, struct octo_buffer *out)

@@ -7,6 +7,7 @@
 #ifndef OCTO_SERVER_PROCESS_DIGESTS_H
 #define OCTO_SERVER_PROCESS_DIGESTS_H
 
+#include "common/json/json.h"
 #include "server/server.h"
 
 struct digest_report {
@@ -67,8 +68,8 @@ void server_digests_frame(struct octo_server *server, octo_node_id from, const u
 bool server_digests_turn(struct octo_server *server);
 octo_time_ns server_digests_deadline(const struct octo_server *server);
 
-/* These append members of the status, each with a comma, and lines of the metrics. */
-void server_digests_status(const struct octo_server *server, struct octo_buffer *out);
+/* These append members of the status, and lines of the metrics. */
+void server_digests_status(const struct octo_server *server, struct octo_json *status);
 void server_digests_metrics(const struct octo_server *server, struct octo_buffer *out);
 
 #endif
