@@ -400,7 +400,11 @@ static void recovery_look(struct octo_world *world)
          (run->recovered_at == 0 || world->now < run->recovered_at + OBSERVED_NS)))
         return;
     if (overdue && clients_run(run) && progress_is_due(world)) {
-        if (operations_judge(world))
+        if (world->clients->begun == 0)
+            world_break(world, OCTO_PROPERTY_LIVENESS,
+                        "no client has printed an operation; only lines such as "
+                        "'0 :invoke :read nil' and '0 :ok :read nil' show progress");
+        else if (operations_judge(world))
             world_break(world, OCTO_PROPERTY_LIVENESS,
                         "no operation succeeds after healing; %" PRIu64
                         " ms have passed, and %u of %u operations succeeded before",

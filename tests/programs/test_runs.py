@@ -102,6 +102,8 @@ class Verdicts(Runs):
         fails = "while :; do echo 0 :invoke :read nil; sleep 0.5; echo 0 :fail :read nil; done"
         self.scenario(client=f"echo 0 :invoke :read nil; sleep 0.1; echo 0 :ok :read nil; {fails}", recovery="2s")
         self.expect("liveness", "no operation succeeds after healing")
+        self.scenario(client="exec sleep 99", recovery="2s")
+        self.expect("liveness", "no client has printed an operation")
         self.scenario(client="true")
         self.expect("non-vacuous", "no operation succeeded")
         self.scenario(client=fails, recovery="2s", more="oracles:\n  liveness: off\n")
