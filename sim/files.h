@@ -2,6 +2,7 @@
  *
  * Each node has a file system of its own, which is empty at first and survives crashes. An engine
  * without a file format can use the record log at the end of this header instead.
+ * vfs/files/requests.h defines the profiles, the limits, the flags and struct octo_fs_request.
  *
  *     int fd = octo_fs_open(at, "state.tmp", OCTO_FS_O_CREATE | OCTO_FS_O_TRUNCATE);
  *     octo_fs_write(at, fd, bytes, size, 0);
@@ -14,46 +15,17 @@
 #define OCTO_SIM_FILES_H
 
 #include "kernel/kernel.h"
+#include "vfs/files/requests.h"
 
 OCTO_C_BEGIN
 
 struct octo_at;
-
-/* A profile says what a power loss may do to changes that have not been synced.
- * docs/engine-reference.md has all rules, with their sources. */
-enum octo_fs_profile {
-    OCTO_FS_DEFAULT = 0, /* This selects OCTO_FS_POSIX. */
-    /* Changes persist in any order. A write may be torn at any byte, and may leave garbage in all
-     * sectors that it touches. A new name needs a sync of its directory. */
-    OCTO_FS_POSIX = 1,
-    /* This is what SQLite assumes: the same, but a write harms no byte outside its range. */
-    OCTO_FS_SQLITE = 2,
-    /* This is ext4 with data=ordered. Sectors are atomic, names and truncations persist in order,
-     * and a sync of a file covers its name. An append may leave zeros, but no garbage. */
-    OCTO_FS_EXT4 = 3,
-    /* All changes persist in order, and the last one may end at a sector boundary. */
-    OCTO_FS_PREFIX = 4,
-    /* This is like OCTO_FS_EXT4, but the size of a file follows its data, and a rename does not. */
-    OCTO_FS_XFS = 5,
-    /* Blocks are atomic, and a sync of a file covers its name. Names persist in any order. */
-    OCTO_FS_BTRFS = 6,
-    /* This is what most careful programs assume: OCTO_FS_POSIX on a disk with atomic sectors. */
-    OCTO_FS_ATOMIC_SECTORS = 7,
-    OCTO_FS_ANY = 8, /* Each seed draws ext4, xfs or btrfs. */
-    OCTO_FS_PROFILE_COUNT,
-};
 
 /* octo_fs_profile_text returns the name of a profile as a static string. octo_fs_profile_parse
  * looks a profile up by name. If there is none, it returns false and leaves *profile unchanged. */
 const char *octo_fs_profile_text(enum octo_fs_profile profile);
 bool octo_fs_profile_parse(const char *word, enum octo_fs_profile *profile) OCTO_MUST_USE;
 #define OCTO_FS_PROFILE_NAMES "atomic-sectors, xfs, btrfs, any, posix, sqlite, ext4 or prefix"
-
-#define OCTO_FS_SECTOR_BYTES   512u
-#define OCTO_FS_BLOCK_BYTES    4096u
-#define OCTO_FS_PATH_BYTES     192u         /* A path is shorter than this. */
-#define OCTO_FS_OPEN_MAX       256u         /* A node can have this many open files. */
-#define OCTO_FS_FILE_BYTES_MAX (1ull << 40) /* Holes count, but take no memory. */
 
 /* ---- Blocking calls ----
  *
@@ -71,15 +43,6 @@ bool octo_fs_profile_parse(const char *word, enum octo_fs_profile *profile) OCTO
  * but the buffer is NULL.
  *
  * EIO, ENOSPC and short reads or writes occur only if the engine claims to survive them. */
-
-#define OCTO_FS_O_CREATE    (1u << 0) /* Create the file if it does not exist. */
-#define OCTO_FS_O_EXCLUSIVE (1u << 1) /* Fail with EEXIST if it exists. */
-#define OCTO_FS_O_TRUNCATE  (1u << 2) /* Set its size to 0. */
-#define OCTO_FS_O_APPEND    (1u << 3) /* Each write goes to the end, whatever its offset is. */
-/* With these, a write returns when its own bytes are durable. OCTO_FS_O_SYNC then works like
- * octo_fs_sync, and OCTO_FS_O_DSYNC like octo_fs_datasync, but not on other parts of the file. */
-#define OCTO_FS_O_SYNC      (1u << 4)
-#define OCTO_FS_O_DSYNC     (1u << 5)
 
 /* octo_fs_open opens a file for reading and writing, and returns a descriptor above 0. That stays
  * valid across renames and unlinks, until it is closed or the node stops. Further errors are
@@ -100,7 +63,6 @@ int octo_fs_truncate(struct octo_at *at, int fd, uint64_t size);
 /* octo_fs_allocate reserves space for `size` bytes at `offset`, like fallocate. It extends the file
  * to their end, unless `flags` is OCTO_FS_KEEP_SIZE. octo_fs_punch turns the bytes into a hole, and
  * keeps the size. Both may fail with EFBIG, and with EINVAL if `size` is 0 or a flag is unknown. */
-#define OCTO_FS_KEEP_SIZE (1u << 0)
 int octo_fs_allocate(struct octo_at *at, int fd, uint64_t offset, size_t size, unsigned flags);
 int octo_fs_punch(struct octo_at *at, int fd, uint64_t offset, size_t size);
 
@@ -141,41 +103,6 @@ int octo_fs_rmdir(struct octo_at *at, const char *path);
 int64_t octo_fs_list(struct octo_at *at, const char *path, char *names, size_t size);
 
 /* ---- Asynchronous calls ---- */
-
-/* Each comment lists the members of a request that the operation uses. */
-enum octo_fs_op {
-    OCTO_FS_OPEN = 1,       /* path, flags */
-    OCTO_FS_CLOSE,          /* fd */
-    OCTO_FS_READ,           /* fd, buffer, size, offset */
-    OCTO_FS_WRITE,          /* fd, data, size, offset */
-    OCTO_FS_TRUNCATE,       /* fd, and the new size in offset */
-    OCTO_FS_SIZE,           /* fd */
-    OCTO_FS_STAT,           /* path */
-    OCTO_FS_SYNC,           /* fd */
-    OCTO_FS_SYNC_DIRECTORY, /* path */
-    OCTO_FS_RENAME,         /* path, target */
-    OCTO_FS_UNLINK,         /* path */
-    OCTO_FS_MKDIR,          /* path */
-    OCTO_FS_RMDIR,          /* path */
-    OCTO_FS_LIST,           /* path, buffer, size */
-    OCTO_FS_DATASYNC,       /* fd */
-    OCTO_FS_ALLOCATE,       /* fd, offset, size, flags */
-    OCTO_FS_PUNCH,          /* fd, offset, size */
-    OCTO_FS_LINK,           /* path, target */
-    OCTO_FS_SYMLINK,        /* path, and the text in target */
-    OCTO_FS_READLINK,       /* path, buffer, size */
-};
-
-struct octo_fs_request {
-    enum octo_fs_op op;
-    int fd;
-    unsigned flags;
-    const char *path, *target;
-    void *buffer;
-    const void *data;
-    size_t size;
-    uint64_t offset;
-};
 
 /* octo_fs_submit starts an operation. Its result, which is that of the blocking call, arrives in
  * `wake` with the token. The request and its paths are copied, but the descriptor, `buffer` and

@@ -1,4 +1,11 @@
 vfs_sources = files(
+  'files/calls.c',
+  'files/changes.c',
+  'files/content.c',
+  'files/landing.c',
+  'files/names.c',
+  'files/profiles.c',
+  'files/sync.c',
   'names.c',
   'simdisk.c',
   'simdisk_cache.c',

@@ -89,7 +89,7 @@ static void task_queue(struct disk *disk, const struct disk_task *task, octo_tim
 
 struct disk_task *simfs_task_add(struct disk *disk, uint64_t token, octo_time_ns time)
 {
-    struct disk_task *const task = simfs_pool_get(disk->volume.fs.pool, sizeof *task);
+    struct disk_task *const task = pool_try(disk->volume.fs.pool, sizeof *task);
     struct disk_task **link = &disk->tasks;
 
     if (task == NULL)
@@ -194,7 +194,7 @@ static void due(struct octo_at *at, uint64_t number)
     if (text_watched(world) && result < 0)
         text_add(&line, " error=%s", simfs_error_text(result));
     *link = task->next;
-    simfs_pool_put(disk->volume.fs.pool, task, sizeof *task);
+    pool_give(disk->volume.fs.pool, task, sizeof *task);
     octo_at_wake(at, token, result, line.text);
 }
 
@@ -237,7 +237,7 @@ static void stop(struct octo_at *at, bool power_loss)
     while (disk->tasks != NULL) {
         struct disk_task *const task = disk->tasks;
         disk->tasks = task->next;
-        simfs_pool_put(disk->volume.fs.pool, task, sizeof *task);
+        pool_give(disk->volume.fs.pool, task, sizeof *task);
     }
     if (power_loss) {
         simfs_records_lose(disk);

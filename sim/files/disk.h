@@ -33,7 +33,7 @@ struct disk_task {
 
 struct disk {
     struct octo_at *at;
-    struct fs_pool pool; /* All nodes use that of the first one, through its volume. */
+    struct block_pool pool; /* All nodes use that of the first one, through its volume. */
     struct fs_volume volume;
     struct record_log log;
     struct disk_task *tasks; /* The oldest is first. */

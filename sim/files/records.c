@@ -34,22 +34,22 @@ static void record_free(struct disk *disk, uint64_t number)
 {
     const struct record *const record = slot_of(&disk->log, number);
 
-    simfs_pool_put(disk->volume.fs.pool, record->bytes, record->size);
+    pool_give(disk->volume.fs.pool, record->bytes, record->size);
 }
 
-static bool reserve(struct record_log *log, struct fs_pool *pool)
+static bool reserve(struct record_log *log, struct block_pool *pool)
 {
     struct record_log larger = *log;
 
     if (log->end - log->first < log->capacity)
         return true;
     larger.capacity = octo_max_u64(2 * log->capacity, CAPACITY_LEAST);
-    larger.records = simfs_pool_get(pool, larger.capacity * sizeof *log->records);
+    larger.records = pool_try(pool, larger.capacity * sizeof *log->records);
     if (larger.records == NULL)
         return false;
     for (uint64_t number = log->first; number < log->end; number++)
         *slot_of(&larger, number) = *slot_of(log, number);
-    simfs_pool_put(pool, log->records, log->capacity * sizeof *log->records);
+    pool_give(pool, log->records, log->capacity * sizeof *log->records);
     *log = larger;
     return true;
 }
@@ -59,7 +59,7 @@ static void append(struct disk *disk, const void *bytes, size_t size, const char
     struct octo_world *const world = disk->at->world;
     struct record_log *const log = &disk->log;
     uint8_t *const copy =
-        reserve(log, disk->volume.fs.pool) ? simfs_pool_get(disk->volume.fs.pool, size) : NULL;
+        reserve(log, disk->volume.fs.pool) ? pool_try(disk->volume.fs.pool, size) : NULL;
 
     if (copy == NULL)
         octo_at_exhausted(disk->at);

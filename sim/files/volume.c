@@ -18,8 +18,8 @@ enum octo_fs_profile simfs_profile_draw(struct octo_world *world, enum octo_fs_p
 }
 
 /* Sectors rot on a minority of the hosts, but on one at least, unless a scenario says where. */
-void simfs_volume_init(struct fs_volume *volume, struct octo_host_node *host, struct fs_pool *pool,
-                       enum octo_fs_profile profile)
+void simfs_volume_init(struct fs_volume *volume, struct octo_host_node *host,
+                       struct block_pool *pool, enum octo_fs_profile profile)
 {
     struct octo_world *const world = host->world;
     const uint32_t nodes = world->options.node_count;

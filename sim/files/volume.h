@@ -1,11 +1,11 @@
-/* A volume is the file system of one host in a world: sim/files/fs.h with decisions, faults and
+/* A volume is the file system of one host in a world: vfs/files/files.h with decisions, faults and
  * trace lines. It knows nothing of what runs on the host. This is private to sim/. */
 #ifndef OCTO_SIM_FILES_VOLUME_H
 #define OCTO_SIM_FILES_VOLUME_H
 
-#include "sim/files/fs.h"
 #include "sim/files/words.h"
 #include "sim/world/world.h"
+#include "vfs/files/files.h"
 
 struct fs_volume {
     struct octo_world *world;
@@ -23,8 +23,8 @@ struct fs_volume {
 /* simfs_profile_draw returns the run's profile for OCTO_FS_ANY, and any other one unchanged.
  * simfs_volume_init takes such a result. The volume must not move. */
 enum octo_fs_profile simfs_profile_draw(struct octo_world *world, enum octo_fs_profile profile);
-void simfs_volume_init(struct fs_volume *volume, struct octo_host_node *host, struct fs_pool *pool,
-                       enum octo_fs_profile profile);
+void simfs_volume_init(struct fs_volume *volume, struct octo_host_node *host,
+                       struct block_pool *pool, enum octo_fs_profile profile);
 
 /* simfs_perform is simfs_execute with injected errors, the trace and its hash. */
 int64_t simfs_perform(struct fs_volume *volume, const struct octo_fs_request *asked,

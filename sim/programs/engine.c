@@ -140,7 +140,7 @@ static bool create(struct octo_world *world)
     settings.keeps_output = run->programs->texts[PROGRAMS_CHECK_NODE] != NULL;
     run->file_system = "none";
     if (programs_have_disks(&world->options)) {
-        run->pool = (struct fs_pool){.arena = &world->arena, .left = POOL_BYTES};
+        run->pool = (struct block_pool){.arena = &world->arena, .left = POOL_BYTES};
         settings.pool = &run->pool;
         settings.file_system =
             simfs_profile_draw(world, profile == OCTO_FS_DEFAULT ? OCTO_FS_ANY : profile);

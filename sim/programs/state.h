@@ -72,7 +72,7 @@ struct programs_run {
     octo_time_ns faults_from_ns;
     octo_time_ns recovered_at; /* An operation that began after healing succeeded then. 0: none. */
     bool last_check;           /* The nodes have been stopped for their last `check-node`. */
-    struct fs_pool pool;       /* for the disks */
+    struct block_pool pool;    /* for the disks */
     const char *file_system;   /* the name of their profile, or "none" */
     octo_node_id leader;
     uint32_t checks; /* bits of enum programs_check */

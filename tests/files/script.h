@@ -3,7 +3,7 @@
 #ifndef OCTO_TESTS_FILES_SCRIPT_H
 #define OCTO_TESTS_FILES_SCRIPT_H
 
-#include "sim/files/fs.h"
+#include "vfs/files/files.h"
 #include "sim/files/words.h"
 
 #include <errno.h>
@@ -15,13 +15,13 @@
 
 static alignas(64) uint8_t memory[ARENA_BYTES];
 static struct octo_arena arena;
-static struct fs_pool pool;
+static struct block_pool pool;
 static struct fs fs;
 
 static void begin(enum octo_fs_profile profile)
 {
     octo_arena_init(&arena, memory, sizeof memory);
-    pool = (struct fs_pool){.arena = &arena, .left = sizeof memory};
+    pool = (struct block_pool){.arena = &arena, .left = sizeof memory};
     simfs_init(&fs, &pool, profile);
 }
 

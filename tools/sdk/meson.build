@@ -9,7 +9,7 @@ public_headers = [
   'server/backup/metadata.h', 'server/options.h', 'server/outcome.h', 'server/quic/quic.h',
   'server/transport/transport.h',
   'oracle/oracle.h', 'sim/decision.h', 'sim/machine_tests.h', 'sim/plan.h', 'sim/rpc_tests.h', 'sim/scenario.h', 'sim/sim.h',
-  'sim/files.h',
+  'sim/files.h', 'vfs/files/requests.h',
   'sim/service_main.h',
   'sim/engine.h', 'sim/engine_checks.h', 'sim/engine_raft.h',
   'sim/farm/farm.h', 'tools/farm/farm.h', 'vfs/vfs.h',

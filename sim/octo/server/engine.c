@@ -48,7 +48,7 @@ static bool engine_configure(struct octo_world *world)
     if (servers == NULL || !replicas_configure(world))
         return false;
     memset(servers, 0, sizeof *servers);
-    servers->pool.arena = &world->arena;
+    servers->pool = pool_unlimited(&world->arena);
     replicas_of(world)->server = servers;
     if (feature_on(world, FEATURE_OVERLOAD))
         overload_configure(world);

@@ -181,7 +181,7 @@ struct server_engine {
     uint32_t partial_ppm; /* The system takes this share of the writes partly or late. */
     struct octo_shim_options options; /* All machines begin with these. */
 
-    struct pool pool;
+    struct block_pool pool;
     struct sockets sockets;
     struct corruption corruption;
     struct overload overload;

@@ -8,7 +8,7 @@
 #ifndef OCTO_SIM_PROGRAMS_LINUX_LINUX_H
 #define OCTO_SIM_PROGRAMS_LINUX_LINUX_H
 
-#include "sim/files/content.h"
+#include "vfs/files/files.h"
 #include "sim/world/world.h"
 
 #define LINUX_CLIENTS_MAX 64u
@@ -52,8 +52,8 @@ struct linux_settings {
     uint32_t clients;
     bool traces_calls; /* The trace has a line for each system call. */
     bool hashes_memory;
-    bool keeps_output;    /* LINUX_OUTPUT exists, and what a node prints is a promise. */
-    struct fs_pool *pool; /* for the nodes' disks; NULL: they have none, and lose nothing */
+    bool keeps_output;       /* LINUX_OUTPUT exists, and what a node prints is a promise. */
+    struct block_pool *pool; /* for the nodes' disks; NULL: they have none, and lose nothing */
     enum octo_fs_profile file_system;
     bool disks_fail; /* File operations may get errors. */
 };

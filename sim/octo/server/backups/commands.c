@@ -23,7 +23,7 @@ struct backups *backups_of(struct octo_world *world)
     operator_of(world)->backups = backups;
     memset(backups, 0, sizeof *backups);
     backups->world = world;
-    backups->pool.arena = &world->arena;
+    backups->pool = pool_unlimited(&world->arena);
     backups->cluster_id = servers->options.cluster_id;
     backups->scratch = octo_simdisk_create(&world->arena, DISK_QUEUE_MAX);
     octo_assert(backups->scratch != NULL);

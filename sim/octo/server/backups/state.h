@@ -54,7 +54,7 @@ enum command_fault { COMMAND_SOUND = 0, COMMAND_ERROR, COMMAND_POWER_LOSS };
 struct backups {
     struct octo_world *world;
     struct heap heap;
-    struct pool pool;
+    struct block_pool pool;
     struct plain_file files[PLAIN_FILES_MAX];
     struct octo_simdisk *scratch;      /* This holds the copy of a stopped node. */
     bool copied;                       /* It is in use for backups_copy_take. */

@@ -381,7 +381,7 @@ bool server_clients_create(struct octo_world *world)
 
     if (clients == NULL)
         return false;
-    *clients = (struct server_clients){.pool = {.arena = &world->arena}};
+    *clients = (struct server_clients){.pool = pool_unlimited(&world->arena)};
     servers_of(world)->clients = clients;
     clients->clients = pool_take(&clients->pool, count * sizeof *clients->clients);
     clients->current = pool_take(&clients->pool, count * sizeof(struct redis_connection *));

@@ -376,7 +376,7 @@ static struct reply replies_judge(struct octo_world *world, struct redis_connect
 /* Appends bytes to the incomplete reply. They may lie in the same buffer. */
 static void input_keep(struct octo_world *world, struct octo_buffer *input, struct reply more)
 {
-    struct pool *pool = &server_clients_of(world)->pool;
+    struct block_pool *pool = &server_clients_of(world)->pool;
     const struct octo_buffer old = *input;
 
     if (more.size > old.capacity - old.size) {

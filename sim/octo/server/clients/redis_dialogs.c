@@ -171,7 +171,7 @@ static bool matches(const char *pattern, const char *text)
 bool dialog_matches(struct octo_world *world, const struct expected *expected, const uint8_t *reply,
                     uint32_t size)
 {
-    struct pool *const pool = &server_clients_of(world)->pool;
+    struct block_pool *const pool = &server_clients_of(world)->pool;
     char *const flat = pool_take(pool, size);
     char *end = flat;
 

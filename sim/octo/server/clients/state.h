@@ -98,7 +98,7 @@ struct kernel_refusals {
 
 struct server_clients {
     struct server_client *clients;
-    struct pool pool;
+    struct block_pool pool;
     uint32_t sharing; /* This many clients share a connection. */
     uint32_t extra_ppm, ending_ppm, stale_ppm, long_ppm;
     uint32_t once_ppm, watch_ppm;

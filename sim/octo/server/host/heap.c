@@ -29,7 +29,7 @@ struct heap_region {
 
 void heap_init(struct heap *heap, struct octo_host_node *host)
 {
-    *heap = (struct heap){.host = host, .pool = {.arena = &host->world->arena}};
+    *heap = (struct heap){.host = host, .pool = pool_unlimited(&host->world->arena)};
 }
 
 static bool allocation_fails(struct heap *heap, size_t size)

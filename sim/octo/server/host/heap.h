@@ -3,11 +3,11 @@
 #define OCTO_SIM_OCTO_SERVER_HOST_HEAP_H
 
 #include "sim/octo/server/cluster.h"
-#include "sim/octo/server/host/pool.h"
+#include "vfs/pool/pool.h"
 
 struct heap {
     struct octo_host_node *host;
-    struct pool pool;
+    struct block_pool pool;
     struct heap_block *blocks;   /* This lists the blocks in use. */
     struct heap_region *regions; /* This lists all large blocks, in use or not. */
     uint64_t allocations;        /* These two count since the process started. */

@@ -446,6 +446,6 @@ void sockets_retry(struct octo_world *world)
 
 void sockets_init(struct octo_world *world, struct sockets *sockets)
 {
-    *sockets = (struct sockets){.pool = {.arena = &world->arena}};
+    *sockets = (struct sockets){.pool = pool_unlimited(&world->arena)};
     timer_init(&sockets->retry, retry, sockets, 0);
 }

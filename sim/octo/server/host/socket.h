@@ -3,7 +3,7 @@
 #define OCTO_SIM_OCTO_SERVER_HOST_SOCKET_H
 
 #include "sim/octo/server/cluster.h"
-#include "sim/octo/server/host/pool.h"
+#include "vfs/pool/pool.h"
 
 /* The sender of a direction owns a socket, and the segments in transit belong to the receiver's. */
 struct socket {
@@ -47,7 +47,7 @@ struct stream {
 };
 
 struct sockets {
-    struct pool pool;
+    struct block_pool pool;
     struct stream *streams, *free;
     struct timer retry;
 };

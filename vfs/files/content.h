@@ -1,28 +1,10 @@
 /* This is the content of a file, in the cache and on the disk. It is sparse: only the blocks that
- * were written take memory. This is private to sim/. */
-#ifndef OCTO_SIM_FILES_CONTENT_H
-#define OCTO_SIM_FILES_CONTENT_H
+ * were written take memory. */
+#ifndef OCTO_VFS_FILES_CONTENT_H
+#define OCTO_VFS_FILES_CONTENT_H
 
-#include "sim/files.h"
-
-/* ---- Memory (pool.c) ------------------------------------------------------------------------- */
-
-#define FS_POOL_CLASSES 32u
-
-/* A pool takes blocks whose sizes are powers of two from an arena, and reuses them. */
-struct fs_pool {
-    struct octo_arena *arena;
-    size_t left; /* It may take this many more bytes. */
-    void *free_blocks[FS_POOL_CLASSES];
-};
-
-/* simfs_pool_size returns the size of the block that holds `size` bytes. simfs_pool_get returns
- * NULL if memory is exhausted. simfs_pool_put accepts NULL. */
-size_t simfs_pool_size(size_t size);
-void *simfs_pool_get(struct fs_pool *pool, size_t size) OCTO_MUST_USE;
-void simfs_pool_put(struct fs_pool *pool, void *block, size_t size);
-
-/* ---- Contents (content.c) -------------------------------------------------------------------- */
+#include "vfs/files/requests.h"
+#include "vfs/pool/pool.h"
 
 #define FS_SECTOR ((uint64_t)OCTO_FS_SECTOR_BYTES)
 #define FS_BLOCK  ((uint64_t)OCTO_FS_BLOCK_BYTES)
@@ -64,7 +46,7 @@ void simfs_page_fail(struct fs_content *content, struct fs_page *page, bool fail
 
 /* simfs_prepare creates the pages for the bytes from .. to - 1, and adds their memory to *cost. It
  * returns false if the pool is exhausted. */
-bool simfs_prepare(struct fs_pool *pool, struct fs_content *content, uint64_t from, uint64_t to,
+bool simfs_prepare(struct block_pool *pool, struct fs_content *content, uint64_t from, uint64_t to,
                    size_t *cost) OCTO_MUST_USE;
 
 /* simfs_put writes prepared bytes, and extends the size to their end. simfs_get reads bytes of the
@@ -89,7 +71,7 @@ void simfs_page_reset(struct fs_content *content, struct fs_page *page);
 void simfs_content_reset(struct fs_content *content);
 
 /* simfs_content_settle frees what is unused. The file must have no unsynced change. */
-void simfs_content_settle(struct fs_pool *pool, struct fs_content *content);
-void simfs_content_free(struct fs_pool *pool, struct fs_content *content);
+void simfs_content_settle(struct block_pool *pool, struct fs_content *content);
+void simfs_content_free(struct block_pool *pool, struct fs_content *content);
 
 #endif

@@ -1,12 +1,12 @@
 /* The calls of the file system, and those on contents in detail. They change the cached state, and
  * add to the unsynced changes. */
-#include "sim/files/fs.h"
+#include "vfs/files/files.h"
 
 #include <errno.h>
 
 #define OPEN_FLAGS (2 * OCTO_FS_O_DSYNC - 1)
 
-void simfs_init(struct fs *fs, struct fs_pool *pool, enum octo_fs_profile profile)
+void simfs_init(struct fs *fs, struct block_pool *pool, enum octo_fs_profile profile)
 {
     *fs = (struct fs){.pool = pool,
                       .rules = simfs_rules(profile),
@@ -35,11 +35,10 @@ static int cut(struct fs *fs, struct fs_change made, struct fs_range space)
     struct fs_inode *const inode = made.inode;
     struct fs_content *const content = &inode->content;
     const bool ranged = space.from < space.to && (space.reserves || content->ranges != NULL);
-    struct fs_change *const change = simfs_pool_get(fs->pool, sizeof *change);
+    struct fs_change *const change = pool_try(fs->pool, sizeof *change);
 
-    if (change == NULL ||
-        (ranged && (made.range = simfs_pool_get(fs->pool, sizeof space)) == NULL)) {
-        simfs_pool_put(fs->pool, change, sizeof *change);
+    if (change == NULL || (ranged && (made.range = pool_try(fs->pool, sizeof space)) == NULL)) {
+        pool_give(fs->pool, change, sizeof *change);
         return -ENOMEM;
     }
     if (ranged) {
@@ -120,10 +119,10 @@ static int64_t write_file(struct fs *fs, struct fs_inode *inode,
         return -ENOMEM;
     const uint64_t from = revives(fs, content, offset) ? offset - offset % FS_BLOCK : offset;
     const uint64_t to = revives(fs, content, end - 1) ? octo_min_u64(round_up(end), new_size) : end;
-    struct fs_change *const change = simfs_pool_get(fs->pool, sizeof *change);
-    uint8_t *const data = change != NULL ? simfs_pool_get(fs->pool, to - from) : NULL;
+    struct fs_change *const change = pool_try(fs->pool, sizeof *change);
+    uint8_t *const data = change != NULL ? pool_try(fs->pool, to - from) : NULL;
     if (data == NULL) {
-        simfs_pool_put(fs->pool, change, sizeof *change);
+        pool_give(fs->pool, change, sizeof *change);
         return -ENOMEM;
     }
     *change = (struct fs_change){.op = OCTO_FS_WRITE,
@@ -134,7 +133,7 @@ static int64_t write_file(struct fs *fs, struct fs_inode *inode,
                                  .new_size = new_size,
                                  .data = data,
                                  .data_bytes = to - from,
-                                 .cost = cost + simfs_pool_size(to - from),
+                                 .cost = cost + pool_block_bytes(to - from),
                                  .appends = new_size > old_size,
                                  .exposed = to > content->size[FS_DURABLE] ||
                                             (inode->cuts.count > 0 && to > inode->lowest_cut)};

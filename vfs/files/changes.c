@@ -1,5 +1,5 @@
 /* The list of unsynced changes, and which of them must persist before which. */
-#include "sim/files/fs.h"
+#include "vfs/files/files.h"
 
 /* ---- Dependencies ---------------------------------------------------------------------------- */
 
@@ -138,7 +138,7 @@ void simfs_append(struct fs *fs, struct fs_change *change)
     change->older = fs->newest;
     *(fs->newest != NULL ? &fs->newest->newer : &fs->oldest) = change;
     fs->newest = change;
-    change->cost += simfs_pool_size(sizeof *change);
+    change->cost += pool_block_bytes(sizeof *change);
     fs->unsynced_bytes += change->cost;
     if (!simfs_changes_name(change))
         change->inode->unsynced_bytes += change->cost;
@@ -155,8 +155,8 @@ void simfs_remove(struct fs *fs, struct fs_change *change)
     simfs_groups_leave(fs, change);
     simfs_entry_release(fs, change->from);
     simfs_entry_release(fs, change->to);
-    simfs_pool_put(fs->pool, change->data, change->data_bytes);
-    simfs_pool_put(fs->pool, change, sizeof *change);
+    pool_give(fs->pool, change->data, change->data_bytes);
+    pool_give(fs->pool, change, sizeof *change);
 }
 
 void simfs_persist(struct fs *fs, const struct fs_change *change)

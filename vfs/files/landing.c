@@ -1,5 +1,5 @@
 /* What a power loss leaves of the unsynced changes. */
-#include "sim/files/fs.h"
+#include "vfs/files/files.h"
 
 static uint64_t end_of(const struct fs_change *write)
 {

@@ -1,5 +1,5 @@
-/* This is the model of a file system behind sim/files.h. It is private to sim/, and knows nothing
- * of worlds, time or faults; sim/files/volume.h adds those.
+/* This is the model of a file system behind sim/files.h. It is not installed. It knows nothing of
+ * worlds, time or faults; sim/files/volume.h adds those.
  *
  * Every file and every name has two states: the cached one, which calls see, and the durable one.
  * A list holds the changes that lie between the two, oldest first. A sync applies some of them to
@@ -10,10 +10,10 @@
  * All state is in an arena, and none of it is a function pointer, so a world can be copied. A sync
  * and a power loss allocate nothing.
  */
-#ifndef OCTO_SIM_FILES_FS_H
-#define OCTO_SIM_FILES_FS_H
+#ifndef OCTO_VFS_FILES_FILES_H
+#define OCTO_VFS_FILES_FILES_H
 
-#include "sim/files/content.h"
+#include "vfs/files/content.h"
 
 /* ---- Profiles (profiles.c) ------------------------------------------------------------------- */
 
@@ -146,7 +146,7 @@ struct fs_descriptor {
 };
 
 struct fs {
-    struct fs_pool *pool;
+    struct block_pool *pool;
     struct fs_rules rules;
     struct fs_inode root; /* The list of all inodes begins here. */
     struct fs_inode *suspects;
@@ -190,7 +190,7 @@ static inline const char *simfs_change_path(const struct fs_change *change)
 
 /* simfs_init creates an empty file system, which must not move. Its unsynced changes may take a
  * quarter of what is left in the pool. */
-void simfs_init(struct fs *fs, struct fs_pool *pool, enum octo_fs_profile profile);
+void simfs_init(struct fs *fs, struct block_pool *pool, enum octo_fs_profile profile);
 
 /* simfs_execute performs a request and returns its result. A sync covers the changes whose sequence
  * is below `horizon`. The result -ENOMEM means that the pool is exhausted.

@@ -4,7 +4,7 @@
  * - Ferrite: the model of ext4 that belongs to Bornholt et al., ASPLOS 2016.
  * - seen: the program of this name in tests/files/litmus.txt, on a real image.
  */
-#include "sim/files/fs.h"
+#include "vfs/files/files.h"
 
 static const struct fs_rules profiles[OCTO_FS_ANY] = {
     /* fsync(2) promises the content of the file, and no name. For the rest, this is the default

@@ -1,5 +1,5 @@
 /* Paths, directories and links, and the lifetime of what they refer to. */
-#include "sim/files/fs.h"
+#include "vfs/files/files.h"
 
 #include <errno.h>
 
@@ -38,7 +38,7 @@ void simfs_entry_release(struct fs *fs, struct fs_entry *entry)
         return;
     *(entry->previous != NULL ? &entry->previous->next : &entry->directory->first) = entry->next;
     *(entry->next != NULL ? &entry->next->previous : &entry->directory->last) = entry->previous;
-    simfs_pool_put(fs->pool, entry, sizeof *entry);
+    pool_give(fs->pool, entry, sizeof *entry);
 }
 
 static void inode_free(struct fs *fs, struct fs_inode *inode)
@@ -52,8 +52,8 @@ static void inode_free(struct fs *fs, struct fs_inode *inode)
     if (inode->next != NULL)
         inode->next->previous = inode->previous;
     simfs_content_free(fs->pool, &inode->content);
-    simfs_pool_put(fs->pool, inode->text, OCTO_FS_PATH_BYTES);
-    simfs_pool_put(fs->pool, inode, sizeof *inode);
+    pool_give(fs->pool, inode->text, OCTO_FS_PATH_BYTES);
+    pool_give(fs->pool, inode, sizeof *inode);
 }
 
 void simfs_collect(struct fs *fs)
@@ -199,7 +199,7 @@ static struct fs_entry *entry_of(struct fs *fs, const struct place *place)
 
     octo_assert(directory != NULL);
     if (!place->named) {
-        entry = simfs_pool_get(fs->pool, sizeof *entry);
+        entry = pool_try(fs->pool, sizeof *entry);
         if (entry == NULL)
             return NULL;
         struct fs_entry **const link =
@@ -220,11 +220,11 @@ static struct fs_entry *entry_of(struct fs *fs, const struct place *place)
 static int name_change(struct fs *fs, enum octo_fs_op op, struct fs_inode *inode,
                        const struct place *from, const struct place *to)
 {
-    struct fs_change *const change = simfs_pool_get(fs->pool, sizeof *change);
+    struct fs_change *const change = pool_try(fs->pool, sizeof *change);
     struct fs_entry *const new = to != NULL &&change != NULL ? entry_of(fs, to) : NULL;
 
     if (change == NULL || (to != NULL && new == NULL)) {
-        simfs_pool_put(fs->pool, change, sizeof *change);
+        pool_give(fs->pool, change, sizeof *change);
         return -ENOMEM;
     }
     *change = (struct fs_change){.op = op,
@@ -245,7 +245,7 @@ static int name_change(struct fs *fs, enum octo_fs_op op, struct fs_inode *inode
 
 static int create(struct fs *fs, enum octo_fs_op op, enum fs_kind kind, struct place *place)
 {
-    struct fs_inode *const inode = simfs_pool_get(fs->pool, sizeof *inode);
+    struct fs_inode *const inode = pool_try(fs->pool, sizeof *inode);
 
     if (inode == NULL)
         return -ENOMEM;
@@ -255,7 +255,7 @@ static int create(struct fs *fs, enum octo_fs_op op, enum fs_kind kind, struct p
         inode->next->previous = inode;
     fs->root.next = place->inode = inode;
     simfs_suspect(fs, inode);
-    if (kind == FS_SYMLINK && (inode->text = simfs_pool_get(fs->pool, OCTO_FS_PATH_BYTES)) == NULL)
+    if (kind == FS_SYMLINK && (inode->text = pool_try(fs->pool, OCTO_FS_PATH_BYTES)) == NULL)
         return -ENOMEM;
     return name_change(fs, op, inode, NULL, place);
 }

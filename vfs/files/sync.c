@@ -2,7 +2,7 @@
  *
  * A pass visits the changes from the newest to the oldest. Each one that the sync covers marks the
  * groups that it depends on. It ends where no marked group has a member left. */
-#include "sim/files/fs.h"
+#include "vfs/files/files.h"
 
 /* In a pass, a change is covered in whole, in part or not at all. */
 #define IN_PART FS_TORN

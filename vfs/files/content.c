@@ -1,5 +1,5 @@
 /* The sparse content of a file: a radix tree of pages, and the space that is reserved. */
-#include "sim/files/content.h"
+#include "vfs/files/content.h"
 
 #define FAN_BITS   6u
 #define FAN        (1u << FAN_BITS)
@@ -48,15 +48,15 @@ void simfs_page_fail(struct fs_content *content, struct fs_page *page, bool fail
     page->failed = failed;
 }
 
-static void *zeroed(struct fs_pool *pool, size_t size, size_t *cost)
+static void *zeroed(struct block_pool *pool, size_t size, size_t *cost)
 {
-    void *const block = simfs_pool_get(pool, size);
+    void *const block = pool_try(pool, size);
 
     *cost += size;
     return block != NULL ? memset(block, 0, size) : NULL;
 }
 
-static bool page_make(struct fs_pool *pool, struct fs_content *content, uint64_t number,
+static bool page_make(struct block_pool *pool, struct fs_content *content, uint64_t number,
                       size_t *cost)
 {
     for (; !in_tree(content, number); content->height++) {
@@ -79,7 +79,7 @@ static bool page_make(struct fs_pool *pool, struct fs_content *content, uint64_t
     struct fs_page *const page = zeroed(pool, sizeof *page, cost);
     uint8_t *const bytes = page != NULL ? zeroed(pool, 2 * FS_BLOCK, cost) : NULL;
     if (bytes == NULL) {
-        simfs_pool_put(pool, page, sizeof *page);
+        pool_give(pool, page, sizeof *page);
         return false;
     }
     *page = (struct fs_page){.bytes = {bytes, bytes + FS_BLOCK}};
@@ -87,7 +87,7 @@ static bool page_make(struct fs_pool *pool, struct fs_content *content, uint64_t
     return true;
 }
 
-bool simfs_prepare(struct fs_pool *pool, struct fs_content *content, uint64_t from, uint64_t to,
+bool simfs_prepare(struct block_pool *pool, struct fs_content *content, uint64_t from, uint64_t to,
                    size_t *cost)
 {
     for (uint64_t number = from / FS_BLOCK; number * FS_BLOCK < to; number++) {
@@ -98,7 +98,7 @@ bool simfs_prepare(struct fs_pool *pool, struct fs_content *content, uint64_t fr
 }
 
 /* Frees the nodes above a block that have become empty. */
-static void path_prune(struct fs_pool *pool, void **const links[HEIGHT_MAX + 1], uint32_t height)
+static void path_prune(struct block_pool *pool, void **const links[HEIGHT_MAX + 1], uint32_t height)
 {
     for (uint32_t level = 1; level <= height; level++) {
         void **const node = *links[level];
@@ -106,12 +106,12 @@ static void path_prune(struct fs_pool *pool, void **const links[HEIGHT_MAX + 1],
             if (node[i] != NULL)
                 return;
         }
-        simfs_pool_put(pool, node, NODE_BYTES);
+        pool_give(pool, node, NODE_BYTES);
         *links[level] = NULL;
     }
 }
 
-static void page_free(struct fs_pool *pool, struct fs_content *content, uint64_t number)
+static void page_free(struct block_pool *pool, struct fs_content *content, uint64_t number)
 {
     void **links[HEIGHT_MAX + 1];
 
@@ -120,8 +120,8 @@ static void page_free(struct fs_pool *pool, struct fs_content *content, uint64_t
         links[level] = (void **)*links[level + 1] + (number >> FAN_BITS * level & (FAN - 1));
     struct fs_page *const page = *links[0];
     simfs_page_fail(content, page, false);
-    simfs_pool_put(pool, page->bytes[0], 2 * FS_BLOCK);
-    simfs_pool_put(pool, page, sizeof *page);
+    pool_give(pool, page->bytes[0], 2 * FS_BLOCK);
+    pool_give(pool, page, sizeof *page);
     *links[0] = NULL;
     path_prune(pool, links, content->height);
 }
@@ -271,7 +271,7 @@ void simfs_content_reset(struct fs_content *content)
 }
 
 /* A range goes if its change was lost, or if the newest one covers it. */
-static void ranges_settle(struct fs_pool *pool, struct fs_content *content)
+static void ranges_settle(struct block_pool *pool, struct fs_content *content)
 {
     const struct fs_range *newest = NULL;
 
@@ -283,11 +283,11 @@ static void ranges_settle(struct fs_pool *pool, struct fs_content *content)
             continue;
         }
         *link = range->older;
-        simfs_pool_put(pool, range, sizeof *range);
+        pool_give(pool, range, sizeof *range);
     }
 }
 
-void simfs_content_settle(struct fs_pool *pool, struct fs_content *content)
+void simfs_content_settle(struct block_pool *pool, struct fs_content *content)
 {
     const struct fs_page *page;
 
@@ -302,7 +302,7 @@ void simfs_content_settle(struct fs_pool *pool, struct fs_content *content)
     ranges_settle(pool, content);
 }
 
-void simfs_content_free(struct fs_pool *pool, struct fs_content *content)
+void simfs_content_free(struct block_pool *pool, struct fs_content *content)
 {
     for (uint64_t number = 0; simfs_page_next(content, &number) != NULL; number++)
         page_free(pool, content, number);
