@@ -187,6 +187,7 @@ sim_sources = files(
   'world/checksum.c',
   'world/disk.c',
   'world/finish.c',
+  'world/heap.c',
   'world/host.c',
   'world/names.c',
   'world/network.c',

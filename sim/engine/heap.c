@@ -1,108 +1,38 @@
-/* These are the heaps of the nodes. They share one pool in the world's arena, so that a block of a
- * node that has crashed stays poisoned as long as any other freed block.
- *
- *     padding for alignment | struct heap_block | the user's bytes | red zone
- */
+/* These are the heaps of the nodes (sim/world/heap.h). A report of their misuse names the function
+ * that allocated the block, or that made the call. */
 #include "sim/engine/node.h"
 #include "sim/foreign/foreign.h"
 #include "sim/main/site.h"
-#include "sim/world/poison.h"
 
 #include <execinfo.h>
 
-#define FRESH_BYTE       0xabu
-#define FREED_BYTE       0xddu
-#define RED_ZONE         0xfdfdfdfdfdfdfdfdull
-#define QUARANTINE_BYTES (256u << 10)
-#define ALIGNMENT_MAX    4096u
-#define LIVE             0xa110u
-#define FREED            0xf4eeu
-#define SITES_MAX        256u
-#define FRAMES_MAX       16
-#define HEAP_CALL        __attribute__((noinline)) /* Its return address is the site. */
-
-/* Capacities are multiples of 64 up to 1024, and powers of two above that. */
-#define STEP_BYTES    64u
-#define SMALL_CLASSES 16u
-#define CLASSES       (SMALL_CLASSES + 22u)
-
-struct heap_block {
-    struct heap_block *next; /* This links the blocks of a node, or the free ones of a class. */
-    union {
-        struct heap_block *previous; /* while it is live */
-        uint64_t freed_at;           /* heap.freed_bytes when it was freed */
-    };
-    uint32_t size;
-    uint32_t event;   /* It was allocated or freed in this event. */
-    uint16_t padding; /* This many bytes of the capacity precede the struct. */
-    uint8_t size_class, node;
-    uint16_t site;  /* This is an index into heap.sites. */
-    uint16_t state; /* This is LIVE or FREED, combined with a hash of the members from `size` on. */
-};
-_Static_assert(sizeof(struct heap_block) == 32, "the user's bytes are aligned to 32");
+#define FRESH_BYTE    0xabu
+#define ALIGNMENT_MAX 4096u
+#define SITES_MAX     256u
+#define FRAMES_MAX    16
+#define HEAP_CALL     __attribute__((noinline)) /* Its return address is the site. */
 
 struct heap {
-    struct heap_block *oldest[CLASSES], *newest[CLASSES]; /* These are free. */
-    uint64_t freed_bytes;
+    struct heap_store store;
     void *sites[SITES_MAX]; /* These calls have allocated blocks. The first is NULL. */
     uint16_t site_count;
 };
 
-struct heap *user_heap_create(struct octo_arena *arena)
+struct heap *user_heap_create(struct octo_world *world)
 {
-    struct heap *const heap = octo_arena_alloc(arena, sizeof *heap);
+    struct heap *const heap = octo_arena_alloc(&world->arena, sizeof *heap);
 
-    return heap != NULL ? memset(heap, 0, sizeof *heap) : NULL;
-}
-
-static uint8_t *bytes_of(struct heap_block *block)
-{
-    return (uint8_t *)(block + 1);
-}
-
-static uint32_t class_of(size_t bytes)
-{
-    if (bytes <= SMALL_CLASSES * STEP_BYTES)
-        return (uint32_t)((bytes - 1) / STEP_BYTES);
-    return SMALL_CLASSES + (uint32_t)(63 - __builtin_clzll(bytes - 1)) - 10;
-}
-
-static size_t capacity_of(uint32_t size_class)
-{
-    return size_class < SMALL_CLASSES ? (size_class + 1) * (size_t)STEP_BYTES
-                                      : (size_t)2048 << (size_class - SMALL_CLASSES);
+    if (heap != NULL)
+        *heap = (struct heap){
+            .store = {.world = world, .fresh_byte = FRESH_BYTE, .pattern_bytes = UINT32_MAX}};
+    return heap;
 }
 
 /* ---- Checks ---------------------------------------------------------------------------------- */
 
-__attribute__((no_sanitize("address"))) bool octo_heap_poisoned(const void *bytes, size_t size)
+bool octo_heap_poisoned(const void *bytes, size_t size)
 {
-    const uint8_t *const at = bytes;
-    uint64_t differs = 0;
-    size_t i = 0;
-
-    for (uint64_t word; i + sizeof word <= size; i += sizeof word) {
-        __builtin_memcpy(&word, at + i, sizeof word);
-        differs |= word ^ 0x0101010101010101ull * FREED_BYTE;
-    }
-    for (; i < size; i++)
-        differs |= at[i] ^ FREED_BYTE;
-    return differs == 0;
-}
-
-static uint16_t seal_of(const struct heap_block *block)
-{
-    const uint64_t small = (uint64_t)block->padding << 32 | (uint64_t)block->site << 16 |
-                           (uint64_t)block->size_class << 8 | block->node;
-
-    return (uint16_t)octo_mix(((uint64_t)block->size << 32 | block->event) ^
-                              small * 0x9ddfea08eb382d69ull);
-}
-
-/* A damaged header is in no state, and nothing in it may be believed. */
-static bool is_in(const struct heap_block *block, uint16_t state)
-{
-    return block->state == (state ^ seal_of(block));
+    return heap_bytes_are_freed(bytes, size);
 }
 
 struct site {
@@ -144,38 +74,30 @@ static struct site allocation_site(const struct octo_world *world, const struct 
     return site_of(&frame, 1);
 }
 
-static bool freed_intact(struct octo_world *world, struct heap_block *block)
+static void freed_write_report(struct octo_world *world, const struct heap_block *block)
 {
-    if (!is_in(block, FREED)) {
+    if (!heap_block_is(block, HEAP_FREED)) {
         world_break(world, OCTO_PROPERTY_HEAP,
                     "a node has written to freed memory; the bytes before a block are damaged");
-        return false;
+        return;
     }
-    if (octo_heap_poisoned(bytes_of(block), block->size))
-        return true;
     const struct site site = allocation_site(world, block);
     world_break(world, OCTO_PROPERTY_HEAP,
                 "a node has written to freed memory" ALLOCATED "; " SAY_NODE
                 " freed the block of %u bytes in event " SAY_EVENT,
                 ALLOCATED_AT(site), block->node, block->size, (uint64_t)block->event);
-    return false;
 }
 
 static bool live_intact(struct octo_at *at, struct heap_block *block)
 {
-    uint64_t zone;
-
-    if (!is_in(block, LIVE)) {
+    if (!heap_block_is(block, HEAP_LIVE)) {
         world_break(at->world, OCTO_PROPERTY_HEAP,
                     "a node has written outside a block" SAY_CAUSE(
                         ", before its start") "; the block is one of " SAY_NODE,
                     at->id);
         return false;
     }
-    UNPOISON(bytes_of(block), block->size + sizeof zone);
-    memcpy(&zone, bytes_of(block) + block->size, sizeof zone);
-    POISON(bytes_of(block) + block->size, sizeof zone);
-    if (zone == RED_ZONE)
+    if (!heap_block_is_overrun(block))
         return true;
     const struct site site = allocation_site(at->world, block);
     world_break(at->world, OCTO_PROPERTY_HEAP,
@@ -188,7 +110,7 @@ static bool live_intact(struct octo_at *at, struct heap_block *block)
 /* Checks the blocks of a node. Their links are followed only from intact headers. */
 static bool blocks_intact(struct octo_at *at)
 {
-    for (struct heap_block *block = at->blocks; block != NULL; block = block->next) {
+    for (struct heap_block *block = at->heap.newest; block != NULL; block = block->next) {
         if (!live_intact(at, block))
             return false;
     }
@@ -198,12 +120,11 @@ static bool blocks_intact(struct octo_at *at)
 bool user_heap_check(struct octo_world *world)
 {
     struct user_engine *const user = user_of(world);
+    const struct heap_block *const damaged = heap_store_check(&user->heap->store);
 
-    for (uint32_t i = 0; i < CLASSES; i++) {
-        for (struct heap_block *block = user->heap->oldest[i]; block != NULL; block = block->next) {
-            if (!freed_intact(world, block))
-                return false;
-        }
+    if (damaged != NULL) {
+        freed_write_report(world, damaged);
+        return false;
     }
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if (!blocks_intact(&user->nodes[id]))
@@ -220,7 +141,8 @@ bool user_heap_check_leaks(struct octo_at *at)
     user_of(at->world)->checks |= 1u << CHECK_LEAKS;
     if (!blocks_intact(at))
         return false;
-    for (const struct heap_block *block = at->blocks; block != NULL; block = block->next, count++)
+    for (const struct heap_block *block = at->heap.newest; block != NULL;
+         block = block->next, count++)
         oldest = block;
     if (oldest == NULL)
         return true;
@@ -229,7 +151,7 @@ bool user_heap_check_leaks(struct octo_at *at)
                 SAY_NODE " leaks memory" ALLOCATED "; it stops with %" PRIu64
                          " bytes in %u blocks, the oldest of which has %u bytes and was allocated "
                          "in event " SAY_EVENT,
-                at->id, ALLOCATED_AT(site), at->heap_bytes, count, oldest->size,
+                at->id, ALLOCATED_AT(site), at->heap.bytes, count, oldest->size,
                 (uint64_t)oldest->event);
     return false;
 }
@@ -245,9 +167,9 @@ static struct heap_block *block_of(struct octo_at *at, const void *bytes, const 
     struct heap_block *const block =
         inside ? (struct heap_block *)(arena->base + offset) - 1 : NULL;
 
-    if (block != NULL && is_in(block, LIVE) && block->node == at->id)
+    if (block != NULL && heap_block_is(block, HEAP_LIVE) && block->node == at->id)
         return block;
-    if (block != NULL && is_in(block, FREED))
+    if (block != NULL && heap_block_is(block, HEAP_FREED))
         octo_at_break(at, OCTO_PROPERTY_HEAP,
                       SAY_NODE " %s a block that is already free" SAY_CAUSE(
                           "%s") "; " SAY_NODE " freed its %u bytes in event " SAY_EVENT,
@@ -278,25 +200,6 @@ static bool allocation_fails(struct octo_at *at)
     return true;
 }
 
-static uint8_t *capacity_take(struct octo_at *at, uint32_t size_class)
-{
-    struct heap *const heap = user_of(at->world)->heap;
-    struct heap_block *const oldest = heap->oldest[size_class];
-
-    if (oldest == NULL || heap->freed_bytes - oldest->freed_at < QUARANTINE_BYTES) {
-        uint8_t *const fresh = octo_arena_alloc(&at->world->arena, capacity_of(size_class));
-        if (fresh == NULL)
-            octo_at_exhausted(at);
-        return fresh;
-    }
-    if (!freed_intact(at->world, oldest))
-        octo_at_abandon();
-    heap->oldest[size_class] = oldest->next;
-    uint8_t *const reused = (uint8_t *)oldest - oldest->padding;
-    UNPOISON(reused, capacity_of(size_class));
-    return reused;
-}
-
 static uint16_t site_number(struct heap *heap, void *caller)
 {
     for (uint16_t i = 1; i <= heap->site_count; i++) {
@@ -311,39 +214,27 @@ static uint16_t site_number(struct heap *heap, void *caller)
 
 static void *allocate(struct octo_at *at, size_t alignment, size_t size, void *caller)
 {
-    const uint64_t zone = RED_ZONE;
+    struct heap *const heap = user_of(at->world)->heap;
+    struct heap_block *damaged;
 
     if (alignment == 0 || alignment > ALIGNMENT_MAX || (alignment & (alignment - 1)) != 0)
         octo_at_break(at, OCTO_PROPERTY_ASSERT, SAY_NODE " asks for an alignment of %zu", at->id,
                       alignment);
-    if (size > user_of(at->world)->table->heap_bytes_max - at->heap_bytes)
+    if (size > user_of(at->world)->table->heap_bytes_max - at->heap.bytes)
         octo_at_break(at, OCTO_PROPERTY_BOUNDED,
                       SAY_NODE " exceeds `heap_bytes_max`; it holds %" PRIu64
                                " bytes and asks for %zu",
-                      at->id, at->heap_bytes, size);
+                      at->id, at->heap.bytes, size);
     if (allocation_fails(at))
         return NULL;
-    const size_t before = octo_max_u64(alignment, sizeof(struct heap_block));
-    const uint32_t size_class = class_of(before + size + sizeof zone);
-    uint8_t *const capacity = capacity_take(at, size_class);
-    const size_t padding = -((uintptr_t)capacity + sizeof(struct heap_block)) & (before - 1);
-    struct heap_block *const block = (struct heap_block *)(void *)(capacity + padding);
-
-    *block = (struct heap_block){.next = at->blocks,
-                                 .size = (uint32_t)size,
-                                 .event = (uint32_t)at->world->events,
-                                 .padding = (uint16_t)padding,
-                                 .size_class = (uint8_t)size_class,
-                                 .node = (uint8_t)at->id,
-                                 .site = site_number(user_of(at->world)->heap, caller)};
-    block->state = LIVE ^ seal_of(block);
-    if (at->blocks != NULL)
-        at->blocks->previous = block;
-    at->blocks = block;
-    at->heap_bytes += size;
-    memcpy(bytes_of(block) + size, &zone, sizeof zone);
-    POISON(bytes_of(block) + size, sizeof zone);
-    return memset(bytes_of(block), FRESH_BYTE, size);
+    const struct heap_request request = {size, alignment, at->id, site_number(heap, caller)};
+    struct heap_block *const block = heap_block_take(&heap->store, &at->heap, request, &damaged);
+    if (block != NULL)
+        return block + 1;
+    if (damaged == NULL)
+        octo_at_exhausted(at);
+    freed_write_report(at->world, damaged);
+    octo_at_abandon();
 }
 
 HEAP_CALL void *octo_heap_aligned(struct octo_at *at, size_t alignment, size_t size)
@@ -358,27 +249,6 @@ HEAP_CALL void *octo_heap_alloc(struct octo_at *at, size_t size)
     return allocate(at, 1, size, __builtin_return_address(0));
 }
 
-static void block_free(struct octo_at *at, struct heap_block *block)
-{
-    struct heap *const heap = user_of(at->world)->heap;
-    const uint32_t size_class = block->size_class;
-
-    *(block->previous != NULL ? &block->previous->next : &at->blocks) = block->next;
-    if (block->next != NULL)
-        block->next->previous = block->previous;
-    at->heap_bytes -= block->size;
-    memset(bytes_of(block), FREED_BYTE, block->size);
-    POISON(bytes_of(block), block->size);
-    heap->freed_bytes += capacity_of(size_class);
-    block->next = NULL;
-    block->freed_at = heap->freed_bytes;
-    block->event = (uint32_t)at->world->events;
-    block->state = FREED ^ seal_of(block);
-    *(heap->oldest[size_class] != NULL ? &heap->newest[size_class]->next
-                                       : &heap->oldest[size_class]) = block;
-    heap->newest[size_class] = block;
-}
-
 HEAP_CALL void octo_heap_free(struct octo_at *at, void *bytes)
 {
     octo_at_check(at, __func__);
@@ -387,7 +257,7 @@ HEAP_CALL void octo_heap_free(struct octo_at *at, void *bytes)
     struct heap_block *const block = block_of(at, bytes, "frees", __builtin_return_address(0));
     if (!live_intact(at, block))
         octo_at_abandon();
-    block_free(at, block);
+    heap_block_give(&user_of(at->world)->heap->store, &at->heap, block);
 }
 
 HEAP_CALL size_t octo_heap_size(struct octo_at *at, const void *bytes)
@@ -414,7 +284,7 @@ HEAP_CALL void *octo_heap_realloc(struct octo_at *at, void *old, size_t size)
 
 void user_heap_discard(struct octo_at *at)
 {
-    while (at->blocks != NULL && live_intact(at, at->blocks))
-        block_free(at, at->blocks);
+    while (at->heap.newest != NULL && live_intact(at, at->heap.newest))
+        heap_block_give(&user_of(at->world)->heap->store, &at->heap, at->heap.newest);
     at->allocations = 0;
 }

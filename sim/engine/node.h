@@ -8,7 +8,7 @@
 #define OCTO_SIM_ENGINE_NODE_H
 
 #include "sim/engine/registry.h"
-#include "sim/world/world.h"
+#include "sim/world/heap.h"
 
 /* ---- Parts ----------------------------------------------------------------------------------- */
 
@@ -65,8 +65,8 @@ struct octo_at {
     octo_time_ns exited[2];  /* These are its latest two calls of octo_exit, the newer first. */
     char exit_why[256];
 
-    struct heap_block *blocks; /* These are allocated, the newest first. */
-    uint64_t heap_bytes, allocations;
+    struct heap_blocks heap;
+    uint64_t allocations;
 };
 
 /* The audit follows the faults, in these phases (audit.c). */
@@ -212,7 +212,7 @@ void user_message_receive(struct octo_host_node *host, octo_node_id from, uint8_
 
 /* heap.c. user_heap_discard frees all blocks of a node. user_heap_check and user_heap_check_leaks
  * return false after they have recorded a violation. */
-struct heap *user_heap_create(struct octo_arena *arena);
+struct heap *user_heap_create(struct octo_world *world);
 void user_heap_discard(struct octo_at *at);
 bool user_heap_check(struct octo_world *world);
 bool user_heap_check_leaks(struct octo_at *at);

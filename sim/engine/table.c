@@ -26,7 +26,7 @@ static bool create(struct octo_world *world)
     if (world->options.node_count < user->table->nodes_min ||
         world->options.node_count > user->table->nodes_max)
         world->over = true;
-    user->heap = user_heap_create(&world->arena);
+    user->heap = user_heap_create(world);
     network_reserve(world, user->table->message_bytes_max);
     user_ticks_begin(world);
     return user->heap != NULL && user_nodes_create(world) && user_requests_create(world);
@@ -153,7 +153,7 @@ static void dump(const struct octo_world *world, octo_node_id id, const struct o
     struct text_line line = {.size = 0};
 
     text_add(&line, "  epoch=%" PRIu64 " leads=%d ready=%d heap=%" PRIu64, at->epoch, at->leads,
-             at->host->ready_seen, at->heap_bytes);
+             at->host->ready_seen, at->heap.bytes);
     text_dump(world, watch, &line);
 }
 

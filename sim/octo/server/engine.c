@@ -49,6 +49,7 @@ static bool engine_configure(struct octo_world *world)
         return false;
     memset(servers, 0, sizeof *servers);
     servers->pool = pool_unlimited(&world->arena);
+    servers->heaps = heaps_store(world);
     replicas_of(world)->server = servers;
     if (feature_on(world, FEATURE_OVERLOAD))
         overload_configure(world);
@@ -104,8 +105,11 @@ static uint64_t engine_item_identity(const struct octo_world *world, const struc
 
 static bool engine_at_rest(const struct octo_world *world, char *why, size_t size)
 {
-    return replicas_at_rest(world, why, size) && operator_at_rest(world, why, size) &&
-           contract_at_rest(world, why, size);
+    if (!replicas_at_rest(world, why, size) || !operator_at_rest(world, why, size) ||
+        !contract_at_rest(world, why, size))
+        return false;
+    heaps_check(world);
+    return true;
 }
 
 const struct world_engine octo_engine_server = {

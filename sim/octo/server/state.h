@@ -182,6 +182,7 @@ struct server_engine {
     struct octo_shim_options options; /* All machines begin with these. */
 
     struct block_pool pool;
+    struct heap_store heaps;
     struct sockets sockets;
     struct corruption corruption;
     struct overload overload;

@@ -27,8 +27,7 @@ struct backups *backups_of(struct octo_world *world)
     backups->cluster_id = servers->options.cluster_id;
     backups->scratch = octo_simdisk_create(&world->arena, DISK_QUEUE_MAX);
     octo_assert(backups->scratch != NULL);
-    heap_init(&backups->heap, &world->hosts[1]);
-    backups->heap.reliable = true;
+    backups->heap = (struct heap){.host = &world->hosts[1], .reliable = true};
     backups->storage = (struct octo_storage){.calls = &files_calls,
                                              .context = backups,
                                              .heap = files_heap(backups),

@@ -1,5 +1,5 @@
-/* A heap fills new and freed blocks with patterns, so that a server that reads them goes wrong in
- * the same way in every run. It detects overruns, double frees, wrong sizes and leaks. */
+/* The heap of a server (sim/world/heap.h). Overruns, double frees, wrong sizes and writes to freed
+ * memory fail an assertion. */
 #include "sim/octo/server/host/heap.h"
 
 #include "sim/machine/states.h"
@@ -9,16 +9,7 @@
 #define PAGE_BYTES    4096u
 #define PATTERN_BYTES 1024u /* A pattern covers at most this much of a block. */
 #define FRESH         0xcdu
-#define FREED         0xddu
-#define CANARY        0x6f63746f68656170ull
 #define FAILURES_MOST 4u /* A shortage fails up to this many allocations in a row. */
-
-/* The caller's bytes follow this header, and a canary follows them. */
-struct heap_block {
-    struct heap_block *next, **link;
-    uint64_t size;
-    uint64_t canary; /* This is 0 once the block is free. */
-};
 
 struct heap_region {
     struct heap_region *next;
@@ -27,9 +18,21 @@ struct heap_region {
     bool used;
 };
 
-void heap_init(struct heap *heap, struct octo_host_node *host)
+struct heap_store heaps_store(struct octo_world *world)
 {
-    *heap = (struct heap){.host = host, .pool = pool_unlimited(&host->world->arena)};
+    return (struct heap_store){.world = world, .fresh_byte = FRESH, .pattern_bytes = PATTERN_BYTES};
+}
+
+static void freed_judge(const struct heap_block *damaged)
+{
+    const bool freed_block_is_intact = damaged == NULL;
+
+    octo_assert(freed_block_is_intact);
+}
+
+void heaps_check(const struct octo_world *world)
+{
+    freed_judge(heap_store_check(&servers_of(world)->heaps));
 }
 
 static bool allocation_fails(struct heap *heap, size_t size)
@@ -60,48 +63,31 @@ static bool allocation_fails(struct heap *heap, size_t size)
 
 /* ---- Blocks ---------------------------------------------------------------------------------- */
 
-static size_t block_bytes(size_t size)
-{
-    return sizeof(struct heap_block) + size + sizeof(uint64_t);
-}
-
 static void *block_take(struct heap *heap, size_t size)
 {
-    struct heap_block *const block = pool_take(&heap->pool, block_bytes(size));
-    uint8_t *const bytes = (uint8_t *)(block + 1);
+    struct heap_block *damaged;
+    struct heap_block *const block =
+        heap_block_take(&servers_of(heap->host->world)->heaps, &heap->blocks,
+                        (struct heap_request){.size = size}, &damaged);
 
-    *block = (struct heap_block){heap->blocks, &heap->blocks, size, CANARY};
-    if (block->next != NULL)
-        block->next->link = &block->next;
-    heap->blocks = block;
-    UNPOISON(bytes, size + sizeof(uint64_t));
-    memset(bytes, FRESH, octo_min_u64(size, PATTERN_BYTES));
-    octo_put_u64(bytes + size, CANARY);
-    return bytes;
+    freed_judge(damaged);
+    octo_assert(block != NULL);
+    return block + 1;
 }
 
 static void block_give(struct heap *heap, struct heap_block *block)
 {
-    uint8_t *const bytes = (uint8_t *)(block + 1);
-
-    *block->link = block->next;
-    if (block->next != NULL)
-        block->next->link = block->link;
-    block->canary = 0;
-    UNPOISON(bytes, block->size);
-    memset(bytes, FREED, octo_min_u64(block->size, PATTERN_BYTES));
-    POISON(bytes, block->size);
-    pool_give(&heap->pool, block, block_bytes(block->size));
+    heap_block_give(&servers_of(heap->host->world)->heaps, &heap->blocks, block);
 }
 
 static struct heap_block *block_of(void *bytes, size_t size)
 {
     struct heap_block *const block = (struct heap_block *)bytes - 1;
-    const bool block_is_allocated = block->canary == CANARY;
+    const bool block_is_allocated = heap_block_is(block, HEAP_LIVE);
 
     octo_assert(block_is_allocated);
     octo_assert(block->size == size);
-    const bool block_is_not_overrun = octo_get_u64((uint8_t *)bytes + size) == CANARY;
+    const bool block_is_not_overrun = !heap_block_is_overrun(block);
     octo_assert(block_is_not_overrun);
     return block;
 }
@@ -127,8 +113,9 @@ static void *resize(void *context, void *old, size_t old_size, size_t size)
 
 static struct heap_region *region_create(struct heap *heap, size_t size)
 {
-    struct heap_region *const region = pool_take(&heap->pool, sizeof *region);
-    uint8_t *const bytes = octo_arena_alloc(heap->pool.arena, size + PAGE_BYTES);
+    struct octo_world *const world = heap->host->world;
+    struct heap_region *const region = pool_take(&servers_of(world)->pool, sizeof *region);
+    uint8_t *const bytes = octo_arena_alloc(&world->arena, size + PAGE_BYTES);
 
     octo_assert(bytes != NULL);
     *region = (struct heap_region){
@@ -144,7 +131,7 @@ static void region_give(struct heap_region *region)
 {
     region->used = false;
     octo_memory_unpoison(region->bytes, region->size);
-    memset(region->bytes, FREED, octo_min_u64(region->size, PATTERN_BYTES));
+    memset(region->bytes, HEAP_FREED_BYTE, octo_min_u64(region->size, PATTERN_BYTES));
     POISON(region->bytes, region->size);
 }
 
@@ -183,7 +170,7 @@ static void release(void *context, void *block, size_t size)
 static void forget(void *context, void *part, size_t size)
 {
     (void)context;
-    memset(part, FREED, size);
+    memset(part, HEAP_FREED_BYTE, size);
 }
 
 struct octo_heap heap_interface(struct heap *heap)
@@ -193,12 +180,10 @@ struct octo_heap heap_interface(struct heap *heap)
 
 size_t heap_discard(struct heap *heap)
 {
-    size_t bytes = 0;
+    size_t bytes = heap->blocks.bytes;
 
-    while (heap->blocks != NULL) {
-        bytes += heap->blocks->size;
-        block_give(heap, heap->blocks);
-    }
+    while (heap->blocks.newest != NULL)
+        block_give(heap, block_of(heap->blocks.newest + 1, heap->blocks.newest->size));
     for (struct heap_region *region = heap->regions; region != NULL; region = region->next) {
         if (!region->used)
             continue;

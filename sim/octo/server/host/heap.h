@@ -3,12 +3,12 @@
 #define OCTO_SIM_OCTO_SERVER_HOST_HEAP_H
 
 #include "sim/octo/server/cluster.h"
-#include "vfs/pool/pool.h"
+#include "sim/world/heap.h"
 
+/* A heap begins with its host, and zeroes otherwise. */
 struct heap {
     struct octo_host_node *host;
-    struct block_pool pool;
-    struct heap_block *blocks;   /* This lists the blocks in use. */
+    struct heap_blocks blocks;
     struct heap_region *regions; /* This lists all large blocks, in use or not. */
     uint64_t allocations;        /* These two count since the process started. */
     uint64_t failures;
@@ -16,7 +16,10 @@ struct heap {
     bool reliable;    /* If this is set, no allocation fails. */
 };
 
-void heap_init(struct heap *heap, struct octo_host_node *host);
+/* heaps_store returns the empty store for all heaps of a world. heaps_check asserts that nothing
+ * has written to the freed blocks in it. */
+struct heap_store heaps_store(struct octo_world *world);
+void heaps_check(const struct octo_world *world);
 
 /* heap_interface returns the heap as a server uses it. */
 struct octo_heap heap_interface(struct heap *heap);

@@ -365,7 +365,7 @@ void process_disk_done(struct octo_host_node *host, struct octo_event *completio
 
 void process_create(struct machine *machine)
 {
-    heap_init(&machine->heap, machine->host);
+    machine->heap = (struct heap){.host = machine->host};
     timer_init(&machine->opened, on_opened, machine, 0x100u + machine->id);
     timer_init(&machine->listened, on_listened, machine, 0x200u + machine->id);
     timer_init(&machine->called, on_called, machine, 0x300u + machine->id);
