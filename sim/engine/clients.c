@@ -29,16 +29,21 @@ static struct operation *current_of(const struct octo_world *world, uint32_t num
     return &history_of(world)->operations[history_of(world)->current[number]];
 }
 
+static void client_wait(struct octo_world *world, uint32_t number, octo_time_ns time)
+{
+    const uint64_t generation = ++world->clients->clients[number].generation;
+
+    if (time != OCTO_NEVER)
+        world_at(world, octo_max_u64(time, world->now), OCTO_ITEM_CLIENT, number, generation);
+}
+
+static const struct client_driver driver = {.wait = client_wait};
+
 static void client_timer(struct octo_world *world, uint32_t number, enum client_state state,
                          octo_time_ns time)
 {
-    struct client *const client = &world->clients->clients[number];
-
-    client->state = state;
-    client->generation++;
-    if (time != OCTO_NEVER)
-        world_at(world, octo_max_u64(time, world->now), OCTO_ITEM_CLIENT, number,
-                 client->generation);
+    world->clients->clients[number].state = state;
+    client_wait(world, number, time);
 }
 
 /* ---- Packets --------------------------------------------------------------------------------- */
@@ -94,7 +99,7 @@ static void attempt_send(struct octo_world *world, uint32_t number)
     struct client *const client = &world->clients->clients[number];
     const struct operation *const operation = current_of(world, number);
     const uint32_t index = history_of(world)->current[number];
-    uint64_t bits;
+    octo_time_ns late;
 
     client->attempt++;
     client->target = target_choose(world, number);
@@ -103,16 +108,9 @@ static void attempt_send(struct octo_world *world, uint32_t number)
     const uint64_t token = client->target | (uint64_t)client->attempt << 8;
     world_at(world, packet_arrival(world, operation, client->target, OCTO_PACKET_REQUEST),
              ITEM_REQUEST, index, token);
-    struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_DUPLICATE);
-    key.attempt = client->attempt;
-    if (client_strikes(world, number, OCTO_FAULT_CLIENT_DUPLICATE, &key,
-                       world->drawing.client_duplicate_ppm, &bits)) {
-        const octo_time_ns late = world_value(
-            world, VALUE_DELAY, octo_range(octo_mix(bits), 2 * world->drawing.timeout_ns));
-        record_fault(world, OCTO_FAULT_CLIENT_DUPLICATE, 0, client->target, client->operation);
+    if (client_duplicates(world, number, &late))
         world_at(world, late + packet_arrival(world, operation, client->target, OCTO_PACKET_COPY),
                  ITEM_REQUEST, index, token);
-    }
     client_timer(world, number, CLIENT_WAITING, world->now + world->drawing.timeout_ns);
 }
 
@@ -165,31 +163,12 @@ void user_requests_audit(struct octo_world *world)
         operation_send(world, 0, command, true);
 }
 
-static void client_rest(struct octo_world *world, uint32_t number, uint32_t *count)
-{
-    (*count)++;
-    clients_progressed(world, &world->clients->clients[number]);
-    const uint32_t next = world->clients->script != NULL ? script_ended(world, number) : number;
-    if (next != number)
-        client_timer(world, next, CLIENT_IDLE, script_start(world, next));
-    client_timer(world, number, CLIENT_IDLE, client_next_start(world, number));
-}
-
 static void operation_begin(struct octo_world *world, uint32_t number)
 {
-    struct octo_clients *const clients = world->clients;
-    struct client *const client = &clients->clients[number];
-
-    if (clients->begun == clients_allowed(world)) {
-        client->state = CLIENT_DONE;
+    if (!client_may_begin(world, number))
         return;
-    }
-    client->operation = clients->begun++;
-    client->sequence++;
-    client->woke = world->now;
-    client->give_up_at = world->now + world->drawing.give_up_ns;
-    if (!world_calm(world))
-        clients->begun_loud = clients->begun;
+    world->clients->clients[number].woke = world->now;
+    client_operation_begin(world, number);
     if (!user_call_begin(world, "'generate'"))
         return;
     const struct octo_buffer command = workload_begin(world, number);
@@ -197,7 +176,7 @@ static void operation_begin(struct octo_world *world, uint32_t number)
     if (user_of(world)->table->request != NULL)
         operation_send(world, number, command, false);
     else
-        client_rest(world, number, &clients->unknown);
+        client_operation_end(world, number, &world->clients->unknown);
 }
 
 static void operation_end(struct octo_world *world, uint32_t number, bool done)
@@ -206,7 +185,8 @@ static void operation_end(struct octo_world *world, uint32_t number, bool done)
         kinds_succeeded(current_of(world, number)->command,
                         current_of(world, number)->command_size);
     if (!current_of(world, number)->audits) {
-        client_rest(world, number, done ? &world->clients->acked : &world->clients->unknown);
+        client_operation_end(world, number,
+                             done ? &world->clients->acked : &world->clients->unknown);
         return;
     }
     history_of(world)->audited += done;
@@ -374,6 +354,7 @@ bool user_requests_create(struct octo_world *world)
         return false;
     user_of(world)->history = memset(history, 0, bytes);
     history->operations = operations;
+    world->clients->driver = &driver;
     /* With a short timeout, the faults would be over before the usual start of clients. */
     const octo_time_ns timeout = octo_min_u64(user_of(world)->table->timeout_ns, CLIENT_BEGIN_NS);
     const octo_time_ns earlier = world->clients->script != NULL ? 0 : CLIENT_BEGIN_NS - timeout;
@@ -382,15 +363,6 @@ bool user_requests_create(struct octo_world *world)
         client_timer(world, number, CLIENT_IDLE, client_first_start(world, number) - earlier);
     }
     return true;
-}
-
-void user_requests_continue(struct octo_world *world)
-{
-    for (uint32_t number = 0; number < world->clients->count; number++) {
-        if (world->clients->clients[number].state == CLIENT_DONE &&
-            world->clients->begun < clients_allowed(world))
-            client_timer(world, number, CLIENT_IDLE, client_next_start(world, number));
-    }
 }
 
 static void client_wakes(struct octo_world *world, uint32_t number)

@@ -36,7 +36,6 @@ struct history {
  * audit. */
 bool user_requests_create(struct octo_world *world) OCTO_MUST_USE;
 void user_requests_item(struct octo_world *world, const struct octo_item *item);
-void user_requests_continue(struct octo_world *world);
 void user_requests_audit(struct octo_world *world);
 
 /* linearizable.c. user_history_check returns false after it has recorded a violation. */

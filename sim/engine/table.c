@@ -169,11 +169,11 @@ static const struct octo_engine_checks checks = {.verdict = verdict,
 static const struct octo_engine_text text = {.label = label, .dump = dump};
 
 /* Nodes have many timers and disks of their own, so `timer` and `disk_done` are never called. */
-#define USER_ENGINE_MEMBERS                                                                    \
-    .bytes = bytes, .configure = user_configure, .create = create, .survives = survives,       \
-    .may_crash = octo_at_may_crash, .start = user_nodes_start, .stop = user_nodes_stop,        \
-    .receive = user_message_receive, .item = item, .clients_continue = user_requests_continue, \
-    .clients_waiting = clients_waiting, .at_rest = user_audit_at_rest, .checks = &checks,      \
+#define USER_ENGINE_MEMBERS                                                               \
+    .bytes = bytes, .configure = user_configure, .create = create, .survives = survives,  \
+    .may_crash = octo_at_may_crash, .start = user_nodes_start, .stop = user_nodes_stop,   \
+    .receive = user_message_receive, .item = item, .clients_continue = clients_resume,    \
+    .clients_waiting = clients_waiting, .at_rest = user_audit_at_rest, .checks = &checks, \
     .item_load = user_item_load, .storage = &user_disk_storage, .text = &text
 
 const struct world_engine user_engine_plain = {USER_ENGINE_MEMBERS};

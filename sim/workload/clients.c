@@ -1,4 +1,5 @@
-/* This creates the clients, paces them and counts their operations. The engine makes them act. */
+/* This is the life cycle of a client: it thinks, begins an operation, may pause or crash, and ends
+ * the operation. The engine sends the attempts and receives the answers. */
 #include "sim/workload/malformed.h"
 #include "sim/workload/user_commands.h"
 
@@ -69,8 +70,82 @@ octo_time_ns client_next_start(struct octo_world *world, uint32_t number)
     return wake + client_delay(world, &key, bound);
 }
 
-bool client_strikes(struct octo_world *world, uint32_t number, enum octo_fault fault,
-                    const struct octo_key *key, uint32_t ppm, uint64_t *bits)
+/* ---- Operations ------------------------------------------------------------------------------ */
+
+static void client_think(struct octo_world *world, uint32_t number, bool failed)
+{
+    const struct client_driver *const driver = world->clients->driver;
+
+    world->clients->clients[number].state = CLIENT_IDLE;
+    driver->wait(world, number,
+                 driver->next_start != NULL ? driver->next_start(world, number, failed)
+                                            : client_next_start(world, number));
+}
+
+bool client_may_begin(struct octo_world *world, uint32_t number)
+{
+    if (world->clients->begun != clients_allowed(world))
+        return true;
+    world->clients->clients[number].state = CLIENT_DONE;
+    return false;
+}
+
+void clients_resume(struct octo_world *world)
+{
+    if (world->clients->begun == clients_allowed(world))
+        return;
+    for (uint32_t number = 0; number < world->clients->count; number++) {
+        if (world->clients->clients[number].state == CLIENT_DONE)
+            client_think(world, number, false);
+    }
+}
+
+void client_operation_begin(struct octo_world *world, uint32_t number)
+{
+    struct octo_clients *const clients = world->clients;
+    struct client *const client = &clients->clients[number];
+
+    client->operation = clients->begun++;
+    client->sequence++;
+    client->attempt = client->redirects = 0;
+    client->give_up_at = world->now + world->drawing.give_up_ns;
+    if (!world_calm(world))
+        clients->begun_loud = clients->begun;
+}
+
+void client_operation_end(struct octo_world *world, uint32_t number, uint32_t *count)
+{
+    struct octo_clients *const clients = world->clients;
+    struct client *const client = &clients->clients[number];
+    const octo_time_ns asked = client->give_up_at - world->drawing.give_up_ns;
+
+    (*count)++;
+    client->crash_at = OCTO_NEVER;
+    clients->progress = world->now;
+    clients->slowest = octo_max_u64(clients->slowest, world->now - asked);
+    const uint32_t waiting = clients->script != NULL ? script_ended(world, number) : number;
+    if (waiting != number)
+        clients->driver->wait(world, waiting, script_start(world, waiting));
+    client_think(world, number, count != &clients->acked);
+}
+
+void client_back_off(struct octo_world *world, uint32_t number)
+{
+    struct client *const client = &world->clients->clients[number];
+    struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_THINK);
+
+    key.detail = CLIENT_PAUSING;
+    key.attempt = client->attempt;
+    client->state = CLIENT_PAUSING;
+    client->redirects = 0;
+    world->clients->driver->wait(
+        world, number, world->now + CLIENT_PAUSE_NS + client_delay(world, &key, CLIENT_PAUSE_NS));
+}
+
+/* ---- Faults ---------------------------------------------------------------------------------- */
+
+static bool client_strikes(struct octo_world *world, uint32_t number, enum octo_fault fault,
+                           const struct octo_key *key, uint32_t ppm, uint64_t *bits)
 {
     if (world_calm(world) || !world->drawing.on[fault])
         return false;
@@ -94,6 +169,33 @@ octo_time_ns client_crash_time(struct octo_world *world, uint32_t number)
         after = octo_range(octo_mix(delay), 4 * world->drawing.latency_base_ns);
     return world->now + world_value(world, VALUE_AFTER, after);
 }
+
+void client_crashed(struct octo_world *world, uint32_t number)
+{
+    const struct client *const client = &world->clients->clients[number];
+
+    record_fault(world, OCTO_FAULT_CLIENT_CRASH, 0, client->target, client->operation);
+    asking_forgets(world, number);
+    availability_excused(world, number);
+}
+
+bool client_duplicates(struct octo_world *world, uint32_t number, octo_time_ns *late)
+{
+    const struct client *const client = &world->clients->clients[number];
+    struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_DUPLICATE);
+    uint64_t bits;
+
+    key.attempt = client->attempt;
+    if (!client_strikes(world, number, OCTO_FAULT_CLIENT_DUPLICATE, &key,
+                        world->drawing.client_duplicate_ppm, &bits))
+        return false;
+    *late =
+        world_value(world, VALUE_DELAY, octo_range(octo_mix(bits), 2 * world->drawing.timeout_ns));
+    record_fault(world, OCTO_FAULT_CLIENT_DUPLICATE, 0, client->target, client->operation);
+    return true;
+}
+
+/* ---- Counts ---------------------------------------------------------------------------------- */
 
 uint32_t clients_ended(const struct octo_world *world)
 {

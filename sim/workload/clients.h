@@ -10,6 +10,7 @@
 #include "sim/world/world.h"
 
 #define CLIENT_BEGIN_NS (200 * OCTO_MS) /* the first election takes about this long */
+#define CLIENT_PAUSE_NS (20 * OCTO_MS)  /* A pause takes this long, and up to as much again. */
 
 enum client_state {
     CLIENT_IDLE = 1,    /* thinks; its timer begins the next operation */
@@ -62,7 +63,17 @@ struct client_command {
     uint8_t bytes[236];
 };
 
+/* An engine whose clients follow the life cycle below supplies this constant. */
+struct client_driver {
+    /* wait replaces the time at which the engine wakes a client. OCTO_NEVER cancels it. */
+    void (*wait)(struct octo_world *world, uint32_t number, octo_time_ns time);
+    /* next_start is optional, and replaces client_next_start. `failed` says that an operation has
+     * just ended without a result. */
+    octo_time_ns (*next_start)(struct octo_world *world, uint32_t number, bool failed);
+};
+
 struct octo_clients {
+    const struct client_driver *driver;
     struct client *clients;
     uint32_t count;
     uint32_t begun, acked, failed, unknown; /* operations */
@@ -94,15 +105,6 @@ static inline struct octo_key client_key(const struct octo_world *world, uint32_
     };
 }
 
-/* The client's operation ends now. */
-static inline void clients_progressed(struct octo_world *world, const struct client *client)
-{
-    const octo_time_ns asked = client->give_up_at - world->drawing.give_up_ns;
-
-    world->clients->progress = world->now;
-    world->clients->slowest = octo_max_u64(world->clients->slowest, world->now - asked);
-}
-
 /* clients_create creates world->clients, for commands and results of at most the given sizes. It
  * returns false if the arena is full. */
 bool clients_create(struct octo_world *world, uint32_t command_bytes,
@@ -132,11 +134,24 @@ octo_time_ns client_first_start(struct octo_world *world, uint32_t number);
 octo_time_ns client_next_start(struct octo_world *world, uint32_t number);
 octo_time_ns client_delay(struct octo_world *world, const struct octo_key *key, octo_time_ns bound);
 
-/* client_strikes decides whether a fault hits the client's current operation. client_crash_time
- * returns when the client crashes in that operation, or OCTO_NEVER. */
-bool client_strikes(struct octo_world *world, uint32_t number, enum octo_fault fault,
-                    const struct octo_key *key, uint32_t ppm, uint64_t *bits);
+/* client_may_begin returns false, and makes the client DONE, if no operation is left for now.
+ * clients_resume wakes such clients, and is `clients_continue` of an engine with a driver. */
+bool client_may_begin(struct octo_world *world, uint32_t number);
+void clients_resume(struct octo_world *world);
+
+/* client_operation_begin counts the client's next operation; workload_begin then chooses its
+ * command. client_operation_end adds it to *count, which is `acked`, `failed` or `unknown` of the
+ * clients, and lets the client think. client_back_off pauses it before its next attempt. */
+void client_operation_begin(struct octo_world *world, uint32_t number);
+void client_operation_end(struct octo_world *world, uint32_t number, uint32_t *count);
+void client_back_off(struct octo_world *world, uint32_t number);
+
+/* client_crash_time returns when the client crashes in its current operation, or OCTO_NEVER.
+ * client_crashed records that crash. client_duplicates decides whether the current attempt is sent
+ * twice. If so, it records that, and sets *late to the extra delay of the copy. */
 octo_time_ns client_crash_time(struct octo_world *world, uint32_t number);
+void client_crashed(struct octo_world *world, uint32_t number);
+bool client_duplicates(struct octo_world *world, uint32_t number, octo_time_ns *late);
 
 /* clients_command makes the command of an operation, which random and choice stand for; valid until
  * the next call. */

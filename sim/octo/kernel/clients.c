@@ -3,19 +3,20 @@
 #include "sim/workload/user_commands.h"
 #include "sim/octo/kernel/engine.h"
 
-#define REDIRECTS_MAX  3u             /* hints in a row before a pause */
-#define PAUSE_NS       (20 * OCTO_MS) /* before another try, and as much again by chance */
-#define READ_ASIDE_PPM 500000u        /* reads that also go to who led before */
-#define SESSIONS_SPARE 8u             /* for crashes: give-ups leave them alone */
+#define REDIRECTS_MAX  3u      /* hints in a row before a pause */
+#define READ_ASIDE_PPM 500000u /* reads that also go to who led before */
+#define SESSIONS_SPARE 8u      /* for crashes: give-ups leave them alone */
 #define CLOSES_PPM     400000u
 
-/* Sets the client's timer, instead of the one before. A crash comes first. */
+/* Replaces or cancels the client's timer. A crash comes first. */
 static void client_timer(struct octo_world *world, uint32_t number, octo_time_ns time)
 {
     struct client *client = &world->clients->clients[number];
     client->generation++;
     const octo_time_ns when = octo_max_u64(octo_min_u64(time, client->crash_at), world->now);
     client->timer = 0;
+    if (when == OCTO_NEVER)
+        return;
     /* Few time-outs come: one waits for the item of an earlier one, which spares the heap most. */
     if (client->watch > world->now && client->watch < when) {
         client->timer = when;
@@ -26,27 +27,10 @@ static void client_timer(struct octo_world *world, uint32_t number, octo_time_ns
     world_at(world, when, OCTO_ITEM_CLIENT, number, client->generation);
 }
 
+static const struct client_driver driver = {.wait = client_timer};
+
 /* ---- Between operations ------------------------------------------------------------------------
  */
-
-/* Sets the timer of an idle client for its next operation, or cancels it. */
-static void client_wait(struct octo_world *world, uint32_t number, octo_time_ns start)
-{
-    struct client *client = &world->clients->clients[number];
-
-    if (start != OCTO_NEVER) {
-        client_timer(world, number, start);
-        return;
-    }
-    client->generation++;
-    client->timer = 0;
-}
-
-static void client_rest(struct octo_world *world, uint32_t number)
-{
-    world->clients->clients[number].state = CLIENT_IDLE;
-    client_wait(world, number, client_next_start(world, number));
-}
 
 /* Leaves the session, if it has one, for another. */
 static void session_begin(struct octo_world *world, uint32_t number)
@@ -71,37 +55,26 @@ static void session_begin(struct octo_world *world, uint32_t number)
 
 static void operation_end(struct octo_world *world, uint32_t number, uint32_t *count)
 {
-    struct client *client = &world->clients->clients[number];
-    (*count)++;
     latency_answered(world, number);
     availability_answered(world, number);
-    client->crash_at = OCTO_NEVER;
-    clients_progressed(world, client);
-    const uint32_t waiting = world->clients->script != NULL ? script_ended(world, number) : number;
-    if (waiting != number)
-        client_wait(world, waiting, script_start(world, waiting));
-    client_rest(world, number);
+    client_operation_end(world, number, count);
 }
 
 /* The client will never know: the command may take effect at any time from now on, or not. After a
- * read there is nothing to fear, unless it has forgotten where it was. */
-static void operation_abandon(struct octo_world *world, uint32_t number, bool forgets)
+ * read, it can keep its session. */
+static void operation_abandon(struct octo_world *world, uint32_t number)
 {
-    if (forgets)
-        availability_excused(world, number);
-    else
-        availability_unanswered(world, number);
-    if (forgets || !world->clients->clients[number].reads)
+    availability_unanswered(world, number);
+    if (!world->clients->clients[number].reads)
         session_begin(world, number);
     operation_end(world, number, &world->clients->unknown);
 }
 
 static void client_crash(struct octo_world *world, uint32_t number)
 {
-    const struct client *client = &world->clients->clients[number];
-    record_fault(world, OCTO_FAULT_CLIENT_CRASH, 0, client->target, client->operation);
-    asking_forgets(world, number);
-    operation_abandon(world, number, true);
+    client_crashed(world, number);
+    session_begin(world, number);
+    operation_end(world, number, &world->clients->unknown);
 }
 
 /* ---- Asking ------------------------------------------------------------------------------------
@@ -148,6 +121,7 @@ static void read_aside(struct octo_world *world, uint32_t number)
 static void attempt_send(struct octo_world *world, uint32_t number)
 {
     struct client *client = &world->clients->clients[number];
+    octo_time_ns late;
 
     client->attempt++;
     if (!availability_waits(world, number))
@@ -156,16 +130,8 @@ static void attempt_send(struct octo_world *world, uint32_t number)
     client->state = CLIENT_WAITING;
     packets_request(world, number, false, 0);
     read_aside(world, number);
-    struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_DUPLICATE);
-    key.attempt = client->attempt;
-    uint64_t bits;
-    if (client_strikes(world, number, OCTO_FAULT_CLIENT_DUPLICATE, &key,
-                       world->drawing.client_duplicate_ppm, &bits)) {
-        const octo_time_ns late = world_value(
-            world, VALUE_DELAY, octo_range(octo_mix(bits), 2 * world->drawing.timeout_ns));
-        record_fault(world, OCTO_FAULT_CLIENT_DUPLICATE, 0, client->target, client->operation);
+    if (client_duplicates(world, number, &late))
         packets_request(world, number, true, late);
-    }
     client_timer(world, number, world->now + world->drawing.timeout_ns);
 }
 
@@ -186,27 +152,19 @@ static void operation_begin(struct octo_world *world, uint32_t number)
     struct octo_clients *clients = world->clients;
     struct client *client = &clients->clients[number];
 
-    if (clients->begun == clients_allowed(world)) {
-        client->state = CLIENT_DONE;
+    if (!client_may_begin(world, number))
         return;
-    }
     if (client->opens && client->opened == 0) {
         opening_begin(world, number);
         return;
     }
-    client->operation = clients->begun++;
-    client->sequence++;
-    client->attempt = 0;
-    client->redirects = 0;
-    client->give_up_at = world->now + world->drawing.give_up_ns;
+    client_operation_begin(world, number);
     const struct octo_buffer command = workload_begin(world, number);
     if (!(client->reads ? octo_oracles_asked : octo_oracles_invoke)(
             replicas_of(world)->oracles, client->operation, world->events,
             client->opened != 0 ? client->opened : client->session, client->sequence, command.bytes,
             command.size))
         world->over = true;
-    if (!world_calm(world))
-        clients->begun_loud = clients->begun;
     const bool may_crash = clients->sessions < replicas_of(world)->config.sessions_max;
     client->crash_at = may_crash ? client_crash_time(world, number) : OCTO_NEVER;
     attempt_send(world, number);
@@ -243,23 +201,11 @@ static void attempt_again(struct octo_world *world, uint32_t number)
     else if (client->opening)
         opening_end(world, number);
     else
-        operation_abandon(world, number, false);
+        operation_abandon(world, number);
 }
 
 /* ---- Answers -----------------------------------------------------------------------------------
  */
-
-static void client_pause(struct octo_world *world, uint32_t number)
-{
-    struct client *client = &world->clients->clients[number];
-    struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_THINK);
-
-    key.detail = CLIENT_PAUSING;
-    key.attempt = client->attempt;
-    client->state = CLIENT_PAUSING;
-    client->redirects = 0;
-    client_timer(world, number, world->now + PAUSE_NS + client_delay(world, &key, PAUSE_NS));
-}
 
 static void hears_not_leader(struct octo_world *world, uint32_t number, octo_node_id leader)
 {
@@ -270,7 +216,7 @@ static void hears_not_leader(struct octo_world *world, uint32_t number, octo_nod
     if (client->hint != 0 && client->redirects <= REDIRECTS_MAX)
         attempt_again(world, number);
     else
-        client_pause(world, number);
+        client_back_off(world, number);
 }
 
 /* A refusal that no node will ever revoke. Only the first and only request of an operation is
@@ -425,7 +371,7 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
             world->now < world->clients->progress + world->drawing.timeout_ns)
             availability_answered(world, number);
         client->hint = 0;
-        client_pause(world, number);
+        client_back_off(world, number);
     }
 }
 
@@ -434,12 +380,13 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
 
 void clients_begin(struct octo_world *world)
 {
+    world->clients->driver = &driver;
     for (uint32_t number = 0; number < world->clients->count; number++) {
         struct client *client = &world->clients->clients[number];
         session_begin(world, number);
         client->state = CLIENT_IDLE;
         client->crash_at = OCTO_NEVER;
-        client_wait(world, number, client_first_start(world, number));
+        client_timer(world, number, client_first_start(world, number));
     }
 }
 
@@ -476,15 +423,5 @@ void clients_item(struct octo_world *world, uint32_t number, uint64_t generation
         break;
     case CLIENT_DONE:
         break;
-    }
-}
-
-void clients_continue(struct octo_world *world)
-{
-    if (world->clients->begun == clients_allowed(world))
-        return;
-    for (uint32_t number = 0; number < world->clients->count; number++) {
-        if (world->clients->clients[number].state == CLIENT_DONE)
-            client_rest(world, number);
     }
 }

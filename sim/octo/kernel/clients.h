@@ -37,9 +37,7 @@ struct client_packets {
     uint8_t *free_large; /* A free buffer begins with a pointer to the next one. */
 };
 
-/* clients_begin starts the clients, and clients_continue wakes those that ran out of operations. */
 void clients_begin(struct octo_world *world);
-void clients_continue(struct octo_world *world);
 
 /* These handle the items CLIENT, REQUEST and REPLY. clients_packet_key returns the key of a packet
  * in transit. */

@@ -1,8 +1,7 @@
-/* The life of a client: it thinks, sends an operation to a node, and waits for the outcome. */
+/* A client of servers chooses a node, sends its operation there, and waits for the outcome. */
 #include "sim/octo/server/clients/remote.h"
 #include "sim/workload/user_commands.h"
 
-#define PAUSE_NS     (20 * OCTO_MS) /* A client waits this long after a failure, or twice as long. */
 #define HABITS_PPM   900000u
 #define STAYS_PPM    500000u
 #define LONG_PPM     400000u
@@ -39,34 +38,24 @@ static void client_timer(struct octo_world *world, uint32_t number, octo_time_ns
 
 /* ---- The end of an operation ----------------------------------------------------------------- */
 
-static void client_rest(struct octo_world *world, uint32_t number, octo_time_ns least_ns)
+/* Without a pause after a failure, a node that refuses at once would use up all operations. */
+static octo_time_ns next_start(struct octo_world *world, uint32_t number, bool failed)
 {
-    client_of(world, number)->state = CLIENT_IDLE;
-    if (overload_paces(world)) {
-        client_timer(world, number, overload_next_start(world, number, least_ns != 0));
-        return;
-    }
-    const octo_time_ns start = client_next_start(world, number);
+    const bool pauses = failed && world->clients->script == NULL;
 
-    client_timer(world, number, octo_max_u64(start, world->now + least_ns));
+    if (overload_paces(world))
+        return overload_next_start(world, number, pauses);
+    return octo_max_u64(client_next_start(world, number),
+                        pauses ? world->now + CLIENT_PAUSE_NS : 0);
 }
+
+static const struct client_driver driver = {client_timer, next_start};
 
 static void operation_end(struct octo_world *world, uint32_t number, uint32_t *count)
 {
-    struct octo_clients *clients = world->clients;
-    struct client *client = client_of(world, number);
-    struct server_client *state = state_of(world, number);
-
-    (*count)++;
-    client->crash_at = OCTO_NEVER;
-    state->connection = NULL;
-    state->call = NULL;
-    clients_progressed(world, client);
-    const uint32_t waiting = clients->script != NULL ? script_ended(world, number) : number;
-    if (waiting != number)
-        client_timer(world, waiting, script_start(world, waiting));
-    /* Without a pause, a node that refuses at once would use up all operations of the run. */
-    client_rest(world, number, count == &clients->acked || clients->script != NULL ? 0 : PAUSE_NS);
+    state_of(world, number)->connection = NULL;
+    state_of(world, number)->call = NULL;
+    client_operation_end(world, number, count);
 }
 
 static void operation_answered(struct octo_world *world, uint32_t number, const uint8_t *result,
@@ -187,17 +176,10 @@ bool client_machine_choose(struct octo_world *world, uint32_t number)
 
 void client_postpone(struct octo_world *world, uint32_t number)
 {
-    struct client *client = client_of(world, number);
-    struct server_client *state = state_of(world, number);
-    struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_THINK);
-
-    key.detail = CLIENT_PAUSING;
-    key.attempt = client->attempt;
     availability_unanswered(world, number);
-    client->state = CLIENT_PAUSING;
-    state->connection = NULL;
-    state->moves = true;
-    client_timer(world, number, world->now + PAUSE_NS + client_delay(world, &key, PAUSE_NS));
+    state_of(world, number)->connection = NULL;
+    state_of(world, number)->moves = true;
+    client_back_off(world, number);
 }
 
 static void operation_send(struct octo_world *world, uint32_t number)
@@ -225,9 +207,7 @@ static void client_crash(struct octo_world *world, uint32_t number)
     const struct server_client *state = state_of(world, number);
     enum socket_ending ending = client->sequence % 2 == 0 ? SOCKET_CLOSE : SOCKET_RESET;
 
-    record_fault(world, OCTO_FAULT_CLIENT_CRASH, 0, client->target, client->operation);
-    asking_forgets(world, number);
-    availability_excused(world, number);
+    client_crashed(world, number);
     if (state->connection != NULL) {
         /* Only its idle timeout frees a server from a client that is gone without notice. */
         if (client->sequence % 3 == 0 &&
@@ -272,28 +252,20 @@ static bool operations_held_back(const struct octo_world *world)
 
 static void operation_begin(struct octo_world *world, uint32_t number)
 {
-    struct octo_clients *clients = world->clients;
     struct client *client = client_of(world, number);
     struct server_client *state = state_of(world, number);
 
-    if (clients->begun == clients_allowed(world)) {
-        client->state = CLIENT_DONE;
+    if (!client_may_begin(world, number))
         return;
-    }
     if (overload_paces(world) ? overload_holds(world, number) : operations_held_back(world)) {
-        client_timer(world, number, world->now + PAUSE_NS);
+        client_timer(world, number, world->now + CLIENT_PAUSE_NS);
         return;
     }
     client->woke = world->now;
-    client->operation = clients->begun++;
-    client->sequence++;
-    client->attempt = 0;
-    client->give_up_at = world->now + world->drawing.give_up_ns;
+    client_operation_begin(world, number);
     state->commands = state->ended = state->answered = state->refused = 0;
     state->shed = false;
     (void)workload_begin(world, number);
-    if (!world_calm(world))
-        clients->begun_loud = clients->begun;
     client->crash_at = client_crash_time(world, number);
     const bool crashes = client->crash_at <= world->now;
     operation_send(world, number);
@@ -320,16 +292,6 @@ static void client_wakes(struct octo_world *world, void *context)
         client_refused(world, number, OCTO_FATE_NOT_READY);
     else if (client->state == CLIENT_PAUSING)
         operation_send(world, number);
-}
-
-void server_clients_continue(struct octo_world *world)
-{
-    if (world->clients->begun == clients_allowed(world))
-        return;
-    for (uint32_t number = 0; number < world->clients->count; number++) {
-        if (client_of(world, number)->state == CLIENT_DONE)
-            client_rest(world, number, 0);
-    }
 }
 
 /* ---- Creation -------------------------------------------------------------------------------- */
@@ -383,6 +345,7 @@ bool server_clients_create(struct octo_world *world)
         return false;
     *clients = (struct server_clients){.pool = pool_unlimited(&world->arena)};
     servers_of(world)->clients = clients;
+    world->clients->driver = &driver;
     clients->clients = pool_take(&clients->pool, count * sizeof *clients->clients);
     clients->current = pool_take(&clients->pool, count * sizeof(struct redis_connection *));
     clients->output = buffer_take(clients, 4 * command_bytes);
