@@ -160,6 +160,8 @@ struct world_engine {
      * timers, disk completions and datagrams of a paused node. For its own items the engine does
      * that with host_defers. */
     void (*item)(struct octo_world *world, const struct octo_item *item);
+    /* timer_kind is optional. The items of timer.h have this kind, and `item` passes them on. */
+    uint32_t timer_kind;
     /* item_identity is optional. It returns a stable name for an item of the engine, which orders
      * the items of one instant. The default is queue_identity. */
     uint64_t (*item_identity)(const struct octo_world *world, const struct octo_item *item);

@@ -1,5 +1,6 @@
 /* This starts, stops and pauses the nodes, and keeps their clocks and timers. */
 #include "sim/world/world.h"
+#include "sim/world/socket.h"
 
 #define CLOCK_START_NS OCTO_SECOND /* so that no clock begins at 0 or runs back below it */
 #define PPM            1000000
@@ -252,6 +253,9 @@ void host_start(struct octo_world *world, octo_node_id id)
     clock_draw(world, id);
     rate_follow(host);
     host->up = true;
+    if (host->powerless)
+        sockets_retry(world);
+    host->powerless = false;
     world->engine->start(world, id);
 }
 
@@ -279,6 +283,7 @@ void host_end(struct octo_world *world, octo_node_id id, bool power_loss)
     struct octo_host_node *const host = &world->hosts[id];
     octo_assert(host->up);
     host->up = false;
+    host->powerless = power_loss;
     host->paused = false;
     timer_forget(host);
     world->engine->stop(world, id, power_loss);

@@ -15,7 +15,8 @@ struct octo_host_node {
     uint32_t incarnation; /* This counts the starts of the node. */
     uint32_t crashes;
     bool up, paused;
-    bool ailed; /* Its disk has had a fault that may force a node to halt. */
+    bool powerless; /* It has lost power, and has not started since. */
+    bool ailed;     /* Its disk has had a fault that may force a node to halt. */
 
     /* The engine sets these four. The world clears ready_seen in each incarnation. */
     bool ready_seen; /* The node has finished recovery. */

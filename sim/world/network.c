@@ -5,6 +5,8 @@
  */
 #include "sim/world/network.h"
 
+#include "sim/world/socket.h"
+
 #define CHUNK_SLOTS 256u
 #define CHUNKS_MAX  64u
 #define SLOT_NONE   UINT32_MAX
@@ -82,6 +84,8 @@ void network_cut(struct octo_world *world, octo_node_id from, octo_node_id to, b
         return;
     world->network->cuts[from] ^= (uint16_t)(1u << to);
     health_link_fault(world, from, to, world->now);
+    if (!cut)
+        sockets_retry(world);
     if (world->engine->link_changed != NULL)
         world->engine->link_changed(world, from, to, cut);
 }

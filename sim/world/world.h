@@ -58,6 +58,7 @@ struct octo_world {
     uint32_t scratch_bytes;
     struct octo_queue *queue;
     struct octo_network *network;
+    struct sockets *sockets; /* This is NULL unless the engine uses socket.h. */
     struct octo_clients *clients;
     struct octo_schedule schedule;
     struct octo_ledger ledger;

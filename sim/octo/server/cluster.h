@@ -12,72 +12,19 @@
 #define OCTO_SIM_OCTO_SERVER_CLUSTER_H
 
 #include "server/server.h"
-#include "sim/world/world.h"
-
-/* ---- Timers ---------------------------------------------------------------------------------- */
-
-/* A timer is a member of its owner's state, and stays at its address for the rest of the run. */
-struct timer {
-    void (*fire)(struct octo_world *world, void *context);
-    void *context;
-    uint64_t name;       /* This stable number orders timers that fire at the same time. */
-    octo_time_ns due;    /* This is OCTO_NEVER if the timer is not set. */
-    octo_time_ns queued; /* The queue has an item for this time, which is not later than `due`. */
-};
-
-void timer_init(struct timer *timer, void (*fire)(struct octo_world *world, void *context),
-                void *context, uint64_t name);
-/* timer_set replaces the virtual time at which the timer fires once. OCTO_NEVER cancels it. */
-void timer_set(struct octo_world *world, struct timer *timer, octo_time_ns due);
+#include "sim/world/socket.h"
 
 /* ---- Connections ----------------------------------------------------------------------------- */
 
-/* This is one end of a byte stream. It is invalid after socket_close and after `closed`. */
-struct socket;
-
-struct socket_handler {
-    /* The connection is established. This may be NULL. */
-    void (*connected)(struct octo_world *world, void *context);
-    /* Bytes have arrived, split anywhere. A size of 0 means that the other end has closed; the
-     * socket must still be closed with socket_close. */
-    void (*received)(struct octo_world *world, void *context, const uint8_t *bytes, uint32_t size);
-    /* The connection was refused or reset. Bytes that were in transit are lost. */
-    void (*closed)(struct octo_world *world, void *context);
-};
-
-/* cluster_connect connects to the CLIENT or ADMIN port of a machine. `actor` is OCTO_ACTOR_CLIENT
- * plus a number, and keys the decisions about the connection. A machine that is partitioned from
- * the clients or has no power stays silent, so the caller needs a timeout. The ADMIN port is local
- * to the machine, and network faults do not affect it. */
+/* cluster_connect is sockets_connect for a port of a machine. The ADMIN port is local to it. */
 struct socket *cluster_connect(struct octo_world *world, uint8_t actor, octo_node_id machine,
                                enum octo_port port, const struct socket_handler *handler,
                                void *context);
-
-/* socket_write copies all bytes and sends them in order. It may be called before `connected`. */
-void socket_write(struct octo_world *world, struct socket *socket, const void *data, uint32_t size);
-/* socket_shutdown ends the stream in this direction, after the bytes that were written. */
-void socket_shutdown(struct octo_world *world, struct socket *socket);
-/* socket_pause stops or resumes `received`. The writes of the other end stall once the buffers are
- * full. */
-void socket_pause(struct octo_world *world, struct socket *socket, bool paused);
-
-/* socket_idle_since returns when the latest bytes arrived at either end, or OCTO_NEVER while any
- * are in transit. Bytes that the other end leaves in its socket have arrived. */
-octo_time_ns socket_idle_since(const struct socket *socket);
 
 /* cluster_connection_context returns the context of the client's end of a server's connection, even
  * if the client has closed it. It returns NULL if the server has no such connection. */
 void *cluster_connection_context(const struct octo_world *world, octo_node_id machine,
                                  octo_connection number);
-
-enum socket_ending {
-    SOCKET_CLOSE = 1, /* Written bytes are delivered, followed by the end of the stream. */
-    SOCKET_RESET,     /* Bytes in transit are lost, and the other end sees a reset. */
-    SOCKET_VANISH,    /* The other end is not told. It sees a reset if it writes. */
-};
-
-/* socket_close releases the socket. Its handler is not called again. */
-void socket_close(struct octo_world *world, struct socket *socket, enum socket_ending ending);
 
 /* ---- Library calls --------------------------------------------------------------------------- */
 

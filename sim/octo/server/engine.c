@@ -62,9 +62,14 @@ static bool engine_configure(struct octo_world *world)
 
 static bool engine_create(struct octo_world *world)
 {
-    if (!replicas_create(world))
+    const struct socket_rules rules = {.listens = machine_listens,
+                                       .accept = connection_accept,
+                                       .holds_up = crowds_hold_up,
+                                       .split_ppm = servers_of(world)->split_ppm,
+                                       .counts_packets = true};
+
+    if (!replicas_create(world) || !sockets_create(world, rules))
         return false;
-    sockets_init(world, &servers_of(world)->sockets);
     monitor_create(world);
     datagrams_create(world);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
@@ -86,15 +91,6 @@ void cluster_observe(struct octo_world *world, const struct cluster_observer *ob
 
     octo_assert(servers->observer_count < OBSERVERS_MAX);
     servers->observers[servers->observer_count++] = observer;
-}
-
-static void engine_link_changed(struct octo_world *world, octo_node_id from, octo_node_id to,
-                                bool cut)
-{
-    (void)from;
-    (void)to;
-    if (!cut)
-        sockets_retry(world);
 }
 
 static uint64_t engine_item_identity(const struct octo_world *world, const struct octo_item *item)
@@ -124,8 +120,8 @@ const struct world_engine octo_engine_server = {
     .disk_done = process_disk_done,
     .destroy = datagrams_destroy,
     .receive = datagrams_receive,
-    .link_changed = engine_link_changed,
     .item = timer_item,
+    .timer_kind = OCTO_ITEM_ENGINE,
     .item_identity = engine_item_identity,
     .clients_continue = clients_resume,
     .clients_waiting = clients_waiting,

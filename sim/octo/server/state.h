@@ -3,7 +3,7 @@
  *     engine.c     the engine's table, and the check that the servers are at rest
  *     settings.c   what a seed selects: sizes, options, addresses and keys
  *     trace.c      the trace hash and the trace text
- *     host/        what the shim does for a real server: processes, connections, memory, timers
+ *     host/        what the shim does for a real server: processes, connections, memory
  *     clients/     Redis clients, library calls, overloads and intruders
  *     checks/      what a server promises its host, its peers and its clients
  *     operator/    the procedures of the manual
@@ -17,9 +17,8 @@
 #include "sim/octo/server/host/heap.h"
 #include "sim/octo/server/clients/overload.h"
 #include "sim/octo/server/host/rollback.h"
-#include "sim/octo/server/host/socket.h"
+#include "vfs/pool/pool.h"
 
-#define ITEM_TIMER                OCTO_ITEM_ENGINE /* The token is the offset of a timer in the world. */
 #define OBSERVERS_MAX             4u
 /* The other details of SERVER decisions are in settings.c. */
 #define SERVER_DETAIL_INTRUDER    64u
@@ -57,6 +56,14 @@ struct call {
     uint32_t size;
     bool delivered;
     uint8_t bytes[]; /* These are the headroom and the command. */
+};
+
+/* The monitor lists the hashes of the messages that were sent and have not yet arrived. */
+struct message_list {
+    struct message_hash {
+        struct message_hash *next;
+        uint64_t hash;
+    } * first, *last;
 };
 
 struct monitor {
@@ -144,7 +151,6 @@ struct machine {
     struct octo_world *world;
     struct octo_host_node *host;
     octo_node_id id;
-    bool powerless; /* The machine has lost power, and has not started since. */
     struct machine_settings settings;
     struct heap heap;
     struct process process;
@@ -183,7 +189,6 @@ struct server_engine {
 
     struct block_pool pool;
     struct heap_store heaps;
-    struct sockets sockets;
     struct corruption corruption;
     struct overload overload;
     struct server_clients *clients; /* See clients/state.h. */
@@ -244,10 +249,6 @@ static inline bool machine_fault_on(const struct octo_world *world, enum octo_fa
                                         world->options.tuning.kinds[fault] == OCTO_SIM_KIND_ON);
 }
 
-/* ---- timer.c --------------------------------------------------------------------------------- */
-
-void timer_item(struct octo_world *world, const struct octo_item *item);
-
 /* ---- settings.c ------------------------------------------------------------------------------ */
 
 /* settings_draw completes the swarm configuration. settings_create configures the machines. */
@@ -272,8 +273,8 @@ void supervisor_exited(struct machine *machine);
 
 /* machine_at returns the machine that has an address, or 0. */
 octo_node_id machine_at(const struct octo_world *world, uint8_t address);
-bool machine_listens(const struct octo_world *world, octo_node_id id, enum octo_port port,
-                     uint8_t address);
+/* machine_listens returns true if a process listens where this connection arrives. */
+bool machine_listens(const struct octo_world *world, const struct socket *socket);
 
 /* ---- process.c ------------------------------------------------------------------------------- */
 
@@ -299,7 +300,7 @@ void connection_execute(struct machine *machine, const struct octo_server_effect
 /* If the first name server is down, the resolver asks the second one after this time. It is longer
  * than a connection may take. */
 octo_time_ns look_up_failover_ns(const struct octo_world *world);
-void connection_accept(struct machine *machine, struct socket *socket);
+void connection_accept(struct octo_world *world, struct socket *socket);
 /* connections_write delivers the pending events WRITTEN. It returns false if the process
  * or the run has ended. */
 bool connections_write(struct machine *machine);
@@ -320,7 +321,9 @@ bool contract_at_rest(const struct octo_world *world, char *why, size_t size);
 /* ---- monitor.c, intruder.c ------------------------------------------------------------------- */
 
 void monitor_create(struct octo_world *world);
-/* These report that a connection has begun a write, and that it has closed. */
+/* These report that a stream is new, that a connection has begun a write, and that it has closed.
+ */
+void monitor_opened(struct octo_world *world, struct stream *stream);
 void monitor_written(struct machine *machine, octo_connection number);
 void monitor_closed(struct machine *machine, octo_connection number);
 /* These judge the messages of a lane, an attempt to connect, and a refusal, of either transport. */

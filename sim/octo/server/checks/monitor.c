@@ -44,10 +44,37 @@ static enum octo_err monitor_init(void *block, size_t size,
 
 /* ---- Messages -------------------------------------------------------------------------------- */
 
+/* A stream keeps one list for the lane of requests, and one for the others. */
+static struct message_list *list_of(const struct connection *connection, enum octo_lane lane)
+{
+    return (struct message_list *)connection->socket->stream->kept + (lane == OCTO_LANE_REQUEST);
+}
+
+static void list_pop(struct octo_world *world, struct message_list *list)
+{
+    struct message_hash *const sent = list->first;
+
+    list->first = sent->next;
+    pool_give(&servers_of(world)->pool, sent, sizeof *sent);
+}
+
+void monitor_opened(struct octo_world *world, struct stream *stream)
+{
+    struct message_list *lists = stream->kept;
+
+    if (lists == NULL)
+        stream->kept = lists =
+            memset(pool_take(&servers_of(world)->pool, 2 * sizeof *lists), 0, 2 * sizeof *lists);
+    for (uint32_t i = 0; i < 2; i++) {
+        while (lists[i].first != NULL)
+            list_pop(world, &lists[i]);
+    }
+}
+
 void monitor_sent(struct octo_world *world, struct message_list *list, const uint8_t *bytes,
                   uint32_t size)
 {
-    struct message_hash *const sent = pool_take(&servers_of(world)->sockets.pool, sizeof *sent);
+    struct message_hash *const sent = pool_take(&servers_of(world)->pool, sizeof *sent);
 
     *sent = (struct message_hash){.hash = octo_hash(bytes, size, 0)};
     *(list->first != NULL ? &list->last->next : &list->first) = sent;
@@ -67,8 +94,7 @@ static enum octo_err monitor_send(struct octo_endpoint *endpoint, octo_time_ns n
     const struct connection *const connection = connection_of(servers->stepping, stream);
     if (connection == NULL || connection->socket == NULL)
         return err;
-    monitor_sent(servers->stepping->world,
-                 &connection->socket->stream->sent[lane == OCTO_LANE_REQUEST], bytes, size);
+    monitor_sent(servers->stepping->world, list_of(connection, lane), bytes, size);
     monitor->unwritten |= stream < 64 ? 1ull << stream : 0;
     return err;
 }
@@ -77,7 +103,7 @@ static enum octo_err monitor_send(struct octo_endpoint *endpoint, octo_time_ns n
 void monitor_arrived(struct machine *machine, struct message_list *list,
                      const struct octo_transport_event *event)
 {
-    struct message_hash *const sent = list->first;
+    const struct message_hash *const sent = list->first;
 
     if (sent == NULL || sent->hash != octo_hash(event->bytes, event->size, 0)) {
         BREACH(machine, TRANSPORT,
@@ -86,8 +112,7 @@ void monitor_arrived(struct machine *machine, struct message_list *list,
                machine->id, event->node);
         return;
     }
-    list->first = sent->next;
-    pool_give(&servers_of(machine->world)->sockets.pool, sent, sizeof *sent);
+    list_pop(machine->world, list);
 }
 
 static void message_judge(struct machine *machine, const struct octo_transport_event *event)
@@ -95,8 +120,7 @@ static void message_judge(struct machine *machine, const struct octo_transport_e
     const struct connection *const connection = connection_of(machine, event->stream);
 
     if (connection != NULL && connection->socket != NULL)
-        monitor_arrived(machine,
-                        &connection->socket->stream->sent[event->lane == OCTO_LANE_REQUEST], event);
+        monitor_arrived(machine, list_of(connection, event->lane), event);
 }
 
 void monitor_written(struct machine *machine, octo_connection number)

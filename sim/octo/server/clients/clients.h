@@ -16,6 +16,10 @@ uint32_t server_clients_window(const struct octo_world *world, octo_time_ns with
  * are created, while no process runs. Operations in progress end with an unknown outcome. */
 bool server_clients_restart(struct octo_world *world) OCTO_MUST_USE;
 
+/* crowds_hold_up is asked before a process reads from a socket. It returns true if the bytes must
+ * wait, and has then set the socket's timer. */
+bool crowds_hold_up(struct octo_world *world, struct socket *socket);
+
 /* These are `attempted` and `kernel_query` of struct octo_server_setup. */
 void server_clients_attempted(struct octo_world *world, octo_node_id machine,
                               const struct octo_server_attempt *attempt);

@@ -299,10 +299,6 @@ bool dialog_matches(struct octo_world *world, const struct expected *expected, c
 void crowds_create(struct octo_world *world);
 void failover_create(struct octo_world *world);
 
-/* crowds_hold_up is asked before a process reads from a socket. It returns true if the bytes must
- * wait, and has then set the socket's timer. */
-bool crowds_hold_up(struct octo_world *world, struct socket *socket);
-
 /* redis_turn_begins precedes each TURN of a process. It calls crowds_turn_begins. */
 void redis_turn_begins(struct machine *machine);
 void crowds_turn_begins(struct machine *machine);

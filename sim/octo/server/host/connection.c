@@ -72,6 +72,21 @@ void connections_end(struct machine *machine, bool power_loss)
     }
 }
 
+struct socket *cluster_connect(struct octo_world *world, uint8_t actor, octo_node_id machine,
+                               enum octo_port port, const struct socket_handler *handler,
+                               void *context)
+{
+    static const enum stream_path paths[] = {[OCTO_PORT_CLIENT] = STREAM_CLIENT,
+                                             [OCTO_PORT_PEER] = STREAM_PEER,
+                                             [OCTO_PORT_ADMIN] = STREAM_LOCAL};
+    struct socket *const socket =
+        sockets_connect(world, actor, machine, paths[port], handler, context);
+
+    socket->stream->port = (uint8_t)port;
+    monitor_opened(world, socket->stream);
+    return socket;
+}
+
 void *cluster_connection_context(const struct octo_world *world, octo_node_id machine,
                                  octo_connection number)
 {
@@ -88,9 +103,12 @@ static void write_try(struct connection *connection)
 {
     struct octo_world *const world = connection->machine->world;
     struct process *const process = &connection->machine->process;
+    const uint32_t buffer = connection->socket->stream->port == OCTO_PORT_PEER
+                                ? servers_of(world)->peer_buffer_bytes
+                                : servers_of(world)->client_buffer_bytes;
+    const uint64_t space = buffer - octo_min_u64(connection->socket->other->queued_bytes, buffer);
 
-    connection->written =
-        (uint32_t)octo_min_u64(connection->size, socket_space(world, connection->socket));
+    connection->written = (uint32_t)octo_min_u64(connection->size, space);
     connection->blocked = connection->written == 0;
     socket_write(world, connection->socket, connection->bytes, connection->written);
     if (connection->blocked || connection->listed)
@@ -204,12 +222,25 @@ static void connection_attach(struct connection *connection, struct socket *sock
     socket->writable = on_writable;
 }
 
-void connection_accept(struct machine *machine, struct socket *socket)
+/* If no machine has the address, the dialling machine itself refuses the connection. */
+static void connection_dial(struct connection *connection, uint8_t address)
+{
+    const struct machine *const machine = connection->machine;
+    const octo_node_id target = machine_at(machine->world, address);
+
+    connection_attach(connection, cluster_connect(machine->world, (uint8_t)machine->id,
+                                                  target != 0 ? target : machine->id,
+                                                  OCTO_PORT_PEER, &handler, connection));
+    connection->socket->stream->address = address;
+}
+
+void connection_accept(struct octo_world *world, struct socket *socket)
 {
     static const char *const local[] = {[OCTO_PORT_CLIENT] = "0.0.0.0:7001",
                                         [OCTO_PORT_PEER] = "0.0.0.0:7000",
                                         [OCTO_PORT_ADMIN] = "local:0"};
-    const enum octo_port port = socket->stream->port;
+    struct machine *const machine = machine_of(world, socket->machine);
+    const enum octo_port port = (enum octo_port)socket->stream->port;
     char remote[32];
     struct octo_server_event event = {.kind = OCTO_SERVER_ACCEPTED,
                                       .accepted = {port, remote, local[port]}};
@@ -221,7 +252,7 @@ void connection_accept(struct machine *machine, struct socket *socket)
     if (!contract_waited(machine) || !process_step(machine, &event))
         return;
     if (machine->process.accepted != NULL)
-        socket_close(machine->world, socket, SOCKET_CLOSE);
+        socket_close(world, socket, SOCKET_CLOSE);
     machine->process.accepted = NULL;
     process_continue(machine);
 }
@@ -317,7 +348,7 @@ static void connection_use(struct connection *connection, const struct octo_serv
 
 void connection_execute(struct machine *machine, const struct octo_server_effect *effect)
 {
-    struct connection *connection = connection_find(machine, effect->connection);
+    struct connection *const connection = connection_find(machine, effect->connection);
 
     if (effect->kind == OCTO_SERVER_ADOPT) {
         octo_assert(machine->process.accepted != NULL);
@@ -326,10 +357,8 @@ void connection_execute(struct machine *machine, const struct octo_server_effect
     } else if (effect->kind == OCTO_SERVER_LOOK_UP) {
         look_up_begin(connection_open(machine, effect->connection), effect->dial.address);
     } else if (effect->kind == OCTO_SERVER_CONNECT) {
-        connection = connection_open(machine, effect->connection);
-        connection_attach(connection,
-                          socket_dial(machine->world, machine->id,
-                                      address_number(effect->dial.address), &handler, connection));
+        connection_dial(connection_open(machine, effect->connection),
+                        address_number(effect->dial.address));
     } else if (effect->kind != OCTO_SERVER_CLOSE) {
         connection_use(connection, effect);
     } else if (connection != NULL) {

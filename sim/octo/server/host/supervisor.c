@@ -24,13 +24,13 @@ octo_node_id machine_at(const struct octo_world *world, uint8_t address)
     return found;
 }
 
-bool machine_listens(const struct octo_world *world, octo_node_id id, enum octo_port port,
-                     uint8_t address)
+bool machine_listens(const struct octo_world *world, const struct socket *socket)
 {
-    const struct process *const process = &machine_of(world, id)->process;
+    const struct process *const process = &machine_of(world, socket->machine)->process;
+    const struct stream *const stream = socket->stream;
 
-    return (process->ports >> port & 1) != 0 &&
-           (port != OCTO_PORT_PEER || process->settings.address_of == address);
+    return (process->ports >> stream->port & 1) != 0 &&
+           (stream->port != OCTO_PORT_PEER || process->settings.address_of == stream->address);
 }
 
 bool cluster_peer_port_open(const struct octo_world *world, octo_node_id id)
@@ -167,9 +167,6 @@ void supervisor_start(struct octo_world *world, octo_node_id id)
 {
     struct machine *const machine = machine_of(world, id);
 
-    if (machine->powerless)
-        sockets_retry(world);
-    machine->powerless = false;
     machine->down_ns = RESTART_NS;
     terminate_draw(machine);
     if (machine->host->formatted)
@@ -184,7 +181,6 @@ void supervisor_stop(struct octo_world *world, octo_node_id id, bool power_loss)
 {
     struct machine *const machine = machine_of(world, id);
 
-    machine->powerless = power_loss;
     timer_set(world, &machine->terminated, OCTO_NEVER);
     process_end(machine, power_loss);
 }

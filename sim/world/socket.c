@@ -1,81 +1,87 @@
 /* Connections are byte streams, as TCP provides them: delayed, split or cut, but never reordered or
  * altered.
  *
- * Each direction is a queue of segments that arrive in order. A lost segment is retransmitted, and
- * delays those behind it. Segments wait while the link is partitioned or the receiving machine has
- * no power. A machine answers data for a closed socket with a reset.
+ * Each direction is a queue of packets that arrive in order. A lost packet is retransmitted, and
+ * delays those behind it. Packets wait while the link is partitioned or the receiving host has
+ * no power. A host answers data for a closed socket with a reset.
  */
-#include "sim/octo/server/clients/state.h"
-#include "sim/world/network.h"
+#include "sim/world/socket.h"
 
-#define LOCAL_NS      20000u /* This is the latency within a machine. */
+#include "sim/world/network.h"
+#include "vfs/pool/pool.h"
+
+#define LOCAL_NS      20000u /* This is the latency within a host. */
 #define RETRANSMIT_NS (40 * OCTO_MS)
 #define TRICKLE_NS    (10 * OCTO_MS)
 #define SPLIT_GAP_NS  (2 * OCTO_MS)
 #define FORGETS_PPM   125000u
 #define SPLITS_MOST   3u
 
-enum segment_kind { SEGMENT_DATA, SEGMENT_SYN, SEGMENT_ACCEPT, SEGMENT_FIN, SEGMENT_RESET };
+enum packet_kind { PACKET_DATA, PACKET_SYN, PACKET_ACCEPT, PACKET_FIN, PACKET_RESET };
 
-struct segment {
-    struct segment *next;
+struct packet {
+    struct packet *next;
     octo_time_ns arrives;
-    enum segment_kind kind;
+    enum packet_kind kind;
     uint32_t size;
     uint8_t bytes[];
 };
 
-static void arrive(struct octo_world *world, void *context);
+struct sockets {
+    struct socket_rules rules;
+    struct block_pool pool;
+    struct stream *streams, *free;
+    struct timer retry;
+};
 
-static struct sockets *sockets_of(const struct octo_world *world)
-{
-    return &servers_of(world)->sockets;
-}
+static void arrive(struct octo_world *world, void *context);
 
 static bool is_local(const struct socket *socket)
 {
-    return socket->stream->port == OCTO_PORT_ADMIN;
+    return socket->stream->path == STREAM_LOCAL;
 }
 
-/* ---- Segments -------------------------------------------------------------------------------- */
+/* ---- Packets --------------------------------------------------------------------------------- */
 
-static void segment_append(struct octo_world *world, struct socket *to, octo_time_ns arrives,
-                           enum segment_kind kind, const uint8_t *bytes, uint32_t size)
+static void packet_add(struct octo_world *world, struct socket *to, octo_time_ns arrives,
+                       enum packet_kind kind, const uint8_t *bytes, uint32_t size)
 {
-    struct segment *const segment = pool_take(&sockets_of(world)->pool, sizeof *segment + size);
+    struct packet *const packet = pool_take(&world->sockets->pool, sizeof *packet + size);
 
-    *segment = (struct segment){.arrives = arrives, .kind = kind, .size = size};
+    *packet = (struct packet){.arrives = arrives, .kind = kind, .size = size};
     if (size > 0)
-        memcpy(segment->bytes, bytes, size);
+        memcpy(packet->bytes, bytes, size);
+    to->queued_count++;
     to->queued_bytes += size;
     if (to->first != NULL) {
-        segment->arrives = octo_max_u64(arrives, to->last->arrives);
-        to->last->next = segment;
+        packet->arrives = octo_max_u64(arrives, to->last->arrives);
+        to->last->next = packet;
     } else {
-        to->first = segment;
+        to->first = packet;
         timer_set(world, &to->timer, arrives);
     }
-    to->last = segment;
+    to->last = packet;
 }
 
-static struct segment *segment_pop(struct socket *socket)
+static struct packet *packet_pop(struct socket *socket)
 {
-    struct segment *const segment = socket->first;
+    struct packet *const packet = socket->first;
 
-    socket->first = segment->next;
-    socket->queued_bytes -= segment->size;
-    return segment;
+    socket->first = packet->next;
+    socket->queued_count--;
+    socket->queued_bytes -= packet->size;
+    return packet;
 }
 
-static void segment_free(struct octo_world *world, struct segment *segment)
+static void packet_free(struct octo_world *world, struct packet *packet)
 {
-    pool_give(&sockets_of(world)->pool, segment, sizeof *segment + segment->size);
+    pool_give(&world->sockets->pool, packet, sizeof *packet + packet->size);
 }
 
-static void segments_drop(struct octo_world *world, struct socket *socket)
+static void packets_drop(struct octo_world *world, struct socket *socket)
 {
     while (socket->first != NULL)
-        segment_free(world, segment_pop(socket));
+        packet_free(world, packet_pop(socket));
     socket->stalled = false;
     timer_set(world, &socket->timer, OCTO_NEVER);
 }
@@ -96,29 +102,34 @@ struct octo_key socket_key(const struct socket *socket, enum octo_decision purpo
     };
 }
 
-/* A segment without data takes the base latency. */
-static void signal_send(struct octo_world *world, struct socket *from, enum segment_kind kind)
+/* A packet without data takes the base latency. */
+static void signal_send(struct octo_world *world, struct socket *from, enum packet_kind kind)
 {
     const struct octo_key key = socket_key(from, OCTO_DECIDE_MESSAGE_LATENCY);
     const octo_time_ns latency = is_local(from) ? LOCAL_NS : network_latency_of(world, &key, 0);
 
-    segment_append(world, from->other, world->now + latency, kind, NULL, 0);
+    packet_add(world, from->other, world->now + latency, kind, NULL, 0);
 }
 
-static octo_time_ns transit_ns(struct octo_world *world, const struct socket *from, uint32_t size)
+octo_time_ns socket_transit_ns(struct octo_world *world, struct octo_key key, uint32_t size,
+                               octo_time_ns resend_ns)
 {
-    struct octo_key key = socket_key(from, OCTO_DECIDE_MESSAGE_LATENCY);
+    octo_time_ns late = network_late(world, &key, size);
     uint64_t bits;
 
-    if (is_local(from))
-        return LOCAL_NS;
-    octo_time_ns late = network_late(world, &key, size);
     if (network_strikes(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key), &bits)) {
         record_fault(world, OCTO_FAULT_MESSAGE_LOST, key.actor, key.target, size);
-        late += 2 * network_latency_of(world, &key, 0) + RETRANSMIT_NS;
+        late += resend_ns;
     }
     key.purpose = OCTO_DECIDE_MESSAGE_LATENCY;
     return late + network_latency(world, &key);
+}
+
+uint8_t *socket_packet_send(struct octo_world *world, struct socket *from, octo_time_ns arrives,
+                            const uint8_t *bytes, uint32_t size)
+{
+    packet_add(world, from->other, arrives, PACKET_DATA, bytes, size);
+    return from->other->last->bytes;
 }
 
 /* Something on the path resets both ends, and a prefix of the bytes may still arrive. Between peers
@@ -133,16 +144,16 @@ static bool reset_strikes(struct octo_world *world, struct socket *from, const u
     if (!network_strikes(world, &key, OCTO_DECIDE_CONNECTION_RESET, ppm, &bits))
         return false;
     record_fault(world, OCTO_FAULT_CONNECTION_RESET, key.actor, key.target, from->stream->number);
-    if (from->stream->port == OCTO_PORT_PEER && octo_strikes(octo_mix(~bits), FORGETS_PPM)) {
+    if (from->stream->path == STREAM_PEER && octo_strikes(octo_mix(~bits), FORGETS_PPM)) {
         from->stream->lost = true;
         return false;
     }
     const uint32_t prefix = (uint32_t)octo_min_u64(octo_range(octo_mix(bits), 2ull * size), size);
     if (prefix > 0)
-        segment_append(world, from->other, world->now + network_latency_of(world, &key, 0),
-                       SEGMENT_DATA, bytes, prefix);
-    signal_send(world, from, SEGMENT_RESET);
-    signal_send(world, from->other, SEGMENT_RESET);
+        packet_add(world, from->other, world->now + network_latency_of(world, &key, 0), PACKET_DATA,
+                   bytes, prefix);
+    signal_send(world, from, PACKET_RESET);
+    signal_send(world, from->other, PACKET_RESET);
     from->shut = from->other->shut = true;
     return true;
 }
@@ -156,12 +167,11 @@ static uint32_t trickle(struct octo_world *world, struct socket *from, const uin
     const uint64_t piece = bandwidth * TRICKLE_NS / OCTO_SECOND;
     uint32_t sent = 0;
 
-    if (piece == 0 || from->stream->port != OCTO_PORT_PEER || world_calm(world))
+    if (piece == 0 || from->stream->path != STREAM_PEER || world_calm(world))
         return 0;
     for (; size - sent > piece; sent += (uint32_t)piece) {
         const octo_time_ns rest = (size - sent - piece) * OCTO_SECOND / bandwidth;
-        segment_append(world, from->other, arrives - rest, SEGMENT_DATA, bytes + sent,
-                       (uint32_t)piece);
+        packet_add(world, from->other, arrives - rest, PACKET_DATA, bytes + sent, (uint32_t)piece);
     }
     return sent;
 }
@@ -174,9 +184,11 @@ void socket_write(struct octo_world *world, struct socket *socket, const void *d
     octo_assert(socket->handler != NULL);
     if (size == 0 || socket->shut || reset_strikes(world, socket, bytes, size))
         return;
-    octo_time_ns arrives = world->now + transit_ns(world, socket, size);
     const struct octo_key key = socket_key(socket, OCTO_DECIDE_STREAM);
-    const uint32_t ppm = servers_of(world)->split_ppm;
+    const octo_time_ns resend_ns = 2 * network_latency_of(world, &key, 0) + RETRANSMIT_NS;
+    octo_time_ns arrives =
+        world->now + (is_local(socket) ? LOCAL_NS : socket_transit_ns(world, key, size, resend_ns));
+    const uint32_t ppm = world->sockets->rules.split_ppm;
     const uint32_t sent = trickle(world, socket, bytes, size, arrives);
     bytes += sent;
     size -= sent;
@@ -186,28 +198,19 @@ void socket_write(struct octo_world *world, struct socket *socket, const void *d
              left--) {
             bits = octo_mix(bits);
             const uint32_t part = 1 + (uint32_t)octo_range(bits, size - 1);
-            segment_append(world, socket->other, arrives, SEGMENT_DATA, bytes, part);
+            packet_add(world, socket->other, arrives, PACKET_DATA, bytes, part);
             arrives += octo_range(octo_mix(~bits), SPLIT_GAP_NS);
             bytes += part;
             size -= part;
         }
     }
-    segment_append(world, socket->other, arrives, SEGMENT_DATA, bytes, size);
-}
-
-uint32_t socket_space(const struct octo_world *world, const struct socket *socket)
-{
-    const struct server_engine *const servers = servers_of(world);
-    const uint32_t buffer = socket->stream->port == OCTO_PORT_PEER ? servers->peer_buffer_bytes
-                                                                   : servers->client_buffer_bytes;
-
-    return buffer - (uint32_t)octo_min_u64(socket->other->queued_bytes, buffer);
+    packet_add(world, socket->other, arrives, PACKET_DATA, bytes, size);
 }
 
 void socket_shutdown(struct octo_world *world, struct socket *socket)
 {
     if (!socket->shut)
-        signal_send(world, socket, SEGMENT_FIN);
+        signal_send(world, socket, PACKET_FIN);
     socket->shut = true;
 }
 
@@ -215,12 +218,12 @@ void socket_shutdown(struct octo_world *world, struct socket *socket)
 
 static struct stream *stream_take(struct octo_world *world)
 {
-    struct sockets *const sockets = sockets_of(world);
+    struct sockets *const sockets = world->sockets;
     struct stream *stream = sockets->free;
 
     if (stream != NULL) {
         sockets->free = stream->next_free;
-        *stream = (struct stream){.next = stream->next};
+        *stream = (struct stream){.next = stream->next, .kept = stream->kept};
         return stream;
     }
     stream = pool_take(&sockets->pool, sizeof *stream);
@@ -231,24 +234,17 @@ static struct stream *stream_take(struct octo_world *world)
 
 static void stream_release(struct octo_world *world, struct stream *stream)
 {
-    struct sockets *const sockets = sockets_of(world);
+    struct sockets *const sockets = world->sockets;
 
-    segments_drop(world, &stream->ends[0]);
-    segments_drop(world, &stream->ends[1]);
-    for (struct message_list *list = stream->sent; list < stream->sent + 2; list++) {
-        while (list->first != NULL) {
-            struct message_hash *const sent = list->first;
-            list->first = sent->next;
-            pool_give(&sockets->pool, sent, sizeof *sent);
-        }
-    }
-    stream->port = 0;
+    packets_drop(world, &stream->ends[0]);
+    packets_drop(world, &stream->ends[1]);
     stream->next_free = sockets->free;
     sockets->free = stream;
 }
 
-static struct socket *stream_open(struct octo_world *world, uint8_t actor, octo_node_id machine,
-                                  enum octo_port port)
+struct socket *sockets_connect(struct octo_world *world, uint8_t actor, octo_node_id machine,
+                               enum stream_path path, const struct socket_handler *handler,
+                               void *context)
 {
     struct stream *const stream = stream_take(world);
     const octo_node_id from = actor < OCTO_ACTOR_CLIENT ? actor : 0;
@@ -257,10 +253,11 @@ static struct socket *stream_open(struct octo_world *world, uint8_t actor, octo_
                            .target = (uint8_t)machine,
                            .incarnation = from != 0 ? world->hosts[from].incarnation : 0};
 
-    stream->port = port;
+    stream->path = path;
     stream->incarnation = key.incarnation;
     stream->number = key.attempt = world_attempt(world, &key);
-    stream->ends[0] = (struct socket){.actor = actor, .machine = from};
+    stream->ends[0] =
+        (struct socket){.handler = handler, .context = context, .actor = actor, .machine = from};
     stream->ends[1] = (struct socket){.actor = (uint8_t)machine, .machine = machine};
     for (uint32_t side = 0; side < 2; side++) {
         struct socket *const end = &stream->ends[side];
@@ -268,36 +265,13 @@ static struct socket *stream_open(struct octo_world *world, uint8_t actor, octo_
         end->other = &stream->ends[1 - side];
         timer_init(&end->timer, arrive, end, octo_key_hash(side, &key));
     }
-    signal_send(world, &stream->ends[0], SEGMENT_SYN);
+    signal_send(world, &stream->ends[0], PACKET_SYN);
     return &stream->ends[0];
-}
-
-struct socket *cluster_connect(struct octo_world *world, uint8_t actor, octo_node_id machine,
-                               enum octo_port port, const struct socket_handler *handler,
-                               void *context)
-{
-    struct socket *const socket = stream_open(world, actor, machine, port);
-
-    socket->handler = handler;
-    socket->context = context;
-    return socket;
-}
-
-struct socket *socket_dial(struct octo_world *world, octo_node_id machine, uint8_t address,
-                           const struct socket_handler *handler, void *context)
-{
-    /* If no machine has the address, the dialling machine itself refuses the connection. */
-    const octo_node_id target = machine_at(world, address);
-    struct socket *const socket = cluster_connect(
-        world, (uint8_t)machine, target != 0 ? target : machine, OCTO_PORT_PEER, handler, context);
-
-    socket->stream->address = address;
-    return socket;
 }
 
 void socket_close(struct octo_world *world, struct socket *socket, enum socket_ending ending)
 {
-    const bool unread = socket->first != NULL && socket->first->kind == SEGMENT_DATA &&
+    const bool unread = socket->first != NULL && socket->first->kind == PACKET_DATA &&
                         socket->first->arrives < world->now && !socket->stalled;
 
     octo_assert(socket->handler != NULL);
@@ -309,9 +283,9 @@ void socket_close(struct octo_world *world, struct socket *socket, enum socket_e
         return;
     }
     if (ending == SOCKET_RESET || (ending == SOCKET_VANISH && socket->machine != 0))
-        segments_drop(world, socket->other);
+        packets_drop(world, socket->other);
     if (ending == SOCKET_RESET || (ending == SOCKET_CLOSE && unread))
-        signal_send(world, socket, SEGMENT_RESET);
+        signal_send(world, socket, PACKET_RESET);
     else if (ending == SOCKET_CLOSE)
         socket_shutdown(world, socket);
     if (socket->first != NULL)
@@ -338,9 +312,13 @@ octo_time_ns socket_idle_since(const struct socket *socket)
 
 static bool is_unreachable(const struct octo_world *world, const struct socket *to)
 {
-    if (to->stream->lost || (to->machine != 0 && machine_of(world, to->machine)->powerless))
+    const octo_node_id from = to->other->machine;
+
+    if (to->stream->lost || world->hosts[to->machine].powerless)
         return true;
-    return !is_local(to) && network_is_cut(world, to->other->machine, to->machine);
+    return !is_local(to) &&
+           (network_is_cut(world, from, to->machine) ||
+            (world->sockets->rules.needs_acks && network_is_cut(world, to->machine, from)));
 }
 
 /* The stream is released before the handler learns of it. */
@@ -351,7 +329,7 @@ static void reset_arrives(struct octo_world *world, struct socket *socket)
 
     socket->handler = NULL;
     socket->writable = NULL;
-    segments_drop(world, socket);
+    packets_drop(world, socket);
     if (socket->other->handler == NULL)
         stream_release(world, socket->stream);
     handler->closed(world, context);
@@ -359,41 +337,43 @@ static void reset_arrives(struct octo_world *world, struct socket *socket)
 
 static void syn_arrives(struct octo_world *world, struct socket *socket)
 {
-    if (!machine_listens(world, socket->machine, socket->stream->port, socket->stream->address)) {
-        signal_send(world, socket, SEGMENT_RESET);
+    if (!world->sockets->rules.listens(world, socket)) {
+        signal_send(world, socket, PACKET_RESET);
         return;
     }
-    signal_send(world, socket, SEGMENT_ACCEPT);
-    connection_accept(machine_of(world, socket->machine), socket);
+    signal_send(world, socket, PACKET_ACCEPT);
+    world->sockets->rules.accept(world, socket);
 }
 
-static void segment_deliver(struct octo_world *world, struct socket *socket,
-                            const struct segment *segment)
+static void packet_deliver(struct octo_world *world, struct socket *socket,
+                           const struct packet *packet)
 {
     const struct socket_handler *const handler = socket->handler;
 
-    if (segment->kind == SEGMENT_SYN) {
+    if (packet->kind == PACKET_SYN) {
         syn_arrives(world, socket);
     } else if (handler == NULL) {
-        if (segment->kind == SEGMENT_DATA)
-            signal_send(world, socket, SEGMENT_RESET);
-    } else if (segment->kind == SEGMENT_RESET) {
+        if (packet->kind == PACKET_DATA)
+            signal_send(world, socket, PACKET_RESET);
+    } else if (packet->kind == PACKET_RESET) {
         reset_arrives(world, socket);
-    } else if (segment->kind != SEGMENT_ACCEPT) {
-        const bool counts = segment->kind == SEGMENT_DATA && !is_local(socket);
+    } else if (packet->kind != PACKET_ACCEPT) {
+        const bool counts = packet->kind == PACKET_DATA && !is_local(socket) &&
+                            world->sockets->rules.counts_packets;
         world->deliveries += counts;
         world->streamed += counts;
-        socket->ended = segment->kind == SEGMENT_FIN;
-        handler->received(world, socket->context, segment->bytes, segment->size);
+        socket->ended = packet->kind == PACKET_FIN;
+        handler->received(world, socket->context, packet->bytes, packet->size);
     } else if (handler->connected != NULL) {
         handler->connected(world, socket->context);
     }
 }
 
-/* Whether the first segment has to wait. Whatever ends the wait sets the timer again. */
+/* Whether the first packet has to wait. Whatever ends the wait sets the timer again. */
 static bool is_held_up(struct octo_world *world, struct socket *socket)
 {
-    const enum segment_kind kind = socket->first->kind;
+    const struct socket_rules *const rules = &world->sockets->rules;
+    const enum packet_kind kind = socket->first->kind;
 
     socket->stalled = is_unreachable(world, socket);
     if (socket->stalled)
@@ -402,12 +382,13 @@ static bool is_held_up(struct octo_world *world, struct socket *socket)
         timer_set(world, &socket->timer, world->hosts[socket->machine].paused_until);
         return true;
     }
-    if (kind == SEGMENT_DATA && !socket->paused && crowds_hold_up(world, socket))
+    if (kind == PACKET_DATA && !socket->paused && rules->holds_up != NULL &&
+        rules->holds_up(world, socket))
         return true;
-    return socket->paused && (kind == SEGMENT_DATA || kind == SEGMENT_FIN);
+    return socket->paused && (kind == PACKET_DATA || kind == PACKET_FIN);
 }
 
-/* One segment arrives at a time, and the handler runs last, because it may close either end. */
+/* One packet arrives at a time, and the handler runs last, because it may close either end. */
 static void arrive(struct octo_world *world, void *context)
 {
     struct socket *const socket = context;
@@ -415,14 +396,14 @@ static void arrive(struct octo_world *world, void *context)
 
     if (socket->first == NULL || is_held_up(world, socket))
         return;
-    struct segment *const segment = segment_pop(socket);
+    struct packet *const packet = packet_pop(socket);
     socket->stream->active_at = world->now;
     if (socket->first != NULL)
         timer_set(world, &socket->timer, socket->first->arrives);
-    if (sender->writable != NULL && segment->size > 0)
+    if (sender->writable != NULL && packet->size > 0)
         sender->writable(world, sender->context);
-    segment_deliver(world, socket, segment);
-    segment_free(world, segment);
+    packet_deliver(world, socket, packet);
+    packet_free(world, packet);
 }
 
 static void retry(struct octo_world *world, void *context)
@@ -439,13 +420,20 @@ static void retry(struct octo_world *world, void *context)
 
 void sockets_retry(struct octo_world *world)
 {
-    struct timer *const timer = &sockets_of(world)->retry;
-
+    if (world->sockets == NULL)
+        return;
+    struct timer *const timer = &world->sockets->retry;
     timer_set(world, timer, octo_min_u64(timer->due, world->now + world->drawing.latency_base_ns));
 }
 
-void sockets_init(struct octo_world *world, struct sockets *sockets)
+bool sockets_create(struct octo_world *world, struct socket_rules rules)
 {
-    *sockets = (struct sockets){.pool = pool_unlimited(&world->arena)};
+    struct sockets *const sockets = octo_arena_alloc(&world->arena, sizeof *sockets);
+
+    if (sockets == NULL)
+        return false;
+    *sockets = (struct sockets){.rules = rules, .pool = pool_unlimited(&world->arena)};
     timer_init(&sockets->retry, retry, sockets, 0);
+    world->sockets = sockets;
+    return true;
 }

@@ -1,6 +1,6 @@
 /* Timers. One item of the queue serves a timer at a time. An earlier time replaces that item, and a
  * later one waits for it, which spares the queue the timeouts that never expire. */
-#include "sim/octo/server/state.h"
+#include "sim/world/timer.h"
 
 void timer_init(struct timer *timer, void (*fire)(struct octo_world *world, void *context),
                 void *context, uint64_t name)
@@ -14,7 +14,7 @@ void timer_set(struct octo_world *world, struct timer *timer, octo_time_ns due)
     if (timer->due >= timer->queued)
         return;
     timer->queued = timer->due;
-    world_at_named(world, timer->due, ITEM_TIMER, 0,
+    world_at_named(world, timer->due, world->engine->timer_kind, 0,
                    (uint64_t)((uint8_t *)timer - (uint8_t *)world), timer->name);
 }
 
