@@ -7,6 +7,7 @@
 #include "sim/octo/kernel/shipping.h"
 #include "sim/octo/kernel/streams.h"
 #include "sim/world/network.h"
+#include "sim/world/timer.h"
 
 #define HALT_PAUSE_NS (200 * OCTO_MS) /* A supervisor restarts a halted node after this long. */
 
@@ -344,7 +345,7 @@ static void engine_item(struct octo_world *world, const struct octo_item *item)
         capacity_item(world, item->subject);
         return;
     case OCTO_ITEM_STREAM:
-        streams_item(world, item);
+        timer_item(world, item);
         return;
     case OCTO_ITEM_ENDPOINT:
         streams_timer(world, item);
@@ -401,6 +402,7 @@ const struct world_engine octo_engine_kernel = {
     .disk_done = step,
     .receive = engine_receive,
     .item = engine_item,
+    .timer_kind = OCTO_ITEM_STREAM,
     .item_identity = engine_item_identity,
     .clients_continue = clients_resume,
     .clients_waiting = clients_waiting,

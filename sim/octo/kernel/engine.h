@@ -10,7 +10,7 @@
 enum kernel_item_kind {
     OCTO_ITEM_REQUEST = 7,     /* subject = the slot of a request that arrives */
     OCTO_ITEM_REPLY = 8,       /* subject = the slot of a reply that arrives */
-    OCTO_ITEM_STREAM = 12,     /* subject = 2 * connection + sending end, token = generation */
+    OCTO_ITEM_STREAM = 12,     /* a timer of the byte streams */
     OCTO_ITEM_ENDPOINT = 13,   /* subject = node whose transport is due, token = generation */
     OCTO_ITEM_CAPACITY = 14,   /* subject = node that restarts with more capacity */
     OCTO_ITEM_SHIP_JOB = 17,   /* subject = node, token = incarnation << 40 | job << 8 | place */

@@ -1,20 +1,15 @@
-/* Messages between nodes through a real transport: each node has an endpoint, and what endpoints
- * write travels as byte streams, in order, as TCP would carry it.
- *
- * A connection has two ends; each sends a queue of segments that arrive one after the other. What
- * is lost is sent again after a while, and what cannot pass waits, until an endpoint loses
- * patience. A process that is killed closes its connections; one that loses power says nothing, and
- * whoever writes to it learns that it is gone when its machine is there again.
- */
-#include "sim/world/network.h"
+/* Each bare kernel has an endpoint of a real transport, and the endpoints are connected by the byte
+ * streams of the world. The faults of the network affect whole writes. Unlike between servers,
+ * one may also be duplicated or corrupted. */
 #include "sim/octo/kernel/streams.h"
-#include "sim/octo/kernel/rpc.h"
 
-#define CONNECTIONS_MAX 1024u
-#define SEGMENT_BYTES   1440u
-#define WINDOW          128u /* segments under way from one end; more wait in its endpoint */
-#define RESEND_NS       (50 * OCTO_MS) /* what could not pass is tried again */
-#define LOST_NS         (200 * OCTO_MS)
+#include "sim/octo/kernel/rpc.h"
+#include "sim/world/network.h"
+#include "sim/world/socket.h"
+
+#define PACKET_BYTES 1440u
+#define WINDOW       128u /* With this many packets in flight, more wait in the endpoint. */
+#define LOST_NS      (200 * OCTO_MS)
 
 /* Short, as the simulated time-outs of elections are. */
 #define HANDSHAKE_NS OCTO_SECOND
@@ -22,54 +17,31 @@
 #define REDIAL_NS    (100 * OCTO_MS)
 #define UNPROVEN_MAX 16u
 
-/* Details of keys, beyond the types of messages: bit 0: of a bulk connection, bit 1: by whom it was
- * accepted. */
-#define DETAIL_STREAM 64u
-#define DETAIL_LANE   4u /* times what comes after BULK: of a connection for that lane */
+/* The detail of a key is DETAIL_STREAM, plus 1 for the bulk lane or DETAIL_LANE times the distance
+ * of a later lane from that, plus DETAIL_ACCEPTED if the writer has accepted the connection. */
+#define DETAIL_STREAM   64u
+#define DETAIL_ACCEPTED 2u
+#define DETAIL_LANE     4u
 
-#define NONE UINT32_MAX
-
-enum connection_state {
-    CONNECTION_FREE = 0,
-    CONNECTION_BEGUN, /* on its way to whom it is for */
-    CONNECTION_OPEN,
-};
-
-struct segment {
-    struct segment *next;
-    octo_time_ns when; /* it arrives, if it can */
-    uint32_t size;     /* 0: the end of the stream */
-    uint8_t bytes[SEGMENT_BYTES];
-};
-
+/* This is the state of one stream of an endpoint. */
 struct end {
+    struct socket *socket; /* This is NULL while it is closed. */
     octo_node_id node;
     octo_stream stream;
-    bool open;
-    bool armed;                   /* an item of the queue looks after what this end sends */
-    bool full;                    /* its endpoint has more to write */
-    struct segment *first, *last; /* under way */
-    uint32_t count;
-    octo_time_ns busy_until; /* nothing overtakes what was sent before */
-    uint64_t offset;
-};
-
-struct connection {
-    enum connection_state state;
-    uint32_t generation;
-    uint64_t name; /* stands for who dialed whom, and how often before */
+    bool full; /* The endpoint may have more to write. */
+    /* The keys of its writes consist of these. `name` counts the connections of the world. */
     uint8_t detail;
-    struct end ends[2]; /* who dialed, who accepted */
+    uint64_t name, offset;
 };
 
 struct host_endpoint {
     struct octo_endpoint *endpoint; /* NULL: the node is down */
     void *block;
     size_t block_bytes;
-    uint32_t *connections; /* by stream */
+    struct end *ends; /* by stream */
+    uint32_t end_count;
     octo_time_ns timer_at; /* an item comes then */
     uint64_t timer;        /* its generation */
-    bool dark;             /* the machine lost power, and did not start again */
 };
 
 struct octo_streams {
@@ -79,9 +51,21 @@ struct octo_streams {
     uint8_t secrets[OCTO_SIM_NODES_MAX + 1][OCTO_TRANSPORT_KEY_BYTES];
     struct host_endpoint hosts[OCTO_SIM_NODES_MAX + 1];
     uint64_t dialed; /* connections so far */
-    struct connection connections[CONNECTIONS_MAX];
-    struct segment *free_segments;
 };
+
+static void drain(struct octo_world *world, octo_node_id id);
+static bool listens(const struct octo_world *world, const struct socket *socket);
+static void answer(struct octo_world *world, struct socket *socket);
+
+static struct host_endpoint *host_of(const struct octo_world *world, octo_node_id id)
+{
+    return &kernel_of(world)->streams->hosts[id];
+}
+
+static const struct octo_transport *transport_of(const struct octo_world *world)
+{
+    return kernel_of(world)->streams->transport;
+}
 
 /* ---- Endpoints ------------------------------------------------------------------------------- */
 
@@ -159,208 +143,151 @@ bool streams_create(struct octo_world *world)
         if (host->block == NULL)
             return false;
     }
-    return true;
-}
-
-/* ---- Segments -------------------------------------------------------------------------------- */
-
-static struct segment *segment_take(struct octo_world *world)
-{
-    struct octo_streams *const streams = kernel_of(world)->streams;
-    struct segment *segment = streams->free_segments;
-    if (segment != NULL)
-        streams->free_segments = segment->next;
-    else
-        segment = octo_arena_alloc(&world->arena, sizeof *segment);
-    octo_assert(segment != NULL);
-    return segment;
-}
-
-static void segment_append(struct octo_world *world, struct end *end, const uint8_t *bytes,
-                           uint32_t size)
-{
-    struct segment *const segment = segment_take(world);
-    segment->next = NULL;
-    segment->when = end->busy_until;
-    segment->size = size;
-    if (size > 0)
-        memcpy(segment->bytes, bytes, size);
-    if (end->first == NULL)
-        end->first = segment;
-    else
-        end->last->next = segment;
-    end->last = segment;
-    end->count++;
-}
-
-static void segment_drop(struct octo_streams *streams, struct end *end)
-{
-    struct segment *const segment = end->first;
-    end->first = segment->next;
-    end->count--;
-    segment->next = streams->free_segments;
-    streams->free_segments = segment;
-}
-
-/* ---- Connections ----------------------------------------------------------------------------- */
-
-static uint32_t connection_number(const struct octo_streams *streams,
-                                  const struct connection *connection)
-{
-    return (uint32_t)(connection - streams->connections);
-}
-
-/* An item that looks after what ends[side] sends. */
-static void arm(struct octo_world *world, struct connection *connection, int side,
-                octo_time_ns when)
-{
-    if (connection->ends[side].armed)
-        return;
-    connection->ends[side].armed = true;
-    const uint32_t number = connection_number(kernel_of(world)->streams, connection);
-    world_at_named(world, octo_max_u64(when, world->now), OCTO_ITEM_STREAM,
-                   2 * number + (uint32_t)side, connection->generation,
-                   connection->name + (uint32_t)side);
-}
-
-static void connection_free(struct octo_streams *streams, struct connection *connection)
-{
-    for (int side = 0; side < 2; side++) {
-        while (connection->ends[side].first != NULL)
-            segment_drop(streams, &connection->ends[side]);
-    }
-    *connection = (struct connection){.generation = connection->generation + 1};
-}
-
-/* An end is closed by its own side; the other one hears of it behind all that was sent. */
-static void end_close(struct octo_world *world, struct connection *connection, int side, bool told)
-{
-    struct end *const end = &connection->ends[side];
-    if (!end->open)
-        return;
-    end->open = false;
-    if (connection->state != CONNECTION_OPEN || !connection->ends[1 - side].open) {
-        connection_free(kernel_of(world)->streams, connection);
-    } else if (told) {
-        end->busy_until =
-            octo_max_u64(end->busy_until, world->now + world->drawing.latency_base_ns);
-        segment_append(world, end, NULL, 0);
-        arm(world, connection, side, end->first->when);
-    }
-}
-
-static void drain(struct octo_world *world, octo_node_id id);
-
-/* The endpoint at an end hears that the connection is over. */
-static void end_hear(struct octo_world *world, struct connection *connection, int side)
-{
-    const struct end end = connection->ends[side];
-    connection_free(kernel_of(world)->streams, connection);
-    if (!end.open)
-        return;
-    struct octo_endpoint *const endpoint = kernel_of(world)->streams->hosts[end.node].endpoint;
-    kernel_of(world)->streams->transport->closed(endpoint, world->now, end.stream);
-    drain(world, end.node);
-}
-
-static bool dial(struct octo_world *world, octo_node_id from,
-                 const struct octo_transport_event *event)
-{
-    struct octo_streams *const streams = kernel_of(world)->streams;
-    struct connection *connection = streams->connections;
-    const struct connection *const end = connection + CONNECTIONS_MAX;
-    while (connection < end && connection->state != CONNECTION_FREE)
-        connection++;
-    if (connection == end)
-        return false;
-    connection->state = CONNECTION_BEGUN;
-    connection->detail =
-        event->lane <= OCTO_LANE_BULK
-            ? DETAIL_STREAM + (event->lane == OCTO_LANE_BULK)
-            : (uint8_t)(DETAIL_STREAM + DETAIL_LANE * (uint32_t)(event->lane - OCTO_LANE_BULK));
-    connection->name = ++streams->dialed;
-    connection->ends[0] = (struct end){.node = from, .stream = event->stream, .open = true};
-    connection->ends[1] = (struct end){.node = event->node};
-    streams->hosts[from].connections[event->stream] = connection_number(streams, connection);
-    arm(world, connection, 0, world->now + 2 * world->drawing.latency_base_ns);
-    return true;
-}
-
-static void answer(struct octo_world *world, struct connection *connection)
-{
-    struct octo_streams *const streams = kernel_of(world)->streams;
-    struct end *const ends = connection->ends;
-    struct host_endpoint *const host = &streams->hosts[ends[1].node];
-    if (host->dark) {
-        arm(world, connection, 0, world->now + RESEND_NS);
-        return;
-    }
-    if (host->endpoint != NULL)
-        ends[1].stream = streams->transport->accept(host->endpoint, world->now, ends[0].node);
-    if (host->endpoint == NULL || ends[1].stream == OCTO_STREAM_NONE) {
-        end_hear(world, connection, 0);
-        return;
-    }
-    const octo_node_id from = ends[0].node, to = ends[1].node;
-    host->connections[ends[1].stream] = connection_number(streams, connection);
-    ends[1].open = true;
-    connection->state = CONNECTION_OPEN;
-    streams->transport->connected(streams->hosts[from].endpoint, world->now, ends[0].stream);
-    drain(world, to);
-    drain(world, from);
+    return sockets_create(
+        world, (struct socket_rules){.listens = listens, .accept = answer, .needs_acks = true});
 }
 
 /* ---- Writing --------------------------------------------------------------------------------- */
 
-/* What the endpoint writes at a time is one packet to the network's faults. */
-static void launch(struct octo_world *world, struct connection *connection, int side,
-                   const uint8_t *bytes, uint32_t size)
+static void launch(struct octo_world *world, struct end *end, const uint8_t *bytes, uint32_t size)
 {
-    struct end *const end = &connection->ends[side];
-    struct octo_key key = {
-        .detail = connection->detail + (uint8_t)(2 * side),
-        .actor = (uint8_t)end->node,
-        .target = (uint8_t)connection->ends[1 - side].node,
-        .incarnation = world->hosts[end->node].incarnation,
-        .identity = {connection->name, end->offset},
-    };
-    uint64_t bits = 0;
-    octo_time_ns late = network_late(world, &key, size);
-    if (network_strikes(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key), &bits)) {
-        record_fault(world, OCTO_FAULT_MESSAGE_LOST, key.actor, key.target, size);
-        late += LOST_NS; /* it is sent again */
-    }
-    if (network_strikes(world, &key, OCTO_DECIDE_MESSAGE_DUPLICATED, world->drawing.duplicate_ppm,
-                        &bits)) /* the receiving system drops the second */
-        record_fault(world, OCTO_FAULT_MESSAGE_DUPLICATED, key.actor, key.target, size);
-    const bool altered = network_strikes(world, &key, OCTO_DECIDE_MESSAGE_CORRUPTED,
-                                         world->drawing.corrupt_ppm, &bits);
-    key.purpose = OCTO_DECIDE_MESSAGE_LATENCY;
-    end->busy_until =
-        octo_max_u64(end->busy_until, world->now + late + network_latency(world, &key));
-    for (uint32_t at = 0; at < size; at += SEGMENT_BYTES)
-        segment_append(world, end, bytes + at, (uint32_t)octo_min_u64(size - at, SEGMENT_BYTES));
-    if (altered)
-        network_corrupt(world, key.actor, key.target, end->last->bytes, end->last->size, bits);
+    struct octo_key key = {.detail = end->detail,
+                           .actor = (uint8_t)end->node,
+                           .target = end->socket->other->actor,
+                           .incarnation = world->hosts[end->node].incarnation,
+                           .identity = {end->name, end->offset}};
+    const octo_time_ns arrives = world->now + socket_transit_ns(world, key, size, LOST_NS);
+    uint64_t bits;
+
     end->offset += size;
-    arm(world, connection, side, end->first->when);
+    if (network_strikes(world, &key, OCTO_DECIDE_MESSAGE_DUPLICATED, world->drawing.duplicate_ppm,
+                        &bits)) /* The receiving system drops the copy. */
+        record_fault(world, OCTO_FAULT_MESSAGE_DUPLICATED, key.actor, key.target, size);
+    for (; size > PACKET_BYTES; bytes += PACKET_BYTES, size -= PACKET_BYTES)
+        (void)socket_packet_send(world, end->socket, arrives, bytes, PACKET_BYTES);
+    uint8_t *const last = socket_packet_send(world, end->socket, arrives, bytes, size);
+    if (network_strikes(world, &key, OCTO_DECIDE_MESSAGE_CORRUPTED, world->drawing.corrupt_ppm,
+                        &bits))
+        network_corrupt(world, key.actor, key.target, last, size, bits);
 }
 
-static void write_out(struct octo_world *world, struct connection *connection, int side)
+static void write_out(struct octo_world *world, struct end *end)
 {
-    const struct octo_transport *const transport = kernel_of(world)->streams->transport;
-    struct end *const end = &connection->ends[side];
-    struct octo_endpoint *const endpoint = kernel_of(world)->streams->hosts[end->node].endpoint;
+    struct octo_endpoint *const endpoint = host_of(world, end->node)->endpoint;
     const uint8_t *bytes;
-    end->full = end->count >= WINDOW;
-    while (!end->full) {
-        const uint32_t size = transport->output(endpoint, world->now, end->stream, &bytes);
+
+    end->full = false;
+    while (end->socket->other->queued_count < WINDOW) {
+        const uint32_t size =
+            transport_of(world)->output(endpoint, world->now, end->stream, &bytes);
         if (size == 0)
             return;
-        launch(world, connection, side, bytes, size);
-        transport->sent(endpoint, world->now, end->stream, size);
-        end->full = end->count >= WINDOW;
+        launch(world, end, bytes, size);
+        transport_of(world)->sent(endpoint, world->now, end->stream, size);
     }
+    end->full = true;
+}
+
+/* ---- Connections ----------------------------------------------------------------------------- */
+
+static void end_close(struct octo_world *world, struct end *end, enum socket_ending ending)
+{
+    if (end->socket != NULL)
+        socket_close(world, end->socket, ending);
+    end->socket = NULL;
+}
+
+static void on_writable(struct octo_world *world, void *context)
+{
+    struct end *const end = context;
+
+    if (end->full)
+        write_out(world, end);
+}
+
+static void on_connected(struct octo_world *world, void *context)
+{
+    const struct end *const end = context;
+
+    transport_of(world)->connected(host_of(world, end->node)->endpoint, world->now, end->stream);
+    drain(world, end->node);
+}
+
+static void on_closed(struct octo_world *world, void *context)
+{
+    struct end *const end = context;
+
+    end->socket = NULL;
+    transport_of(world)->closed(host_of(world, end->node)->endpoint, world->now, end->stream);
+    drain(world, end->node);
+}
+
+static void on_received(struct octo_world *world, void *context, const uint8_t *bytes,
+                        uint32_t size)
+{
+    struct end *const end = context;
+    const uint64_t name = end->name;
+
+    if (size == 0) {
+        end_close(world, end, SOCKET_CLOSE);
+        on_closed(world, end);
+    }
+    /* A message may end the connection, the node or the run. */
+    for (uint32_t used = 0;
+         used < size && end->socket != NULL && end->name == name && !world->over;) {
+        used += transport_of(world)->receive(host_of(world, end->node)->endpoint, world->now,
+                                             end->stream, bytes + used, size - used);
+        drain(world, end->node);
+    }
+}
+
+static const struct socket_handler handler = {on_connected, on_received, on_closed};
+
+static void end_open(struct octo_world *world, struct socket *socket, octo_stream stream,
+                     uint8_t detail, uint64_t name)
+{
+    struct end *const end = &host_of(world, socket->machine)->ends[stream];
+
+    octo_assert(end->socket == NULL);
+    *end = (struct end){.socket = socket,
+                        .node = socket->machine,
+                        .stream = stream,
+                        .detail = detail,
+                        .name = name};
+    socket->context = end;
+    socket->writable = on_writable;
+}
+
+static void dial(struct octo_world *world, octo_node_id from,
+                 const struct octo_transport_event *event)
+{
+    const uint32_t lane = event->lane <= OCTO_LANE_BULK
+                              ? event->lane == OCTO_LANE_BULK
+                              : DETAIL_LANE * (uint32_t)(event->lane - OCTO_LANE_BULK);
+
+    end_open(world, sockets_connect(world, (uint8_t)from, event->node, STREAM_PEER, &handler, NULL),
+             event->stream, (uint8_t)(DETAIL_STREAM + lane), ++kernel_of(world)->streams->dialed);
+}
+
+static bool listens(const struct octo_world *world, const struct socket *socket)
+{
+    return host_of(world, socket->machine)->endpoint != NULL;
+}
+
+static void answer(struct octo_world *world, struct socket *socket)
+{
+    const struct end *const dialer = socket->other->context;
+    const octo_node_id id = socket->machine;
+    const octo_stream stream =
+        transport_of(world)->accept(host_of(world, id)->endpoint, world->now, dialer->node);
+
+    socket->handler = &handler;
+    if (stream == OCTO_STREAM_NONE) {
+        socket_close(world, socket, SOCKET_RESET);
+        return;
+    }
+    end_open(world, socket, stream, (uint8_t)(dialer->detail + DETAIL_ACCEPTED), dialer->name);
+    drain(world, id);
 }
 
 /* ---- What endpoints want --------------------------------------------------------------------- */
@@ -380,42 +307,21 @@ static void message(struct octo_world *world, octo_node_id id,
     kernel_step(world, id, &arrival);
 }
 
-/* The connection of an endpoint's stream, and which end of it that is; NULL if it has none. */
-static struct connection *stream_find(struct octo_streams *streams, octo_node_id id,
-                                      octo_stream stream, int *side)
-{
-    const uint32_t number = streams->hosts[id].connections[stream];
-    if (number == NONE)
-        return NULL;
-    struct connection *const connection = &streams->connections[number];
-    for (*side = 0; *side < 2; (*side)++) {
-        const struct end *const end = &connection->ends[*side];
-        if (end->open && end->node == id && end->stream == stream)
-            return connection;
-    }
-    return NULL;
-}
-
 static void handle(struct octo_world *world, octo_node_id id,
                    const struct octo_transport_event *event)
 {
-    struct octo_streams *const streams = kernel_of(world)->streams;
-    struct connection *connection;
-    int side = 0;
+    struct end *const ends = host_of(world, id)->ends;
+
     switch (event->kind) {
     case OCTO_TRANSPORT_CONNECT:
-        if (!dial(world, id, event))
-            streams->transport->closed(streams->hosts[id].endpoint, world->now, event->stream);
+        dial(world, id, event);
         return;
     case OCTO_TRANSPORT_CLOSE:
-        connection = stream_find(streams, id, event->stream, &side);
-        if (connection != NULL)
-            end_close(world, connection, side, true);
+        end_close(world, &ends[event->stream], SOCKET_CLOSE);
         return;
     case OCTO_TRANSPORT_WRITE:
-        connection = stream_find(streams, id, event->stream, &side);
-        if (connection != NULL)
-            write_out(world, connection, side);
+        if (ends[event->stream].socket != NULL)
+            write_out(world, &ends[event->stream]);
         return;
     case OCTO_TRANSPORT_MESSAGE:
         message(world, id, event);
@@ -433,8 +339,8 @@ static void handle(struct octo_world *world, octo_node_id id,
 
 static void timer_arm(struct octo_world *world, octo_node_id id)
 {
-    struct host_endpoint *const host = &kernel_of(world)->streams->hosts[id];
-    const octo_time_ns due = kernel_of(world)->streams->transport->deadline(host->endpoint);
+    struct host_endpoint *const host = host_of(world, id);
+    const octo_time_ns due = transport_of(world)->deadline(host->endpoint);
     if (due >= host->timer_at)
         return;
     host->timer_at = octo_max_u64(due, world->now);
@@ -454,87 +360,9 @@ static void drain(struct octo_world *world, octo_node_id id)
         timer_arm(world, id);
 }
 
-/* ---- Items of the queue ---------------------------------------------------------------------- */
-
-/* The first segment of ends[side] reaches the other end. False: the connection, or whoever was at
- * that end, is gone. */
-static bool arrive(struct octo_world *world, struct connection *connection, int side)
-{
-    struct octo_streams *const streams = kernel_of(world)->streams;
-    const uint32_t generation = connection->generation;
-    const struct end to = connection->ends[1 - side];
-    const struct host_endpoint *const host = &streams->hosts[to.node];
-    static _Thread_local uint8_t bytes[SEGMENT_BYTES]; /* the segment may be used again meanwhile */
-    const uint32_t size = connection->ends[side].first->size;
-    memcpy(bytes, connection->ends[side].first->bytes, size);
-    segment_drop(streams, &connection->ends[side]);
-    if (size == 0) {
-        end_hear(world, connection, 1 - side);
-        return false;
-    }
-    for (uint32_t used = 0; used < size;) {
-        used += streams->transport->receive(host->endpoint, world->now, to.stream, bytes + used,
-                                            size - used);
-        drain(world, to.node);
-        if (world->over || host->endpoint == NULL || connection->generation != generation ||
-            !connection->ends[1 - side].open)
-            return false;
-    }
-    return true;
-}
-
-/* Nobody is at the other end any more. Who lost power cannot say so. */
-static void arrive_nowhere(struct octo_world *world, struct connection *connection, int side)
-{
-    struct octo_streams *const streams = kernel_of(world)->streams;
-    struct end *const other = &connection->ends[1 - side];
-    if (streams->hosts[other->node].dark) {
-        arm(world, connection, side, world->now + RESEND_NS);
-    } else if (other->first != NULL) { /* its last words are on their way */
-        while (connection->ends[side].first != NULL)
-            segment_drop(streams, &connection->ends[side]);
-    } else {
-        end_hear(world, connection, side);
-    }
-}
-
-void streams_item(struct octo_world *world, const struct octo_item *item)
-{
-    struct octo_streams *const streams = kernel_of(world)->streams;
-    struct connection *const connection = &streams->connections[item->subject / 2];
-    const int side = (int)(item->subject % 2);
-    struct end *const ends = connection->ends;
-    if (connection->generation != item->token)
-        return;
-    ends[side].armed = false;
-    const octo_node_id to = ends[1 - side].node;
-    const octo_node_id awaited =
-        connection->state == CONNECTION_BEGUN && host_is_paused(world, ends[0].node) ? ends[0].node
-                                                                                     : to;
-    if (network_is_cut(world, ends[0].node, ends[1].node) ||
-        network_is_cut(world, ends[1].node, ends[0].node)) {
-        arm(world, connection, side, world->now + RESEND_NS);
-    } else if (host_is_paused(world, awaited)) {
-        arm(world, connection, side, world->hosts[awaited].paused_until);
-    } else if (connection->state == CONNECTION_BEGUN) {
-        answer(world, connection);
-    } else if (!ends[1 - side].open) {
-        arrive_nowhere(world, connection, side);
-    } else {
-        while (ends[side].first != NULL && ends[side].first->when <= world->now) {
-            if (!arrive(world, connection, side))
-                return;
-        }
-        if (ends[side].full && ends[side].open)
-            write_out(world, connection, side);
-        if (ends[side].first != NULL)
-            arm(world, connection, side, ends[side].first->when);
-    }
-}
-
 void streams_timer(struct octo_world *world, const struct octo_item *item)
 {
-    struct host_endpoint *const host = &kernel_of(world)->streams->hosts[item->subject];
+    struct host_endpoint *const host = host_of(world, item->subject);
     if (host->endpoint == NULL || host->timer != item->token)
         return;
     if (host_is_paused(world, item->subject)) {
@@ -558,14 +386,12 @@ void streams_start(struct octo_world *world, octo_node_id id)
     const enum octo_err err = streams->transport->init(host->block, host->block_bytes, &config,
                                                        world->now, &host->endpoint);
     octo_assert(err == OCTO_ERR_OK);
-    const uint32_t count = streams->transport->streams(host->endpoint);
-    if (host->connections == NULL)
-        host->connections = octo_arena_alloc(&world->arena, count * sizeof *host->connections);
-    octo_assert(host->connections != NULL);
-    for (uint32_t i = 0; i < count; i++)
-        host->connections[i] = NONE;
+    host->end_count = streams->transport->streams(host->endpoint);
+    if (host->ends == NULL)
+        host->ends = octo_arena_alloc(&world->arena, host->end_count * sizeof *host->ends);
+    octo_assert(host->ends != NULL);
+    memset(host->ends, 0, host->end_count * sizeof *host->ends);
     host->timer_at = OCTO_NEVER;
-    host->dark = false;
     drain(world, id);
 }
 
@@ -575,13 +401,8 @@ void streams_stop(struct octo_world *world, octo_node_id id, bool power_loss)
     if (streams == NULL)
         return;
     streams->hosts[id].endpoint = NULL;
-    streams->hosts[id].dark = power_loss;
-    for (uint32_t i = 0; i < CONNECTIONS_MAX; i++) {
-        struct connection *const connection = &streams->connections[i];
-        const int side = connection->ends[0].node == id ? 0 : 1;
-        if (connection->state != CONNECTION_FREE && connection->ends[side].node == id)
-            end_close(world, connection, side, !power_loss);
-    }
+    for (uint32_t i = 0; i < streams->hosts[id].end_count; i++)
+        end_close(world, &streams->hosts[id].ends[i], power_loss ? SOCKET_VANISH : SOCKET_CLOSE);
 }
 
 __attribute__((noinline)) void streams_send(struct octo_world *world, octo_node_id from,

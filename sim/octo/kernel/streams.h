@@ -21,8 +21,7 @@ void streams_send(struct octo_world *world, octo_node_id from, octo_node_id to,
 enum octo_err streams_send_lane(struct octo_world *world, octo_node_id from, octo_node_id to,
                                 enum octo_lane lane, const uint8_t *bytes, uint32_t size);
 
-/* These handle OCTO_ITEM_STREAM and OCTO_ITEM_ENDPOINT. */
-void streams_item(struct octo_world *world, const struct octo_item *item);
+/* streams_timer handles OCTO_ITEM_ENDPOINT. */
 void streams_timer(struct octo_world *world, const struct octo_item *item);
 
 #endif
