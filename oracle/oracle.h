@@ -38,7 +38,7 @@ OCTO_C_BEGIN
     P(CONVERGENCE,            "convergence",            "after healing, logs and states agree") \
     P(LIVENESS,               "liveness",               "once faults stop, a leader exists and every operation finishes") \
     P(BOUNDED,                "bounded",                "queues and memory stay within their limits") \
-    P(NON_VACUOUS,            "non-vacuous",            "the run did what its drawing says") \
+    P(NON_VACUOUS,            "non-vacuous",            "the run did what its configuration asks for") \
     P(LOG_TIME,               "log-time",               "log time never falls and keeps to what a majority's clocks say") \
     P(LOCK,                   "lock",                   "a lock that expires is held by one client at a time") \
     P(AVAILABILITY,           "availability",           "a sound majority answers in time, whatever the others do") \

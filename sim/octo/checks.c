@@ -229,7 +229,8 @@ static bool check_coverage(struct octo_world *world)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no operation was ever acknowledged");
     else if (reads >= EXPECTED_READS && clients->reads_answered == 0)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
-                    "reads by read index are on in this drawing, but none was answered");
+                    "reads by read index are " SAY_REWORDED(
+                        "enabled in this run", "on in this drawing") ", but none was answered");
     else
         return true;
     return false;

@@ -141,7 +141,7 @@ void replica_traced(struct octo_world *world, octo_node_id id, const struct octo
     }
 }
 
-/* A node whose disk is sound, and who lost nothing with it, has no reason to stop. */
+/* A node whose disk has had no fault has no reason to stop. */
 static void halt_judge(struct octo_world *world, octo_node_id id, enum octo_err reason)
 {
     /* The operator judges the halts of an upgrade. */
@@ -149,8 +149,9 @@ static void halt_judge(struct octo_world *world, octo_node_id id, enum octo_err 
         (reason == OCTO_ERR_OLD_MACHINE && replicas_of(world)->rollout.on))
         return;
     octo_oracles_break(replicas_of(world)->oracles, OCTO_PROPERTY_LIVENESS, world->events,
-                       ABOUT_DISK SAY_NODE " halts, although nothing ever ailed its disk: %s", id,
-                       octo_err_text(reason));
+                       ABOUT_DISK SAY_NODE " halts, although " SAY_REWORDED(
+                           "its disk never had a fault", "nothing ever ailed its disk") ": %s",
+                       id, octo_err_text(reason));
     world->over = true;
 }
 
@@ -221,7 +222,7 @@ octo_time_ns replica_stopwatch(void *world)
     return apply_time(world, replicas_of(world)->stepping);
 }
 
-/* Retries hide a node that refuses a sound message, or that ignores a request. */
+/* Retries hide a node that refuses a valid message, or that ignores a request. */
 __attribute__((noinline)) static void refusal_judge(struct octo_world *world, octo_node_id id,
                                                     const struct octo_event *event,
                                                     const struct octo_effects *effects)
@@ -249,7 +250,8 @@ __attribute__((noinline)) static void refusal_judge(struct octo_world *world, oc
             return;
         if (message.type == OCTO_MESSAGE_FETCH_RESPONSE) /* It may be from another log. */
             return;
-        world_break(world, OCTO_PROPERTY_LIVENESS, SAY_NODE " refuses a sound %s: %s", id,
+        world_break(world, OCTO_PROPERTY_LIVENESS,
+                    SAY_NODE " refuses a " SAY_REWORDED("valid", "sound") " %s: %s", id,
                     octo_message_type_text(message.type), octo_err_text(err));
         world->over = true;
     }

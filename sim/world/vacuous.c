@@ -1,11 +1,11 @@
-/* Whether a run did anything: what its drawing has on, its scenario requires, its plan says. */
+/* This checks that a run did what its swarm configuration, its scenario and its plan ask for. */
 #include "sim/world/vacuous.h"
 #include "sim/machine/guard.h"
 #include "sim/workload/clients.h"
 
-#define EXPECTED_AT_LEAST 40u /* strikes: that none comes then has a chance of one in 10^17 */
+#define EXPECTED_AT_LEAST 40u /* With this many expected faults, 1 run in 10^17 has none. */
 
-/* What could have struck, while faults lasted. */
+/* This counts the disk operations that a fault could have hit. */
 static struct octo_simdisk_stats disk_work(const struct octo_world *world)
 {
     struct octo_simdisk_stats sum = {0};
@@ -35,7 +35,7 @@ void vacuous_chances_count(struct octo_world *world)
     };
 }
 
-/* A kind with a rate that should have struck many times, and never did; COUNT if there is none. */
+/* Returns a kind of fault that was expected many times and never injected, or OCTO_FAULT_COUNT. */
 static enum octo_fault rate_missing(const struct octo_world *world)
 {
     const struct octo_drawing *drawing = &world->drawing;
@@ -68,8 +68,8 @@ static enum octo_fault rate_missing(const struct octo_world *world)
     return OCTO_FAULT_COUNT;
 }
 
-/* Kinds that strike by construction: the schedule's, the clocks' at every boot, the clients' half
- * way. */
+/* Some kinds are certain to occur: those of the schedule, those of clocks at every boot, and those
+ * of clients from half of the operations on. */
 static enum octo_fault certain_missing(const struct octo_world *world)
 {
     static const uint8_t clocks[] = {OCTO_FAULT_CLOCK_OFFSET, OCTO_FAULT_CLOCK_DRIFT};
@@ -163,25 +163,30 @@ bool vacuous_judge_asked(struct octo_world *world)
     struct shortfall missing;
 
     if (impossible != OCTO_FAULT_COUNT)
-        world_break(world, OCTO_PROPERTY_NON_VACUOUS,
-                    "the scenario turns %s on, which %u nodes cannot suffer",
-                    octo_fault_text(impossible), world->options.node_count);
+        world_break(
+            world, OCTO_PROPERTY_NON_VACUOUS,
+            "the scenario turns %s on, which %u nodes cannot " SAY_REWORDED("have", "suffer"),
+            octo_fault_text(impossible), world->options.node_count);
     else if (idle != NULL)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
-                    "the scenario sets '%s', but no kind of fault is on that it could be "
-                    "of: turn one on under 'faults'",
+                    "the scenario sets '%s', but no kind of fault " SAY_REWORDED(
+                        "that it applies to is on",
+                        "is on that it could be of") ": turn one on under 'faults'",
                     idle);
     else if (world->steps.missed != 0)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
-                    "the step at %llu ms found nobody: no leader was there in time, or no "
-                    "such node",
+                    "the step at %llu ms found " SAY_REWORDED(
+                        "no target: there was no leader in time",
+                        "nobody: no leader was there in time") ", or no such node",
                     (unsigned long long)(world->steps.missed / OCTO_MS));
     else if (unmet != NULL)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS, "%s", unmet);
     else if (tuning_has(&world->options.tuning, OCTO_TUNE_LULL) && !world->lull.over)
-        world_break(world, OCTO_PROPERTY_NON_VACUOUS,
-                    "the scenario wants a lull, and there was none: liveness is not judged, "
-                    "or there is one operation");
+        world_break(
+            world, OCTO_PROPERTY_NON_VACUOUS,
+            "the scenario wants a " SAY_REWORDED(
+                "fault-free interval, and there was none: liveness is not checked",
+                "lull, and there was none: liveness is not judged") ", or there is one operation");
     else if (!schedule_cycles_over(world))
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
                     "the faults ended before every node had crashed %u times",
@@ -220,18 +225,20 @@ static bool did_something(struct octo_world *world)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no operation was ever acknowledged");
     else if (missing != OCTO_FAULT_COUNT)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
-                    "the fault %s is on in this drawing, but never struck",
+                    "the fault %s is " SAY_REWORDED("enabled in this run, but was never injected",
+                                                    "on in this drawing, but never struck"),
                     octo_fault_text(missing));
     else if (stage_vacuous(world))
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
-                    "no operation has ended between %s and the quiet tail",
+                    "no operation has ended between %s and the " SAY_REWORDED("healing phase",
+                                                                              "quiet tail"),
                     octo_fault_text(world->stage.fault));
     else
         return vacuous_judge_asked(world);
     return false;
 }
 
-/* The marks that the plan says its run hits. */
+/* The run must reach the coverage probes that its plan lists. */
 static bool marks_hit(struct octo_world *world)
 {
     uint64_t marks[OCTO_MARK_COUNT];
@@ -241,7 +248,8 @@ static bool marks_hit(struct octo_world *world)
         if (marks[i] != 0 || !plan_wants(world, (enum octo_mark)i))
             continue;
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
-                    ABOUT_PLAN PLAN_STALE "its run does not hit the mark %s any more",
+                    ABOUT_PLAN PLAN_STALE "its run does not " SAY_REWORDED(
+                        "reach the coverage probe", "hit the mark") " %s any more",
                     octo_mark_text((enum octo_mark)i));
         return false;
     }

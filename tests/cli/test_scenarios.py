@@ -384,7 +384,7 @@ class Files(unittest.TestCase):
     def test_a_step_that_finds_nobody_is_vacuous(self):
         run = self.run_file("mix: none\nsteps:\n  - at 1s stop n5\n", "--nodes", 3)
         self.assertEqual((run["verdict"], run["property"]), ("broken", "non-vacuous"))
-        self.assertIn("the step at 1000 ms found nobody", run["why"])
+        self.assertIn("the step at 1000 ms found no target", run["why"])
 
     def test_sums_are_judged_over_enough_seeds(self):
         for wants, seeds, unmet in (

@@ -127,8 +127,9 @@ static void stop_judge(struct machine *machine, const char *fields)
     } else if (!corrupted) {
         if (!corrupted_votes_alone(machine))
             BREACH(machine, CONVERGENCE,
-                   ABOUT_STATE SAY_NODE " stops, although its state is sound: %s", machine->id,
-                   fields);
+                   ABOUT_STATE SAY_NODE
+                   " stops, although its state is " SAY_REWORDED("correct", "sound") ": %s",
+                   machine->id, fields);
     } else if (!others_are_majority(machine, octo_server_kernel(machine->process.server))) {
         BREACH(machine, CONVERGENCE, SAY_NODE " stops, although no majority can outvote it",
                machine->id);

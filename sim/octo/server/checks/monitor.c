@@ -219,7 +219,8 @@ void monitor_refused(struct machine *machine, enum octo_refusal refusal)
     const bool timeout = refusal == OCTO_REFUSAL_SILENT || refusal == OCTO_REFUSAL_SLOW;
 
     if (garbled || (timeout && nothing_has_failed(machine->world)))
-        BREACH(machine, TRANSPORT, SAY_NODE " refuses a sound peer: %s", machine->id,
+        BREACH(machine, TRANSPORT,
+               SAY_NODE " refuses a " SAY_REWORDED("legitimate", "sound") " peer: %s", machine->id,
                octo_refusal_text(refusal));
 }
 
