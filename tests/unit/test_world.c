@@ -1,4 +1,5 @@
 #include "sim/octo/replicas.h"
+#include "sim/octo/server/state.h"
 #include "sim/sim.h"
 
 #include <criterion/criterion.h>
@@ -250,5 +251,29 @@ Test(world, a_machine_that_is_not_deterministic_is_named)
     octo_world_result(world, &result);
     cr_assert_neq(result.verdict.property, OCTO_PROPERTY_NONE);
     cr_assert_not_null(strstr(result.verdict.why, "the machine is not deterministic"), "%s",
+                       result.verdict.why);
+}
+
+Test(world, a_write_to_freed_memory_of_a_server_is_found)
+{
+    struct octo_sim_options options = small(1, 3, OCTO_SIM_FAULTS_NONE);
+    struct octo_sim_result result;
+    size_t size;
+
+    options.host = OCTO_SIM_HOST_SERVER;
+    void *const block = block_map(&options, &size);
+    struct octo_world *const world = world_make(block, size, &options);
+    const struct octo_heap heap = heap_interface(&machine_of(world, 1)->heap);
+    uint8_t *const freed = heap.resize(heap.context, NULL, 0, 100);
+    cr_assert_null(heap.resize(heap.context, freed, 100, 0));
+    uint8_t *const next = heap.resize(heap.context, NULL, 0, 100);
+    cr_assert_neq(next, freed, "a freed block is in quarantine");
+    cr_assert_null(heap.resize(heap.context, next, 100, 0));
+    octo_memory_unpoison(freed, 100);
+    freed[99] = 1;
+    octo_world_run(world, UINT64_MAX);
+    octo_world_result(world, &result);
+    cr_assert_eq(result.verdict.property, OCTO_PROPERTY_ASSERT);
+    cr_assert_not_null(strstr(result.verdict.why, "freed_block_is_intact"), "%s",
                        result.verdict.why);
 }
