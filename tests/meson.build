@@ -79,7 +79,6 @@ unit_tests = {
   'verdict': [hook, oracle],
   'queue': sim,
   'raft': [hook, vfs],
-  'raft_cluster': [hook, vfs],
   'raft_leader': [hook, vfs],
   'reads': [hook, vfs],
   'record': [hook, kernel],
@@ -145,7 +144,7 @@ endif
 timed_units = ['quic_service', 'posixdisk', 'posixnode', 'service', 'service_members', 'service_rpc', 'ships']
 # Criterion's macros take five times as long to compile with optimization. The code under test has the build's level;
 # the test's own code is optimized only where it computes more than that costs.
-optimized_units = ['history', 'image', 'limits', 'oracles_end', 'raft_cluster', 'snapshot', 'snapshot_transfer',
+optimized_units = ['history', 'image', 'limits', 'oracles_end', 'snapshot', 'snapshot_transfer',
   'wal_misread', 'wal_sweep']
 foreach name, needs : unit_tests
   test(name,

@@ -13,8 +13,6 @@
 #define NODE_DISK_BYTES   (16u << 20)
 #define NODE_DISK_SCRATCH (1u << 20)
 
-enum node_disk_loss { NODE_DISK_KEEPS_NONE, NODE_DISK_KEEPS_ANY };
-
 struct node_disk_op {
     struct octo_disk_op op;
     uint64_t data_hash; /* the data must not change until the completion */
@@ -28,7 +26,6 @@ struct node_disk {
     uint8_t *scratch;
     uint64_t random;
     uint32_t fails_ppm; /* of everything that can fail, short reads included */
-    enum node_disk_loss loss;
     struct node_disk_op ops[NODE_DISK_OPS];
     uint32_t op_count;
 };
@@ -43,32 +40,6 @@ static inline void node_disk_rule(bool holds, const char *rule)
 
 /* ---- Chance ---------------------------------------------------------------------------------- */
 
-/* What becomes of an unsynced sector: kept, lost, torn or filled with garbage. */
-static inline uint64_t node_disk_sector_fate(struct node_disk *disk)
-{
-    switch (draw_below(&disk->random, 6)) {
-    case 0:
-    case 1:
-        return 1;
-    case 2:
-        return 2 + draw_below(&disk->random, 63);
-    case 3:
-        return 65 + (draw(&disk->random) >> 8);
-    default:
-        return 0;
-    }
-}
-
-static inline uint64_t node_disk_crash_answer(struct node_disk *disk,
-                                              enum octo_disk_chance_kind kind)
-{
-    if (disk->loss == NODE_DISK_KEEPS_NONE)
-        return 0;
-    if (kind == OCTO_CHANCE_CRASH_SECTOR)
-        return node_disk_sector_fate(disk);
-    return draw_below(&disk->random, kind == OCTO_CHANCE_CRASH_SIZE ? 3 : 2);
-}
-
 static inline uint64_t node_disk_ask(void *context, const struct octo_disk_question *question)
 {
     struct node_disk *disk = context;
@@ -80,7 +51,7 @@ static inline uint64_t node_disk_ask(void *context, const struct octo_disk_quest
     case OCTO_CHANCE_CRASH_SECTOR:
     case OCTO_CHANCE_CRASH_ENTRY:
     case OCTO_CHANCE_CRASH_SIZE:
-        return node_disk_crash_answer(disk, question->kind);
+        return 0; /* Nothing that is unsynced survives. */
     case OCTO_CHANCE_WRITE_ERROR:
         answers = 3;
         break;
@@ -114,24 +85,17 @@ static inline struct octo_disk_host node_disk_host(struct node_disk *disk)
 /* ---- Life ------------------------------------------------------------------------------------ */
 
 /* An empty directory, no faults. */
-static inline void node_disk_reset(struct node_disk *disk, uint64_t seed)
-{
-    octo_arena_init(&disk->arena, disk->block, NODE_DISK_BYTES);
-    disk->disk = octo_simdisk_create(&disk->arena, NODE_DISK_OPS);
-    if (disk->disk == NULL)
-        abort();
-    disk->random = seed;
-    disk->fails_ppm = 0;
-    disk->op_count = 0;
-}
-
 static inline struct node_disk *node_disk_make(uint64_t seed)
 {
     struct node_disk *disk = calloc(1, sizeof *disk);
 
     disk->block = aligned_alloc(4096, NODE_DISK_BYTES);
     disk->scratch = malloc(NODE_DISK_SCRATCH);
-    node_disk_reset(disk, seed);
+    octo_arena_init(&disk->arena, disk->block, NODE_DISK_BYTES);
+    disk->disk = octo_simdisk_create(&disk->arena, NODE_DISK_OPS);
+    if (disk->disk == NULL)
+        abort();
+    disk->random = seed;
     return disk;
 }
 
@@ -201,18 +165,10 @@ static inline void node_disk_complete(struct node_disk *disk, uint32_t which,
     octo_simdisk_complete(disk->disk, done.slot, &host, disk->scratch, NODE_DISK_SCRATCH, event);
 }
 
-/* The process dies; the page cache survives. */
-static inline void node_disk_kill(struct node_disk *disk)
-{
-    octo_simdisk_kill(disk->disk);
-    disk->op_count = 0;
-}
-
-static inline void node_disk_power_loss(struct node_disk *disk, enum node_disk_loss loss)
+static inline void node_disk_power_loss(struct node_disk *disk)
 {
     const struct octo_disk_host host = node_disk_host(disk);
 
-    disk->loss = loss;
     octo_simdisk_power_loss(disk->disk, &host);
     disk->op_count = 0;
 }

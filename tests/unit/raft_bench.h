@@ -164,7 +164,7 @@ static inline void bench_boot(struct bench *bench)
 
 static inline void bench_crash(struct bench *bench)
 {
-    node_disk_power_loss(bench->disk, NODE_DISK_KEEPS_NONE);
+    node_disk_power_loss(bench->disk);
     bench_boot(bench);
     bench_settle(bench);
     bench_forget(bench);
