@@ -4,8 +4,7 @@
 #include "kernel/wal/wal_state.h"
 #include "tests/unit/wal_life.h"
 
-static void append_of_term(struct world *world, octo_term term, enum octo_entry_kind kind,
-                           uint32_t size)
+static void submit(struct world *world, octo_term term, enum octo_entry_kind kind, uint32_t size)
 {
     struct octo_step step = world_step_begin(world);
     const struct octo_entry entry = {
@@ -22,6 +21,12 @@ static void append_of_term(struct world *world, octo_term term, enum octo_entry_
     cr_assert(octo_wal_append(world->wal, &entry) == OCTO_ERR_OK);
     model_appended(&world->model, &entry, previous, world->commands);
     world_step_end(world, &step);
+}
+
+static void append_of_term(struct world *world, octo_term term, enum octo_entry_kind kind,
+                           uint32_t size)
+{
+    submit(world, term, kind, size);
     world_settle(world);
 }
 
@@ -65,6 +70,49 @@ Test(wal_room, for_boots)
 
     fill(world);
     boot_again_and_again(world);
+    free(world);
+}
+
+/* The log asks a full disk for space for ever, so it never settles. */
+static void work_a_while(struct world *world)
+{
+    for (uint32_t events = 0; events < 1000; events++)
+        (void)world_event(world, 0);
+}
+
+static void boot_on_a_full_disk(struct world *world)
+{
+    world_power_loss(world, LOSE_ALL);
+    world_boot(world, false);
+    work_a_while(world);
+    cr_assert(ready(world));
+}
+
+/* Entries leave the end of a full disk's last segment to boots, even if a no-op waits behind them.
+ */
+Test(wal_room, for_boots_on_a_full_disk)
+{
+    struct world *world = world_make();
+
+    world_reset(world, 1);
+    world->config.segment_bytes = 1u << 14;
+    world->config.log_bytes_max = 1u << 17;
+    world_boot(world, true);
+    world_settle(world);
+    world->rates[OCTO_CHANCE_NO_SPACE] = 1000000;
+    while (all_durable(world)) {
+        submit(world, octo_wal_term(world->wal), OCTO_ENTRY_COMMAND, 1000);
+        work_a_while(world);
+    }
+    while (world->wal->segments.live < world->wal->segments.count)
+        boot_on_a_full_disk(world);
+    for (uint32_t i = 0; i < 20; i++)
+        submit(world, octo_wal_term(world->wal), OCTO_ENTRY_COMMAND, 1000);
+    submit(world, octo_wal_term(world->wal), OCTO_ENTRY_NOOP, 0);
+    work_a_while(world);
+    for (uint32_t boots = 0; boots < 4; boots++)
+        boot_on_a_full_disk(world);
+    cr_assert(world->model.complaint == NULL, "%s", world->model.complaint);
     free(world);
 }
 
