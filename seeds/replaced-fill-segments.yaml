@@ -1,4 +1,5 @@
-# Runs of seeds/corpus.txt: segments so small, and clients so many, that what leaders replace fills a follower.
+# The segments are so small, and the clients so many, that the entries which leaders replace fill a follower.
+# A few seeds show the planted bug full-follower-misses-noop, in runs that do not minimize to a short plan.
 name: replaced-fill-segments
 summary: Leaders come and go over full logs of small segments
 ceilings:
