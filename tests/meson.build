@@ -360,12 +360,6 @@ if shim_sources.length() > 0
     timeout: 300, env: test_env, priority: 1)
   test('octo-load', python, args: [runner, files('cli/test_octo_load.py'), octo_load, octo_check, octod, octoctl],
     suite: ['cli', 'timed'], timeout: 300, env: test_env)
-  # It goes before the C library of a process, so no sanitizer goes into it.
-  bad_disk = shared_module('bad-disk', 'cli/bad_disk.c', c_args: strict + ['-D_GNU_SOURCE'],
-    dependencies: cc.find_library('dl', required: false), name_prefix: '',
-    override_options: ['b_sanitize=none', 'b_lto=false'])
-  test('octod-disk', python, args: [runner, files('cli/test_octod_disk.py'), octod, octoctl, bad_disk],
-    suite: ['cli', 'timed'], timeout: 300, env: test_env, priority: 1)
   test('backup', python, args: [runner, files('cli/test_backup.py'), octod, octoctl, octo_wal], suite: ['cli', 'timed'],
     timeout: 900, env: test_env, priority: 1)
   test('metrics', python, args: [runner, files('cli/test_metrics.py'), octod, octoctl], suite: ['cli', 'timed'],

@@ -6,10 +6,12 @@ usage: run.py SCRIPT [ARGUMENT]...
 unittest counts a skipped case as a success, and passes when it finds no case at all. Under this runner each skipped
 case prints a line, which tools/check counts, and a run without cases fails. An exception that ends a
 thread fails the run too; Python itself only prints it. If a case fails and has a method explain(error), the runner
-calls it before the case cleans up.
+calls it before the case cleans up. SIGTERM, which Meson sends to a test that hangs, prints the stack of each thread.
 """
+import faulthandler
 import os
 import runpy
+import signal
 import sys
 import threading
 import traceback
@@ -59,6 +61,7 @@ if __name__ == "__main__":
     del sys.argv[0]
     sys.path[0] = os.path.dirname(os.path.abspath(sys.argv[0]))
     sys.argv[0] = os.path.abspath(sys.argv[0])
+    faulthandler.register(signal.SIGTERM, chain=True)
     threading.excepthook = on_thread_failure
     try:
         runpy.run_path(sys.argv[0], run_name="__main__")

@@ -7,15 +7,14 @@ import pathlib
 import signal
 import socket
 import subprocess
-import time
 import urllib.request
 from collections.abc import Callable, Iterator
 from typing import Any
 
 from load import field, grpc
+from systems import WAIT_SECONDS, WORK_SECONDS, Process, wait_for
 
 Pairs = list[tuple[bytes, bytes]]
-PATIENCE_SECONDS = 1800
 CLIENTS = 16
 
 
@@ -25,7 +24,7 @@ class Cluster:
     def __init__(self, directory: pathlib.Path, count: int, port: int, prefix: list[str]) -> None:
         self.directory, self.port, self.prefix = directory, port, prefix
         self.nodes = list(range(1, count + 1))
-        self.processes: dict[int, subprocess.Popen[bytes]] = {}
+        self.processes: dict[int, Process] = {}
 
     def client(self, node: int) -> str:
         return f"127.0.0.1:{self.port + node}"
@@ -34,27 +33,22 @@ class Cluster:
         return f"127.0.0.1:{self.port + 5 + node}"
 
     def start(self, node: int) -> None:
-        with open(self.directory / f"n{node}.log", "ab") as log:
-            self.processes[node] = subprocess.Popen(self.prefix + self.command(node), stdin=subprocess.DEVNULL,
-                                                    stdout=log, stderr=log)
+        log = self.directory / f"n{node}.log"
+        self.processes[node] = Process(*self.prefix, *self.command(node), stdout=log, stderr=log)
 
     def kill(self, *nodes: int) -> None:
-        for node in nodes:
-            self.processes[node].kill()
-            self.processes.pop(node).wait()
+        with contextlib.ExitStack() as stack:  # It kills every node, even if one has crashed.
+            for node in nodes:
+                stack.enter_context(self.processes.pop(node))
 
     def wait(self, what: str, done: Callable[[], object]) -> None:
-        end = time.monotonic() + PATIENCE_SECONDS
-        while time.monotonic() < end:
+        def alive_and_done() -> object:
             for node, process in self.processes.items():
                 if process.poll() is not None:
                     raise SystemExit(f"scale: node {node} exited:\n"
                                      + (self.directory / f"n{node}.log").read_text()[-2000:])
-            with contextlib.suppress(OSError, json.JSONDecodeError):
-                if done():
-                    return
-            time.sleep(0.02)
-        raise SystemExit(f"scale: timed out waiting for {what}")
+            return done()
+        wait_for(alive_and_done, what, WORK_SECONDS, (OSError, json.JSONDecodeError))
 
     def counter(self, file: str, name: str) -> int:
         """A number from a file in /proc about node 1."""
@@ -146,7 +140,7 @@ class Octod(Cluster):
     def load(self, keys: int, value_bytes: int, meanwhile: Callable[[], None]) -> tuple[float, float, float]:
         before = self.status(1)["applied"]
         with subprocess.Popen([self.octo_load, "--connect", ",".join(map(self.client, self.nodes)), "--clients",
-                               str(CLIENTS), "--time", f"{PATIENCE_SECONDS}s", "--timeout", "300s", "--mix", "set=1",
+                               str(CLIENTS), "--time", f"{WORK_SECONDS}s", "--timeout", "300s", "--mix", "set=1",
                                "--keys", str(keys), "--value-bytes", str(value_bytes), "--json"],
                               stdout=subprocess.PIPE) as clients:
             try:
@@ -174,7 +168,8 @@ class Etcd(Cluster):
                 "10000", "--log-level", "error"]
 
     def post(self, node: int, path: str, body: object) -> Any:
-        with urllib.request.urlopen(f"http://{self.client(node)}/v3/{path}", json.dumps(body).encode(), 60) as answer:
+        with urllib.request.urlopen(f"http://{self.client(node)}/v3/{path}", json.dumps(body).encode(),
+                                    WAIT_SECONDS) as answer:
             return json.load(answer)
 
     def call(self, node: int, method: str, message: bytes) -> None:

@@ -172,7 +172,7 @@ async def write(ports: list[int], limit: Limit, clients: int, seconds: float) ->
 
 
 def fill(port: int) -> None:
-    with socket.create_connection(("127.0.0.1", port), systems.START_SECONDS) as link, link.makefile("rb") as replies:
+    with systems.connect(port) as link, link.makefile("rb") as replies:
         for first in range(0, SCANNED_KEYS, 1000):
             link.sendall(packed(b"MSET", *(word for key in range(first, first + 1000) for word in (b"%d" % key, b""))))
             if (line := replies.readline()) != b"+OK\r\n":

@@ -136,7 +136,7 @@ def run(options: argparse.Namespace, system: str, mib: int, value_bytes: int) ->
     prefix = ["taskset", "-c", str(max(os.sched_getaffinity(0)))] if options.one_core else []
     with tempfile.TemporaryDirectory(prefix="octo-scale-", dir=options.dir) as folder:
         kind = Etcd if system == "etcd" else Octod
-        cluster = kind(pathlib.Path(folder).resolve(), options.nodes if mib <= 1024 else 1, free_ports(10), prefix)
+        cluster = kind(pathlib.Path(folder).resolve(), options.nodes if mib <= 1024 else 1, free_ports(10)[0], prefix)
         if isinstance(cluster, Octod):
             cluster.programs = (options.previous if system == "previous" else options.build).resolve() / "tools"
             cluster.octo_load = options.build.resolve() / "tools/octo-load"
@@ -193,5 +193,5 @@ def main() -> None:
 if __name__ == "__main__":
     try:
         main()
-    except (OSError, subprocess.CalledProcessError) as error:
+    except (AssertionError, OSError, subprocess.CalledProcessError) as error:
         sys.exit(f"scale: {error}")

@@ -1,47 +1,26 @@
 """The three that are compared: a cluster of octod, one of etcd, and a Redis server that syncs every write."""
+import contextlib
 import json
 import os
 import pathlib
 import signal
-import socket
 import subprocess
-import time
+import sys
 import urllib.request
-from typing import Any, Callable, Optional
+from typing import Any, Optional
 
 PROJECT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(PROJECT))
+
+from tests.cli.harness import WAIT_SECONDS, WORK_SECONDS, Process, connect, free_ports, wait_for  # noqa: E402
+
+__all__ = ["WAIT_SECONDS", "WORK_SECONDS", "Process", "connect", "free_ports", "wait_for"]  # for the other modules
+
 TICKS = os.sysconf("SC_CLK_TCK")
-START_SECONDS = 60
 
 # Every sync of a process takes so much longer: alike for programs in C and in Go, which makes its system calls itself.
 # With -D the program keeps the process id that it was started with.
 SLOW = "strace -D -f --seccomp-bpf -qq -o /dev/null -e trace=fdatasync,fsync -e inject=fdatasync,fsync:delay_exit={}"
-
-
-def free_ports(count: int, apart: int = 0) -> int:
-    """The first of `count` ports in a row that nobody has; and of as many `apart` behind, unless that is 0."""
-    for first in range(20000, 30000, 10):
-        wanted = [first + i + far for i in range(count) for far in {0, apart}]
-        sockets = []
-        try:
-            for port in wanted:
-                sockets.append(socket.create_server(("127.0.0.1", port)))
-            return first
-        except OSError:
-            pass
-        finally:
-            for taken in sockets:
-                taken.close()
-    raise SystemExit("cluster: no free ports")
-
-
-def until(what: str, done: Callable[[], bool]) -> None:
-    """Waits for a condition."""
-    end = time.monotonic() + START_SECONDS
-    while not done():
-        if time.monotonic() > end:
-            raise SystemExit(f"cluster: {what} did not start within {START_SECONDS} s")
-        time.sleep(0.05)
 
 
 class System:
@@ -52,7 +31,7 @@ class System:
     def __init__(self, directory: pathlib.Path, slow_us: int) -> None:
         self.directory = directory / self.name
         self.prefix = SLOW.format(slow_us).split() if slow_us else []
-        self.processes: list[subprocess.Popen[bytes]] = []
+        self.processes: list[Process] = []
         self.addresses: list[str] = []  # followers first, the leader last
 
     def start(self) -> None:
@@ -60,10 +39,8 @@ class System:
         raise NotImplementedError
 
     def spawn(self, arguments: list[str]) -> None:
-        log = open(self.directory / "log", "ab")  # the server's own from here on
-        self.processes.append(subprocess.Popen(self.prefix + arguments, stdin=subprocess.DEVNULL, stdout=log,
-                                               stderr=log))
-        log.close()
+        log = self.directory / "log"
+        self.processes.append(Process(*self.prefix, *arguments, stdout=log, stderr=log))
 
     def pids(self) -> list[int]:
         return [process.pid for process in self.processes]
@@ -80,10 +57,7 @@ class System:
         for process in self.processes:
             process.send_signal(signal.SIGTERM)
         for process in self.processes:
-            try:
-                process.wait(20)
-            except subprocess.TimeoutExpired:
-                process.kill()
+            with process, contextlib.suppress(subprocess.TimeoutExpired):
                 process.wait()
 
 
@@ -98,7 +72,7 @@ class Octod(System):
         self.environment = dict(os.environ, OCTO_PROGRAMS=str(self.wrapped(directory) if slow_us else programs))
 
     def start(self) -> None:
-        port = free_ports(3, apart=100)
+        port = free_ports(103)[0]  # The ports for peers are 100 above those for clients.
         self.environment["OCTO_PORT"] = str(port)
         self.call("start")
         leader = next(node for node in range(1, 4) if self.status(node)["role"] == "leader")
@@ -138,7 +112,7 @@ class Etcd(System):
 
     def start(self) -> None:
         self.directory.mkdir()
-        port = free_ports(6)
+        port = free_ports(6)[0]
         members = [f"n{i}=http://127.0.0.1:{port + 3 + i}" for i in range(3)]
         for i in range(3):
             client, peer = f"http://127.0.0.1:{port + i}", f"http://127.0.0.1:{port + 3 + i}"
@@ -147,14 +121,14 @@ class Etcd(System):
                         "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
                         "--initial-cluster", ",".join(members), "--log-level", "error"])
         nodes = [f"127.0.0.1:{port + i}" for i in range(3)]
-        until("etcd", lambda: all(self.status(node) is not None for node in nodes))
+        wait_for(lambda: all(self.status(node) is not None for node in nodes), "etcd starts")
         self.addresses = sorted(nodes, key=self.leads)
 
     def status(self, node: str) -> Optional[dict[str, Any]]:
         """None: it does not run, or knows no leader."""
         request = urllib.request.Request(f"http://{node}/v3/maintenance/status", data=b"{}")
         try:
-            with urllib.request.urlopen(request, timeout=5) as answer:
+            with urllib.request.urlopen(request, timeout=WAIT_SECONDS) as answer:
                 status: dict[str, Any] = json.load(answer)
         except OSError:
             return None
@@ -177,17 +151,13 @@ class Redis(System):
 
     def start(self) -> None:
         self.directory.mkdir()
-        port = free_ports(1)
+        port = free_ports(1)[0]
         self.spawn(["redis-server", "--port", str(port), "--bind", "127.0.0.1", "--dir", str(self.directory),
                     "--save", "", "--appendonly", "yes", "--appendfsync", "always"])
         self.addresses = [f"127.0.0.1:{port}"]
-        until("redis-server", self.answers)
+        wait_for(lambda: self.answers(port), "redis-server starts", retry=(OSError,))
 
-    def answers(self) -> bool:
-        host, port = self.addresses[0].split(":")
-        try:
-            with socket.create_connection((host, int(port)), 1) as client:
-                client.sendall(b"PING\r\n")
-                return client.recv(16).startswith(b"+PONG")
-        except OSError:
-            return False
+    def answers(self, port: int) -> bool:
+        with connect(port) as client:
+            client.sendall(b"PING\r\n")
+            return client.recv(16).startswith(b"+PONG")

@@ -3,6 +3,7 @@
 20 ms while a follower receives a snapshot. It runs in a network namespace of its own, and needs /dev/net/tun."""
 import argparse
 import contextlib
+import itertools
 import math
 import os
 import pathlib
@@ -26,6 +27,7 @@ TRANSPORTS = ("tcp", "quic")
 LOSS, ROUND_TRIP_SECONDS, BITS_PER_SECOND = 0.02, 0.020, 50e6
 LOSSY_SECONDS = 8  # The snapshot takes longer than this, even with all of the bandwidth.
 VALUES, VALUE_BYTES = 160, 500_000  # This is more than the log keeps behind a snapshot.
+PORTS = itertools.count(20000, 200)  # In a namespace of its own, every port is free.
 INSIDE = "OCTO_BENCH_NAMESPACE"
 
 
@@ -43,7 +45,7 @@ class Nodes(systems.Octod):
         self.spawn([str(self.programs / "octod"), "--config", str(self.directory / f"n{node}.yaml")])
 
     def start(self) -> None:
-        port = systems.free_ports(3, apart=100)
+        port = next(PORTS)
         (self.directory / "keys").mkdir(parents=True)
         for node in (1, 2, 3):
             self.control("keygen", self.directory / f"keys/{node}")
@@ -56,7 +58,7 @@ class Nodes(systems.Octod):
             self.control("init", "--config", self.directory / f"n{node}.yaml")
             self.launch(node)
         self.addresses = [f"127.0.0.1:{port}"]
-        systems.until("octod", self.connected)
+        systems.wait_for(self.connected, "octod starts")
 
     def connected(self) -> bool:
         try:
@@ -70,9 +72,7 @@ class Nodes(systems.Octod):
 
     def leave_behind(self) -> None:
         """Stops node 3, and writes so much that it needs a snapshot."""
-        third = self.processes.pop()
-        third.terminate()
-        third.wait()
+        self.processes.pop().end(signal.SIGTERM)
         host, port = self.addresses[0].split(":")
         with socket.create_connection((host, int(port))) as client:
             for number in range(VALUES):
@@ -113,7 +113,7 @@ def lossy_round(arguments: argparse.Namespace, between: link.Link, nodes: Nodes)
         nodes.leave_behind()
         between.impair(LOSS, ROUND_TRIP_SECONDS, BITS_PER_SECOND)
         nodes.launch(3)
-        systems.until("node 3", nodes.connected)
+        systems.wait_for(nodes.connected, "node 3 starts")
         term, before, began = nodes.status(1)["term"], nodes.status(3), time.monotonic()
         count, p50, p99 = load.redis_clients(nodes, nodes.programs / "octo-load", "set", arguments.clients,
                                              LOSSY_SECONDS, False, may_fail=True)  # An election fails some.

@@ -1,19 +1,20 @@
 """Real clusters on loopback, and a Redis client that is no more than a socket: for tests."""
+import concurrent.futures
 import contextlib
-import fcntl
 import json
 import os
 import pathlib
-import random
+import re
 import resource
 import signal
 import socket
 import subprocess
+import threading
 import time
 
-CRASHES = (signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV)
-PORT_LOCKS = os.open(f"/tmp/octo-test-ports.{os.getuid()}", os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600)
-RESERVED = set()  # The locks of one process do not exclude each other.
+from harness import WAIT_SECONDS, Process, execute, free_ports, http_open, join_all, wait_for
+
+RECOVERY_SECONDS = 3  # Clients are served again within this time after a leader has failed.
 
 
 class Failure(Exception):
@@ -23,8 +24,8 @@ class Failure(Exception):
 class Client:
     """One connection. Replies are bytes, int, None or list; an error is raised."""
 
-    def __init__(self, port, timeout=15):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=timeout)
+    def __init__(self, port, timeout=WAIT_SECONDS):
+        self.socket = socket.create_connection(("127.0.0.1", port), timeout)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.bytes = b""
 
@@ -83,36 +84,27 @@ class Client:
         return self.receive()
 
 
-def free_ports(count):
-    """Different ports, as free_port_of reserves them."""
-    return [free_port_of(1) for _ in range(count)]
+def certify(folder, name, key=("ec", "-pkeyopt", "ec_paramgen_curve:P-256")):
+    """Writes NAME.key and NAME.crt, a self-signed certificate for loopback."""
+    execute("openssl", "req", "-x509", "-newkey", *key, "-nodes", "-subj", f"/CN={name}", "-addext",
+            "subjectAltName=IP:127.0.0.1", "-keyout", f"{name}.key", "-out", f"{name}.crt", cwd=folder, status=0)
 
 
-def free_port_of(count):
-    """Reserves `count` free ports in a row, and returns the first. They are below the ports that the system gives to
-    outgoing connections. A lock on one byte for each port keeps other tests away, also while a node is down."""
-    while True:
-        first = random.randrange(10000, 32768 - count)
-        ports = range(first, first + count)
-        if RESERVED.isdisjoint(ports):
-            with contextlib.suppress(OSError):
-                fcntl.lockf(PORT_LOCKS, fcntl.LOCK_EX | fcntl.LOCK_NB, count, first)
-                for port in ports:
-                    with socket.socket() as probe:
-                        probe.bind(("127.0.0.1", port))
-                RESERVED.update(ports)
-                return first
+def log_ends(folder):
+    return "".join(f"{path.name}:\n{path.read_text(errors='replace')[-3000:]}" for path in sorted(folder.glob("*.log")))
 
 
-def assert_no_crash(status, log):
-    """A cluster survives the loss of one node, so a failed assertion or a sanitizer's report in that node fails a
-    test only through this check. `status` is the node's return code, and `log` the path of its standard error."""
-    assert -status not in CRASHES, (f"a node crashed with {signal.Signals(-status).name}:\n"
-                                    f"{pathlib.Path(log).read_text(errors='replace')[-3000:]}")
+def metrics_page(port):
+    with http_open(port) as page:
+        return page.read().decode()
+
+
+def metrics(port):
+    return {name: float(value) for name, value in re.findall(r"(?m)^([^#]\S*) (\S+)$", metrics_page(port))}
 
 
 class Cluster:
-    """Nodes 1 .. count in a directory; stop() ends all that were started. `way` may put something
+    """Nodes 1 .. count in a directory; stop() and `with` end all that were started. `way` may put something
     between them: way(node, other, port) is the port at which `node` finds `other`, which listens at
     `port`. `environment(node)` is added to a node's. Unless `patient` is false, requests time out so late that a
     loaded host does not cause it."""
@@ -138,21 +130,30 @@ class Cluster:
                 f"memory-bytes: 16MiB\n{settings}nodes:\n{nodes}clients:\n{clients}")
         self.make()
 
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.stop()
+
     def make(self):
         (self.path / "keys").mkdir()
-        for node in self.nodes():
-            self.control("keygen", self.path / "keys" / str(node))
-        for node in self.nodes():
-            self.control("init", "--config", self.config(node))
+        self.at_once(lambda node: self.control("keygen", self.path / "keys" / str(node)))
+        self.at_once(lambda node: self.control("init", "--config", self.config(node)))
+
+    def at_once(self, work):
+        """Calls work(node) for all nodes in parallel, which saves time if it waits for the disk."""
+        with concurrent.futures.ThreadPoolExecutor(self.count) as pool:
+            return list(pool.map(work, self.nodes()))
 
     def control(self, *words):
-        done = subprocess.run([self.octoctl, *map(str, words)], text=True, capture_output=True,
-                              stdin=subprocess.DEVNULL)
-        assert done.returncode == 0, f"{words}\n{done.stdout}{done.stderr}"
-        return done.stdout
+        return execute(self.octoctl, *words, status=0).stdout
 
     def nodes(self):
         return range(1, self.count + 1)
+
+    def place(self, node):
+        return self.path / f"n{node}"
 
     def config(self, node):
         return self.path / f"n{node}.yaml"
@@ -162,32 +163,42 @@ class Cluster:
 
     def start(self, *nodes, descriptors=None, flags=()):
         def limit():
-            if descriptors is not None:
-                resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
+            resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
         for node in nodes or self.nodes():
-            with open(self.path / f"n{node}.log", "a", encoding="utf-8") as log:
-                self.processes[node] = subprocess.Popen(
-                    [self.octod, "--config", str(self.config(node)), *flags], stderr=log,
-                    stdin=subprocess.DEVNULL, preexec_fn=limit,
-                    env={**os.environ, **(self.environment(node) if self.environment else {})})
+            self.processes[node] = Process(
+                self.octod, "--config", self.config(node), *flags, stdin=subprocess.DEVNULL, stdout=None,
+                stderr=self.path / f"n{node}.log", preexec_fn=limit if descriptors else None,
+                variables=self.environment(node) if self.environment else {})
 
-    def end(self, node, number=signal.SIGKILL, timeout=20):
+    def serve(self, *nodes, **options):
+        """Starts nodes, and waits until all that run are ready and connected to each other. Returns the leader."""
+        def settled(status):
+            return status["ready"] and sum(peer["connected"] for peer in status["nodes"]) >= len(self.processes)
+        self.start(*nodes, **options)
+        self.wait(lambda: all(settled(self.status(node)) for node in self.processes), "nodes that are ready")
+        return self.leader()
+
+    def restart(self, node, *flags, octod=None):
+        """Stops a node gracefully if it runs, and starts it. From then on, the cluster's program is `octod`."""
+        if node in self.processes:
+            assert self.end(node, signal.SIGTERM) == 0, self.log(node)
+        self.octod = octod or self.octod
+        self.start(node, flags=flags)
+
+    def end(self, node, number=signal.SIGKILL):
         """Ends a node and returns its exit status. Fails if the node crashed."""
-        process = self.processes.pop(node)
-        process.send_signal(number)
-        assert_no_crash(process.wait(timeout), self.path / f"n{node}.log")
-        return process.returncode
+        return self.processes.pop(node).end(number)
 
     def stop(self):
         with contextlib.ExitStack() as stack:  # ends every node, even if one has crashed
             for node in self.processes:
                 stack.callback(self.end, node)
 
-    def status(self, node):
+    def status(self, node, timeout=WAIT_SECONDS):
         """What the node tells on its control socket."""
         with socket.socket(socket.AF_UNIX) as control:
-            control.settimeout(10)
-            directory = os.open(self.path / f"n{node}", os.O_PATH)
+            control.settimeout(timeout)
+            directory = os.open(self.place(node), os.O_PATH)
             try:
                 control.connect(f"/proc/self/fd/{directory}/control")
             finally:
@@ -200,27 +211,66 @@ class Cluster:
                 answer += chunk
         return json.loads(answer)
 
-    def client(self, node, timeout=15):
+    def client(self, node, timeout=WAIT_SECONDS):
         return Client(self.ports[node], timeout)
 
-    def wait(self, condition, what, seconds=20):
-        """Waits until condition() is true; errors of a node that is not there count as false."""
-        end = time.monotonic() + seconds
-        while time.monotonic() < end:
-            try:
-                value = condition()
-                if value:
-                    return value
-            except (OSError, AssertionError, Failure):
-                pass
-            time.sleep(0.02)
-        logs = "\n".join(f"node {node}:\n{self.log(node)[-3000:]}" for node in self.nodes())
-        raise AssertionError(f"not within {seconds} s: {what}\n{logs}")
+    def ask(self, node, *words):
+        """Sends one command over a new connection."""
+        with self.client(node) as client:
+            return client(*words)
 
-    def leader(self, seconds=20):
+    def insist(self, node, *words):
+        """Repeats a command until it has a true reply."""
+        return self.wait(lambda: self.ask(node, *words), f"{words[0]} at node {node}")
+
+    def wait(self, condition, what, seconds=WAIT_SECONDS):
+        """Returns the first true value of condition(). The errors of a node that does not serve count as false."""
+        return wait_for(condition, what, seconds, (OSError, AssertionError, Failure), lambda: log_ends(self.path))
+
+    def leader(self, seconds=WAIT_SECONDS):
         """The node that leads, as soon as a majority of those that run agrees."""
         def agreed():
             leaders = [self.status(node)["leader"] for node in self.processes]
             best = max(set(leaders), key=leaders.count)
             return best if best in self.processes and leaders.count(best) > self.count // 2 else 0
         return self.wait(agreed, "a leader", seconds)
+
+    def lead(self, node):
+        """Transfers the leadership to the node."""
+        self.wait(lambda: self.leader() == node or not self.control("transfer", self.place(self.leader()), node),
+                  f"node {node} leads")
+
+
+class Writers:
+    """Clients that write new keys during a `with`, and remember what was acknowledged. A client that loses its node
+    continues at the next one."""
+
+    def __init__(self, cluster, count):
+        self.cluster = cluster
+        self.stopping = False
+        self.acknowledged = [0] * count
+        self.times = []  # when each acknowledged write began and ended
+        self.threads = [threading.Thread(target=self.run, args=(number,), daemon=True) for number in range(count)]
+
+    def __enter__(self):
+        for thread in self.threads:
+            thread.start()
+        return self
+
+    def __exit__(self, *_):
+        self.stopping = True
+        join_all(self.threads)
+
+    def run(self, number):
+        node = number
+        while not self.stopping:
+            node = node % self.cluster.count + 1
+            try:
+                with self.cluster.client(node) as client:
+                    while not self.stopping:
+                        next_one, began = self.acknowledged[number] + 1, time.monotonic()
+                        client("SET", f"key:{number}:{next_one}", next_one)
+                        self.times.append((began, time.monotonic()))
+                        self.acknowledged[number] = next_one
+            except (OSError, Failure):
+                time.sleep(0.01)  # the client backs off

@@ -7,8 +7,8 @@ import subprocess
 import sys
 import tempfile
 
-from octo_cluster import free_port_of
+from harness import free_ports
 
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as folder:
-        sys.exit(subprocess.run([sys.argv[1], folder, str(free_port_of(3))]).returncode)
+        sys.exit(subprocess.run([sys.argv[1], folder, str(free_ports(3)[0])]).returncode)

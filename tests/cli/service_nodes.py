@@ -1,68 +1,45 @@
 """Programs that are nodes and answer each line of their standard input, for tests of upgrades."""
 import json
-import pathlib
-import subprocess
-import tempfile
+import signal
 import threading
-import time
-import unittest
 
-from octo_cluster import assert_no_crash, free_port_of
+from harness import FolderCase, execute, free_ports, join_all, wait_for
+from octo_cluster import log_ends
 
 
-class Nodes(unittest.TestCase):
+class Nodes(FolderCase):
     """Subclasses set `octoctl`, and `data`, the folder in which the programs keep their directories."""
 
     octoctl = data = None
 
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.home = pathlib.Path(folder.name)
-        self.port = free_port_of(3)
+        self.port = free_ports(3)[0]
         self.nodes = {}
-        self.addCleanup(lambda: [self.stop(node, kill=True) for node in list(self.nodes)])
 
     def launch(self, node, *words):
-        with open(self.home / f"{node}.log", "a", encoding="utf-8") as log:
-            self.nodes[node] = subprocess.Popen(list(map(str, words)), cwd=self.home, text=True, stderr=log,
-                                                stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.nodes[node] = self.spawn(*words, stderr=self.home / f"{node}.log")
 
     def stop(self, node, kill=False):
-        program = self.nodes.pop(node)
-        if kill:
-            program.kill()
-        program.communicate(timeout=60)
-        assert_no_crash(program.returncode, self.home / f"{node}.log")
+        self.nodes.pop(node).end(signal.SIGKILL if kill else 0)
 
     def log(self, node):
         return (self.home / f"{node}.log").read_text()
 
     def ask(self, node, line):
-        program = self.nodes[node]
-        program.stdin.write(line + "\n")
-        program.stdin.flush()
-        return program.stdout.readline().strip()
+        return self.nodes[node].ask(line)
 
     def place(self, node):
         return f"{self.data}/{node}"
 
     def control(self, *words):
-        return subprocess.run([self.octoctl, *map(str, words)], cwd=self.home, text=True, capture_output=True,
-                              stdin=subprocess.DEVNULL, timeout=120)
+        return execute(self.octoctl, *words, cwd=self.home)
 
     def status(self, node):
         done = self.control("status", "--json", self.place(node))
         return json.loads(done.stdout) if done.returncode == 0 else {}
 
     def wait(self, condition, what):
-        end = time.monotonic() + 60
-        while not (value := condition()):
-            if time.monotonic() > end:
-                self.fail(f"not within a minute: {what}\n" +
-                          "".join(f"{path.name}:\n{path.read_text()[-2000:]}" for path in self.home.glob("*.log")))
-            time.sleep(0.05)
-        return value
+        return wait_for(condition, what, logs=lambda: log_ends(self.home))
 
     def succeeds(self, *words):
         """Repeats a command, because the leader may change on a loaded host."""
@@ -102,7 +79,7 @@ class BankRollout(Nodes):
             while not done.is_set():
                 with locks[node]:
                     answers.append(self.ask(node, f"{len(answers) % 8} {(len(answers) + node) % 8} 1"))
-                done.wait(0.005)
+                done.wait(0.005)  # the pace of the load
 
         def served():
             wanted = len(answers) + 30
@@ -137,8 +114,7 @@ class BankRollout(Nodes):
             served()
         finally:
             done.set()
-            for client in clients:
-                client.join()
+            join_all(clients)
         receipts = sorted(int(answer) for answer in answers if answer != "0")
         self.assertEqual(receipts, list(range(1, len(receipts) + 1)), "each payment took effect once")
         self.assertEqual([self.ask(1, "freeze 7"), self.ask(2, "7 0 0"), self.ask(3, "")], ["1", "0", "800"])

@@ -3,24 +3,20 @@
 
 usage: test_backup.py octod octoctl octo-wal [unittest arguments]
 """
-import contextlib
+import functools
 import os
 import pathlib
 import re
 import shutil
 import signal
-import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-from octo_cluster import Cluster
-from test_octod import Writers
+from harness import WAIT_SECONDS, FolderCase, execute, take_paths
+from octo_cluster import Cluster, Writers
 
-OCTOD = ""
-OCTOCTL = ""
-OCTO_WAL = ""
+OCTOD, OCTOCTL, OCTO_WAL = take_paths(3)
 
 
 class Again(Cluster):
@@ -29,32 +25,16 @@ class Again(Cluster):
     def __init__(self, other, name, backups, flags=()):
         self.__dict__.update(other.__dict__)
         self.name, self.processes = name, {}
-        for node in self.nodes():
-            if backups.get(node):
-                self.control("restore", "--config", self.config(node), "--directory",
-                             self.directory(node), backups[node], *flags)
-            else:
-                self.control("init", "--config", self.config(node), "--directory",
-                             self.directory(node))
+        self.at_once(lambda node: self.control(*(("restore", backups[node], *flags) if node in backups else ("init",)),
+                                               "--config", self.config(node), "--directory", self.place(node)))
 
-    def directory(self, node):
+    def place(self, node):
         return self.path / f"{self.name}{node}"
 
     def start(self, *nodes, descriptors=None, flags=()):
         for node in nodes or self.nodes():
             super().start(node, descriptors=descriptors,
-                          flags=["--directory", str(self.directory(node)), *flags])
-
-    def status(self, node):
-        self.path.joinpath(self.name).mkdir(exist_ok=True)
-        link = self.path / self.name / f"n{node}"
-        if not link.exists():
-            link.symlink_to(self.directory(node))
-        path, self.path = self.path, self.path / self.name
-        try:
-            return super().status(node)
-        finally:
-            self.path = path
+                          flags=["--directory", str(self.place(node)), *flags])
 
 
 class Grown(Cluster):
@@ -62,8 +42,7 @@ class Grown(Cluster):
 
     def make(self):
         (self.path / "keys").mkdir()
-        for node in self.nodes():
-            self.control("keygen", self.path / "keys" / str(node))
+        self.at_once(lambda node: self.control("keygen", self.path / "keys" / str(node)))
         self.list_nodes(1, [1])
         self.control("init", "--config", self.config(1))
 
@@ -72,12 +51,12 @@ class Grown(Cluster):
         nodes = "".join(f"  {n}: 127.0.0.1:{self.node_ports[n]}\n" for n in listed)
         self.config(node).write_text(f"{head}nodes:\n{nodes}")
 
-    def leader(self, seconds=20):
+    def leader(self, seconds=WAIT_SECONDS):
         return self.wait(lambda: next((node for node in self.processes if self.status(node)["role"] == "leader"), 0),
                          "a leader", seconds)
 
     def members(self, *words):
-        self.wait(lambda: self.control("members", self.path / f"n{self.leader()}", *words), f"members {words}")
+        self.wait(lambda: self.control("members", self.place(self.leader()), *words), f"members {words}")
 
     def add(self, node):
         self.members("add", f"127.0.0.1:{self.node_ports[node]}", self.path / "keys" / f"{node}.pub")
@@ -89,7 +68,7 @@ class Grown(Cluster):
 
     def restore(self, node, *words):
         """Restores within the node's directory, as the manual does."""
-        directory = self.path / f"n{node}"
+        directory = self.place(node)
         if directory.exists():
             old = tempfile.mkdtemp(dir=directory)
             for file in filter(pathlib.Path.is_file, list(directory.iterdir())):
@@ -97,30 +76,20 @@ class Grown(Cluster):
         return self.control("restore", "--config", self.config(node), *words)
 
 
-def octoctl(*words):
-    return subprocess.run([OCTOCTL, *map(str, words)], text=True, capture_output=True,
-                          stdin=subprocess.DEVNULL, timeout=120)
+octoctl = functools.partial(execute, OCTOCTL)
 
 
-class Backup(unittest.TestCase):
-    def setUp(self):
-        self.stack = contextlib.ExitStack()
-        self.addCleanup(self.stack.close)
-        self.path = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
-
+class Backup(FolderCase):
     def cluster(self, count=3, settings="", start=True, kind=Cluster):
-        path = self.path / f"cluster{len(list(self.path.iterdir()))}"
+        path = self.home / f"cluster{len(list(self.home.iterdir()))}"
         path.mkdir()
-        cluster = kind(OCTOD, OCTOCTL, path, count, settings)
-        self.stack.callback(cluster.stop)
+        cluster = self.enterContext(kind(OCTOD, OCTOCTL, path, count, settings))
         if start:
-            cluster.start()
-            cluster.leader()
+            cluster.serve()
         return cluster
 
     def again(self, cluster, backups, start=(), flags=()):
-        again = Again(cluster, f"r{len(list(cluster.path.iterdir()))}-", backups, flags)
-        self.stack.callback(again.stop)
+        again = self.enterContext(Again(cluster, f"r{len(list(cluster.path.iterdir()))}-", backups, flags))
         again.start(*start)
         return again
 
@@ -134,21 +103,16 @@ class Backup(unittest.TestCase):
         """Whatever node gives it: all that was acknowledged before is in it."""
         cluster = self.cluster()
         file = cluster.path / "backup"
-        writers = Writers(cluster, 8)
-        self.stack.callback(setattr, writers, "stopping", True)
-        with cluster.client(1) as client:
-            client("SET", "soon", "gone", "PX", 1000)
-            client("SET", "later", "there", "PX", 3600000)
+        with Writers(cluster, 8) as writers:
+            cluster.ask(1, "SET", "soon", "gone", "PX", 1000)
+            cluster.ask(1, "SET", "later", "there", "PX", 3600000)
             expires = int(time.time() * 1000) + 3600000
-        follower = cluster.leader() % 3 + 1
-        cluster.wait(lambda: min(writers.acknowledged) > 50, "writes")
-        before = list(writers.acknowledged)
-        self.assertIn("cluster 4711", cluster.control("backup", cluster.path / f"n{follower}",
-                                                      "-o", file))
-        writers.stop()
+            follower = cluster.leader() % 3 + 1
+            cluster.wait(lambda: min(writers.acknowledged) > 50, "writes")
+            before = list(writers.acknowledged)
+            self.assertIn("cluster 4711", cluster.control("backup", cluster.place(follower), "-o", file))
         self.assertEqual(file.stat().st_mode & 0o777, 0o600)
-        with cluster.client(1) as client:
-            cursor, first = client("SCAN", 0, "COUNT", 20)
+        cursor, first = cluster.ask(1, "SCAN", 0, "COUNT", 20)
         cluster.stop()
         again = self.again(cluster, {1: file, 2: file, 3: file})
         leader = again.leader()
@@ -171,16 +135,14 @@ class Backup(unittest.TestCase):
     def test_neither_old_nor_other_nodes_are_taken(self):
         """A node of the old cluster, one made by init, one of another backup: each is refused."""
         cluster = self.cluster()
-        with cluster.client(1) as client:
-            client("SET", "a", "backed up")
+        cluster.ask(1, "SET", "a", "backed up")
         files = [cluster.path / "one", cluster.path / "two"]
         for file in files:
-            cluster.control("backup", cluster.path / "n1", "-o", file)
-        with cluster.client(1) as client:
-            client("SET", "a", "too late")
+            cluster.control("backup", cluster.place(1), "-o", file)
+        cluster.ask(1, "SET", "a", "too late")
         cluster.stop()
         again = self.again(cluster, {1: files[0], 2: files[0], 3: files[1]}, start=(1, 2))
-        again.leader(60)
+        again.leader()
         strangers = {"old": lambda: cluster.start(3),
                      "other backup": lambda: again.start(3),
                      "formatted": lambda: self.again(cluster, {}, start=(3,))}
@@ -190,8 +152,7 @@ class Backup(unittest.TestCase):
                 start()
                 cluster.wait(lambda: cluster.log(3).count("node-refused") > seen, "a refusal")
                 self.assertRegex(cluster.log(3), r"node-refused reason=\S*cluster\S* address=127\.0\.0\.1:\d+ node=[12]")
-                with again.client(1) as client:
-                    self.assertEqual(client("GET", "a"), b"backed up")
+                self.assertEqual(again.ask(1, "GET", "a"), b"backed up")
                 self.assertEqual([node["connected"] for node in again.status(1)["nodes"]],
                                  [True, True, False])
                 for each in (cluster, again):
@@ -204,7 +165,7 @@ class Backup(unittest.TestCase):
             for key in range(200):
                 client("SET", f"key{key}", os.urandom(100))
         file = cluster.path / "backup"
-        cluster.control("backup", cluster.path / "n1", "-o", file)
+        cluster.control("backup", cluster.place(1), "-o", file)
         whole = file.read_bytes()
         bad = cluster.path / "bad"
         cases = {"no backup": b"something else entirely" * 9, "is empty": b"",
@@ -227,56 +188,48 @@ class Backup(unittest.TestCase):
         self.refused("restore", "--config", cluster.config(1), "--directory", new,
                      "--memory-bytes", "4MiB", file, why="memory-bytes")
         self.assertFalse(new.exists())
-        cluster.start()
-        cluster.leader()
-        with cluster.client(1) as client:
-            self.assertEqual(client("DBSIZE"), 200)
+        cluster.serve()
+        self.assertEqual(cluster.ask(1, "DBSIZE"), 200)
 
     def test_an_interrupted_restore_begins_anew(self):
         cluster = self.cluster(1)
-        with cluster.client(1) as client:
-            client("SET", "a", "1")
+        cluster.ask(1, "SET", "a", "1")
         file = cluster.path / "backup"
-        cluster.control("backup", cluster.path / "n1", "-o", file)
+        cluster.control("backup", cluster.place(1), "-o", file)
         cluster.stop()
         new = cluster.path / "r-1"
         new.mkdir()
         for name in ("restoring", "snapshot-0000000001", "main-0000000001", "identity"):
             (new / name).write_bytes(b"half")
         cluster.start(flags=["--directory", str(new)])
-        self.assertEqual(cluster.processes.pop(1).wait(30), 2)
+        self.assertEqual(cluster.processes.pop(1).wait(), 2)
         self.assertIn("run it again", cluster.log(1))
-        again = Again(cluster, "r-", {1: file})
-        self.stack.callback(again.stop)
-        again.start()
-        again.leader()
-        with again.client(1) as client:
-            self.assertEqual(client("GET", "a"), b"1")
+        again = self.enterContext(Again(cluster, "r-", {1: file}))
+        again.serve()
+        self.assertEqual(again.ask(1, "GET", "a"), b"1")
         self.assertFalse((new / "restoring").exists())
 
     def test_without_a_leader(self):
         """Nobody can say what was acknowledged: refused in time, and the old backup stays."""
         cluster = self.cluster(settings="request-timeout: 1s\n")
         file = cluster.path / "backup"
-        cluster.control("backup", cluster.path / "n1", "-o", file)
+        cluster.control("backup", cluster.place(1), "-o", file)
         old = file.read_bytes()
         cluster.end(2)
         cluster.end(3)
-        self.refused("backup", cluster.path / "n1", "-o", file, why="no leader")
+        self.refused("backup", cluster.place(1), "-o", file, why="no leader")
         self.assertEqual(file.read_bytes(), old)
         self.assertEqual(list(cluster.path.glob("*.part")), [])
-        self.refused("backup", cluster.path / "n1", "-o", cluster.path / "no/such/folder",
+        self.refused("backup", cluster.place(1), "-o", cluster.path / "no/such/folder",
                      why="no leader")
 
     def test_nodes_that_do_not_run(self):
         """Killed, none of them knows how far its log was committed: all of it is in the backup."""
         for count in (3, 1):
             cluster = self.cluster(count)
-            writers = Writers(cluster, 4)
-            self.stack.callback(setattr, writers, "stopping", True)
-            cluster.wait(lambda: min(writers.acknowledged) > 50, "writes")
-            writers.stop()
-            cluster.control("snapshot", cluster.path / "n1")
+            with Writers(cluster, 4) as writers:
+                cluster.wait(lambda: min(writers.acknowledged) > 50, "writes")
+            cluster.control("snapshot", cluster.place(1))
             with cluster.client(1) as client:
                 client("SET", "after", "the snapshot")
                 client("SET", "old", "x", "PX", 100)
@@ -288,10 +241,10 @@ class Backup(unittest.TestCase):
             for node in cluster.nodes():
                 file = cluster.path / f"of{node}"
                 before = {path.name: path.read_bytes()
-                          for path in (cluster.path / f"n{node}").iterdir() if path.is_file()}
-                cluster.control("backup", cluster.path / f"n{node}", "-o", file)
+                          for path in cluster.place(node).iterdir() if path.is_file()}
+                cluster.control("backup", cluster.place(node), "-o", file)
                 self.assertEqual(before, {path.name: path.read_bytes() for path in
-                                          (cluster.path / f"n{node}").iterdir() if path.is_file()})
+                                          cluster.place(node).iterdir() if path.is_file()})
                 self.assertFalse((cluster.path / f"of{node}.node").exists())
                 again = self.again(cluster, {each: file for each in cluster.nodes()})
                 leader = again.leader()
@@ -300,18 +253,18 @@ class Backup(unittest.TestCase):
                     again.wait(lambda: client("GET", "old") is None, "it expires")
                     self.assertEqual(client("DBSIZE"), sum(writers.acknowledged) + 1)
                 again.stop()
-        self.refused("backup", self.path, "-o", self.path / "x", why="no data of a node")
-        other = self.path / "x.node"  # somebody's own: not taken for what a backup left
+        self.refused("backup", self.home, "-o", self.home / "x", why="no data of a node")
+        other = self.home / "x.node"  # somebody's own: not taken for what a backup left
         other.mkdir()
         (other / "main-0000000001").touch()
-        self.refused("backup", cluster.path / "n1", "-o", self.path / "x", why="File exists")
+        self.refused("backup", cluster.place(1), "-o", self.home / "x", why="File exists")
         self.assertTrue((other / "main-0000000001").exists())
-        self.refused("backup", self.path / "nowhere", "-o", self.path / "x", why="No such file")
+        self.refused("backup", self.home / "nowhere", "-o", self.home / "x", why="No such file")
 
     def test_a_majority_is_lost(self):
         """The node that lacks the least is taken, said so, and becomes a cluster of its own."""
         cluster = self.cluster(5)
-        left = [cluster.path / "n4", cluster.path / "n5"]
+        left = [cluster.place(4), cluster.place(5)]
         file = cluster.path / "left"
         with cluster.client(5) as client:
             client("SET", "a", "1")
@@ -321,10 +274,13 @@ class Backup(unittest.TestCase):
         cluster.wait(lambda: cluster.status(5)["durable"] >= last, "node 5 has it")
         for node in (1, 2, 3):
             cluster.end(node)
+        cluster.end(5)
+        cluster.start(5, flags=("--request-timeout", "1s"))  # The refusal takes this long.
+        cluster.wait(lambda: cluster.status(5)["role"] != "starting", "node 5 runs")
         self.refused("recover", *left, "-o", file, why="no leader")
         cluster.end(5)
-        self.refused("recover", cluster.path / "n1", *left, "-o", file, why="start them")
-        self.refused("recover", left[0], cluster.path / "n9", "-o", file, why="No such file")
+        self.refused("recover", cluster.place(1), *left, "-o", file, why="start them")
+        self.refused("recover", left[0], cluster.place(9), "-o", file, why="No such file")
         elsewhere = cluster.path / "of4"  # from another machine
         cluster.control("backup", left[0], "-o", elsewhere)
         for places in (left, left[::-1], [elsewhere, left[1]]):
@@ -335,24 +291,21 @@ class Backup(unittest.TestCase):
                 self.assertRegex(said, r"acknowledged after entry \d+ of term \d+, if anything, is lost")
                 self.assertEqual([path.name for path in cluster.path.glob("left.*")], [])
         again = self.again(cluster, {node: file for node in (1, 2, 3)}, start=(1, 2, 3))
-        with again.client(again.leader()) as client:
-            self.assertEqual(client("GET", "b"), b"2")
+        self.assertEqual(again.ask(again.leader(), "GET", "b"), b"2")
         of_new = cluster.path / "new"
-        again.control("backup", again.directory(1), "-o", of_new)
+        again.control("backup", again.place(1), "-o", of_new)
         self.refused("recover", left[1], of_new, "-o", file, why="another cluster")
 
     def test_limits_that_have_risen_and_another_number_of_nodes(self):
         cluster = self.cluster(start=False)
-        cluster.start(flags=["--memory-bytes", "32MiB"])
-        leader = cluster.leader()
-        with cluster.client(leader) as client:
-            client("SET", "a", "1")
+        leader = cluster.serve(flags=["--memory-bytes", "32MiB"])
+        cluster.ask(leader, "SET", "a", "1")
         cluster.wait(lambda: '"kind":"limits"' in cluster.control(
-            "wal", "dump", "--json", cluster.path / f"n{leader}").replace(" ", ""), "more memory")
+            "wal", "dump", "--json", cluster.place(leader)).replace(" ", ""), "more memory")
         for node in cluster.nodes():
             cluster.end(node, signal.SIGTERM)
         file = cluster.path / "backup"
-        cluster.control("backup", cluster.path / f"n{leader}", "-o", file)
+        cluster.control("backup", cluster.place(leader), "-o", file)
         one = self.cluster(1, start=False)
         restore = ("restore", "--config", one.config(1), "--directory", one.path / "new", file)
         self.refused(*restore, why="the backup's voters are 1,2,3")
@@ -360,15 +313,12 @@ class Backup(unittest.TestCase):
         one.config(1).write_text(one.config(1).read_text().replace("16MiB", "32MiB"))
         again = self.again(one, {1: file}, flags=("--founders", "1"))
         again.leader()
-        with again.client(1) as client:
-            self.assertEqual(client("GET", "a"), b"1")
+        self.assertEqual(again.ask(1, "GET", "a"), b"1")
 
     def grown(self, count):
         cluster = self.cluster(count, "election-timeout: 200ms\n", start=False, kind=Grown)
-        cluster.start(1)
-        cluster.leader()
-        with cluster.client(1) as client:
-            client("SET", "a", "1")
+        cluster.serve(1)
+        cluster.ask(1, "SET", "a", "1")
         return cluster
 
     def assert_one_cluster(self, cluster, nodes, lock):
@@ -389,10 +339,10 @@ class Backup(unittest.TestCase):
         for node in (2, 3):
             cluster.join(node)
             cluster.members("promote", node)
-        cluster.control("backup", cluster.path / "n2", "-o", file)
+        cluster.control("backup", cluster.place(2), "-o", file)
         cluster.stop()
         self.refused("restore", "--config", cluster.config(4), file, why="whose members are 1,2,3")
-        self.assertFalse((cluster.path / "n4").exists())
+        self.assertFalse(cluster.place(4).exists())
         self.assertIn("taken from the backup: voters 1,2,3.", cluster.restore(1, file))
         cluster.restore(2, file, "--joins")
         cluster.restore(3, file, "--founders", "3,1,2")
@@ -404,7 +354,7 @@ class Backup(unittest.TestCase):
         last = cluster.status(cluster.leader())["last"]
         cluster.wait(lambda: cluster.status(4)["durable"] >= last, "the learner has the log")
         cluster.stop()
-        cluster.control("backup", cluster.path / "n4", "-o", file)
+        cluster.control("backup", cluster.place(4), "-o", file)
         for node in (2, 3, 4):
             self.assertIn("voters 2,3 and learners 4.", cluster.restore(node, file))
         self.assert_one_cluster(cluster, (2, 3, 4), "second")
@@ -426,7 +376,7 @@ class Backup(unittest.TestCase):
     def test_a_backup_that_predates_the_members(self):
         cluster = self.grown(3)
         file = cluster.path / "backup"
-        cluster.control("backup", cluster.path / "n1", "-o", file)
+        cluster.control("backup", cluster.place(1), "-o", file)
         cluster.stop()
         for cluster_id in (4711, 4712):
             self.assertIn("taken from the backup: voters 1.", cluster.restore(1, file, "--cluster-id", cluster_id))
@@ -434,8 +384,7 @@ class Backup(unittest.TestCase):
                 self.refused("restore", "--config", cluster.config(node), file, "--cluster-id", cluster_id,
                              why="the backup's voters are 1,")
         cluster.list_nodes(1, [1, 2, 3])
-        for node in cluster.nodes():
-            cluster.restore(node, file, "--founders", "1,2,3")
+        cluster.at_once(lambda node: cluster.restore(node, file, "--founders", "1,2,3"))
         self.assert_one_cluster(cluster, (1, 2, 3), "lock")
 
     def test_a_backup_that_records_no_members(self):
@@ -471,17 +420,16 @@ class Backup(unittest.TestCase):
         cluster.wait(lambda: cluster.status(2)["leader"] in (2, 3), "a second leader")
         strays = {node: cluster.processes.pop(node) for node in (2, 3)}
         for node, process in strays.items():
-            self.stack.callback(process.kill)
+            self.enterContext(process)
         for node, process in strays.items():
             cluster.add(node)
-            self.assertEqual(process.wait(30), 1)
+            self.assertEqual(process.wait(), 1)
             self.assertRegex(cluster.log(node), r"halted .* without --joins")
-        shutil.rmtree(cluster.path / "n2")
+        shutil.rmtree(cluster.place(2))
         cluster.control("init", "--config", cluster.config(2), "--joins")
         cluster.start(2)
         cluster.members("promote", 2)
-        with cluster.client(2) as client:
-            self.assertEqual(client("GET", "a"), b"1")
+        self.assertEqual(cluster.ask(2, "GET", "a"), b"1")
         cluster.stop()
 
         # Without a membership change, neither side can tell which of them is wrong.
@@ -493,9 +441,8 @@ class Backup(unittest.TestCase):
 
     def test_snapshot_and_wal(self):
         cluster = self.cluster()
-        with cluster.client(1) as client:
-            client("SET", "a", "1")
-        nodes = [cluster.path / f"n{node}" for node in cluster.nodes()]
+        cluster.ask(1, "SET", "a", "1")
+        nodes = [cluster.place(node) for node in cluster.nodes()]
         self.assertEqual(len(cluster.control("snapshot", *nodes).splitlines()), 3)
         for node in cluster.nodes():
             status = cluster.status(node)
@@ -503,8 +450,8 @@ class Backup(unittest.TestCase):
             self.assertLessEqual(status["snapshot"], status["applied"])
         cluster.stop()
         for words in (["dump", nodes[0]], ["verify", nodes[0]], ["explain", nodes[0]],
-                      ["verify", "--json", nodes[0]], ["verify", self.path]):
-            one = subprocess.run([OCTO_WAL, *map(str, words)], text=True, capture_output=True)
+                      ["verify", "--json", nodes[0]], ["verify", self.home]):
+            one = execute(OCTO_WAL, *words)
             other = octoctl("wal", *words)
             self.assertEqual(one.returncode, other.returncode)
             self.assertEqual(one.stdout, other.stdout)
@@ -521,5 +468,4 @@ class Backup(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    OCTOD, OCTOCTL, OCTO_WAL = sys.argv.pop(1), sys.argv.pop(1), sys.argv.pop(1)
     unittest.main()

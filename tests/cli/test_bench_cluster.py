@@ -8,9 +8,10 @@ Skipped where etcd or h2load is not installed.
 import json
 import pathlib
 import shutil
-import subprocess
 import sys
 import tempfile
+
+from harness import execute
 
 SKIPPED = 77
 
@@ -21,9 +22,8 @@ def main():
         print("etcd, h2load, redis-server or strace is not installed")
         return SKIPPED
     with tempfile.TemporaryDirectory() as folder:
-        answer = subprocess.run([program, "--build", build, "--dir", folder, "--clients", "3", "--seconds", "1",
-                                 "--only", "Writes", "--json"], capture_output=True, text=True)
-        assert answer.returncode == 0, answer.stderr
+        answer = execute(program, "--build", build, "--dir", folder, "--clients", "3", "--seconds", "1", "--only",
+                         "Writes", "--json", status=0)
         assert list(pathlib.Path(folder).iterdir()) == []
     lines = [json.loads(line) for line in answer.stdout.splitlines()]
     seen = [(line["slow_us"], line["spread"], line["system"]) for line in lines]
@@ -32,7 +32,7 @@ def main():
     for line in lines:
         assert line["per_second"] > 0 and 0 < line["p50_us"] <= line["p99_us"], line
         assert line["p50_us"] >= line["slow_us"], line
-    refused = subprocess.run([program, "--build", build, "--clients", "none"], capture_output=True, text=True)
+    refused = execute(program, "--build", build, "--clients", "none")
     assert refused.returncode == 2 and "--clients" in refused.stderr, refused
     return 0
 

@@ -4,35 +4,32 @@
 usage: test_discovery.py octod octoctl [unittest arguments]
 """
 import concurrent.futures
-import pathlib
 import re
 import signal
-import sys
-import tempfile
 import time
 import unittest
 
 import redis
 
-from octo_cluster import Client, Cluster, Failure, free_ports
+from harness import ROOT, FolderCase, free_ports, take_paths
+from octo_cluster import Client, Cluster, Failure
 
-OCTOD = OCTOCTL = ""
-MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/clients.md"
+OCTOD, OCTOCTL = take_paths(2)
+MANUAL = ROOT / "docs/clients.md"
 
 
 def fields(reply):
     return dict(zip(reply[::2], reply[1::2]))
 
 
-class Case(unittest.TestCase):
+class Case(FolderCase):
     def begin(self, count=3, **options):
-        cluster = Cluster(OCTOD, OCTOCTL, self.enterContext(tempfile.TemporaryDirectory()), count, **options)
-        self.addCleanup(cluster.stop)
+        cluster = self.enterContext(Cluster(OCTOD, OCTOCTL, self.home, count, **options))
         cluster.start()
-        clients = {node: self.enterContext(cluster.wait(lambda: cluster.client(node, 60), "a connection", 60))
+        clients = {node: self.enterContext(cluster.wait(lambda: cluster.client(node), "a connection"))
                    for node in cluster.nodes()}
         for client in clients.values():
-            cluster.wait(lambda: client("TYPE", "k") and client("ROLE")[0] == b"master", "the node serves", 60)
+            cluster.wait(lambda: client("TYPE", "k") and client("ROLE")[0] == b"master", "the node serves")
         return cluster, clients
 
 
@@ -53,8 +50,8 @@ class Nodes(Case):
         began = time.monotonic()
         self.assertRaisesRegex(Failure, "^(UNKNOWN|CLUSTERDOWN)", clients[1], "INCR", "n")
         self.assertTrue(2.4 < time.monotonic() - began < 9)
-        asker = self.enterContext(cluster.client(1, 60))
-        cluster.wait(lambda: asker("SENTINEL", "get-master-addr-by-name", "any") is None, "no master", 60)
+        asker = self.enterContext(cluster.client(1))
+        cluster.wait(lambda: asker("SENTINEL", "get-master-addr-by-name", "any") is None, "no master")
         self.assertIn(b"s_down", fields(asker("SENTINEL", "MASTER", "any"))[b"flags"])
         self.assertEqual(asker("ROLE")[0], b"slave")
         asker("CLIENT", "SETINFO", "lib-name", "Lettuce")
@@ -64,25 +61,24 @@ class Nodes(Case):
     def test_nodes_announce_a_loss_and_send_clients_away(self):
         cluster, clients = self.begin(settings="request-timeout: 2s\n")
         port, = free_ports(1)
-        cluster.end(1, signal.SIGTERM)
-        cluster.start(1, flags=("--sentinel-listen", str(port)))
+        cluster.restart(1, "--sentinel-listen", port)
 
         def sentinel():
-            client = self.enterContext(Client(port, 60))
+            client = self.enterContext(Client(port))
             self.assertEqual(client("ROLE"), [b"sentinel", [b"mymaster"]])
             return client
 
-        subscriber = cluster.wait(sentinel, "the Sentinel port", 60)
+        subscriber = cluster.wait(sentinel, "the Sentinel port")
         own = [b"127.0.0.1", b"%d" % cluster.ports[1]]
         self.assertEqual(subscriber("SENTINEL", "get-master-addr-by-name", "locks"), own)
         subscriber("SUBSCRIBE", "+switch-master")
-        idle, stale, monitor = (self.enterContext(cluster.client(1, 60)) for _ in range(3))
-        cluster.wait(lambda: idle("SET", "k", "v"), "a write", 60)
+        idle, stale, monitor = (self.enterContext(cluster.client(1)) for _ in range(3))
+        cluster.wait(lambda: idle("SET", "k", "v"), "a write")
         stale("READONLY")
-        cluster.wait(lambda: stale("GET", "k"), "a stale read", 60)
+        cluster.wait(lambda: stale("GET", "k"), "a stale read")
         cluster.end(3)
         switch = b" ".join([b"locks 127.0.0.1 %d" % cluster.ports[3], *own])
-        cluster.wait(lambda: subscriber.receive() == [b"message", b"+switch-master", switch], "the switch", 60)
+        cluster.wait(lambda: subscriber.receive() == [b"message", b"+switch-master", switch], "the switch")
 
         cluster.end(2)
         self.assertRaises(ConnectionError, idle.receive)
@@ -97,14 +93,14 @@ class Nodes(Case):
         pool = redis.Redis("127.0.0.1", cluster.ports[1])
         self.addCleanup(pool.close)
         self.assertRaisesRegex(redis.ResponseError, "TOOLARGE", pool.transaction, lambda _: None, "k" * 50000)
-        cluster.wait(lambda: cluster.status(1)["clients"]["connections"] == 1, "the connection closes", 60)
+        cluster.wait(lambda: cluster.status(1)["clients"]["connections"] == 1, "the connection closes")
         self.assertEqual(pool.pipeline().set("other", 1).get("other").execute(), [True, b"1"])
 
     def test_reports_do_not_keep_others_waiting(self):
         cluster, clients = self.begin(1)
-        greedy = self.enterContext(cluster.client(1, 60))
+        greedy = self.enterContext(cluster.client(1))
         greedy("CONFIG", "RESETSTAT")
-        cluster.processes[1].send_signal(signal.SIGSTOP)  # It then reads both connections in one iteration.
+        cluster.processes[1].pause()  # It then reads both connections in one iteration.
         greedy.socket.sendall(b"CLIENT REPLY OFF\r\n" + b"COMMAND DOCS\r\n" * 2000 + b"CLIENT REPLY ON\r\n")
         clients[1].socket.sendall(b"GET k\r\nINFO stats\r\n")
         cluster.processes[1].send_signal(signal.SIGCONT)
@@ -116,17 +112,16 @@ class Nodes(Case):
         cluster, clients = self.begin(settings="election-timeout: 1s\n")
 
         def says_master(node, *sections):
-            with cluster.client(node) as client:
-                return b"role:master" in client("INFO", *sections)
+            return b"role:master" in cluster.ask(node, "INFO", *sections)
 
         def follower_is_master_once():
             node = cluster.leader() % 3 + 1
             clients[node]("SENTINEL", "get-master-addr-by-name", "any")
             return [says_master(node, "replication"), says_master(node), says_master(node)] == [False, True, False]
 
-        cluster.wait(follower_is_master_once, "one INFO after a referral", 60)
+        cluster.wait(follower_is_master_once, "one INFO after a referral")
         clients[1].socket.sendall(b"SET a 1 EX 1000\r\nSET b 1\r\n")
-        cluster.wait(lambda: b"keys=2,expires=1," in clients[2]("INFO", "keyspace"), "the keys are counted", 60)
+        cluster.wait(lambda: b"keys=2,expires=1," in clients[2]("INFO", "keyspace"), "the keys are counted")
 
     def test_watch_spans_nodes_and_leaders(self):
         cluster, clients = self.begin()
@@ -144,14 +139,13 @@ class Nodes(Case):
         value = b"v" * 600000
         self.assertEqual([clients[1]("SET", key, value) for key in "ab"], [b"OK", b"OK"])
         for node in cluster.nodes():
-            with cluster.client(3, 60) as client:
+            with cluster.client(3) as client:
                 self.assertRaisesRegex(Failure, "reply-bytes-max", client, "MGET", "a", "b")
-            self.assertEqual(cluster.end(node, signal.SIGTERM), 0)
-            cluster.start(node, flags=("--reply-bytes-max", "2MiB"))
-            cluster.wait(lambda: cluster.status(node)["leader"], "the node is back", 60)
+            cluster.restart(node, "--reply-bytes-max", "2MiB")
+            cluster.wait(lambda: cluster.status(node)["leader"], "the node is back")
         for node in cluster.nodes():
-            with cluster.client(node, 60) as client:
-                cluster.wait(lambda: client("MGET", "a", "b") == [value, value], "both values", 60)
+            with cluster.client(node) as client:
+                cluster.wait(lambda: client("MGET", "a", "b") == [value, value], "both values")
 
 
 class Recipes(Case):
@@ -180,7 +174,7 @@ class Recipes(Case):
         self.assertTrue(release(self.redis, "lock", "b"))
 
         def increment(token):
-            self.cluster.wait(lambda: acquire(self.redis, "lock", token, 600000), "the lock", 120)
+            self.cluster.wait(lambda: acquire(self.redis, "lock", token, 600000), "the lock")
             self.redis.set("n", int(self.redis.get("n") or 0) + 1)
             release(self.redis, "lock", token)
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
@@ -216,5 +210,4 @@ class Recipes(Case):
 
 
 if __name__ == "__main__":
-    OCTOD, OCTOCTL = sys.argv[1:3]
-    unittest.main(argv=[sys.argv[0], *sys.argv[3:]])
+    unittest.main()

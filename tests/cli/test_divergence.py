@@ -9,15 +9,13 @@ import pathlib
 import re
 import shutil
 import signal
-import sys
-import tempfile
 import unittest
-import urllib.request
 
-from octo_cluster import Cluster, free_ports
+from harness import FolderCase, free_ports, take_paths
+from octo_cluster import Cluster, metrics
 from service_nodes import Nodes
 
-MACHINE, OCTOD, OCTOCTL = (pathlib.Path(word).resolve() for word in sys.argv[1:4])
+MACHINE, OCTOD, OCTOCTL = take_paths(3)
 
 
 class Service(Nodes):
@@ -108,8 +106,7 @@ class Service(Nodes):
             self.start(node, "crashes")
         self.version_recorded()
         self.assertEqual(self.ask(1, "5"), "5")
-        self.nodes[1].stdin.write("0\n")
-        self.nodes[1].stdin.flush()
+        self.nodes[1].tell("0")
         self.wait(lambda: sum(program.poll() is not None for program in self.nodes.values()) >= 2, "two deaths")
         for node in list(self.nodes):
             self.stop(node, kill=True)
@@ -128,7 +125,7 @@ class Service(Nodes):
         self.start(node, "crashes")
         self.start(node % 3 + 1)
         self.start((node + 1) % 3 + 1)
-        self.assertEqual(self.nodes[node].wait(60), -signal.SIGKILL)
+        self.assertEqual(self.nodes[node].wait(), -signal.SIGKILL)
         self.assertRegex(self.log(node), rf"(?s)warning apply-crashed index={index} term=\d+ bytes=1 times=1 .*"
                                          rf"apply-saved index={index} snapshot={index - 1} .*apply-retry index={index} ")
         self.start(node)
@@ -172,43 +169,37 @@ def memory_replace(pid, old, new):
     return replaced
 
 
-class Octod(unittest.TestCase):
+class Octod(FolderCase):
     def test_a_leader_with_damaged_memory_stops(self):
-        cluster = Cluster(OCTOD, OCTOCTL, self.enterContext(tempfile.TemporaryDirectory()),
-                          settings="election-timeout: 100ms\n")
-        self.addCleanup(cluster.stop)
+        cluster = self.enterContext(Cluster(OCTOD, OCTOCTL, self.home, settings="election-timeout: 100ms\n"))
         port, = free_ports(1)
         cluster.start(1, flags=("--priority", "1"))
         cluster.start(2, flags=("--metrics-listen", str(port)))
         cluster.start(3)
-        client = self.enterContext(cluster.wait(lambda: cluster.client(2, 60), "node 2 listens", 60))
-
-        def metric(name):
-            with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=60) as page:
-                return int(re.search(rf"^{name} (\d+)$", page.read().decode(), re.M)[1])
+        client = self.enterContext(cluster.wait(lambda: cluster.client(2), "node 2 listens"))
 
         def agreed():
             states = [cluster.status(node) for node in (1, 2, 3)]
             return (len({(state["digest"], state["digest_index"]) for state in states}) == 1 and
                     all(state["digest_index"] == state["last"] > 0 and state["digest_comparisons"] for state in states)
-                    and metric("octo_digest") == int(states[1]["digest"][4:], 16)
-                    and metric("octo_digest_differing_nodes") == 0)
+                    and metrics(port)["octo_digest"] == int(states[1]["digest"][4:], 16)
+                    and metrics(port)["octo_digest_differing_nodes"] == 0)
 
-        cluster.wait(lambda: client("SET", "k", "Qz7#"), "a write", 60)
-        cluster.wait(lambda: cluster.leader() == 1 and agreed(), "node 1 leads, and all agree", 60)
+        cluster.wait(lambda: client("SET", "k", "Qz7#"), "a write")
+        cluster.wait(lambda: cluster.leader() == 1 and agreed(), "node 1 leads, and all agree")
         self.assertGreater(memory_replace(cluster.processes[1].pid, b"Qz7#", b"Qz8#"), 0)
-        cluster.wait(lambda: client("APPEND", "k", "!"), "a write", 60)
-        self.assertEqual(cluster.processes[1].wait(60), 1)
+        cluster.wait(lambda: client("APPEND", "k", "!"), "a write")
+        self.assertEqual(cluster.processes[1].wait(), 1)
         index = re.search(r'error diverged index=(\d+) why="a majority', cluster.log(1))[1]
-        cluster.wait(lambda: metric("octo_digest_differing_nodes") == 1, "an alarm", 60)
-        self.assertTrue(cluster.wait(lambda: client("GET", "k"), "a read", 60).startswith(b"Qz7#!"))
+        cluster.wait(lambda: metrics(port)["octo_digest_differing_nodes"] == 1, "an alarm")
+        self.assertTrue(cluster.wait(lambda: client("GET", "k"), "a read").startswith(b"Qz7#!"))
 
         cluster.start(1)
-        self.assertEqual(cluster.processes[1].wait(60), 1)
+        self.assertEqual(cluster.processes[1].wait(), 1)
         self.assertEqual(len(re.findall(f'error halted .* other nodes at entry {index}"', cluster.log(1))), 2)
         cluster.start(1, flags=("--digest-check", "alarm"))
-        cluster.wait(agreed, "the log has restored the state", 60)
+        cluster.wait(agreed, "the log has restored the state")
 
 
 if __name__ == "__main__":
-    unittest.main(argv=[sys.argv[0], *sys.argv[4:]], verbosity=2)
+    unittest.main(verbosity=2)

@@ -4,13 +4,13 @@
 usage: test_engine_disks.py DISK_ENGINE FOREIGN_ENGINE [SQLITE SQLITE_OFF [CASE]...]
 """
 import json
-import os
 import pathlib
 import re
 import subprocess
 import sys
-import tempfile
 import unittest
+
+from harness import FolderCase, execute
 
 DISK, FOREIGN, SQLITE, SQLITE_OFF = ([pathlib.Path(word).resolve() for word in sys.argv[1:5]] + [None] * 2)[:4]
 POWER = pathlib.Path(__file__).resolve().parents[2] / "examples/engines/sqlite-power.yaml"
@@ -27,17 +27,10 @@ file-kept by=n1 life=1 what=rename path=data/new nth=1 how=whole
 """
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.home = pathlib.Path(folder.name)
-
+class Case(FolderCase):
     def sim(self, program, *words, status=0, **variables):
-        done = subprocess.run([program, *words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              cwd=self.home, timeout=250, env={**os.environ, **variables})
-        self.assertEqual(done.returncode, status, done.stdout[-3000:])
-        return done.stdout
+        return execute(program, *words, stderr=subprocess.STDOUT, cwd=self.home, variables=variables,
+                       status=status).stdout
 
     def last(self, program, *words, **variables):
         """The summary of runs that all pass."""

@@ -4,16 +4,13 @@
 usage: test_engines.py WRONG_ENGINE PRIMARY_BACKUP
 """
 import json
-import os
 import pathlib
 import re
-import subprocess
-import sys
-import tempfile
 import unittest
 
-ENGINE, PRIMARY_BACKUP = (os.path.abspath(word) for word in sys.argv[1:3])
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+from harness import ROOT, FolderCase, execute, take_paths
+
+ENGINE, PRIMARY_BACKUP = take_paths(2)
 BITS = {name: 1 << int(bit) for bit, name in re.findall(r'S\(\w+, (\d+), "([a-z-]+)"\)', (ROOT / "sim/engine.h").read_text())}
 SANITIZED = b"__asan_init" in pathlib.Path(ENGINE).read_bytes()
 
@@ -43,18 +40,10 @@ MISTAKES = {
 }
 
 
-class Engines(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
-
+class Engines(FolderCase):
     def run_it(self, words, status, program=ENGINE, survives="", **variables):
         variables["SURVIVES"] = str(sum(BITS[name] for name in survives.split()))
-        done = subprocess.run([program, *words.split()], capture_output=True, text=True, cwd=self.folder,
-                              env={**os.environ, **variables})
-        self.assertEqual(done.returncode, status, done.stdout[-3000:] + done.stderr[-3000:])
-        return done
+        return execute(program, *words.split(), cwd=self.home, variables=variables, status=status)
 
     def runs(self, words, status, **how):
         """Returns the runs as JSON objects, without the summary."""
@@ -65,7 +54,7 @@ class Engines(unittest.TestCase):
         return {run["signature"] for run in self.runs(words + " --keep-going", 1, **how)} - {None}
 
     def scenario(self, text):
-        (self.folder / "s.yaml").write_text("name: s\nsummary: s\n" + text)
+        (self.home / "s.yaml").write_text("name: s\nsummary: s\n" + text)
         return "--scenario s.yaml"
 
     def test_each_mistake_has_its_verdict(self):
@@ -135,7 +124,7 @@ class Engines(unittest.TestCase):
         self.assertRegex(report, r"level-nine +\d+\n +never: unused\n")
 
     def test_known_failures(self):
-        (self.folder / "known").write_text("# a comment\n\nalways: nobody p*\r\n")
+        (self.home / "known").write_text("# a comment\n\nalways: nobody p*\r\n")
         report = self.run_it("--seeds 1..12 --ops 20 --known known", 0, WRONG="action").stdout
         self.assertRegex(report, r"12 runs, [1-9]\d* ok, [1-9]\d* broken")
         self.assertRegex(report, r"always: nobody pokes  \(known\)\n +faults in all of these: poke")
@@ -184,11 +173,11 @@ class Engines(unittest.TestCase):
         failed = self.runs("--seeds 1..1000", 1, program=PRIMARY_BACKUP)[-1]
         done = self.run_it(f"min --seed {failed['seed']} --for 0 --jobs 1 -o p.plan --html p.html", 0, program=PRIMARY_BACKUP)
         self.assertRegex(done.stdout, r"Faults that it needs: partitions, kills\n(.*\n)*.* n1 is killed\n")
-        self.assertLessEqual(len(re.findall(r"^op ", (self.folder / "p.plan").read_text(), re.M)), 5)
-        self.assertIn("<title>Octo: a run", (self.folder / "p.html").read_text())
+        self.assertLessEqual(len(re.findall(r"^op ", (self.home / "p.plan").read_text(), re.M)), 5)
+        self.assertIn("<title>Octo: a run", (self.home / "p.html").read_text())
         replayed, = self.runs("--replay p.plan --strict", 1, program=PRIMARY_BACKUP)
         self.assertEqual((replayed["signature"], replayed["stale"]), (failed["signature"], None))
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+    unittest.main()

@@ -3,56 +3,27 @@
 
 usage: test_examples.py LOG BANK COUNTER-NODE NODE
 """
-import os
-import pathlib
-import subprocess
-import sys
-import tempfile
+import functools
 import unittest
 
-from octo_cluster import free_port_of
+from harness import FolderCase, execute, free_ports, take_paths
 
-LOG, BANK, COUNTER, NODE = (pathlib.Path(word).resolve() for word in sys.argv[1:])
+LOG, BANK, COUNTER, NODE = take_paths(4)
 
 
-class Folder(unittest.TestCase):
-    """Each test has a folder of its own, where the programs run."""
-
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.home = pathlib.Path(folder.name)
-
-    def start(self, *words):
-        program = subprocess.Popen(list(map(str, words)), cwd=self.home, text=True, stdin=subprocess.PIPE,
-                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-        self.addCleanup(program.communicate)
-        self.addCleanup(program.kill)
-        return program
-
-    def run_with(self, typed, *words):
-        program = self.start(*words)
-        out, err = program.communicate(typed, timeout=120)
-        return program.returncode, out, err
-
-    def ask(self, program, line):
-        """The line that the program answers with."""
-        program.stdin.write(line + "\n")
-        program.stdin.flush()
-        answer = program.stdout.readline()
-        if not answer:
-            self.fail(f"it ended with {program.wait()}: {program.stderr.read()}")
-        return answer.removesuffix("\n")
+class Folder(FolderCase):
+    def run_with(self, typed, *words, **options):
+        done = execute(*words, input=typed, cwd=self.home, **options)
+        return done.returncode, done.stdout, done.stderr
 
 
 class Log(Folder):
     def test_notes_outlive_a_kill(self):
-        program = self.start(LOG)
+        program = self.spawn(LOG)
         for number in range(1, 6):
-            self.assertEqual(self.ask(program, f"note {number}"), str(number))
+            self.assertEqual(program.ask(f"note {number}"), str(number))
         self.assertIn(f"in use by process {program.pid}", self.run_with("", LOG)[2])
-        program.kill()
-        program.wait()
+        program.end()
         self.assertEqual(self.run_with("six\n", LOG),
                          (0, "".join(f"{n}: note {n}\n" for n in range(1, 6)) + "6\n", ""))
         self.assertEqual(self.run_with("", LOG, 4), (0, "5: note 5\n6: six\n", ""))
@@ -71,43 +42,41 @@ class Bank(Folder):
     def test_each_bug_is_found_and_made_short(self):
         for bug, why in self.BUGS.items():
             with self.subTest(bug=bug):
-                self.addCleanup(os.environ.pop, "BANK_BUG", None)
-                os.environ["BANK_BUG"] = str(bug)
-                code, out, _ = self.run_with("", BANK, "--seed", 1)
+                buggy = functools.partial(self.run_with, "", BANK, variables={"BANK_BUG": str(bug)})
+                code, out, _ = buggy("--seed", 1)
                 self.assertEqual(code, 1)
                 self.assertIn(f"  why       {why}", out)
-                code, out, err = self.run_with("", BANK, "min", "--seed", 1, "-o", "small.plan")
+                code, out, err = buggy("min", "--seed", 1, "-o", "small.plan")
                 self.assertEqual(code, 0, err)
                 self.assertLess(len((out + err).splitlines()), 60, "a page")
-                code, out, _ = self.run_with("", BANK, "--replay", "small.plan")
+                code, out, _ = buggy("--replay", "small.plan")
                 self.assertEqual(code, 1)
                 self.assertIn(why, out)
-                del os.environ["BANK_BUG"]
                 self.assertEqual(self.run_with("", BANK, "--replay", "small.plan", "-q")[0], 0, "it is mended")
 
     def test_no_money_is_lost_when_a_node_is_killed(self):
-        port = free_port_of(3)
-        nodes = [self.start(BANK, n, port) for n in (1, 2, 3)]
-        self.assertEqual(self.ask(nodes[0], ""), "800")
-        receipts = [self.ask(nodes[n % 3], f"{n % 8} {(n + 1) % 8} 1") for n in range(60)]
+        port = free_ports(3)[0]
+        nodes = [self.spawn(BANK, n, port) for n in (1, 2, 3)]
+        self.assertEqual(nodes[0].ask(""), "800")
+        receipts = [nodes[n % 3].ask(f"{n % 8} {(n + 1) % 8} 1") for n in range(60)]
         self.assertEqual(receipts, [str(n) for n in range(1, 61)])
         for n in range(10):  # on their way when it dies
             nodes[0].stdin.write(f"{n % 8} 3 5\n")
         nodes[0].stdin.flush()
         nodes[0].kill()
-        self.assertGreaterEqual(int(self.ask(nodes[1], "4 5 10")), 61)
-        self.assertEqual([self.ask(node, "") for node in nodes[1:]], ["800", "800"])
+        self.assertGreaterEqual(int(nodes[1].ask("4 5 10")), 61)
+        self.assertEqual([node.ask("") for node in nodes[1:]], ["800", "800"])
         nodes[0].wait()  # the signal is sent at once; the directory is held until the process is gone
-        back = self.start(BANK, 1, port)
-        self.assertEqual(self.ask(back, ""), "800")
+        back = self.spawn(BANK, 1, port)
+        self.assertEqual(back.ask(""), "800")
 
 
 class Counter(Folder):
     def test_three_nodes_count_together(self):
-        port = free_port_of(3)
-        nodes = [self.start(COUNTER, n, port) for n in (1, 2, 3)]
+        port = free_ports(3)[0]
+        nodes = [self.spawn(COUNTER, n, port) for n in (1, 2, 3)]
         for node, line, answer in ((0, "1 3 50", "50"), (1, "2 3 20", "30"), (2, "2 3 31", "refused: 30"), (0, "3 3 0", "30")):
-            self.assertEqual(self.ask(nodes[node], line), answer)
+            self.assertEqual(nodes[node].ask(line), answer)
 
 
 class Node(Folder):
@@ -116,4 +85,4 @@ class Node(Folder):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])
+    unittest.main()

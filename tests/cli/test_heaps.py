@@ -3,18 +3,15 @@
 
 usage: test_heaps.py HEAP_MACHINE SQL_MACHINE [TEST]...
 """
-import os
 import pathlib
 import re
 import resource
 import shlex
-import socket
-import subprocess
-import sys
-import tempfile
 import unittest
 
-HEAP, SQL = map(os.path.abspath, sys.argv[1:3])
+from harness import FolderCase, execute, free_ports, take_paths
+
+HEAP, SQL = take_paths(2)
 SANITIZED = b"__asan_init" in pathlib.Path(SQL).read_bytes()
 SEEDS = ("--seeds", "1..16", "--nodes", "3", "--ops", "240")
 resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
@@ -28,15 +25,9 @@ def count(name, done):
     return int(re.findall(rf"\b{name} (\d+)", done.stderr)[-1])
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
-
+class Case(FolderCase):
     def run_with(self, fault, *words, program=HEAP, **variables):
-        return subprocess.run([program, *map(str, words)], capture_output=True, text=True, timeout=300, cwd=self.folder,
-                              env={**os.environ, "HEAP_FAULT": fault, "NO_COLOR": "1", **variables})
+        return execute(program, *words, cwd=self.home, variables={"HEAP_FAULT": fault, "NO_COLOR": "1", **variables})
 
     def passes(self, fault, *words, **options):
         done = self.run_with(fault, *words, **options)
@@ -72,18 +63,18 @@ class Malformed(Case):
         seed = self.fails("short", "malformed")
         self.passes("", *seed, "--check-determinism")
         recorded = self.passes("", *seed, "--record", "all.plan", "--trace", "all.trace")
-        self.assertIn("| malformed ", (self.folder / "all.trace").read_text())
+        self.assertIn("| malformed ", (self.home / "all.trace").read_text())
         replayed = self.passes("", "--replay", "all.plan")
         self.assertEqual(field("trace hash", replayed.stdout), field("trace hash", recorded.stdout))
         self.fails("short", "malformed", ("--replay", "all.plan"))
 
         # A plan of an earlier release has no such values, and gets no malformed command.
         self.passes("trusting", *seed, "--record", "old.plan")
-        self.assertNotIn("malformed=", (self.folder / "old.plan").read_text())
+        self.assertNotIn("malformed=", (self.home / "old.plan").read_text())
         self.assertEqual(count("odd", self.passes("short", "--replay", "old.plan")), 0)
 
         self.passes("short", "min", *seed, "--same-seed", "-o", "small.plan")
-        text = (self.folder / "small.plan").read_text()
+        text = (self.home / "small.plan").read_text()
         lines = re.findall(r"^op .*", text, re.M)
         self.assertEqual(len(lines), 1, text)
         self.assertRegex(lines[0], r'command="p\w+ \d+".* malformed=truncate:[1-4]')
@@ -91,7 +82,7 @@ class Malformed(Case):
 
         def edit(value):
             edited = re.sub(r"malformed=\S+", f"malformed={value}", re.sub(r"(?m)^expect.*", "", text))
-            (self.folder / "edited.plan").write_text(edited)
+            (self.home / "edited.plan").write_text(edited)
             return "--replay", "edited.plan"
 
         self.fails("op", "the command: malformed c3", edit("set:0:c3"))
@@ -135,10 +126,7 @@ class Destroy(Case):
         self.balanced(done, 4)
 
     def test_real_node_backup_and_restore(self):
-        with socket.socket() as free:
-            free.bind(("127.0.0.1", 0))
-            port = free.getsockname()[1]
-        done = self.passes("heap", "node", self.folder / "data", port)
+        done = self.passes("heap", "node", self.home / "data", *free_ports(1))
         self.assertEqual(done.stdout.splitlines(), [f"depth {depth}, states left 0" for depth in (1, 2, 3)])
         self.balanced(done, 5)
 
@@ -164,4 +152,4 @@ class Destroy(Case):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+    unittest.main()

@@ -6,18 +6,17 @@ usage: test_installed.py BUILD PREFIX MESON LEASE_C COMPILER...
 The compiler's words are those for the programs; they bring the sanitizers' flags when Octo was built with them.
 """
 import ctypes
-import os
 import pathlib
 import re
 import shlex
 import shutil
-import subprocess
 import sys
 import tempfile
 import unittest
 
+from harness import ROOT, execute
+
 BUILD, PREFIX, MESON, LEASE, *COMPILER = sys.argv[1:]
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 SANITIZERS = [word for word in COMPILER if word.startswith("-fsanitize")]
 SOVERSION = (ROOT / "tools/sdk/abi.txt").read_text().split()[1]
 MEMORY_FAULTS = ("slack", "neighbour", "freed", "reused")  # of heap_machine.c
@@ -42,10 +41,6 @@ int main(int argc, char **argv) { return octo_farm_main(argc, argv, &octo_machin
 """
 
 
-def run(*words, **options):
-    return subprocess.run(list(map(str, words)), capture_output=True, text=True, **options)
-
-
 def trace_hash(done):
     assert done.returncode == 0, done.stdout + done.stderr
     return re.search(r"trace hash +(\w+)", done.stdout)[1]
@@ -56,9 +51,8 @@ class Installed(unittest.TestCase):
     def setUpClass(cls):
         cls.folder = tempfile.TemporaryDirectory()
         cls.home = pathlib.Path(cls.folder.name)
-        done = run(MESON, "install", "-C", BUILD, "--no-rebuild", "--quiet", "--tags", "devel,doc,shared",
-                   "--destdir", cls.home / "root")
-        assert done.returncode == 0, done.stdout + done.stderr
+        execute(MESON, "install", "-C", BUILD, "--no-rebuild", "--quiet", "--tags", "devel,doc,shared", "--destdir",
+                cls.home / "root", status=0)
         cls.prefix = cls.home / "root" / PREFIX.lstrip("/")
         cls.pkgconfig = next(cls.prefix.rglob("octo-sim.pc")).parent
         cls.libdir = cls.pkgconfig.parent
@@ -69,21 +63,19 @@ class Installed(unittest.TestCase):
 
     def flags(self, *words):
         """What pkg-config says; the prefix is where DESTDIR has put it."""
-        done = run("pkg-config", f"--define-variable=prefix={self.prefix}", *words,
-                   env={**os.environ, "PKG_CONFIG_PATH": str(self.pkgconfig)})
-        self.assertEqual(done.returncode, 0, done.stderr)
+        done = execute("pkg-config", f"--define-variable=prefix={self.prefix}", *words,
+                       variables={"PKG_CONFIG_PATH": str(self.pkgconfig)}, status=0)
         return shlex.split(done.stdout)
 
     def build(self, text, *packages, compiler=tuple(COMPILER), suffix=".c", libraries=()):
         source = self.home / ("program" + suffix)
         source.write_text(text)
         program = self.home / "program"
-        done = run(*compiler, source, "-o", program, *self.flags("--cflags", "--libs", *packages), *libraries)
-        self.assertEqual(done.returncode, 0, done.stderr)
+        execute(*compiler, source, "-o", program, *self.flags("--cflags", "--libs", *packages), *libraries, status=0)
         return program
 
     def run_shared(self, *words, **variables):
-        return run(*words, env={**os.environ, "LD_LIBRARY_PATH": str(self.libdir), **variables})
+        return execute(*words, variables={"LD_LIBRARY_PATH": str(self.libdir), **variables})
 
     def packages(self):
         return sorted(path.stem for path in self.pkgconfig.glob("*.pc") if not path.stem.endswith("-shared"))
@@ -97,21 +89,20 @@ class Installed(unittest.TestCase):
         return set(re.findall(r"\bocto_\w+", text))
 
     def defined(self, *words):
-        return set(run("nm", "--defined-only", "--extern-only", "--format=just-symbols", *words).stdout.split())
+        return set(execute("nm", "--defined-only", "--extern-only", "--format=just-symbols", *words).stdout.split())
 
     def test_machine_becomes_a_simulator(self):
         program = self.build(pathlib.Path(LEASE).read_text(), "octo-sim")
-        done = run(program, "--seeds", "1..5", "--ops", "200")
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        done = execute(program, "--seeds", "1..5", "--ops", "200", status=0)
         self.assertIn("5 runs", done.stdout)
-        done = run(program, "farm")
+        done = execute(program, "farm")
         self.assertEqual((done.returncode, done.stdout), (2, ""))
         self.assertIn("made without a farm: link octo-farm", done.stderr)
         program = self.build(pathlib.Path(LEASE).read_text(), "octo-farm")
-        self.assertEqual(run(program, "farm", "--scenario", "swarm", "--seeds", "1..1").returncode, 0)
+        self.assertEqual(execute(program, "farm", "--scenario", "swarm", "--seeds", "1..1").returncode, 0)
 
     def test_host_links(self):
-        done = run(self.build(NODE, "octo"))
+        done = execute(self.build(NODE, "octo"))
         self.assertEqual((done.returncode, done.stderr), (2, ""))
         self.assertIn("directory", done.stdout)
 
@@ -126,8 +117,7 @@ class Installed(unittest.TestCase):
                 program = self.build(text, *packages)
                 self.build(text, *reversed(packages))
                 if "octo-sim" in packages:
-                    done = run(program, "--seeds", "1..5", "--ops", "200")
-                    self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+                    execute(program, "--seeds", "1..5", "--ops", "200", status=0)
 
     def test_tutorial_engine_fails_until_it_is_fixed(self):
         text = next(self.prefix.rglob("examples/engines/primary-backup.c")).read_text()
@@ -135,34 +125,30 @@ class Installed(unittest.TestCase):
         fixed = text.replace(before, after)
         bolder = fixed.replace(".survives = ", ".survives = OCTO_SURVIVES_REORDERING | OCTO_SURVIVES_DELAY | ")
         for source, status in ((text, 1), (fixed, 0), (bolder, 1)):
-            done = run(self.build(source, "octo-sim"), "--seeds", "1..1000")
-            self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+            execute(self.build(source, "octo-sim"), "--seeds", "1..1000", status=status)
 
     def test_libraft_adapter_finds_a_defect(self):
         text = next(self.prefix.rglob("examples/engines/libraft.c")).read_text()
         program = self.build(text, "octo-farm", libraries=["-l:libraft.a"])
-        done = run(program, "--replay", ROOT / "tests/engines/libraft/stale-suffix.plan")
+        done = execute(program, "--replay", ROOT / "tests/engines/libraft/stale-suffix.plan")
         self.assertIn("broken: durable-ack", done.stdout)
 
     def test_sqlite_runs_with_the_wrapped_functions(self):
         script, = self.flags("--variable=globals", "octo-wrap")
-        done = run("cc", "-r", "-nostdlib", "-T", script,
-                   "-o", self.home / "sqlite3.o", "-Wl,--whole-archive", "-l:libsqlite3.a")
-        self.assertEqual(done.returncode, 0, done.stderr)
+        execute("cc", "-r", "-nostdlib", "-T", script, "-o", self.home / "sqlite3.o", "-Wl,--whole-archive",
+                "-l:libsqlite3.a", status=0)
         source = next(self.prefix.rglob("examples/engines/sqlite.c"))
         program = self.build(source.read_text(), "octo-wrap", libraries=[self.home / "sqlite3.o", "-lm"])
-        done = run(program, "--scenario", source.parent / "sqlite-power.yaml", "--seeds", "1..3")
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        execute(program, "--scenario", source.parent / "sqlite-power.yaml", "--seeds", "1..3", status=0)
 
     def test_farm_links(self):
-        done = run(self.build(FARM, "octo-farm"), "--seeds", "1..2", "--scenario", "swarm", "--jobs", "1", "--db",
-                   self.home / "farm.db")
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        execute(self.build(FARM, "octo-farm"), "--seeds", "1..2", "--scenario", "swarm", "--jobs", "1", "--db",
+                self.home / "farm.db", status=0)
 
     def test_what_was_written_for_a_release_compiles(self):
         for source in sorted((ROOT / "tests" / "released").glob("*/*.c")):
             with self.subTest(source=source.parent.name):
-                done = run(self.build(source.read_text(), "octo-sim"), "--seeds", "1..100", "--ops", "100", "-q")
+                done = execute(self.build(source.read_text(), "octo-sim"), "--seeds", "1..100", "--ops", "100", "-q")
                 self.assertEqual((done.returncode, done.stdout), (0, ""), done.stderr)
 
     def test_pages_that_are_named_are_there(self):
@@ -182,8 +168,8 @@ class Installed(unittest.TestCase):
             with self.subTest(language):
                 if not shutil.which(compiler):
                     self.skipTest(f"{compiler} is not installed")
-                done = run(compiler, "-x", language, standard, "-Wall", "-Wextra", "-Wpedantic", "-Werror",
-                           "-fsyntax-only", *self.flags("--cflags", "octo", "octo-sim"), *headers)
+                done = execute(compiler, "-x", language, standard, "-Wall", "-Wextra", "-Wpedantic", "-Werror",
+                               "-fsyntax-only", *self.flags("--cflags", "octo", "octo-sim"), *headers)
                 self.assertEqual((done.returncode, done.stderr), (0, ""))
 
     def test_archives_hold_machine_code_only(self):
@@ -191,7 +177,7 @@ class Installed(unittest.TestCase):
         archives = sorted(self.pkgconfig.parent.glob("libocto*.a"))
         self.assertEqual({path.name for path in archives}, {f"lib{name}.a" for name in self.packages()})
         for archive in archives:
-            done = run("readelf", "--section-headers", "--wide", archive)
+            done = execute("readelf", "--section-headers", "--wide", archive)
             self.assertEqual((done.returncode, done.stderr), (0, ""))
             self.assertIn(".text", done.stdout)
             self.assertNotIn(".gnu.lto_", done.stdout)
@@ -199,9 +185,9 @@ class Installed(unittest.TestCase):
     @unittest.skipUnless(shutil.which("c++"), "no C++ compiler")
     def test_program_in_cpp(self):
         program = self.build(FROM_CPP, "octo-sim", compiler=("c++", *SANITIZERS), suffix=".cc")
-        self.assertEqual(run(program, "--seed", "1", "--ops", "50", "-q").returncode, 0)
+        self.assertEqual(execute(program, "--seed", "1", "--ops", "50", "-q").returncode, 0)
         program = self.build(FARM, "octo-farm", compiler=("c++", *SANITIZERS), suffix=".cc")
-        self.assertEqual(run(program, "--scenario", "basic-3", "--seeds", "1..1", "-q").returncode, 0)
+        self.assertEqual(execute(program, "--scenario", "basic-3", "--seeds", "1..1", "-q").returncode, 0)
 
     @unittest.skipUnless(shutil.which("c++"), "no C++ compiler")
     def test_every_header_links_from_cpp(self):
@@ -211,24 +197,22 @@ class Installed(unittest.TestCase):
         text = "".join(f'#include "{header}"\n' for header in self.headers())
         text += "const void *volatile sink;\nint main() {\n"
         text += "".join(f"    sink = reinterpret_cast<const void *>(&{name});\n" for name in names) + "}\n"
-        done = run(self.build(text, *self.packages(), compiler=("c++", *SANITIZERS), suffix=".cc"))
-        self.assertEqual(done.returncode, 0, done.stderr)
+        execute(self.build(text, *self.packages(), compiler=("c++", *SANITIZERS), suffix=".cc"), status=0)
 
     @unittest.skipUnless(shutil.which("c++"), "no C++ compiler")
     def test_example_in_cpp(self):
         """LeakSanitizer checks that every container is destroyed."""
         program = self.build((ROOT / "examples/names.cpp").read_text(), "octo-sim", suffix=".cc",
                              compiler=("c++", "-std=c++17", "-Wall", "-Wextra", "-Werror", "-fsanitize=address", *SANITIZERS))
-        done = run(program, "--seeds", "1..8", "--ops", "200", "-q")
+        done = execute(program, "--seeds", "1..8", "--ops", "200", "-q")
         self.assertEqual((done.returncode, done.stdout + done.stderr), (0, ""))
-        done = run(program, "--seed", "3", "--ops", "100", "--check-determinism")
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        done = execute(program, "--seed", "3", "--ops", "100", "--check-determinism", status=0)
         self.assertIn("state is outside the world", done.stdout)
 
     # ---- Memory checkers
 
     def run_stack(self, *command, fault=""):
-        return run(*command, "--seed", "3", "--nodes", "3", "--ops", "100", env={**os.environ, "HEAP_FAULT": fault})
+        return execute(*command, "--seed", "3", "--nodes", "3", "--ops", "100", variables={"HEAP_FAULT": fault})
 
     def test_address_sanitizer_sees_into_blocks(self):
         source = (ROOT / "tests/cli/heap_machine.c").read_text()
@@ -242,8 +226,7 @@ class Installed(unittest.TestCase):
         for fault, *words in (("heap", "--seeds", "1..6", "--ops", "200", "--faults", "all"),
                               ("", "--seed", "2", "--ops", "100", "--check-determinism"),
                               ("asserts", "min", "--seed", "1", "--ops", "20", "--for", "2")):
-            done = run(program, *words, env={**os.environ, "HEAP_FAULT": fault})
-            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            done = execute(program, *words, variables={"HEAP_FAULT": fault}, status=0)
             self.assertNotIn("Sanitizer", done.stderr)
 
     @unittest.skipIf(SANITIZERS, "a sanitizer cannot run under valgrind")
@@ -266,7 +249,7 @@ class Installed(unittest.TestCase):
         self.assertEqual([path.name for path in libraries],
                          [f"lib{name}.so.{SOVERSION}" for name in ("octo-kernel", "octo-sim", "octo")])
         for library in libraries:
-            self.assertIn(f"soname: [{library.name}]", run("readelf", "--dynamic", library).stdout)
+            self.assertIn(f"soname: [{library.name}]", execute("readelf", "--dynamic", library).stdout)
         self.assertIn(f"Package: libocto{SOVERSION}\n", (ROOT / "debian/control").read_text())
         self.assertIn(f"*.so.{SOVERSION}\n", (ROOT / f"debian/libocto{SOVERSION}.install").read_text())
         archives = [self.libdir / f"lib{name}.a" for name in self.packages() if name != "octo-wrap"]  # only for linkers
@@ -275,10 +258,10 @@ class Installed(unittest.TestCase):
     def test_programs_link_statically_unless_they_ask(self):
         source = (ROOT / "examples/lease.c").read_text()
         program = self.build(source, "octo-sim", "octo")
-        self.assertNotIn("libocto", run("readelf", "--dynamic", program).stdout)
-        hashed = trace_hash(run(program, "--seed", "2", "--ops", "100"))
+        self.assertNotIn("libocto", execute("readelf", "--dynamic", program).stdout)
+        hashed = trace_hash(execute(program, "--seed", "2", "--ops", "100"))
         program = self.build(source, "octo-sim-shared", "octo-shared")
-        self.assertIn(f"[libocto-sim.so.{SOVERSION}]", run("readelf", "--dynamic", program).stdout)
+        self.assertIn(f"[libocto-sim.so.{SOVERSION}]", execute("readelf", "--dynamic", program).stdout)
         self.assertEqual(trace_hash(self.run_shared(program, "--seed", "2", "--ops", "100")), hashed)
         self.assertIn("two clients hold one lock", self.run_shared(program, "--seeds", "1..10", LEASE_BUG="1").stdout)
         self.assertIn("directory", self.run_shared(self.build(NODE, "octo-shared")).stdout)
@@ -313,8 +296,8 @@ class Installed(unittest.TestCase):
         record.write_text("soname 7\n")
 
         def check(*words):
-            return run(sys.executable, ROOT / "tools/sdk/interface.py", "check", "--root", include, "--record", record,
-                       *words, include / "sim/sim.h")
+            return execute(sys.executable, ROOT / "tools/sdk/interface.py", "check", "--root", include, "--record",
+                           record, *words, include / "sim/sim.h")
 
         def edit(header, old, new):
             text = (include / header).read_text()

@@ -10,12 +10,14 @@ the sets of keys are compared. Needs redis-server 7.0; without it the test is sk
 import argparse
 import random
 import shutil
-import socket
 import struct
 import subprocess
 import sys
 import tempfile
 import time
+
+from harness import Process, connect, execute, free_ports, wait_for
+from octo_cluster import Client
 
 KEYS = [b"a", b"b", b"c", b"key:1", b"key:2", b"key:10", b"other", b"", b"\x00\r\n\xff", b"*", b"x[1]", b"n1", b"n2",
         b"long" * 30]
@@ -31,25 +33,12 @@ class Redis:
     """A server of our own, on a port that is free, and one connection to it that speaks RESP3."""
 
     def __init__(self, program, directory):
-        for _ in range(20):
-            with socket.socket() as probe:
-                probe.bind(("127.0.0.1", 0))
-                port = probe.getsockname()[1]
-            self.process = subprocess.Popen(
-                [program, "--port", str(port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no",
-                 "--dir", directory], stdout=subprocess.DEVNULL)
-            for _ in range(500):
-                try:
-                    self.socket = socket.create_connection(("127.0.0.1", port), timeout=60)
-                    self.file = self.socket.makefile("rb")
-                    self.ask([b"HELLO", b"3"])
-                    return
-                except OSError:
-                    if self.process.poll() is not None:
-                        break  # somebody else took the port
-                    time.sleep(0.02)
-            self.close()
-        raise RuntimeError("redis-server does not start")
+        port, = free_ports(1)
+        self.process = Process(program, "--port", port, "--bind", "127.0.0.1", "--save", "", "--appendonly", "no",
+                               "--dir", directory, stdout=subprocess.DEVNULL)
+        self.socket = wait_for(lambda: connect(port), "redis-server listens", retry=(OSError,))
+        self.file = self.socket.makefile("rb")
+        self.ask([b"HELLO", b"3"])
 
     def reply(self):
         line = self.file.readline()
@@ -61,20 +50,16 @@ class Redis:
         return line
 
     def send(self, words):
-        self.socket.sendall(b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%s\r\n" % (len(w), w) for w in words))
+        self.socket.sendall(Client.encode(*words))
 
     def ask(self, words):
         self.send(words)
         return self.reply()
 
-    def close(self):
-        self.process.terminate()
-        self.process.wait()
-
 
 class Machine:
     def __init__(self, program):
-        self.process = subprocess.Popen([program], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.process = Process(program, text=False)
 
     def ask(self, calls, everything=False):
         text = struct.pack("<QBH", time.time_ns(), everything, len(calls))
@@ -85,11 +70,6 @@ class Machine:
         self.process.stdin.flush()
         size, done = struct.unpack("<IH", self.process.stdout.read(6))
         return done, self.process.stdout.read(size)
-
-    def close(self):
-        self.process.stdin.close()
-        if self.process.wait() != 0:
-            raise RuntimeError(f"the machine ended with {self.process.returncode}")
 
 
 def any_case(draw, word):
@@ -213,7 +193,7 @@ def watch(draw, redis, machine, where):
     if draw.random() < 0.1:
         between.append([b"PEXPIRE", keys[0], b"1"])
         expect(between[-1], machine.ask(between[-1:])[1], redis.ask(between[-1]), where)
-        time.sleep(0.01)
+        time.sleep(0.01)  # the key expires
     words = [b"SET", draw.choice(KEYS), value(draw)]
     redis.ask([b"MULTI"])
     redis.ask(words)
@@ -237,7 +217,7 @@ def step(draw, redis, machine, where):
     elif sort < 0.045:
         words = [b"SET", draw.choice(KEYS), b"short", b"PX", b"1"]
         expect(words, machine.ask([words])[1], redis.ask(words), where)
-        time.sleep(0.01)
+        time.sleep(0.01)  # the key expires
     elif sort < 0.065:
         delex(draw, redis, machine, where)
     elif sort < 0.1:
@@ -282,22 +262,19 @@ def main():
     parser.add_argument("--steps", type=int, default=4000)
     arguments = parser.parse_args()
     program = shutil.which("redis-server")
-    if program is None or b"v=7.0." not in subprocess.run([program, "--version"], capture_output=True,
-                                                          check=True).stdout:
+    if program is None or "v=7.0." not in execute(program, "--version", status=0).stdout:
         print("no redis-server 7.0: skipped")
         return 77
     with tempfile.TemporaryDirectory() as directory:
         redis = Redis(program, directory)
-        try:
+        with redis.process:
             for seed in range(arguments.seed, arguments.seed + arguments.seeds):
                 draw = random.Random(seed)
                 machine = Machine(arguments.machine)
                 redis.ask([b"FLUSHALL"])
                 for number in range(arguments.steps):
                     step(draw, redis, machine, f"--seed {seed} --seeds 1, step {number}")
-                machine.close()
-        finally:
-            redis.close()
+                assert machine.process.end(0) == 0
     print(f"{arguments.seeds * arguments.steps} steps, all equal")
     return 0
 

@@ -5,18 +5,16 @@ usage: test_libraft.py LIBRAFT [Short | Long]
 
 Short replays a minimized plan of each defect. Long searches for each from seed 1, and minimizes it.
 """
+import functools
 import json
-import os
-import pathlib
 import re
 import resource
-import subprocess
-import sys
 import tempfile
 import unittest
 
-PROGRAM = os.path.abspath(sys.argv[1])
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+from harness import ROOT, execute, take_paths
+
+PROGRAM, = take_paths(1)
 TRANSFERS = ["--scenario", "examples/engines/libraft-transfers.yaml"]
 DEFECTS = {
     "stale-suffix": "durable-ack: # commits entry # of term #, which # of # voters have on disk",
@@ -30,10 +28,7 @@ DEFECTS = {
 }
 CPU_SECONDS = 60
 RUNS_PER_CPU_SECOND = 467
-
-
-def run(*words):
-    return subprocess.run([PROGRAM, *map(str, words)], capture_output=True, text=True, cwd=ROOT)
+run = functools.partial(execute, PROGRAM, cwd=ROOT)
 
 
 def cpu_seconds():
@@ -92,4 +87,4 @@ class Long(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[2:])
+    unittest.main()

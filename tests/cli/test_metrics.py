@@ -8,23 +8,18 @@ With promtool on the PATH the page is checked by it, too.
 import contextlib
 import json
 import math
-import pathlib
 import re
 import shutil
 import signal
 import socket
-import subprocess
-import sys
-import tempfile
 import time
 import unittest
 import urllib.error
-import urllib.request
 
-from octo_cluster import Cluster, Failure, free_ports
+from harness import ROOT, WAIT_SECONDS, FolderCase, connect, execute, free_ports, http_open, take_paths
+from octo_cluster import Cluster, Failure
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-OCTOD = OCTOCTL = ""
+OCTOD, OCTOCTL = take_paths(2)
 SAMPLE = re.compile(r"([a-z_]+)(?:\{([^}]*)\})? (\S+)")
 
 
@@ -51,30 +46,23 @@ def parse(page):
     return kinds, samples
 
 
-class Metrics(unittest.TestCase):
-    def setUp(self):
-        self.stack = contextlib.ExitStack()
-        self.addCleanup(self.stack.close)
-        self.path = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
-
+class Metrics(FolderCase):
     def cluster(self, count=3, settings="", flags=()):
-        cluster = Cluster(OCTOD, OCTOCTL, self.path, count, settings)
-        self.stack.callback(cluster.stop)
+        cluster = self.enterContext(Cluster(OCTOD, OCTOCTL, self.home, count, settings))
         self.metrics = dict(enumerate(free_ports(count), 1))
         for node in cluster.nodes():
             cluster.start(node, flags=["--metrics-listen", str(self.metrics[node]), *flags])
         return cluster
 
     def page(self, node):
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.metrics[node]}/metrics",
-                                    timeout=10) as answer:
+        with http_open(self.metrics[node]) as answer:
             self.assertEqual(answer.headers["Content-Type"],
                              "text/plain; version=0.0.4; charset=utf-8")
             return answer.read().decode()
 
     def probe(self, node, path):
         try:
-            with urllib.request.urlopen(f"http://127.0.0.1:{self.metrics[node]}{path}", timeout=10) as answer:
+            with http_open(self.metrics[node], path) as answer:
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode()
@@ -93,8 +81,8 @@ class Metrics(unittest.TestCase):
 
     def test_sighup_rotates_the_password_and_changes_the_log(self):
         for name in ("old", "new"):
-            (self.path / name).write_text(f"{name}-secret\n")
-            (self.path / name).chmod(0o600)
+            (self.home / name).write_text(f"{name}-secret\n")
+            (self.home / name).chmod(0o600)
         cluster = self.cluster(1, "password-file: old\n")
         cluster.leader()
         settings = cluster.config(1).read_text()
@@ -126,13 +114,12 @@ class Metrics(unittest.TestCase):
         self.assertNotIn("-secret", cluster.log(1))
 
     def test_the_service_manager_is_notified_with_closed_descriptors(self):
-        manager = self.stack.enter_context(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
-        manager.bind(str(self.path / "notify"))
-        manager.settimeout(30)
-        variables = {"NOTIFY_SOCKET": str(self.path / "notify"), "WATCHDOG_USEC": "200000"}
-        cluster = Cluster(OCTOD, OCTOCTL, self.path, 1, environment=lambda node: variables)
-        self.stack.callback(cluster.stop)
-        cluster.octod = self.path / "closed"
+        manager = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+        manager.bind(str(self.home / "notify"))
+        manager.settimeout(WAIT_SECONDS)
+        variables = {"NOTIFY_SOCKET": str(self.home / "notify"), "WATCHDOG_USEC": "200000"}
+        cluster = self.enterContext(Cluster(OCTOD, OCTOCTL, self.home, 1, environment=lambda node: variables))
+        cluster.octod = self.home / "closed"
         cluster.octod.write_text(f'#!/bin/sh\nexec {OCTOD} "$@" <&- >&- 2>&-\n')
         cluster.octod.chmod(0o755)
         cluster.start()
@@ -140,7 +127,7 @@ class Metrics(unittest.TestCase):
         cluster.processes[1].send_signal(signal.SIGTERM)
         while (state := manager.recv(64)) != b"STOPPING=1":
             self.assertEqual(state, b"WATCHDOG=1")
-        self.assertEqual(cluster.processes.pop(1).wait(20), 0)
+        self.assertEqual(cluster.processes.pop(1).wait(), 0)
 
     def test_the_page(self):
         cluster = self.cluster()
@@ -181,18 +168,13 @@ class Metrics(unittest.TestCase):
         with self.subTest("promtool"):
             if not promtool:
                 self.skipTest("promtool is not installed")
-            done = subprocess.run([promtool, "check", "metrics"], input=self.page(leader),
-                                  capture_output=True, text=True)
+            done = execute(promtool, "check", "metrics", input=self.page(leader))
             self.assertEqual((done.returncode, done.stdout + done.stderr), (0, ""))
-            (self.path / "rules.yaml").write_text(rules)
-            done = subprocess.run([promtool, "check", "rules", self.path / "rules.yaml"],
-                                  capture_output=True, text=True)
-            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            (self.home / "rules.yaml").write_text(rules)
+            execute(promtool, "check", "rules", self.home / "rules.yaml", status=0)
 
-    def connect(self, node=1):
-        visitor = self.stack.enter_context(
-            socket.create_connection(("127.0.0.1", self.metrics[node]), timeout=20))
-        return visitor
+    def connect(self):
+        return self.enterContext(connect(self.metrics[1]))
 
     def test_whoever_asks_harms_nobody(self):
         cluster = self.cluster(1)
@@ -219,8 +201,7 @@ class Metrics(unittest.TestCase):
                 while chunk := visitor.recv(65536):
                     answer += chunk
                 self.assertEqual(answer.split(b" ")[1] if answer else None, status)
-        with cluster.client(1) as client:
-            self.assertEqual(client("SET", "a", "1"), b"OK")
+        self.assertEqual(cluster.ask(1, "SET", "a", "1"), b"OK")
         last = self.connect()
         begun = time.monotonic()
         self.assertEqual(last.recv(10), b"")
@@ -229,11 +210,11 @@ class Metrics(unittest.TestCase):
     def test_the_log_has_no_secrets(self):
         """At its most talkative, whatever goes wrong: no password, key or value."""
         secrets = ["hunter2-the-password", "a-key-of-a-user", "a-value-of-a-user", "wrong-guess"]
-        (self.path / "password").write_text(secrets[0] + "\n")
+        (self.home / "password").write_text(secrets[0] + "\n")
         cluster = self.cluster(settings="password-file: password\nrequest-bytes-max: 64KiB\n",
                                flags=["--log-level", "debug", "--log-format", "json"])
         leader = cluster.leader()
-        secrets += [(self.path / "keys" / str(node)).read_text().strip() for node in cluster.nodes()]
+        secrets += [(self.home / "keys" / str(node)).read_text().strip() for node in cluster.nodes()]
         for node in cluster.nodes():
             with cluster.client(node) as client:
                 for words in (["AUTH", secrets[3]], ["AUTH", secrets[0]],
@@ -245,7 +226,7 @@ class Metrics(unittest.TestCase):
                 client.socket.sendall(b"*1\r\n$x" + secrets[2].encode() + b"\r\n")
                 with contextlib.suppress(OSError, ConnectionError, AssertionError, Failure):
                     client.receive()
-        cluster.control("snapshot", self.path / f"n{leader}")
+        cluster.control("snapshot", self.home / f"n{leader}")
         self.page(1)
         for node in cluster.nodes():
             cluster.end(node, signal.SIGTERM)
@@ -260,7 +241,7 @@ class Metrics(unittest.TestCase):
             started = next(record for record in map(json.loads, log.splitlines())
                            if record["event"] == "started")
             self.assertEqual((started["node"], started["directory"]),
-                             (node, str(self.path / f"n{node}")))
+                             (node, str(self.home / f"n{node}")))
 
     def test_text_lines_have_fixed_keys(self):
         cluster = self.cluster(1)
@@ -272,5 +253,4 @@ class Metrics(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    OCTOD, OCTOCTL = sys.argv.pop(1), sys.argv.pop(1)
     unittest.main()

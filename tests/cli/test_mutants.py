@@ -3,10 +3,10 @@
 import itertools
 import json
 import pathlib
-import subprocess
 import sys
-import tempfile
 import unittest
+
+from harness import FolderCase, execute
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 sys.path.insert(0, str(ROOT / "tools"))
@@ -54,14 +54,11 @@ class Rules(unittest.TestCase):
         self.assertLess(len(set(first) & set(drawn(text, seed=2))), 30)
 
 
-class InFolder(unittest.TestCase):
-    def setUp(self):
-        self.path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-
+class InFolder(FolderCase):
     def write(self, name, text):
-        (self.path / name).parent.mkdir(parents=True, exist_ok=True)
-        (self.path / name).write_text(text)
-        return self.path / name
+        (self.home / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.home / name).write_text(text)
+        return self.home / name
 
 
 SIMULATOR = """#!/bin/sh
@@ -79,7 +76,7 @@ class Hunts(InFolder):
     def hunt(self, mutant, clean="", cpu=20, hang=10):
         for name, cases in (("mutant", mutant), ("clean", clean)):
             self.write(name, SIMULATOR.replace("CASES", cases)).chmod(0o755)
-        outcome, spoiled = hunt.Hunter(self.path / "clean", hunt.Limits(cpu, hang, 64)).hunt(self.path / "mutant")
+        outcome, spoiled = hunt.Hunter(self.home / "clean", hunt.Limits(cpu, hang, 64)).hunt(self.home / "mutant")
         return outcome.caught_by, outcome.caught_by and outcome.seed, spoiled
 
     def test_failures(self):
@@ -122,8 +119,8 @@ class Reports(InFolder):
         head = "0123456789ab f.c model-labelled\n"
         for text in (head, "  why\n", "0123456789ab f.c\n  why\n", 2 * (head + "  why\n")):
             self.assertRaises(build.Bad, results.read_harmless, self.write("bad", text))
-        self.timed(30, a="slow").write(self.path / "bad")
-        for text in ((self.path / "bad").read_text(), "", "[]", '{"format": 2}'):
+        self.timed(30, a="slow").write(self.home / "bad")
+        for text in ((self.home / "bad").read_text(), "", "[]", '{"format": 2}'):
             self.assertRaises(build.Bad, results.read_results, self.write("bad", text))
 
 
@@ -165,10 +162,8 @@ int main(int argc, char **argv)
 
 class Command(InFolder):
     def command(self, status, *words):
-        done = subprocess.run([ROOT / "tools/octo-bugs", "--source", ".", "--cpu", "0.2", "--jobs", "2", *words],
-                              cwd=self.path, text=True, capture_output=True)
-        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
-        return done
+        return execute(ROOT / "tools/octo-bugs", "--source", ".", "--cpu", "0.2", "--jobs", "2", *words, cwd=self.home,
+                       status=status)
 
     def test_hunt_resume_and_report(self):
         for name, text in CHECKOUT.items():
@@ -180,11 +175,11 @@ class Command(InFolder):
         self.assertIn("replaced: does not compile 3, gives identical object code 1", done.stdout)
         self.assertEqual(self.command(1, "--report", "r").stdout, done.stdout)
 
-        stored = json.loads((self.path / "r").read_text())["mutants"]
+        stored = json.loads((self.home / "r").read_text())["mutants"]
         survivor, = [name for name in stored if not stored[name]["caught_by"]]
         self.write("harmless", f"{survivor} kernel/node/node.c model-labelled\n  It has no caller.\n")
         self.assertIn("no caller", self.command(0, "--mutant", survivor, "--harmless", "harmless").stdout)
-        self.assertTrue((self.path / f"build/bugs/octo-sim-{survivor}").exists())
+        self.assertTrue((self.home / f"build/bugs/octo-sim-{survivor}").exists())
 
         self.write("kernel/node/node.c", "\n" + CHECKOUT["kernel/node/node.c"])
         self.assertIn("cannot be resumed", self.command(2, "--generate", "50", "--results", "r").stderr)

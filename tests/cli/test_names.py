@@ -5,22 +5,20 @@ usage: test_names.py octod octoctl [unittest arguments]
 
 The test runs in network and mount namespaces of its own. It is skipped (status 77) without the rights for that.
 """
-import contextlib
 import os
-import pathlib
 import signal
 import socket
 import struct
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 import unittest
 
-from octo_cluster import Cluster, free_ports
+from harness import FolderCase, connect, execute, free_ports, take_paths
+from octo_cluster import Cluster
 
-OCTOD = OCTOCTL = ""
+OCTOD, OCTOCTL = take_paths(2)
 HANDSHAKE_SECONDS = 5
 
 
@@ -52,38 +50,33 @@ class NameServer:
                 timer.start()
 
 
-class Names(unittest.TestCase):
+class Names(FolderCase):
     def test_a_node_listens_at_all_addresses_of_a_name(self):
-        path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        path = self.home
         ours = "127.0.0.2", "127.0.0.3"
         (path / "hosts").write_text("".join(f"{address} many\n" for address in ("192.0.2.1", *ours, *ours)))
         (path / "host.conf").write_text("multi on\n")
         (path / "password").write_text("secret\n")
         (path / "password").chmod(0o600)
-        subprocess.run(["mount", "--bind", path / "hosts", "/etc/hosts"], check=True)
-        self.addCleanup(subprocess.run, ["umount", "/etc/hosts"], check=True)
-        cluster = Cluster(OCTOD, OCTOCTL, path, 1, "password-file: password\n",
-                          environment=lambda _: {"RESOLV_HOST_CONF": str(path / "host.conf")})
-        self.addCleanup(cluster.stop)
+        execute("mount", "--bind", path / "hosts", "/etc/hosts", status=0)
+        self.addCleanup(execute, "umount", "/etc/hosts", status=0)
+        cluster = self.enterContext(Cluster(OCTOD, OCTOCTL, path, 1, "password-file: password\n",
+                                            environment=lambda _: {"RESOLV_HOST_CONF": str(path / "host.conf")}))
         ports = dict(zip(("client", "sentinel", "metrics"), free_ports(3)))
-        cluster.start(flags=[word for kind, port in ports.items() for word in (f"--{kind}-listen", f"many:{port}")])
-        cluster.leader()
+        cluster.serve(flags=[word for kind, port in ports.items() for word in (f"--{kind}-listen", f"many:{port}")])
         for address in ours:
             for port in ports.values():
-                socket.create_connection((address, port), 60).close()
+                connect(port, address).close()
         self.assertEqual(cluster.end(1, signal.SIGTERM), 0)
 
     def test_a_majority_forms_whatever_the_names_do(self):
-        stack = contextlib.ExitStack()
-        self.addCleanup(stack.close)
-        path = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        path = self.home
         (path / "resolv.conf").write_text("nameserver 127.0.0.53\noptions timeout:30 attempts:1\n")
-        subprocess.run(["mount", "--bind", path / "resolv.conf", "/etc/resolv.conf"], check=True)
-        stack.callback(subprocess.run, ["umount", "/etc/resolv.conf"], check=True)
+        execute("mount", "--bind", path / "resolv.conf", "/etc/resolv.conf", status=0)
+        self.addCleanup(execute, "umount", "/etc/resolv.conf", status=0)
         slow = (HANDSHAKE_SECONDS + 1, ["127.0.0.9", "127.0.0.1"])  # nothing listens at the first address
         server = NameServer({"n1.test": slow, "n2.test": slow, "n3.test": (None, None)})
-        cluster = Cluster(OCTOD, OCTOCTL, path)
-        stack.callback(cluster.stop)
+        cluster = self.enterContext(Cluster(OCTOD, OCTOCTL, path))
         for node in (1, 2):
             text = cluster.config(node).read_text()
             for other, port in cluster.node_ports.items():
@@ -96,9 +89,8 @@ class Names(unittest.TestCase):
         server.names["late.test"] = (0, ["192.0.2.1"])  # the name still belongs to another host
         cluster.wait(lambda: "cannot listen at 192.0.2.1" in cluster.log(2), "a foreign address")
         server.names["late.test"] = (0, ["127.0.0.1"])
-        cluster.leader(40)
-        with cluster.client(2) as client:
-            self.assertEqual(client("SET", "k", "v"), b"OK")
+        cluster.leader()
+        self.assertEqual(cluster.ask(2, "SET", "k", "v"), b"OK")
         self.assertRegex(cluster.log(1), "node-not-reached node=3 address=n3.test:.*name server has not answered")
         self.assertRegex(cluster.log(2), "listens-on-loopback name=late.test address=127.0.0.1")
         self.assertNotIn("node-refused", cluster.log(1))
@@ -110,11 +102,10 @@ class Names(unittest.TestCase):
 
 if __name__ == "__main__":
     if "OCTO_IN_NAMESPACES" not in os.environ:
-        if subprocess.run(["unshare", "-n", "-m", "ip", "link"], capture_output=True).returncode != 0:
+        if execute("unshare", "-n", "-m", "ip", "link").returncode != 0:
             print("this test needs the right to create namespaces, and the program ip")
             sys.exit(77)
         sys.exit(subprocess.run(["unshare", "-n", "-m", "--propagation", "private", *sys.orig_argv],
                                 env={**os.environ, "OCTO_IN_NAMESPACES": "1"}).returncode)
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    OCTOD, OCTOCTL = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
+    execute("ip", "link", "set", "lo", "up", status=0)
     unittest.main()

@@ -11,13 +11,12 @@ import pathlib
 import random
 import re
 import resource
-import subprocess
-import sys
 import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-PROGRAM = ""
+from harness import ROOT, execute, take_paths
+
+PROGRAM, = take_paths(1)
 BAD_USAGE = [
     ([], "wants the file"),
     (["--frobnicate"], "--frobnicate"),
@@ -283,13 +282,13 @@ REFUSED = [
 
 
 def run(*words, data=None):
-    return subprocess.run([PROGRAM, *map(str, words)], input=data, capture_output=True, check=False)
+    return execute(PROGRAM, *words, input=data, text=False)
 
 
 def run_limited(mebibytes, *words, data=None):
     """Runs the program as `ulimit -v` would."""
-    return subprocess.run([PROGRAM, *map(str, words)], input=data, capture_output=True, check=False,
-                          preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (mebibytes << 20,) * 2))
+    return execute(PROGRAM, *words, input=data,
+                   preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (mebibytes << 20,) * 2), text=False)
 
 
 def crowded(rng, clients=64, count=2000, unknown=0.02):
@@ -573,7 +572,4 @@ class OctoCheck(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 2:
-        sys.exit(__doc__)
-    PROGRAM = sys.argv.pop(1)
     unittest.main()

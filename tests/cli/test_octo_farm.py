@@ -12,12 +12,12 @@ import signal
 import sqlite3
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-PROGRAM = TRAPPED = ""
+from harness import ROOT, WAIT_SECONDS, FolderCase, execute, take_paths, wait_for
+
+PROGRAM, TRAPPED = take_paths(2)
 FLAGS = ["scenario", "seeds", "for", "shard", "jobs", "budget", "memory", "db", "mended", "ndjson", "junit",
          "pairs", "html", "pictures", "baseline", "known", "plans", "markdown", "relative-paths",
          "require-complete", "list-scenarios", "quiet", "help", "version"]
@@ -57,12 +57,11 @@ SAME = "scenario, seed, verdict, property, signature, why, hash, events, faults,
 
 
 def run(*words, program=None, **environment):
-    return subprocess.run([program or PROGRAM, *map(str, words)], text=True, capture_output=True,
-                          stdin=subprocess.DEVNULL, env={**os.environ, **environment})
+    return execute(program or PROGRAM, *words, variables=environment)
 
 
 def rows(path, query):
-    with contextlib.closing(sqlite3.connect(path, timeout=60)) as db:
+    with contextlib.closing(sqlite3.connect(path, WAIT_SECONDS)) as db:
         return db.execute(query).fetchall()
 
 
@@ -77,12 +76,8 @@ def committed(path):
     return rows(path, "SELECT count(*) FROM run")[0][0]
 
 
-def wait_for(condition):
-    until = time.monotonic() + 120
-    while not condition():
-        if time.monotonic() > until:
-            raise AssertionError("the condition did not become true")
-        time.sleep(0.01)
+def wait_for_runs(path):
+    wait_for(lambda: committed(path), "the first runs")
 
 
 def workers(farm):
@@ -114,135 +109,123 @@ class Usage(unittest.TestCase):
                 self.assertIn(word, text)
 
 
-class Farm(unittest.TestCase):
-    def setUp(self):
-        self.folder = tempfile.TemporaryDirectory()
-        self.path = pathlib.Path(self.folder.name)
-
-    def tearDown(self):
-        self.folder.cleanup()
-
+class Farm(FolderCase):
     def tiny(self, name="tiny", operations=20):
         """The flags of a scenario whose runs are very short."""
-        file = self.path / f"{name}.yaml"
+        file = self.home / f"{name}.yaml"
         file.write_text(TINY.format(name, operations))
         return ["--scenario", file]
 
     def start(self, *words, program=None, **options):
-        farm = subprocess.Popen([program or PROGRAM, *map(str, words)], stdout=subprocess.DEVNULL, **options)
-        self.addCleanup(farm.wait)
-        self.addCleanup(farm.kill)
-        return farm
+        return self.spawn(program or PROGRAM, *words, stdout=subprocess.DEVNULL, **options)
 
     def whole(self, seeds):
-        done = run(*FEW, "--seeds", seeds, "--jobs", 2, "--db", self.path / "whole.db")
+        done = run(*FEW, "--seeds", seeds, "--jobs", 2, "--db", self.home / "whole.db")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        return table(self.path / "whole.db")
+        return table(self.home / "whole.db")
 
     def test_shards_merged_and_one_job_give_the_same_table(self):
         whole = self.whole("1..13")
-        shards = [self.path / f"{i}.db" for i in (1, 2, 3, 4)]
+        shards = [self.home / f"{i}.db" for i in (1, 2, 3, 4)]
         for i, path in enumerate(shards, 1):
             run(*FEW, "--seeds", "1..13", "--jobs", 1, "--shard", f"{i}/4", "--db", path)
-        done = run("merge", self.path / "merged.db", *shards)
+        done = run("merge", self.home / "merged.db", *shards)
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertEqual(table(self.path / "merged.db"), whole)
-        again = run("merge", self.path / "merged.db", *shards)
+        self.assertEqual(table(self.home / "merged.db"), whole)
+        again = run("merge", self.home / "merged.db", *shards)
         self.assertEqual(again.returncode, 2)
         self.assertIn("exists", again.stderr)
 
     def test_killed_and_resumed_gives_the_same_table(self):
         whole = self.whole("1..40")
-        path = self.path / "killed.db"
+        path = self.home / "killed.db"
         words = [*FEW, "--seeds", "1..40", "--jobs", "2", "--db", str(path)]
         farm = self.start(*words)
-        wait_for(lambda: committed(path))
-        farm.send_signal(signal.SIGKILL)
-        farm.wait()
+        wait_for_runs(path)
+        farm.end()
         self.assertEqual(run(*words).returncode, 0)
         self.assertEqual(table(path), whole)
 
     def test_the_file_of_a_killed_shard_is_enough(self):
-        live, copy = self.path / "live.db", self.path / "copy.db"
+        live, copy = self.home / "live.db", self.home / "copy.db"
         farm = self.start(*self.tiny(), "--seeds", "1..10000000", "--shard", "1/2", "--jobs", 1, "--db", live)
-        wait_for(lambda: committed(live))
+        wait_for_runs(live)
         self.assertEqual(rows(live, "PRAGMA journal_mode"), [("delete",)])
-        self.assertEqual(run("merge", self.path / "early.db", live).returncode, 0)  # while it runs
-        with contextlib.closing(sqlite3.connect(live, timeout=60)) as db:
+        self.assertEqual(run("merge", self.home / "early.db", live).returncode, 0)  # while it runs
+        with contextlib.closing(sqlite3.connect(live, WAIT_SECONDS)) as db:
             db.execute("BEGIN")  # this read lock keeps the kill out of a commit
             (count,), = db.execute("SELECT count(*) FROM run")
-            farm.kill()
-            farm.wait()
+            farm.end()
         shutil.copy(live, copy)
-        done = run("merge", self.path / "merged.db", copy)
+        done = run("merge", self.home / "merged.db", copy)
         self.assertEqual((done.returncode, done.stderr), (0, ""))
         self.assertIn(f"{count} of 10000000 runs", done.stdout)
         self.assertIn("present: 1; stopped: 1; missing: 2\n", done.stdout)
 
     def test_a_reader_delays_commits_and_loses_nothing(self):
-        path = self.path / "read.db"
+        path = self.home / "read.db"
         farm = self.start(*self.tiny(), "--for", "1h", "--jobs", 1, "--db", path)
-        wait_for(lambda: committed(path))
+        wait_for_runs(path)
 
         def commit_is_pending():
             probe = "import sqlite3, sys; sqlite3.connect(sys.argv[1], timeout=0.3).execute('SELECT 1 FROM run')"
             return "locked" in run("-c", probe, path, program=sys.executable).stderr
 
-        with contextlib.closing(sqlite3.connect(path, timeout=60)) as db:
+        with contextlib.closing(sqlite3.connect(path, WAIT_SECONDS)) as db:
             db.execute("BEGIN")
             (count,), = db.execute("SELECT count(*) FROM run")
-            wait_for(commit_is_pending)
-        wait_for(lambda: committed(path) > count)
+            wait_for(commit_is_pending, "a pending commit")
+        wait_for(lambda: committed(path) > count, "more runs")
         self.assertIsNone(farm.poll())
         (count, last), = rows(path, "SELECT count(*), max(seed) FROM run")
         self.assertEqual(count, last)
 
     def test_merge_skips_what_it_cannot_use_and_names_the_shards(self):
-        shards = [self.path / f"{i}.db" for i in range(1, 8)]
+        shards = [self.home / f"{i}.db" for i in range(1, 8)]
         for i, path in enumerate(shards, 1):
             run(*self.tiny(), "--seeds", "1..7", "--shard", f"{i}/7", "--db", path)
         shards[2].write_bytes(b"")
         shards[3].write_bytes(shards[3].read_bytes()[:-4096])
         shards[6].write_text("not a database\n" * 100)
-        done = run("merge", self.path / "a.db", *shards)
+        done = run("merge", self.home / "a.db", *shards)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual([line.split(": ")[1] for line in done.stderr.splitlines()],
                          [f"skipping {shards[i]}" for i in (2, 3, 6)])
         progress = "4 of 7 runs: shards are missing, or were stopped; present: 1-2,5-6; missing: 3-4,7\n"
-        self.assertEqual(done.stdout, f"merged 4 of 7 databases into {self.path}/a.db: {progress}")
-        done = run("merge", self.path / "b.db", self.path / "a.db", self.path / "absent.db")
+        self.assertEqual(done.stdout, f"merged 4 of 7 databases into {self.home}/a.db: {progress}")
+        done = run("merge", self.home / "b.db", self.home / "a.db", self.home / "absent.db")
         self.assertEqual(done.returncode, 2)
         self.assertIn("absent.db: No such file", done.stderr)
-        self.assertIn(progress, run("report", self.path / "b.db").stdout)
-        self.assertEqual(run("merge", self.path / "c.db", shards[2]).returncode, 2)
-        self.assertFalse((self.path / "c.db").exists())
+        self.assertIn(progress, run("report", self.home / "b.db").stdout)
+        self.assertEqual(run("merge", self.home / "c.db", shards[2]).returncode, 2)
+        self.assertFalse((self.home / "c.db").exists())
 
     def test_a_merged_farm_for_a_time_needs_all_its_shards(self):
-        shards = [self.path / f"{i}.db" for i in (1, 2)]
+        shards = [self.home / f"{i}.db" for i in (1, 2)]
         words = [*self.tiny(), "--for", "1s", "--jobs", 1]
         farms = [self.start(*words, "--shard", f"{i}/2", "--db", path) for i, path in enumerate(shards, 1)]
         self.assertEqual([farm.wait() for farm in farms], [0, 0])
-        self.assertRegex(run("merge", self.path / "a.db", shards[1]).stdout, r"present: 2; missing: 1\n")
-        self.assertRegex(run("merge", self.path / "b.db", self.path / "a.db", shards[0]).stdout, r": \d+ runs\n")
+        self.assertRegex(run("merge", self.home / "a.db", shards[1]).stdout, r"present: 2; missing: 1\n")
+        self.assertRegex(run("merge", self.home / "b.db", self.home / "a.db", shards[0]).stdout, r": \d+ runs\n")
 
     def test_a_database_with_a_write_ahead_log_is_read_and_converted(self):
-        path, words = self.path / "wal.db", [*self.tiny(), "--seeds", "1..4"]
+        path, words = self.home / "wal.db", [*self.tiny(), "--seeds", "1..4"]
         report = run(*words, "--db", path).stdout
         self.assertEqual(rows(path, "PRAGMA journal_mode=WAL"), [("wal",)])  # as release 0.1.0 left it after a kill
         self.assertEqual(run("report", path).stdout, report)
-        self.assertEqual(run("merge", self.path / "merged.db", path).returncode, 0)
+        self.assertEqual(run("merge", self.home / "merged.db", path).returncode, 0)
         self.assertEqual(run(*words, "--db", path).stdout, report)
         self.assertEqual(rows(path, "PRAGMA journal_mode"), [("delete",)])
 
     def test_a_database_of_other_flags_is_refused_and_unchanged(self):
         whole = self.whole("1..2")
-        done = run(*FEW, "--seeds", "1..3", "--db", self.path / "whole.db")
+        done = run(*FEW, "--seeds", "1..3", "--db", self.home / "whole.db")
         self.assertEqual(done.returncode, 2)
         self.assertIn("another farm: its seeds is '1..2', expected '1..3'", done.stderr)
-        self.assertEqual(table(self.path / "whole.db"), whole)
+        self.assertEqual(table(self.home / "whole.db"), whole)
 
     def test_a_mended_program_runs_first_what_failed(self):
-        database = self.path / "mended.db"
+        database = self.home / "mended.db"
         words = ["--scenario", "swarm", "--seeds", "1..24", "--jobs", "1", "--db", database]
         self.assertEqual(run(*words, program=TRAPPED, FARM_TRAP="crash").returncode, 1)
         with sqlite3.connect(database) as db:
@@ -264,13 +247,13 @@ class Farm(unittest.TestCase):
         self.assertEqual(run(*words, "--mended").returncode, 0)  # once more: nothing is left to do
 
     def test_a_scenario_that_was_edited_is_of_another_farm(self):
-        file = self.path / "mine.yaml"
-        other = self.path / "other.yaml"
+        file = self.home / "mine.yaml"
+        other = self.home / "other.yaml"
         text = "name: mine\nsummary: A test\nnodes: 3\noperations: 30\nmix: none\n"
         file.write_text(text)
         words = ["--scenario", file, "--seeds", "1..4"]
-        shard = self.path / "shard.db"
-        db = self.path / "mine.db"
+        shard = self.home / "shard.db"
+        db = self.home / "mine.db"
         self.assertEqual(run(*words, "--db", db).returncode, 0)
         self.assertEqual(run(*words, "--db", shard, "--shard", "1/2").returncode, 0)
         file.write_text(text + "# a comment says nothing\n")
@@ -279,8 +262,8 @@ class Farm(unittest.TestCase):
         done = run(*words, "--db", db)
         self.assertEqual((done.returncode, done.stdout), (2, ""))
         self.assertIn("is of another farm: its scenario mine is", done.stderr)
-        self.assertEqual(run(*words, "--db", self.path / "2.db", "--shard", "2/2").returncode, 1)
-        done = run("merge", self.path / "merged.db", shard, self.path / "2.db")
+        self.assertEqual(run(*words, "--db", self.home / "2.db", "--shard", "2/2").returncode, 1)
+        done = run("merge", self.home / "merged.db", shard, self.home / "2.db")
         self.assertEqual(done.returncode, 2)
         self.assertIn("of other flags", done.stderr)
         other.write_text(text)
@@ -289,7 +272,7 @@ class Farm(unittest.TestCase):
         self.assertIn("two scenarios are called 'mine'", done.stderr)
 
     def test_what_all_runs_together_should_show(self):
-        file, db = self.path / "mine.yaml", self.path / "mine.db"
+        file, db = self.home / "mine.yaml", self.home / "mine.db"
         file.write_text("name: mine\nsummary: A test\nnodes: 3\noperations: 30\nmix: none\n"
                         "require:\n  kill: 1 in 4 seeds\n  election-won: 4 in 4 seeds\n")
         says = "  the scenario requires kill 1 times in 4 seeds; there were 0 in 4\n"
@@ -300,40 +283,38 @@ class Farm(unittest.TestCase):
             self.assertIn(says, done.stdout)
         for shard in (1, 2):
             self.assertEqual(run("--scenario", file, "--seeds", "1..4", "--shard", f"{shard}/2",
-                                 "--db", self.path / f"{shard}.db").returncode, 0)
-        merged = self.path / "merged.db"
-        self.assertEqual(run("merge", merged, self.path / "1.db", self.path / "2.db").returncode, 0)
+                                 "--db", self.home / f"{shard}.db").returncode, 0)
+        merged = self.home / "merged.db"
+        self.assertEqual(run("merge", merged, self.home / "1.db", self.home / "2.db").returncode, 0)
         self.assertIn(says, run("report", merged).stdout)
 
     def test_a_merge_does_not_depend_on_the_order(self):
         words = ["--scenario", "swarm", "--seeds", "1..12", "--jobs", 2, "--budget", 10]
-        good, bad = self.path / "good.db", self.path / "bad.db"
+        good, bad = self.home / "good.db", self.home / "bad.db"
         run(*words, "--db", good, program=TRAPPED)
         run(*words, "--db", bad, program=TRAPPED, FARM_TRAP="crash")
         self.assertNotEqual(table(good), table(bad))
         for out, order in (("gb.db", (good, bad)), ("bg.db", (bad, good))):
-            self.assertEqual(run("merge", self.path / out, *order).returncode, 0)
-            self.assertEqual(table(self.path / out), table(good))
+            self.assertEqual(run("merge", self.home / out, *order).returncode, 0)
+            self.assertEqual(table(self.home / out), table(good))
 
     def test_a_database_is_a_file_and_has_to_stay(self):
-        done = subprocess.run([PROGRAM, *FEW, "--seeds", "1..1", "--db", ":memory:"], cwd=self.path,
+        done = subprocess.run([PROGRAM, *FEW, "--seeds", "1..1", "--db", ":memory:"], cwd=self.home,
                               stdout=subprocess.DEVNULL)
-        self.assertEqual((done.returncode, len(table(self.path / ":memory:"))), (0, 2))
-        path = self.path / "gone.db"
-        farm = subprocess.Popen([PROGRAM, *FEW, "--for", "30s", "--db", str(path)],
-                                stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
-        wait_for(lambda: committed(path))
-        for file in self.path.glob("gone.db*"):
+        self.assertEqual((done.returncode, len(table(self.home / ":memory:"))), (0, 2))
+        path = self.home / "gone.db"
+        farm = self.start(*FEW, "--for", "1h", "--db", path, stderr=subprocess.PIPE)
+        wait_for_runs(path)
+        for file in self.home.glob("gone.db*"):
             file.unlink()
-        self.assertIn("was removed or replaced", farm.communicate(timeout=20)[1])
+        self.assertIn("was removed or replaced", farm.communicate()[1])
         self.assertEqual(farm.returncode, 3)
 
     def test_a_stopped_farm_hangs_no_run(self):
-        path = self.path / "stopped.db"
-        farm = subprocess.Popen([PROGRAM, "--scenario", "partition-leader", "--for", "8s", "--budget", "3",
-                                 "--jobs", "2", "--db", str(path)], stdout=subprocess.DEVNULL,
-                                start_new_session=True)
-        wait_for(lambda: committed(path))
+        path = self.home / "stopped.db"
+        farm = self.start("--scenario", "partition-leader", "--for", "8s", "--budget", 3, "--jobs", 2, "--db", path,
+                          start_new_session=True)
+        wait_for_runs(path)
         self.assertIsNone(farm.poll())
         os.killpg(farm.pid, signal.SIGSTOP)
         time.sleep(5)  # longer than the budget
@@ -342,22 +323,21 @@ class Farm(unittest.TestCase):
         self.assertEqual({row[2] for row in table(path)}, {"ok"})
 
     def test_a_worker_that_gets_no_cpu_or_is_killed_fails_no_run(self):
-        path = self.path / "starved.db"
+        path = self.home / "starved.db"
         farm = self.start(*self.tiny(), "--for", "1h", "--jobs", 1, "--budget", 1, "--db", path)
-        wait_for(lambda: committed(path))
+        wait_for_runs(path)
         worker, = workers(farm)
         os.kill(worker, signal.SIGSTOP)
         time.sleep(2)  # twice the budget
         self.assertEqual(workers(farm), [worker])
         before = committed(path)
         os.kill(worker, signal.SIGKILL)
-        wait_for(lambda: committed(path) > before + 4)
-        farm.terminate()
-        self.assertEqual(farm.wait(), 3)
+        wait_for(lambda: committed(path) > before + 4, "more runs")
+        self.assertEqual(farm.end(signal.SIGTERM), 3)
         self.assertEqual(rows(path, "SELECT verdict, count(*)=max(seed) FROM run GROUP BY 1"), [("ok", 1)])
 
     def test_a_run_that_spins_or_kills_itself_fails(self):
-        path, words = self.path / "kill.db", [*self.tiny(operations=400), "--budget", 1]
+        path, words = self.home / "kill.db", [*self.tiny(operations=400), "--budget", 1]
         run(*words, "--seeds", "1..30", "--db", path, program=TRAPPED, FARM_TRAP="kill")
         seed, signature = rows(path, "SELECT seed, signature FROM run WHERE verdict='crash'")[0]
         self.assertEqual(signature, "machine: the machine crashes (SIGKILL) in apply")
@@ -366,15 +346,15 @@ class Farm(unittest.TestCase):
         self.assertIn("1 x hang: ", done.stdout)
 
     def test_a_failure_group_gets_a_minimized_plan_and_a_picture(self):
-        page, junit = self.path / "a b.html", self.path / "junit.xml"
+        page, junit = self.home / "a b.html", self.home / "junit.xml"
         words = [*self.tiny(operations=400), "--jobs", 1, "--html", page, "--pictures", "--ndjson", "-"]
         done = run(*words, "--seeds", "1..30", "--budget", 2, "--junit", junit, program=TRAPPED, FARM_TRAP="assert")
         self.assertEqual(done.returncode, 1, done.stderr)
         *runs, summary = map(json.loads, done.stdout.splitlines())
         first = next(line for line in runs if line["signature"])
         group, stem = summary["groups"][first["signature"]], f"b-tiny-{first['seed']}"
-        self.assertEqual(group["plan"], f"{self.path}/a {stem}.plan")
-        self.assertEqual(group["picture"], f"{self.path}/a {stem}.html")
+        self.assertEqual(group["plan"], f"{self.home}/a {stem}.plan")
+        self.assertEqual(group["picture"], f"{self.home}/a {stem}.html")
         for name in ("plan", "picture"):
             self.assertIn(group[name], done.stderr)
             self.assertIn(group[name], junit.read_text())
@@ -393,9 +373,9 @@ class Farm(unittest.TestCase):
         self.assertRegex(done.stderr, r"1 x hang: .*\n.*\n.*\n    (not minimized|minimized plan): ")
 
     def test_workers_follow_the_affinity(self):
-        path, one = self.path / "one.db", {min(os.sched_getaffinity(0))}
+        path, one = self.home / "one.db", {min(os.sched_getaffinity(0))}
         farm = self.start(*self.tiny(), "--for", "1h", "--db", path, preexec_fn=lambda: os.sched_setaffinity(0, one))
-        wait_for(lambda: committed(path))
+        wait_for_runs(path)
         self.assertEqual(len(workers(farm)), 1)
 
     def test_the_cgroup_quota_is_found(self):
@@ -413,7 +393,7 @@ class Farm(unittest.TestCase):
         ]
         for number, (groups, files, expected) in enumerate(cases):
             with self.subTest(number):
-                root = self.path / str(number)
+                root = self.home / str(number)
                 for name, text in {**files, "groups": groups}.items():
                     (root / name).parent.mkdir(parents=True, exist_ok=True)
                     (root / name).write_text(text)
@@ -426,17 +406,19 @@ class Farm(unittest.TestCase):
         return {name: ns / sum(spent.values()) for name, ns in spent.items()}, longest / sum(spent.values())
 
     def test_scenarios_share_the_time_and_not_the_number_of_runs(self):
-        path = self.path / "fair.db"
+        path = self.home / "fair.db"
         farm = self.start(*self.tiny("long", 2000), *self.tiny("short", 5), "--for", "1h", "--jobs", 1, "--db", path)
-        wait_for(lambda: committed(path) and rows(path, "SELECT sum(scenario='long') >= 15 FROM run")[0][0])
+        wait_for(lambda: committed(path) and rows(path, "SELECT sum(scenario='long') >= 15 FROM run")[0][0],
+                 "enough runs")
         farm.kill()
         shares, longest = self.shares(path)
         self.assertLess(abs(shares["long"] - shares["short"]), 2 * longest)
 
     def test_the_swarms_get_most_of_the_time_of_a_users_machine(self):
-        path = self.path / "swarm.db"
+        path = self.home / "swarm.db"
         farm = self.start("--for", "1h", "--jobs", 1, "--db", path, program=TRAPPED)
-        wait_for(lambda: committed(path) and rows(path, "SELECT count(DISTINCT scenario) > 3 FROM run")[0][0])
+        wait_for(lambda: committed(path) and rows(path, "SELECT count(DISTINCT scenario) > 3 FROM run")[0][0],
+                 "enough runs")
         farm.kill()
         shares, longest = self.shares(path)
         self.assertGreater(shares["swarm"] + shares["servers"] + 2 * longest, 0.75)
@@ -446,21 +428,21 @@ class Farm(unittest.TestCase):
     def test_shards_start_at_different_scenarios(self):
         words = [word for name in "abcdef" for word in self.tiny(name, 1000)]
         for shard, first in enumerate("ace", 1):
-            path = self.path / f"{shard}.db"
+            path = self.home / f"{shard}.db"
             farm = self.start(*words, "--for", "1h", "--shard", f"{shard}/3", "--jobs", 1, "--db", path)
-            wait_for(lambda: committed(path))
+            wait_for_runs(path)
             farm.kill()
             self.assertIn((first, shard), rows(path, "SELECT scenario, seed FROM run"
                                                      " WHERE ended_ms=(SELECT min(ended_ms) FROM run)"))
 
     def test_what_kills_a_run_is_its_result(self):
-        calm = None
+        calm, budget = None, 10
         for trap, verdict, mention in [("crash", "crash", "crashes (abort) in apply"),
                                        ("exit", "crash", "crashes (exit) in apply"),
                                        ("hang", "hang", "budget"), ("memory", "memory", "limit")]:
             with self.subTest(trap):
-                path = self.path / f"{trap}.db"
-                done = run("--scenario", "swarm", "--seeds", "1..12", "--jobs", 2, "--budget", 10,
+                path = self.home / f"{trap}.db"
+                done = run("--scenario", "swarm", "--seeds", "1..12", "--jobs", 2, "--budget", budget,
                            "--memory", 256, "--db", path, program=TRAPPED, FARM_TRAP=trap)
                 self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
                 found = table(path)
@@ -472,8 +454,10 @@ class Farm(unittest.TestCase):
                 kept = [row[:4] for row in found if row[2] == "ok"]
                 calm = calm or kept
                 self.assertEqual(kept, calm)
+                # Each hang takes the whole budget, which need only be well above the longest sound run.
+                (longest_ns,), = rows(path, "SELECT max(wall_ns) FROM run WHERE verdict='ok'")
+                budget = min(10, 2 + 3 * longest_ns // 10**9)
 
 
 if __name__ == "__main__":
-    PROGRAM, TRAPPED = (str(pathlib.Path(word).resolve()) for word in sys.argv[1:3])
-    unittest.main(argv=[sys.argv[0], *sys.argv[3:]])
+    unittest.main()

@@ -8,7 +8,6 @@ SIMULATOR... are the other examples that are simulators.
 """
 import contextlib
 import json
-import os
 import pathlib
 import random
 import re
@@ -17,9 +16,10 @@ import shutil
 import sqlite3
 import subprocess
 import sys
-import tempfile
 import unittest
 import xml.etree.ElementTree
+
+from harness import FolderCase, execute
 
 SPLIT = sys.argv.index("--")
 FARM, OWN, BANK, ENGINE, WRONG_ENGINE, FOREIGN, *OTHERS = (pathlib.Path(word).resolve() for word in sys.argv[1:SPLIT])
@@ -29,32 +29,26 @@ MONEY = "machine: money was made or lost"
 resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 
 
-class Case(unittest.TestCase):
+class Case(FolderCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.path = pathlib.Path(folder.name).resolve()
         self.write("tiny.yaml", TINY.format(100))
 
     def write(self, name, text):
-        (self.path / name).write_text(text)
+        (self.home / name).write_text(text)
 
     def read(self, name):
-        return (self.path / name).read_text()
+        return (self.home / name).read_text()
 
     def run_it(self, program, line, status=0, **variables):
-        done = subprocess.run([program, *line.split()], cwd=self.path, env={**os.environ, **variables}, text=True,
-                              errors="replace", stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT)
-        self.assertEqual(done.returncode, status, done.stdout)
-        return done.stdout
+        return execute(program, *line.split(), cwd=self.home, variables=variables, errors="replace",
+                       stderr=subprocess.STDOUT, status=status).stdout
 
     def farm(self, line, status=0, program=FARM, **variables):
         return self.run_it(program, f"{'farm' * (program != FARM)} --scenario tiny.yaml --jobs 1 {line}", status,
                            **variables)
 
     def sql(self, name, statement, *values):
-        with contextlib.closing(sqlite3.connect(self.path / name)) as db, db:
+        with contextlib.closing(sqlite3.connect(self.home / name)) as db, db:
             return db.execute(statement, values).fetchall()
 
     def seeds(self, name):
@@ -91,7 +85,7 @@ class Seeds(Case):
         for shards in (1, 2, 3, 7):
             tried = set()
             for name in "a.db", "b.db":
-                shutil.copy(self.path / "all.db", self.path / name)
+                shutil.copy(self.home / "all.db", self.home / name)
                 self.sql(name, f"DELETE FROM run WHERE seed IN {tuple(chance.sample(range(1, 31), 18))}")
                 tried.update(self.seeds(name))
             names = [f"{shard}-of-{shards}.db" for shard in range(1, shards + 1)]
@@ -128,23 +122,23 @@ class Seeds(Case):
 
     def test_databases_of_earlier_releases_are_baselines(self):
         for release, scenario, seed in ("1b6dbea", "partition-leader", 9), ("d4d2257", "lease-reads", 5):
-            shutil.copyfile(RELEASED / release / "farm.db", self.path / "old.db")
+            shutil.copyfile(RELEASED / release / "farm.db", self.home / "old.db")
             self.run_it(FARM, f"--scenario {scenario} --for 1h --seeds 1..{seed} --baseline old.db --db {release}.db")
             self.assertEqual(self.seeds(f"{release}.db"), [seed])
             self.run_it(FARM, "report --markdown a --junit b --html c --ndjson d old.db")
             self.run_it(FARM, f"merge {release}-merged.db old.db")
-            self.assertEqual((self.path / "old.db").read_bytes(), (RELEASED / release / "farm.db").read_bytes())
+            self.assertEqual((self.home / "old.db").read_bytes(), (RELEASED / release / "farm.db").read_bytes())
 
 
 class Known(Case):
     def reports(self, flags, status):
         text = self.run_it(FARM, f"report {flags} --markdown md --junit xml --html html --ndjson json a.db", status)
-        return text, json.loads(self.read("json").splitlines()[-1]), xml.etree.ElementTree.parse(self.path / "xml")
+        return text, json.loads(self.read("json").splitlines()[-1]), xml.etree.ElementTree.parse(self.home / "xml")
 
     def test_every_report_has_known_failures_and_unused_entries(self):
         self.farm("--seeds 1..4 --db a.db")
         self.fail_seeds("a.db", "one [thing]", 1, 2)
-        shutil.copy(self.path / "a.db", self.path / "earlier.db")
+        shutil.copy(self.home / "a.db", self.home / "earlier.db")
         self.fail_seeds("a.db", "another", 3)
         self.write("known", "\ufeff  one [thing] \r\n# a comment\n\ngone*\nan*")
         text, summary, junit = self.reports("--known known", 0)
@@ -171,7 +165,7 @@ class Known(Case):
                                ("--known known --markdown known", "of its own"), ("--plans known", "Not a directory"),
                                ("--known known --known known", "one file"), ("--plans a/b", "cannot write plans")):
             self.assertIn(message, self.farm(f"--seeds 1..1 --db a.db {flags}", 2))
-        self.assertEqual((self.read("known"), (self.path / "a.db").exists()), ("x", False))
+        self.assertEqual((self.read("known"), (self.home / "a.db").exists()), ("x", False))
 
     def test_arbitrary_files_of_entries(self):
         self.farm("--seeds 1..1 --db a.db")
@@ -180,7 +174,7 @@ class Known(Case):
         pieces = [b"\n", b"\r", b" ", b"#", b"[", b"]", b"\\", b"?", b"\xff", b" at <", b"+0x", b"1f", b"x" * 400]
         for _ in range(20):
             noise = b"".join(chance.choices(pieces, k=chance.randrange(60)))
-            (self.path / "known").write_bytes(noise + b"\nmachine: x at <f+0x2c>")
+            (self.home / "known").write_bytes(noise + b"\nmachine: x at <f+0x2c>")
             self.reports("--known known", 0)
 
     def test_a_crash_has_one_signature_everywhere(self):
@@ -202,14 +196,14 @@ class Known(Case):
 
 class Plans(Case):
     def plans(self):
-        return sorted((self.path / "plans").rglob("*.plan"))
+        return sorted((self.home / "plans").rglob("*.plan"))
 
     def test_a_group_gets_a_plan_unless_one_fails_like_it(self):
         self.farm("--seeds 1..3 --plans plans", 1, BANK, BANK_BUG="1")
         plan, = self.plans()
         self.assertIn("\nscenario ./tiny.yaml\n", plan.read_text())
-        (self.path / "plans/old").mkdir()
-        plan = plan.rename(self.path / "plans/old/renamed.plan")
+        (self.home / "plans/old").mkdir()
+        plan = plan.rename(self.home / "plans/old/renamed.plan")
         self.assertIn("regression test: plans/old/renamed.plan",
                       self.farm("--seeds 4..6 --plans plans", 1, BANK, BANK_BUG="1"))
         self.assertEqual(self.plans(), [plan])
@@ -222,7 +216,7 @@ class Plans(Case):
         self.assertEqual(len(self.plans()), 2)
 
     def test_a_folder_tells_its_plans_apart(self):
-        (self.path / "plans").mkdir()
+        (self.home / "plans").mkdir()
         self.assertIn("0 plans", self.run_it(BANK, "--replay plans"))
         self.run_it(BANK, "min --scenario tiny.yaml --seed 1 -o plans/a.plan", BANK_BUG="1")
         self.write("plans/b.plan", re.sub(r"(?m)^op .*", "op by=c0 bytes=030000000000000000000000000000 result=00",
@@ -257,7 +251,7 @@ class Reports(Case):
         self.sql("a.db", "UPDATE meta SET value=? WHERE key='machine'", nasty)
         self.write("known", "k*\n`EVIL` <i>")
         self.run_it(FARM, "report --known known --markdown md a.db", 1)
-        text = (self.path / "md").read_bytes().decode()
+        text = (self.home / "md").read_bytes().decode()
         self.assertNotIn("\r", text)
         self.assertGreater(text.count("EVIL"), 10)
         # As in CommonMark, a block ends at a fence that is at least as long, and a span at one of the same length.
@@ -275,7 +269,7 @@ class Reports(Case):
                     if re.search(never, self.run_it(BANK, f"--scenario tiny.yaml --seeds {seed}..{seed}")))
         report = self.farm(f"--seeds {seed}..{seed} --shard 1/1 --db a.db --junit xml --html html --ndjson json", 0, BANK)
         self.assertRegex(report.splitlines()[0], never)
-        self.assertIn("takes", xml.etree.ElementTree.parse(self.path / "xml").getroot()[0].find(".//skipped").text)
+        self.assertIn("takes", xml.etree.ElementTree.parse(self.home / "xml").getroot()[0].find(".//skipped").text)
         self.assertIn("takes", self.read("html").partition("<main>")[0].partition("<header>")[2])
         self.assertIn("takes", json.loads(self.read("json").splitlines()[-1])["never_succeeded"])
         self.write("tiny.yaml", TINY.format(200))
@@ -304,7 +298,7 @@ class Reports(Case):
                 self.assertIn("usage: ", self.run_it(program, "min --help"))
                 self.assertIn(f"{program.name} farm", self.run_it(program, "farm --help"))
                 self.assertIn("unexpected argument", self.run_it(program, "frm", 2))
-        self.assertEqual([path.name for path in self.path.iterdir()], ["tiny.yaml"], "no node has started")
+        self.assertEqual([path.name for path in self.home.iterdir()], ["tiny.yaml"], "no node has started")
 
 
 if __name__ == "__main__":

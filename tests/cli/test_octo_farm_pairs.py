@@ -5,17 +5,13 @@ usage: test_octo_farm_pairs.py PATH-TO-octo-farm PATH-TO-octo-sim [unittest argu
 """
 import contextlib
 import json
-import os
-import pathlib
 import shutil
 import sqlite3
-import subprocess
-import sys
-import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-FARM = SIM = ""
+from harness import ROOT, FolderCase, execute, take_paths
+
+FARM, SIM = take_paths(2)
 SCRIPT = """name: script
 summary: A test
 nodes: 5
@@ -34,24 +30,20 @@ def gaps(report):
     return {(a, b): (float(expected), int(both)) for expected, both, a, b in rows}
 
 
-class Pairs(unittest.TestCase):
-    def setUp(self):
-        self.path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-
+class Pairs(FolderCase):
     def farm(self, *words, status=0):
-        done = subprocess.run([FARM, *words], cwd=self.path, text=True, capture_output=True)
-        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        done = execute(FARM, *words, cwd=self.home, status=status)
         return done.stderr if status else done.stdout
 
     def pairs(self, *words):
         return self.farm("--jobs", "1", "-q", "--pairs", "-", *words)
 
     def scripted(self, *steps, flags=()):
-        (self.path / "script.yaml").write_text(SCRIPT + "".join(f"  - {step}\n" for step in steps))
+        (self.home / "script.yaml").write_text(SCRIPT + "".join(f"  - {step}\n" for step in steps))
         return self.pairs("--scenario", "./script.yaml", "--seeds", "1..1", *flags)
 
     def sql(self, name, statement):
-        with contextlib.closing(sqlite3.connect(self.path / name)) as db, db:
+        with contextlib.closing(sqlite3.connect(self.home / name)) as db, db:
             db.execute(statement)
 
     def test_distance(self):
@@ -83,7 +75,7 @@ class Pairs(unittest.TestCase):
     def test_runs_are_unchanged(self):
         runs = ["--scenario", "servers", "--seeds", "1..3"]
         outputs = (self.farm(*runs, "--jobs", "1", "-q", "--ndjson", "-"),
-                   subprocess.run([SIM, *runs, "--json"], text=True, capture_output=True).stdout)
+                   execute(SIM, *runs, "--json").stdout)
         sampled, plain = ([json.loads(line)["hash"] for line in text.splitlines()[:3]] for text in outputs)
         self.assertEqual(sampled, plain)
 
@@ -91,7 +83,7 @@ class Pairs(unittest.TestCase):
         for release in ("1b6dbea", "d4d2257"):
             with self.subTest(release):
                 sample = ROOT / "tests/released" / release
-                shutil.copyfile(sample / "farm.db", self.path / release)
+                shutil.copyfile(sample / "farm.db", self.home / release)
                 self.assertEqual(self.farm("report", release), (sample / "farm.report.txt").read_text())
                 self.farm("merge", f"{release}-merged", release)
                 for name in (release, f"{release}-merged"):
@@ -113,5 +105,4 @@ class Pairs(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    FARM, SIM = map(os.path.abspath, sys.argv[1:3])
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+    unittest.main()

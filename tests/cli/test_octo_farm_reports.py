@@ -13,13 +13,14 @@ import shutil
 import signal
 import sqlite3
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 import xml.etree.ElementTree
 
-PROGRAM = TRAPPED = SIM = ""
+from harness import FolderCase, execute, take_paths, wait_for
+
+PROGRAM, TRAPPED, SIM = take_paths(3)
 FEW = ["--scenario", "basic-3", "--scenario", "partition-leader"]  # quick ones
 NASTY = "<&\"'>]]> --> {\\} \t\n\r\x01\x1f\x7f é 日 \U0001f419 \ufffe \uffff"
 BROKEN_TEXT = "CAST(x'61ff62c080eda08063' AS TEXT)"  # 'a?b??c???d', and no part of it UTF-8
@@ -27,9 +28,7 @@ VOID = {"meta", "br", "link", "img", "input", "hr"}
 
 
 def run(*words, program=None, **environment):
-    return subprocess.run([program or PROGRAM, *map(str, words)], text=True, errors="replace",
-                          capture_output=True,
-                          stdin=subprocess.DEVNULL, env={**os.environ, **environment})
+    return execute(program or PROGRAM, *words, errors="replace", variables=environment)
 
 
 class Page(html.parser.HTMLParser):
@@ -79,7 +78,7 @@ class Page(html.parser.HTMLParser):
                 self.offences.append("a picture without a name")
 
 
-class Reports(unittest.TestCase):
+class Reports(FolderCase):
     """One small farm is made once; each test works on a copy of its database."""
 
     @classmethod
@@ -95,14 +94,9 @@ class Reports(unittest.TestCase):
         cls.folder.cleanup()
 
     def setUp(self):
-        self.own = tempfile.TemporaryDirectory()
-        self.path = pathlib.Path(self.own.name)
-        self.db = self.path / "a.db"
+        self.db = self.home / "a.db"
         with sqlite3.connect(self.made / "a.db") as source, sqlite3.connect(self.db) as target:
             source.backup(target)
-
-    def tearDown(self):
-        self.own.cleanup()
 
     def change(self, statement, *values):
         with sqlite3.connect(self.db) as db:
@@ -111,7 +105,7 @@ class Reports(unittest.TestCase):
 
     def report(self, status=0, *flags):
         """All four forms of the database, parsed."""
-        files = [self.path / name for name in ("o.ndjson", "o.xml", "o.html")]
+        files = [self.home / name for name in ("o.ndjson", "o.xml", "o.html")]
         done = run("report", "--ndjson", files[0], "--junit", files[1], "--html", files[2], *flags, self.db)
         self.assertEqual(done.returncode, status, done.stderr)
         return done.stdout, *self.parse(*files)
@@ -139,7 +133,7 @@ class Reports(unittest.TestCase):
         self.assertEqual(self.done.returncode, 0, self.done.stderr)
         text, lines, root, page = self.report()
         for name in ("o.ndjson", "o.xml", "o.html"):
-            self.assertEqual((self.path / name).read_text(),
+            self.assertEqual((self.home / name).read_text(),
                              (self.made / name.replace("o.", "a.")).read_text())
         self.assertEqual(text, self.done.stdout)
         self.assertNotIn(" of 12 runs", text)
@@ -277,7 +271,7 @@ class Reports(unittest.TestCase):
         self.assertIn("0 of 12 runs", page.text)
 
     def test_shards_say_so_and_merged_are_whole(self):
-        parts = [self.path / f"{i}.db" for i in (1, 2)]
+        parts = [self.home / f"{i}.db" for i in (1, 2)]
         for i, part in enumerate(parts, 1):
             run(*FEW, "--seeds", "1..6", "--shard", f"{i}/2", "--db", part, "-q")
         self.db = parts[0]
@@ -286,14 +280,14 @@ class Reports(unittest.TestCase):
             self.assertIn("6 of 12 runs: shard 1/2, complete", words)
         self.assertEqual(root.get("errors"), "0")
         for count, mention in [(1, "6 of 12 runs: shards are missing"), (2, "12 runs")]:
-            self.db = self.path / f"m{count}.db"
+            self.db = self.home / f"m{count}.db"
             run("merge", self.db, *parts[:count])
             _, lines, _, _ = self.report()
             self.assertIn(mention, lines[-1]["progress"])
             self.assertEqual(lines[-1]["complete"], count == 2)
 
     def test_a_farm_for_a_time_is_whole_when_the_time_is_over(self):
-        self.db = self.path / "t.db"
+        self.db = self.home / "t.db"
         run(*FEW, "--for", "1s", "--db", self.db, "-q")
         _, lines, _, _ = self.report()
         self.assertEqual((lines[-1]["complete"], lines[-1]["planned"]), (True, None))
@@ -319,14 +313,10 @@ class Reports(unittest.TestCase):
         self.assertEqual(run("report", "--require-complete", self.db).returncode, 3)
 
     def test_an_interrupted_farm_ends_with_3_and_writes_its_outputs(self):
-        files = [self.path / name for name in ("i.ndjson", "i.xml", "i.html")]
-        farm = subprocess.Popen([PROGRAM, *FEW, "--seeds", "1..100000", "--db", self.path / "i.db",
-                                 "--ndjson", files[0], "--junit", files[1], "--html", files[2]],
-                                stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        until = time.monotonic() + 120
-        while '"seed"' not in run("report", "-q", "--ndjson", "-", self.path / "i.db").stdout:
-            self.assertLess(time.monotonic(), until, "no run is stored")
-            time.sleep(0.05)
+        files = [self.home / name for name in ("i.ndjson", "i.xml", "i.html")]
+        farm = self.spawn(PROGRAM, *FEW, "--seeds", "1..100000", "--db", self.home / "i.db", "--ndjson", files[0],
+                          "--junit", files[1], "--html", files[2], stderr=subprocess.PIPE)
+        wait_for(lambda: '"seed"' in run("report", "-q", "--ndjson", "-", self.home / "i.db").stdout, "a stored run")
         farm.send_signal(signal.SIGINT)
         out, errors = farm.communicate()
         self.assertEqual(farm.returncode, 3, errors)
@@ -337,7 +327,7 @@ class Reports(unittest.TestCase):
         self.assertEqual(root.get("errors"), "2")
 
     def test_failures_are_failures(self):
-        self.db = self.path / "crash.db"
+        self.db = self.home / "crash.db"
         run("--scenario", "swarm", "--seeds", "1..12", "--db", self.db, program=TRAPPED,
             FARM_TRAP="crash")
         text, lines, root, page = self.report(1)
@@ -362,7 +352,7 @@ class Reports(unittest.TestCase):
     def test_groups_are_marked_against_a_baseline(self):
         for seed, signature in enumerate(["stays", "<goes>", "not repeated", "masked"], 1):
             self.fail_seed(seed, signature)
-        earlier = self.db.rename(self.path / "earlier.db")
+        earlier = self.db.rename(self.home / "earlier.db")
         before = earlier.read_bytes()
         shutil.copy(self.made / "a.db", self.db)
         self.change("DELETE FROM run WHERE seed=3")
@@ -433,7 +423,7 @@ class Reports(unittest.TestCase):
     def test_what_cannot_be_written_loses_no_results(self):
         for form in ("--ndjson", "--junit", "--html"):
             with self.subTest(form):
-                db = self.path / f"w{form}.db"
+                db = self.home / f"w{form}.db"
                 done = run(*FEW, "--seeds", "1..2", "--db", db, form, "/nonexistent/x", "-q")
                 self.assertEqual(done.returncode, 2)
                 self.assertIn("octo-farm: cannot write /nonexistent/x: No such file", done.stderr)
@@ -448,14 +438,14 @@ class Reports(unittest.TestCase):
                 self.assertIn("cannot write /dev/full", done.stderr)
 
     def test_an_output_never_takes_the_place_of_the_database(self):
-        os.symlink(self.db, self.path / "other")
-        for words in (["report", "--html", self.path / "other", self.db],
+        os.symlink(self.db, self.home / "other")
+        for words in (["report", "--html", self.home / "other", self.db],
                       [*FEW, "--seeds", "1..6", "--db", self.db, "--junit", self.db]):
             done = run(*words)
             self.assertEqual(done.returncode, 2)
             self.assertIn("is the database", done.stderr)
         self.report()
-        new = self.path / "new"
+        new = self.home / "new"
         done = run(*FEW, "--seeds", "1..1", "--db", new, "--junit", new)
         self.assertEqual(done.returncode, 2)
         self.assertIn("is the database", done.stderr)
@@ -471,14 +461,14 @@ class Reports(unittest.TestCase):
         self.assertEqual((done.returncode, done.stdout), (3, ""))
 
     def test_a_farm_that_ended_leaves_one_file(self):
-        self.assertEqual([path.name for path in self.path.glob(self.db.name + "*")],
+        self.assertEqual([path.name for path in self.home.glob(self.db.name + "*")],
                          [self.db.name])
         with sqlite3.connect(self.db) as db:
             self.assertEqual(db.execute("PRAGMA journal_mode").fetchone(), ("delete",))
 
     def test_a_database_of_another_format_is_refused(self):
         self.change("UPDATE meta SET value='1' WHERE key='format'")
-        for words in (["report", self.db], ["merge", self.path / "m.db", self.db],
+        for words in (["report", self.db], ["merge", self.home / "m.db", self.db],
                       [*FEW, "--seeds", "1..6", "--db", self.db]):
             done = run(*words)
             self.assertEqual(done.returncode, 2)
@@ -488,14 +478,13 @@ class Reports(unittest.TestCase):
     def test_scenarios_are_listed_and_files_replay_as_files(self):
         self.assertEqual(run("--list-scenarios").stdout,
                          run("--list-scenarios", program=SIM).stdout)
-        path = self.path / "mine.yaml"
+        path = self.home / "mine.yaml"
         path.write_text("name: mine\nsummary: <b>Mine</b>\nnodes: 3\noperations: 50\nmix: none\n")
-        self.db = self.path / "mine.db"
+        self.db = self.home / "mine.db"
         run("--scenario", path, "--seeds", "3..3", "--db", self.db)
         _, lines, _, page = self.report()
         self.assertIn(f"--scenario {path} --seed 3", lines[0]["replay"])
 
 
 if __name__ == "__main__":
-    PROGRAM, TRAPPED, SIM = (str(pathlib.Path(word).resolve()) for word in sys.argv[1:4])
-    unittest.main(argv=[sys.argv[0], *sys.argv[4:]])
+    unittest.main()

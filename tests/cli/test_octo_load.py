@@ -4,46 +4,28 @@
 usage: test_octo_load.py octo-load octo-check octod octoctl [unittest arguments]
 """
 import json
-import os
-import pathlib
 import re
 import shutil
 import signal
 import socket
 import subprocess
-import sys
-import tempfile
 import threading
 import time
 import unittest
 
-from octo_cluster import Client, Cluster, free_ports
+from harness import ROOT, WORK_SECONDS, FolderCase, connect, execute, free_ports, take_paths, wait_for
+from octo_cluster import Cluster
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-OCTO_LOAD = OCTO_CHECK = OCTOD = OCTOCTL = ""
-
-
-def begin(*words):
-    return subprocess.Popen([OCTO_LOAD, *map(str, words)], text=True, stdin=subprocess.DEVNULL,
-                            stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+OCTO_LOAD, OCTO_CHECK, OCTOD, OCTOCTL = take_paths(4)
 
 
-def end(process, status=0):
-    out, errors = process.communicate(timeout=120)
-    assert process.returncode == status, f"{process.args}: {process.returncode}\n{out}{errors}"
-    return out, errors
+def octo_load(*words, status=0):
+    return execute(OCTO_LOAD, *words, status=status)
 
 
 def load(*words):
     """What it counted."""
-    return json.loads(end(begin("--json", *words))[0])
-
-
-class Folder(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
+    return json.loads(octo_load("--json", *words).stdout)
 
 
 class Operation:
@@ -82,9 +64,9 @@ class History:
 # ---- Its use -------------------------------------------------------------------------------------
 
 
-class Usage(Folder):
+class Usage(FolderCase):
     def test_help_manual_and_completions_know_the_same_flags(self):
-        flags = set(re.findall(r"^  (?:-\w, )?(--[a-z-]+)", end(begin("--help"))[0], re.M))
+        flags = set(re.findall(r"^  (?:-\w, )?(--[a-z-]+)", octo_load("--help").stdout, re.M))
         self.assertGreater(len(flags), 10)
         manual = (ROOT / "docs/octo-load.1.scd").read_text()
         self.assertEqual(set(re.findall(r"^(?:\*-\w\*, )?\*(--[a-z-]+)\*", manual, re.M)), flags)
@@ -103,29 +85,28 @@ class Usage(Folder):
                 (("--time", "5"), "a time"), (("--clients", "0"), "1 to 100000"),
                 (("--password-file", "/nowhere"), "/nowhere"), (("more",), "unexpected")):
             with self.subTest(words):
-                out, errors = end(begin(*words), 2)
-                self.assertEqual((out, errors.count("\n")), ("", 1), errors)
-                self.assertIn(mention, errors)
+                done = octo_load(*words, status=2)
+                self.assertEqual((done.stdout, done.stderr.count("\n")), ("", 1), done.stderr)
+                self.assertIn(mention, done.stderr)
 
     def test_a_history_that_cannot_be_written(self):
-        port = free_ports(1)[0]
-        _, errors = end(begin("--connect", f"127.0.0.1:{port}", "--history", self.folder / "no/h"), 3)
+        port, = free_ports(1)
+        errors = octo_load("--connect", f"127.0.0.1:{port}", "--history", self.home / "no/h", status=3).stderr
         self.assertIn("No such file", errors)
 
     def test_output_that_cannot_be_written(self):
         mock = Mock(self, lambda words: b"+OK\r\n")
         with open("/dev/full", "w") as full:
-            done = subprocess.run([OCTO_LOAD, "--connect", mock.address, "--mix", "set=1", "--time",
-                                   "100ms"], stdout=full, stderr=subprocess.PIPE, text=True)
+            done = execute(OCTO_LOAD, "--connect", mock.address, "--mix", "set=1", "--time", "100ms", stdout=full)
         self.assertEqual(done.returncode, 3)
         self.assertIn("standard output", done.stderr)
-        _, errors = end(begin("--connect", mock.address, "--mix", "set=1", "--time", "100ms",
-                              "--history", "/dev/full"), 3)
+        errors = octo_load("--connect", mock.address, "--mix", "set=1", "--time", "100ms",
+                           "--history", "/dev/full", status=3).stderr
         self.assertIn("not whole", errors)
 
     def test_nobody_listens(self):
         ports = free_ports(2)
-        _, errors = end(begin("--connect", ",".join(f"127.0.0.1:{port}" for port in ports)), 3)
+        errors = octo_load("--connect", ",".join(f"127.0.0.1:{port}" for port in ports), status=3).stderr
         for port in ports:
             self.assertIn(f"127.0.0.1:{port}: connection refused", errors)
 
@@ -171,10 +152,10 @@ class Mock:
         return {b"PING": b"+PONG\r\n", b"INFO": b"$0\r\n\r\n"}.get(words[0])
 
 
-class Mocked(Folder):
+class Mocked(FolderCase):
     def load(self, answer, *words):
         """Sets only; the counts, and what was recorded."""
-        history = self.folder / "history"
+        history = self.home / "history"
         mock = Mock(self, answer)
         counts = load("--connect", mock.address, "--clients", 1, "--mix", "set=1", "--at", "first",
                       "--time", "500ms", "--history", history, *words)
@@ -187,14 +168,14 @@ class Mocked(Folder):
         for greeting in (b"HTTP/1.1 400 Bad Request\r\n\r\n", b"SSH-2.0-OpenSSH_9.2\r\n"):
             mock = Mock(self, None)
             mock.greet = lambda words, greeting=greeting: greeting
-            _, errors = end(begin("--connect", mock.address), 3)
+            errors = octo_load("--connect", mock.address, status=3).stderr
             self.assertIn("does not speak the Redis protocol", errors)
             self.assertIn(greeting.split(b"\r")[0].decode(), errors)
 
     def test_a_server_that_says_nothing(self):
         with socket.create_server(("127.0.0.1", 0)) as listener:
             address = "127.0.0.1:%d" % listener.getsockname()[1]
-            _, errors = end(begin("--connect", address), 3)
+            errors = octo_load("--connect", address, status=3).stderr
             self.assertIn(f"{address}: no answer", errors)
 
     def test_what_errors_mean(self):
@@ -239,7 +220,7 @@ class Mocked(Folder):
         def answer(_):
             if not stalled:
                 stalled.append(True)
-                time.sleep(1)
+                time.sleep(1)  # the length of the stall
             return b"+OK\r\n"
         counts, _ = self.load(answer, "--rate", "200/s", "--time", "2s")
         self.assertEqual(counts["ok"] + counts["unsent"], 400)
@@ -250,29 +231,19 @@ class Mocked(Folder):
 
 
 @unittest.skipUnless(shutil.which("redis-server"), "redis-server is not installed")
-class Redis(Folder):
+class Redis(FolderCase):
     def test_a_redis_server(self):
-        port = free_ports(1)[0]
-        server = subprocess.Popen(
-            ["redis-server", "--port", str(port), "--bind", "127.0.0.1", "--save", "",
-             "--dir", str(self.folder), "--requirepass", "secret"], stdout=subprocess.DEVNULL)
-        self.addCleanup(server.wait)
-        self.addCleanup(server.kill)
-        deadline = time.monotonic() + 30
-        while True:
-            try:
-                Client(port).close()
-                break
-            except OSError:
-                self.assertLess(time.monotonic(), deadline)
-                time.sleep(0.02)
-        (self.folder / "password").write_text("secret\n")
-        (self.folder / "wrong").write_text("guess\n")
+        port, = free_ports(1)
+        self.spawn("redis-server", "--port", port, "--bind", "127.0.0.1", "--save", "", "--requirepass", "secret",
+                   stdout=subprocess.DEVNULL)
+        wait_for(lambda: connect(port), "redis-server listens", retry=(OSError,)).close()
+        (self.home / "password").write_text("secret\n")
+        (self.home / "wrong").write_text("guess\n")
         at = ("--connect", f"localhost:{port}", "--time", "500ms")
-        self.assertIn("--password-file", end(begin(*at), 3)[1])
-        self.assertIn("WRONGPASS", end(begin(*at, "--password-file", self.folder / "wrong"), 3)[1])
-        told = (*at, "--password-file", self.folder / "password")
-        self.assertIn("READONLY was refused", end(begin(*told, "--read", "stale"), 3)[1])
+        self.assertIn("--password-file", octo_load(*at, status=3).stderr)
+        self.assertIn("WRONGPASS", octo_load(*at, "--password-file", self.home / "wrong", status=3).stderr)
+        told = (*at, "--password-file", self.home / "password")
+        self.assertIn("READONLY was refused", octo_load(*told, "--read", "stale", status=3).stderr)
         counts = load(*told, "--mix", "get=40,set=40,append=10,del=10", "--pipeline", 5)
         self.assertEqual((counts["failed"], counts["unknown"]), (0, 0))
         self.assertEqual(set(counts["kinds"]), {"get", "set", "append", "del"})
@@ -283,14 +254,11 @@ class Redis(Folder):
         self.assertEqual(counts["errors"], {"ERR syntax error": counts["failed"]})
 
 
-class Octod(Folder):
+class Octod(FolderCase):
     def setUp(self):
-        super().setUp()
-        self.cluster = Cluster(OCTOD, OCTOCTL, self.folder)
-        self.addCleanup(self.cluster.stop)
-        self.cluster.start()
-        self.leader = self.cluster.leader()
-        self.history = self.folder / "history"
+        self.cluster = self.enterContext(Cluster(OCTOD, OCTOCTL, self.home))
+        self.leader = self.cluster.serve()
+        self.history = self.home / "history"
 
     def nodes(self):
         return "--connect", ",".join(f"127.0.0.1:{port}" for port in self.cluster.ports.values())
@@ -300,8 +268,7 @@ class Octod(Folder):
         history = History(self.history)
         history.check(self)
         self.assertEqual(len(history.operations), counts["operations"])
-        judged = subprocess.run([OCTO_CHECK, self.history], text=True, capture_output=True)
-        self.assertEqual(judged.returncode, 0, judged.stdout + judged.stderr)
+        execute(OCTO_CHECK, self.history, status=0)
         return history
 
     def served(self, counts):
@@ -332,8 +299,8 @@ class Octod(Folder):
         self.assertEqual({each.kind for each in recorded.operations}, {"set"})
 
     def test_it_follows_the_leader(self):
-        process = begin(*self.nodes(), "--json", "--clients", 8, "--time", "60s", "--keys", 10000000,
-                        "--history", self.history)
+        process = self.spawn(OCTO_LOAD, *self.nodes(), "--json", "--clients", 8, "--time", f"{WORK_SECONDS}s", "--keys",
+                             10000000, "--history", self.history)
         with self.cluster.client(self.leader) as client:
             self.cluster.wait(lambda: client("DBSIZE") > 0, "writes")
         self.cluster.end(self.leader)
@@ -344,7 +311,8 @@ class Octod(Folder):
             keys = client("DBSIZE")
             self.cluster.wait(lambda: client("DBSIZE") > keys, "writes there")
         process.send_signal(signal.SIGINT)
-        counts = json.loads(end(process)[0])
+        counts = json.loads(process.communicate()[0])
+        self.assertEqual(process.returncode, 0)
         served = self.served(counts)
         self.assertGreater(served[self.leader], 0)
         self.assertGreater(served[successor], 0)
@@ -353,5 +321,4 @@ class Octod(Folder):
 
 
 if __name__ == "__main__":
-    OCTO_LOAD, OCTO_CHECK, OCTOD, OCTOCTL = map(os.path.abspath, sys.argv[1:5])
-    unittest.main(argv=[sys.argv[0], *sys.argv[5:]])
+    unittest.main()

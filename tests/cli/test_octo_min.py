@@ -4,15 +4,15 @@ tested with planted bugs: tools/octo-min-table.
 
 usage: test_octo_min.py PATH-TO-octo-min [unittest arguments]
 """
+import functools
 import pathlib
 import re
-import subprocess
-import sys
 import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-PROGRAM = ""
+from harness import ROOT, execute, take_paths
+
+PROGRAM, = take_paths(1)
 
 BAD_USAGE = [
     (["--frobnicate"], "unknown flag"),
@@ -36,10 +36,7 @@ BAD_USAGE = [
 # A network too slow for any leader: liveness breaks without a bug.
 HOPELESS = ("name: hopeless\nsummary: A test\nmix: none\nnetwork:\n  latency: 1s\n"
             "clients:\n  duration: 1s\n  give-up: 1s\noracles:\n  linearizable: off\n")
-
-
-def octo_min(*words):
-    return subprocess.run([PROGRAM, *map(str, words)], text=True, capture_output=True, timeout=120)
+octo_min = functools.partial(execute, PROGRAM)
 
 
 def help_flags():
@@ -137,8 +134,4 @@ class Usage(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 2:
-        print(__doc__, file=sys.stderr)
-        sys.exit(2)
-    PROGRAM = str(pathlib.Path(sys.argv.pop(1)).resolve())
     unittest.main()

@@ -3,17 +3,17 @@
 
 usage: test_octo_sim.py PATH-TO-octo-sim [unittest arguments]
 """
+import functools
 import json
 import os
 import pathlib
 import re
-import subprocess
-import sys
 import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-PROGRAM = ""
+from harness import ROOT, FolderCase, execute, take_paths
+
+PROGRAM, = take_paths(1)
 HOSTS = ("kernel", "server")
 SMALL = ["--nodes", "3", "--ops", "60"]
 FIELDS = {"seed": int, "nodes": int, "scenario": str, "host": str, "ops": int, "build": str, "verdict": str,
@@ -113,11 +113,7 @@ BAD_USAGE = [
     (["--html", "/nonexistent/folder/file"], "/nonexistent/folder/file"),
     (["--trace", "/"], "'/'"),
 ]
-
-
-def sim(*words, **options):
-    return subprocess.run([PROGRAM, *map(str, words)], text=True, capture_output=True,
-                          stdin=subprocess.DEVNULL, **options)
+sim = functools.partial(execute, PROGRAM)
 
 
 def run_json(*words):
@@ -148,7 +144,7 @@ class Usage(unittest.TestCase):
         self.assertEqual(done.returncode, 2)
         self.assertRegex(done.stderr, r"\Aocto-sim: cannot write '/dev/full'[^\n]*\n\Z")
         with open("/dev/full", "w") as full:
-            done = subprocess.run([PROGRAM, *SMALL], stdout=full, stderr=subprocess.PIPE, text=True)
+            done = execute(PROGRAM, *SMALL, stdout=full)
         self.assertEqual(done.returncode, 3)
         self.assertIn("standard output", done.stderr)
 
@@ -245,14 +241,14 @@ class Runs(unittest.TestCase):
 
     def test_the_replay_line_replays(self):
         _, run = run_json("--seed", 9, "--nodes", 3, "--ops", 50, "--faults", "all")
-        done = subprocess.run(run["replay"] + " --json", shell=True, text=True, capture_output=True)
+        done = execute("sh", "-c", run["replay"] + " --json")
         self.assertEqual(json.loads(done.stdout)["hash"], run["hash"])
 
     def test_the_replay_line_has_every_option(self):
         options = ["--faults", "disk", "--io-errors", 5, "--crash-cycles", 2, "--unbounded"]
         _, run = run_json("--seed", 9, "--nodes", 3, "--ops", 50, *options)
         self.assertTrue(run["replay"].endswith(" ".join(map(str, options))), run["replay"])
-        done = subprocess.run(run["replay"] + " --json", shell=True, text=True, capture_output=True)
+        done = execute("sh", "-c", run["replay"] + " --json")
         self.assertEqual(json.loads(done.stdout)["hash"], run["hash"])
 
     def test_disk_faults_leave_the_network_alone(self):
@@ -298,7 +294,7 @@ class Hosts(unittest.TestCase):
                 _, named = run_json("--seed", seed, *SMALL, "--host", host)
                 self.assertEqual(named["host"], host)
                 self.assertEqual(named["hash"] == drawn["hash"], host == drawn["host"])
-                again = subprocess.run(named["replay"] + " --json", shell=True, text=True, capture_output=True)
+                again = execute("sh", "-c", named["replay"] + " --json")
                 self.assertEqual(json.loads(again.stdout)["hash"], named["hash"])
 
     def test_a_flag_that_needs_the_kernel_selects_it(self):
@@ -402,11 +398,9 @@ class Many(unittest.TestCase):
         self.assertEqual(len(done.stdout.splitlines()), 3)
 
 
-class Plans(unittest.TestCase):
+class Plans(FolderCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.plan = pathlib.Path(folder.name) / "run.plan"
+        self.plan = self.home / "run.plan"
 
     def test_a_recording_replays_to_the_same_hash(self):
         for flags in (*(["--host", host, "--faults", mix] for host in HOSTS for mix in ("swarm", "all")),
@@ -449,8 +443,7 @@ class Plans(unittest.TestCase):
         for damage in (whole[:20] + b"\0" + whole[20:], whole + b"expect ok\n"):
             self.plan.write_bytes(damage)
             self.assertEqual(sim("--replay", self.plan).returncode, 2)
-        done = subprocess.run([PROGRAM, "--replay", "-", "--json"], input=whole,
-                              capture_output=True)
+        done = execute(PROGRAM, "--replay", "-", "--json", input=whole, text=False)
         self.assertEqual(json.loads(done.stdout)["hash"], run["hash"])
         done = sim("--replay", self.plan.parent / "none")
         self.assertEqual(done.returncode, 2)
@@ -476,8 +469,4 @@ class Determinism(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 2:
-        print(__doc__, file=sys.stderr)
-        sys.exit(2)
-    PROGRAM = str(pathlib.Path(sys.argv.pop(1)).resolve())
     unittest.main()

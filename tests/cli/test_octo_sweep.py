@@ -3,15 +3,14 @@
 
 usage: test_octo_sweep.py PATH-TO-octo-sweep [unittest arguments]
 """
+import functools
 import json
-import pathlib
 import re
-import subprocess
-import sys
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-PROGRAM = ""
+from harness import ROOT, execute, take_paths
+
+PROGRAM, = take_paths(1)
 FLAGS = ["only", "nodes", "config", "split", "quick", "every", "point", "failures", "json", "help", "version"]
 SWEEPS = ["fail", "crash", "twice", "damage", "mend"]
 BAD_USAGE = [
@@ -34,11 +33,7 @@ BAD_USAGE = [
     (["--only", "damage", "--nodes", "1", "--point", "99999999"], "no point"),
     (["--failures", "none"], "from 1 on"),
 ]
-
-
-def run(*words):
-    return subprocess.run([PROGRAM, *map(str, words)], text=True, capture_output=True,
-                          stdin=subprocess.DEVNULL)
+run = functools.partial(execute, PROGRAM)
 
 
 class Usage(unittest.TestCase):
@@ -119,5 +114,4 @@ class Sweeps(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    PROGRAM = sys.argv.pop(1)
     unittest.main()

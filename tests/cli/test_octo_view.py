@@ -7,23 +7,16 @@ usage: test_octo_view.py PATH-TO-octo-view PATH-TO-octo-sim PATH-TO-octo-check P
 import base64
 import gzip
 import json
-import pathlib
 import re
 import sqlite3
 import struct
-import subprocess
-import sys
-import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-VIEW = SIM = CHECK = FARM = ""
+from harness import ROOT, FolderCase, execute, take_paths
+
+VIEW, SIM, CHECK, FARM = take_paths(4)
 TYPES = {"u8": "B", "u32": "I", "f64": "d"}
 NONE = 0xffffffff
-
-
-def run(*words, **more):
-    return subprocess.run([str(word) for word in words], capture_output=True, text=True, timeout=120, **more)
 
 
 class Page:
@@ -48,16 +41,10 @@ class Page:
         return [self.head["words"][kind][number] for number in self[name]]
 
 
-class Runs(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
-
+class Runs(FolderCase):
     def test_a_run(self):
-        trace, page = self.folder / "run.trace", self.folder / "run.html"
-        done = run(SIM, "--seed", 7, "--faults", "all", "--ops", 200, "--trace", trace, "--html", page)
-        self.assertEqual(done.returncode, 0, done.stderr)
+        trace, page = self.home / "run.trace", self.home / "run.html"
+        done = execute(SIM, "--seed", 7, "--faults", "all", "--ops", 200, "--trace", trace, "--html", page, status=0)
         lines = trace.read_text().splitlines()
         made = Page(page.read_text())
         self.assertEqual(made.head["verdict"]["result"], "ok")
@@ -77,31 +64,29 @@ class Runs(unittest.TestCase):
         for fate in ("arrived", "lost", "duplicate", "cut off"):
             self.assertIn(fate, fates)
         # The same page comes from the trace alone.
-        self.assertEqual(run(VIEW, trace, "-o", "-").stdout.count("<script id=\"run\""), 1)
-        done = run(VIEW, "run.trace", cwd=self.folder)
+        self.assertEqual(execute(VIEW, trace, "-o", "-").stdout.count("<script id=\"run\""), 1)
+        done = execute(VIEW, "run.trace", cwd=self.home)
         self.assertEqual((done.returncode, done.stdout), (0, "run.html\n"))
         again = Page(page.read_text())
         for name in made.head["arrays"]:
             self.assertEqual(made[name], again[name], name)
 
     def test_nodes_with_two_digits(self):
-        trace, page, out = (self.folder / name for name in ("run.trace", "run.html", "run.json"))
-        done = run(SIM, "--seed", 1, "--nodes", 15, "--host", "kernel", "--faults", "none", "--ops", 5,
-                   "--trace", trace, "--html", page)
-        self.assertEqual(done.returncode, 0, done.stderr)
+        trace, page, out = (self.home / name for name in ("run.trace", "run.html", "run.json"))
+        execute(SIM, "--seed", 1, "--nodes", 15, "--host", "kernel", "--faults", "none", "--ops", 5, "--trace", trace,
+                "--html", page, status=0)
         lines = trace.read_text().splitlines()
         self.assertEqual(list(Page(page.read_text())["line.node"]),
                          [int(line.split()[2].replace("--", "n0")[1:]) for line in lines])
-        self.assertEqual(run(VIEW, trace, "--perfetto", out).returncode, 0)
+        self.assertEqual(execute(VIEW, trace, "--perfetto", out).returncode, 0)
         self.assertIn('"name":"n15"', out.read_text())
 
     def test_a_run_of_servers(self):
-        trace, page = self.folder / "run.trace", self.folder / "run.html"
-        (self.folder / "own.yaml").write_text("name: own\nsummary: A test\nhost: server\nnodes: 3\noperations: 60\n"
+        trace, page = self.home / "run.trace", self.home / "run.html"
+        (self.home / "own.yaml").write_text("name: own\nsummary: A test\nhost: server\nnodes: 3\noperations: 60\n"
                                               "mix: none\nfaults:\n  terminate: on\n  operator-status: on\n"
                                               "require:\n  terminate: 1\n  operator-status: 1\n")
-        done = run(SIM, "--scenario", self.folder / "own.yaml", "--seed", 1, "--trace", trace, "--html", page)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        execute(SIM, "--scenario", self.home / "own.yaml", "--seed", 1, "--trace", trace, "--html", page, status=0)
         lines, made = trace.read_text().splitlines(), Page(page.read_text())
         self.assertTrue(made.head["command"].endswith(" --host server"))
         self.assertEqual(len(made["line.time"]), len(lines))
@@ -114,37 +99,36 @@ class Runs(unittest.TestCase):
             self.assertIn(mark, marks)
 
     def test_traces_as_people_save_them(self):
-        trace = run(SIM, "--seed", 7, "--nodes", 1, "--ops", 3, "--trace", "-").stdout
-        plain = Page(run(VIEW, "-", input=trace).stdout)
-        saved = self.folder / "saved.trace"
+        trace = execute(SIM, "--seed", 7, "--nodes", 1, "--ops", 3, "--trace", "-").stdout
+        plain = Page(execute(VIEW, "-", input=trace).stdout)
+        saved = self.home / "saved.trace"
         saved.write_bytes(b"\xef\xbb\xbf" + trace.replace("\n", "\r\n").encode())
-        other = Page(run(VIEW, saved, "-o", "-").stdout)
+        other = Page(execute(VIEW, saved, "-o", "-").stdout)
         for name in plain.head["arrays"]:
             self.assertEqual(plain[name], other[name], name)
         saved.write_text(trace[:len(trace) // 2])  # a disk was full
-        self.assertGreater(len(Page(run(VIEW, saved, "-o", "-").stdout)["line.time"]), 10)
+        self.assertGreater(len(Page(execute(VIEW, saved, "-o", "-").stdout)["line.time"]), 10)
 
     def test_traces_without_names_of_messages(self):
-        trace = run(SIM, "--seed", 7, "--faults", "all", "--ops", 200, "--trace", "-").stdout
+        trace = execute(SIM, "--seed", 7, "--faults", "all", "--ops", 200, "--trace", "-").stdout
         old = re.sub(r" sent=\d+\.\d+$", "", trace, flags=re.M)
-        pages = [Page(run(VIEW, "-", input=text).stdout) for text in (trace, old)]
+        pages = [Page(execute(VIEW, "-", input=text).stdout) for text in (trace, old)]
         counts = [page.words("fate", "message.fate").count("arrived") for page in pages]
         self.assertLess(abs(counts[0] - counts[1]), counts[0] / 50 + 1)
 
     def test_episodes(self):
         for episode in sorted((ROOT / "tests/golden").glob("*.trace")):
-            done = run(VIEW, episode, "-o", "-")
-            self.assertEqual(done.returncode, 0, done.stderr)
+            done = execute(VIEW, episode, "-o", "-", status=0)
             page = Page(done.stdout)
             self.assertTrue(page.head["untimed"])
             self.assertIn("arrived", page.words("fate", "message.fate"), episode)
             self.assertIn("note", page.words("mark", "mark.kind"), episode)
 
     def test_perfetto(self):
-        trace, out = self.folder / "run.trace", self.folder / "run.json"
-        run(SIM, "--seed", 7, "--faults", "all", "--ops", 100, "--trace", trace)
-        self.assertEqual(run(VIEW, trace, "--perfetto", out).returncode, 0)
-        self.assertFalse((self.folder / "run.html").exists())
+        trace, out = self.home / "run.trace", self.home / "run.json"
+        execute(SIM, "--seed", 7, "--faults", "all", "--ops", 100, "--trace", trace)
+        self.assertEqual(execute(VIEW, trace, "--perfetto", out).returncode, 0)
+        self.assertFalse((self.home / "run.html").exists())
         events = json.loads(out.read_text())["traceEvents"]
         flows = {phase: {event["id"] for event in events if event["ph"] == phase} for phase in "sf"}
         self.assertTrue(flows["s"])
@@ -161,9 +145,9 @@ class Runs(unittest.TestCase):
                 self.assertTrue(other["ts"] >= end - 0.002 or other["ts"] + other["dur"] <= end + 0.002, other)
 
     def test_shiviz(self):
-        trace, out = self.folder / "run.trace", self.folder / "run.log"
-        run(SIM, "--seed", 7, "--faults", "all", "--ops", 100, "--trace", trace)
-        self.assertEqual(run(VIEW, trace, "--shiviz", out).returncode, 0)
+        trace, out = self.home / "run.trace", self.home / "run.log"
+        execute(SIM, "--seed", 7, "--faults", "all", "--ops", 100, "--trace", trace)
+        self.assertEqual(execute(VIEW, trace, "--shiviz", out).returncode, 0)
         expression, runs, log = out.read_text().split("\n", 2)
         self.assertEqual(runs, "")
         events = re.findall(expression.replace("(?<", "(?P<"), log)
@@ -180,9 +164,9 @@ class Runs(unittest.TestCase):
         self.assertGreater(max(map(len, clocks.values())), 2)
 
     def test_histories(self):
-        history, page = self.folder / "h.txt", self.folder / "h.html"
+        history, page = self.home / "h.txt", self.home / "h.html"
         history.write_text("octo-history 1\n1 1 2 set k a = ok\n2 3 4 set k b = ok\n1 5 6 get k = a\n")
-        self.assertEqual(run(CHECK, "--html", page, history).returncode, 1)
+        self.assertEqual(execute(CHECK, "--html", page, history).returncode, 1)
         made = Page(page.read_text())
         self.assertTrue(made.head["history"])
         self.assertEqual(made["order.place"], (0, 1, NONE))
@@ -191,34 +175,33 @@ class Runs(unittest.TestCase):
         self.assertIn("needs a", made.head["verdict"]["why"])
 
     def test_a_farm_links_its_failures(self):
-        (self.folder / "it's one.yaml").write_text("name: mine\nsummary: A test\nnodes: 3\noperations: 20\n"
+        (self.home / "it's one.yaml").write_text("name: mine\nsummary: A test\nnodes: 3\noperations: 20\n"
                                                    "faults:\n  kill: on\nrequire:\n  kill: 999\n")
         farm = [FARM, "--scenario", "it's one.yaml", "--seeds", "3..4", "--db", "farm.db"]
-        self.assertEqual(run(*farm, cwd=self.folder).returncode, 1)
-        done = run(FARM, "report", "--html", "farm.html", "--pictures", "farm.db", cwd=self.folder)
-        self.assertEqual(done.returncode, 1, done.stderr)
-        links = re.findall('<a href="([^#"]+)">', (self.folder / "farm.html").read_text())
+        self.assertEqual(execute(*farm, cwd=self.home).returncode, 1)
+        done = execute(FARM, "report", "--html", "farm.html", "--pictures", "farm.db", cwd=self.home, status=1)
+        links = re.findall('<a href="([^#"]+)">', (self.home / "farm.html").read_text())
         self.assertEqual(links, ["farm-mine-3.html"])
-        page = Page((self.folder / links[0]).read_text())
+        page = Page((self.home / links[0]).read_text())
         self.assertEqual(page.head["verdict"]["property"], "non-vacuous")
         # A line of the database is no command.
-        with sqlite3.connect(self.folder / "farm.db") as database:
+        with sqlite3.connect(self.home / "farm.db") as database:
             database.execute("UPDATE run SET replay = replay || ' --trace stolen'")
-        run(FARM, "report", "--html", "farm.html", "--pictures", "farm.db", cwd=self.folder)
-        self.assertNotIn("<a href=\"farm", (self.folder / "farm.html").read_text())
-        self.assertFalse((self.folder / "stolen").exists())
-        done = run(FARM, "report", "--pictures", "farm.db", cwd=self.folder)
+        execute(FARM, "report", "--html", "farm.html", "--pictures", "farm.db", cwd=self.home)
+        self.assertNotIn("<a href=\"farm", (self.home / "farm.html").read_text())
+        self.assertFalse((self.home / "stolen").exists())
+        done = execute(FARM, "report", "--pictures", "farm.db", cwd=self.home)
         self.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1))
         self.assertIn("--html FILE", done.stderr)
 
     def test_refusals(self):
-        (self.folder / "empty").write_text("")
-        (self.folder / "no.trace").write_text("hello\n")
-        (self.folder / "run.gz").write_bytes(gzip.compress(b"       1        100.000 n1 S    0 timer    clock=1\n"))
-        (self.folder / "wide").write_text("       1        100.000 n1 S    0 timer    clock=1\n", encoding="utf-16")
-        (self.folder / "noise").write_bytes(bytes(range(256)) * 99)
-        (self.folder / "long").write_text("       1        100.000 n1 S    0 timer    clock=1\n" + "x" * 300000)
-        (self.folder / "x.html").write_text("       1        100.000 n1 S    0 timer    clock=1\n")
+        (self.home / "empty").write_text("")
+        (self.home / "no.trace").write_text("hello\n")
+        (self.home / "run.gz").write_bytes(gzip.compress(b"       1        100.000 n1 S    0 timer    clock=1\n"))
+        (self.home / "wide").write_text("       1        100.000 n1 S    0 timer    clock=1\n", encoding="utf-16")
+        (self.home / "noise").write_bytes(bytes(range(256)) * 99)
+        (self.home / "long").write_text("       1        100.000 n1 S    0 timer    clock=1\n" + "x" * 300000)
+        (self.home / "x.html").write_text("       1        100.000 n1 S    0 timer    clock=1\n")
         for words, mentioned in ((["--frobnicate"], "--frobnicate"), ([], "wants the file"), (["a", "b"], ""),
                                  (["nowhere"], "nowhere"), (["empty"], "is empty"), (["no.trace"], "no trace"),
                                  (["run.gz"], "zcat FILE"), (["wide"], "UTF-16"), (["noise"], "no trace"),
@@ -226,12 +209,11 @@ class Runs(unittest.TestCase):
                                  (["."], "."), (["x.html"], "the trace itself"),
                                  (["x.html", "-o", "/nonexistent/x"], "/nonexistent/x"),
                                  (["x.html", "-o", "/dev/full"], "/dev/full")):
-            done = run(VIEW, *words, cwd=self.folder)
+            done = execute(VIEW, *words, cwd=self.home)
             self.assertEqual((done.returncode, done.stdout), (2, ""), words)
             self.assertEqual(done.stderr.count("\n"), 1, words)
             self.assertIn(mentioned, done.stderr)
 
 
 if __name__ == "__main__":
-    VIEW, SIM, CHECK, FARM = (str(pathlib.Path(word).resolve()) for word in sys.argv[1:5])
-    unittest.main(argv=[sys.argv[0], *sys.argv[5:]], verbosity=1)
+    unittest.main()

@@ -6,22 +6,18 @@ usage: test_octo_wal.py octo-wal octo-wal-directory fuzz-segment-replay [unittes
 OCTO_WAL_CASES=N and OCTO_WAL_SEED=S: so many cases of Agreement, from that one on.
 """
 import fcntl
+import functools
 import json
 import os
-import pathlib
 import random
 import re
 import shutil
-import subprocess
-import sys
 import tarfile
-import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-PROGRAM = ""
-MAKER = ""
-FUZZER = ""
+from harness import ROOT, FolderCase, execute, take_paths
+
+PROGRAM, MAKER, FUZZER = take_paths(3)
 SMALL = "segment 4096 format"
 RICH = SMALL + " append 5 100 append 2 0 vote 3 2 rewrite 6 append 3 200"
 COLUMNS = ["topic", "segment", "offset", "type", "sequence", "index", "term", "chain", "kind",
@@ -49,32 +45,22 @@ BAD_USAGE = [
     (["dump", "DIR", "--limit", "-1"], "1 to"),
     (["dump", "DIR", "--from", "x"], "0 to"),
 ]
-
-
-def run(*words, **options):
-    return subprocess.run([PROGRAM, *map(str, words)], text=True, capture_output=True,
-                          stdin=subprocess.DEVNULL, **options)
+run = functools.partial(execute, PROGRAM)
 
 
 def make(words):
-    done = subprocess.run([MAKER, *words.split()], text=True, capture_output=True)
-    assert done.returncode == 0, words + "\n" + done.stderr
-    return done.stdout
+    return execute(MAKER, *words.split(), status=0).stdout
 
 
 def objects(done):
     return [json.loads(line) for line in done.stdout.splitlines()]
 
 
-class Directory(unittest.TestCase):
+class Directory(FolderCase):
     """Each test has a directory of its own."""
 
     def setUp(self):
-        self.temporary = tempfile.TemporaryDirectory()
-        self.path = pathlib.Path(self.temporary.name) / "node"
-
-    def tearDown(self):
-        self.temporary.cleanup()
+        self.path = self.home / "node"
 
     def made(self, words=RICH):
         make(f"{words} save {self.path}")
@@ -171,8 +157,7 @@ class Usage(Directory):
     def test_output_that_cannot_be_written(self):
         self.made(SMALL)
         with open("/dev/full", "w") as full:
-            done = subprocess.run([PROGRAM, "verify", self.path], stdout=full,
-                                  stderr=subprocess.PIPE, text=True)
+            done = execute(PROGRAM, "verify", self.path, stdout=full)
         self.assertEqual(done.returncode, 3)
         self.assertIn("standard output", done.stderr)
 
@@ -527,9 +512,9 @@ class Growth(Directory):
     def test_released_directories(self):
         expected = {"log": (24, "c44964a18894e02e", 3, 2), "snapshot": (41, "df3b694be842ffe2", 4, 1)}
         with tarfile.open(ROOT / "tests" / "released" / "1b6dbea.tar.gz") as samples:
-            samples.extractall(self.temporary.name)
+            samples.extractall(self.home)
         for name, (last, chain, term, vote) in expected.items():
-            self.path = pathlib.Path(self.temporary.name) / name
+            self.path = self.home / name
             summary = objects(run("verify", self.path, "--json"))[-1]
             at = f"{summary['snapshot']} {summary['snapshot_term']} {summary['snapshot_chain']}"
             start = f"sector 4096 segment 16384 load {self.path} at {at} boot"
@@ -639,18 +624,13 @@ class Agreement(Directory):
         for seed in range(first, first + int(os.environ.get("OCTO_WAL_CASES", 25))):
             with self.subTest(OCTO_WAL_SEED=seed):
                 shutil.rmtree(self.path)
-                source = pathlib.Path(self.temporary.name) / "input"
+                source = self.home / "input"
                 source.write_bytes(self.program(random.Random(seed)))
-                subprocess.run([FUZZER, "--directory", self.path, source], check=True,
-                               stdout=subprocess.DEVNULL)
+                execute(FUZZER, "--directory", self.path, source, status=0)
                 done = run("verify", self.path, "--json")
                 self.assertIn(done.returncode, (0, 1), done.stderr)
                 self.agree(objects(done)[-1])
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 4:
-        print(__doc__)
-        sys.exit(2)
-    PROGRAM, MAKER, FUZZER = sys.argv.pop(1), sys.argv.pop(1), sys.argv.pop(1)
     unittest.main()

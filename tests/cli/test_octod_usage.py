@@ -3,40 +3,26 @@
 
 usage: test_octod_usage.py octod octoctl [unittest arguments]
 """
-import os
-import pathlib
 import re
-import subprocess
-import sys
-import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-OCTOD = OCTOCTL = ""
+from harness import ROOT, FolderCase, execute, take_paths
+
+OCTOD, OCTOCTL = take_paths(2)
 GOOD = "cluster-id: 7\nnode-id: 1\ndirectory: n1\nnodes:\n  1: 127.0.0.1:7101\n"
 
 
-def run(*words, **options):
-    return subprocess.run(list(map(str, words)), text=True, capture_output=True,
-                          stdin=subprocess.DEVNULL, timeout=30, **options)
-
-
-class Usage(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
-
+class Usage(FolderCase):
     def refused(self, text, mention):
-        path = self.folder / "octod.yaml"
+        path = self.home / "octod.yaml"
         path.write_text(text)
-        done = run(OCTOD, "--config", path)
+        done = execute(OCTOD, "--config", path)
         self.assertEqual((done.returncode, done.stdout), (2, ""), text)
         self.assertIn(mention, done.stderr)
         self.assertEqual(done.stderr.count("\n"), 1, done.stderr)
 
     def test_help_manual_and_completions_name_every_flag(self):
-        flags = set(re.findall(r"^  (?:-\w, )?--([a-z-]+)", run(OCTOD, "--help").stdout, re.M))
+        flags = set(re.findall(r"^  (?:-\w, )?--([a-z-]+)", execute(OCTOD, "--help").stdout, re.M))
         self.assertGreater(len(flags), 15)
         texts = [(ROOT / "docs/octod.1.scd").read_text()]
         texts += [(ROOT / "completions" / name).read_text()
@@ -65,39 +51,35 @@ class Usage(unittest.TestCase):
                 self.refused(text, mention)
 
     def test_init_reads_unquoted_ipv6_addresses_and_yaml_booleans(self):
-        path = self.folder / "octod.yaml"
+        path = self.home / "octod.yaml"
         text = (GOOD.replace("127.0.0.1", "[::1]") + "clients:\n  1: [::1]:7001  # local\n"
                 "client-listen: [::1]:7001\nfollower-reads: True\njoins: no\n")
         path.write_text(text)
-        done = run(OCTOCTL, "init", "--config", path)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertTrue((self.folder / "n1" / "identity").exists())
+        execute(OCTOCTL, "init", "--config", path, status=0)
+        self.assertTrue((self.home / "n1" / "identity").exists())
         self.refused(text.replace("listen: [::1]", "listen: [::]"), "password")
         self.refused(text + "node-listen: [::1]\n", ":11: lists are not used here (put an IPv6 address in quotes")
 
     def test_a_line_that_is_wrong_is_refused(self):
         for words, mention in (((), "--config"), (("--conf", "x"), "never abbreviated"),
                                (("--config", "nowhere"), "nowhere"), (("one",), "unexpected")):
-            done = run(OCTOD, *words)
-            self.assertEqual(done.returncode, 2)
+            done = execute(OCTOD, *words, status=2)
             self.assertIn(mention, done.stderr)
 
     def test_octoctl_makes_keys_once_and_shows_nodes_that_run(self):
-        key = self.folder / "key"
-        self.assertEqual(run(OCTOCTL, "keygen", key).returncode, 0)
+        key = self.home / "key"
+        self.assertEqual(execute(OCTOCTL, "keygen", key).returncode, 0)
         self.assertEqual(key.stat().st_mode & 0o777, 0o600)
-        self.assertTrue((self.folder / "key.pub").read_text().startswith("octo-public-"))
+        self.assertTrue((self.home / "key.pub").read_text().startswith("octo-public-"))
         before = key.read_bytes()
-        self.assertEqual(run(OCTOCTL, "keygen", key).returncode, 1)
+        self.assertEqual(execute(OCTOCTL, "keygen", key).returncode, 1)
         self.assertEqual(key.read_bytes(), before)
         for command in ("status", "stop"):
-            done = run(OCTOCTL, command, self.folder)
-            self.assertEqual(done.returncode, 1)
+            done = execute(OCTOCTL, command, self.home, status=1)
             self.assertIn("no node runs there", done.stderr)
-        self.assertEqual(run(OCTOCTL, "restart").returncode, 2)
-        self.assertEqual(run(OCTOCTL, "--help").returncode, 0)
+        self.assertEqual(execute(OCTOCTL, "restart").returncode, 2)
+        self.assertEqual(execute(OCTOCTL, "--help").returncode, 0)
 
 
 if __name__ == "__main__":
-    OCTOD, OCTOCTL = map(os.path.abspath, sys.argv[1:3])
-    unittest.main(argv=[sys.argv[0], *sys.argv[3:]])
+    unittest.main()

@@ -15,14 +15,15 @@ import sys
 import tempfile
 import unittest
 
+from harness import FolderCase, Process, execute
+
 OWN, LEASE, OCTO_SIM = sys.argv[1:4]
 SANITIZED = b"__asan_init" in open(OWN, "rb").read()
 resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 
 
 def run(fault, *words, program=OWN, **variables):
-    environment = {**os.environ, "OWN_FAULT": fault, "NO_COLOR": "1", **variables}
-    return subprocess.run([program, *words], capture_output=True, text=True, env=environment, timeout=120)
+    return execute(program, *words, variables={"OWN_FAULT": fault, "NO_COLOR": "1", **variables})
 
 
 def field(name, text):
@@ -32,7 +33,7 @@ def field(name, text):
 def library(name):
     """The path of one of the compiler's runtime libraries, or None."""
     compiler = shutil.which("gcc")
-    path = compiler and subprocess.run([compiler, f"-print-file-name={name}"], capture_output=True, text=True).stdout.strip()
+    path = compiler and execute(compiler, f"-print-file-name={name}").stdout.strip()
     return path if path and os.path.isabs(path) else None
 
 
@@ -140,7 +141,7 @@ class OwnMachine(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             plan, environment = os.path.join(folder, "run.plan"), {**os.environ, "LEASE_BUG": "1"}
             for words in ("--seed", "1", "--record", plan), ("--replay", plan):
-                done = subprocess.run([LEASE, *words], capture_output=True, text=True, env=environment)
+                done = execute(LEASE, *words, env=environment)
                 self.assertEqual((done.returncode, done.stderr), (1, ""))
                 self.assertRegex(done.stdout, r"two clients hold one lock; after hold lock \d for 9\d\d ms: token \d+; entry")
             self.assertIn("expect machine: two clients hold one lock\n", open(plan).read())
@@ -176,9 +177,8 @@ class OwnMachine(unittest.TestCase):
             self.assertEqual(other.returncode, 2)
             self.assertIn("unknown key 'never-at-all'", other.stderr)
             # Its lines are right in every folder, whatever was typed.
-            done = subprocess.run([os.path.relpath(OWN, folder), "farm", "--scenario", "mine.yaml", "--seeds", "1..4",
-                                   "--db", database, "--ndjson", rows], capture_output=True, text=True, cwd=folder,
-                                  env={**os.environ, "OWN_FAULT": "alone"})
+            done = execute(os.path.relpath(OWN, folder), "farm", "--scenario", "mine.yaml", "--seeds", "1..4", "--db",
+                           database, "--ndjson", rows, cwd=folder, variables={"OWN_FAULT": "alone"})
             self.assertEqual((done.returncode, done.stderr), (1, ""))
             self.assertIn("requires never-at-all 1 times in 4 seeds", done.stdout)
             self.assertRegex(done.stdout, r"\nmarks of sums\n  seven-added +\d+\n  never: never-at-all\n")
@@ -192,13 +192,12 @@ class OwnMachine(unittest.TestCase):
     def test_what_is_left_of_a_wrong_machine_is_what_it_was_asked(self):
         with tempfile.TemporaryDirectory() as folder:
             plan, environment = os.path.join(folder, "small.plan"), {**os.environ, "LEASE_BUG": "1"}
-            done = subprocess.run([LEASE, "min", "--seed", "1", "-o", plan], capture_output=True, text=True, env=environment)
-            self.assertEqual(done.returncode, 0, done.stderr)
+            done = execute(LEASE, "min", "--seed", "1", "-o", plan, env=environment, status=0)
             locks = re.findall(r"n1 applies entry \d: hold lock (\d+) for \d+ ms: token ([12])\n", done.stdout)
             self.assertEqual([token for _, token in locks], ["1", "2"], done.stdout)
             self.assertEqual(len({lock for lock, _ in locks}), 1)
             self.assertIn("\nops 2\n", open(plan).read())
-            again = subprocess.run([LEASE, "--replay", plan], capture_output=True, text=True, env=environment)
+            again = execute(LEASE, "--replay", plan, env=environment)
             self.assertEqual((again.returncode, again.stderr), (1, ""))
 
     def test_query_that_is_never_called(self):
@@ -224,26 +223,19 @@ class OwnMachine(unittest.TestCase):
         self.crashed("abort", "the machine crashes (abort)")
 
     def test_does_not_return(self):
-        process = subprocess.Popen([OWN, "--seed", "7"], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True,
-                                   env={**os.environ, "OWN_FAULT": "blocked"})
-        try:
+        with Process(OWN, "--seed", 7, stderr=subprocess.PIPE, variables={"OWN_FAULT": "blocked"}) as process:
             self.assertIn("the machine does not return", process.stderr.readline())
-        finally:
-            process.kill()
-            process.communicate()
 
 
 SMALL = ("--nodes", "3", "--ops", "40")
 SHORT = {"OCTO_CALLBACK_LIMIT": "500ms" if SANITIZED else "60ms"}
 
 
-class FatalBugs(unittest.TestCase):
+class FatalBugs(FolderCase):
     """A callback that crashes, exits or loops is a failure like any other."""
 
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.plan, self.trace, self.page = (os.path.join(folder.name, name) for name in ("plan", "trace", "page"))
+        self.plan, self.trace, self.page = (os.path.join(self.home, name) for name in ("plan", "trace", "page"))
 
     def text(self, path):
         with open(path) as file:

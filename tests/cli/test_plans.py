@@ -4,31 +4,24 @@
 usage: test_plans.py PATH-TO-octo-min-machine PATH-TO-octo-sim [unittest arguments]
 """
 import json
-import os
-import pathlib
 import re
-import subprocess
-import sys
-import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-TANKS = SIM = ""
+from harness import ROOT, FolderCase, execute, take_paths
+
+TANKS, SIM = take_paths(2)
 
 WRONG = "expect machine: the machine answers otherwise than its model\n"
 HEAD = "octo-plan 2\nnodes 1\n"
 
 
-class Case(unittest.TestCase):
+class Case(FolderCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.plan = pathlib.Path(folder.name) / "test.plan"
+        self.plan = self.home / "test.plan"
 
     def start(self, letters, *words):
         """Runs the tanks of min_machine.c with these letters, or octo-sim with None."""
-        return subprocess.run([SIM if letters is None else TANKS, *map(str, words)], text=True, capture_output=True,
-                              env={**os.environ, "TANKS": letters or ""}, timeout=500)
+        return execute(SIM if letters is None else TANKS, *words, variables={"TANKS": letters or ""})
 
     def replay(self, letters, *words, text=None):
         if text is not None:
@@ -194,8 +187,4 @@ class Writing(Case):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 3:
-        print(__doc__, file=sys.stderr)
-        sys.exit(2)
-    TANKS, SIM = (str(pathlib.Path(sys.argv.pop(1)).resolve()) for _ in range(2))
     unittest.main()

@@ -20,10 +20,11 @@ import tempfile
 import unittest
 import xml.etree.ElementTree
 
+from harness import ROOT, execute
+
 SPLIT = sys.argv.index("--")
 BUILD, MESON, *COMPILER = sys.argv[1:SPLIT]
 BUILD = pathlib.Path(BUILD).resolve()
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 RIGHT, WRONG = "!held && !seat->sold)", "!held)"
 SIGNATURE = "machine: a customer has lost a sold seat"
 
@@ -44,10 +45,7 @@ class Project(unittest.TestCase):
 
     @classmethod
     def command(cls, *words, status=0, cwd=None, **variables):
-        done = subprocess.run(list(map(str, words)), cwd=cwd, env={**cls.environment, **variables}, text=True,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        assert done.returncode == status, f"{words} exits with {done.returncode}:\n{done.stdout[-8000:]}"
-        return done.stdout
+        return execute(*words, cwd=cwd, env=cls.environment | variables, stderr=subprocess.STDOUT, status=status).stdout
 
     @classmethod
     def use(cls, root, programs):
@@ -262,8 +260,7 @@ class Workflows(unittest.TestCase):
     def lint(self, linter, *words):
         if not shutil.which(linter):
             self.skipTest(f"{linter} is not installed")
-        done = subprocess.run([linter, *words], cwd=ROOT / "examples/project", capture_output=True, text=True)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        execute(linter, *words, cwd=ROOT / "examples/project", status=0)
 
     def test_github(self):
         self.lint("actionlint", ".github/workflows/change.yaml", ".github/workflows/night.yaml")

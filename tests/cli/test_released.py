@@ -20,7 +20,8 @@ import tempfile
 import time
 import unittest
 
-from octo_cluster import Cluster, free_port_of
+from harness import free_ports
+from octo_cluster import Cluster
 
 SAMPLES = pathlib.Path(__file__).resolve().parent.parent / "released"
 PROGRAMS = SAMPLES / "f426765/programs"
@@ -147,7 +148,7 @@ class Languages(Released):
             self.addCleanup(process.kill)
             return process
 
-        port = free_port_of(6)
+        port = free_ports(6)[0]
         for node in (1, 2, 3):
             start(BUILD / "tests/released-f426765-queue", node, port, stdout=subprocess.DEVNULL)
         worker = (sys.executable, PROGRAMS / "queue_worker.py", "--nodes",

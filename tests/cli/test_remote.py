@@ -5,68 +5,51 @@ usage: test_remote.py OCTOD OCTOCTL QUEUE [unittest arguments]
 """
 import collections
 import json
-import os
-import pathlib
 import signal
 import socket
-import subprocess
 import sys
-import tempfile
 import time
 import unittest
-import urllib.request
 
-from octo_cluster import Client, Cluster, Failure, assert_no_crash, free_port_of, free_ports
+from harness import ROOT, FolderCase, execute, free_ports, take_paths, wait_for
+from octo_cluster import Client, Cluster, Failure, metrics
 
-OCTOD, OCTOCTL, QUEUE = (str(pathlib.Path(sys.argv.pop(1)).resolve()) for _ in range(3))
-WORKER = pathlib.Path(__file__).resolve().parents[2] / "examples" / "queue_worker.py"
+OCTOD, OCTOCTL, QUEUE = take_paths(3)
+WORKER = ROOT / "examples/queue_worker.py"
 HOUR_MS = 3600000
 
 
 def repeated(client, *words):
     """Repeats a request that is safe to repeat until it has a definite outcome."""
-    end = time.monotonic() + 60
-    while True:
+    def attempt():
         try:
-            return client(*words)
+            return [client(*words)]
         except Failure as error:
-            if not str(error).startswith(("UNKNOWN", "CLUSTERDOWN", "LOADING")) or time.monotonic() > end:
+            if not str(error).startswith(("UNKNOWN", "CLUSTERDOWN", "LOADING")):
                 raise
+    return wait_for(attempt, f"an outcome of {words[0]}")[0]
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-
+class Case(FolderCase):
     def refused(self, beginning, client, *words):
         with self.assertRaises(Failure) as caught:
             repeated(client, *words)
         self.assertTrue(str(caught.exception).startswith(beginning), (words, caught.exception))
 
-    def until(self, condition, what):
-        end = time.monotonic() + 60
-        while not condition():
-            self.assertLess(time.monotonic(), end, what)
-            time.sleep(0.02)
-
 
 class Octod(Case):
-    def begin(self, count, settings="request-timeout: 10s\n"):  # A loaded host must not cause timeouts.
-        self.cluster = Cluster(OCTOD, OCTOCTL, self.home, count, settings)
-        self.addCleanup(self.cluster.stop)
+    def begin(self, count, settings=""):
+        self.cluster = self.enterContext(Cluster(OCTOD, OCTOCTL, self.home, count, settings))
         self.metrics = dict(enumerate(free_ports(count), 1))
         for node, port in self.metrics.items():
             self.cluster.start(node, flags=("--metrics-listen", str(port)))
         return self.cluster.leader()
 
     def client(self, node):
-        return self.enterContext(self.cluster.client(node, 60))
+        return self.enterContext(self.cluster.client(node))
 
     def parked(self, node, count):
-        def shown():
-            with urllib.request.urlopen(f"http://127.0.0.1:{self.metrics[node]}/metrics") as page:
-                return f"\nocto_clients_awaiting {count}\n" in page.read().decode()
-        self.until(shown, f"{count} clients wait at node {node}")
+        wait_for(lambda: metrics(self.metrics[node])["octo_clients_awaiting"] == count, f"{count} clients wait")
 
     def test_a_retry_at_another_node_gets_the_first_reply(self):
         leader = self.begin(3)
@@ -117,7 +100,7 @@ class Octod(Case):
         closed, idle = repeated(client, "SESSION"), repeated(client, "SESSION")
         self.assertEqual(repeated(client, "SESSION", "CLOSE", closed), b"OK")
         self.refused("SESSIONGONE", client, "ONCE", closed, 1, "INCR", "n")
-        time.sleep(2.1)
+        time.sleep(2.1)  # the session expires
         self.refused("SESSIONGONE", client, "ONCE", idle, 1, "INCR", "n")
         self.assertIsNone(client("GET", "n"))
 
@@ -199,25 +182,20 @@ class Queue(Case):
     PASSWORD = "sesame"
 
     def start(self, name, *words):
-        with open(self.home / f"{name}.out", "w") as out, open(self.home / f"{name}.err", "w") as err:
-            process = subprocess.Popen(list(map(str, words)), cwd=self.home, stdin=subprocess.DEVNULL, stdout=out,
-                                       stderr=err, env={**os.environ, "QUEUE_PASSWORD": self.PASSWORD})
-        self.addCleanup(lambda: assert_no_crash(process.wait(), self.home / f"{name}.err"))
-        self.addCleanup(process.kill)
-        return process
+        return self.spawn(*words, stdout=self.home / f"{name}.out", stderr=self.home / f"{name}.err",
+                          variables={"QUEUE_PASSWORD": self.PASSWORD})
 
     def lines(self, name):
         return (self.home / f"{name}.out").read_text().split("\n")[:-1]
 
     def leader(self, node):
-        done = subprocess.run([OCTOCTL, "status", "--json", self.home / "queue-data" / str(node)],
-                              capture_output=True, text=True, check=True)
+        done = execute(OCTOCTL, "status", "--json", self.home / "queue-data" / str(node), status=0)
         return json.loads(done.stdout)["leader"]
 
     def test_workers_outlive_the_leader(self):
-        port = free_port_of(6)
+        port = free_ports(6)[0]
         nodes = {node: self.start(node, QUEUE, node, port) for node in (1, 2, 3)}
-        self.until(lambda: all(self.lines(node) for node in nodes), "the nodes have applied entries")
+        wait_for(lambda: all(self.lines(node) for node in nodes), "the nodes have applied entries")
         with Client(port + 3) as client:
             self.refused("NOAUTH", client, "PROPOSE", "add x")
             client("AUTH", self.PASSWORD)
@@ -231,7 +209,7 @@ class Queue(Case):
             names = client("COMMAND", "LIST")
             self.assertEqual([name in names for name in (b"propose", b"get", b"multi")], [True, False, False])
 
-        self.until(lambda: self.leader(1) != 0, "a leader")
+        wait_for(lambda: self.leader(1) != 0, "a leader")
         leader = self.leader(1)
         order = (leader, leader % 3 + 1, (leader + 1) % 3 + 1)  # All clients begin at the node that will die.
         program = (sys.executable, WORKER, "--nodes", ",".join(f"127.0.0.1:{port + 2 + node}" for node in order))
@@ -239,21 +217,19 @@ class Queue(Case):
         for name in "ab":
             self.start(name, *program, "work")
         producer = self.start("producer", *program, "add", *jobs)
-        self.until(lambda: len(self.lines("producer")) >= 30, "the first jobs")
+        wait_for(lambda: len(self.lines("producer")) >= 30, "the first jobs")
         nodes[leader].kill()
-        self.assertEqual(producer.wait(120), 0, (self.home / "producer.err").read_text())
+        self.assertEqual(producer.wait(), 0, (self.home / "producer.err").read_text())
         self.assertEqual(self.lines("producer"), [str(number) for number in range(1, 301)])
         for node in order[1:]:  # The callback `applied` makes each node print this.
-            self.until(lambda: self.lines(node)[-1].endswith("done 300"), "all jobs are done")
+            wait_for(lambda: self.lines(node)[-1].endswith("done 300"), "all jobs are done")
             self.assertEqual(self.lines(node)[-1], "added 300 taken 300 done 300")
         self.assertEqual(collections.Counter(self.lines("a") + self.lines("b")),
                          collections.Counter(f"job {n}: {text}" for n, text in enumerate(jobs, 1)))
-        nodes[order[1]].terminate()
-        self.assertEqual(nodes[order[1]].wait(30), 0)
+        self.assertEqual(nodes[order[1]].end(signal.SIGTERM), 0)
 
     def test_the_state_machine_passes_the_simulator(self):
-        done = subprocess.run([QUEUE, "--host", "server", "--seeds", "1..20", "--ops", "200", "-q"],
-                              capture_output=True, text=True)
+        done = execute(QUEUE, "--host", "server", "--seeds", "1..20", "--ops", "200", "-q")
         self.assertEqual((done.returncode, done.stdout, done.stderr), (0, "", ""))
 
 

@@ -14,39 +14,29 @@ import socket
 import struct
 import subprocess
 import sys
-import tempfile
 import termios
-import time
 import unittest
+
+from harness import WAIT_SECONDS, FolderCase, Process, connect, execute, take_paths, wait_for
 
 try:
     import redis
 except ImportError:
     redis = None
 
-SERVER = ""
+SERVER, = take_paths(1)
 END = b"this is the end"
 
 
-class Server:
-    """octo-resp-server, as long as the test runs."""
+class Server(Process):
+    """octo-resp-server, which runs until its standard input ends."""
 
     def __init__(self, *options):
-        self.process = subprocess.Popen([SERVER, *options], stdin=subprocess.PIPE,
-                                        stdout=subprocess.PIPE, text=True)
-        self.port = int(self.process.stdout.readline())
-
-    def stop(self):
-        self.process.stdin.close()
-        self.process.stdout.close()
-        return self.process.wait(timeout=10)
+        super().__init__(SERVER, *options)
+        self.port = int(self.stdout.readline())
 
     def cli(self, *words, **options):
-        return subprocess.run(["redis-cli", "-p", str(self.port), *words], text=True,
-                              capture_output=True, timeout=60, **options)
-
-    def connect(self):
-        return socket.create_connection(("127.0.0.1", self.port), timeout=10)
+        return execute("redis-cli", "-p", self.port, *words, **options)
 
 
 class WithServer(unittest.TestCase):
@@ -56,7 +46,7 @@ class WithServer(unittest.TestCase):
         self.server = Server(*self.options)
 
     def tearDown(self):
-        self.assertEqual(self.server.stop(), 0)
+        self.assertEqual(self.server.end(0), 0)
 
 
 class RedisCli(WithServer):
@@ -93,12 +83,12 @@ class RedisCli(WithServer):
         """At a terminal it asks for COMMAND DOCS first, for its help and hints."""
         client, terminal = pty.openpty()
         fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("4H", 25, 80, 0, 0))
-        cli = subprocess.Popen(["redis-cli", "-p", str(self.server.port)], stdin=terminal,
-                               stdout=terminal, stderr=terminal, env={**os.environ, "TERM": "xterm"})
+        cli = self.enterContext(Process("redis-cli", "-p", self.server.port, stdin=terminal, stdout=terminal,
+                                        stderr=terminal, variables={"TERM": "xterm"}))
         os.close(terminal)
         lines = [b"help delifeq\r", b"ping\r", b"quit\r"]
         seen = prompt = b""
-        while select.select([client], [], [], 20)[0]:
+        while select.select([client], [], [], WAIT_SECONDS)[0]:
             try:
                 more = os.read(client, 65536)
             except OSError: # it has ended
@@ -109,16 +99,14 @@ class RedisCli(WithServer):
                 os.write(client, lines.pop(0))
                 prompt = b""
         os.close(client)
-        self.assertEqual(cli.wait(timeout=10), 0, seen)
+        self.assertEqual(cli.wait(), 0, seen)
         self.assertIn(b"PONG", seen)
         self.assertIn(b"Delete a key if its value is the one given", seen)
 
 
 class RedisBenchmark(WithServer):
     def run_benchmark(self, *words):
-        done = subprocess.run(["redis-benchmark", "-p", str(self.server.port), "--csv", *words],
-                              text=True, capture_output=True, timeout=120)
-        self.assertEqual(done.returncode, 0, done.stderr)
+        done = execute("redis-benchmark", "-p", self.server.port, "--csv", *words, status=0)
         self.assertNotIn("rror", done.stdout + done.stderr)
         return [line.split(",")[0] for line in done.stdout.splitlines()[1:]]
 
@@ -136,13 +124,12 @@ class Leaving(WithServer):
     def test_client_leaves_before_its_replies(self):
         """As redis-benchmark does at its end. The first reply brings a reset, the next meets it."""
         self.assertEqual(self.server.cli("SET", "long", "x" * 100000).stdout, "OK\n")
-        with self.server.connect() as client:
+        with connect(self.server.port) as client:
             client.sendall(b"PING\r\n")
             self.assertEqual(client.recv(7), b"+PONG\r\n")
-            self.server.process.send_signal(signal.SIGSTOP)
-            os.waitpid(self.server.process.pid, os.WUNTRACED)
+            self.server.pause()
             client.sendall(b"GET long\r\n" * 100)
-        self.server.process.send_signal(signal.SIGCONT)
+        self.server.send_signal(signal.SIGCONT)
         self.assertEqual(self.server.cli("PING").stdout, "PONG\n")
 
 
@@ -299,7 +286,7 @@ SAME_BYTES = [
 def talk(connection, sent):
     """What comes back until the end is echoed, or the other side closes."""
     heard = b""
-    connection.settimeout(10)
+    connection.settimeout(WAIT_SECONDS)
     with connection:
         try:
             connection.sendall(sent + b"\r\n*2\r\n$4\r\nECHO\r\n$%d\r\n%s\r\n" % (len(END), END))
@@ -314,37 +301,20 @@ def talk(connection, sent):
 
 
 @unittest.skipIf(shutil.which("redis-server") is None, "redis-server is not there")
-class SameAsRedis(unittest.TestCase):
+class SameAsRedis(FolderCase):
     maxDiff = None
 
     def setUp(self):
-        self.temporary = tempfile.TemporaryDirectory()
-        path = os.path.join(self.temporary.name, "socket")
-        self.redis = subprocess.Popen(
-            ["redis-server", "--port", "0", "--unixsocket", path, "--save", "", "--dir",
-             self.temporary.name], stdout=subprocess.DEVNULL)
-        self.path = path
-        until = time.monotonic() + 10
-        while True:  # the socket file appears before the server listens on it
-            with socket.socket(socket.AF_UNIX) as probe:
-                if probe.connect_ex(path) == 0:
-                    break
-            self.assertLess(time.monotonic(), until, "redis-server does not listen")
-            time.sleep(0.01)
-
-    def tearDown(self):
-        self.redis.terminate()
-        self.redis.wait(timeout=10)
-        self.temporary.cleanup()
+        self.spawn("redis-server", "--port", 0, "--unixsocket", "socket", "--save", "", stdout=subprocess.DEVNULL)
 
     def compare(self, sent):
         other = socket.socket(socket.AF_UNIX)
-        other.connect(self.path)
+        wait_for(lambda: other.connect_ex(str(self.home / "socket")) == 0, "redis-server listens")
         server = Server()
         try:
-            self.assertEqual(talk(server.connect(), sent), talk(other, b"flushall\r\n" + sent)[5:])
+            self.assertEqual(talk(connect(server.port), sent), talk(other, b"flushall\r\n" + sent)[5:])
         finally:
-            self.assertEqual(server.stop(), 0)
+            self.assertEqual(server.end(0), 0)
 
     def test_words(self):
         for words in SAME:
@@ -361,11 +331,7 @@ class SameAsRedis(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 2:
-        print(__doc__)
-        sys.exit(2)
     if not shutil.which("redis-cli"):
         print("redis-cli is not installed")
         sys.exit(77)
-    SERVER = sys.argv.pop(1)
     unittest.main()

@@ -15,17 +15,15 @@ import re
 import shutil
 import subprocess
 import sys
-import tempfile
-import time
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+from harness import ROOT, FolderCase, execute, take_paths, wait_for
+
 MANUAL = (ROOT / "docs/running.md").read_text()
 USED = set()
 SETTINGS = "/etc/octo/octod.yaml"
 TWICE = (1, 2)
-PROGRAMS = []
-UNIT = CONF = ""
+*PROGRAMS, UNIT, CONF = take_paths(7)
 NEEDED = ("unshare", "nsenter", "ip", "runuser", "systemd-sysusers", "redis-cli", "setsid", "openssl", "flock")
 
 MACHINE = """
@@ -33,7 +31,7 @@ mount -t tmpfs none {folder} && cd {folder} && mkdir etc etc.work local local.wo
 mount -t overlay none -o lowerdir=/etc,upperdir=etc,workdir=etc.work /etc &&
 mount -t overlay none -o lowerdir=/usr/local,upperdir=local,workdir=local.work /usr/local &&
 mount -t tmpfs none /var/lib && mount -t tmpfs none /var/backups && mount -t tmpfs none /run &&
-ip link set lo up && echo ready && exec sleep 1800
+ip link set lo up && echo ready && exec cat
 """
 
 SYSTEMCTL = """#!/bin/sh
@@ -42,7 +40,7 @@ value() { sed -n "s/^$1=//p" $unit; }
 start() {
     # shellcheck disable=SC2046
     setsid runuser -u "$(value User)" -- $(value ExecStart) </dev/null >>/run/octod.log 2>&1 &
-    while ! octoctl status "/var/lib/$(value StateDirectory)" >/dev/null 2>&1; do sleep 0.1; done
+    while ! octoctl status "/var/lib/$(value StateDirectory)" >/dev/null 2>&1; do sleep 0.02; done
 }
 stop() { [ ! -e "/var/lib/$(value StateDirectory)/pid" ] || octoctl stop "/var/lib/$(value StateDirectory)"; }
 case "$*" in
@@ -76,44 +74,32 @@ def ended(directory):
 
 
 class Machine:
-    def __init__(self, number, stack, folder):
-        self.number = number
+    def __init__(self, number, test):
+        self.number, folder = number, test.home / str(number)
         folder.mkdir()
-        self.process = subprocess.Popen(
-            ["unshare", "-n", "-m", "--propagation", "private", "sh", "-c",
-             MACHINE.format(folder=folder)], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-        stack.callback(self.process.stdout.close)
-        stack.callback(self.process.wait)
-        stack.callback(self.process.kill)
+        self.process = test.spawn("unshare", "-n", "-m", "--propagation", "private", "sh", "-c",
+                                  MACHINE.format(folder=folder), stderr=subprocess.STDOUT)
         line = self.process.stdout.readline()
         if line != "ready\n":
             raise unittest.SkipTest(f"no machine: {line}")
 
-    def run(self, script, **options):
-        done = subprocess.run(["nsenter", "-t", str(self.process.pid), "-n", "-m", "sh", "-eu", "-c",
-                               script], text=True, capture_output=True, stdin=subprocess.DEVNULL,
-                              timeout=120, **options)
-        assert done.returncode == 0, f"machine {self.number}: {script}\n{done.stdout}{done.stderr}"
-        return done.stdout
+    def run(self, script, *words, **options):
+        return execute("nsenter", "-t", self.process.pid, "-n", "-m", "sh", "-eu", "-c", script, *words, status=0,
+                       **options).stdout
 
     def put(self, path, content, mode=0o644):
         """Writes a file there; one that exists keeps its owner and its mode."""
-        subprocess.run(["nsenter", "-t", str(self.process.pid), "-m", "sh", "-eu", "-c",
-                        'mkdir -p "$(dirname "$1")"; [ -e "$1" ] || install -m "$2" /dev/null "$1"; '
-                        'cat >"$1"', "sh", path, f"{mode:o}"], input=content, check=True, timeout=60)
+        self.run('mkdir -p "$(dirname "$1")"; [ -e "$1" ] || install -m "$2" /dev/null "$1"; cat >"$1"', "sh", path,
+                 f"{mode:o}", input=content, text=False)
 
     def get(self, path):
-        return subprocess.run(["nsenter", "-t", str(self.process.pid), "-m", "cat", path], check=True,
-                              capture_output=True, timeout=60).stdout
+        return self.run(f"cat {path}", text=False)
 
 
-class Running(unittest.TestCase):
+class Running(FolderCase):
     def setUp(self):
-        self.stack = contextlib.ExitStack()
-        self.addCleanup(self.stack.close)
-        path = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
-        self.machines = [Machine(number, self.stack, path / str(number)) for number in (1, 2, 3, 4)]
-        self.stack.callback(self.stop)
+        self.machines = [Machine(number, self) for number in (1, 2, 3, 4)]
+        self.addCleanup(self.stop)
         self.network()
         self.password, self.value, self.identity = "password", 0, None
 
@@ -130,8 +116,8 @@ class Running(unittest.TestCase):
                              "ip addr add 10.0.0.1/24 dev br0")
         for machine in self.machines[1:]:
             name = f"to{machine.number}"
-            subprocess.run(["ip", "link", "add", name, "netns", str(first), "type", "veth", "peer",
-                            "name", "eth0", "netns", str(machine.process.pid)], check=True)
+            execute("ip", "link", "add", name, "netns", first, "type", "veth", "peer", "name", "eth0", "netns",
+                    machine.process.pid, status=0)
             self.machines[0].run(f"ip link set {name} master br0 up")
             machine.run(f"ip addr add 10.0.0.{machine.number}/24 dev eth0; ip link set eth0 up")
 
@@ -146,14 +132,8 @@ class Running(unittest.TestCase):
             machine.run("systemd-sysusers")
 
     def wait(self, condition, what):
-        end = time.monotonic() + 60
-        while time.monotonic() < end:
-            with contextlib.suppress(AssertionError):
-                if condition():
-                    return
-            time.sleep(0.2)
-        logs = "\n".join(machine.run("cat /run/octod.log || true") for machine in self.machines)
-        self.fail(f"not within a minute: {what}\n{logs}")
+        wait_for(condition, what, retry=(AssertionError,),
+                 logs=lambda: "\n".join(machine.run("cat /run/octod.log || true") for machine in self.machines))
 
     def redis(self, number, words, password=None):
         return self.machines[number - 1].run(
@@ -397,10 +377,7 @@ class Running(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if os.geteuid() != 0 or not all(map(shutil.which, NEEDED)) or subprocess.run(
-            ["unshare", "-n", "-m", "true"], capture_output=True).returncode != 0:
+    if os.geteuid() != 0 or not all(map(shutil.which, NEEDED)) or execute("unshare", "-n", "-m", "true").returncode:
         print(f"this needs root, namespaces and the programs {', '.join(NEEDED)}")
         sys.exit(77)
-    PROGRAMS = [os.path.abspath(sys.argv.pop(1)) for _ in range(5)]
-    UNIT, CONF = sys.argv.pop(1), sys.argv.pop(1)
     unittest.main()

@@ -3,14 +3,12 @@
 
 usage: test_saved_files.py OCTO_SIM
 """
-import pathlib
 import re
-import subprocess
-import sys
-import tempfile
 import unittest
 
-OCTO_SIM = pathlib.Path(sys.argv[1]).resolve()
+from harness import FolderCase, execute, take_paths
+
+OCTO_SIM, = take_paths(1)
 SCENARIO = """# Nachts
 name: two-rooms
 summary: "Zwei Räume: schlechte Leitung"
@@ -28,14 +26,9 @@ steps:
 """
 
 
-class Files(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.home = pathlib.Path(folder.name)
-
+class Files(FolderCase):
     def sim(self, *words, folder=None):
-        return subprocess.run([OCTO_SIM, *words], capture_output=True, text=True, cwd=folder or self.home, timeout=60)
+        return execute(OCTO_SIM, *words, cwd=folder or self.home)
 
     def hash_of(self, done):
         self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
@@ -112,4 +105,4 @@ class Files(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])
+    unittest.main()

@@ -4,12 +4,12 @@
 usage: test_scenario_extremes.py PATH-TO-octo-sim [unittest arguments]
 """
 import pathlib
-import subprocess
-import sys
 import tempfile
 import unittest
 
-PROGRAM = ""
+from harness import execute, take_paths
+
+PROGRAM, = take_paths(1)
 
 
 class Extremes(unittest.TestCase):
@@ -20,7 +20,7 @@ class Extremes(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             path = pathlib.Path(folder) / "mine.yaml"
             path.write_text(text)
-            done = subprocess.run([PROGRAM, "--scenario", path, "--seeds", seeds, "-q"], capture_output=True, text=True)
+            done = execute(PROGRAM, "--scenario", path, "--seeds", seeds, "-q")
         self.assertEqual((done.returncode, done.stdout + done.stderr), (0, ""))
 
     def test_the_smallest_log_keeps_the_most_entries(self):
@@ -50,8 +50,4 @@ class Extremes(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 2:
-        print(__doc__, file=sys.stderr)
-        sys.exit(2)
-    PROGRAM = str(pathlib.Path(sys.argv.pop(1)).resolve())
     unittest.main()

@@ -3,17 +3,17 @@
 
 usage: test_scenarios.py PATH-TO-octo-sim [unittest arguments]
 """
+import functools
 import json
 import os
 import pathlib
 import re
-import subprocess
-import sys
 import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-PROGRAM = ""
+from harness import ROOT, FolderCase, execute, take_paths
+
+PROGRAM, = take_paths(1)
 HEAD = "name: mine\nsummary: A test\n"
 SWITCH = "on/off, true/false or yes/no"
 KINDS = {2: "vote", 3: "main", 4: "recovery", 5: "snapshot"}  # of files, as traces number them
@@ -119,11 +119,7 @@ REFUSED = [
     (HEAD + "ceilings:\n  excused: 2\n", "percentage"),
     (70000 * "#", "at most 65536 bytes"),
 ]
-
-
-def sim(*words, **options):
-    return subprocess.run([PROGRAM, *map(str, words)], text=True, capture_output=True,
-                          stdin=subprocess.DEVNULL, **options)
+sim = functools.partial(execute, PROGRAM)
 
 
 def run_json(*words):
@@ -258,7 +254,7 @@ class Flags(unittest.TestCase):
     def test_the_replay_line_replays(self):
         run = run_json("--crash-cycles", 2, "--scenario", "partition-one-way", "--seed", 2,
                        "--ops", 100, "--faults", "disk", "--io-errors", 3)
-        done = subprocess.run(run["replay"] + " --json", shell=True, text=True, capture_output=True)
+        done = execute("sh", "-c", run["replay"] + " --json")
         self.assertEqual(json.loads(done.stdout)["hash"], run["hash"])
 
     def test_without_seeds_the_count_is_the_scenarios_or_the_environments(self):
@@ -294,13 +290,9 @@ class Flags(unittest.TestCase):
         self.assertTrue(run["deterministic"])
 
 
-class Files(unittest.TestCase):
+class Files(FolderCase):
     def setUp(self):
-        self.folder = tempfile.TemporaryDirectory()
-        self.path = pathlib.Path(self.folder.name) / "mine.yaml"
-
-    def tearDown(self):
-        self.folder.cleanup()
+        self.path = self.home / "mine.yaml"
 
     def run_file(self, text, *words):
         self.path.write_text(HEAD + text)
@@ -354,7 +346,7 @@ class Files(unittest.TestCase):
 
     def test_steps_are_recorded_and_a_plan_can_leave_one_out(self):
         self.path.write_text(HEAD + "mix: none\nsteps:\n  - at 1s kill n1 for 1s\n  - at 2s restart n2\n")
-        plan = pathlib.Path(self.folder.name) / "run.plan"
+        plan = self.home / "run.plan"
         run = run_json("--scenario", self.path, "--seed", 1, "--ops", 200, "--record", plan)
         self.assertEqual(run_json("--replay", plan)["hash"], run["hash"])
         text = plan.read_text()
@@ -369,7 +361,7 @@ class Files(unittest.TestCase):
         text = ("mix: none\nnodes: 15\nfaults:\n  partition-symmetric: on\nslow-links:\n  n10-n15: 20ms\n"
                 "steps:\n  - at 500ms stop n10, n11, n12, n13 and n15 for 200ms\n")
         self.path.write_text(HEAD + text)
-        plan, trace = (pathlib.Path(self.folder.name) / name for name in ("run.plan", "run.trace"))
+        plan, trace = (self.home / name for name in ("run.plan", "run.trace"))
         for host in ("kernel", "server"):
             with self.subTest(host):
                 run = run_json("--scenario", self.path, "--host", host, "--seed", 1, "--ops", 20,
@@ -640,8 +632,4 @@ class Files(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 2:
-        print(__doc__, file=sys.stderr)
-        sys.exit(2)
-    PROGRAM = str(pathlib.Path(sys.argv.pop(1)).resolve())
     unittest.main()

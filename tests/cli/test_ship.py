@@ -10,62 +10,31 @@ import json
 import os
 import pathlib
 import random
-import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-from octo_cluster import assert_no_crash, free_port_of
+from harness import WAIT_SECONDS, FolderCase, execute, free_ports, take_paths, wait_for
 
-SHIP = OCTOCTL = ""
+SHIP, OCTOCTL = take_paths(2)
 MEGABYTES = int(os.environ.get("OCTO_SHIP_MB", "128"))
 FOOTER = 40  # behind the bytes of a part: magic and version 8, content 8, size 8, durable 8, checksum 8
 
 
-class Node:
-    """A process, and the lines that it says."""
-
-    def __init__(self, home, number, port):
-        self.number = number
-        self.log = home / f"log-{number}"
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen([SHIP, str(number), str(port)], cwd=home, text=True, stderr=log,
-                                            stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-
-    def type(self, line):
-        self.process.stdin.write(line + "\n")
-        self.process.stdin.flush()
-
-    def ask(self, line):
-        self.type(line)
-        return self.process.stdout.readline().rstrip("\n")
-
-    def written(self):
-        """Bytes that the process has given to the system so far, to files and sockets."""
-        words = pathlib.Path(f"/proc/{self.process.pid}/io").read_text().split()
-        return int(words[words.index("wchar:") + 1])
-
-    def kill(self):
-        self.process.kill()
-        self.process.communicate()
-        assert_no_crash(self.process.returncode, self.log)
-
-
-class Ship(unittest.TestCase):
+class Ship(FolderCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.home = pathlib.Path(folder.name)
-        self.port = free_port_of(3)
+        self.port = free_ports(3)[0]
         self.nodes = {}
         for number in (1, 2, 3):
             self.start(number)
         self.assertEqual(self.nodes[3].ask("nothing"), "nobody has it")  # there is a leader
 
     def start(self, number):
-        self.nodes[number] = Node(self.home, number, self.port)
-        self.addCleanup(self.nodes[number].kill)
+        self.nodes[number] = self.spawn(SHIP, number, self.port, stderr=self.home / f"{number}.log")
+
+    def written(self, number):
+        """Bytes that the node has given to the system so far, to files and sockets."""
+        return int(pathlib.Path(f"/proc/{self.nodes[number].pid}/io").read_text().split("wchar:")[1].split()[0])
 
     def file(self, name, size):
         """A file that no two places of are alike; returns its hash."""
@@ -79,17 +48,12 @@ class Ship(unittest.TestCase):
         return digest.hexdigest()
 
     def term(self):
-        done = subprocess.run([OCTOCTL, "status", "--json", "ship-data/1"], cwd=self.home, capture_output=True, text=True)
-        self.assertEqual(done.returncode, 0, done.stderr)
+        done = execute(OCTOCTL, "status", "--json", "ship-data/1", cwd=self.home, status=0)
         return json.loads(done.stdout)["term"]
 
     def fact(self, node, name, digest):
         """Every node knows it, a moment later."""
-        for _ in range(200):
-            if self.nodes[node].ask(name) == digest:
-                return
-            time.sleep(0.05)
-        self.assertEqual(self.nodes[node].ask(name), digest)
+        wait_for(lambda: self.nodes[node].ask(name) == digest, f"node {node} knows the hash of {name}")
 
     def part(self):
         """How much of the large file would outlive a kill of node 2."""
@@ -124,11 +88,9 @@ class Ship(unittest.TestCase):
         digest = self.file("large", size)
         term = self.term()
         began = time.monotonic()
-        self.nodes[1].type("2 large")
-        while self.part() < size // 4:
-            self.assertLess(time.monotonic() - began, 120, "nothing comes")
-            time.sleep(0.002)
-        self.nodes[2].kill()
+        self.nodes[1].tell("2 large")
+        wait_for(lambda: self.part() >= size // 4, "a quarter of the file")
+        self.nodes[2].end()
         there = self.part()
         self.assertGreater(there, 0)
         self.assertEqual(self.nodes[3].ask("nothing"), "nobody has it")  # if node 2 led, another one does by now
@@ -139,10 +101,10 @@ class Ship(unittest.TestCase):
             asked = time.monotonic()
             self.assertEqual(self.nodes[3].ask("nothing"), "nobody has it")
             waits.append(time.monotonic() - asked)
-            self.assertLess(time.monotonic() - began, 240, "it does not go on")
-        self.assertEqual(self.nodes[1].process.stdout.readline(), "large: complete\n")
+            self.assertLess(time.monotonic() - began, 2 * WAIT_SECONDS, "it does not go on")
+        self.assertEqual(self.nodes[1].stdout.readline(), "large: complete\n")
         took = time.monotonic() - began
-        self.assertLess(self.nodes[2].written(), size - there + (8 << 20), "what was there came again")
+        self.assertLess(self.written(2), size - there + (8 << 20), "what was there came again")
         self.fact(3, "large", digest)
         waits.sort()
         print(f"\n{MEGABYTES} MB in {took:.1f} s with a restart, {there >> 20} MB of it before; {len(waits)} reads meanwhile: "
@@ -155,7 +117,7 @@ class Simulated(unittest.TestCase):
     """The same program through faults, and the key of scenarios."""
 
     def simulate(self, *words):
-        done = subprocess.run([SHIP, "sim", *words], capture_output=True, text=True)
+        done = execute(SHIP, "sim", *words)
         return done.returncode, done.stdout + done.stderr
 
     def scenario(self, lines):
@@ -177,5 +139,4 @@ class Simulated(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    SHIP, OCTOCTL = map(os.path.abspath, sys.argv[1:3])
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+    unittest.main()

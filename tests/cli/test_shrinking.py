@@ -5,15 +5,12 @@ usage: test_shrinking.py PATH-TO-octo-shrink-cases PATH-TO-octo-sim [unittest ar
 """
 import base64
 import json
-import os
-import pathlib
 import re
-import subprocess
-import sys
-import tempfile
 import unittest
 
-CASES = SIM = ""
+from harness import FolderCase, execute, take_paths
+
+CASES, SIM = take_paths(2)
 
 LATE_LOSS = """octo-plan 2
 nodes 2
@@ -24,18 +21,10 @@ message-lost by=n1 to=n2 life=3 what=number of=1
 """
 
 
-class Case(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.home = pathlib.Path(folder.name)
-
+class Case(FolderCase):
     def start(self, bug, *words, status=None):
-        done = subprocess.run([SIM if bug is None else CASES, *map(str, words)], text=True, capture_output=True,
-                              cwd=self.home, env={**os.environ, "BUG": bug or ""}, timeout=500)
-        if status is not None:
-            self.assertEqual(done.returncode, status, done.stdout[-2000:] + done.stderr)
-        return done
+        return execute(SIM if bug is None else CASES, *words, cwd=self.home, variables={"BUG": bug or ""},
+                       status=status)
 
     def result(self, bug, *words):
         return json.loads(self.start(bug, *words, "--json").stdout)
@@ -174,8 +163,4 @@ class NoReturn(Case):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 3:
-        print(__doc__, file=sys.stderr)
-        sys.exit(2)
-    CASES, SIM = (str(pathlib.Path(sys.argv.pop(1)).resolve()) for _ in range(2))
     unittest.main()

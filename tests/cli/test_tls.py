@@ -5,63 +5,48 @@ usage: test_tls.py octod octoctl [unittest arguments]
 """
 import datetime
 import os
-import pathlib
 import random
 import selectors
 import signal
-import socket
 import ssl
-import subprocess
-import sys
-import tempfile
 import unittest
-import urllib.request
 
-from octo_cluster import Client, Cluster, Failure, free_ports
+from harness import FolderCase, connect, execute, free_ports, take_paths
+from octo_cluster import Client, Cluster, Failure, certify, metrics_page
 
-OCTOD = OCTOCTL = ""
+OCTOD, OCTOCTL = take_paths(2)
 
 
-class Tls(unittest.TestCase):
+class Tls(FolderCase):
     def setUp(self):
-        self.path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.certify("first")
+        certify(self.home, "first")
         self.install("first.crt", "first.key")
-        self.cluster = Cluster(OCTOD, OCTOCTL, self.path, 1, "tls-certificate: tls.crt\ntls-key: tls.key\n")
-        self.addCleanup(self.cluster.stop)
-
-    def certify(self, name):
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                        "-subj", f"/CN={name}", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", f"{name}.key",
-                        "-out", f"{name}.crt"], cwd=self.path, check=True, capture_output=True)
+        self.cluster = self.enterContext(Cluster(OCTOD, OCTOCTL, self.home, 1,
+                                                 "tls-certificate: tls.crt\ntls-key: tls.key\n"))
 
     def certify_for(self, name, begin, end):
         """Makes a certificate that is valid between two days, counted from now. Returns its end."""
         now = datetime.datetime.now(datetime.timezone.utc).replace(microsecond=0)
         first, last = (now + datetime.timedelta(days) for days in (begin, end))
-        self.certify(name)
-        (self.path / "issued").write_text("")
-        (self.path / "issuer").write_text("[issuer]\ndatabase = issued\npolicy = names\nrand_serial = yes\n"
+        certify(self.home, name)
+        (self.home / "issued").write_text("")
+        (self.home / "issuer").write_text("[issuer]\ndatabase = issued\npolicy = names\nrand_serial = yes\n"
                                           "[names]\nCN = optional\n")
         for words in (f"req -new -key {name}.key -subj /CN={name} -out request",
                       f"ca -batch -config issuer -name issuer -md sha256 -outdir . -selfsign -keyfile {name}.key "
                       f"-startdate {first:%Y%m%d%H%M%SZ} -enddate {last:%Y%m%d%H%M%SZ} -in request -out {name}.crt"):
-            subprocess.run(["openssl", *words.split()], cwd=self.path, check=True, capture_output=True)
+            execute("openssl", *words.split(), cwd=self.home, status=0)
         self.install(f"{name}.crt", f"{name}.key")
         return int(last.timestamp())
 
     def install(self, certificate, key):
-        (self.path / "tls.crt").write_bytes((self.path / certificate).read_bytes())
-        (self.path / "tls.key").write_bytes((self.path / key).read_bytes())
-
-    def start(self):
-        self.cluster.start()
-        self.cluster.leader()
+        (self.home / "tls.crt").write_bytes((self.home / certificate).read_bytes())
+        (self.home / "tls.key").write_bytes((self.home / key).read_bytes())
 
     def client(self, trusted="first", version=ssl.TLSVersion.TLSv1_3):
-        context = ssl.create_default_context(cafile=self.path / f"{trusted}.crt")
+        context = ssl.create_default_context(cafile=self.home / f"{trusted}.crt")
         context.maximum_version = version
-        client = self.enterContext(Client(self.cluster.ports[1], 60))
+        client = self.enterContext(Client(self.cluster.ports[1]))
         client.socket = context.wrap_socket(client.socket, server_hostname="127.0.0.1", suppress_ragged_eofs=False)
         return client
 
@@ -71,7 +56,7 @@ class Tls(unittest.TestCase):
         self.cluster.wait(lambda: self.cluster.log(1).count(event) > before, event)
 
     def test_large_replies_wait_for_a_slow_reader(self):
-        self.start()
+        self.cluster.serve()
         value = random.Random(1).randbytes(60000)
         for version in ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3:
             client = self.client(version=version)
@@ -86,12 +71,12 @@ class Tls(unittest.TestCase):
         self.assertEqual(self.cluster.end(1, signal.SIGTERM), 0)
 
     def test_other_protocols_are_refused(self):
-        self.start()
+        self.cluster.serve()
         good = self.client()
         with self.cluster.client(1) as plain, self.assertRaisesRegex(Failure, "expects TLS"):
             plain("PING")
         for seed in range(50):
-            with socket.create_connection(("127.0.0.1", self.cluster.ports[1]), 60) as stranger:
+            with connect(self.cluster.ports[1]) as stranger:
                 stranger.sendall(b"\x16\x03\x01\x00\x40" + random.Random(seed).randbytes(seed * 3))
         altered = self.client()
         self.assertEqual(altered("PING"), b"PONG")
@@ -102,9 +87,9 @@ class Tls(unittest.TestCase):
         self.cluster.wait(lambda: self.cluster.status(1)["clients"]["connections"] == 1, "one connection")
 
     def test_sighup_reloads_the_certificate(self):
-        self.start()
+        self.cluster.serve()
         old = self.client()
-        self.certify("second")
+        certify(self.home, "second")
         self.install("second.crt", "first.key")
         self.reload("not-reloaded")
         self.assertEqual(self.client()("PING"), b"PONG")
@@ -119,15 +104,12 @@ class Tls(unittest.TestCase):
     def test_the_period_of_validity(self):
         port, = free_ports(1)
         self.certify_for("old", -20, -10)
-        self.cluster.start(flags=("--metrics-listen", str(port)))
-        self.cluster.leader()
+        self.cluster.serve(flags=("--metrics-listen", str(port)))
         self.assertIn("warning certificate-expired", self.cluster.log(1))
         self.reload(" reloaded")  # Other settings can change meanwhile.
         end = self.certify_for("aging", -80, 10)
         self.reload("warning certificate-expires")
-        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with direct.open(f"http://127.0.0.1:{port}/metrics") as page:
-            self.assertIn(f"\nocto_tls_certificate_expiry_timestamp_seconds {end}\n", page.read().decode())
+        self.assertIn(f"\nocto_tls_certificate_expiry_timestamp_seconds {end}\n", metrics_page(port))
 
         self.install("first.crt", "first.key")
         self.reload(" reloaded")
@@ -139,31 +121,28 @@ class Tls(unittest.TestCase):
         self.assertEqual(self.cluster.log(1).count("certificate-expires"), 1)
 
     def test_sessions_are_resumed(self):
-        self.start()
+        self.cluster.serve()
         for version in ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3:
-            context = ssl.create_default_context(cafile=self.path / "first.crt")
+            context = ssl.create_default_context(cafile=self.home / "first.crt")
             context.maximum_version = version
             session = None
             for resumed in False, True, True:
-                with Client(self.cluster.ports[1], 60) as client:
+                with Client(self.cluster.ports[1]) as client:
                     client.socket = context.wrap_socket(client.socket, server_hostname="127.0.0.1", session=session)
                     self.assertEqual((client("PING"), client.socket.session_reused), (b"PONG", resumed))
                     session = client.socket.session
 
     def test_a_client_is_served_among_many_handshakes(self):
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:3072", "-nodes", "-subj", "/CN=slow", "-addext",
-                        "subjectAltName=IP:127.0.0.1", "-keyout", "tls.key", "-out", "tls.crt"], cwd=self.path,
-                       check=True, capture_output=True)
-        self.start()
+        certify(self.home, "tls", ["rsa:3072"])
+        self.cluster.serve()
         client, context, hello = self.client("tls"), ssl.create_default_context(), ssl.MemoryBIO()
         with self.assertRaises(ssl.SSLWantReadError):
             context.wrap_bio(ssl.MemoryBIO(), hello, server_hostname="127.0.0.1").do_handshake()
         hello = hello.read()
-        crowd = [self.enterContext(socket.create_connection(("127.0.0.1", self.cluster.ports[1]), 60))
-                 for _ in range(200)]
+        crowd = [self.enterContext(connect(self.cluster.ports[1])) for _ in range(200)]
         self.assertEqual(client("PING"), b"PONG")
         self.cluster.wait(lambda: self.cluster.status(1)["clients"]["connections"] == 201, "all are accepted")
-        self.cluster.processes[1].send_signal(signal.SIGSTOP)  # It then finds all of them waiting.
+        self.cluster.processes[1].pause()  # It then finds all of them waiting.
         for member in crowd:
             member.sendall(hello)
         client.send("SET", "key", 1)
@@ -176,16 +155,13 @@ class Tls(unittest.TestCase):
         self.assertTrue(all(member.recv(1) for member in crowd))
 
     def test_bad_files_are_named(self):
-        (self.path / "text").write_text("not a certificate\n")
+        (self.home / "text").write_text("not a certificate\n")
         for flag, name, message in (("--tls-key", "missing", "tls-key: .*missing: no such file"),
                                     ("--tls-certificate", "keys", "keys is not a file"),
                                     ("--tls-certificate", "text", "text and .*tls.key are not a certificate")):
-            done = subprocess.run([OCTOD, "--config", self.cluster.config(1), flag, self.path / name], text=True,
-                                  capture_output=True, timeout=60)
-            self.assertEqual(done.returncode, 2)
+            done = execute(OCTOD, "--config", self.cluster.config(1), flag, self.home / name, status=2)
             self.assertRegex(done.stderr, message)
 
 
 if __name__ == "__main__":
-    OCTOD, OCTOCTL = sys.argv[1:3]
-    unittest.main(argv=[sys.argv[0], *sys.argv[3:]])
+    unittest.main()

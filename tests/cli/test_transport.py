@@ -13,6 +13,8 @@ import struct
 import subprocess
 import sys
 
+from harness import Process, execute
+
 try:
     from dissononce.cipher.chachapoly import ChaChaPolyCipher
     from dissononce.dh.private import PrivateKey
@@ -72,9 +74,7 @@ class Peer:
         dh = X25519DH()
         self.public = dh.generate_keypair(PrivateKey(self.ours)).public.data
         self.their_public = dh.generate_keypair(PrivateKey(theirs)).public.data
-        self.process = subprocess.Popen([PEER, role, theirs.hex(), self.public.hex(), str(cluster)],
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                        stderr=subprocess.PIPE)
+        self.process = Process(PEER, role, theirs.hex(), self.public.hex(), cluster, stderr=subprocess.PIPE, text=False)
 
     def write(self, body):
         self.process.stdin.write(struct.pack(">H", len(body)) + body)
@@ -85,11 +85,8 @@ class Peer:
         return self.process.stdout.read(struct.unpack(">H", size)[0]) if len(size) == 2 else None
 
     def end(self):
-        self.process.stdin.close()
-        told = self.process.stderr.read().decode().splitlines()
-        self.process.stdout.close()
-        self.process.stderr.close()
-        return self.process.wait(timeout=20), told
+        told = self.process.communicate()[1].decode().splitlines()
+        return self.process.returncode, told
 
 
 def total(message):
@@ -219,8 +216,7 @@ def compare_published_vectors(path):
     for vector in vectors:
         keys = [vector[f"{side}_{key}"] for side in ("init", "resp") for key in ("static", "ephemeral")]
         payloads = [message["payload"] for message in vector["messages"]]
-        made = subprocess.run([PEER, "vector", vector["init_prologue"], *keys, *payloads],
-                              check=True, capture_output=True, text=True).stdout.split()
+        made = execute(PEER, "vector", vector["init_prologue"], *keys, *payloads, status=0).stdout.split()
         assert made[0:6:2] + made[6:] == [m["ciphertext"] for m in vector["messages"]], made
         assert made[3] == vector["handshake_hash"]  # what is published is the hash after message 2
 

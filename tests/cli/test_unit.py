@@ -5,26 +5,20 @@ usage: test_unit.py octod.service octod octoctl [unittest arguments]
 
 Skipped (status 77) where systemd-analyze or strace is missing.
 """
-import contextlib
-import os
+import functools
 import pathlib
 import re
 import shutil
 import signal
-import subprocess
 import sys
-import tempfile
 import unittest
 
-from octo_cluster import Cluster, free_ports
+from harness import FolderCase, execute, free_ports, take_paths
+from octo_cluster import Cluster
 
-UNIT = OCTOD = OCTOCTL = ""
+UNIT, OCTOD, OCTOCTL = take_paths(3)
 MOST_EXPOSED = 15  # of 100, as `systemd-analyze security` counts
-
-
-def analyze(*words):
-    return subprocess.run(["systemd-analyze", "--no-pager", *map(str, words)], text=True,
-                          capture_output=True, stdin=subprocess.DEVNULL, timeout=60)
+analyze = functools.partial(execute, "systemd-analyze", "--no-pager")
 
 
 def calls_of(group, seen=()):
@@ -39,13 +33,10 @@ def calls_of(group, seen=()):
     return calls
 
 
-class Unit(unittest.TestCase):
+class Unit(FolderCase):
     def setUp(self):
-        stack = contextlib.ExitStack()
-        self.addCleanup(stack.close)
-        self.path = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
         self.text = pathlib.Path(UNIT).read_text()
-        self.unit = self.path / "octod.service"
+        self.unit = self.home / "octod.service"
         self.unit.write_text(re.sub(r"(?m)^(ExecStart=)\S+", rf"\g<1>{OCTOD}", self.text))
 
     def test_systemd_takes_it(self):
@@ -57,21 +48,19 @@ class Unit(unittest.TestCase):
     def test_a_node_needs_no_system_call_that_is_refused(self):
         allowed = calls_of("@system-service") - calls_of("@privileged") - calls_of("@resources")
         self.assertGreater(len(allowed), 100)
-        cluster = Cluster(OCTOD, OCTOCTL, self.path, 1, f"metrics-listen: {free_ports(1)[0]}\n")
-        self.addCleanup(cluster.stop)
-        trace = self.path / "trace"
-        cluster.octod = self.path / "traced"
+        cluster = self.enterContext(Cluster(OCTOD, OCTOCTL, self.home, 1, f"metrics-listen: {free_ports(1)[0]}\n"))
+        trace = self.home / "trace"
+        cluster.octod = self.home / "traced"
         # A sanitizer's search for leaks wants to trace the process itself.
         cluster.octod.write_text("#!/bin/sh\nexport ASAN_OPTIONS=abort_on_error=1:detect_leaks=0\n"
                                  f"exec strace -D -f -qq -o {trace} {OCTOD} \"$@\"\n")
         cluster.octod.chmod(0o755)
-        cluster.start()
-        cluster.leader(60)
-        with cluster.client(1, 60) as client:
+        cluster.serve()
+        with cluster.client(1) as client:
             for key in range(50):
                 client("SET", f"key{key}", "x" * 1000)
-        cluster.control("snapshot", self.path / "n1")
-        self.assertEqual(cluster.end(1, signal.SIGTERM, 60), 0)
+        cluster.control("snapshot", self.home / "n1")
+        self.assertEqual(cluster.end(1, signal.SIGTERM), 0)
         made = set(re.findall(r"(?m)^\d+ +([a-z0-9_]+)\(", trace.read_text()))
         self.assertIn("fdatasync", made)
         self.assertEqual(made - allowed - {"execve"}, set())
@@ -81,5 +70,4 @@ if __name__ == "__main__":
     if not shutil.which("systemd-analyze") or not shutil.which("strace"):
         print("systemd-analyze or strace is not installed")
         sys.exit(77)
-    UNIT, OCTOD, OCTOCTL = (os.path.abspath(sys.argv.pop(1)) for _ in range(3))
     unittest.main()

@@ -3,13 +3,12 @@
 
 usage: test_upgrade.py TALLY BANK BANK2 OCTOCTL [unittest arguments]
 """
-import os
 import pathlib
 import shutil
-import subprocess
 import sys
 import unittest
 
+from harness import execute
 from service_nodes import BankRollout, Nodes
 
 TALLY, BANK, BANK2, OCTOCTL = (pathlib.Path(word).resolve() for word in sys.argv[1:5])
@@ -129,8 +128,8 @@ class Bank(BankRollout):
                 6: "the code of version 2 refuses a snapshot that was written as version 1"}
 
     def simulate(self, seeds, bug=0):
-        return subprocess.run([BANK2, "--seeds", seeds, "--ops", "300", "--nodes", "3", "--host", "server"], text=True,
-                              env={**os.environ, "BANK_BUG": str(bug)}, capture_output=True, timeout=300)
+        return execute(BANK2, "--seeds", seeds, "--ops", "300", "--nodes", "3", "--host", "server",
+                       variables={"BANK_BUG": str(bug)})
 
     def test_is_rolled_out_under_load(self):
         self.roll_out()

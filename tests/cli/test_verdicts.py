@@ -5,37 +5,29 @@ usage: test_verdicts.py FAILING_ENGINE OCTO_VIEW [unittest's arguments]
 """
 import contextlib
 import json
-import os
 import pathlib
 import re
 import shlex
 import signal
 import sqlite3
-import subprocess
-import sys
-import tempfile
 import unittest
 
-PROGRAM, VIEW = (os.path.abspath(word) for word in sys.argv[1:3])
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+from harness import ROOT, FolderCase, execute, take_paths
+
+PROGRAM, VIEW = take_paths(2)
 SANITIZED = b"__asan_init" in pathlib.Path(PROGRAM).read_bytes()
 NO_LEADER = "liveness: there is no leader"
 FORGETS = "--scenario snapshots.yaml --seeds 1..4"
 SNAPSHOTS = "name: snapshots\nsummary: s\nhost: kernel\nnodes: 3\noperations: 300\nstorage:\n  snapshot-entries: 20\nfaults:\n  kill: on\n"
 
 
-class Case(unittest.TestCase):
+class Case(FolderCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
-        (self.folder / "snapshots.yaml").write_text(SNAPSHOTS)
+        (self.home / "snapshots.yaml").write_text(SNAPSHOTS)
 
     def run_it(self, mistake, words, status=1, **variables):
-        done = subprocess.run([PROGRAM, *shlex.split(words)], capture_output=True, text=True, cwd=self.folder,
-                              env={**os.environ, "WRONG": mistake, "ASAN_OPTIONS": "symbolize=0", **variables})
-        self.assertEqual(done.returncode, status, done.stdout[-3000:] + done.stderr[-3000:])
-        return done
+        return execute(PROGRAM, *shlex.split(words), cwd=self.home,
+                       variables={"WRONG": mistake, "ASAN_OPTIONS": "symbolize=0", **variables}, status=status)
 
     def failures(self, mistake, words="--seeds 1..6 --keep-going", **variables):
         runs = map(json.loads, self.run_it(mistake, words + " --json", **variables).stdout.splitlines())
@@ -49,7 +41,7 @@ class Case(unittest.TestCase):
 
     def story(self, mistake, words):
         self.run_it(mistake, words + " --trace trace")
-        return subprocess.run([VIEW, self.folder / "trace", "--story", "-"], capture_output=True, text=True, check=True).stdout
+        return execute(VIEW, self.home / "trace", "--story", "-", status=0).stdout
 
 
 class Signatures(Case):
@@ -98,15 +90,15 @@ class Signatures(Case):
 
 class FormerSignatures(Case):
     def test_known_failures(self):
-        (self.folder / "known").write_text(f"{NO_LEADER}, # ms after faults stopped and # ms after the last progress\n")
+        (self.home / "known").write_text(f"{NO_LEADER}, # ms after faults stopped and # ms after the last progress\n")
         self.assertNotIn("unused", self.run_it("leader-refused", "--seeds 1..2 --known known", 0).stdout)
         self.assertNotIn("unused", self.run_it("leader-refused", "farm --seeds 1..2 --jobs 1 --known known", 0).stdout)
-        (self.folder / "plans").mkdir()
+        (self.home / "plans").mkdir()
         self.run_it("leader-refused", "--record plans/a.plan")
         self.run_it("leader-refused", "--replay plans --known known", 0)
 
     def test_a_plan_may_expect_one(self):
-        plan = self.folder / "plan"
+        plan = self.home / "plan"
         self.run_it("double-free", "--record plan")
         plan.write_text(re.sub(r"(?m)^(expect .*) at <.*", r"\1", plan.read_text()))
         self.assertNotIn("the plan expects", self.run_it("double-free", "--replay plan").stderr)
@@ -114,7 +106,7 @@ class FormerSignatures(Case):
     def test_a_baseline_of_an_earlier_release(self):
         farm = f"farm {FORGETS} --jobs 1"
         self.run_it("machine-forgets", farm + " --db old.db")
-        with contextlib.closing(sqlite3.connect(self.folder / "old.db")) as old, old:
+        with contextlib.closing(sqlite3.connect(self.home / "old.db")) as old, old:
             for seed, why in old.execute("SELECT seed, why FROM run WHERE why IS NOT NULL").fetchall():
                 first = re.search(r"gave n\d: (.*?), and the state", why)[1]
                 old.execute("UPDATE run SET signature=? WHERE seed=?", (
@@ -154,7 +146,7 @@ class Repetition(Case):
 
     def test_a_signal_that_does_not_come_again_is_none(self):
         self.run_it("killed-once", "--seeds 1..2", 0)
-        self.assertTrue((self.folder / "killed").exists())
+        self.assertTrue((self.home / "killed").exists())
 
     def test_mistakes_of_a_model_are_named(self):
         self.run_it("model-right", "--seeds 1..3", 0)
@@ -193,12 +185,12 @@ class Stories(Case):
 
     def test_the_subject_decides_and_the_sentence_does_not(self):
         story = self.story("machine-forgets", self.failures("machine-forgets", FORGETS)[0]["replay"].split(" ", 1)[1])
-        trace = self.folder / "trace"
+        trace = self.home / "trace"
         self.assertRegex(trace.read_text(), r" subject  nodes=n\d\+n\d events=\d+\+\d+ about=restore\+apply\n")
         trace.write_text(re.sub(r"( verdict  broken \S+ \S+ ).*", r"\1other words", trace.read_text()))
-        again = subprocess.run([VIEW, trace, "--story", "-"], capture_output=True, text=True, check=True).stdout
+        again = execute(VIEW, trace, "--story", "-", status=0).stdout
         self.assertEqual(again.splitlines(), [*story.splitlines()[:-1], "  and then: machine: other words"])
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+    unittest.main()

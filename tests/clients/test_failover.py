@@ -17,7 +17,6 @@ import shutil
 import ssl
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 
@@ -25,7 +24,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "cli"))
 sys.path.insert(0, str(HERE.parent / "cluster"))
 
-from octo_cluster import Client, Cluster, free_ports  # noqa: E402
+from harness import FolderCase, free_ports  # noqa: E402
+from octo_cluster import Client, Cluster, certify  # noqa: E402
 from ways import Ways  # noqa: E402
 
 PASSWORD = "secret"
@@ -33,9 +33,9 @@ KILL_SECONDS, PARTITION_SECONDS = 5, 15
 OCTOD = OCTOCTL = LIBRARIES = None
 
 
-class Case(unittest.TestCase):
+class Case(FolderCase):
     def connect(self, cluster, node):
-        client = Client(cluster.ports[node], 60)
+        client = Client(cluster.ports[node])
         try:
             client.socket = self.tls.wrap_socket(client.socket, server_hostname="127.0.0.1")
             client("AUTH", PASSWORD)
@@ -49,7 +49,7 @@ class Case(unittest.TestCase):
         """Waits for twenty more calls, and competes with the client meanwhile. Returns when the second one was seen:
         the first may have been sent before a fault."""
         def calls():
-            time.sleep(0.03)
+            time.sleep(0.03)  # the pace of the competing writes
             if process.poll() is not None:
                 raise RuntimeError("the client has ended")
             try:
@@ -61,11 +61,11 @@ class Case(unittest.TestCase):
                 client.socket, client.bytes = self.enterContext(self.connect(cluster, node)).socket, b""
                 raise
 
-        with cluster.wait(lambda: self.connect(cluster, node), "a connection", 60) as client:
-            first = cluster.wait(calls, "the first call", 90)
-            cluster.wait(lambda: calls() >= first + 2, "two calls", 90)
+        with cluster.wait(lambda: self.connect(cluster, node), "a connection") as client:
+            first = cluster.wait(calls, "the first call")
+            cluster.wait(lambda: calls() >= first + 2, "two calls")
             resumed = time.monotonic()
-            cluster.wait(lambda: calls() >= first + 20, "twenty calls", 90)
+            cluster.wait(lambda: calls() >= first + 20, "twenty calls")
         return resumed
 
     def node_in_use(self, cluster):
@@ -73,15 +73,13 @@ class Case(unittest.TestCase):
             with self.connect(cluster, node) as client:
                 return re.search(rb"name=(?!test).* idle=0 .* cmd=(once|incr|watch|get|multi|exec) ",
                                  client("CLIENT", "LIST"))
-        return cluster.wait(lambda: next(filter(is_used, cluster.nodes()), None), "the client's node", 60)
+        return cluster.wait(lambda: next(filter(is_used, cluster.nodes()), None), "the client's node")
 
     def fail_over(self, cluster, process, fault, leads):
         """Returns the seconds that the client needs after a fault of its node, which `leads` or not."""
         node = self.node_in_use(cluster)
         other = node % 3 + 1
-        leader = node if leads else other
-        cluster.wait(lambda: cluster.leader() == leader or
-                     not cluster.control("transfer", cluster.path / f"n{leader}", leader), "the transfer", 60)
+        cluster.lead(node if leads else other)
         links = [pair for peer in cluster.nodes() if peer != node for pair in ((node, peer), (peer, node))]
         began = time.monotonic()
         if fault == "kill":
@@ -93,46 +91,37 @@ class Case(unittest.TestCase):
             self.start(cluster, node)
         else:
             self.ways.change(*links, is_open=True)
-        cluster.wait(lambda: cluster.status(node)["leader"] == cluster.status(other)["leader"] != 0,
-                     "the node is back", 60)
+        cluster.wait(lambda: cluster.status(node)["leader"] == cluster.status(other)["leader"] != 0, "the node is back")
         return seconds
 
     def start(self, cluster, node):
         cluster.start(node, flags=("--sentinel-listen", str(self.sentinels[node - 1])))
 
     def explain(self, _):
-        print((self.path / "client.log").read_text()[-3000:])
+        print((self.home / "client.log").read_text()[-3000:])
 
     def check(self, *command, sentinel_port=False, kill_seconds=KILL_SECONDS):
-        self.path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                        "-subj", "/CN=octo", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "tls.key",
-                        "-out", "tls.crt"], cwd=self.path, check=True, capture_output=True)
-        (self.path / "password").write_text(PASSWORD + "\n")
-        (self.path / "password").chmod(0o600)
-        self.tls = ssl.create_default_context(cafile=self.path / "tls.crt")
+        certify(self.home, "tls")
+        (self.home / "password").write_text(PASSWORD + "\n")
+        (self.home / "password").chmod(0o600)
+        self.tls = ssl.create_default_context(cafile=self.home / "tls.crt")
         self.ways, self.sentinels = self.enterContext(Ways()), free_ports(3)
-        cluster = Cluster(OCTOD, OCTOCTL, self.path, patient=False, way=self.ways.between,
-                          settings="tls-certificate: tls.crt\ntls-key: tls.key\npassword-file: password\n")
-        self.addCleanup(cluster.stop)
+        settings = "tls-certificate: tls.crt\ntls-key: tls.key\npassword-file: password\n"
+        cluster = self.enterContext(Cluster(OCTOD, OCTOCTL, self.home, 3, settings, self.ways.between, patient=False))
         for node in cluster.nodes():
             self.start(cluster, node)
         cluster.leader()
-        with cluster.wait(lambda: self.connect(cluster, 1), "a connection", 60) as client:
-            cluster.wait(lambda: client("TYPE", "calls"), "the cluster serves", 60)
-        log = self.enterContext(open(self.path / "client.log", "w", encoding="utf-8"))
+        with cluster.wait(lambda: self.connect(cluster, 1), "a connection") as client:
+            cluster.wait(lambda: client("TYPE", "calls"), "the cluster serves")
         ports = self.sentinels if sentinel_port else cluster.ports.values()
-        process = self.enterContext(subprocess.Popen(
-            [*command, self.path / "tls.crt", PASSWORD, *map(str, ports)], stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE, stderr=log))
-        self.addCleanup(process.kill)
+        process = self.spawn(*command, self.home / "tls.crt", PASSWORD, *ports, stderr=self.home / "client.log")
 
         self.advance(cluster, process, 1)
         seconds = {fault: max(self.fail_over(cluster, process, fault, leads) for leads in (True, False))
                    for fault in ("kill", "partition")}
-        calls, commits = map(int, process.communicate(timeout=90)[0].split())
+        calls, commits = map(int, process.communicate()[0].split())
         with self.connect(cluster, 1) as client:
-            counts = cluster.wait(lambda: client("MGET", "calls", "watched", "transactions"), "the counters", 60)
+            counts = cluster.wait(lambda: client("MGET", "calls", "watched", "transactions"), "the counters")
         self.assertEqual(int(counts[0]), calls)
         self.assertEqual(counts[1], counts[2])
         self.assertGreater(commits, 0)

@@ -31,7 +31,7 @@ class TooLong(AssertionError):
 
 def flags(bound: float, history: pathlib.Path) -> list[str]:
     """The flags that octo-load needs for `check`. Its clients must not give up before the bound."""
-    return ["--timeout", f"{int(2000 * bound)}ms", "--history", str(history), "--json"]
+    return ["--timeout", f"{int(2000 * bound)}ms", "--history", str(history)]
 
 
 def longest(lines: typing.Iterable[str]) -> Wait:

@@ -3,6 +3,7 @@ import contextlib
 import pathlib
 import sys
 
+import bounds
 from octo_cluster import Cluster
 
 LOG_LINES = 80
@@ -11,7 +12,7 @@ LINE_WIDTH = 140
 
 def node_state(cluster: Cluster, node: int) -> str:
     try:
-        status = cluster.status(node)
+        status = cluster.status(node, bounds.SERVED)  # The node may be paused.
     except (OSError, AssertionError) as error:
         return f"no status: {error!r}"
     return " ".join(f"{name}={status.get(name)}" for name in

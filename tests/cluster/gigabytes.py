@@ -3,47 +3,38 @@
 
 usage: gigabytes.py BUILD [unittest arguments]
 """
-import pathlib
 import random
 import shutil
-import subprocess
-import sys
-import tempfile
 import unittest
 
-from rig import Cluster, Failure, Programs
+from rig import WORK_SECONDS, Failure, FolderCase, Programs, execute
 
-PROGRAMS = Programs(pathlib.Path(sys.argv.pop(1)).resolve())
+PROGRAMS = Programs.given()
 GIB = 1 << 30
 VALUE_BYTES = 1_000_000
-SECONDS = 900
 
 
-class Gigabytes(unittest.TestCase):
+class Gigabytes(FolderCase):
     def begin(self, gib, pattern):
-        folder = tempfile.TemporaryDirectory(prefix="octo-gigabytes-")
-        self.addCleanup(folder.cleanup)
-        self.cluster = Cluster(PROGRAMS.path("octod"), PROGRAMS.path("octoctl"), folder.name, count=1,
-                               settings="request-timeout: 300s\n")
-        self.addCleanup(self.cluster.stop)
-        self.config, self.data, self.pattern = self.cluster.config(1), self.cluster.path / "n1", pattern
+        self.cluster = self.enterContext(PROGRAMS.cluster(self.home, count=1, settings="request-timeout: 300s\n"))
+        self.config, self.data, self.pattern = self.cluster.config(1), self.cluster.place(1), pattern
         self.config.write_text(self.config.read_text().replace("16MiB", f"{gib}GiB"))
         self.start()
 
     def start(self):
         self.cluster.start()
-        self.cluster.leader(SECONDS)
+        self.cluster.leader(WORK_SECONDS)
 
     def value(self, key):
         return b"%8d" % key + self.pattern[key:key + VALUE_BYTES - 8]
 
     def write(self, keys):
-        with self.cluster.client(1, SECONDS) as client:
+        with self.cluster.client(1, WORK_SECONDS) as client:
             for key in keys:
                 self.assertEqual(client("SET", key, self.value(key)), b"OK")
 
     def assert_holds(self, count, step=1):
-        with self.cluster.client(1, SECONDS) as client:
+        with self.cluster.client(1, WORK_SECONDS) as client:
             self.assertEqual(client("DBSIZE"), count)
             self.assertEqual([key for key in range(count - 1, -1, -step) if client("GET", key) != self.value(key)], [])
 
@@ -65,7 +56,7 @@ class Gigabytes(unittest.TestCase):
 
         self.write(range(4400, 6000))  # These are only in the log, which is longer than that of any small state.
         self.cluster.end(1)
-        subprocess.run([PROGRAMS.path("octo-wal"), "verify", "-q", self.data], check=True)
+        execute(PROGRAMS.path("octo-wal"), "verify", "-q", self.data, status=0)
         self.cluster.control("backup", self.data, "-o", backup)
         self.restore(backup)
         self.assert_holds(6000)
@@ -81,8 +72,7 @@ class Gigabytes(unittest.TestCase):
         self.cluster.end(1)
         self.start()
         self.assert_holds(count, step=10)
-        with self.cluster.client(1, SECONDS) as client:
-            self.assertEqual(client("DEL", 0), 1)
+        self.assertEqual(self.cluster.ask(1, WORK_SECONDS, "DEL", 0), 1)
         self.write([count])
 
 

@@ -1,16 +1,16 @@
 """What must hold of histories, and of the nodes when all is quiet."""
+import contextlib
 import pathlib
-import subprocess
+import signal
+import typing
 
-SECONDS = 120  # for one history: beyond every usual one
-
-from rig import Cluster, Programs
+import delays
+from rig import WORK_SECONDS, Cluster, Process, Programs, execute
 
 
 def judge(programs: Programs, history: pathlib.Path) -> str:
     """Why it is not linearizable; empty if it is."""
-    done = subprocess.run([programs.path("octo-check"), str(history)], stdin=subprocess.DEVNULL,
-                          capture_output=True, text=True, timeout=SECONDS)
+    done = execute(programs.path("octo-check"), history)
     return "" if done.returncode == 0 else f"octo-check: {done.returncode}\n{done.stdout}{done.stderr}"
 
 
@@ -42,3 +42,21 @@ def same_everywhere(cluster: Cluster) -> str:
             if first.get(key) != other.get(key):
                 return f"node {one} has {key!r} = {first.get(key)!r}, node {node} {other.get(key)!r}"
     return ""
+
+
+@contextlib.contextmanager
+def under_load(programs: Programs, cluster: Cluster, ports: typing.Iterable[int], bound: float,
+               *flags: object) -> typing.Iterator[Process]:
+    """Runs octo-load during the block. Its history must be linearizable and have no wait of `bound` seconds, and the
+    nodes must have equal states afterwards."""
+    history = cluster.path / "history"
+    with programs.load(ports, "--keys", 40, "--time", f"{WORK_SECONDS}s", "--seed", 1, *flags,
+                       *delays.flags(bound, history)) as load:
+        yield load
+        cluster.wait(lambda: delays.enough(history), "enough operations")
+        load.send_signal(signal.SIGINT)
+        answer, errors = load.communicate()
+    assert load.returncode == 0, errors
+    delays.check(answer, history, bound)
+    why = judge(programs, history) or same_everywhere(cluster)
+    assert not why, why

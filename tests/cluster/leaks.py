@@ -10,13 +10,12 @@ import json
 import os
 import pathlib
 import resource
-import subprocess
 import sys
 import tempfile
 import typing
 
 import bounds
-from rig import Cluster, Programs, explain
+from rig import WAIT_SECONDS, Cluster, Programs, explain
 
 ROUNDS = 4  # after the first one the heap is as large as it has to be
 HOLES_BYTES = 1 << 19  # that the heap may get meanwhile
@@ -40,14 +39,14 @@ def descriptors(process: int) -> int:
 
 def load(programs: Programs, cluster: Cluster, connections: int, requests: int) -> int:
     """Runs octo-load until so many operations are done; returns how many."""
-    nodes = ",".join(f"127.0.0.1:{port}" for port in cluster.ports.values())
     seconds = 1 + requests // 20000
     done = 0
     while done < requests:
-        run = subprocess.run([programs.path("octo-load"), "--connect", nodes, "--at", "spread", "--clients",
-                              str(connections), "--time", f"{seconds}s", "--timeout", "60s", "--json"],
-                             capture_output=True, text=True, check=True, stdin=subprocess.DEVNULL)
-        done += json.loads(run.stdout)["ok"]
+        with programs.load(cluster.ports.values(), "--clients", connections, "--time", f"{seconds}s", "--timeout",
+                           f"{WAIT_SECONDS}s") as run:
+            answer, errors = run.communicate()
+        assert run.returncode == 0, errors
+        done += json.loads(answer)["ok"]
     return done
 
 
@@ -63,15 +62,13 @@ def main() -> int:
     assert hard == resource.RLIM_INFINITY or hard >= needed, f"ulimit -n: {hard}; {needed} are needed"
     resource.setrlimit(resource.RLIMIT_NOFILE, (max(needed, resource.getrlimit(resource.RLIMIT_NOFILE)[0]),
                                                 hard))
-    with tempfile.TemporaryDirectory(prefix="octo-leaks-") as path:
-        cluster = Cluster(programs.path("octod"), programs.path("octoctl"), path, settings=bounds.SETTINGS)
+    with (tempfile.TemporaryDirectory(prefix="octo-leaks-") as path,
+          programs.cluster(path, settings=bounds.SETTINGS) as cluster):
         try:
             return measure(programs, cluster, arguments)
         except Exception as error:
             explain(cluster, error)
             raise
-        finally:
-            cluster.stop()
 
 
 def measure(programs: Programs, cluster: Cluster, arguments: argparse.Namespace) -> int:
@@ -85,7 +82,7 @@ def measure(programs: Programs, cluster: Cluster, arguments: argparse.Namespace)
         done += load(programs, cluster, arguments.connections, arguments.requests // ROUNDS)
         cluster.wait(lambda: all(cluster.status(node)["clients"]["connections"] == 0 and
                                  cluster.status(node)["sessions"] == 0 for node in processes),
-                     "an end of all connections", 60)
+                     "an end of all connections")
         for node, process in processes.items():
             taken[node].append(memory_bytes(process))
     print(f"{done} requests, {ROUNDS} times {arguments.connections} connections")

@@ -18,6 +18,8 @@ foreach name, args : {
   test(name, python, args: [runner, args], suite: ['cluster', 'timed'], depends: cluster_needs, env: test_env,
     timeout: 300, priority: name == 'cluster-by-name' ? 1 : 0)
 endforeach
+test('octod-disk', python, args: [runner, files('test_disk.py'), meson.project_build_root()], suite: ['cli', 'timed'],
+  depends: [octod, octoctl, faulty], env: test_env, timeout: 300, priority: 1)
 foreach name, args : has_quic ? {
   'cluster-quic': [files('test_quic.py'), meson.project_build_root()],
   'cluster-quic-faults': [files('suite.py'), meson.project_build_root(), '--seconds', '10', '--transport', 'quic'],

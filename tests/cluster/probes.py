@@ -8,11 +8,12 @@ import threading
 import time
 import typing
 
-from rig import Client, Cluster, Failure
+from rig import Client, Cluster, Failure, join_all
 
 # The command may have been executed, or may still be (docs/clients.md). No other error leaves doubt.
 IN_DOUBT = ("UNKNOWN", "FORGOTTEN")
-PAUSE = 0.01
+PAUSE = 0.01  # the pace of each client
+GIVE_UP_SECONDS = 5  # Then it records an unknown outcome and connects again.
 
 
 class Probes:
@@ -36,7 +37,7 @@ class Probes:
     def run(self, node: int, rng: random.Random) -> None:
         while not self.stopping:
             try:
-                with self.cluster.client(node, timeout=5) as client:
+                with self.cluster.client(node, GIVE_UP_SECONDS) as client:
                     self.ask(node, client, rng)
             except OSError:
                 time.sleep(PAUSE)
@@ -92,9 +93,7 @@ class Probes:
 
     def stop(self) -> None:
         self.stopping = True
-        for thread in self.threads:
-            thread.join(30)
-            assert not thread.is_alive(), "a client was not answered"
+        join_all(self.threads)
         self.file.close()
 
 

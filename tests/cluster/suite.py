@@ -25,8 +25,8 @@ import bounds
 from busy import Waits, waited, waits
 from faults import FAULTS, Steps
 from judge import judge, same_everywhere
-from probes import Probes
-from rig import Failure, Programs, Rig
+from probes import GIVE_UP_SECONDS, Probes
+from rig import Failure, Process, Programs, Rig
 from schedule import Episode, episodes, spared
 
 ROUND_SECONDS = 60.0  # of load, then its history is judged
@@ -84,12 +84,12 @@ class Round:
         load = self.load(path / f"load{number}.history", seconds, seed + number)
         probes = Probes(self.rig.cluster, path / f"probes{number}.history", seed + number)
         try:
-            self.rig.cluster.wait(self.loaded, "octo-load's clients at every node", 60)
+            self.rig.cluster.wait(self.loaded, "octo-load's clients at every node")
             while time.monotonic() < end - 3:
                 self.episode(next(plan), probes, end)
         finally:
             probes.stop()
-            answer, errors = load.communicate(timeout=60)
+            answer, errors = load.communicate()
         if load.returncode != 0:
             raise Failed(f"octo-load ended with {load.returncode}: {errors}")
         for outcome in ("ok", "failed", "unknown"):
@@ -110,14 +110,11 @@ class Round:
         return all(self.rig.cluster.status(node)["clients"]["connections"] > CLIENTS // len(nodes)
                    for node in nodes)
 
-    def load(self, history: pathlib.Path, seconds: float, seed: int) -> "subprocess.Popen[str]":
-        nodes = ",".join(f"127.0.0.1:{port}" for port in self.rig.client_ports.values())
-        return subprocess.Popen(
-            [self.rig.programs.path("octo-load"), "--connect", nodes, "--at", "spread", "--clients", str(CLIENTS),
-             *random.Random(seed).choice(LOADS), "--mix", "get=50,set=35,cas=8,append=4,del=3",
-             "--timeout", "5s", "--time", f"{int(seconds * 1000)}ms", "--seed", str(seed),
-             "--history", str(history), "--json"],
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+    def load(self, history: pathlib.Path, seconds: float, seed: int) -> Process:
+        return self.rig.programs.load(
+            self.rig.client_ports.values(), "--clients", CLIENTS, *random.Random(seed).choice(LOADS), "--mix",
+            "get=50,set=35,cas=8,append=4,del=3", "--timeout", f"{GIVE_UP_SECONDS}s", "--time",
+            f"{int(seconds * 1000)}ms", "--seed", seed, "--history", history)
 
     def episode(self, episode: Episode, probes: Probes, end: float) -> None:
         nodes = self.rig.nodes
@@ -143,7 +140,7 @@ class Round:
                 for number, steps in enumerate(running):
                     if due[number] <= time.monotonic():
                         due[number] = time.monotonic() + next(steps)
-                time.sleep(max(0, min(over, *due) - time.monotonic()))
+                time.sleep(max(0, min(over, *due) - time.monotonic()))  # the length of the faults
         healed = time.monotonic()
         self.note("healed")
         recovery = self.recover(probes, healed)
@@ -167,18 +164,14 @@ class Round:
 
     def recover(self, probes: Probes, healed: float) -> float:
         """Seconds until every node has answered."""
-        while True:
+        def served() -> bool:
             for node, process in self.rig.cluster.processes.items():
                 if process.poll() is not None:
                     raise Failed(f"node {node} ended by itself, with {process.returncode}:\n"
                                  f"{self.rig.cluster.log(node)[-3000:]}")
-            first = [probes.first_after(node, healed) for node in self.rig.nodes]
-            if all(first):
-                return max(first) - healed
-            if time.monotonic() > healed + 6 * bounds.RECOVERED:
-                missing = [node for node, at in zip(self.rig.nodes, first) if not at]
-                raise Failed(f"{6 * bounds.RECOVERED} s after the last fault nodes {missing} do not serve")
-            time.sleep(0.02)
+            return all(probes.first_after(node, healed) for node in self.rig.nodes)
+        self.rig.cluster.wait(served, "all nodes serve after the last fault")
+        return max(probes.first_after(node, healed) for node in self.rig.nodes) - healed
 
 
 def run(programs: Programs, path: pathlib.Path, arguments: argparse.Namespace, sums: Sums) -> None:

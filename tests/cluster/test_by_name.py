@@ -13,8 +13,6 @@ import json
 import pathlib
 import random
 import resource
-import subprocess
-import sys
 import tempfile
 import threading
 import time
@@ -24,9 +22,9 @@ import unittest
 import bounds
 from faults import FAULTS
 from judge import same_everywhere
-from rig import Client, Failure, Programs, Rig, explain
+from rig import Client, Failure, Programs, Rig, execute, explain, join_all
 
-PROGRAMS: Programs
+PROGRAMS = Programs.given()
 SESSIONS = 64  # clients that write at a time
 IN_DOUBT = ("UNKNOWN", "FORGOTTEN")
 
@@ -54,9 +52,7 @@ class Crowd:
 
     def __exit__(self, *_: typing.Any) -> None:
         self.stopping = True
-        for thread in self.threads:
-            thread.join(30)
-            assert not thread.is_alive(), "a client was not answered"
+        join_all(self.threads)
         assert not self.errors, self.errors[0]
 
     def run(self, node: int) -> None:
@@ -71,7 +67,7 @@ class Crowd:
             except OSError:
                 if number != 0:
                     self.doubtful.add(number)
-                time.sleep(0.02)
+                time.sleep(0.02)  # the client backs off
             except AssertionError as error:
                 self.errors.append(str(error))
                 return
@@ -81,7 +77,7 @@ class Crowd:
             self.done[number] = self.ask(client, number)
         except Failure as error:
             (self.doubtful if str(error).startswith(IN_DOUBT) else self.failed).add(number)
-            time.sleep(0.01)
+            time.sleep(0.01)  # the client backs off
 
 
 class Named(unittest.TestCase):
@@ -89,19 +85,12 @@ class Named(unittest.TestCase):
 
     settings = ""
     rig: Rig
-    stack: contextlib.ExitStack
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.stack = contextlib.ExitStack()
-        path = cls.stack.enter_context(tempfile.TemporaryDirectory(prefix="octo-by-name-"))
-        cls.rig = cls.stack.enter_context(Rig(PROGRAMS, pathlib.Path(path),
-                                              bounds.SETTINGS + cls.settings))
+        path = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="octo-by-name-"))
+        cls.rig = cls.enterClassContext(Rig(PROGRAMS, pathlib.Path(path), bounds.SETTINGS + cls.settings))
         cls.rig.cluster.start()
-
-    @classmethod
-    def tearDownClass(cls) -> None:
-        cls.stack.close()
 
     def explain(self, error: BaseException) -> None:
         explain(self.rig.cluster, error)
@@ -173,8 +162,7 @@ class ByName(Named):
                 self.cluster.end(leader)
                 self.cluster.wait(lambda: self.cluster.leader() != leader, "another leader")
                 self.cluster.start(leader)
-        with self.cluster.client(self.cluster.leader()) as client:
-            total = int(client("GET", "counter"))
+        total = int(self.cluster.ask(self.cluster.leader(), "GET", "counter"))
         twice = [value for value, times in collections.Counter(crowd.done.values()).items() if times > 1]
         self.assertEqual(twice, [])
         self.assertGreaterEqual(total, len(crowd.done))
@@ -210,7 +198,7 @@ class ByName(Named):
             return [(status["term"], status["last"], processor_seconds(self.cluster.processes[node].pid))
                     for node in sorted(self.rig.nodes) for status in [self.cluster.status(node)]]
         before = look()
-        time.sleep(2)
+        time.sleep(2)  # nothing may happen in this time
         return all(then[:2] == now[:2] and now[2] - then[2] < 0.5 for then, now in zip(before, look()))
 
     def test_partial_unavailability(self) -> None:
@@ -268,18 +256,16 @@ class ByName(Named):
 class Long(Named):
     def test_herd_at_failover(self) -> None:
         """Thousands of clients come at once when their leader dies, and the next one dies of it."""
-        nodes = ",".join(f"127.0.0.1:{port}" for port in self.cluster.ports.values())
         descriptors = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (min(8000, descriptors[1]), descriptors[1]))
         self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, descriptors)
-        load = subprocess.Popen([PROGRAMS.path("octo-load"), "--connect", nodes, "--at", "spread", "--clients",
-                                 "5000", "--time", "20s", "--timeout", "20s", "--json"],
-                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
-        self.cluster.wait(lambda: self.cluster.status(self.leader)["sessions"] >= 5000, "all clients", 60)
+        load = self.enterContext(PROGRAMS.load(self.cluster.ports.values(), "--clients", 5000, "--time", "20s",
+                                               "--timeout", "20s"))
+        self.cluster.wait(lambda: self.cluster.status(self.leader)["sessions"] >= 5000, "all clients")
         self.cluster.end(self.leader)
         self.cluster.wait(lambda: self.cluster.leader() != self.leader, "another leader")
         self.cluster.start(self.leader)
-        report = json.loads(load.communicate(timeout=120)[0])
+        report = json.loads(load.communicate()[0])
         self.assertLess(report["longest_gap_ms"], bounds.SERVED * 1000)
         self.assertEqual(report["failed"], 0)
         self.assertLess(report["unknown"], 5000)
@@ -291,9 +277,8 @@ class Long(Named):
         last = self.cluster.status(away)["last"]
         self.cluster.end(away)
         for _ in range(20):
-            subprocess.run([PROGRAMS.path("octo-load"), "--connect", others, "--clients", "32", "--pipeline",
-                            "64", "--mix", "set=1", "--keys", "10000", "--time", "5s"], check=True,
-                           capture_output=True, stdin=subprocess.DEVNULL)
+            execute(PROGRAMS.path("octo-load"), "--connect", others, "--clients", "32", "--pipeline", "64", "--mix",
+                    "set=1", "--keys", "10000", "--time", "5s", status=0)
             if self.cluster.status(self.leader)["snapshot"] > last:
                 break
         with Crowd(self.rig, lambda client, number: client("SET", f"meanwhile:{number}", number)) as crowd:
@@ -310,8 +295,4 @@ def processor_seconds(process: int) -> float:
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 2:
-        print(__doc__)
-        sys.exit(2)
-    PROGRAMS = Programs(pathlib.Path(sys.argv.pop(1)).resolve())
     unittest.main(defaultTest="ByName")

@@ -8,25 +8,19 @@ import pathlib
 import random
 import signal
 import subprocess
-import sys
-import tempfile
 import time
 import unittest
 
-from rig import Cluster, Programs
+from rig import ROOT, WAIT_SECONDS, FolderCase, Programs, execute
 
-PROGRAMS = Programs(pathlib.Path(sys.argv.pop(1)).resolve())
+PROGRAMS = Programs.given()
 KEYS, VALUE_BYTES = 150, 500_000  # This is more than the log keeps for a slow follower.
 MIB = 1 << 20
 
 
-class Kills(unittest.TestCase):
+class Kills(FolderCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory(prefix="octo-large-")
-        self.addCleanup(folder.cleanup)
-        self.cluster = Cluster(PROGRAMS.path("octod"), PROGRAMS.path("octoctl"), folder.name,
-                               settings="request-timeout: 60s\n")
-        self.addCleanup(self.cluster.stop)
+        self.cluster = self.enterContext(PROGRAMS.cluster(self.home, settings="request-timeout: 60s\n"))
         self.values = {}
         self.random = random.Random(1)
 
@@ -34,7 +28,7 @@ class Kills(unittest.TestCase):
         self.cluster.start(*nodes, flags=("--memory-bytes", "5GiB"))
 
     def write(self, keys):
-        with self.cluster.client(self.cluster.leader(60), 90) as client:
+        with self.cluster.client(self.cluster.leader()) as client:
             for key in keys:
                 self.values[key] = self.random.randbytes(VALUE_BYTES)
                 self.assertEqual(client("SET", key, self.values[key]), b"OK")
@@ -46,11 +40,11 @@ class Kills(unittest.TestCase):
         """Kills the node once it has read or written this many more bytes. It runs only in short slices until then."""
         process = self.cluster.processes[node]
         process.send_signal(signal.SIGSTOP)
-        goal, end = self.transferred(node, counter) + more, time.monotonic() + 120
+        goal, end = self.transferred(node, counter) + more, time.monotonic() + WAIT_SECONDS
         while self.transferred(node, counter) < goal:
             self.assertLess(time.monotonic(), end)
             process.send_signal(signal.SIGCONT)
-            time.sleep(0.001)
+            time.sleep(0.001)  # one slice
             process.send_signal(signal.SIGSTOP)
         self.cluster.end(node)
 
@@ -61,27 +55,27 @@ class Kills(unittest.TestCase):
         cluster = self.cluster
         self.start()
         self.write([0])
-        cluster.wait(lambda: all(cluster.status(node)["machine_version"] > 1 for node in (1, 2, 3)), "the upgrade", 60)
+        cluster.wait(lambda: all(cluster.status(node)["machine_version"] > 1 for node in (1, 2, 3)), "the upgrade")
         cluster.end(3)
         self.write(range(KEYS))
 
         saved = cluster.log(2).count("snapshot-saved")
-        with subprocess.Popen([PROGRAMS.path("octoctl"), "snapshot", cluster.path / "n2"], stderr=subprocess.DEVNULL):
+        with subprocess.Popen([PROGRAMS.path("octoctl"), "snapshot", cluster.place(2)], stderr=subprocess.DEVNULL):
             self.kill_after(2, "wchar:", 16 * MIB)
         self.assertEqual(cluster.log(2).count("snapshot-saved"), saved)
         self.start(2)
         self.write(range(5))
 
-        with subprocess.Popen([PROGRAMS.path("octoctl"), "snapshot", cluster.path / "n1", cluster.path / "n2"],
+        with subprocess.Popen([PROGRAMS.path("octoctl"), "snapshot", cluster.place(1), cluster.place(2)],
                               stdout=subprocess.DEVNULL) as snapshots:
             self.write(range(5, 15))
         self.assertEqual(snapshots.returncode, 0)
         self.start(3)
-        cluster.wait(lambda: cluster.status(3)["role"] != "starting", "node 3 is ready", 60)
+        cluster.wait(lambda: cluster.status(3)["role"] != "starting", "node 3 is ready")
         self.kill_after(3, "rchar:", 8 * MIB)
         self.assertNotIn("snapshot-installed", cluster.log(3))
         self.start(3)
-        cluster.wait(lambda: "snapshot-installed" in cluster.log(3), "an install", 120)
+        cluster.wait(lambda: "snapshot-installed" in cluster.log(3), "an install")
 
         for node in (1, 2, 3):
             cluster.end(node)
@@ -90,27 +84,23 @@ class Kills(unittest.TestCase):
             self.assertNotIn(" ready ", self.since_start(node))
         self.start()
         self.write([KEYS])
-        commit = cluster.status(cluster.leader(60))["commit"]
+        commit = cluster.status(cluster.leader())["commit"]
         for node in (1, 2, 3):
-            cluster.wait(lambda: cluster.status(node)["applied"] >= commit, f"node {node} has caught up", 120)
-            with cluster.client(node, 90) as client:
+            cluster.wait(lambda: cluster.status(node)["applied"] >= commit, f"node {node} has caught up")
+            with cluster.client(node) as client:
                 client("READONLY")
                 self.assertEqual([key for key, value in self.values.items() if client("GET", key) != value], [])
 
     def test_memory_beyond_the_limit_is_refused(self):
-        done = subprocess.run([PROGRAMS.path("octod"), "--config", self.cluster.config(1), "--memory-bytes", "33GiB"],
-                              capture_output=True, text=True, timeout=60)
-        self.assertEqual(done.returncode, 2)
+        done = execute(PROGRAMS.path("octod"), "--config", self.cluster.config(1), "--memory-bytes", "33GiB", status=2)
         self.assertRegex(done.stderr, "memory-bytes.*32 ?GiB")
 
 
-class Benchmark(unittest.TestCase):
+class Benchmark(FolderCase):
     def test_measures_and_cleans_up(self):
-        with tempfile.TemporaryDirectory() as folder:
-            result = json.loads(subprocess.check_output([
-                pathlib.Path(__file__).parents[2] / "bench/scale", "--build", PROGRAMS.build, "--dir", folder, "--sizes",
-                "8", "--values", "100", "--nodes", "1", "--seconds", "0.2", "--json"]))
-            self.assertEqual(list(pathlib.Path(folder).iterdir()), [])
+        result = json.loads(execute(ROOT / "bench/scale", "--build", PROGRAMS.build, "--dir", self.home, "--sizes", 8,
+                                    "--values", 100, "--nodes", 1, "--seconds", 0.2, "--json", status=0).stdout)
+        self.assertEqual(list(self.home.iterdir()), [])
         for name in ("fill_mib_s", "restart_s", "catch_up_s", "p99_ms", "resident_mib"):
             self.assertGreater(result[name], 0, result)
 

@@ -8,24 +8,20 @@ With OCTO_PREVIOUS=BUILD the cluster that is upgraded begins with the programs o
 """
 import contextlib
 import os
-import pathlib
 import re
 import shutil
 import signal
-import subprocess
-import sys
-import tempfile
 import unittest
 
 import bounds
-import delays
-from judge import judge, same_everywhere
-from rig import Cluster, Programs, explain, free_ports
+from judge import under_load
+from rig import FolderCase, Programs, explain, free_ports
 
-PROGRAMS: Programs
+PROGRAMS = Programs.given()
+octoctl = PROGRAMS.octoctl
 
 
-class Members(unittest.TestCase):
+class Members(FolderCase):
     cluster = None
 
     def explain(self, error):
@@ -33,28 +29,19 @@ class Members(unittest.TestCase):
             explain(self.cluster, error)
 
     def begin(self, count=3, programs=None):
-        folder = tempfile.TemporaryDirectory(prefix="octo-members-")
-        self.addCleanup(folder.cleanup)
-        self.path = pathlib.Path(folder.name)
-        programs = programs or PROGRAMS
-        self.cluster = Cluster(programs.path("octod"), programs.path("octoctl"), self.path, count, bounds.SETTINGS)
+        self.cluster = self.enterContext((programs or PROGRAMS).cluster(self.home, count, bounds.SETTINGS))
         self.cluster.nodes = lambda: sorted(self.cluster.processes)
-        self.addCleanup(self.cluster.stop)
         self.cluster.start(*range(1, count + 1))
         self.cluster.leader()
         return self.cluster
 
     def place(self, node):
-        return self.path / f"n{node}"
-
-    def octoctl(self, *words):
-        return subprocess.run([PROGRAMS.path("octoctl"), *map(str, words)], stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, timeout=90)
+        return self.home / f"n{node}"
 
     def at_leader(self, command, *words):
         """Asks whoever leads, again if that changes meanwhile, or if a node has not caught up."""
-        return self.cluster.wait(lambda: self.octoctl(command, self.place(self.cluster.leader()), *words).stdout,
-                                 f"{command} {words}", 60)
+        return self.cluster.wait(lambda: octoctl(command, self.place(self.cluster.leader()), *words).stdout,
+                                 f"{command} {words}")
 
     def settings(self, node, knows):
         nodes = "".join(f"  {n}: 127.0.0.1:{self.cluster.node_ports[n]}\n" for n in (knows, node))
@@ -64,12 +51,12 @@ class Members(unittest.TestCase):
 
     def machine(self, node):
         self.cluster.ports[node], self.cluster.node_ports[node] = free_ports(2)
-        self.cluster.control("keygen", self.path / "keys" / str(node))
+        self.cluster.control("keygen", self.home / "keys" / str(node))
 
     def same_machine(self, node, before):
         self.cluster.ports[node], self.cluster.node_ports[node] = self.cluster.ports[before], self.cluster.node_ports[before]
         for suffix in ("", ".pub"):
-            shutil.copy(self.path / "keys" / f"{before}{suffix}", self.path / "keys" / f"{node}{suffix}")
+            shutil.copy(self.home / "keys" / f"{before}{suffix}", self.home / "keys" / f"{node}{suffix}")
 
     def join(self, node, knows):
         """A new voter, whose settings name one other node."""
@@ -77,7 +64,7 @@ class Members(unittest.TestCase):
         if node not in cluster.ports:
             self.machine(node)
         told = self.at_leader("members", "add", f"127.0.0.1:{cluster.node_ports[node]}",
-                              self.path / "keys" / f"{node}.pub", f"127.0.0.1:{cluster.ports[node]}")
+                              self.home / "keys" / f"{node}.pub", f"127.0.0.1:{cluster.ports[node]}")
         self.assertIn(f"node {node} is a learner", told)
         self.settings(node, knows)
         cluster.control("init", "--config", cluster.config(node), "--joins")
@@ -87,12 +74,12 @@ class Members(unittest.TestCase):
     def remove_running(self, node):
         """Removes a running node, which then exits by itself."""
         self.at_leader("members", "remove", node)
-        self.assertEqual(self.cluster.processes[node].wait(60), 0)
+        self.assertEqual(self.cluster.processes[node].wait(), 0)
         del self.cluster.processes[node]
 
     def shows(self, *voters):
         for node in self.cluster.nodes():
-            self.cluster.wait(lambda: re.findall(r"^ +(\d+)  (\w+)", self.octoctl("members", self.place(node)).stdout, re.M)
+            self.cluster.wait(lambda: re.findall(r"^ +(\d+)  (\w+)", octoctl("members", self.place(node)).stdout, re.M)
                               == [(str(voter), "voter") for voter in voters], f"voters {voters} at node {node}")
 
     def served(self):
@@ -103,27 +90,13 @@ class Members(unittest.TestCase):
 
     @contextlib.contextmanager
     def load(self, *nodes):
-        history = self.path / "history"
-        places = ",".join(f"127.0.0.1:{self.cluster.ports[node]}" for node in nodes)
-        load = subprocess.Popen(
-            [PROGRAMS.path("octo-load"), "--connect", places, "--at", "spread", "--clients", "16", "--rate", "2000",
-             "--value-bytes", "40", "--keys", "40", "--mix", "get=50,set=40,cas=10", "--time", "120s", "--seed", "1",
-             *delays.flags(bounds.SERVED, history)],
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        try:
+        with under_load(PROGRAMS, self.cluster, map(self.cluster.ports.get, nodes), bounds.SERVED, "--clients", 16,
+                        "--rate", 2000, "--value-bytes", 40, "--mix", "get=50,set=40,cas=10"):
             for _ in range(4):
                 self.served()
             yield
             for _ in range(4):
                 self.served()
-            self.cluster.wait(lambda: delays.enough(history), "enough operations", 60)
-        finally:
-            load.send_signal(signal.SIGINT)
-            answer, errors = load.communicate(timeout=90)
-        self.assertEqual(load.returncode, 0, errors)
-        delays.check(answer, history, bounds.SERVED)
-        self.assertEqual(judge(PROGRAMS, history), "")
-        self.assertEqual(same_everywhere(self.cluster), "")
 
     def test_a_lost_node_is_replaced(self):
         cluster = self.begin()
@@ -139,7 +112,7 @@ class Members(unittest.TestCase):
             cluster.end(1)  # two of three are left, whose settings do not name each other
         self.assertRegex(cluster.log(2) + cluster.log(4), r"election term=\d+ cause=leader-silent")
         cluster.stop()
-        cluster.control("backup", self.place(4), "-o", self.path / "backup")
+        cluster.control("backup", self.place(4), "-o", self.home / "backup")
         cluster.start(2, 4)
         cluster.leader()
         self.shows(1, 2, 4)
@@ -148,7 +121,7 @@ class Members(unittest.TestCase):
         """The node halts, and halts again after a restart."""
         for count in (1, 2):
             self.cluster.start(node)
-            self.assertEqual(self.cluster.processes.pop(node).wait(60), 1)
+            self.assertEqual(self.cluster.processes.pop(node).wait(), 1)
             self.assertEqual(len(re.findall(f"halted .*{why}", self.cluster.log(node))), count)
 
     def write(self, *keys):
@@ -159,7 +132,7 @@ class Members(unittest.TestCase):
     def test_a_rolled_back_node_halts_and_is_replaced(self):
         cluster = self.begin()
         cluster.end(3, signal.SIGTERM)
-        shutil.copytree(self.place(3), self.path / "older")
+        shutil.copytree(self.place(3), self.home / "older")
         leader = cluster.leader()
         cluster.start(3)
         self.write("k")
@@ -167,7 +140,7 @@ class Members(unittest.TestCase):
         cluster.wait(lambda: cluster.status(leader)["nodes"][2]["match"] >= commit, "an acknowledgement")
         cluster.end(3)
         shutil.rmtree(self.place(3))
-        (self.path / "older").rename(self.place(3))
+        (self.home / "older").rename(self.place(3))
         self.halts(3, "older copy")
         self.assertIn("rolled-back node=3", cluster.log(leader))
         row = cluster.status(leader)["nodes"][2]
@@ -195,13 +168,12 @@ class Members(unittest.TestCase):
             self.at_leader("transfer")
         self.halts(1, "lacks committed entries")
         cluster.stop()
-        cluster.control("recover", self.place(1), "-o", self.path / "kept")
+        cluster.control("recover", self.place(1), "-o", self.home / "kept")
         for node in (1, 2, 3):
             shutil.rmtree(self.place(node))
-            cluster.control("restore", "--config", cluster.config(node), self.path / "kept")
+            cluster.control("restore", "--config", cluster.config(node), self.home / "kept")
         cluster.start(1, 2, 3)
-        with cluster.client(cluster.leader()) as client:
-            self.assertEqual(cluster.wait(lambda: client("GET", "kept"), "a read"), b"v")
+        self.assertEqual(cluster.insist(cluster.leader(), "GET", "kept"), b"v")
 
     def test_three_five_seven_three(self):
         cluster = self.begin()
@@ -237,7 +209,7 @@ class Members(unittest.TestCase):
 
         def spend(numbers):
             for node in numbers:
-                told = self.at_leader("members", "add", f"127.0.0.1:{cluster.node_ports[4]}", self.path / "keys" / "4.pub")
+                told = self.at_leader("members", "add", f"127.0.0.1:{cluster.node_ports[4]}", self.home / "keys/4.pub")
                 self.assertIn(f"node {node} is a learner", told)
                 self.at_leader("members", "remove", node)
 
@@ -255,38 +227,34 @@ class Members(unittest.TestCase):
             self.at_leader("transfer", 31)
             self.shows(31, 2, 18)
         cluster.stop()
-        done = self.octoctl("recover", self.place(1), self.place(18), "-o", self.path / "left")
+        done = octoctl("recover", self.place(1), self.place(18), "-o", self.home / "left")
         self.assertEqual(done.returncode, 0, "node 1 makes no majority with node 18: " + done.stderr)
         cluster.start(2, 31)  # the settings of node 2 still name nodes 1 and 3
         cluster.leader()
-        with cluster.client(2) as client:
-            cluster.wait(lambda: client("SET", "k", "v"), "a write")
+        cluster.insist(2, "SET", "k", "v")
 
     def test_one_node_becomes_two(self):
         cluster = self.begin(1)
-        key = self.path / "keys" / "1"
+        key = self.home / "keys" / "1"
         self.machine(2)
-        key.rename(self.path / "elsewhere")
-        done = self.octoctl("members", self.place(1), "add", f"127.0.0.1:{cluster.node_ports[2]}", key.with_name("2.pub"))
+        key.rename(self.home / "elsewhere")
+        done = octoctl("members", self.place(1), "add", f"127.0.0.1:{cluster.node_ports[2]}", key.with_name("2.pub"))
         self.assertEqual(done.returncode, 2)
         self.assertIn(str(key), done.stderr)
-        (self.path / "elsewhere").rename(key)
+        (self.home / "elsewhere").rename(key)
         self.join(2, knows=1)
         cluster.control("snapshot", self.place(1))
         cluster.end(1)
         cluster.start(1)  # its snapshot alone says that there is another one
-        with cluster.client(2) as client:
-            cluster.wait(lambda: client("SET", "k", "v"), "a write")
+        cluster.insist(2, "SET", "k", "v")
 
     def test_rolling_upgrade(self):
-        previous = os.environ.get("OCTO_PREVIOUS")
-        cluster = self.begin(programs=previous and Programs(pathlib.Path(previous)))
+        cluster = self.begin(programs=Programs.previous() if os.environ.get("OCTO_PREVIOUS") else None)
         cluster.octod, cluster.octoctl = PROGRAMS.path("octod"), PROGRAMS.path("octoctl")
         with self.load(1, 2, 3):
             for node in (1, 2, 3):
-                self.octoctl("transfer", self.place(node))  # an older node may not know how
-                self.assertEqual(cluster.end(node, signal.SIGTERM), 0)
-                cluster.start(node)
+                octoctl("transfer", self.place(node))  # an older node may not know how
+                cluster.restart(node)
                 commit = cluster.status(cluster.leader())["commit"]
                 cluster.wait(lambda: cluster.status(node)["applied"] > commit, f"node {node} has caught up")
             self.join(4, knows=1)
@@ -296,11 +264,11 @@ class Members(unittest.TestCase):
         self.at_leader("transfer", 1)
         cluster.wait(lambda: cluster.status(2)["leader"] == 1, "node 2 follows")
         self.assertIn("node 3 leads", cluster.control("transfer", self.place(2), 3))
-        cluster.wait(lambda: self.octoctl("members", self.place(2), "remove", 2).returncode == 0, "a removal")
-        self.assertEqual(cluster.processes.pop(2).wait(20), 0)
+        cluster.wait(lambda: octoctl("members", self.place(2), "remove", 2).returncode == 0, "a removal")
+        self.assertEqual(cluster.processes.pop(2).wait(), 0)
         self.assertIn("warning removed node=2", cluster.log(2))
-        cluster.wait(lambda: self.octoctl("members", self.place(1), "remove", 3).returncode == 0, "a removal")
-        self.assertEqual(cluster.processes.pop(3).wait(20), 0)
+        cluster.wait(lambda: octoctl("members", self.place(1), "remove", 3).returncode == 0, "a removal")
+        self.assertEqual(cluster.processes.pop(3).wait(), 0)
         self.shows(1)
 
     def test_a_leader_hands_over_when_it_stops(self):
@@ -313,12 +281,12 @@ class Members(unittest.TestCase):
         self.assertEqual(re.findall(r"election term=\d+ cause=(\S+)", cluster.log(leader))[-1], "transfer")
         cluster.end(leader)
         left = self.place(5 - leader)
-        cluster.wait(lambda: self.octoctl("status", "--require-leader", left).returncode == 1, "no leader")
+        cluster.wait(lambda: octoctl("status", "--require-leader", left).returncode == 1, "no leader")
         cluster.control("status", left)
 
     def test_keys_are_rotated_under_load(self):
         cluster = self.begin()
-        keys = self.path / "keys"
+        keys = self.home / "keys"
         with self.load(2):
             for node in (1, 3):
                 cluster.control("keygen", keys / "new")
@@ -327,14 +295,13 @@ class Members(unittest.TestCase):
                     cluster.processes[other].send_signal(signal.SIGHUP)
                     cluster.wait(lambda: f"key-changed node={node}" in cluster.log(other), "the new key")
                 (keys / "new").replace(keys / str(node))
-                self.assertEqual(cluster.end(node, signal.SIGTERM), 0)
-                cluster.start(node)
+                cluster.restart(node)
                 cluster.wait(lambda: all(peer["connected"] for peer in cluster.status(node)["nodes"]), "connections")
 
     def test_refused(self):
         cluster = self.begin()
         leader = cluster.leader()
-        at, other, keys = self.place(leader), self.place(leader % 3 + 1), self.path / "keys"
+        at, other, keys = self.place(leader), self.place(leader % 3 + 1), self.home / "keys"
         self.machine(4)
         new, old = (f"127.0.0.1:{cluster.node_ports[node]}" for node in (4, 2))
         self.at_leader("snapshot")  # it has committed in its term
@@ -351,19 +318,18 @@ class Members(unittest.TestCase):
                                     ((at, "promote", "1"), 1, "no such member"),
                                     ((at, "promote", "x"), 2, "--help"), ((at, "grow"), 2, "--help"),
                                     ((at, "remove"), 2, "--help"), ((), 2, "wants the directory"),
-                                    ((self.path, "remove", "1"), 1, "no node runs there")):
+                                    ((self.home, "remove", "1"), 1, "no node runs there")):
             with self.subTest(words):
-                done = self.octoctl("members", *words)
+                done = octoctl("members", *words)
                 self.assertEqual(done.returncode, status, done.stdout + done.stderr)
                 self.assertIn(told, done.stderr)
                 self.assertEqual(done.stderr.count("\n"), 1)
         self.shows(1, 2, 3)
         self.settings(4, knows=1)
-        done = self.octoctl("init", "--config", cluster.config(4))  # without --joins
+        done = octoctl("init", "--config", cluster.config(4))  # without --joins
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("no node 2", done.stderr)
 
 
 if __name__ == "__main__":
-    PROGRAMS = Programs(pathlib.Path(sys.argv.pop(1)))
     unittest.main(verbosity=2)

@@ -4,28 +4,17 @@ and work once it has been upgraded.
 
 usage: OCTO_PREVIOUS=OLD-BUILD test_previous_commands.py BUILD [unittest arguments]
 """
-import os
-import pathlib
-import signal
-import sys
-import tempfile
 import unittest
 
-from rig import Cluster, Failure, Programs
+from rig import Failure, FolderCase, Programs
 
-PROGRAMS: Programs
+PROGRAMS = Programs.given()
 REFUSAL = "^ERR not executed: .* every member has been upgraded"
 COMMANDS = ["TYPE a", "UNLINK a", "GETEX a PX 1", "EXPIREAT a 1", "PEXPIREAT a 1", "EXPIRETIME a", "PEXPIRETIME a",
             "MSETNX b 1", "DELEX a IFEQ 1", "FLUSHDB"]
 
 
-class PreviousCommands(unittest.TestCase):
-    def lead(self, cluster, node):
-        def leads():
-            cluster.control("transfer", cluster.path / f"n{cluster.leader()}", node)
-            return cluster.leader() == node
-        cluster.wait(lambda: cluster.leader() == node or leads(), f"node {node} leads", 60)
-
+class PreviousCommands(FolderCase):
     def refuses(self, client):
         for command in COMMANDS:
             self.assertRaisesRegex(Failure, REFUSAL, client, *command.split())
@@ -44,50 +33,37 @@ class PreviousCommands(unittest.TestCase):
 
     def holds(self, cluster, values):
         for node in cluster.nodes():
-            with cluster.client(node, 60) as client:
+            with cluster.client(node) as client:
                 client("READONLY")
-                cluster.wait(lambda: client("MGET", *values) == list(values.values()), f"node {node} has {values}", 60)
+                cluster.wait(lambda: client("MGET", *values) == list(values.values()), f"node {node} has {values}")
 
     def test_new_commands_wait_for_the_last_member(self):
-        old = Programs(pathlib.Path(os.environ["OCTO_PREVIOUS"]))
-        cluster = Cluster(old.path("octod"), old.path("octoctl"), self.enterContext(tempfile.TemporaryDirectory()))
-        self.addCleanup(cluster.stop)
-
-        def restart(node, programs):
-            self.assertEqual(cluster.end(node, signal.SIGTERM), 0)
-            cluster.octod = programs.path("octod")
-            cluster.start(node)
-
-        def ask(node, *words):
-            def attempt():
-                with cluster.client(node, 60) as client:
-                    return client(*words)
-            return cluster.wait(attempt, str(words), 60)
-
+        old = Programs.previous()
+        cluster = self.enterContext(old.cluster(self.home))
         cluster.start()
-        ask(1, "SET", "a", 1)
-        ask(1, "SET", "expires", 1, "EX", 100000)
+        cluster.insist(1, "SET", "a", 1)
+        cluster.insist(1, "SET", "expires", 1, "EX", 100000)
         for node in 2, 3:
-            restart(node, PROGRAMS)
+            cluster.restart(node, octod=PROGRAMS.path("octod"))
         for leader in 1, 2:
-            self.lead(cluster, leader)
+            cluster.lead(leader)
             for node in 2, 3:
-                self.refuses(self.enterContext(cluster.client(node, 60)))
-            ask(3, "SET", "leader", leader)
+                self.refuses(self.enterContext(cluster.client(node)))
+            cluster.insist(3, "SET", "leader", leader)
             self.holds(cluster, {"a": b"1", "b": None, "n": b"0", "leader": b"%d" % leader})
 
         # The old release reads a snapshot of the new one, and the refused commands in the log.
-        cluster.control("snapshot", cluster.path / "n3")
-        self.refuses(self.enterContext(cluster.client(3, 60)))
-        restart(3, old)
-        ask(3, "SET", "leader", 0)
+        cluster.control("snapshot", cluster.place(3))
+        self.refuses(self.enterContext(cluster.client(3)))
+        cluster.restart(3, octod=old.path("octod"))
+        cluster.insist(3, "SET", "leader", 0)
         self.holds(cluster, {"a": b"1", "b": None, "expires": b"1", "leader": b"0"})
 
         for node in 1, 3:
-            restart(node, PROGRAMS)
-        self.assertEqual(ask(1, "TYPE", "a"), b"string")
+            cluster.restart(node, octod=PROGRAMS.path("octod"))
+        self.assertEqual(cluster.insist(1, "TYPE", "a"), b"string")
         self.holds(cluster, {"a": b"1", "b": None, "expires": b"1"})
-        with cluster.client(1, 60) as client:
+        with cluster.client(1) as client:
             self.assertEqual([client("WATCH", "a"), client("MULTI"), client("FLUSHDB"), client("MSETNX", "b", 2)],
                              [b"OK", b"OK", b"QUEUED", b"QUEUED"])
             self.assertEqual(client("EXEC"), [b"OK", 1])
@@ -95,5 +71,4 @@ class PreviousCommands(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    PROGRAMS = Programs(pathlib.Path(sys.argv.pop(1)))
     unittest.main(verbosity=2)

@@ -3,34 +3,24 @@
 
 usage: OCTO_PREVIOUS=BUILD test_previous_digests.py BUILD [unittest arguments]
 """
-import os
-import pathlib
-import signal
-import sys
-import tempfile
 import unittest
 
-from rig import Cluster, Programs
+from rig import FolderCase, Programs
 
-NEW, OLD = Programs(pathlib.Path(sys.argv.pop(1))), Programs(pathlib.Path(os.environ["OCTO_PREVIOUS"]))
+NEW, OLD = Programs.given(), Programs.previous()
 
 
-class PreviousDigests(unittest.TestCase):
+class PreviousDigests(FolderCase):
     def start(self, node, programs, *flags):
-        self.cluster.octod = programs.path("octod")
-        self.cluster.start(node, flags=flags)
+        self.cluster.restart(node, *flags, octod=programs.path("octod"))
 
     def compare(self, *nodes):
         """Writes, and waits until the nodes have compared their digests twice more."""
         cluster = self.cluster
-
-        def write():
-            with cluster.client(1, 60) as client:
-                return client("INCR", "n")
-        cluster.wait(write, "a write at node 1", 60)
+        cluster.insist(1, "INCR", "n")
         for node in nodes:
-            wanted = cluster.wait(lambda: cluster.status(node), "a status", 60)["digest_comparisons"] + 2
-            cluster.wait(lambda: cluster.status(node)["digest_comparisons"] >= wanted, "comparisons", 60)
+            wanted = cluster.wait(lambda: cluster.status(node), "a status")["digest_comparisons"] + 2
+            cluster.wait(lambda: cluster.status(node)["digest_comparisons"] >= wanted, "comparisons")
             self.assertEqual(cluster.status(node)["digest_mismatches"], 0)
 
     def assert_undisturbed(self):
@@ -38,17 +28,13 @@ class PreviousDigests(unittest.TestCase):
         self.assertNotRegex(self.cluster.log(1), r" (refuse|node-refused|halted) | error ")
 
     def test_an_old_node_is_left_out_and_can_be_returned_to(self):
-        self.cluster = cluster = Cluster(OLD.path("octod"), OLD.path("octoctl"),
-                                         self.enterContext(tempfile.TemporaryDirectory()),
-                                         settings="election-timeout: 200ms\n")
-        self.addCleanup(cluster.stop)
+        self.cluster = cluster = self.enterContext(OLD.cluster(self.home, settings="election-timeout: 200ms\n"))
         self.start(1, OLD, "--never-leads", "--log-level", "debug")
         self.start(2, NEW, "--defer-upgrade", "--priority", "1")
         self.start(3, NEW, "--defer-upgrade")
         self.compare(2, 3)
         self.assert_undisturbed()
 
-        self.assertEqual(cluster.end(1, signal.SIGTERM), 0)
         self.start(1, NEW)
         self.compare(1, 2, 3)
         cluster.end(1)  # This leaves the file `applying`, and the others knew the node as a new one.

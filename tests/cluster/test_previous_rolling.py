@@ -5,18 +5,14 @@ commands of docs/running.md. Every history is linearizable.
 usage: OCTO_PREVIOUS=OLD-BUILD test_previous_rolling.py BUILD
 """
 import os
-import pathlib
 import re
-import signal
-import subprocess
-import sys
 import unittest
 
 import test_members
-from rig import Programs
+from rig import ROOT, Programs, execute
 
-NEW, OLD = Programs(pathlib.Path(sys.argv.pop(1)).resolve()), Programs(pathlib.Path(os.environ["OCTO_PREVIOUS"]))
-MANUAL = (pathlib.Path(__file__).resolve().parent.parent.parent / "docs/running.md").read_text()
+NEW, OLD = Programs.given(), Programs.previous()
+MANUAL = (ROOT / "docs/running.md").read_text()
 SECTION = re.search(r"(?ms)^## Upgrade$.*?^## ", MANUAL)[0]
 UPGRADE, DEFER, UNDEFER, RAISE = re.findall(r"(?ms)^```sh\n(.*?)^```$", SECTION)
 
@@ -24,38 +20,31 @@ UPGRADE, DEFER, UNDEFER, RAISE = re.findall(r"(?ms)^```sh\n(.*?)^```$", SECTION)
 class Rolling(test_members.Members):
     def shell(self, node, script):
         script = script.replace("/var/lib/octo", f"n{node}").replace("/etc/octo/octod.yaml", f"n{node}.yaml")
-        done = subprocess.run(["sh", "-ec", script], cwd=self.path, stdin=subprocess.DEVNULL, capture_output=True,
-                              text=True, timeout=120,
-                              env={**os.environ, "PATH": f"{NEW.build / 'tools'}:{os.environ['PATH']}"})
-        self.assertEqual(done.returncode, 0, f"{script}\n{done.stdout}{done.stderr}")
+        execute("sh", "-ec", script, cwd=self.home, variables={"PATH": f"{NEW.build}/tools:{os.environ['PATH']}"},
+                status=0)
 
     def succeeds(self, node, script):
-        self.cluster.wait(lambda: self.shell(node, script) is None, script, 60)
-
-    def restart(self, node, programs):
-        self.assertEqual(self.cluster.end(node, signal.SIGTERM), 0)
-        self.cluster.octod = programs.path("octod")
-        self.cluster.start(node)
+        self.cluster.wait(lambda: self.shell(node, script) is None, script)
 
     def upgrade(self, defers):
         before, after = UPGRADE.removeprefix("meson install -C build-install\n").split("systemctl restart octod")
         for node in (1, 2, 3):
-            self.assertIn("earlier release", self.octoctl("can-stop", self.place(node), "--wait", "1h").stderr)
+            self.assertIn("earlier release", NEW.octoctl("can-stop", self.place(node), "--wait", "1h").stderr)
             self.shell(node, DEFER if node == defers else "")
             self.succeeds(node, before + "true")
-            self.restart(node, NEW)
+            self.cluster.restart(node, octod=NEW.path("octod"))
             self.shell(node, after)
             if node == 1:  # The other two are old.
-                self.assertIn("earlier release", self.octoctl("can-stop", self.place(1)).stderr)
+                self.assertIn("earlier release", NEW.octoctl("can-stop", self.place(1)).stderr)
                 self.shell(1, "octoctl can-stop n1 --wait 1m --trust-old")
 
     def roll_back(self):
         cluster = self.cluster
         for node in (1, 2, 3):
             self.succeeds(node, f"octoctl transfer n{node}\n{UNDEFER}")
-            self.restart(node, OLD)
+            self.cluster.restart(node, octod=OLD.path("octod"))
             commit = cluster.status(cluster.leader())["commit"]
-            cluster.wait(lambda: cluster.status(node)["applied"] > commit, f"node {node} has caught up", 60)
+            cluster.wait(lambda: cluster.status(node)["applied"] > commit, f"node {node} has caught up")
 
     def test_there_back_and_there_again(self):
         cluster = self.begin(programs=OLD)
@@ -72,5 +61,4 @@ class Rolling(test_members.Members):
 
 
 if __name__ == "__main__":
-    test_members.PROGRAMS = NEW
     unittest.main(defaultTest="Rolling.test_there_back_and_there_again", verbosity=2)

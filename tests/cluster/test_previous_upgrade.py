@@ -3,41 +3,27 @@
 
 usage: OCTO_PREVIOUS=BUILD test_previous_upgrade.py BUILD [unittest arguments]
 """
-import os
-import pathlib
 import signal
-import subprocess
-import sys
-import tempfile
 import unittest
-import urllib.request
 
-from rig import Cluster, Programs, free_ports  # This also makes tests/cli importable.
+from rig import FolderCase, Programs, free_ports, metrics
 from service_nodes import BankRollout
 
-BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
-NEW, OLD = Programs(BUILD), Programs(pathlib.Path(os.environ["OCTO_PREVIOUS"]).resolve())
+NEW, OLD = Programs.given(), Programs.previous()
 
 
-class Octod(unittest.TestCase):
+class Octod(FolderCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory(prefix="octo-upgrade-")
-        self.addCleanup(folder.cleanup)
-        self.cluster = Cluster(OLD.path("octod"), OLD.path("octoctl"), folder.name)
-        self.addCleanup(self.cluster.stop)
+        self.cluster = self.enterContext(OLD.cluster(self.home))
         self.cluster.start()
         self.writes = 0
         self.write(1)
 
     def place(self, node):
-        return self.cluster.path / f"n{node}"
-
-    def octoctl(self, *words):
-        return subprocess.run([NEW.path("octoctl"), *map(str, words)], stdin=subprocess.DEVNULL, capture_output=True,
-                              text=True, timeout=90)
+        return self.cluster.place(node)
 
     def succeeds(self, *words):
-        return self.cluster.wait(lambda: (done := self.octoctl(*words)).returncode == 0 and done.stdout, str(words), 60)
+        return self.cluster.wait(lambda: (done := NEW.octoctl(*words)).returncode == 0 and done.stdout, str(words))
 
     def write(self, node):
         """Writes a key through the node, and waits until it has applied that."""
@@ -45,25 +31,16 @@ class Octod(unittest.TestCase):
             with self.cluster.client(node) as client:
                 return client("SET", f"key{self.writes}", "value") and client("DBSIZE") == self.writes
         self.writes += 1
-        self.cluster.wait(attempt, f"a write at node {node}", 60)
+        self.cluster.wait(attempt, f"a write at node {node}")
         commit = self.cluster.status(self.cluster.leader())["commit"]
-        self.cluster.wait(lambda: self.cluster.status(node)["applied"] >= commit, f"node {node} has caught up", 60)
+        self.cluster.wait(lambda: self.cluster.status(node)["applied"] >= commit, f"node {node} has caught up")
 
     def start(self, node, programs, *flags):
-        if node in self.cluster.processes:
-            self.assertEqual(self.cluster.end(node, signal.SIGTERM), 0)
-        self.cluster.octod = programs.path("octod")
-        self.cluster.start(node, flags=flags)
+        self.cluster.restart(node, *flags, octod=programs.path("octod"))
 
     def restart(self, node, programs, *flags):
         self.start(node, programs, *flags)
         self.write(node)
-
-    def lead(self, node):
-        def leads():
-            self.octoctl("transfer", self.place(self.cluster.leader()), node)
-            return self.cluster.leader() == node
-        self.cluster.wait(leads, f"node {node} leads", 60)
 
     def join(self, node, programs, leader):
         """Adds a learner, which lists the leader in its settings."""
@@ -100,30 +77,29 @@ class Octod(unittest.TestCase):
         self.restart(2, NEW)
         self.releases[2] = NEW
         self.needs_snapshot(3, OLD)
-        self.lead(1)
-        self.cluster.wait(lambda: "older code runs on node 3" in self.octoctl("upgrade", self.place(1)).stderr,
-                          "a refusal", 60)
-        self.assertIn("reports no version", self.octoctl("upgrade", self.place(3)).stderr)
+        self.cluster.lead(1)
+        self.cluster.wait(lambda: "older code runs on node 3" in NEW.octoctl("upgrade", self.place(1)).stderr,
+                          "a refusal")
+        self.assertIn("reports no version", NEW.octoctl("upgrade", self.place(3)).stderr)
         self.assertEqual(self.cluster.status(1)["machine_version"], 1)
         for node in (1, 2):
             self.restart(node, OLD)
 
     def test_memory_above_1_gib_waits_for_the_upgrade(self):
-        port = free_ports(1)[0]
+        port, = free_ports(1)
 
         def limit():
-            with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=10) as page:
-                return int(page.read().split(b"\nocto_memory_max_bytes ")[1].split()[0])
+            return metrics(port)["octo_memory_max_bytes"]
         self.restart(3, OLD, "--memory-bytes", "1GiB")
         self.restart(2, NEW, "--memory-bytes", "6GiB")
         self.restart(1, NEW, "--memory-bytes", "5GiB", "--metrics-listen", f"127.0.0.1:{port}")
         for node in (3, 1):
-            self.lead(node)
-            self.cluster.wait(lambda: limit() == 1 << 30, "a limit of 1 GiB", 60)
+            self.cluster.lead(node)
+            self.cluster.wait(lambda: limit() == 1 << 30, "a limit of 1 GiB")
         self.restart(3, NEW, "--memory-bytes", "6GiB", "--defer-upgrade")
         self.assertEqual(limit(), 1 << 30)
         self.succeeds("upgrade", self.place(1))
-        self.cluster.wait(lambda: limit() == 5 << 30, "a limit of 5 GiB", 60)
+        self.cluster.wait(lambda: limit() == 5 << 30, "a limit of 5 GiB")
 
     def test_a_deferred_upgrade_is_rolled_back(self):
         for node in (1, 2, 3):
@@ -139,23 +115,24 @@ class Octod(unittest.TestCase):
         for node in (1, 2, 3):
             self.restart(node, NEW)
         for node in (1, 2, 3):  # A snapshot follows the entry that sets the version.
-            cluster.wait(lambda: cluster.status(node)["snapshot"] > 0, f"node {node} has a snapshot", 60)
+            cluster.wait(lambda: cluster.status(node)["snapshot"] > 0, f"node {node} has a snapshot")
             self.assertEqual(cluster.status(node)["machine_version"], cluster.status(node)["machine_code_version"])
         self.start(3, OLD)
-        self.assertEqual(cluster.processes.pop(3).wait(60), 1)
+        self.assertEqual(cluster.processes.pop(3).wait(), 1)
         self.assertIn("written by a newer version of octod", cluster.log(3))
         self.restart(3, NEW)
         self.restart(1, NEW)  # Its log now begins at its snapshot, which the learner cannot read.
-        self.lead(1)
+        self.cluster.lead(1)
         self.join(4, OLD, leader=1)
         cluster.wait(lambda: "node 4 cannot read the cluster's log" in
-                     self.octoctl("members", self.place(1), "promote", 4).stderr, "a refusal", 60)
+                     NEW.octoctl("members", self.place(1), "promote", 4).stderr,
+                     "a refusal")
         self.restart(4, NEW)
         self.succeeds("members", self.place(1), "promote", 4)
 
 
 class Bank(BankRollout):
-    octoctl, bank, bank2 = NEW.path("octoctl"), OLD.build / "examples/bank", BUILD / "examples/bank2"
+    octoctl, bank, bank2 = NEW.path("octoctl"), OLD.build / "examples/bank", NEW.build / "examples/bank2"
 
     def test_is_rolled_out_under_load(self):
         self.roll_out()

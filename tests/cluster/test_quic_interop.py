@@ -7,13 +7,12 @@ usage: test_quic_interop.py BUILD [unittest arguments]
 import json
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 
-from rig import Cluster, Programs
+from rig import Programs, execute
 
-PROGRAMS: Programs
+PROGRAMS = Programs.given()
 
 
 class QuicInterop(unittest.TestCase):
@@ -25,14 +24,13 @@ class QuicInterop(unittest.TestCase):
 
     def meet(self, mode: str) -> "subprocess.CompletedProcess[str]":
         """octod is node 1 of two, and the peer is node 2."""
-        self.cluster = cluster = Cluster(PROGRAMS.path("octod"), PROGRAMS.path("octoctl"),
-                                         self.enterContext(tempfile.TemporaryDirectory()), 2, "transport: quic\n")
-        self.addCleanup(cluster.stop)
+        self.cluster = cluster = self.enterContext(PROGRAMS.cluster(self.enterContext(tempfile.TemporaryDirectory()), 2,
+                                                                    "transport: quic\n"))
         cluster.start(1)
         cluster.wait(lambda: "transport" in cluster.status(1), "the port for peers")
         port = cluster.node_ports[2 if mode == "listen" else 1]
-        return subprocess.run([self.peer, mode, f"127.0.0.1:{port}", cluster.path / "keys/2",
-                               cluster.path / "keys/1.pub", "4711", "2", "1"], capture_output=True, text=True)
+        return execute(self.peer, mode, f"127.0.0.1:{port}", cluster.path / "keys/2", cluster.path / "keys/1.pub",
+                       "4711", "2", "1")
 
     def test_both_roles(self) -> None:
         for mode in ("dial", "listen"):
@@ -51,5 +49,4 @@ class QuicInterop(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    PROGRAMS = Programs(pathlib.Path(sys.argv.pop(1)))
     unittest.main(verbosity=2)

@@ -3,31 +3,19 @@
 
 usage: test_ready.py BUILD [unittest arguments]
 """
-import pathlib
 import signal
-import subprocess
-import sys
-import tempfile
 import unittest
 
-from rig import Cluster, Programs, Rig
+from rig import WAIT_SECONDS, FolderCase, Programs, Rig
 
-PROGRAMS: Programs
-SECONDS = 60
-
-
-def octoctl(*words):
-    return subprocess.run([PROGRAMS.path("octoctl"), *map(str, words)], stdin=subprocess.DEVNULL, capture_output=True,
-                          text=True, timeout=2 * SECONDS)
+PROGRAMS = Programs.given()
+octoctl = PROGRAMS.octoctl
 
 
-class Ready(unittest.TestCase):
-    def setUp(self):
-        self.path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="octo-ready-")))
-
+class Ready(FolderCase):
     def begin(self):
         """Only node 1 may lead."""
-        self.rig = self.enterContext(Rig(PROGRAMS, self.path))
+        self.rig = self.enterContext(Rig(PROGRAMS, self.home))
         self.cluster = self.rig.cluster
         self.cluster.start(1)
         self.cluster.start(2, 3, flags=["--never-leads"])
@@ -36,10 +24,10 @@ class Ready(unittest.TestCase):
         return self.cluster
 
     def place(self, node):
-        return self.path / f"n{node}"
+        return self.home / f"n{node}"
 
     def agrees(self, node):
-        done = octoctl("can-stop", self.place(node), "--wait", f"{SECONDS}s")
+        done = octoctl("can-stop", self.place(node), "--wait", f"{WAIT_SECONDS}s")
         self.assertEqual(done.returncode, 0, done.stderr)
 
     def refuses(self, node, why):
@@ -50,28 +38,25 @@ class Ready(unittest.TestCase):
             return why in done.stderr
         answers = set()
         try:
-            self.cluster.wait(explains, why, SECONDS)
+            self.cluster.wait(explains, why)
         except AssertionError as error:
             raise AssertionError(f"can-stop answered {answers}") from error
         self.assertEqual({status for status, _ in answers}, {1})
 
     def write(self, value="v"):
-        def attempt():
-            with self.cluster.client(1) as client:
-                return client("SET", "k", value)
-        self.cluster.wait(attempt, "a write", SECONDS)
+        self.cluster.insist(1, "SET", "k", value)
 
     def test_nodes_that_have_just_failed_do_not_count(self):
         cluster = self.begin()
         self.refuses(1, "no ready node may lead")
-        cluster.processes[3].send_signal(signal.SIGSTOP)
+        cluster.processes[3].pause()
         self.refuses(2, "no majority is ready: node 3 ")
         cluster.end(3)
         self.refuses(2, "node 3 is not connected")
         self.assertEqual(octoctl("can-stop", self.place(2), "--wait", "200ms").returncode, 1)
         cluster.start(3)
         self.agrees(2)
-        cluster.wait(lambda: cluster.control("members", self.place(1), "demote", 3), "a demotion", SECONDS)
+        cluster.wait(lambda: cluster.control("members", self.place(1), "demote", 3), "a demotion")
         self.agrees(3)
         self.assertIn("too few to form a majority", octoctl("can-stop", self.place(1), "--wait", "1h").stderr)
 
@@ -81,7 +66,7 @@ class Ready(unittest.TestCase):
         cluster.end(3, signal.SIGTERM)
         for _ in range(20):
             self.write()
-        cluster.wait(lambda: cluster.control("snapshot", self.place(1)), "a snapshot", SECONDS)
+        cluster.wait(lambda: cluster.control("snapshot", self.place(1)), "a snapshot")
         cluster.end(1, signal.SIGTERM)  # Its log then begins at the snapshot.
         cluster.start(1)
         self.write()
@@ -102,19 +87,19 @@ class Ready(unittest.TestCase):
         cluster = self.cluster
         spare.mkdir()
         cluster.start(3, flags=["--never-leads"])
-        cluster.wait(lambda: "has not caught up" in cluster.status(3).get("not_ready", ""), "a leader", SECONDS)
+        cluster.wait(lambda: "has not caught up" in cluster.status(3).get("not_ready", ""), "a leader")
         self.refuses(2, "node 3 has not caught up")
         self.assertEqual(octoctl("status", "--require-ready", self.place(3)).returncode, 1)
         spare.rmdir()
         self.agrees(2)
-        cluster.wait(lambda: cluster.control("status", "--require-ready", self.place(3)), "readiness", SECONDS)
+        cluster.wait(lambda: cluster.control("status", "--require-ready", self.place(3)), "readiness")
 
     def test_a_node_whose_log_has_no_space_is_not_ready(self):
         cluster = self.begin()
         self.rig.machines[3].set(full=1)
         # A node that is only behind for a moment gives the same reason, so this asks for the state of its log.
         cluster.wait(lambda: self.write("v" * 1000000) or cluster.status(3).get("disk") == "full", "no space",
-                     4 * SECONDS)
+                     2 * WAIT_SECONDS)
         shown = octoctl("status", "--require-ready", self.place(3))
         self.assertEqual(shown.returncode, 1)
         self.assertIn("cannot write: its disk is full", shown.stdout)
@@ -128,16 +113,14 @@ class Ready(unittest.TestCase):
     def test_bad_usage_and_no_node(self):
         for words in ([], ["a", "b"], ["a", "--wait"], ["a", "--wait", "soon"]):
             self.assertEqual(octoctl("can-stop", *words).returncode, 2)
-        self.assertIn("no node runs there", octoctl("can-stop", self.path).stderr)
+        self.assertIn("no node runs there", octoctl("can-stop", self.home).stderr)
 
     def test_a_single_node_is_ready_but_cannot_be_stopped(self):
-        cluster = Cluster(PROGRAMS.path("octod"), PROGRAMS.path("octoctl"), self.path, 1)
-        self.addCleanup(cluster.stop)
+        cluster = self.enterContext(PROGRAMS.cluster(self.home, 1))
         cluster.start()
-        cluster.wait(lambda: cluster.status(1)["ready"], "readiness", SECONDS)
+        cluster.wait(lambda: cluster.status(1)["ready"], "readiness")
         self.assertIn("too few to form a majority", octoctl("can-stop", self.place(1), "--wait", "1h").stderr)
 
 
 if __name__ == "__main__":
-    PROGRAMS = Programs(pathlib.Path(sys.argv.pop(1)).resolve())
     unittest.main(verbosity=2)

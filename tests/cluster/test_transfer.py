@@ -4,54 +4,37 @@ and no client waits for long; also with reads by lease and at followers.
 
 usage: test_transfer.py BUILD [unittest arguments]
 """
-import pathlib
-import signal
-import subprocess
-import sys
-import tempfile
 import unittest
 
 import bounds
 import delays
-from judge import judge, same_everywhere
-from rig import Programs, Rig
+from judge import under_load
+from rig import FolderCase, Process, Programs, Rig
 
-PROGRAMS: Programs
+PROGRAMS = Programs.given()
 TRANSFERS = 8
 WRITES_BETWEEN = 200  # of about 300 a second
 LEASES = "lease-drift: 1000\nfollower-reads: on\n"
 
 
-class Transfer(unittest.TestCase):
+class Transfer(FolderCase):
     rig: Rig
 
     def place(self, node: int) -> str:
-        return str(self.rig.cluster.path / f"n{node}")
-
-    def octoctl(self, *words: str, command: str = "transfer") -> "subprocess.CompletedProcess[str]":
-        return subprocess.run([PROGRAMS.path("octoctl"), command, *words], stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, timeout=60)
-
-    def load(self, history: pathlib.Path) -> "subprocess.Popen[str]":
-        nodes = ",".join(f"127.0.0.1:{port}" for port in self.rig.client_ports.values())
-        return subprocess.Popen(
-            [PROGRAMS.path("octo-load"), "--connect", nodes, "--at", "spread", "--clients", "24",
-             "--rate", "600", "--value-bytes", "40", "--keys", "40", "--mix", "get=50,set=35,cas=8,append=4,del=3",
-             "--time", "120s", "--seed", "1", *delays.flags(bounds.TRANSFERRED, history)],
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        return str(self.rig.cluster.place(node))
 
     def hand_over(self, number: int) -> None:
         """To the next node, or to whichever can take over best."""
         leader = self.rig.cluster.leader()
         words = [str(leader % 3 + 1)] if number % 2 == 0 else []
-        done = self.octoctl(self.place(leader), *words)
+        done = PROGRAMS.octoctl("transfer", self.place(leader), *words)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertRegex(done.stdout, r": node [123] leads\n$")
         self.assertNotEqual(int(done.stdout.split()[-2]), leader)
         if words:
             self.assertEqual(done.stdout.split()[-2], words[0])
 
-    def await_writes(self, load: "subprocess.Popen[str]") -> None:
+    def await_writes(self, load: Process) -> None:
         """Waits until the leader has committed most of a second's writes."""
         cluster = self.rig.cluster
         leader = cluster.leader()
@@ -60,24 +43,15 @@ class Transfer(unittest.TestCase):
         self.assertIsNone(load.poll(), "the load ended before the last transfer")
 
     def under_load(self, settings: str) -> None:
-        with tempfile.TemporaryDirectory(prefix="octo-transfer-") as path, \
-                Rig(PROGRAMS, pathlib.Path(path), bounds.SETTINGS + settings) as self.rig:
-            self.rig.cluster.start()
-            self.rig.cluster.leader()
-            history = pathlib.Path(path) / "history"
-            load = self.load(history)
-            try:
+        with Rig(PROGRAMS, self.home, bounds.SETTINGS + settings) as self.rig:
+            self.rig.cluster.serve()
+            flags = "--clients", 24, "--rate", 600, "--value-bytes", 40, "--mix", "get=50,set=35,cas=8,append=4,del=3"
+            with under_load(PROGRAMS, self.rig.cluster, self.rig.client_ports.values(), bounds.TRANSFERRED,
+                            *flags) as load:
                 for number in range(TRANSFERS):
                     self.await_writes(load)
                     self.hand_over(number)
                 self.await_writes(load)
-            finally:
-                load.send_signal(signal.SIGINT)
-                answer, errors = load.communicate(timeout=60)
-            self.assertEqual(load.returncode, 0, errors)
-            delays.check(answer, history, bounds.TRANSFERRED)
-            self.assertEqual(judge(PROGRAMS, history), "")
-            self.assertEqual(same_everywhere(self.rig.cluster), "")
 
     def test_under_load(self) -> None:
         self.under_load("")
@@ -96,11 +70,9 @@ class Transfer(unittest.TestCase):
             self.assertEqual(delays.longest(history(*operations)).seconds, seconds, operations)
 
     def test_refused(self) -> None:
-        with tempfile.TemporaryDirectory(prefix="octo-transfer-") as path, \
-                Rig(PROGRAMS, pathlib.Path(path), bounds.SETTINGS) as self.rig:
+        with Rig(PROGRAMS, self.home, bounds.SETTINGS) as self.rig:
             cluster = self.rig.cluster
-            cluster.start()
-            leader = cluster.leader()
+            leader = cluster.serve()
             follower, other = sorted({1, 2, 3} - {leader})
             at = self.place(leader)
             for words, status, told in (((at, str(leader)), 0, f"{at}: node {leader} leads"),
@@ -108,27 +80,26 @@ class Transfer(unittest.TestCase):
                                         ((at, "0"), 2, "'0' is no node: 1 to 999999999"),
                                         ((at, "x"), 2, "'x' is no node: 1 to 999999999"),
                                         ((), 2, "wants the directory of a node"),
-                                        ((path,), 1, "no node runs there"),
+                                        ((self.home,), 1, "no node runs there"),
                                         ((self.place(follower),), 0, f"node {leader} leads"),
                                         ((self.place(follower), str(leader)), 0,
                                          f"node {leader} leads"),
                                         ((self.place(follower), "4"), 1, "the cluster has no node 4")):
                 with self.subTest(words):
-                    done = self.octoctl(*words)
+                    done = PROGRAMS.octoctl("transfer", *words)
                     self.assertEqual(done.returncode, status, done.stdout + done.stderr)
                     self.assertIn(told, done.stdout + done.stderr)
             self.assertEqual(cluster.leader(), leader)
             for node, status, told in ((leader, 0, "the node leads"), (follower, 1, f"node {leader} leads")):
-                done = self.octoctl(self.place(node), command="campaign")
+                done = PROGRAMS.octoctl("campaign", self.place(node))
                 self.assertEqual(done.returncode, status, done.stdout + done.stderr)
                 self.assertIn(told, done.stdout + done.stderr)
             cluster.end(leader)
             # It may have been elected by itself before that.
-            cluster.wait(lambda: self.octoctl(self.place(follower), command="campaign").returncode == 0
+            cluster.wait(lambda: PROGRAMS.octoctl("campaign", self.place(follower)).returncode == 0
                          or cluster.leader() == other, "a candidate")
             self.assertIn(cluster.leader(), (follower, other))
 
 
 if __name__ == "__main__":
-    PROGRAMS = Programs(pathlib.Path(sys.argv.pop(1)))
     unittest.main(verbosity=2)

@@ -7,6 +7,8 @@ import socket
 import threading
 import typing
 
+from harness import WAIT_SECONDS
+
 WAITING_BYTES = 4 << 20  # of one connection and direction; then its sender has to wait, as with TCP
 
 # Whose bytes: ("client", 2) are those of node 2's clients, (2, "client") what it answers.
@@ -148,7 +150,7 @@ class Ways:
         return self
 
     def __exit__(self, *_: typing.Any) -> None:
-        asyncio.run_coroutine_threadsafe(self._close(), self.loop).result(10)
+        asyncio.run_coroutine_threadsafe(self._close(), self.loop).result(WAIT_SECONDS)
         self.loop.call_soon_threadsafe(self.loop.stop)
         self.thread.join()
         self.loop.close()
@@ -164,7 +166,7 @@ class Ways:
     def between(self, caller: End, called: End, port: int) -> int:
         """The port at which `caller` finds `called`, which listens at `port`."""
         done = asyncio.run_coroutine_threadsafe(self._listen(caller, called, port), self.loop)
-        return done.result(10)
+        return done.result(WAIT_SECONDS)
 
     async def _listen(self, caller: End, called: End, port: int) -> int:
         there, back = self.ways[caller, called], self.ways[called, caller]
@@ -204,4 +206,4 @@ class Ways:
         async def all_at_once() -> None:
             for direction in directions:
                 self.ways[direction].change(**changes)
-        asyncio.run_coroutine_threadsafe(all_at_once(), self.loop).result(10)
+        asyncio.run_coroutine_threadsafe(all_at_once(), self.loop).result(WAIT_SECONDS)

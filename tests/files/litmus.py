@@ -17,7 +17,7 @@ class Program:
 
     def states(self, tool, profile):
         return set(subprocess.run([tool, profile, self.setup, self.steps], stdout=subprocess.PIPE, text=True,
-                                  check=True, timeout=300).stdout.splitlines())
+                                  check=True).stdout.splitlines())
 
 
 def programs():

@@ -11,10 +11,12 @@ import pathlib
 import re
 import subprocess
 import sys
-import tempfile
 import unittest
 
-PROGRAM = pathlib.Path(sys.argv[1]).resolve()
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "cli"))
+from harness import FolderCase, execute, take_paths  # noqa: E402
+
+PROGRAM, = take_paths(1)
 ALL = ("posix", "sqlite", "atomic-sectors", "ext4", "xfs", "btrfs", "prefix")
 UNORDERED, UNSAFE_FILES = ALL[:-1], ALL[:3]
 CORRECT = ("replace", "log", "dsync", "shadow", "table", "snapshot", "undo")
@@ -49,18 +51,13 @@ WRONG = (
 POWER = "name: power\nsummary: power\nmix: none\nfaults:\n  crash-at-io: 4%\nschedule:\n  down: 2ms\n"
 
 
-class Protocols(unittest.TestCase):
+class Protocols(FolderCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.home = pathlib.Path(folder.name)
         (self.home / "power.yaml").write_text(POWER)
 
     def sim(self, variables, *words, status=0):
-        done = subprocess.run([PROGRAM, *words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              cwd=self.home, timeout=600, env={**os.environ, **variables})
-        self.assertEqual(done.returncode, status, done.stdout[-3000:])
-        return done.stdout
+        return execute(PROGRAM, *words, stderr=subprocess.STDOUT, cwd=self.home, variables=variables,
+                       status=status).stdout
 
     def runs(self, variables, *words, status=0):
         return [json.loads(line) for line in self.sim(variables, *words, "--json", status=status).splitlines()]
@@ -139,4 +136,4 @@ class Protocols(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[2:])
+    unittest.main()

@@ -5,8 +5,11 @@ import os
 import pathlib
 import shutil
 import subprocess
+import sys
 import tempfile
-import time
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "cli"))
+from harness import wait_for  # noqa: E402
 
 NAMES = ("chromium", "chromium-browser", "google-chrome", "chrome")
 
@@ -104,12 +107,8 @@ class Browser:
     def frame(self):
         self.run("new Promise((go) => requestAnimationFrame(() => requestAnimationFrame(() => go(1))))")
 
-    def wait(self, condition, seconds=120):
-        end = time.monotonic() + seconds
-        while not self.run(f"Boolean({condition})"):
-            if time.monotonic() > end:
-                raise RuntimeError(f"never came true: {condition}")
-            time.sleep(0.02)
+    def wait(self, condition):
+        wait_for(lambda: self.run(f"Boolean({condition})"), condition)
 
     def key(self, key, text=None):
         self.call("Input.dispatchKeyEvent", type="keyDown", key=key, text=text or (key if len(key) == 1 else ""))

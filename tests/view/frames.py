@@ -32,7 +32,7 @@ def main():
     with browser.Browser(1600, 900) as chromium:
         chromium.call("Performance.enable", timeDomain="threadTicks")
         chromium.open(sys.argv[1])
-        chromium.wait("typeof page !== 'undefined'", 120)
+        chromium.wait("typeof page !== 'undefined'")
         print(f"{chromium.run('page.run.line.time.length'):,} lines, open after {spent(chromium):.1f} s")
         print("in sight        shapes   frames/s")
         for power in range(0, 16, 2):

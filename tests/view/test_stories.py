@@ -28,7 +28,7 @@ NONE = 0xffffffff
 
 
 def view(trace, *flags):
-    return subprocess.run([VIEW, "-", *flags], input=trace, capture_output=True, text=True, check=True, timeout=60).stdout
+    return subprocess.run([VIEW, "-", *flags], input=trace, capture_output=True, text=True, check=True).stdout
 
 
 def saved(name):

@@ -1,61 +1,36 @@
 #!/usr/bin/env python3
 """Tests what three real octod processes make of real disks, and of disks with faults.
 
-usage: test_octod_disk.py octod octoctl bad-disk.so [unittest arguments]
+usage: test_disk.py BUILD [unittest arguments]
 """
 import os
-import pathlib
 import resource
 import shutil
 import signal
-import subprocess
 import sys
 import tarfile
 import tempfile
 import time
 import unittest
 
-from octo_cluster import Client, Cluster, Failure
+import bounds
+from rig import RECOVERY_SECONDS, ROOT, Client, Failure, FolderCase, Machine, Programs, execute
 
-RELEASED = pathlib.Path(__file__).parent.parent / "released" / "1b6dbea-cluster.tar.xz"
-OCTOD = ""
-OCTOCTL = ""
-BAD_DISK = ""
-RECOVERY_SECONDS = 3
+PROGRAMS = Programs.given()
+RELEASED = ROOT / "tests/released/1b6dbea-cluster.tar.xz"
+UNREADABLE, STALE = False, True
 SECTOR = 4096
 
 
-class Disk(unittest.TestCase):
-    """Each node has a file that says what is wrong with its disk: tests/cli/bad_disk.c."""
-
+class Disk(FolderCase):
     def setUp(self):
-        temporary = tempfile.TemporaryDirectory()
-        self.addCleanup(temporary.cleanup)
-        self.path = pathlib.Path(temporary.name)
-        self.cluster = Cluster(OCTOD, OCTOCTL, temporary.name, environment=self.environment)
-        self.addCleanup(self.cluster.stop)
-
-    def environment(self, node):
-        # A sanitizer's own library wants to be the first; it need not be.
-        checks = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
-        return {"LD_PRELOAD": BAD_DISK, "OCTO_BAD_DISK": str(self.path / f"faults{node}"),
-                "ASAN_OPTIONS": checks}
-
-    def faults(self, node, *lines):
-        """What is wrong from now on."""
-        fresh = self.path / "faults"
-        fresh.write_text("".join(f"{line}\n" for line in lines))
-        fresh.rename(self.path / f"faults{node}")
+        self.disks = {node: Machine(self.home / f"machine{node}") for node in (1, 2, 3)}
+        self.cluster = self.enterContext(
+            PROGRAMS.cluster(self.home, environment=lambda node: self.disks[node].environment(PROGRAMS)))
 
     def file(self, node, name):
         """A file of the node, as its faults name it: whatever it is called later."""
-        return (self.path / f"n{node}" / name).stat().st_ino
-
-    def struck(self, node):
-        """How often each fault of a node's disk struck."""
-        path = self.path / f"faults{node}.struck"
-        lines = path.read_text().split() if path.exists() else []
-        return {kind: lines.count(kind) for kind in lines}
+        return (self.home / f"n{node}" / name).stat().st_ino
 
     def stop_all(self):
         for node in self.cluster.nodes():
@@ -64,9 +39,9 @@ class Disk(unittest.TestCase):
     def extract_released(self):
         """The directories that commit 1b6dbea left: a snapshot at 180, a log to 241 behind it."""
         for node in self.cluster.nodes():
-            shutil.rmtree(self.path / f"n{node}")
+            shutil.rmtree(self.home / f"n{node}")
         with tarfile.open(RELEASED) as samples:
-            samples.extractall(self.path)
+            samples.extractall(self.home)
 
     def write(self, count, size=20, begin=0):
         """So many values, one by one, each of them acknowledged."""
@@ -119,10 +94,9 @@ class Restart(Disk):
                 for number in range(begin, begin + 100):
                     self.assertEqual((client.receive(), client.receive()), (b"OK", number + 1))
         for node in cluster.nodes():
-            self.assertGreater(len(list((self.path / f"n{node}").glob("main-*"))), 5)
+            self.assertGreater(len(list((self.home / f"n{node}").glob("main-*"))), 5)
         self.stop_all()
-        cluster.start()
-        cluster.leader()
+        cluster.serve()
         for node in cluster.nodes():
             with cluster.client(node) as client:
                 self.assertEqual(client("GET", "writes"), b"%d" % count)
@@ -139,9 +113,8 @@ class Restart(Disk):
             status = self.begin_alone(1)
             self.assertGreaterEqual((status["last"], status["snapshot"]), (241 + lives, 180))
             self.assertEqual(status["lost_below"], 0)
-            self.assertEqual((self.path / "n1" / "vote").stat().st_size, 4 * SECTOR)
-            cluster.start(2, 3)
-            cluster.leader()
+            self.assertEqual((self.home / "n1" / "vote").stat().st_size, 4 * SECTOR)
+            cluster.serve(2, 3)
             for node in cluster.nodes():
                 with cluster.client(node) as client:
                     self.assertEqual(client("INCR", "writes"), 3 * lives + node)
@@ -157,12 +130,12 @@ class Samples(Disk):
         for node in self.cluster.nodes():
             config = self.cluster.config(node)
             config.write_text(config.read_text().replace("cluster-id: 4711", "cluster-id: 7"))
-            shutil.rmtree(self.path / f"n{node}")
+            shutil.rmtree(self.home / f"n{node}")
             if node != 2:
                 self.cluster.control("init", "--config", config)
         with tarfile.open(RELEASED.with_name("1b6dbea.tar.gz")) as samples:
-            samples.extractall(self.path)
-        (self.path / name).rename(self.path / "n2")
+            samples.extractall(self.home)
+        (self.home / name).rename(self.home / "n2")
 
     def test_a_log(self):
         """Commands that the machine does not know have no effect, and none of them is lost."""
@@ -179,11 +152,11 @@ class Samples(Disk):
 
     def test_a_state_of_another_machine(self):
         def content():
-            return {path.name: path.read_bytes() for path in (self.path / "n2").glob("snapshot-*")}
+            return {path.name: path.read_bytes() for path in (self.home / "n2").glob("snapshot-*")}
         self.extract("snapshot")
         before = content()
         self.cluster.start(2)
-        self.assertEqual(self.cluster.processes.pop(2).wait(20), 1, self.cluster.log(2))
+        self.assertEqual(self.cluster.processes.pop(2).wait(), 1, self.cluster.log(2))
         self.assertIn("no state of octod's", self.cluster.log(2))
         self.assertEqual(content(), before)
 
@@ -195,10 +168,10 @@ class Unreadable(Disk):
     def begin(self, *places):
         """Some writes, a stop, bad places; then the first node alone."""
         before = self.write_and_stop()
-        self.faults(1, *(f"unreadable {self.file(1, name)} {begin * SECTOR} {end * SECTOR}"
-                         for name, begin, end in places))
+        self.disks[1].damage(*((UNREADABLE, self.file(1, name), begin * SECTOR, end * SECTOR)
+                               for name, begin, end in places))
         status = self.begin_alone(1)
-        self.assertGreater(self.struck(1).get("unreadable", 0), 0)
+        self.assertGreater(self.disks[1].get("bad_reads"), 0)
         return before, status
 
     def assert_served(self):
@@ -227,15 +200,14 @@ class Unreadable(Disk):
     def test_in_a_snapshot(self):
         cluster = self.cluster
         self.extract_released()
-        self.faults(1, f"unreadable {self.file(1, 'snapshot-0000000002')} 0 {SECTOR}")
+        self.disks[1].damage((UNREADABLE, self.file(1, "snapshot-0000000002"), 0, SECTOR))
         status = self.begin_alone(1)
-        self.assertGreater(self.struck(1)["unreadable"], 0)
+        self.assertGreater(self.disks[1].get("bad_reads"), 0)
         self.assertEqual((status["snapshot"], status["lost_below"]), (0, 241))
         cluster.start(2, 3)
         self.write(10)
         self.assert_whole(1)
-        with cluster.client(1) as client:
-            self.assertEqual(client("GET", "key:100"), b"value of 100")
+        self.assertEqual(cluster.ask(1, "GET", "key:100"), b"value of 100")
 
     def test_everywhere(self):
         """A disk that answers nowhere is waited for, and nothing is cut."""
@@ -243,12 +215,12 @@ class Unreadable(Disk):
         self.write(50)
         self.assert_whole(1)
         self.cluster.end(1)
-        self.faults(1, "unreadable 0")
+        self.disks[1].damage((UNREADABLE, 0, 0, sys.maxsize))
         self.cluster.start(1)
         self.write(10, begin=50)
-        self.cluster.wait(lambda: self.struck(1).get("unreadable", 0) > 10, "reads that fail")
+        self.cluster.wait(lambda: self.disks[1].get("bad_reads") > 10, "reads that fail")
         self.assertEqual(self.cluster.status(1)["role"], "starting")
-        self.faults(1)
+        self.disks[1].damage()
         self.assert_whole(1)
         self.assert_holds(1, 60)
 
@@ -258,12 +230,11 @@ class PageCache(Disk):
         """What the page cache has wrong in both topics, the disk has right."""
         before = self.write_and_stop()
         names = ["main-0000000001", "recovery-0000000001"]
-        places = [(self.path / "n1" / names[0]).read_bytes().index(b"%d:..." % number)
+        places = [(self.home / "n1" / names[0]).read_bytes().index(b"%d:..." % number)
                   for number in (10, 20, 30)]
-        self.faults(1, *(f"stale {self.file(1, name)} {place} {place + 6}"
-                         for name in names for place in places))
+        self.disks[1].damage(*((STALE, self.file(1, name), place, place + 6) for name in names for place in places))
         status = self.begin_alone(1)
-        self.assertGreater(self.struck(1).get("stale", 0), 1)
+        self.assertGreater(self.disks[1].get("bad_reads"), 1)
         self.assertGreaterEqual(status["last"], before)
         self.assertEqual(status["lost_below"], 0)
         self.cluster.start(2, 3)
@@ -273,9 +244,9 @@ class PageCache(Disk):
 
 class FileSystem(Disk):
     def test_copy_on_write_is_told(self):
-        systems = {1: ("0xca451a4e", "bcachefs"), 2: ("0x2fc12fc1", "zfs"), 3: ("0xef53", None)}
+        systems = {1: (0xca451a4e, "bcachefs"), 2: (0x2fc12fc1, "zfs"), 3: (0xef53, None)}
         for node, (number, _) in systems.items():
-            self.faults(node, f"system {number}")
+            self.disks[node].set(system=number)
         self.cluster.start()
         self.write(1)
         for node, (_, name) in systems.items():
@@ -290,10 +261,8 @@ class Failing(Disk):
     """A leader's disk that stops serving while it runs."""
 
     def begin(self):
-        self.cluster.start()
-        leader = self.cluster.leader()
-        client = self.cluster.client(leader % 3 + 1)
-        self.addCleanup(client.close)
+        leader = self.cluster.serve()
+        client = self.enterContext(self.cluster.client(leader % 3 + 1))
         client("SET", "counter", 0)
         return leader, client
 
@@ -301,7 +270,7 @@ class Failing(Disk):
         begun = time.monotonic()
         self.assertEqual(client("INCR", "counter"), 1)
         self.assertLess(time.monotonic() - begun, RECOVERY_SECONDS)
-        self.cluster.wait(lambda: self.cluster.leader() != leader, "a leader with a disk", 5)
+        self.cluster.wait(lambda: self.cluster.leader() != leader, "a leader with a disk", bounds.SERVED)
 
     def assert_back(self, leader, client):
         self.assertEqual(client("INCR", "counter"), 2)
@@ -320,16 +289,16 @@ class Failing(Disk):
 
     def test_that_hangs(self):
         leader, client = self.begin()
-        self.faults(leader, "hangs 0")
+        self.disks[leader].set(hangs=1)
         self.assert_replaced(leader, client)
         self.assertRegex(self.cluster.log(leader), "stepped-down term=[0-9]+ reason=(disk|newer-term)")
         self.cluster.wait(lambda: "disk-hangs" in self.cluster.log(leader), "a line about the disk")
-        self.faults(leader)
+        self.disks[leader].set(hangs=0)
         self.assert_back(leader, client)
         self.cluster.wait(lambda: "disk-responds" in self.cluster.log(leader), "a line about the disk")
 
 
-class FullDisk(unittest.TestCase):
+class FullDisk(FolderCase):
     """Three nodes on a small file system, which a mount namespace of its own allows anybody."""
 
     def test_a_full_disk(self):
@@ -337,23 +306,15 @@ class FullDisk(unittest.TestCase):
             self.inside()
             return
         enter = ["unshare", "--map-root-user", "--mount"]
-        if subprocess.run([*enter, "true"], capture_output=True).returncode != 0:
+        if execute(*enter, "true").returncode != 0:
             self.skipTest("this system has no mount namespaces for users")
-        done = subprocess.run([*enter, sys.executable, __file__, OCTOD, OCTOCTL, BAD_DISK,
-                               "FullDisk"],
-                              env={**os.environ, "OCTO_NAMESPACE": "1"}, text=True,
-                              capture_output=True)
-        self.assertEqual(done.returncode, 0, done.stderr)
+        execute(*enter, sys.executable, __file__, PROGRAMS.build, "FullDisk", variables={"OCTO_NAMESPACE": "1"},
+                status=0)
 
     def inside(self):
-        with tempfile.TemporaryDirectory() as path:
-            subprocess.run(["mount", "-t", "tmpfs", "-o", "size=500m", "tmpfs", path], check=True)
-            cluster = Cluster(OCTOD, OCTOCTL, path)
-            try:
-                self.fill(cluster, cluster.path / "filler")
-            finally:
-                cluster.stop()
-                subprocess.run(["umount", path], check=True)
+        execute("mount", "-t", "tmpfs", "-o", "size=500m", "tmpfs", self.home, status=0)
+        self.addCleanup(execute, "umount", self.home, status=0)
+        self.fill(self.enterContext(PROGRAMS.cluster(self.home)), self.home / "filler")
 
     def restart_and_back_up(self, cluster, node, filler):
         self.assertEqual(cluster.end(node, signal.SIGTERM), 0)
@@ -363,13 +324,11 @@ class FullDisk(unittest.TestCase):
         cluster.start(node)
         cluster.wait(lambda: cluster.status(node)["role"] != "starting", "a start on the full disk")
         with tempfile.TemporaryDirectory() as elsewhere:
-            done = subprocess.run([OCTOCTL, "backup", cluster.path / f"n{node}", "-o", f"{elsewhere}/backup"],
-                                  text=True, capture_output=True, timeout=60)
+            done = PROGRAMS.octoctl("backup", cluster.place(node), "-o", f"{elsewhere}/backup")
         self.assertTrue(done.returncode == 0 or "no space" in done.stderr or "catch up" in done.stderr, done.stderr)
 
     def fill(self, cluster, filler):
-        cluster.start()
-        leader = cluster.leader()
+        leader = cluster.serve()
         with cluster.client(leader % 3 + 1) as client:
             with open(filler, "wb", buffering=0) as file:
                 with self.assertRaises(OSError):
@@ -387,8 +346,4 @@ class FullDisk(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 4:
-        print(__doc__)
-        sys.exit(2)
-    OCTOD, OCTOCTL, BAD_DISK = sys.argv.pop(1), sys.argv.pop(1), sys.argv.pop(1)
     unittest.main()
