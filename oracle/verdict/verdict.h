@@ -65,6 +65,10 @@
 #define SAY_NOTE(format)   "\0371" format "\037)"
 #define SAY_FORMER(format) "\0374" format "\037)"
 
+/* This puts new words into the sentence, while both signatures keep the released ones.
+ * Neither part may contain a conversion. */
+#define SAY_REWORDED(words, released) SAY_NOTE(words) "\0376" released "\037)"
+
 /* This prints nothing. It ends the signature, but not the former one. */
 #define SAY_SIGNATURE_ENDS "\0372;\037)"
 

@@ -201,10 +201,6 @@ __attribute__((format(printf, 3, 4))) void world_break(struct octo_world *world,
                                                        enum octo_property property,
                                                        const char *format, ...);
 
-/* In a report, this puts new words into the sentence, while both signatures keep the released ones.
- * Neither part may contain a conversion. */
-#define SAY_REWORDED(words, released) SAY_NOTE(words) "\0376" released "\037)"
-
 /* finish_look handles OCTO_ITEM_FINISH. finish_calm_begins is called when the fault-free interval
  * or the healing phase begins. */
 void finish_look(struct octo_world *world);
