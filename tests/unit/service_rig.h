@@ -24,7 +24,7 @@ struct nodes {
 
 static char why[OCTO_SHIM_WHY_BYTES];
 
-/* Reserves free ports in a row until the process ends, as tests/cli/octo_cluster.py does. */
+/* Reserves free ports in a row until the process ends, as tests/cli/harness.py does. */
 static inline uint16_t free_ports(uint32_t count)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};

@@ -8,18 +8,18 @@ Each client counts: the answer to its n-th command has to be n, or one was lost 
 import contextlib
 import pathlib
 import socket
-import subprocess
 import sys
-import tempfile
 import threading
 import time
 import unittest
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent.parent / folder) for folder in ("cli", "cluster")]
 from bounds import SERVED
-from octo_cluster import free_ports
+from harness import FolderCase, Process, free_ports, take_paths, wait_for
 
+PROGRAM, OLD, NEW = take_paths(3)
 NODES = (1, 2, 3)
+RESEND_SECONDS = 0.1
 FAR = 600  # commands after which a node needs a snapshot
 
 
@@ -34,7 +34,7 @@ def ask(end, port, text):
 def open_end():
     end = socket.socket(type=socket.SOCK_DGRAM)
     end.bind(("127.0.0.1", 0))
-    end.settimeout(0.1)
+    end.settimeout(RESEND_SECONDS)
     return end
 
 
@@ -61,32 +61,19 @@ class Client(threading.Thread):
                     time.sleep(0.005)  # as a client backs off
 
 
-class Upgrade(unittest.TestCase):
+class Upgrade(FolderCase):
     def start(self, node, release, how):
-        place = self.path / f"n{node}"
+        place = self.home / f"n{node}"
         place.mkdir(exist_ok=True)
-        self.processes[node] = subprocess.Popen([PROGRAM, release, how, str(node), *map(str, self.ports)], cwd=place)
-        self.addCleanup(self.kill, self.processes[node])
-
-    @staticmethod
-    def kill(process):
-        process.kill()
-        process.wait()
+        self.processes[node] = self.enterContext(Process(PROGRAM, release, how, node, *self.ports, cwd=place))
 
     def look(self, node):
         with open_end() as end:
             return dict(zip(("leads", "applied", "base", "digest"), ask(end, self.ports[node - 1], "look") or (0,) * 4))
 
-    def wait(self, condition, what):
-        until = time.monotonic() + 60
-        while not (value := condition()):
-            self.assertLess(time.monotonic(), until, what)
-            time.sleep(0.02)
-        return value
-
     def served(self, count):
         wanted = sum(client.done for client in self.clients) + count
-        self.wait(lambda: sum(client.done for client in self.clients) >= wanted, "clients are answered")
+        wait_for(lambda: sum(client.done for client in self.clients) >= wanted, "clients are answered")
 
     def agree(self):
         """Pauses the clients until all nodes have the same state, and returns its index."""
@@ -97,19 +84,19 @@ class Upgrade(unittest.TestCase):
         with contextlib.ExitStack() as paused:
             for client in self.clients:
                 paused.enter_context(client.turn)
-            return self.wait(agreed, "all nodes have the same state")
+            return wait_for(agreed, "all nodes have the same state")
 
     def restart(self, node, release, away):
         before = self.agree()
         self.assertIsNone(self.processes[node].poll())
-        self.kill(self.processes[node])
+        self.processes[node].end()
         self.served(away)
         if away == FAR:
-            self.wait(lambda: all(self.look(other)["base"] > before + FAR // 2 for other in NODES if other != node),
-                      f"no log has the entries that node {node} lacks")
+            wait_for(lambda: all(self.look(other)["base"] > before + FAR // 2 for other in NODES if other != node),
+                     f"no log has the entries that node {node} lacks")
         self.start(node, release, "start")
         applied = max(self.look(other)["applied"] for other in NODES)
-        self.wait(lambda: self.look(node)["applied"] > applied, f"node {node} has caught up")
+        wait_for(lambda: self.look(node)["applied"] > applied, f"node {node} has caught up")
 
     def end_clients(self):
         for client in self.clients:
@@ -117,9 +104,7 @@ class Upgrade(unittest.TestCase):
             client.join()
 
     def test_one_node_after_the_other(self):
-        folder = tempfile.TemporaryDirectory(prefix="octo-upgrade-")
-        self.addCleanup(folder.cleanup)
-        self.path, self.ports, self.processes = pathlib.Path(folder.name), free_ports(3), {}
+        self.ports, self.processes = free_ports(3), {}
         for node in NODES:
             self.start(node, OLD, "format")
         self.clients = [Client(number, self.ports) for number in (1, 2, 3, 4)]
@@ -142,5 +127,4 @@ class Upgrade(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    PROGRAM, OLD, NEW = (str(pathlib.Path(sys.argv.pop(1)).resolve()) for _ in range(3))
     unittest.main()
