@@ -71,8 +71,10 @@ static void transfer_follow(struct octo_world *world, octo_node_id follower, oct
     (void)replica_look(world, transfer->leader, &leading);
     if (transfer->goal == 0 && view.snapshot == transfer->index)
         transfer->goal = leading.last;
+    /* A late append can bring the entries first. A snapshot of that index is then its own. */
     const bool done =
-        transfer->goal != 0 && view.commit >= transfer->index && view.last >= transfer->goal;
+        view.commit >= transfer->index &&
+        (transfer->goal != 0 ? view.last >= transfer->goal : view.snapshot < transfer->index);
     if (done || (id != follower && !transfer_lasts(world, transfer, follower, event->now))) {
         *transfer = (struct transfer){.leader = 0};
         replicas->transfers &= ~(1u << follower);
