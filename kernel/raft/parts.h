@@ -290,6 +290,10 @@ bool octo_raft_yields_election(struct octo_raft *raft);
 uint32_t octo_raft_entries_encode(const struct octo_raft *raft, octo_index next, uint32_t count,
                                   uint8_t *out, uint32_t capacity, uint32_t *bytes);
 void octo_raft_peer_mode_set(struct octo_peer *peer, enum octo_peer_mode mode);
+/* octo_raft_peer_snapshot_end leaves the mode SNAPSHOT, whichever response has shown that the peer
+ * is past it. The log is then kept until the peer has what it holds now. */
+void octo_raft_peer_snapshot_end(const struct octo_raft *raft, struct octo_peer *peer,
+                                 enum octo_peer_mode mode);
 void octo_raft_peer_reset(struct octo_raft *raft, const struct octo_step *step, uint32_t slot);
 void octo_raft_peers_reset(struct octo_raft *raft, const struct octo_step *step);
 void octo_raft_heartbeat(struct octo_raft *raft, const struct octo_step *step);

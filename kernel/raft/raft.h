@@ -62,7 +62,7 @@ struct octo_peer {
     octo_time_ns told_at; /* when that came; before: since when it is heard and has been asked */
     bool unable;          /* it says that it cannot lead */
     uint32_t priority;    /* of its configuration, as it says */
-    /* The log ended here when the peer reported that it had installed a snapshot. */
+    /* The log ended here when the peer no longer needed the snapshot that it was sent. */
     octo_index installed_last;
     /* Learners, in rounds (thesis 4.2.1): one is over when it has what the log held at its
      * beginning. */

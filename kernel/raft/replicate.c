@@ -27,6 +27,13 @@ void octo_raft_peer_mode_set(struct octo_peer *peer, enum octo_peer_mode mode)
     peer->probe_last = 0;
 }
 
+void octo_raft_peer_snapshot_end(const struct octo_raft *raft, struct octo_peer *peer,
+                                 enum octo_peer_mode mode)
+{
+    octo_raft_peer_mode_set(peer, mode);
+    peer->installed_last = octo_raft_log(raft)->last;
+}
+
 void octo_raft_peer_reset(struct octo_raft *raft, const struct octo_step *step, uint32_t slot)
 {
     raft->peers[slot - 1] = (struct octo_peer){
@@ -219,7 +226,7 @@ void octo_raft_peers_send(struct octo_raft *raft, struct octo_step *step)
             continue;
         }
         if (peer->mode == OCTO_PEER_SNAPSHOT) /* its log reaches ours by another way */
-            octo_raft_peer_mode_set(peer, OCTO_PEER_PROBE);
+            octo_raft_peer_snapshot_end(raft, peer, OCTO_PEER_PROBE);
         if (peer->mode == OCTO_PEER_REPLICATE)
             entries_send(raft, step, peer);
         else if (!peer->probe_sent && next_ready(raft, step, peer))
@@ -288,7 +295,7 @@ void octo_raft_peer_granted(struct octo_raft *raft, struct octo_peer *peer,
         probe_granted(peer, grant);
     /* An old grant does not end the sending of a snapshot. */
     if (peer->mode == OCTO_PEER_SNAPSHOT && octo_log_has(octo_raft_log(raft), peer->next - 1))
-        octo_raft_peer_mode_set(peer, OCTO_PEER_REPLICATE);
+        octo_raft_peer_snapshot_end(raft, peer, OCTO_PEER_REPLICATE);
 }
 
 void octo_raft_peer_refused(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer,

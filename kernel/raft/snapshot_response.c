@@ -75,9 +75,8 @@ enum octo_err octo_raft_snapshot_response(struct octo_raft *raft, struct octo_st
     octo_raft_peer_heard(raft, step, message->from);
     if (response->installed != 0) {
         if (peer->mode == OCTO_PEER_SNAPSHOT) {
-            octo_raft_peer_mode_set(peer, OCTO_PEER_PROBE);
+            octo_raft_peer_snapshot_end(raft, peer, OCTO_PEER_PROBE);
             peer->next = 0;
-            peer->installed_last = octo_raft_log(raft)->last;
         }
         octo_raft_peer_matched(raft, peer, response->index);
         return OCTO_ERR_OK;

@@ -48,8 +48,9 @@ struct replica {
         uint32_t incarnation;
         octo_term term;
         octo_index index;
-        octo_index goal;       /* The leader's log ended here when the node had the whole file. */
-        octo_time_ns heard_at; /* This is on the leader's clock. */
+        octo_index goal;        /* The leader's log ended here when the node had the whole file. */
+        octo_time_ns heard_at;  /* This is on the leader's clock. */
+        octo_index interrupted; /* A restart of the node has ended the transfer of this snapshot. */
     } transfer;
 };
 

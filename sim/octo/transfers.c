@@ -36,8 +36,10 @@ static void chunk_sent(struct octo_world *world, octo_node_id leader, octo_time_
     struct octo_replicas *const replicas = replicas_of(world);
     struct transfer *const transfer = &replicas->nodes[effect->send.to].transfer;
 
-    /* A leader keeps one superseded snapshot, which may be that of an earlier transfer. */
-    if (transfer->leader == 0 && replicas->nodes[leader].marks[OCTO_MARK_SNAPSHOT_KEPT] == 0) {
+    /* A leader keeps one superseded snapshot, which may be that of an earlier transfer. And it
+     * replaces a file that a follower has received twice, which a restart can cause. */
+    if (transfer->leader == 0 && name->index != transfer->interrupted &&
+        replicas->nodes[leader].marks[OCTO_MARK_SNAPSHOT_KEPT] == 0) {
         *transfer = (struct transfer){.leader = leader,
                                       .incarnation = world->hosts[effect->send.to].incarnation,
                                       .term = name->term,
@@ -76,7 +78,9 @@ static void transfer_follow(struct octo_world *world, octo_node_id follower, oct
         view.commit >= transfer->index &&
         (transfer->goal != 0 ? view.last >= transfer->goal : view.snapshot < transfer->index);
     if (done || (id != follower && !transfer_lasts(world, transfer, follower, event->now))) {
-        *transfer = (struct transfer){.leader = 0};
+        const bool restarted = world->hosts[follower].incarnation != transfer->incarnation ||
+                               !replica_look(world, follower, &view);
+        *transfer = (struct transfer){.interrupted = restarted ? transfer->index : 0};
         replicas->transfers &= ~(1u << follower);
     } else if (id != follower && event->kind == OCTO_EVENT_MESSAGE &&
                octo_message_peek(event->message.bytes, event->message.size, &name) &&
