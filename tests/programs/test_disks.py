@@ -73,6 +73,13 @@ class Disks(Case):
         self.scenario(node="true", check="true", survives="disk-full, kill")
         self.assertIn("disk-unreadable", self.tool("octo-sim", "--scenario", "test.yaml", status=2).stderr)
 
+    def test_a_program_sees_short_writes(self):
+        writes = ("import os\nfile = os.open('state', os.O_WRONLY)\nfor _ in range(50):\n"
+                  "  try: print(os.pwrite(file, bytes(100), 0))\n  except OSError: print('error')")
+        self.scenario(setup="touch state", node=f'exec python3 -S -c "{writes}"', time="100ms",
+                      more="faults:\n  disk-write-error: 50%\n", **{"check-node": "true"})
+        self.assertLessEqual({"100", "50", "error"}, set(self.output("n1").split()))
+
     def rotting(self, kind, profile, node, check):
         self.scenario(setup="yes | head -c 8192 >data", node=node, time="2s",
                       more=f"faults:\n  {kind}: on\ndisk:\n  file-system: {profile}\n", **{"check-node": check})

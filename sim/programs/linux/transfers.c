@@ -66,8 +66,10 @@ static int64_t transfer_spans(struct file *file, struct transfer *transfer,
                               const struct spans *spans, bool writes)
 {
     struct thread *const thread = transfer->thread;
-    const bool whole = writes || file->kind == &regular_kind ||
-                       (transfer->flags & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL;
+    const bool regular = file->kind == &regular_kind;
+    const bool whole =
+        writes || regular || (transfer->flags & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL;
+    const int64_t least = regular ? SCRATCH_BYTES : 1; /* A disk's short write ends the call. */
     const uint64_t timeout = writes ? file->send_timeout_ns : file->receive_timeout_ns;
     int64_t result;
 
@@ -80,7 +82,7 @@ static int64_t transfer_spans(struct file *file, struct transfer *transfer,
     do {
         result = piece_move(file, transfer, spans, writes);
         thread->progress += result > 0 ? (uint64_t)result : 0;
-    } while (result > 0 && whole && thread->progress < spans->size &&
+    } while (result >= least && whole && thread->progress < spans->size &&
              !model_of(thread)->world->over && !thread->computer->powerless);
     if (result == -EAGAIN && (file->flags & O_NONBLOCK) == 0 &&
         (transfer->flags & MSG_DONTWAIT) == 0) {
