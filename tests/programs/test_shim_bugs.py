@@ -16,7 +16,7 @@ import unittest
 from scenario import BUILD, EXAMPLES, HERE, TOOLS, Case
 
 OCTOD = "tools/octod.c"
-SEEDS = 100
+SEEDS = 300
 
 loader = importlib.machinery.SourceFileLoader("octo_bugs", str(HERE.parent.parent / "tools/octo-bugs"))
 octo_bugs = importlib.util.module_from_spec(importlib.util.spec_from_loader(loader.name, loader))
