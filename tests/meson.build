@@ -7,7 +7,8 @@ test_variables = {
   'CRITERION_JOBS': '1',
   'CRITERION_NO_EARLY_EXIT': '1',
 }
-test_env = environment(test_variables)
+test_seconds = 3600 # This only ends a test that hangs. The limits within tests are in cli/harness.py.
+usual = {'env': environment(test_variables), 'timeout': test_seconds}
 # Unit tests allocate and free large blocks again and again. Page faults take most of their time if malloc returns
 # those to the system, or uses small pages.
 unit_env = environment(test_variables + {'GLIBC_TUNABLES':
@@ -152,7 +153,7 @@ foreach name, needs : unit_tests
       c_args: ['-D_GNU_SOURCE'], link_args: plain['link_args'],
       override_options: plain['override_options'] + ['optimization=' + (name in optimized_units ? '1' : '0')]),
     suite: ['unit', 'short'] + (name in timed_units ? ['timed'] : []) + (name == 'wal_sweep' ? ['slow'] : []),
-    env: unit_env, timeout: 900, priority: name in optimized_units ? 1 : 0)
+    env: unit_env, priority: name in optimized_units ? 1 : 0, timeout: test_seconds)
 endforeach
 
 # Every test file on disk is listed above, or the build fails.
@@ -173,52 +174,51 @@ if posixdisk_sources.length() > 0 and get_option('b_sanitize') == 'none'
     posixdisk_sources, files('../vfs/names.c'), include_directories: root, dependencies: threads,
     c_args: strict + ['-D_GNU_SOURCE', '-fsanitize=thread'], link_args: '-fsanitize=thread',
     override_options: ['b_lto=false'])
-  test('posixdisk-threads', posixdisk_threads, suite: ['unit', 'short', 'timed'], timeout: 120,
-    args: meson.current_build_dir() / 'posixdisk_threads.directory')
+  test('posixdisk-threads', posixdisk_threads, suite: ['unit', 'short', 'timed'],
+    args: meson.current_build_dir() / 'posixdisk_threads.directory', kwargs: usual)
   service_threads = executable('service_threads', 'threads/service_threads.c', shim_sources, posixdisk_sources,
     include_directories: root, dependencies: [quic, server, vfs, libuv, tls, threads],
     c_args: strict + ['-D_GNU_SOURCE', '-DOCTO_VERSION="0"', '-fsanitize=thread'], link_args: '-fsanitize=thread',
     override_options: ['b_lto=false'])
   test('service-threads', python, args: [files('cli/on_free_ports.py'), service_threads],
-    suite: ['unit', 'short', 'timed'], timeout: 120)
+    suite: ['unit', 'short', 'timed'], kwargs: usual)
 endif
 
 episodes = executable('octo-episodes', 'golden/episodes.c', 'golden/cluster.c',
   dependencies: [vfs, kernel], c_args: ['-D_GNU_SOURCE'], kwargs: plain)
 test('golden', python, args: [files('golden/golden.py'), episodes, meson.current_source_dir() / 'golden'],
-  suite: ['golden', 'short'], env: test_env)
+  suite: ['golden', 'short'], kwargs: usual)
 
 # A machine that lives by log time, under the simulator.
 lease = executable('octo-lease', 'lease.c', dependencies: sim, c_args: strict, kwargs: plain)
-test('log-time', lease, args: ['--seeds', '1..60', '--ops', '300', '-q'], suite: 'cli', timeout: 300, env: test_env)
+test('log-time', lease, args: ['--seeds', '1..60', '--ops', '300', '-q'], suite: 'cli', kwargs: usual)
 
 # Machines of users, each wrong in one way.
 own_machine = executable('octo-own-machine', 'cli/own_machine.c', dependencies: farm, kwargs: plain,
   c_args: strict + ['-D_GNU_SOURCE'])
 test('own-machine', python, args: [runner, files('cli/test_own_machine.py'), own_machine,
-  shim_sources.length() > 0 ? lease_example : 'none', octo_sim], suite: ['cli', 'slow'], timeout: 600,
-  env: test_env, priority: 1)
+  shim_sources.length() > 0 ? lease_example : 'none', octo_sim], suite: ['cli', 'slow'], priority: 1, kwargs: usual)
 
 if shim_sources.length() > 0
   heap_machine = executable('octo-heap-machine', 'cli/heap_machine.c', dependencies: [shim, sim], kwargs: plain,
     c_args: strict)
   sql_machine = executable('octo-sql-machine', 'cli/sql_machine.c', dependencies: farm, kwargs: plain, c_args: strict)
   test('heaps', python, args: [runner, files('cli/test_heaps.py'), heap_machine, sql_machine],
-    suite: ['cli', 'unsanitized'], timeout: 600, env: test_env)
+    suite: ['cli', 'unsanitized'], kwargs: usual)
 endif
 
 # Engines of users.
 wrong_engine = executable('octo-wrong-engine', 'cli/wrong_engine.c', dependencies: farm, kwargs: plain,
   c_args: strict + ['-D_GNU_SOURCE'])
 test('engines', python, args: [runner, files('cli/test_engines.py'), wrong_engine, primary_backup],
-  suite: ['cli', 'unsanitized'], timeout: 600, env: test_env)
+  suite: ['cli', 'unsanitized'], kwargs: usual)
 failing_engine = executable('octo-failing-engine', 'cli/failing_engine.c', dependencies: farm, kwargs: plain,
   c_args: strict + ['-D_GNU_SOURCE'])
 test('verdicts', python, args: [runner, files('cli/test_verdicts.py'), failing_engine, octo_view],
-  suite: ['cli', 'unsanitized'], timeout: 600, env: test_env)
+  suite: ['cli', 'unsanitized'], kwargs: usual)
 if raft.found()
   test('libraft', python, args: [runner, files('cli/test_libraft.py'), libraft_example, 'Short'],
-    suite: ['cli', 'unsanitized'], timeout: 300, env: test_env)
+    suite: ['cli', 'unsanitized'], kwargs: usual)
 endif
 
 # Programs and files of earlier releases. The programs are frozen, so their warnings could not be fixed.
@@ -243,15 +243,15 @@ if shim_sources.length() > 0
   released_test = [runner, files('cli/test_released.py'), meson.project_build_root()]
   test('released', python, args: [released_test, 'Files', 'Programs', 'Nodes'],
     depends: [released, octo_sim, octo_farm, octo_check, octo_view, octod, octoctl], suite: ['cli', 'short', 'timed'],
-    timeout: 300, env: test_env)
+    kwargs: usual)
   if get_option('b_sanitize') == 'none' # A sanitizer would have to be loaded before Python.
     test('released-languages', find_program('/usr/bin/python3', 'python3'), args: [released_test, 'Languages'],
-      depends: [released, sdk_libraries], suite: ['cli', 'unsanitized', 'timed'], timeout: 300, env: test_env,
-      is_parallel: false)
+      depends: [released, sdk_libraries], suite: ['cli', 'unsanitized', 'timed'],
+      is_parallel: false, kwargs: usual)
   endif
 endif
-test('blocks', blocks, args: ['--seeds', '1..3', '--scenario', 'snapshot-under-load', '-q'], suite: 'cli', timeout: 300,
-  env: test_env)
+test('blocks', blocks, args: ['--seeds', '1..3', '--scenario', 'snapshot-under-load', '-q'], suite: 'cli',
+  kwargs: usual)
 
 # Nodes of the release and of this tree in one cluster.
 upgrade_new = shared_module('upgrade-new', 'upgrade/host.c', 'upgrade/directory.c', dependencies: kernel, name_prefix: '',
@@ -263,7 +263,7 @@ upgrade_old = custom_target('upgrade-1b6dbea.so', output: 'upgrade-1b6dbea.so',
 upgrade_node = executable('upgrade-node', 'upgrade/node.c', dependencies: cc.find_library('dl', required: false),
   kwargs: plain, c_args: ['-D_GNU_SOURCE'])
 test('upgrade-processes', python, args: [runner, files('upgrade/test_processes.py'), upgrade_node, upgrade_old, upgrade_new],
-  suite: ['cluster', 'timed'], timeout: 300, env: test_env)
+  suite: ['cluster', 'timed'], kwargs: usual)
 
 # The disks of users' engines, and foreign libraries in them.
 disk_engine = executable('disk-engine', 'cli/disk_engine.c', dependencies: sim, c_args: strict, kwargs: plain)
@@ -273,14 +273,13 @@ foreign_library = custom_target('foreign.o', output: 'foreign.o', command: globa
 foreign_engine = executable('foreign-engine', 'cli/foreign_engine.c', foreign_library, dependencies: wrap,
   c_args: strict, kwargs: plain)
 test('engine-disks', python, args: [runner, files('cli/test_engine_disks.py'), disk_engine, foreign_engine,
-  sqlite_engines], suite: 'cli', timeout: 300, env: test_env)
+  sqlite_engines], suite: 'cli', kwargs: usual)
 
 litmus_states = executable('litmus-states', 'files/states.c', dependencies: sim, c_args: strict, kwargs: plain)
-test('litmus', python, args: [runner, files('files/test_litmus.py'), litmus_states], suite: 'cli', timeout: 600,
-  env: test_env)
+test('litmus', python, args: [runner, files('files/test_litmus.py'), litmus_states], suite: 'cli', kwargs: usual)
 file_protocols = executable('file-protocols', 'files/protocols.c', dependencies: sim, c_args: strict, kwargs: plain)
 test('file-protocols', python, args: [runner, files('files/test_protocols.py'), file_protocols], suite: ['cli', 'slow'],
-  timeout: 900, env: test_env)
+  kwargs: usual)
 
 # Programs in the simulator have no sanitizers, whose runtimes need /proc.
 guests = []
@@ -292,148 +291,142 @@ foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without-ptrace'
     dependencies: dependency('threads'), override_options: ['b_lto=false', 'b_sanitize=none'])
 endforeach
 test('programs-calls', python, args: [runner, files('programs/test_calls.py'), meson.project_build_root()],
-  depends: [guests, octo_sim], suite: ['cli', 'short'], timeout: 300, env: test_env)
+  depends: [guests, octo_sim], suite: ['cli', 'short'], kwargs: usual)
 test('programs-runs', python, args: [runner, files('programs/test_runs.py'), meson.project_build_root()],
-  depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', timeout: 900, env: test_env)
+  depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', kwargs: usual)
 test('programs-disks', python, args: [runner, files('programs/test_disks.py'), meson.project_build_root()],
-  depends: [guests, octo_sim, octo_min], suite: 'cli', timeout: 900, env: test_env)
+  depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('shim-bugs-apply', python, args: [runner, files('programs/test_shim_bugs.py'), meson.project_build_root(), 'Apply'],
-  suite: 'lint', env: test_env)
+  suite: 'lint', kwargs: usual)
 if shim_sources.length() > 0
   test('programs-pairs', python, args: [runner, files('programs/test_pairs.py'), meson.project_build_root(), '1..2',
-    'Examples', 'Stores', 'Failures'], depends: [octo_sim, octod, octoctl], suite: ['cli', 'slow'], timeout: 1800,
-    env: test_env)
+    'Examples', 'Stores', 'Failures'], depends: [octo_sim, octod, octoctl], suite: ['cli', 'slow'], kwargs: usual)
 endif
 
-test('saved-files', python, args: [runner, files('cli/test_saved_files.py'), octo_sim], suite: 'cli', env: test_env)
+test('saved-files', python, args: [runner, files('cli/test_saved_files.py'), octo_sim], suite: 'cli', kwargs: usual)
 
-test('octo-sim', python, args: [runner, files('cli/test_octo_sim.py'), octo_sim], suite: 'cli', timeout: 300,
-  env: test_env)
-test('view-page', python, args: [runner, files('view/test_page.py'), octo_view, octo_sim, octo_check], suite: 'view', timeout: 600,
-  env: test_env)
-test('view-stories', python, args: [runner, files('view/test_stories.py'), octo_view], suite: 'view',
-  env: test_env)
-test('view-plans', python, args: [runner, files('view/test_plans.py'), meson.project_build_root()], suite: 'view', timeout: 1800,
-  depends: octo_sim,  env: test_env, is_parallel: false)
+test('octo-sim', python, args: [runner, files('cli/test_octo_sim.py'), octo_sim], suite: 'cli', kwargs: usual)
+test('view-page', python, args: [runner, files('view/test_page.py'), octo_view, octo_sim, octo_check], suite: 'view',
+  kwargs: usual)
+test('view-stories', python, args: [runner, files('view/test_stories.py'), octo_view], suite: 'view', kwargs: usual)
+test('view-plans', python, args: [runner, files('view/test_plans.py'), meson.project_build_root()], suite: 'view',
+  depends: octo_sim, is_parallel: false, kwargs: usual)
 if_installed = 'command -v "$0" >/dev/null || { echo "$0 is not installed"; exit 77; }; exec "$0" "$@"'
 test('page-types', find_program('sh'), args: ['-c', if_installed, 'tsc',
   '--noEmit', '--allowJs', '--checkJs', '--strict', '--target',
-  'es2022', '--lib', 'es2022,dom,dom.iterable', view_scripts], suite: ['lint', 'short', 'sources'], timeout: 300)
+  'es2022', '--lib', 'es2022,dom,dom.iterable', view_scripts], suite: ['lint', 'short', 'sources'], kwargs: usual)
 test('octo-check', python, args: [runner, files('cli/test_octo_check.py'), octo_check], suite: ['cli', 'unsanitized'],
-  timeout: 300, env: test_env)
+  kwargs: usual)
 test('octo-view', python, args: [runner, files('cli/test_octo_view.py'), octo_view, octo_sim, octo_check, octo_farm],
-  suite: 'cli', timeout: 300, env: test_env)
-test('octo-min', python, args: [runner, files('cli/test_octo_min.py'), octo_min], suite: 'cli', timeout: 300,
-  env: test_env)
+  suite: 'cli', kwargs: usual)
+test('octo-min', python, args: [runner, files('cli/test_octo_min.py'), octo_min], suite: 'cli', kwargs: usual)
 min_machine = executable('octo-min-machine', 'cli/min_machine.c', dependencies: sim, kwargs: plain, c_args: strict)
-test('plans', python, args: [runner, files('cli/test_plans.py'), min_machine, octo_sim], suite: ['cli', 'slow'],
-  timeout: 600, env: test_env, priority: 1)
+test('plans', python, args: [runner, files('cli/test_plans.py'), min_machine, octo_sim], suite: ['cli', 'slow'], priority: 1,
+  kwargs: usual)
 shrink_cases = executable('octo-shrink-cases', 'cli/shrink_cases.c', dependencies: sim, kwargs: plain, c_args: strict)
 test('shrinking', python, args: [runner, files('cli/test_shrinking.py'), shrink_cases, octo_sim],
-  suite: ['cli', 'slow'], timeout: 300, env: test_env)
+  suite: ['cli', 'slow'], kwargs: usual)
 test('octo-min-table', python, args: [runner, files('cli/test_octo_min_table.py'), octo_sim], suite: 'cli',
-  env: test_env)
-test('scenarios', python, args: [runner, files('cli/test_scenarios.py'), octo_sim], suite: ['cli', 'slow'], timeout: 900,
-  env: test_env, priority: 1)
+  kwargs: usual)
+test('scenarios', python, args: [runner, files('cli/test_scenarios.py'), octo_sim], suite: ['cli', 'slow'], priority: 1,
+  kwargs: usual)
 test('scenario-extremes', python, args: [runner, files('cli/test_scenario_extremes.py'), octo_sim], suite: 'cli',
-  timeout: 900, env: test_env)
-test('octo-sweep', python, args: [runner, files('cli/test_octo_sweep.py'), octo_sweep], suite: 'cli',
-  timeout: 600, env: test_env)
+  kwargs: usual)
+test('octo-sweep', python, args: [runner, files('cli/test_octo_sweep.py'), octo_sweep], suite: 'cli', kwargs: usual)
 farm_trapped = executable('octo-farm-trapped', 'cli/farm_machine.c', dependencies: farm, kwargs: plain,
   c_args: ['-D_GNU_SOURCE'])
 test('octo-farm', python, args: [runner, files('cli/test_octo_farm.py'), octo_farm, farm_trapped],
-  suite: ['cli', 'timed'], timeout: 600, env: test_env, priority: 1)
+  suite: ['cli', 'timed'], priority: 1, kwargs: usual)
 test('octo-farm-pairs', python, args: [runner, files('cli/test_octo_farm_pairs.py'), octo_farm, octo_sim],
-  suite: 'cli', timeout: 300, env: test_env)
+  suite: 'cli', kwargs: usual)
 test('octo-farm-reports', python, args: [runner, files('cli/test_octo_farm_reports.py'), octo_farm, farm_trapped,
-  octo_sim], suite: ['cli', 'timed'], timeout: 600, env: test_env)
+  octo_sim], suite: ['cli', 'timed'], kwargs: usual)
 # Debian's own Python is the one that has Debian's packages.
 debian_python = find_program('/usr/bin/python3', 'python3')
 kv_machine = executable('octo-kv-machine', 'cli/kv_machine.c', dependencies: kernel, kwargs: plain,
   c_args: ['-D_GNU_SOURCE'])
-test('kv-redis', python, args: [runner, files('cli/test_kv_redis.py'), kv_machine], suite: ['cli', 'timed'], timeout: 300,
-  env: test_env)
+test('kv-redis', python, args: [runner, files('cli/test_kv_redis.py'), kv_machine], suite: ['cli', 'timed'],
+  kwargs: usual)
 if shim_sources.length() > 0
   test('octod-usage', python, args: [runner, files('cli/test_octod_usage.py'), octod, octoctl], suite: 'cli',
-    env: test_env)
-  test('octod', python, args: [runner, files('cli/test_octod.py'), octod, octoctl], suite: ['cli', 'short', 'timed'],
-    timeout: 300, env: test_env, priority: 1)
+    kwargs: usual)
+  test('octod', python, args: [runner, files('cli/test_octod.py'), octod, octoctl], suite: ['cli', 'short', 'timed'], priority: 1,
+    kwargs: usual)
   test('octo-load', python, args: [runner, files('cli/test_octo_load.py'), octo_load, octo_check, octod, octoctl],
-    suite: ['cli', 'timed'], timeout: 300, env: test_env)
-  test('backup', python, args: [runner, files('cli/test_backup.py'), octod, octoctl, octo_wal], suite: ['cli', 'timed'],
-    timeout: 900, env: test_env, priority: 1)
+    suite: ['cli', 'timed'], kwargs: usual)
+  test('backup', python, args: [runner, files('cli/test_backup.py'), octod, octoctl, octo_wal], suite: ['cli', 'timed'], priority: 1,
+    kwargs: usual)
   test('metrics', python, args: [runner, files('cli/test_metrics.py'), octod, octoctl], suite: ['cli', 'timed'],
-    timeout: 300, env: test_env)
+    kwargs: usual)
   if tls.found()
     test('failover', debian_python, args: [runner, files('clients/test_failover.py'), octod, octoctl],
-      suite: ['cli', 'timed'], timeout: 600, env: test_env)
-    test('tls', python, args: [runner, files('cli/test_tls.py'), octod, octoctl], suite: ['cli', 'timed'], timeout: 300,
-      env: test_env)
+      suite: ['cli', 'timed'], kwargs: usual)
+    test('tls', python, args: [runner, files('cli/test_tls.py'), octod, octoctl], suite: ['cli', 'timed'],
+      kwargs: usual)
   endif
   test('discovery', debian_python, args: [runner, files('cli/test_discovery.py'), octod, octoctl],
-    suite: ['cli', 'timed'], timeout: 600, env: test_env)
+    suite: ['cli', 'timed'], kwargs: usual)
   test('octod-names', python, args: [runner, files('cli/test_names.py'), octod, octoctl], suite: ['cli', 'timed'],
-    timeout: 120, env: test_env)
+    kwargs: usual)
   test('octod-unit', python, args: [runner, files('cli/test_unit.py'), octod_unit, octod, octoctl], suite: ['cli', 'timed'],
-    timeout: 300, env: test_env)
+    kwargs: usual)
   test('running', python, args: [runner, files('cli/test_running.py'), octod, octoctl, octo_wal, octo_load,
-    octo_check, octod_unit, files('../tools/octod/octo.conf')], suite: ['cli', 'timed'], timeout: 600, env: test_env)
+    octo_check, octod_unit, files('../tools/octod/octo.conf')], suite: ['cli', 'timed'], kwargs: usual)
   service_peer = executable('octo-service-peer', 'cli/service_peer.c', dependencies: shim, c_args: strict,
     kwargs: plain)
   test('libocto', python, args: [runner, files('cli/test_service.py'), service_peer, octoctl, node, lease_example, requests], suite: ['cli', 'timed'],
-    timeout: 300, env: test_env)
-  test('examples', python, args: [runner, files('cli/test_examples.py'), log_example, bank, counter_node, node], suite: ['cli', 'timed'], timeout: 300,
-    env: test_env)
+    kwargs: usual)
+  test('examples', python, args: [runner, files('cli/test_examples.py'), log_example, bank, counter_node, node], suite: ['cli', 'timed'],
+    kwargs: usual)
   tally = executable('octo-tally', 'cli/tally.c', dependencies: shim, c_args: strict, kwargs: plain)
   test('upgrade-machine', python, args: [runner, files('cli/test_upgrade.py'), tally, bank, bank2, octoctl],
-    suite: ['cli', 'timed'], timeout: 600, env: test_env)
+    suite: ['cli', 'timed'], kwargs: usual)
   faulty_machine = executable('octo-faulty-machine', 'cli/faulty_machine.c', dependencies: shim, c_args: strict,
     kwargs: plain)
   test('divergence', python, args: [runner, files('cli/test_divergence.py'), faulty_machine, octod, octoctl],
-    suite: ['cli', 'timed'], timeout: 600, env: test_env)
+    suite: ['cli', 'timed'], kwargs: usual)
   test('ship-files', python, args: [runner, files('cli/test_ship.py'), ship_example, octoctl], suite: ['cli', 'timed'],
-    timeout: 600, env: test_env)
+    kwargs: usual)
   test('same-kernel', python, args: [runner, files('cli/test_same_kernel.py'), meson.project_build_root(),
-    'tools/octod', 'tools/octo-sim'], suite: 'lint')
+    'tools/octod', 'tools/octo-sim'], suite: 'lint', kwargs: usual)
 endif
 # What is installed, and programs outside of the tree that use it.
 as_built = get_option('b_sanitize') == 'none' ? [] : ['-fsanitize=' + get_option('b_sanitize')]
 test('installed', python, args: [runner, files('cli/test_installed.py'), meson.project_build_root(), get_option('prefix'),
   find_program('meson').full_path(), files('lease.c'), cc.cmd_array(), as_built], suite: ['cli', 'unsanitized'],
-  depends: [sdk_archives, sdk_libraries, wrap_lib], env: test_env, timeout: 900, is_parallel: false)
+  depends: [sdk_archives, sdk_libraries, wrap_lib], is_parallel: false, kwargs: usual)
 if shim_sources.length() > 0
   test('project', python, args: [runner, files('cli/test_project.py'), meson.project_build_root(),
     find_program('meson').full_path(), cc.cmd_array(), as_built, '--', 'Installed'], suite: ['cli', 'slow'],
-    depends: [sdk_archives, wrap_lib, octo_sim, octo_farm], env: test_env, timeout: 900, is_parallel: false)
+    depends: [sdk_archives, wrap_lib, octo_sim, octo_farm], is_parallel: false, kwargs: usual)
   foreign_farm = executable('foreign-farm', 'cli/foreign_engine.c', foreign_library, dependencies: [wrap, farm],
     c_args: strict, kwargs: plain)
   test('octo-farm-nights', python, args: [runner, files('cli/test_octo_farm_nights.py'), octo_farm, own_machine, bank,
     primary_backup, wrong_engine, foreign_farm, bank2, blocks, counter, lease_example, node, queue_example, requests,
-    ship_example, sqlite_engines, '--'], suite: ['cli', 'slow'], timeout: 600, env: test_env)
+    ship_example, sqlite_engines, '--'], suite: ['cli', 'slow'], kwargs: usual)
 endif
 wal_directory = executable('octo-wal-directory', 'cli/wal_directory.c', wal_host, kwargs: plain,
   dependencies: [kernel, dependency('liblz4')], c_args: ['-D_GNU_SOURCE'])
 test('octo-wal', python, args: [runner, files('cli/test_octo_wal.py'), octo_wal, wal_directory,
-  fuzz_replays['segment']], suite: ['cli', 'short'],
-  timeout: 300, env: test_env)
+  fuzz_replays['segment']], suite: ['cli', 'short'], kwargs: usual)
 transport_peer = executable('transport-peer', 'cli/transport_peer.c', dependencies: shim, kwargs: plain,
   c_args: ['-D_GNU_SOURCE'])
 test('transport-interop', debian_python, args: [runner, files('cli/test_transport.py'), transport_peer],
-  suite: ['cli', 'timed'], timeout: 300, env: test_env)
+  suite: ['cli', 'timed'], kwargs: usual)
 if shim_sources.length() > 0
   test('remote', debian_python, args: [runner, files('cli/test_remote.py'), octod, octoctl, queue_example],
-    suite: ['cli', 'timed'], timeout: 300, env: test_env)
+    suite: ['cli', 'timed'], kwargs: usual)
 endif
 if host_machine.system() == 'linux'
   resp_server = executable('octo-resp-server', 'cli/resp_server.c', dependencies: server, kwargs: plain,
     c_args: strict + ['-D_GNU_SOURCE'])
   test('resp-clients', debian_python, args: [runner, files('cli/test_resp.py'), resp_server], suite: ['cli', 'timed'],
-    timeout: 300, env: test_env)
+    kwargs: usual)
 endif
 foreach name, replay : fuzz_replays
   corpus = run_command('sh', '-c', 'ls "$1"/*', 'sh',
     meson.project_source_root() / 'fuzz/corpus' / name, check: true).stdout().strip().split('\n')
-  test(name + '-corpus', replay, args: corpus, suite: ['fuzz', 'short'], env: test_env)
+  test(name + '-corpus', replay, args: corpus, suite: ['fuzz', 'short'], kwargs: usual)
 endforeach
 
 tidy = find_program('clang-tidy-14', 'clang-tidy', required: get_option('clang_tidy'))
@@ -441,31 +434,31 @@ if get_option('clang_tidy').allowed() and cc.get_id() == 'clang'
   tidy_command = [files('../tools/lint/tidy.py'), tidy.found() ? tidy.full_path() : 'clang-tidy-14',
     meson.project_build_root()]
   # The static analyzer takes ten minutes on two cores, so only tools/check --long runs it.
-  test('clang-tidy', python, args: [tidy_command, '--checks=-clang-analyzer-*'], suite: 'tidy', timeout: 3600,
-    is_parallel: false)
-  test('clang-analyzer', python, args: tidy_command, suite: 'analyzer', timeout: 3600, is_parallel: false)
+  test('clang-tidy', python, args: [tidy_command, '--checks=-clang-analyzer-*'], suite: 'tidy',
+    is_parallel: false, kwargs: usual)
+  test('clang-analyzer', python, args: tidy_command, suite: 'analyzer', is_parallel: false, kwargs: usual)
 endif
 
 test('kernel-purity', python, args: [files('../tools/lint/kernel_purity.py'), kernel_lib],
-  suite: ['lint', 'short'], depends: kernel_lib)
+  suite: ['lint', 'short'], depends: kernel_lib, kwargs: usual)
 # The one exception: octo_transport_init has always initialized libsodium for its callers. No result depends on that.
 test('server-purity', python, args: [files('../tools/lint/kernel_purity.py'), server_lib, '--server', kernel_lib,
-  '--allow', 'sodium_init'], suite: ['lint', 'short'], depends: [server_lib, kernel_lib])
+  '--allow', 'sodium_init'], suite: ['lint', 'short'], depends: [server_lib, kernel_lib], kwargs: usual)
 test('binary-interface', python, args: [files('../tools/sdk/interface.py'), 'check', public_header_files],
-  suite: ['lint', 'short', 'sources'], timeout: 120)
-test('mutants', python, args: [runner, files('cli/test_mutants.py')], suite: ['lint', 'sources'], timeout: 120,
-  is_parallel: false)
-test('lints', python, args: [runner, files('cli/test_lint.py')], suite: ['lint', 'sources'], is_parallel: false)
+  suite: ['lint', 'short', 'sources'], kwargs: usual)
+test('mutants', python, args: [runner, files('cli/test_mutants.py')], suite: ['lint', 'sources'],
+  is_parallel: false, kwargs: usual)
+test('lints', python, args: [runner, files('cli/test_lint.py')], suite: ['lint', 'sources'], is_parallel: false,
+  kwargs: usual)
 test('headers', python, args: [files('../tools/lint/headers.py'), meson.project_source_root(),
-  cc.cmd_array()], suite: ['lint', 'short', 'sources'], timeout: 300, is_parallel: false)
+  cc.cmd_array()], suite: ['lint', 'short', 'sources'], is_parallel: false, kwargs: usual)
 
 if posixdisk_sources.length() > 0
-  test('octo-bench-wal', octo_bench_wal, args: ['--quick', '--rounds', '1', '--json'], suite: 'bench', timeout: 120)
+  test('octo-bench-wal', octo_bench_wal, args: ['--quick', '--rounds', '1', '--json'], suite: 'bench', kwargs: usual)
 endif
 
 if shim_sources.length() > 0
   test('bench-cluster', python, args: [runner, files('cli/test_bench_cluster.py', '../bench/cluster/run.py'),
-    meson.project_build_root()], suite: ['bench', 'timed'], depends: [octod, octoctl, octo_load], timeout: 600,
-    env: test_env)
+    meson.project_build_root()], suite: ['bench', 'timed'], depends: [octod, octoctl, octo_load], kwargs: usual)
   subdir('cluster')
 endif

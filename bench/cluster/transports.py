@@ -152,13 +152,9 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--seconds", type=int, default=4, metavar="N", help="of a round on loopback (default: 4)")
     parser.add_argument("--rounds", type=int, default=5, metavar="N", help="(default: %(default)s)")
     parser.add_argument("--only", choices=("loopback", "lossy"), help="one of the two tables")
-    parser.add_argument("--update", type=pathlib.Path, metavar="FILE",
-                        help=f"put the report into this page, between {run.BEGIN} and {run.END}")
     arguments = parser.parse_args()
     if min(arguments.clients, arguments.seconds, arguments.rounds) < 1:
         parser.error("--clients, --seconds and --rounds: at least 1")
-    if arguments.update is not None and run.BEGIN not in arguments.update.read_text():
-        parser.error(f"--update: a page with {run.BEGIN} and {run.END}")
     if not all((arguments.build / "tools" / name).exists() for name in ("octod", "octoctl", "octo-load")):
         parser.error(f"--build: {arguments.build}/tools lacks octod, octoctl or octo-load; see HACKING.md")
     return arguments
@@ -184,7 +180,7 @@ def namespace_enter() -> None:
 def main() -> int:
     arguments = parse()
     namespace_enter()
-    run.publish(report(arguments), arguments.update)
+    run.publish(report(arguments), None)
     return 0
 
 

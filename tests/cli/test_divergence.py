@@ -119,8 +119,11 @@ class Service(Nodes):
 
     def test_an_entry_that_crashes_is_named_and_a_fixed_program_applies_it(self):
         node, index = self.crash()
-        self.assertIn(f"died while it applied entry {index} (1 in a row)",
-                      self.control("wal", "explain", self.place(node)).stdout)
+        explained = self.control("wal", "explain", self.place(node)).stdout
+        self.assertIn(f"died while it applied entry {index} (1 in a row)", explained)
+        first = explained.split("--from")[1].split()[0]
+        dumped = self.control("wal", "dump", "--json", "--from", first, "--limit", "1", self.place(node)).stdout
+        self.assertIn(f'"index":{index},', dumped)
         self.assertEqual(self.control("wal", "verify", self.place(node)).returncode, 0)
         self.start(node, "crashes")
         self.start(node % 3 + 1)

@@ -25,7 +25,8 @@ import subprocess
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+from harness import ROOT, WORK_SECONDS
+
 BLOCK = re.compile(r"^(?:<!-- ([a-z ]+): (\S+) -->\n)?```(\w*)\n(.*?)^```$", re.M | re.S)
 COMMAND = re.compile(r"^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)", re.M)
 NUMBER = re.compile(r" *\b[0-9a-f]{12,}\b| *\d+")
@@ -74,7 +75,7 @@ def run_block(text, folder, update, problems):
     """Runs the commands of a block; returns the block, with today's numbers if `update` is set."""
     def run(match):
         command, shown = match[1], match[2].splitlines()
-        done = subprocess.run(command, shell=True, cwd=folder, text=True, timeout=300, stdin=subprocess.DEVNULL,
+        done = subprocess.run(command, shell=True, cwd=folder, text=True, timeout=WORK_SECONDS, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               env={**os.environ, "PATH": f"{folder}/build/tools:{os.environ['PATH']}"})
         printed = done.stdout

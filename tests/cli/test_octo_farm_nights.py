@@ -121,7 +121,8 @@ class Seeds(Case):
         self.assertGreater(len(self.seeds("3.db")), 20)
 
     def test_databases_of_earlier_releases_are_baselines(self):
-        for release, scenario, seed in ("1b6dbea", "partition-leader", 9), ("d4d2257", "lease-reads", 5):
+        for release, scenario, seed in ("1b6dbea", "partition-leader", 9), ("d4d2257", "lease-reads", 5), \
+                ("f426765", "lease-reads", 5):
             shutil.copyfile(RELEASED / release / "farm.db", self.home / "old.db")
             self.run_it(FARM, f"--scenario {scenario} --for 1h --seeds 1..{seed} --baseline old.db --db {release}.db")
             self.assertEqual(self.seeds(f"{release}.db"), [seed])

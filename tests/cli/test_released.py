@@ -3,24 +3,22 @@
 
 usage: test_released.py BUILD [unittest's arguments]
 
-The node directories of 1b6dbea are opened by test_octo_wal.py and test_octod_disk.py, and a snapshot of version 4 by
+The node directories of 1b6dbea are opened by test_octo_wal.py and tests/cluster/test_disk.py, and a snapshot of version 4 by
 test_backup.py.
 """
 import importlib.util
 import json
 import lzma
-import os
 import pathlib
 import re
 import shutil
 import subprocess
 import sys
 import tarfile
-import tempfile
 import time
 import unittest
 
-from harness import free_ports
+from harness import FolderCase, execute, free_ports
 from octo_cluster import Cluster
 
 SAMPLES = pathlib.Path(__file__).resolve().parent.parent / "released"
@@ -30,15 +28,13 @@ BUILD = pathlib.Path()
 YEAR_2099_S = 129 * 365 * 86400
 
 
-class Released(unittest.TestCase):
+class Released(FolderCase):
     def setUp(self):
-        self.path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.path = self.home
 
     def execute(self, program, *words, text="", status=0):
-        done = subprocess.run([BUILD / program, *words], input=text, capture_output=True, text=True, cwd=self.path,
-                              env={**os.environ, "LD_LIBRARY_PATH": str(BUILD / "tools/sdk")})
-        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
-        return done
+        return execute(BUILD / program, *words, input=text, status=status, cwd=self.path,
+                       variables={"LD_LIBRARY_PATH": str(BUILD / "tools/sdk")})
 
     def unpacked(self, name):
         path = self.path / pathlib.Path(name).stem
@@ -143,18 +139,13 @@ class Languages(Released):
 
     @unittest.skipUnless(importlib.util.find_spec("redis"), "redis-py is not installed")
     def test_queue_worker(self):
-        def start(*words, **options):
-            process = self.enterContext(subprocess.Popen(list(map(str, words)), cwd=self.path, **options))
-            self.addCleanup(process.kill)
-            return process
-
         port = free_ports(6)[0]
         for node in (1, 2, 3):
-            start(BUILD / "tests/released-f426765-queue", node, port, stdout=subprocess.DEVNULL)
+            self.spawn(BUILD / "tests/released-f426765-queue", node, port, stdout=subprocess.DEVNULL)
         worker = (sys.executable, PROGRAMS / "queue_worker.py", "--nodes",
                   ",".join(f"127.0.0.1:{port + 2 + node}" for node in (1, 2, 3)))
         self.assertEqual(self.execute(*worker, "add", "first", "second").stdout, "1\n2\n")
-        jobs = start(*worker, "work", stdout=subprocess.PIPE, text=True).stdout
+        jobs = self.spawn(*worker, "work").stdout
         self.assertEqual([jobs.readline(), jobs.readline()], ["job 1: first\n", "job 2: second\n"])
 
 

@@ -15,15 +15,14 @@ foreach name, args : {
   'cluster-large-state': [files('test_large_state.py'), meson.project_build_root()],
   'cluster-leaks': [files('leaks.py'), meson.project_build_root()],
 }
-  test(name, python, args: [runner, args], suite: ['cluster', 'timed'], depends: cluster_needs, env: test_env,
-    timeout: 300, priority: name == 'cluster-by-name' ? 1 : 0)
+  test(name, python, args: [runner, args], suite: ['cluster', 'timed'], depends: cluster_needs, priority: name == 'cluster-by-name' ? 1 : 0,
+    kwargs: usual)
 endforeach
 test('octod-disk', python, args: [runner, files('test_disk.py'), meson.project_build_root()], suite: ['cli', 'timed'],
-  depends: [octod, octoctl, faulty], env: test_env, timeout: 300, priority: 1)
+  depends: [octod, octoctl, faulty], priority: 1, kwargs: usual)
 foreach name, args : has_quic ? {
   'cluster-quic': [files('test_quic.py'), meson.project_build_root()],
   'cluster-quic-faults': [files('suite.py'), meson.project_build_root(), '--seconds', '10', '--transport', 'quic'],
 } : {}
-  test(name, python, args: [runner, args], suite: ['cluster', 'timed'], depends: cluster_needs, env: test_env,
-    timeout: 300)
+  test(name, python, args: [runner, args], suite: ['cluster', 'timed'], depends: cluster_needs, kwargs: usual)
 endforeach

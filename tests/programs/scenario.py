@@ -1,12 +1,11 @@
 """What the tests of `host: programs` share. The first argument of each is the build folder."""
 import json
-import os
 import pathlib
 import shutil
-import subprocess
 import sys
-import tempfile
-import unittest
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "cli"))
+from harness import FolderCase, execute  # noqa: E402
 
 HERE = pathlib.Path(__file__).resolve().parent
 EXAMPLES = HERE.parent.parent / "examples/programs"
@@ -15,10 +14,9 @@ TOOLS = BUILD / "tools"
 CANNOT = "programs cannot be simulated here"
 
 
-class Case(unittest.TestCase):
+class Case(FolderCase):
     def setUp(self):
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="octo-programs-"))
-        self.addCleanup(shutil.rmtree, self.folder)
+        self.folder = self.home
 
     def scenario(self, nodes=1, more="", mix="none", **programs):
         """Writes the scenario. JSON's strings are YAML's too."""
@@ -28,8 +26,7 @@ class Case(unittest.TestCase):
             f"name: test\nsummary: a test\nhost: programs\nnodes: {nodes}\nmix: {mix}\nprograms:\n{keys}{more}")
 
     def tool(self, name, *words, status=None, env={}, **how):
-        done = subprocess.run([TOOLS / name, *map(str, words)], capture_output=True, text=True, errors="replace",
-                              env={**os.environ, **env}, **{"cwd": self.folder, **how})
+        done = execute(TOOLS / name, *words, errors="replace", variables=env, **{"cwd": self.folder, **how})
         if done.returncode == 2 and CANNOT in done.stderr:
             self.skipTest(done.stderr.strip())
         if status is not None:
@@ -54,5 +51,5 @@ class Case(unittest.TestCase):
     def needs(self, program, module=None):
         if shutil.which(program) is None:
             self.skipTest(f"{program} is not installed")
-        if module and subprocess.run(["/usr/bin/python3", "-c", f"import {module}"], capture_output=True).returncode:
+        if module and execute("/usr/bin/python3", "-c", f"import {module}").returncode:
             self.skipTest(f"python3-{module} is not installed")

@@ -23,7 +23,7 @@ class Calls(Case):
             with self.subTest(family):
                 (self.folder / family).mkdir()
                 native = subprocess.run([CALLS, family], cwd=self.folder / family, stdin=subprocess.DEVNULL,
-                                        capture_output=True, text=True, timeout=60, check=True).stdout
+                                        capture_output=True, text=True, check=True).stdout
                 self.assertGreater(native.count("\n"), 10)
                 self.scenario(check=f"exec $OCTO_FILES/calls {family}", time="100ms")
                 for seed in 1, 2, 3:

@@ -16,6 +16,7 @@ import time
 import unittest
 
 from scenario import BUILD, HERE, TOOLS, Case
+from harness import WAIT_SECONDS
 
 WORKS = "while :; do echo 0 :invoke :read nil; sleep 0.2; echo 0 :ok :read nil; done"
 READ_VALUE = r"\S+]$"
@@ -156,7 +157,7 @@ class Limits(Runs):
             simulator.send_signal(signal.SIGKILL)
         self.assertGreaterEqual(len(programs), 6)
         for program in programs:
-            self.assertTrue(select.select([program], [], [], 30)[0])
+            self.assertTrue(select.select([program], [], [], WAIT_SECONDS)[0])
             os.close(program)
 
     def descendants(self, simulator):
