@@ -65,10 +65,12 @@ def main() -> int:
                 "--full" if scope.remaining or options.update else "--check")
     if subprocess.run([ROOT / "tools/install", packages]).returncode != 0:
         return 1
-    order = [*(stage for stage in chosen if stage in stages.FULL), stages.run_postponed,
-             *(stage for stage in chosen if stage in stages.LONG)]
+    order: list[stages.Stage] = [*(stage for stage in chosen if stage in stages.FULL), stages.run_postponed,
+                                 *(stage for stage in chosen if stage in stages.LONG)]
+    if options.update:
+        order = [stages.update]
     try:
-        for stage in [stages.update] if options.update else order:
+        for stage in order:
             stage_began, before = clocks(), scope.report.count()
             stage(scope)
             if scope.report.count() > before:
