@@ -110,7 +110,7 @@ static struct words words_of(enum farm_kind kind)
 {
     if (kind == FARM_FAULTS)
         return (struct words){"Faults",
-                              "In how many runs of each scenario each kind of fault struck.",
+                              "In how many runs of each scenario each kind of fault occurred.",
                               "faults-map", "Faults by scenario"};
     if (kind == FARM_MARKS)
         return (struct words){"Marks",
