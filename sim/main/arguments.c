@@ -33,6 +33,13 @@ static struct quoted quote(const char *word)
     return quoted;
 }
 
+/* The look-up of the scenario explains every bad name, also an empty one. */
+static bool scenario_take(void *name, const char *value)
+{
+    *(const char **)name = value;
+    return true;
+}
+
 /* ---- The flags ------------------------------------------------------------------------------- */
 
 static bool seeds_take(void *values, const char *value)
@@ -72,7 +79,7 @@ static const struct command_flag flags[] = {
      COMMAND_TEXT, INTO(known)},
     {"scenario", 0, "NAME|FILE",
      "what to live through; other flags go over it. Without --seed and --seeds: its seeds",
-     COMMAND_TEXT, INTO(scenario_name)},
+     COMMAND_CUSTOM, INTO(scenario_name), .take = scenario_take},
     {"list-scenarios", 0, "", "name the built-in scenarios, a line each", COMMAND_SWITCH,
      INTO(list_scenarios)},
     SIM_RUN_FLAGS,
