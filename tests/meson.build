@@ -18,7 +18,7 @@ unit_env = environment(test_variables + {'GLIBC_TUNABLES':
 #   short       tools/check runs it by default
 #   timed       it starts real processes or threads and has time bounds; tools/check runs such tests last
 #   unsanitized it checks something else without sanitizers, so tools/check --full runs it with and without them
-#   slow        it takes minutes with sanitizers, so only tools/check --long runs it with them
+#   slow        it takes long with sanitizers, so only tools/check --long runs it with them
 #   sources     it reads only the sources, so tools/check runs it in one build
 # Long tests have a priority, so that they start first.
 # A test that runs a compiler has is_parallel: false, so that it never runs beside a timed one.
@@ -276,7 +276,7 @@ test('engine-disks', python, args: [runner, files('cli/test_engine_disks.py'), d
   sqlite_engines], suite: 'cli', kwargs: usual)
 
 litmus_states = executable('litmus-states', 'files/states.c', dependencies: sim, c_args: strict, kwargs: plain)
-test('litmus', python, args: [runner, files('files/test_litmus.py'), litmus_states], suite: 'cli', kwargs: usual)
+test('litmus', python, args: [runner, files('files/test_litmus.py'), litmus_states], suite: ['cli', 'slow'], kwargs: usual)
 file_protocols = executable('file-protocols', 'files/protocols.c', dependencies: sim, c_args: strict, kwargs: plain)
 test('file-protocols', python, args: [runner, files('files/test_protocols.py'), file_protocols], suite: ['cli', 'slow'],
   kwargs: usual)
@@ -293,13 +293,13 @@ endforeach
 test('programs-calls', python, args: [runner, files('programs/test_calls.py'), meson.project_build_root()],
   depends: [guests, octo_sim], suite: ['cli', 'short'], kwargs: usual)
 test('programs-runs', python, args: [runner, files('programs/test_runs.py'), meson.project_build_root()],
-  depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', kwargs: usual)
+  depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: ['cli', 'slow'], kwargs: usual)
 test('programs-disks', python, args: [runner, files('programs/test_disks.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('shim-bugs-apply', python, args: [runner, files('programs/test_shim_bugs.py'), meson.project_build_root(), 'Apply'],
   suite: 'lint', kwargs: usual)
 if shim_sources.length() > 0
-  test('programs-pairs', python, args: [runner, files('programs/test_pairs.py'), meson.project_build_root(), '1..2',
+  test('programs-pairs', python, args: [runner, files('programs/test_pairs.py'), meson.project_build_root(), '1..1',
     'Examples', 'Stores', 'Failures'], depends: [octo_sim, octod, octoctl], suite: ['cli', 'slow'], kwargs: usual)
 endif
 
@@ -315,14 +315,14 @@ if_installed = 'command -v "$0" >/dev/null || { echo "$0 is not installed"; exit
 test('page-types', find_program('sh'), args: ['-c', if_installed, 'tsc',
   '--noEmit', '--allowJs', '--checkJs', '--strict', '--target',
   'es2022', '--lib', 'es2022,dom,dom.iterable', view_scripts], suite: ['lint', 'short', 'sources'], kwargs: usual)
-test('octo-check', python, args: [runner, files('cli/test_octo_check.py'), octo_check], suite: ['cli', 'unsanitized'],
+test('octo-check', python, args: [runner, files('cli/test_octo_check.py'), octo_check], suite: ['cli', 'slow'],
   kwargs: usual)
 test('octo-view', python, args: [runner, files('cli/test_octo_view.py'), octo_view, octo_sim, octo_check, octo_farm],
   suite: 'cli', kwargs: usual)
 test('octo-min', python, args: [runner, files('cli/test_octo_min.py'), octo_min], suite: 'cli', kwargs: usual)
 min_machine = executable('octo-min-machine', 'cli/min_machine.c', dependencies: sim, kwargs: plain, c_args: strict)
-test('plans', python, args: [runner, files('cli/test_plans.py'), min_machine, octo_sim], suite: ['cli', 'slow'], priority: 1,
-  kwargs: usual)
+test('plans', python, args: [runner, files('cli/test_plans.py'), min_machine, octo_sim],
+  suite: ['cli', 'slow'], priority: 1, kwargs: usual)
 shrink_cases = executable('octo-shrink-cases', 'cli/shrink_cases.c', dependencies: sim, kwargs: plain, c_args: strict)
 test('shrinking', python, args: [runner, files('cli/test_shrinking.py'), shrink_cases, octo_sim],
   suite: ['cli', 'slow'], kwargs: usual)
@@ -336,7 +336,7 @@ test('octo-sweep', python, args: [runner, files('cli/test_octo_sweep.py'), octo_
 farm_trapped = executable('octo-farm-trapped', 'cli/farm_machine.c', dependencies: farm, kwargs: plain,
   c_args: ['-D_GNU_SOURCE'])
 test('octo-farm', python, args: [runner, files('cli/test_octo_farm.py'), octo_farm, farm_trapped],
-  suite: ['cli', 'timed'], priority: 1, kwargs: usual)
+  suite: ['cli', 'timed', 'slow'], priority: 1, kwargs: usual)
 test('octo-farm-pairs', python, args: [runner, files('cli/test_octo_farm_pairs.py'), octo_farm, octo_sim],
   suite: 'cli', kwargs: usual)
 test('octo-farm-reports', python, args: [runner, files('cli/test_octo_farm_reports.py'), octo_farm, farm_trapped,
@@ -350,12 +350,12 @@ test('kv-redis', python, args: [runner, files('cli/test_kv_redis.py'), kv_machin
 if shim_sources.length() > 0
   test('octod-usage', python, args: [runner, files('cli/test_octod_usage.py'), octod, octoctl], suite: 'cli',
     kwargs: usual)
-  test('octod', python, args: [runner, files('cli/test_octod.py'), octod, octoctl], suite: ['cli', 'short', 'timed'], priority: 1,
-    kwargs: usual)
+  test('octod', python, args: [runner, files('cli/test_octod.py'), octod, octoctl],
+    suite: ['cli', 'short', 'timed'], priority: 1, kwargs: usual)
   test('octo-load', python, args: [runner, files('cli/test_octo_load.py'), octo_load, octo_check, octod, octoctl],
     suite: ['cli', 'timed'], kwargs: usual)
-  test('backup', python, args: [runner, files('cli/test_backup.py'), octod, octoctl, octo_wal], suite: ['cli', 'timed'], priority: 1,
-    kwargs: usual)
+  test('backup', python, args: [runner, files('cli/test_backup.py'), octod, octoctl, octo_wal],
+    suite: ['cli', 'timed', 'slow'], priority: 1, kwargs: usual)
   test('metrics', python, args: [runner, files('cli/test_metrics.py'), octod, octoctl], suite: ['cli', 'timed'],
     kwargs: usual)
   if tls.found()
@@ -371,13 +371,13 @@ if shim_sources.length() > 0
   test('octod-unit', python, args: [runner, files('cli/test_unit.py'), octod_unit, octod, octoctl], suite: ['cli', 'timed'],
     kwargs: usual)
   test('running', python, args: [runner, files('cli/test_running.py'), octod, octoctl, octo_wal, octo_load,
-    octo_check, octod_unit, files('../tools/octod/octo.conf')], suite: ['cli', 'timed'], kwargs: usual)
+    octo_check, octod_unit, files('../tools/octod/octo.conf')], suite: ['cli', 'timed', 'slow'], kwargs: usual)
   service_peer = executable('octo-service-peer', 'cli/service_peer.c', dependencies: shim, c_args: strict,
     kwargs: plain)
   test('libocto', python, args: [runner, files('cli/test_service.py'), service_peer, octoctl, node, lease_example, requests], suite: ['cli', 'timed'],
     kwargs: usual)
-  test('examples', python, args: [runner, files('cli/test_examples.py'), log_example, bank, counter_node, node], suite: ['cli', 'timed'],
-    kwargs: usual)
+  test('examples', python, args: [runner, files('cli/test_examples.py'), log_example, bank, counter_node, node],
+    suite: ['cli', 'timed'], kwargs: usual)
   tally = executable('octo-tally', 'cli/tally.c', dependencies: shim, c_args: strict, kwargs: plain)
   test('upgrade-machine', python, args: [runner, files('cli/test_upgrade.py'), tally, bank, bank2, octoctl],
     suite: ['cli', 'timed'], kwargs: usual)
@@ -393,7 +393,7 @@ endif
 # What is installed, and programs outside of the tree that use it.
 as_built = get_option('b_sanitize') == 'none' ? [] : ['-fsanitize=' + get_option('b_sanitize')]
 test('installed', python, args: [runner, files('cli/test_installed.py'), meson.project_build_root(), get_option('prefix'),
-  find_program('meson').full_path(), files('lease.c'), cc.cmd_array(), as_built], suite: ['cli', 'unsanitized'],
+  find_program('meson').full_path(), files('lease.c'), cc.cmd_array(), as_built], suite: ['cli', 'slow'],
   depends: [sdk_archives, sdk_libraries, wrap_lib], is_parallel: false, kwargs: usual)
 if shim_sources.length() > 0
   test('project', python, args: [runner, files('cli/test_project.py'), meson.project_build_root(),

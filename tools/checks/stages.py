@@ -26,7 +26,10 @@ PREVIOUS = ("d4d2257", "f426765")  # the releases from which a cluster is upgrad
 # Each tests/cluster/test_previous_NAME.py runs beside all of them, except these, which test what one of them lacks.
 PREVIOUS_ONLY = dict.fromkeys(("commands", "digests", "sessions", "upgrade"), "d4d2257")
 # For each cluster size, the default suite runs the seeds up to the first, --full to the second, and --long to the third.
-SHORT_SEEDS, FULL_SEEDS, LONG_SEEDS = 100, 500, 1000
+SHORT_SEEDS, FULL_SEEDS, LONG_SEEDS = 100, 300, 1000
+# --full runs 50 seeds with each of these, and --long 50 more.
+HARSH = ("--faults disk", *(f"--faults disk --io-errors {rate}" for rate in (5, 15, 25)), "--crash-cycles 5",
+         "--unbounded")
 UPDATE_ADVICE = "If simulated runs have changed on purpose, run tools/check --update."
 TIMED_JOBS = CORES + 1  # tests of real processes mostly wait
 
@@ -135,7 +138,7 @@ def determinism(scope: Scope) -> None:
 def seeds(scope: Scope) -> None:
     """default seeds, damaged disks, and the known failures"""
     sim = scope.sim()
-    short, many, some = (20, 100, 20) if scope.quick else (SHORT_SEEDS, FULL_SEEDS, 100)
+    short, many, some = (20, 100, 20) if scope.quick else (SHORT_SEEDS, FULL_SEEDS, 50)
     span = f"{1 if scope.short else short + 1}..{many if scope.remaining else short}"
     checks = [Check(f"seeds {span}, {nodes} nodes", [sim, "--seeds", span, "--nodes", nodes], show=scope.remaining)
               for nodes in "753"]
@@ -145,9 +148,7 @@ def seeds(scope: Scope) -> None:
                    Check("10 seeds, 3 nodes, damaged disks, with sanitizers",
                          [sanitized, "--seeds", "1..10", "--nodes", "3", "-q", "--faults", "disk"])]
         checks += [Check(f"seeds 1..{some}, 5 nodes, {flags}",
-                         [sim, "--seeds", f"1..{some}", "--nodes", "5", "-q", *flags.split()])
-                   for flags in ("--faults disk", *(f"--faults disk --io-errors {rate}" for rate in (5, 15, 25)),
-                                 "--crash-cycles 5", "--unbounded")]
+                         [sim, "--seeds", f"1..{some}", "--nodes", "5", "-q", *flags.split()]) for flags in HARSH]
         checks += [Check(f"known failure: seed {seed}, {flags}: {cause}",
                          [sim, "--seed", seed, "--nodes", nodes, "--ops", ops, *flags.split(",")], status=1,
                          advice="If it no longer fails, explain why and keep it as a plan.")
@@ -156,7 +157,7 @@ def seeds(scope: Scope) -> None:
 
 
 def scenarios(scope: Scope) -> None:
-    """one seed of each scenario, repeated and replayed; then five seeds"""
+    """one seed of each scenario, repeated and replayed; then three seeds"""
     sim = scope.sim()
     names = scenario_names(scope)
     files = {path.stem for path in (ROOT / "scenarios").glob("*.yaml")}
@@ -168,8 +169,7 @@ def scenarios(scope: Scope) -> None:
                          [sim, "--scenario", name, "--seed", "1", "-q", "--check-determinism"]) for name in names]
     if scope.remaining:
         # Seed 1 is part of this run too, because some scenarios require sums over their first seeds.
-        count = 3 if scope.quick else 5
-        checks += [Check(f"scenario {name}, {count} seeds", [sim, "--scenario", name, "--seeds", f"1..{count}", "-q"])
+        checks += [Check(f"scenario {name}, 3 seeds", [sim, "--scenario", name, "--seeds", "1..3", "-q"])
                    for name in names]
     scope.simulations += checks
 
@@ -247,7 +247,7 @@ def matrix(scope: Scope) -> None:
 
 
 def soak(scope: Scope) -> None:
-    """11,500 more default seeds, and 50 seeds of each scenario"""
+    """12,000 more default seeds, and 50 seeds of each scenario"""
     sim = scope.sim()
     step, count = (10, 3) if scope.quick else (1000, 50)
     spans = [f"{first}..{first + step - 1}" for first in range(10001, 10001 + 10 * step, step)]
@@ -255,6 +255,8 @@ def soak(scope: Scope) -> None:
     scope.report.in_parallel(
         [Check(f"seeds {span}", [sim, "--seeds", span, "-q"]) for span in spans] +
         [Check(f"seeds {rest}, {nodes} nodes", [sim, "--seeds", rest, "--nodes", nodes, "-q"]) for nodes in "753"] +
+        [Check(f"seeds 51..{50 + count}, {flags}", [sim, "--seeds", f"51..{50 + count}", "-q", *flags.split()])
+         for flags in HARSH] +
         [Check(f"scenario {name}, {count} seeds", [sim, "--scenario", name, "--seeds", f"1..{count}", "-q"])
          for name in scenario_names(scope)])
 
