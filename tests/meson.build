@@ -293,7 +293,7 @@ endforeach
 test('programs-calls', python, args: [runner, files('programs/test_calls.py'), meson.project_build_root()],
   depends: [guests, octo_sim], suite: ['cli', 'short'], kwargs: usual)
 test('programs-runs', python, args: [runner, files('programs/test_runs.py'), meson.project_build_root()],
-  depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: ['cli', 'slow'], kwargs: usual)
+  depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', kwargs: usual)
 test('programs-disks', python, args: [runner, files('programs/test_disks.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('shim-bugs-apply', python, args: [runner, files('programs/test_shim_bugs.py'), meson.project_build_root(), 'Apply'],
