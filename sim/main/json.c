@@ -36,6 +36,20 @@ static void put_maps(struct octo_json *object, const uint64_t *faults, const uin
     put_map(object, "excuses", OCTO_EXCUSE_COUNT, excuse_text, excuses);
 }
 
+static void put_cases(struct octo_json *object, const struct case_counts *cases)
+{
+    struct octo_json checks = octo_json_open(object, "checks");
+
+    for (size_t check = 0; check < COUNTED_CHECK_COUNT; check++) {
+        struct octo_json counts = octo_json_open(&checks, counted_check_text(check));
+        octo_json_number(&counts, "judged", cases->judged[check]);
+        octo_json_number(&counts, "exempted", cases->exempted[check]);
+        octo_json_number(&counts, "not_judged", cases->not_judged[check]);
+        octo_json_close(&counts);
+    }
+    octo_json_close(&checks);
+}
+
 static void put_availability(struct octo_json *object, const struct octo_sim_availability *counts)
 {
     struct octo_json inner = octo_json_open(object, "availability");
@@ -159,6 +173,8 @@ void sim_json_run(const struct sim_program *program, const struct sim_outcome *o
     put_maps(&object, result->faults, result->marks, outcome->excuses);
     put_own_marks(&object, result->own_marks);
     put_availability(&object, &result->availability);
+    put_cases(&object, &outcome->cases);
+    octo_json_number(&object, "failover_permille", outcome->cases.failover_permille);
     if (difference != NULL)
         put_difference(&object, difference);
     octo_json_line(&object);
@@ -199,6 +215,7 @@ void sim_json_sums(const struct sim_program *program, const struct sim_sums *sum
     put_own_marks(&object, sums->own_marks);
     put_commands(&object, &sums->kinds);
     put_availability(&object, &sums->availability);
+    put_cases(&object, &sums->cases);
     octo_json_text(&object, "unmet", sums->unmet[0] != '\0' ? sums->unmet : NULL);
     if (arguments->check_determinism)
         octo_json_number(&object, "different", sums->different);

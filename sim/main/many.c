@@ -90,6 +90,9 @@ static void add(struct sim_sums *sums, const struct sim_outcome *outcome)
     add_all(sums->marks, result->marks, OCTO_MARK_COUNT);
     add_all(sums->own_marks, result->own_marks, OCTO_OWN_MARKS_MAX);
     add_all(sums->excuses, outcome->excuses, OCTO_EXCUSE_COUNT);
+    add_all(sums->cases.judged, outcome->cases.judged, COUNTED_CHECK_COUNT);
+    add_all(sums->cases.exempted, outcome->cases.exempted, COUNTED_CHECK_COUNT);
+    add_all(sums->cases.not_judged, outcome->cases.not_judged, COUNTED_CHECK_COUNT);
     if (sums->used_bytes < result->used_bytes)
         sums->used_bytes = result->used_bytes;
 }

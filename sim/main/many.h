@@ -20,6 +20,7 @@ struct sim_sums {
     uint64_t own_marks[OCTO_OWN_MARKS_MAX];
     struct command_kinds kinds;
     uint64_t excuses[OCTO_EXCUSE_COUNT];
+    struct case_counts cases;
     struct octo_sim_availability availability; /* The wait and the bound are maxima. */
     size_t used_bytes;                         /* the most that any run used */
     char unmet[OCTO_SCENARIO_ERROR_BYTES]; /* what the runs together should have shown; "": nothing

@@ -2,9 +2,9 @@
 
 #include <stdarg.h>
 
+#include "sim/faults/exempt.h"
 #include "sim/main/crash.h"
 #include "sim/scenario/programs.h"
-#include "sim/world/world.h"
 #include "common/command/command.h"
 
 void sim_outcome_take(struct sim_outcome *outcome, const struct octo_world *world,
@@ -13,6 +13,7 @@ void sim_outcome_take(struct sim_outcome *outcome, const struct octo_world *worl
     *outcome = (struct sim_outcome){
         .options = *options, .wall_ns = wall_ns, .stopped = !octo_world_over(world)};
     octo_world_result(world, &outcome->result);
+    outcome->cases = *cases_of(world);
     outcome->memory_hash = programs_inspection.memory_hash;
     memcpy(outcome->excuses, world->excuses, sizeof outcome->excuses);
 }

@@ -2,6 +2,7 @@
 #ifndef OCTO_SIM_MAIN_OUTCOME_H
 #define OCTO_SIM_MAIN_OUTCOME_H
 
+#include "sim/faults/cases.h"
 #include "sim/main/arguments.h"
 #include "sim/main/block.h"
 #include "sim/main/confirm.h"
@@ -23,6 +24,7 @@ struct sim_outcome {
     struct octo_sim_options options;
     struct octo_sim_result result;
     uint64_t excuses[OCTO_EXCUSE_COUNT];
+    struct case_counts cases;
     uint64_t wall_ns;
     uint64_t memory_hash; /* of programs, if it was asked for; otherwise 0 */
     bool stopped;         /* by --until: the run would go on */

@@ -1,6 +1,6 @@
 /* These are the checks that the world asks of Octo's engines. Most of them call the oracles. */
-#include "sim/octo/replicas.h"
 #include "sim/octo/server/operator/operator.h"
+#include "sim/octo/strict/strict.h"
 #include "sim/workload/clients.h"
 
 #include <stdio.h>
@@ -248,6 +248,7 @@ const struct octo_engine_checks replicas_checks = {
     .healing_began = healing_began,
     .progress = progress,
     .grace_ns = grace_ns,
+    .strict = strict_look,
     .survey = replicas_survey,
     .answer_bound = replicas_answer_bound,
     .check_waited = replicas_check_waited,

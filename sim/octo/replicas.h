@@ -99,6 +99,15 @@ enum feature {
     FEATURE_SLOW_INSTALLS,
     FEATURE_INTACT_DISKS,
     FEATURE_OVERLOAD,
+    FEATURE_STRICT,
+};
+
+/* This is where the strict phase stands (strict/strict.c). */
+struct strict_phase {
+    uint32_t step;
+    bool begun;            /* That step has begun. */
+    octo_time_ns progress; /* The phase last got further at this time. */
+    struct strict_clients *clients;
 };
 
 enum { LEAD_TRANSFERS, LEAD_CAMPAIGNS }; /* These index lead_asked_ns. */
@@ -164,6 +173,7 @@ struct octo_replicas {
     struct moments moments;
     struct latencies latencies;
     struct rollout rollout;
+    struct strict_phase strict;
 };
 
 static inline struct octo_replicas *replicas_of(const struct octo_world *world)

@@ -67,7 +67,7 @@ static const char *feature_detail(uint8_t detail)
         NULL,           "aimed-faults", "all-commands",  "read-only",
         "nearly-full",  "shipments",    "node-requests", "dialogs",
         "early-timers", "low-latency",  "slow-installs", "intact-disks",
-        "overload"};
+        "overload",     "strict-phase"};
 
     return detail < sizeof names / sizeof *names ? names[detail] : NULL;
 }

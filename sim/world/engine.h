@@ -71,6 +71,10 @@ struct octo_engine_checks {
     uint64_t (*progress)(struct octo_world *world);
     octo_time_ns (*grace_ns)(const struct octo_world *world);
 
+    /* strict is called at each look once the healing phase has ended well, until it returns true.
+     * The cluster must then be at rest. */
+    bool (*strict)(struct octo_world *world);
+
     /* Without the next four, availability is not checked and runs have no permanent-fault phase.
      * survey fills a zeroed *quorums, and reports the faults that only the engine sees to
      * sim/faults/availability.h. answer_bound returns how long a client may wait beside a sound

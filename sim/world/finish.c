@@ -8,6 +8,7 @@
  */
 #include <stdio.h>
 
+#include "sim/faults/exempt.h"
 #include "sim/workload/clients.h"
 #include "sim/world/vacuous.h"
 
@@ -167,14 +168,33 @@ static uint32_t excused_count(const struct octo_world *world)
     return count;
 }
 
+static void run_end(struct octo_world *world)
+{
+    world->excuses[OCTO_EXCUSE_NODE_HALTED] += excused_count(world);
+    world->over = true;
+}
+
+static void look_strict(struct octo_world *world)
+{
+    if (!world->engine->checks->strict(world))
+        return;
+    if (world->events != world->before_strict->events)
+        (void)end_judged(world, true);
+    run_end(world);
+}
+
 static void look_quiet(struct octo_world *world)
 {
     if (!comes_to_rest(world, world->quiet_since))
         return;
-    if (end_judged(world, true))
-        (void)vacuous_judge(world);
-    world->excuses[OCTO_EXCUSE_NODE_HALTED] += excused_count(world);
-    world->over = true;
+    if (!end_judged(world, true) || !vacuous_judge(world) ||
+        world->engine->checks->strict == NULL) {
+        run_end(world);
+        return;
+    }
+    octo_world_result(world, world->before_strict);
+    world->strict = true;
+    look_strict(world);
 }
 
 static void look_lull(struct octo_world *world)
@@ -259,10 +279,13 @@ static octo_time_ns look_ns(const struct octo_world *world)
 
 void finish_look(struct octo_world *world)
 {
+    harms_look(world, world->now + look_ns(world));
     availability_look(world);
     if (world->over)
         return;
-    if (world->quiet)
+    if (world->strict)
+        look_strict(world);
+    else if (world->quiet)
         look_quiet(world);
     else if (world->lull.on)
         look_lull(world);

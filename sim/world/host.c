@@ -1,5 +1,5 @@
 /* This starts, stops and pauses the nodes, and keeps their clocks and timers. */
-#include "sim/world/world.h"
+#include "sim/faults/exempt.h"
 #include "sim/world/socket.h"
 
 #define CLOCK_START_NS OCTO_SECOND /* so that no clock begins at 0 or runs back below it */
@@ -351,6 +351,7 @@ void host_busy(struct octo_world *world, octo_node_id id, octo_time_ns time)
     host->paused_until = (host_is_paused(world, id) ? host->paused_until : world->now) + time;
     host->paused = true;
     health_node_fault(world, id, host->paused_until);
+    harms_add(world, id, HARM_PAUSE, host->paused_until);
 }
 
 octo_time_ns host_late(const struct octo_world *world)

@@ -9,6 +9,20 @@ void world_marks(const struct octo_world *world, uint64_t marks[OCTO_MARK_COUNT]
         world->engine->checks->marks(world, marks);
 }
 
+/* The strict phase counts towards nothing that a scenario requires. */
+static void strict_leave_out(const struct octo_sim_result *before, struct octo_sim_result *result)
+{
+    result->acked = before->acked;
+    result->failed = before->failed;
+    result->unknown = before->unknown;
+    result->elections = before->elections;
+    result->crashes = before->crashes;
+    result->restarts = before->restarts;
+    memcpy(result->faults, before->faults, sizeof result->faults);
+    memcpy(result->marks, before->marks, sizeof result->marks);
+    memcpy(result->own_marks, before->own_marks, sizeof result->own_marks);
+}
+
 void octo_world_result(const struct octo_world *world, struct octo_sim_result *result)
 {
     *result = (struct octo_sim_result){
@@ -37,6 +51,8 @@ void octo_world_result(const struct octo_world *world, struct octo_sim_result *r
     guard_marks(world, result->own_marks);
     if (world->engine->checks->result != NULL)
         world->engine->checks->result(world, result);
+    if (world->strict)
+        strict_leave_out(world->before_strict, result);
     memcpy(result->share_ns, world->share_ns, sizeof result->share_ns);
 }
 

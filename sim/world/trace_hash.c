@@ -1,5 +1,5 @@
 /* This adds faults and answers to the trace hash. */
-#include "sim/world/world.h"
+#include "sim/faults/exempt.h"
 
 void record_answer(struct octo_world *world, const uint8_t *answer, uint32_t size)
 {
@@ -42,6 +42,7 @@ __attribute__((noinline)) void record_fault(struct octo_world *world, enum octo_
     world->faults[fault]++;
     if (ails_disk(fault))
         world->hosts[a].ailed = true;
+    harms_fault(world, fault, a, detail);
     health_fault(world, fault, a, b, detail);
     plan_struck(world, a);
     const uint64_t who = (uint64_t)a << 16 | (uint64_t)b << 24;

@@ -1,4 +1,5 @@
 /* This creates a world in one block, steps it item by item, and copies it. */
+#include "sim/faults/exempt.h"
 #include "sim/machine/guard.h"
 #include "sim/world/network.h"
 #include "sim/world/sampler.h"
@@ -63,8 +64,10 @@ static bool parts_make(struct octo_world *world)
     world->attempts =
         attempts_create(arena, KEYS_PER_OPERATION * (uint64_t)world->options.operations);
     world->network = network_create(arena);
+    world->harms = harms_create(arena);
+    world->before_strict = octo_arena_alloc(arena, sizeof *world->before_strict);
     if (world->queue == NULL || world->attempts == NULL || world->network == NULL ||
-        !world->engine->configure(world))
+        world->harms == NULL || world->before_strict == NULL || !world->engine->configure(world))
         return false;
     world_calm_follow(world);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {

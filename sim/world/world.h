@@ -49,7 +49,8 @@ struct octo_world {
     uint64_t hash;
     uint64_t calls, text_calls; /* These count the calls of a user's code; see trap.h. */
     bool over;
-    bool quiet; /* The healing phase began at quiet_since. */
+    bool quiet;  /* The healing phase began at quiet_since. */
+    bool strict; /* The healing phase is over, and the engine's strict phase has begun. */
     octo_time_ns quiet_since;
     octo_time_ns strikes_to; /* This is drawing.faults_to_ns, or 0 while world_healed is true. */
 
@@ -60,6 +61,7 @@ struct octo_world {
     struct octo_network *network;
     struct sockets *sockets; /* This is NULL unless the engine uses socket.h. */
     struct octo_clients *clients;
+    struct harms *harms; /* See sim/faults/exempt.h. */
     struct octo_schedule schedule;
     struct octo_ledger ledger;
     struct octo_stage stage;
@@ -90,6 +92,8 @@ struct octo_world {
 
     struct octo_availability availability;
     struct stall_tally tally;
+    /* This is the result from before the strict phase, whose counts are the ones reported. */
+    struct octo_sim_result *before_strict;
 };
 
 /* world_bytes and world_create are octo_world_bytes and octo_world_create for a given engine.

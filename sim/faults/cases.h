@@ -1,0 +1,62 @@
+/* These are the checks that a fault can exempt or a run can leave out, and their counts. A *case*
+ * is one occasion on which a check applies. This is private to sim/. */
+#ifndef OCTO_SIM_FAULTS_CASES_H
+#define OCTO_SIM_FAULTS_CASES_H
+
+#include "sim/sim.h"
+
+/* The table lists (name, text). Farm databases store the counts under the texts. */
+#define COUNTED_CHECKS(C)                                                                         \
+    /* Every engine */                                                                            \
+    C(RECOVERY, "recovery")         /* A node is back in service when the run ends. */            \
+    C(AVAILABILITY, "availability") /* A request is answered within the engine's bound. */        \
+    /* Octo's kernels */                                                                          \
+    C(HALT, "halt")                   /* A kernel does not halt. */                               \
+    C(REPAIR, "repair")               /* A node finds nothing to repair. */                       \
+    C(REFUSAL, "refusal")             /* A node refuses no valid message. */                      \
+    C(ONE_SNAPSHOT, "one-snapshot")   /* One snapshot suffices for a follower. */                 \
+    C(STEADY_LEADER, "steady-leader") /* No leader is replaced unless it was asked to be. */      \
+    C(LEASE, "lease")                 /* A node keeps the promise of a lease. */                  \
+    C(LEASE_RESTART, "lease-restart") /* It does so after a restart. */                           \
+    C(LOG_RESERVE, "log-reserve")     /* The log has the space that its recovery needs. */        \
+    /* Octo's servers */                                                                          \
+    C(OUTCOME_TIME, "outcome-time")   /* A request has an outcome within its timeout. */          \
+    C(EARLY_TIMEOUT, "early-timeout") /* It does not time out before that. */                     \
+    C(NO_TIMEOUT, "no-timeout")       /* It does not time out under a steady leader. */           \
+    C(CONNECTION, "connection")       /* A server keeps the connection of a client. */            \
+    C(REPLY, "reply")                 /* A reply is the one that the connection's model gives. */ \
+    C(PEER, "peer")                   /* A server takes no peer for silent, and dials in time. */ \
+    C(ADMIN_TIME, "admin-time")       /* A command of the operator is answered in time. */        \
+    C(BACKUP, "backup")               /* A backup or a recovery succeeds. */                      \
+    C(DIVERGENCE, "divergence")       /* A node whose state differs is stopped in time. */        \
+    /* The steps of the strict phase, which no fault exempts */                                   \
+    C(STRICT_MEMBERS, "strict-members")                                                           \
+    C(STRICT_SERVICE, "strict-service")                                                           \
+    C(STRICT_FAILOVER, "strict-failover")                                                         \
+    C(STRICT_BACKUP, "strict-backup")                                                             \
+    C(STRICT_DIVERGENCE, "strict-divergence")                                                     \
+    C(STRICT_IDLE, "strict-idle")
+
+enum counted_check {
+#define COUNTED_CHECK_ENUM(name, text) CHECK_##name,
+    COUNTED_CHECKS(COUNTED_CHECK_ENUM)
+#undef COUNTED_CHECK_ENUM
+        COUNTED_CHECK_COUNT,
+};
+
+struct case_counts {
+    /* These count the cases that were judged, that a fault exempted, and that the host or the size
+     * of the cluster did not allow to judge. */
+    uint64_t judged[COUNTED_CHECK_COUNT], exempted[COUNTED_CHECK_COUNT],
+        not_judged[COUNTED_CHECK_COUNT];
+    /* The run's options and features call for the checks of this set. */
+    uint64_t relied_on;
+    /* Writes resumed this long after the strict phase had killed the leader, in thousandths of the
+     * election timeout. It is 0 if that step was not judged. */
+    uint64_t failover_permille;
+};
+
+/* counted_check_text returns the text of a check from the table, as a static string. */
+const char *counted_check_text(size_t check);
+
+#endif

@@ -1,0 +1,207 @@
+/* This records the harm that faults do, and answers which checks that exempts. */
+#include "sim/faults/exempt.h"
+
+#define PPM 1000000u
+
+_Static_assert(COUNTED_CHECK_COUNT <= 64, "a set of checks is one word");
+
+struct harms {
+    octo_time_ns until[OCTO_SIM_NODES_MAX + 1][HARM_KINDS];
+    octo_time_ns next_look;
+    uint32_t stopped; /* These nodes have not started since a fault stopped them. */
+    uint32_t stopped_in[OCTO_SIM_NODES_MAX + 1]; /* They had these incarnations. */
+    struct case_counts cases;
+};
+
+/* The faults of links are in struct octo_health. */
+static const uint16_t HARMS[OCTO_FAULT_COUNT] = {
+    [OCTO_FAULT_KILL] = HARM_STOP,
+    [OCTO_FAULT_TERMINATE] = HARM_STOP,
+    [OCTO_FAULT_POWER_LOSS] = HARM_STOP | HARM_POWER,
+    [OCTO_FAULT_CRASH_AT_IO] = HARM_STOP | HARM_POWER,
+    [OCTO_FAULT_APPLY_CRASH] = HARM_STOP | HARM_STATE,
+    [OCTO_FAULT_STATE_CORRUPTED] = HARM_STATE,
+    [OCTO_FAULT_PAUSE] = HARM_PAUSE,
+    [OCTO_FAULT_CLOCK_RUNS_AWAY] = HARM_CLOCK,
+    [OCTO_FAULT_LOOK_UP_FAILED] = HARM_LINK,
+    [OCTO_FAULT_INTRUDER] = HARM_LINK,
+    [OCTO_FAULT_NODE_LATE] = HARM_LINK,
+    [OCTO_FAULT_ALLOCATION_FAILED] = HARM_MEMORY,
+    [OCTO_FAULT_DISK_STALL] = HARM_DISK_SLOW,
+    [OCTO_FAULT_DISK_SLOW] = HARM_DISK_SLOW,
+    [OCTO_FAULT_DISK_CRAWLS] = HARM_DISK_SLOW,
+    [OCTO_FAULT_DISK_HUNG] = HARM_DISK_SLOW,
+    [OCTO_FAULT_DISK_FULL] = HARM_DISK_FULL,
+    [OCTO_FAULT_DISK_NO_SPACE] = HARM_DISK_FULL,
+    [OCTO_FAULT_DISK_STAYS_FULL] = HARM_DISK_FULL,
+    [OCTO_FAULT_OPEN_FAILED] = HARM_DISK_ERROR,
+    [OCTO_FAULT_DISK_READ_ERROR] = HARM_DISK_ERROR,
+    [OCTO_FAULT_DISK_WRITE_ERROR] = HARM_DISK_ERROR,
+    [OCTO_FAULT_DISK_SYNC_ERROR] = HARM_DISK_ERROR,
+    [OCTO_FAULT_DISK_MISDIRECTED_READ] = HARM_DISK_ERROR,
+    [OCTO_FAULT_DISK_DEAD] = HARM_DISK_ERROR,
+    [OCTO_FAULT_DISK_LOST_WRITE] = HARM_DAMAGE,
+    [OCTO_FAULT_DISK_MISDIRECTED_WRITE] = HARM_DAMAGE,
+    [OCTO_FAULT_DISK_ROT] = HARM_DAMAGE,
+    [OCTO_FAULT_DISK_ROT_DOUBLE] = HARM_DAMAGE,
+    [OCTO_FAULT_DISK_UNREADABLE] = HARM_DAMAGE,
+    [OCTO_FAULT_DISK_WIPE] = HARM_DISK_LOST,
+    [OCTO_FAULT_DISK_SWAP] = HARM_DISK_LOST,
+    [OCTO_FAULT_OPERATOR_ROLLBACK] = HARM_DISK_LOST,
+};
+
+/* ---- The record ------------------------------------------------------------------------------ */
+
+struct harms *harms_create(struct octo_arena *arena)
+{
+    struct harms *const harms = octo_arena_alloc(arena, sizeof *harms);
+
+    return harms != NULL ? memset(harms, 0, sizeof *harms) : NULL;
+}
+
+void harms_add(struct octo_world *world, octo_node_id id, uint32_t harms, octo_time_ns until)
+{
+    octo_assert(id <= OCTO_SIM_NODES_MAX);
+    for (uint32_t rest = harms; rest != 0; rest &= rest - 1) {
+        octo_time_ns *const end = &world->harms->until[id][__builtin_ctz(rest)];
+        *end = octo_max_u64(*end, octo_max_u64(until, 1));
+    }
+    if ((harms & HARM_STOP) != 0) {
+        world->harms->stopped |= 1u << id;
+        world->harms->stopped_in[id] = world->hosts[id].incarnation;
+    }
+}
+
+/* Returns the harms that the world keeps doing to a node. */
+static uint32_t lasting(const struct octo_world *world, octo_node_id id)
+{
+    const struct octo_ledger *const ledger = &world->ledger;
+    const bool transient = !world_healed(world);
+    uint32_t harms = (ledger->out >> id & 1) != 0 ? HARM_DISK_LOST : 0;
+
+    if ((world->harms->stopped >> id & 1) != 0)
+        harms |= HARM_STOP;
+    if (stage_strikes(world, id, world->stage.fault))
+        harms |= HARMS[world->stage.fault];
+    if ((transient && world->now < ledger->full_until[id]) || steps_ail(world, id, OCTO_SIM_FILL))
+        harms |= HARM_DISK_FULL;
+    if ((transient && world->now < ledger->slow_until[id]) || steps_ail(world, id, OCTO_SIM_SLOW) ||
+        steps_ail(world, id, OCTO_SIM_HANG))
+        harms |= HARM_DISK_SLOW;
+    return harms | (steps_ail(world, id, OCTO_SIM_FAIL) ? HARM_DISK_ERROR : 0);
+}
+
+void harms_fault(struct octo_world *world, enum octo_fault fault, octo_node_id id, uint64_t detail)
+{
+    if (HARMS[fault] == 0 || id > OCTO_SIM_NODES_MAX)
+        return;
+    /* The next look sees whether the fault lasts. */
+    harms_add(world, id, HARMS[fault],
+              fault == OCTO_FAULT_PAUSE ? detail
+                                        : octo_max_u64(world->now, world->harms->next_look));
+}
+
+void harms_look(struct octo_world *world, octo_time_ns next)
+{
+    struct harms *const harms = world->harms;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const struct octo_host_node *const host = &world->hosts[id];
+        if (host->incarnation != harms->stopped_in[id])
+            harms->stopped &= ~(1u << id);
+        /* The operations that a slow disk has accepted stay slow. */
+        if (harms->until[id][__builtin_ctz(HARM_DISK_SLOW)] == world->now)
+            harms_add(world, id, HARM_DISK_SLOW, host->disk_until + 1);
+        harms_add(world, id, lasting(world, id), next);
+    }
+    harms->next_look = next;
+}
+
+/* The last look has recorded the links that stay cut up to its own time. */
+static octo_time_ns links_until(const struct octo_world *world, octo_node_id id, uint32_t others)
+{
+    const struct octo_health *const health = &world->availability.health;
+    octo_time_ns until = 0;
+
+    for (octo_node_id other = 0; other <= world->options.node_count; other++) {
+        if ((others >> other & 1) != 0)
+            until = octo_max_u64(until, health->link_until[id][other]);
+    }
+    return until != 0 && until >= health->looked ? octo_max_u64(until, world->harms->next_look)
+                                                 : until;
+}
+
+octo_time_ns harmed_until(const struct octo_world *world, uint32_t nodes, uint32_t harms)
+{
+    const uint32_t others = host_count(nodes) == 1 ? UINT32_MAX : nodes;
+    octo_time_ns until = 0;
+
+    for (uint32_t set = nodes & ((2u << world->options.node_count) - 1); set != 0; set &= set - 1) {
+        const octo_node_id id = (octo_node_id)__builtin_ctz(set);
+        for (uint32_t rest = harms; rest != 0; rest &= rest - 1)
+            until = octo_max_u64(until, world->harms->until[id][__builtin_ctz(rest)]);
+        if ((harms & HARM_LINK) != 0)
+            until = octo_max_u64(until, links_until(world, id, others));
+    }
+    return until;
+}
+
+/* ---- Checks ---------------------------------------------------------------------------------- */
+
+bool exempt(struct octo_world *world, enum counted_check check, uint32_t nodes, uint32_t harms,
+            octo_time_ns since)
+{
+    const octo_time_ns until = harmed_until(world, nodes, harms);
+    const bool harmed = until != 0 && until >= since;
+
+    (harmed ? cases_of(world)->exempted : cases_of(world)->judged)[check]++;
+    return harmed;
+}
+
+void case_judged(struct octo_world *world, enum counted_check check)
+{
+    cases_of(world)->judged[check]++;
+}
+
+void case_not_judged(struct octo_world *world, enum counted_check check)
+{
+    cases_of(world)->not_judged[check]++;
+}
+
+void check_relied_on(struct octo_world *world, enum counted_check check)
+{
+    cases_of(world)->relied_on |= 1ull << check;
+}
+
+struct case_counts *cases_of(const struct octo_world *world)
+{
+    return &world->harms->cases;
+}
+
+const char *counted_check_text(size_t check)
+{
+#define COUNTED_CHECK_TEXT(name, text) text,
+    static const char *const texts[] = {COUNTED_CHECKS(COUNTED_CHECK_TEXT)};
+#undef COUNTED_CHECK_TEXT
+
+    octo_assert(check < COUNTED_CHECK_COUNT);
+    return texts[check];
+}
+
+struct deadline deadline_of(const struct octo_world *world, octo_node_id id, octo_time_ns since,
+                            octo_time_ns span)
+{
+    const uint32_t drift = world->drawing.clock_drift_ppm;
+    const uint32_t node = id != 0 ? 1u << id : 0;
+    const octo_time_ns away = harmed_until(world, node, HARM_CLOCK);
+    const octo_time_ns begins =
+        octo_max_u64(since, harmed_until(world, node, HARM_CLOCK | HARM_PAUSE));
+
+    return (struct deadline){
+        .earliest = away != 0 && away >= since
+                        ? since
+                        : since + (octo_time_ns)((octo_u128)span * PPM / (PPM + drift)),
+        .latest =
+            begins + (octo_time_ns)(((octo_u128)span * PPM + PPM - drift - 1) / (PPM - drift)),
+    };
+}

@@ -1,0 +1,74 @@
+/* An exemption is a recorded fault. This is private to sim/.
+ *
+ * Each injected fault does one or more kinds of *harm* to a node, until some time. A check that a
+ * fault can excuse asks `exempt` about the nodes, the harms and the interval that matter to it.
+ * Only code that injects a fault may record harm: what a node says about itself is no excuse.
+ */
+#ifndef OCTO_SIM_FAULTS_EXEMPT_H
+#define OCTO_SIM_FAULTS_EXEMPT_H
+
+#include "sim/faults/cases.h"
+#include "sim/world/world.h"
+
+/* These are the bits of a set. */
+enum harm {
+    HARM_STOP = 1u << 0,       /* The process is killed or asked to stop, or is down after that. */
+    HARM_POWER = 1u << 1,      /* Unsynced data may be lost. */
+    HARM_PAUSE = 1u << 2,      /* The process does not run. */
+    HARM_CLOCK = 1u << 3,      /* The clock runs away, beyond the drift of the run. */
+    HARM_LINK = 1u << 4,       /* Messages are lost or late, or a connection is reset. */
+    HARM_MEMORY = 1u << 5,     /* An allocation fails. */
+    HARM_DISK_SLOW = 1u << 6,  /* Disk operations stall, or do not complete. */
+    HARM_DISK_FULL = 1u << 7,  /* The disk has no free space. */
+    HARM_DISK_ERROR = 1u << 8, /* A disk operation fails, or a read returns the wrong data. */
+    HARM_DAMAGE = 1u << 9,     /* Stored data is corrupted. */
+    HARM_DISK_LOST = 1u << 10, /* The disk is wiped, swapped or rolled back. */
+    HARM_STATE = 1u << 11,     /* The state machine crashes or diverges. */
+};
+#define HARM_KINDS 12u
+#define HARM_ANY   ((1u << HARM_KINDS) - 1)
+#define EVERY_NODE (~1u)
+
+/* ---- The record ------------------------------------------------------------------------------ */
+
+/* harms_create returns NULL if the arena is full. */
+struct harms *harms_create(struct octo_arena *arena) OCTO_MUST_USE;
+
+/* record_fault calls harms_fault. harms_add records harm that lasts until the given time, for a
+ * fault whose subject or end record_fault cannot know. */
+void harms_fault(struct octo_world *world, enum octo_fault fault, octo_node_id id, uint64_t detail);
+void harms_add(struct octo_world *world, octo_node_id id, uint32_t harms, octo_time_ns until);
+/* harms_look extends the harms that still last to the time of the next look. */
+void harms_look(struct octo_world *world, octo_time_ns next);
+
+/* harmed_until returns when the last of these harms to a set of nodes has ended or will end, or 0
+ * if there was none. HARM_LINK means any link of a single node, and else the links within the set.
+ */
+octo_time_ns harmed_until(const struct octo_world *world, uint32_t nodes, uint32_t harms);
+
+/* ---- Checks ---------------------------------------------------------------------------------- */
+
+/* exempt returns true if one of the nodes has suffered one of the harms at `since` or later. It
+ * counts one case of the check, as exempted or as judged. */
+bool exempt(struct octo_world *world, enum counted_check check, uint32_t nodes, uint32_t harms,
+            octo_time_ns since);
+
+/* case_judged counts a case that nothing can exempt, and case_not_judged one that the host or the
+ * size of the cluster does not allow to judge. An engine's `create` calls check_relied_on for each
+ * check of which runs like this one have cases. */
+void case_judged(struct octo_world *world, enum counted_check check);
+void case_not_judged(struct octo_world *world, enum counted_check check);
+void check_relied_on(struct octo_world *world, enum counted_check check);
+
+struct case_counts *cases_of(const struct octo_world *world);
+
+/* A node that begins at `since` to wait for `span` on its own clock acts between these virtual
+ * times. If its clock has run away, `earliest` is `since`. If it has been paused, `latest` counts
+ * from the end of the pause. Node 0 stands for any clock of the run's drift, without faults. */
+struct deadline {
+    octo_time_ns earliest, latest;
+};
+struct deadline deadline_of(const struct octo_world *world, octo_node_id id, octo_time_ns since,
+                            octo_time_ns span);
+
+#endif

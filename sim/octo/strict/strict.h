@@ -1,0 +1,31 @@
+/* The strict phase ends every default run. The faults are over and the cluster is at rest. The
+ * documented repairs are made, and from then on nothing is exempt. This is private to sim/octo/. */
+#ifndef OCTO_SIM_OCTO_STRICT_STRICT_H
+#define OCTO_SIM_OCTO_STRICT_STRICT_H
+
+#include "sim/faults/exempt.h"
+#include "sim/octo/replicas.h"
+
+enum strict_result {
+    STRICT_WAITS, /* The step has written to `why` what it is waiting for. */
+    STRICT_DONE,
+    STRICT_NOT_JUDGED, /* The host or the size of the cluster does not allow the step. */
+};
+
+/* A step is called at each look of the world until it no longer waits. Before it begins, the
+ * cluster is at rest. It ends the run itself if it finds a violation. To wait for longer than
+ * world->drawing.heal_ns violates liveness; strict_progress starts that time again. */
+typedef enum strict_result strict_step(struct octo_world *world, bool first, char *why,
+                                       size_t size);
+void strict_progress(struct octo_world *world);
+
+/* strict_look is `strict` of struct octo_engine_checks. */
+bool strict_look(struct octo_world *world);
+
+/* These replace the members that cannot return by themselves (kernel/repair.c, server/operator/).
+ * They are not judged if the manual has no such repair for this cluster. */
+strict_step kernel_repair, operator_repair;
+/* These take a backup, and make one node diverge (server/operator/, server/checks/digests.c). */
+strict_step operator_strict_backup, digests_strict;
+
+#endif
