@@ -1,4 +1,5 @@
 /* This starts and ends the processes of a machine, as a service manager and an operator do. */
+#include "sim/faults/exempt.h"
 #include "sim/octo/server/backups/backups.h"
 #include "sim/octo/server/state.h"
 #include "sim/octo/storage.h"
@@ -104,6 +105,8 @@ static void order(struct octo_world *world, octo_node_id id, enum order what)
 
     machine->order = what;
     machine->host->held = what != ORDER_START;
+    if (what != ORDER_START)
+        harms_fault(world, OCTO_FAULT_TERMINATE, id, 0);
     timer_set(world, &machine->ordered, world->now);
 }
 
@@ -125,6 +128,7 @@ void cluster_kill(struct octo_world *world, octo_node_id machine)
 void cluster_expect_stop(struct octo_world *world, octo_node_id machine)
 {
     machine_of(world, machine)->process.stop_requests++;
+    harms_fault(world, OCTO_FAULT_TERMINATE, machine, 0);
 }
 
 uint32_t cluster_stop_requests(const struct octo_world *world, octo_node_id machine)
