@@ -40,6 +40,7 @@ oracle_sources = files(
   'raft/lease.c',
   'raft/log_matching.c',
   'raft/members.c',
+  'raft/replace.c',
   'raft/stable_leader.c',
   'reads.c',
   'release.c',

@@ -219,7 +219,8 @@ struct oracle_operation {
 
 /* ---- Members (members.c) ------------------------------------------------------------------- */
 
-/* Sets of nodes as bits, 1 << id. */
+/* Sets of nodes as bits, 1 << id. A node that was replaced has the bit ORACLE_RETIRED + id. */
+#define ORACLE_RETIRED (OCTO_NODES_MAX + 1u)
 struct oracle_members {
     octo_index index; /* of the entry that brought them; 0: the cluster began so */
     octo_term term;

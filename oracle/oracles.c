@@ -353,7 +353,7 @@ static void message_follow(struct octo_oracles *oracles, const struct oracle_ste
     if (size < ORACLE_VOTE_BYTES || bytes[ORACLE_MESSAGE_TYPE] != OCTO_MESSAGE_VOTE_REQUEST)
         return;
     const bool decided = node->term != step->view.term || node->voted != step->view.vote;
-    if (decided &&
+    if (decided && step->view.vote != 0 &&
         step->view.vote == octo_oracles_node(oracles, octo_get_u32(bytes + ORACLE_MESSAGE_FROM)))
         oracle_voter_decides(oracles, step, bytes);
 }

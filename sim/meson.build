@@ -88,6 +88,7 @@ sim_sources = files(
   'octo/kernel/leadership.c',
   'octo/kernel/membership.c',
   'octo/kernel/packets.c',
+  'octo/kernel/repair.c',
   'octo/kernel/rpc.c',
   'octo/kernel/shipping.c',
   'octo/kernel/streams.c',

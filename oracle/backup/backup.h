@@ -71,4 +71,8 @@ struct octo_oracles *octo_backup_succeed(const struct octo_oracles *oracles,
  * founder. Such a node may ask for pre-votes. */
 void octo_backup_stray(struct octo_oracles *oracles, octo_node_id node, bool stray);
 
+/* octo_oracles_replace declares that a node that is down, and whose removal is committed, has given
+ * way to a new one with an empty disk. `id` is an ID that no node has had, or 0. */
+void octo_oracles_replace(struct octo_oracles *oracles, octo_node_id node, octo_node_id id);
+
 #endif

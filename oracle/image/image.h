@@ -335,6 +335,7 @@ const uint8_t *oracle_reader_bytes(struct oracle_reader *reader, uint64_t at, ui
 
 /* oracle_verified_create: of no record yet. NULL if the arena is full. */
 struct oracle_verified *oracle_verified_create(struct octo_arena *arena) OCTO_MUST_USE;
+void oracle_verified_clear(struct oracle_verified *verified);
 
 /* oracle_record_read verifies the record at offset at; false if there is none. */
 bool oracle_record_read(struct oracle_reader *reader, uint64_t at, struct oracle_record *record);

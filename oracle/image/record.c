@@ -38,14 +38,18 @@ struct oracle_verified {
 
 static const uint8_t zeros[SECTOR_BYTES];
 
+void oracle_verified_clear(struct oracle_verified *verified)
+{
+    memset(verified->places, 0xff, sizeof verified->places);
+    memset(verified->signatures, 0, sizeof verified->signatures);
+}
+
 struct oracle_verified *oracle_verified_create(struct octo_arena *arena)
 {
     struct oracle_verified *verified = octo_arena_alloc(arena, sizeof *verified);
 
-    if (verified == NULL)
-        return NULL;
-    memset(verified->places, 0xff, sizeof verified->places);
-    memset(verified->signatures, 0, sizeof verified->signatures);
+    if (verified != NULL)
+        oracle_verified_clear(verified);
     return verified;
 }
 

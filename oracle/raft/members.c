@@ -321,8 +321,9 @@ void oracle_members_followed(struct octo_oracles *oracles, const struct oracle_s
     if (oracles->stopped || members->index <= oracles->inherited)
         return; /* who has joined knows of nobody before */
     octo_node_members(step->seen->node, &own);
-    if (nodes_of(oracles, own.items, own.voters) != members->voters ||
-        nodes_of(oracles, own.items, own.outgoing) != members->outgoing)
+    const uint32_t present = (1u << ORACLE_RETIRED) - 1;
+    if (nodes_of(oracles, own.items, own.voters) != (members->voters & present) ||
+        nodes_of(oracles, own.items, own.outgoing) != (members->outgoing & present))
         oracle_break(oracles, OCTO_PROPERTY_CONFIG_SAFETY,
                      SAY_NODE " counts by the members of index " SAY_ENTRY
                               "; the newest that its log brings are those of index " SAY_ENTRY,

@@ -1,6 +1,7 @@
 /* This creates what Octo's engines share, and answers questions about their kernels. */
 #include "sim/octo/replicas.h"
 
+#include "oracle/backup/backup.h"
 #include "sim/machine/guard.h"
 #include "sim/machine/models.h"
 #include "sim/machine/states.h"
@@ -133,6 +134,26 @@ bool replicas_create(struct octo_world *world)
     return guard_create(world) && effects_make(world) &&
            host_reads_reserve(world, config->read_bytes) && oracles_make(world) &&
            clients_create(world, config->command_bytes_max, config->result_bytes_max);
+}
+
+void replica_replace(struct octo_world *world, octo_node_id host, octo_node_id id)
+{
+    struct octo_replicas *const replicas = replicas_of(world);
+    struct octo_host_node *const computer = &world->hosts[host];
+    const uint32_t others = ~(1u << host);
+
+    octo_assert(!computer->up);
+    octo_simdisk_wipe(computer->disk, &computer->disk_host);
+    computer->formatted = computer->ready_seen = computer->halted = computer->ailed = false;
+    world->ledger.impaired &= others;
+    world->ledger.out &= others;
+    world->ledger.rolled_back &= others;
+    world->schedule.lived[host] = 0;
+    replicas->nodes[host].transfer = (struct transfer){0};
+    replicas->transfers &= others;
+    replicas->ids[host] = id;
+    replicas->successors = true;
+    octo_oracles_replace(replicas->oracles, host, id);
 }
 
 /* ---- Queries --------------------------------------------------------------------------------- */

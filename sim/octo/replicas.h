@@ -214,6 +214,12 @@ bool replicas_create(struct octo_world *world) OCTO_MUST_USE;
 /* replica_machine returns the state machine as the node's latest process calls it. */
 const struct octo_machine *replica_machine(const struct octo_world *world, octo_node_id id);
 
+/* replica_replace gives a host an empty disk, which is not impaired, and the node ID `id`: one that
+ * no node has had, or 0 for a spare host. The host must be down, and no member of the committed
+ * membership or a later one. It stays as `held` as it was. From now on octo_oracles_node returns 0
+ * for the former ID. For a server, call backups_erase first. */
+void replica_replace(struct octo_world *world, octo_node_id host, octo_node_id id);
+
 /* ---- Kernel steps (observe.c, storage.c) ----------------------------------------------------- */
 
 /* replica_kernel_step is the `kernel_step` of struct octo_server_setup, with a struct

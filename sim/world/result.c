@@ -18,6 +18,7 @@ static void strict_leave_out(const struct octo_sim_result *before, struct octo_s
     result->elections = before->elections;
     result->crashes = before->crashes;
     result->restarts = before->restarts;
+    result->impaired = before->impaired;
     memcpy(result->faults, before->faults, sizeof result->faults);
     memcpy(result->marks, before->marks, sizeof result->marks);
     memcpy(result->own_marks, before->own_marks, sizeof result->own_marks);

@@ -31,7 +31,8 @@ struct octo_config capacity_config(const struct octo_world *world, octo_node_id 
     struct octo_config config = replicas_of(world)->config;
 
     config.node_id = replicas_of(world)->ids[id];
-    config.node_count = id <= churn_voters(world) ? churn_voters(world) : 0; /* it joins */
+    /* A node that is no founder joins. */
+    config.node_count = config.node_id <= churn_voters(world) ? churn_voters(world) : 0;
     if (tuning_has(&world->options.tuning, OCTO_TUNE_PRIORITIES))
         config.priority = (id - 1) % (uint32_t)world->options.tuning.values[OCTO_TUNE_PRIORITIES];
     const bool begins =
@@ -55,18 +56,21 @@ bool capacity_rises(const struct octo_world *world)
            world->now < from + (world->options.node_count + 2) * EACH_NS;
 }
 
+bool capacity_raise(struct octo_world *world, octo_node_id id)
+{
+    if (kernel_of(world)->hosts[id].full_capacity || world->now < replicas_of(world)->room_from_ns)
+        return false;
+    host_end(world, id, false);
+    world_at(world, world->now + RESTART_NS, OCTO_ITEM_START, id, world->hosts[id].incarnation);
+    return true;
+}
+
 void capacity_item(struct octo_world *world, octo_node_id id)
 {
     const struct octo_host_node *host = &world->hosts[id];
 
-    if (world->lull.on) {
+    if (world->lull.on)
         world_at(world, world->now + EACH_NS, OCTO_ITEM_CAPACITY, id, 0);
-        return;
-    }
-    if (!host->up || !host->formatted || world_healed(world))
-        return;
-    if (kernel_of(world)->hosts[id].full_capacity)
-        return;
-    host_end(world, id, false);
-    world_at(world, world->now + RESTART_NS, OCTO_ITEM_START, id, host->incarnation);
+    else if (host->up && host->formatted && !world_healed(world))
+        (void)capacity_raise(world, id);
 }

@@ -52,6 +52,7 @@ static bool engine_create(struct octo_world *world)
     packets_init(&kernel->packets);
     network_reserve(world, replicas->config.message_bytes_max);
     membership_begin(world);
+    repair_begin(world);
     capacity_begin(world);
     leadership_begin(world);
     if (!streams_create(world) || !rpc_create(world) || !replicas_create(world) ||
@@ -112,6 +113,8 @@ __attribute__((noinline)) OCTO_FLAT static void message_send(const struct octo_h
                                                              uint32_t size)
 {
     struct octo_world *const world = from->world;
+    if (to == 0 && replicas_of(world)->successors)
+        return; /* It is for a node that has been replaced. */
     octo_assert(to >= 1);
     octo_assert(to <= world->options.node_count);
     const enum octo_sim_share share = world_share(world, OCTO_SHARE_NETWORK);

@@ -30,6 +30,12 @@ struct kernel_host {
     uint32_t receiving;     /* OCTO_ITEM_RECEIVING is queued for these senders. */
 };
 
+/* The member on this host is being replaced, unless `host` is 0 (repair.c). */
+struct repair {
+    octo_node_id host, former;
+    bool votes;
+};
+
 struct kernel_engine {
     struct kernel_host hosts[OCTO_SIM_NODES_MAX + 1];
     struct client_packets packets;
@@ -37,6 +43,7 @@ struct kernel_engine {
     struct octo_shipping *shipping; /* This is NULL if nodes ship no bulk data. */
     struct octo_world_rpc *rpc;     /* This is NULL if nodes send each other no requests. */
     octo_time_ns churn_ns;          /* This is the interval of membership changes. */
+    struct repair repair;
 };
 
 static inline struct kernel_engine *kernel_of(const struct octo_world *world)
@@ -59,11 +66,16 @@ void leadership_item(struct octo_world *world, uint32_t number, uint64_t what);
 bool leadership_follower_reads(const struct octo_world *world, uint32_t client);
 
 /* capacity.c. capacity_config returns the configuration with which a node starts now.
- * capacity_rises returns true if the limits in force are about to rise. */
+ * capacity_rises returns true if the limits in force are about to rise. capacity_raise restarts a
+ * formatted node, and returns true, if it would then have more capacity. */
 void capacity_begin(struct octo_world *world);
 void capacity_item(struct octo_world *world, octo_node_id id);
 struct octo_config capacity_config(const struct octo_world *world, octo_node_id id);
 bool capacity_rises(const struct octo_world *world);
+bool capacity_raise(struct octo_world *world, octo_node_id id);
+
+/* repair_begin enables membership changes if the strict phase may have to replace a member. */
+void repair_begin(struct octo_world *world);
 
 /* upgrade.c. upgrade_begin makes the founders outdated if the scenario says so. upgrade_release
  * returns the kernel with which a node starts now. upgrade_possible returns true if each node of

@@ -5,7 +5,7 @@ static const struct step {
     enum counted_check check;
     strict_step *kernels, *servers; /* A host without a function cannot take the step. */
 } STEPS[] = {
-    {CHECK_STRICT_MEMBERS, NULL, NULL},
+    {CHECK_STRICT_MEMBERS, kernel_repair, NULL},
     {CHECK_STRICT_BACKUP, NULL, NULL},
     {CHECK_STRICT_DIVERGENCE, NULL, NULL},
 };
