@@ -152,6 +152,8 @@ sim_sources = files(
   'octo/server/settings.c',
   'octo/server/trace.c',
   'octo/storage.c',
+  'octo/strict/idle.c',
+  'octo/strict/service.c',
   'octo/strict/strict.c',
   'octo/swarm.c',
   'octo/trace_hash.c',

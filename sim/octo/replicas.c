@@ -88,7 +88,7 @@ static bool oracles_make(struct octo_world *world)
         .sector_bytes = config->sector_bytes,
         .log_entries_max = config->log_entries_max * (uint32_t)octo_max_u64(config->log_growth, 1),
         .index_max = world->options.operations + world->options.operations / 2 + INDEXES_BASE,
-        .operations_max = world->options.operations,
+        .operations_max = world->options.operations + PROBES_MAX,
         .machine = guard_machine(world),
         .machine_memory_bytes = config->machine_memory_bytes,
         .sessions_max = config->sessions_max,

@@ -107,6 +107,9 @@ struct strict_phase {
     uint32_t step;
     bool begun;            /* That step has begun. */
     octo_time_ns progress; /* The phase last got further at this time. */
+    uint64_t bits;         /* These select its nodes and its commands. */
+    uint32_t members;      /* These nodes were the members when the current step began. */
+    uint32_t sessions;     /* The table held this many before its first request. */
     struct strict_clients *clients;
 };
 

@@ -271,7 +271,7 @@ static void draw_features(struct octo_world *world)
 {
     uint64_t bits;
 
-    (void)feature_drawn(world, FEATURE_STRICT, 1, &bits);
+    (void)feature_drawn(world, FEATURE_STRICT, 1, &replicas_of(world)->strict.bits);
     if (overload_drawn(world))
         return;
     if (world->drawing.on[OCTO_FAULT_DISK_STALL] &&

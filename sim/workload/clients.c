@@ -84,7 +84,8 @@ static void client_think(struct octo_world *world, uint32_t number, bool failed)
 
 bool client_may_begin(struct octo_world *world, uint32_t number)
 {
-    if (world->clients->begun != clients_allowed(world))
+    if (world->clients->begun != clients_allowed(world) &&
+        (!world->strict || number == world->clients->probe.client))
         return true;
     world->clients->clients[number].state = CLIENT_DONE;
     return false;
@@ -98,6 +99,31 @@ void clients_resume(struct octo_world *world)
         if (world->clients->clients[number].state == CLIENT_DONE)
             client_think(world, number, false);
     }
+}
+
+void clients_probe(struct octo_world *world, uint32_t number, octo_node_id node, bool reads,
+                   uint64_t bits)
+{
+    struct octo_clients *const clients = world->clients;
+
+    octo_assert(world->strict && clients_done(world) && clients->probe.count < PROBES_MAX);
+    clients->probe = (struct client_probe){.count = clients->probe.count + 1,
+                                           .client = number,
+                                           .node = node,
+                                           .reads = reads,
+                                           .bits = octo_mix(bits + clients->probe.count)};
+    clients->clients[number].state = CLIENT_IDLE;
+    clients->driver->wait(world, number, world->now);
+}
+
+void clients_probe_met(struct octo_world *world, enum probe_result result, const char *refusal)
+{
+    struct client_probe *const probe = &world->clients->probe;
+
+    if (!world->strict || result <= probe->result)
+        return;
+    probe->result = result;
+    probe->refusal = refusal;
 }
 
 void client_operation_begin(struct octo_world *world, uint32_t number)
@@ -123,6 +149,13 @@ void client_operation_end(struct octo_world *world, uint32_t number, uint32_t *c
     client->crash_at = OCTO_NEVER;
     clients->progress = world->now;
     clients->slowest = octo_max_u64(clients->slowest, world->now - asked);
+    if (count == &clients->acked)
+        clients->acked_at = world->now;
+    if (world->strict) {
+        client->state = CLIENT_DONE;
+        clients->driver->wait(world, number, OCTO_NEVER);
+        return;
+    }
     const uint32_t waiting = clients->script != NULL ? script_ended(world, number) : number;
     if (waiting != number)
         clients->driver->wait(world, waiting, script_start(world, waiting));
@@ -208,7 +241,7 @@ uint32_t clients_allowed(const struct octo_world *world)
     const bool kept = world->stage.drawn && !world->stage.begun && !world->quiet;
     const uint32_t allowed = world->options.operations - (kept ? world->stage.kept : 0);
 
-    return lull_ahead(world) ? world->lull.operations : allowed;
+    return lull_ahead(world) ? world->lull.operations : allowed + world->clients->probe.count;
 }
 
 octo_time_ns clients_waiting(const struct octo_world *world)
@@ -226,7 +259,7 @@ octo_time_ns clients_waiting(const struct octo_world *world)
 bool clients_done(const struct octo_world *world)
 {
     return clients_ended(world) ==
-           (world->lull.on ? clients_allowed(world) : world->options.operations);
+           (world->lull.on || world->strict ? clients_allowed(world) : world->options.operations);
 }
 
 octo_time_ns clients_progress(const struct octo_world *world)

@@ -72,6 +72,22 @@ struct client_driver {
     octo_time_ns (*next_start)(struct octo_world *world, uint32_t number, bool failed);
 };
 
+/* A probe is an operation of the strict phase, beyond options.operations. There is one at a time.
+ * It goes to a given node, and no plan has a line for it. */
+#define PROBES_MAX 128u
+struct client_probe {
+    uint32_t count, client;
+    octo_node_id node;
+    bool reads;
+    uint64_t bits; /* These select the command. */
+    enum probe_result {
+        PROBE_FINE = 0,
+        PROBE_LIMITED, /* It has met a documented limit of sessions or sizes. */
+        PROBE_REFUSED, /* It has met any other refusal, or has an unknown outcome. */
+    } result;
+    const char *refusal; /* This names that refusal. */
+};
+
 struct octo_clients {
     const struct client_driver *driver;
     struct client *clients;
@@ -82,6 +98,8 @@ struct octo_clients {
     uint32_t reads_possible; /* operations that only read, asked either way */
     uint32_t reads_answered; /* that bypasses the write path */
     octo_time_ns progress;
+    octo_time_ns acked_at; /* The latest operation that had a result ended at this time. */
+    struct client_probe probe;
     octo_time_ns slowest;       /* operation, from when it was asked to its end */
     uint64_t packets_sent;      /* The engine counts requests and replies here. */
     struct octo_buffer command; /* scratch: the command that a request carries */
@@ -138,6 +156,12 @@ octo_time_ns client_delay(struct octo_world *world, const struct octo_key *key, 
  * clients_resume wakes such clients, and is `clients_continue` of an engine with a driver. */
 bool client_may_begin(struct octo_world *world, uint32_t number);
 void clients_resume(struct octo_world *world);
+
+/* clients_probe makes an idle client begin a probe. The engine calls clients_probe_met when a node
+ * does not serve an attempt. */
+void clients_probe(struct octo_world *world, uint32_t number, octo_node_id node, bool reads,
+                   uint64_t bits);
+void clients_probe_met(struct octo_world *world, enum probe_result result, const char *refusal);
 
 /* client_operation_begin counts the client's next operation; workload_begin then chooses its
  * command. client_operation_end adds it to *count, which is `acked`, `failed` or `unknown` of the

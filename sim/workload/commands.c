@@ -7,6 +7,8 @@
 #include "sim/workload/kinds.h"
 #include "sim/workload/malformed.h"
 
+#define PROBE_DRAWS 200u /* A workload that has both reads and writes yields each in so many. */
+
 /* The progress of the `op` lines. Each client performs its own lines in order. */
 struct script {
     struct script_step {
@@ -84,15 +86,21 @@ static void read_find(const struct octo_world *world, struct client *client)
     }
 }
 
+static bool command_reads(const struct octo_world *world, const struct octo_buffer *command)
+{
+    const struct octo_machine *const machine = guard_machine(world);
+
+    return machine->query != NULL && machine->reads != NULL && !world->clients->reads_off &&
+           machine->reads(command->bytes, command->size);
+}
+
 /* Decides whether the command is sent as a read, which bypasses the write path. */
 static bool read_decide(struct octo_world *world, uint32_t number,
                         const struct octo_buffer *command)
 {
-    const struct octo_machine *machine = guard_machine(world);
     uint64_t bits;
 
-    if (machine->query == NULL || machine->reads == NULL || world->clients->reads_off ||
-        !machine->reads(command->bytes, command->size))
+    if (!command_reads(world, command))
         return false;
     if (world->clients->script != NULL)
         return plan_line_has(&world->plan->operations[world->clients->clients[number].step].line,
@@ -235,6 +243,29 @@ static void given_redraw(struct octo_world *world, uint32_t number)
     plan_line_unset(line, VALUE_MALFORMED);
 }
 
+/* A probe gets a command of the kind that it wants, unless a user's `ask` chooses. */
+static struct octo_buffer probe_begin(struct octo_world *world, uint32_t number)
+{
+    const struct client_probe *const probe = &world->clients->probe;
+    struct client *const client = &world->clients->clients[number];
+    struct octo_buffer command;
+
+    client->given = NULL;
+    client->recorded = PLAN_NO_LINE;
+    client->random = probe->bits;
+    asking_begins(world, number);
+    for (uint32_t draws = 1;; draws++, client->random = octo_mix(client->random + 1)) {
+        client->choice = plan_usual_choice(client->random);
+        command = command_make(world, client->operation, client->random, client->choice);
+        client->reads = command_reads(world, &command);
+        if (client->reads == probe->reads || draws == PROBE_DRAWS ||
+            asking_kept(world, client->operation, &command))
+            break;
+    }
+    client->reads = client->reads && probe->reads;
+    return command;
+}
+
 struct octo_buffer workload_begin(struct octo_world *world, uint32_t number)
 {
     struct client *client = &world->clients->clients[number];
@@ -242,6 +273,8 @@ struct octo_buffer workload_begin(struct octo_world *world, uint32_t number)
     const bool records = !world->seeded && plan_recorder() != NULL;
     bool calls;
 
+    if (world->strict)
+        return probe_begin(world, number);
     if (script != NULL) {
         client->step = client->next_step;
         client->next_step = script->steps[client->step].next;

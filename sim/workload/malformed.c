@@ -102,7 +102,12 @@ static uint64_t change_choose(const struct octo_buffer *command, uint64_t bits)
 
 uint64_t malformed_change(const struct octo_world *world, uint32_t operation)
 {
-    return world->clients->malformed != NULL ? world->clients->malformed->changes[operation] : 0;
+    const struct malformed *const malformed = world->clients->malformed;
+
+    /* The probes of the strict phase are never changed. */
+    return malformed != NULL && operation < world->options.operations
+               ? malformed->changes[operation]
+               : 0;
 }
 
 /* A plan may give any change for any command. One that lies beyond the command does nothing. */

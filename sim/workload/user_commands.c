@@ -44,7 +44,7 @@ static bool asker_create(struct octo_world *world, struct asker *asker, uint32_t
 bool asking_create(struct octo_world *world)
 {
     const struct octo_machine_tests *tests = guard_tests(world);
-    const size_t bytes = world->options.operations * sizeof(struct kept);
+    const size_t bytes = (world->options.operations + PROBES_MAX) * sizeof(struct kept);
 
     const bool asks = tests != NULL && tests->ask != NULL;
     if (!asks && (world->plan == NULL || !world->plan->has_commands))

@@ -86,6 +86,8 @@ static octo_node_id target_choose(struct octo_world *world, uint32_t number)
     const struct client *client = &world->clients->clients[number];
     const uint32_t nodes = world->options.node_count;
 
+    if (world->strict && (client->attempt == 1 || client->hint == 0))
+        return world->clients->probe.node;
     if (client->reads && client->attempt == 1 && leadership_follower_reads(world, number))
         return 1 + number % nodes;
     if (client->hint != 0)
@@ -110,7 +112,7 @@ static void read_aside(struct octo_world *world, uint32_t number)
     struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_READ);
     uint64_t bits;
 
-    if (!client->reads || client->opening || node == 0 || node == client->target)
+    if (!client->reads || client->opening || world->strict || node == 0 || node == client->target)
         return;
     key.target = (uint8_t)node;
     key.attempt = client->attempt;
@@ -213,6 +215,8 @@ static void hears_not_leader(struct octo_world *world, uint32_t number, octo_nod
 
     client->hint = leader <= world->options.node_count && leader != client->target ? leader : 0;
     client->redirects++;
+    if (world->strict && client->hint != 0 && !world->hosts[client->hint].up)
+        client->hint = 0;
     if (client->hint != 0 && client->redirects <= REDIRECTS_MAX)
         attempt_again(world, number);
     else
@@ -225,6 +229,7 @@ static void hears_refusal(struct octo_world *world, uint32_t number, bool surely
 {
     struct octo_clients *clients = world->clients;
 
+    clients_probe_met(world, PROBE_LIMITED, "a limit");
     if (!surely) {
         operation_end(world, number, &clients->unknown);
         return;
@@ -366,9 +371,10 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
         hears_refusal(world, number, only);
         break;
     default: /* not ready, full, in trouble: another node may do better */
+        clients_probe_met(world, PROBE_REFUSED, octo_err_text(packet->status));
         /* An overloaded leader that serves others may refuse one client again and again. */
         if (packet->status == OCTO_ERR_FULL &&
-            world->now < world->clients->progress + world->drawing.timeout_ns)
+            world->now < world->clients->acked_at + world->drawing.timeout_ns)
             availability_answered(world, number);
         client->hint = 0;
         client_back_off(world, number);

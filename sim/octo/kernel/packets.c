@@ -258,7 +258,8 @@ static void read_arrives(struct octo_world *world, uint32_t slot)
     struct octo_event event = {
         .kind = OCTO_EVENT_READ,
         .read = {.id = packet->session << READ_SLOT_BITS | (slot + 1),
-                 .anywhere = leadership_follower_reads(world, client_number(packet->session))},
+                 .anywhere = world->strict ||
+                             leadership_follower_reads(world, client_number(packet->session))},
     };
 
     packet->waits = true;
@@ -276,7 +277,7 @@ static bool snapshot_decide(struct octo_world *world, const struct client_packet
     };
     uint64_t bits;
 
-    return replicas_of(world)->snapshot_asks_ppm > 0 &&
+    return replicas_of(world)->snapshot_asks_ppm > 0 && !world->strict &&
            world_chance(world, &key, replicas_of(world)->snapshot_asks_ppm, false, &bits);
 }
 

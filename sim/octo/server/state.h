@@ -136,8 +136,14 @@ struct apply_crash {
 struct corruption {
     octo_node_id machine; /* This is 0 until a state has been corrupted. */
     uint32_t samples;     /* Its present process has computed this many wrong digests. */
+    uint32_t outvoted;    /* A majority has outvoted it in this many rounds in a row. */
     uint32_t version;     /* That process had this version of the state machine. */
+    bool lasts;           /* No other process has started on the machine since. */
+    bool strict;          /* The strict phase has corrupted it, */
+    octo_time_ns stop_by; /* and it has to stop by this time. */
     struct compared {
+        octo_index index;  /* The machine has computed its latest digest for this entry, */
+        octo_time_ns at;   /* at this time. */
         uint32_t digests;  /* The machine has computed this many. */
         bool diverged;     /* A server on it has halted as diverged. */
         uint32_t stops;    /* Its processes have exited for that reason this often, */
@@ -189,6 +195,7 @@ struct server_engine {
 
     struct block_pool pool;
     struct heap_store heaps;
+    uint64_t idle_bytes; /* No ready server has had a smaller heap (strict/idle.c). */
     struct corruption corruption;
     struct overload overload;
     struct server_clients *clients; /* See clients/state.h. */

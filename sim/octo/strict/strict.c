@@ -1,13 +1,19 @@
 /* This takes the steps of the strict phase, one after the other. */
 #include "sim/octo/strict/strict.h"
+#include "sim/octo/server/state.h"
+
+#define SMALL_MESSAGE_BYTES 1024u /* This holds the entry of a usual command. */
 
 static const struct step {
     enum counted_check check;
     strict_step *kernels, *servers; /* A host without a function cannot take the step. */
 } STEPS[] = {
     {CHECK_STRICT_MEMBERS, kernel_repair, NULL},
+    {CHECK_STRICT_SERVICE, strict_service, strict_service},
+    {CHECK_STRICT_IDLE, strict_idle, strict_idle},
     {CHECK_STRICT_BACKUP, NULL, NULL},
-    {CHECK_STRICT_DIVERGENCE, NULL, NULL},
+    {CHECK_STRICT_FAILOVER, strict_failover, strict_failover},
+    {CHECK_STRICT_DIVERGENCE, NULL, digests_strict},
 };
 
 #define STEP_COUNT (sizeof STEPS / sizeof *STEPS)
@@ -17,21 +23,82 @@ void strict_progress(struct octo_world *world)
     replicas_of(world)->strict.progress = world->now;
 }
 
+uint32_t strict_members(const struct octo_world *world)
+{
+    return replicas_of(world)->strict.members;
+}
+
+static uint32_t members_find(const struct octo_world *world)
+{
+    struct octo_members members;
+    uint32_t hosts = 0;
+
+    replica_members(world, replicas_leader(world), &members);
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (replicas_of(world)->nodes[id].node != NULL && world->hosts[id].ready_seen &&
+            octo_members_find(&members, replicas_of(world)->ids[id]) != 0)
+            hosts |= 1u << id;
+    }
+    return hosts;
+}
+
+octo_node_id strict_pick(const struct octo_world *world, uint32_t hosts)
+{
+    const struct strict_phase *const phase = &replicas_of(world)->strict;
+
+    octo_assert(hosts != 0);
+    for (uint64_t skipped = octo_range(octo_mix(phase->bits + phase->step), host_count(hosts));
+         skipped > 0; skipped--)
+        hosts &= hosts - 1;
+    return (octo_node_id)__builtin_ctz(hosts);
+}
+
+octo_time_ns strict_round_trip_ns(const struct octo_world *world)
+{
+    const struct octo_drawing *const drawing = &world->drawing;
+    const struct octo_replicas *const replicas = replicas_of(world);
+    const octo_time_ns turn_ns =
+        replicas->server != NULL ? replicas->server->turn_ns : replicas->turn_ns;
+    const octo_time_ns sending_ns =
+        drawing->bandwidth_bytes != 0 ? SMALL_MESSAGE_BYTES * OCTO_SECOND / drawing->bandwidth_bytes
+                                      : 0;
+
+    /* Each sync follows a write, and each of these steps ends in a turn. */
+    return 2 * (drawing->latency_base_ns + drawing->latency_jitter_ns + turn_ns) +
+           4 * (drawing->disk_latency_ns + drawing->disk_jitter_ns + turn_ns) + sending_ns +
+           replicas->apply_ns;
+}
+
+/* A transfer that was asked for before the faults ended may still be under way. The leader refuses
+ * requests meanwhile, and gives up after an election timeout. Then the election may follow. */
+static bool transfer_may_last(const struct octo_world *world)
+{
+    const octo_time_ns asked = octo_max_u64(world->quiet_since, host_late(world));
+
+    return replicas_of(world)->lead_asks != 0 &&
+           world->now < deadline_of(world, 0, asked, 2 * world->drawing.election_ns).latest;
+}
+
 /* Returns false while the current step, or the rest before it, has to be waited for. */
 static bool step_over(struct octo_world *world, char *why, size_t size)
 {
     struct strict_phase *const phase = &replicas_of(world)->strict;
     const bool first = !phase->begun;
 
-    if (first && (replicas_leader(world) == 0 || !world->engine->at_rest(world, why, size)))
+    if (first && (transfer_may_last(world) || replicas_leader(world) == 0 ||
+                  !world->engine->at_rest(world, why, size)))
         return false;
     if (phase->step == STEP_COUNT)
         return true;
     const struct step *const step = &STEPS[phase->step];
     strict_step *const take = replicas_of(world)->server != NULL ? step->servers : step->kernels;
+    if (first)
+        phase->members = members_find(world);
     phase->begun = true;
     const enum strict_result result =
         take != NULL ? take(world, first, why, size) : STRICT_NOT_JUDGED;
+    if (result != STRICT_NOT_JUDGED)
+        check_relied_on(world, step->check);
     if (result != STRICT_WAITS)
         (result == STRICT_DONE ? case_judged : case_not_judged)(world, step->check);
     return result != STRICT_WAITS;

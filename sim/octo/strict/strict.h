@@ -22,6 +22,20 @@ void strict_progress(struct octo_world *world);
 /* strict_look is `strict` of struct octo_engine_checks. */
 bool strict_look(struct octo_world *world);
 
+/* strict_members returns the set of hosts that were members when the step began, and strict_pick
+ * one host of a set. */
+uint32_t strict_members(const struct octo_world *world);
+octo_node_id strict_pick(const struct octo_world *world, uint32_t hosts);
+/* strict_round_trip_ns bounds the time for a small message, two syncs and an answer. */
+octo_time_ns strict_round_trip_ns(const struct octo_world *world);
+
+/* These send requests to every member, and kill the leader (service.c). */
+strict_step strict_service, strict_failover;
+/* This waits until the members are within their idle bounds (idle.c). strict_idle_prepare precedes
+ * the first request. */
+strict_step strict_idle;
+void strict_idle_prepare(struct octo_world *world);
+
 /* These replace the members that cannot return by themselves (kernel/repair.c, server/operator/).
  * They are not judged if the manual has no such repair for this cluster. */
 strict_step kernel_repair, operator_repair;

@@ -6,12 +6,15 @@
  * violation. After two stops, the operator starts a node with `digest-check: alarm`. */
 #include "sim/machine/guard.h"
 #include "sim/octo/server/state.h"
+#include "sim/octo/strict/strict.h"
 
 #include <inttypes.h>
 
 #define COMPARED_PPM  750000u
 #define CORRUPTED_PPM 50000u /* This is the share of the digests that are computed. */
-#define SAMPLES_MAX   3u     /* Without other faults, a node stops within this many rounds. */
+/* A node stops in the first round in which it is outvoted. A change of the leader or the members,
+ * which is no fault, may cost one round each. */
+#define ROUNDS_MAX    3u
 
 static bool demanded(const struct octo_world *world)
 {
@@ -34,7 +37,7 @@ void digests_process_begins(struct machine *machine)
     const struct compared *const compared = &corruption->machines[machine->id];
 
     if (corruption->machine == machine->id)
-        corruption->samples = 0;
+        corruption->lasts = false;
     if (compared->diverged && (compared->stops >= 2 || world_calm(machine->world)))
         machine->process.settings.options.digest_check = OCTO_DIGEST_ALARM;
 }
@@ -79,29 +82,147 @@ static bool corruption_begins(struct machine *machine)
            world_chance(world, &key, CORRUPTED_PPM, forced, &bits);
 }
 
+static void corrupt(struct machine *machine)
+{
+    struct corruption *const corruption = &servers_of(machine->world)->corruption;
+
+    corruption->machine = machine->id;
+    corruption->version = version_of(machine);
+    corruption->samples = corruption->outvoted = 0;
+    corruption->lasts = true;
+    record_fault(machine->world, OCTO_FAULT_STATE_CORRUPTED, machine->id, 0,
+                 machine->host->incarnation);
+}
+
+/* By default, only the built-in state machine stops when it is outvoted. */
+static bool stops_if_outvoted(const struct machine *machine)
+{
+    const struct octo_shim_options *const options = &machine->process.settings.options;
+
+    return options->digest_check == OCTO_DIGEST_STOP ||
+           (options->digest_check == OCTO_DIGEST_DEFAULT && options->machine == &octo_machine_kv);
+}
+
+static bool hosts_are_majority(const struct octo_world *world, const struct octo_node *node,
+                               uint32_t hosts)
+{
+    struct octo_members members;
+    uint32_t slots = 0;
+
+    octo_node_members(node, &members);
+    for (uint32_t set = hosts; set != 0; set &= set - 1)
+        slots |= octo_members_find(&members, replicas_of(world)->ids[__builtin_ctz(set)]);
+    return octo_members_majority(&members, slots);
+}
+
+/* Returns the machines that could send the corrupted one a digest for its latest round. */
+static uint32_t witnesses_find(const struct machine *machine)
+{
+    const struct octo_world *const world = machine->world;
+    const struct corruption *const corruption = &servers_of(world)->corruption;
+    const struct compared *const own = &corruption->machines[machine->id];
+    const octo_time_ns near = cluster_sizes(world)->digest_interval_ns / 2;
+    uint32_t witnesses = 0;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const struct machine *const other = machine_of(world, id);
+        const struct compared *const theirs = &corruption->machines[id];
+        if (id != machine->id && other->process.server != NULL && theirs->index == own->index &&
+            theirs->at + near > own->at && own->at + near > theirs->at &&
+            version_of(other) <= version_of(machine) && monitor_connected(other, machine))
+            witnesses |= 1u << id;
+    }
+    return witnesses;
+}
+
+/* The corrupted node begins another round. It should have stopped if a majority has had the right
+ * digest in the rounds before. A limited link may hold a digest back for longer than a round. */
+static void rounds_judge(struct machine *machine, const struct octo_node *node)
+{
+    struct octo_world *const world = machine->world;
+    struct corruption *const corruption = &servers_of(world)->corruption;
+    const uint32_t witnesses = witnesses_find(machine);
+
+    if (!hosts_are_majority(world, node, witnesses) || world->drawing.bandwidth_bytes != 0 ||
+        !stops_if_outvoted(machine)) {
+        case_not_judged(world, CHECK_DIVERGENCE);
+        corruption->outvoted = 0;
+    } else if (exempt(world, CHECK_DIVERGENCE, witnesses | 1u << machine->id, HARM_ANY ^ HARM_STATE,
+                      corruption->machines[machine->id].at)) {
+        corruption->outvoted = 0;
+    } else if (++corruption->outvoted == ROUNDS_MAX) {
+        BREACH(machine, CONVERGENCE,
+               ABOUT_STATE "the state of " SAY_NODE " has differed in %u rounds, and it runs on",
+               machine->id, ROUNDS_MAX);
+    }
+}
+
 uint64_t digests_compute(void *context, const struct octo_node *node)
 {
     struct machine *const machine = context;
     struct octo_world *const world = machine->world;
     struct corruption *const corruption = &servers_of(world)->corruption;
     const uint64_t digest = octo_node_digest(node, machine->process.settings.options.machine);
+    struct octo_node_view view;
 
-    if (world_calm(world))
-        return digest;
-    if (corruption_begins(machine)) {
-        corruption->machine = machine->id;
-        corruption->version = version_of(machine);
-        record_fault(world, OCTO_FAULT_STATE_CORRUPTED, machine->id, 0, machine->host->incarnation);
-    } else if (corruption->machine != machine->id || corruption->samples == 0) {
-        return digest;
-    }
-    if (++corruption->samples > SAMPLES_MAX && world->options.faults == OCTO_SIM_FAULTS_NONE &&
-        demanded(world) && others_are_majority(machine, node))
-        BREACH(machine, CONVERGENCE,
-               ABOUT_STATE "the state of " SAY_NODE " has differed in %u rounds, and it runs on",
-               machine->id, SAMPLES_MAX);
-    return octo_mix(digest);
+    if (!world_calm(world) && corruption_begins(machine))
+        corrupt(machine);
+    const bool wrong = corruption->machine == machine->id && corruption->lasts &&
+                       (!world_calm(world) || corruption->strict);
+    if (wrong && corruption->samples++ > 0)
+        rounds_judge(machine, node);
+    octo_node_look(node, &view);
+    corruption->machines[machine->id].index = view.applied;
+    corruption->machines[machine->id].at = world->now;
+    return wrong ? octo_mix(digest) : digest;
 }
+
+/* ---- The strict phase ------------------------------------------------------------------------ */
+
+/* Returns the members that must stop if their state differs. */
+static uint32_t stoppable_find(const struct octo_world *world)
+{
+    uint32_t found = 0;
+
+    for (uint32_t set = strict_members(world); set != 0; set &= set - 1) {
+        const struct machine *const machine = machine_of(world, (octo_node_id)__builtin_ctz(set));
+        /* Newer code outvotes nobody. */
+        if (version_of(machine) != version_of(machine_of(world, replicas_leader(world))))
+            return 0;
+        if (stops_if_outvoted(machine) &&
+            hosts_are_majority(world, octo_server_kernel(machine->process.server),
+                               strict_members(world) & ~(1u << machine->id)))
+            found |= set & -set;
+    }
+    return found;
+}
+
+enum strict_result digests_strict(struct octo_world *world, bool first, char *why, size_t size)
+{
+    struct corruption *const corruption = &servers_of(world)->corruption;
+
+    if (first) {
+        const uint32_t stoppable = world->machine == &octo_machine_kv ? stoppable_find(world) : 0;
+        if (stoppable == 0)
+            return STRICT_NOT_JUDGED;
+        corrupt(machine_of(world, strict_pick(world, stoppable)));
+        corruption->strict = true;
+        corruption->machines[corruption->machine].diverged = false;
+        corruption->stop_by =
+            deadline_of(world, 0, world->now,
+                        (ROUNDS_MAX + 1) * cluster_sizes(world)->digest_interval_ns)
+                .latest;
+    }
+    (void)snprintf(why, size, SAY_NODE " has diverged, and does not exit", corruption->machine);
+    if (!corruption->machines[corruption->machine].diverged && world->now > corruption->stop_by)
+        BREACH(machine_of(world, corruption->machine), CONVERGENCE,
+               ABOUT_STATE "in the strict phase, the state of " SAY_NODE " differs, and it runs on",
+               corruption->machine);
+    return corruption->machines[corruption->machine].diverged && !corruption->lasts ? STRICT_DONE
+                                                                                    : STRICT_WAITS;
+}
+
+/* ---- Stops ----------------------------------------------------------------------------------- */
 
 /* The only voter is a majority, and so outvotes a sound learner. */
 static bool corrupted_votes_alone(const struct machine *machine)
@@ -120,6 +241,8 @@ static void stop_judge(struct machine *machine, const char *fields)
     const bool corrupted = corruption->machine == machine->id;
 
     corruption->machines[machine->id].diverged = true;
+    if (corrupted)
+        case_judged(machine->world, CHECK_DIVERGENCE);
     if (strstr(fields, "older") != NULL) {
         if (!corrupted && version_of(machine) <= corruption->version)
             BREACH(machine, CONVERGENCE,

@@ -6,6 +6,7 @@
 #define STAYS_PPM    500000u
 #define LONG_PPM     400000u
 #define SESSIONS_FEW 40u
+#define HELD_PARTS   10u   /* The last of this many parts of the operations may be held back. */
 #define BUFFER_MORE  1024u /* A scratch buffer exceeds the longest command by this much. */
 
 static struct client *client_of(const struct octo_world *world, uint32_t number)
@@ -24,7 +25,7 @@ bool client_decides(struct octo_world *world, uint32_t number, enum connection_d
     struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_CONNECTION);
 
     key.detail = (uint8_t)detail;
-    if (!world_chance(world, &key, ppm, false, bits))
+    if (world->strict || !world_chance(world, &key, ppm, false, bits))
         return false;
     *bits = octo_mix(*bits);
     return true;
@@ -92,6 +93,26 @@ static void client_disappointed(struct octo_world *world, uint32_t number)
         redis_retire(world, state->connection);
 }
 
+static void probe_note(struct octo_world *world, enum octo_fate outcome)
+{
+    const bool limit = outcome == OCTO_FATE_SESSIONS_FULL || outcome == OCTO_FATE_TOO_LARGE ||
+                       outcome == OCTO_FATE_FORGOTTEN;
+
+    if (outcome != OCTO_FATE_DONE)
+        clients_probe_met(world, limit ? PROBE_LIMITED : PROBE_REFUSED,
+                          outcome == OCTO_FATE_NONE ? "no reply" : octo_fate_word(outcome));
+}
+
+/* BUSY is an answer only from a cluster that serves other clients meanwhile. A node that sheds load
+ * serves nobody by that, unless the run overloads it on purpose. */
+static bool busy_in_vain(struct octo_world *world, uint32_t number)
+{
+    const octo_node_id machine = client_of(world, number)->target;
+
+    return (state_of(world, number)->shed && !feature_on(world, FEATURE_OVERLOAD)) ||
+           world->now > world->clients->acked_at + cause_limit_ns(world, machine);
+}
+
 void client_command_ended(struct octo_world *world, uint32_t number, enum octo_fate outcome,
                           const uint8_t *result, uint32_t size)
 {
@@ -99,14 +120,14 @@ void client_command_ended(struct octo_world *world, uint32_t number, enum octo_f
     const bool executed = outcome == OCTO_FATE_DONE || outcome == OCTO_FATE_FORGOTTEN;
     const bool unknown = outcome == OCTO_FATE_NONE || outcome == OCTO_FATE_UNKNOWN;
 
+    probe_note(world, outcome);
     state->answered += outcome == OCTO_FATE_DONE;
     state->refused += !executed && !unknown;
     if (++state->ended < state->commands)
         return;
-    /* A node that sheds load serves nobody by that, unless the run overloads it on purpose. */
     const bool failed = unknown || outcome == OCTO_FATE_NO_LEADER ||
                         outcome == OCTO_FATE_NOT_READY ||
-                        (state->shed && !feature_on(world, FEATURE_OVERLOAD));
+                        ((outcome == OCTO_FATE_BUSY || state->shed) && busy_in_vain(world, number));
     latency_answered(world, number);
     if (overload_paces(world))
         overload_ended(world, number, outcome);
@@ -149,6 +170,10 @@ bool client_machine_choose(struct octo_world *world, uint32_t number)
     octo_node_id candidates[OCTO_SIM_NODES_MAX];
     uint32_t count = 0;
 
+    if (world->strict) {
+        client->target = world->clients->probe.node;
+        return machine_serves(world, client->target);
+    }
     /* The list begins behind the previous choice, and omits that if it has failed the client. */
     for (uint32_t i = 0; i < nodes; i++) {
         const octo_node_id machine = 1 + (client->target + i) % nodes;
@@ -182,6 +207,17 @@ void client_postpone(struct octo_world *world, uint32_t number)
     client_back_off(world, number);
 }
 
+/* A probe does not use the connection or the node of the client's last operation. */
+static void probe_aim(struct octo_world *world, uint32_t number)
+{
+    struct server_clients *const clients = server_clients_of(world);
+    struct redis_connection *const current = clients->current[number / clients->sharing];
+
+    state_of(world, number)->moves = true;
+    if (current != NULL && current->machine != world->clients->probe.node)
+        redis_close(world, current, SOCKET_CLOSE);
+}
+
 static void operation_send(struct octo_world *world, uint32_t number)
 {
     struct client *client = client_of(world, number);
@@ -190,6 +226,8 @@ static void operation_send(struct octo_world *world, uint32_t number)
     client->attempt++;
     client->state = CLIENT_WAITING;
     client_timer(world, number, OCTO_NEVER);
+    if (world->strict)
+        probe_aim(world, number);
     /* If a user's service listens, every other client is remote. */
     if (cluster_speaks_redis(world) || (cluster_listens(world) && number % 2 == 0))
         redis_send(world, number);
@@ -221,33 +259,34 @@ static void client_crash(struct octo_world *world, uint32_t number)
         operation_end(world, number, &world->clients->unknown);
 }
 
+/* A new cluster serves once its second entry has set the limits. The sessions of crashed nodes may
+ * fill a small table until they expire, which only the last operation waits for. */
+static bool cluster_ready(const struct octo_world *world)
+{
+    const octo_time_ns full = server_clients_of(world)->refusals.sessions_full;
+    char why[OCTO_WHY_BYTES / 2];
+
+    if (world->clients->begun + 1 == world->options.operations && full != 0 &&
+        world->now < full + replicas_of(world)->config.session_idle_ns)
+        return false;
+    return replicas_leader(world) != 0 &&
+           octo_oracles_committed(replicas_of(world)->oracles) >= 2 &&
+           replicas_at_rest(world, why, sizeof why);
+}
+
 /* Refusals and timeouts use up operations. As long as none has been answered, the last ones wait
- * for a healthy cluster, or the run would show nothing. */
+ * for a cluster without faults, or the run would show nothing. That exempts no check. The only
+ * operation of a run, and the first of a permanent-fault phase, have to meet their faults. */
 static bool operations_held_back(const struct octo_world *world)
 {
     const struct octo_clients *clients = world->clients;
     const uint32_t operations = world->options.operations;
-    char why[OCTO_WHY_BYTES / 2];
 
-    if (clients->acked > 0 || clients->script != NULL ||
-        clients->begun + (operations + 9) / 10 < operations)
+    if (clients->acked > 0 || clients->script != NULL || world->strict ||
+        clients->begun + (operations + HELD_PARTS - 1) / HELD_PARTS < operations ||
+        (world->stage.begun && stage_vacuous(world)))
         return false;
-    /* A short run keeps its few operations for the check of availability. */
-    if (world->stage.begun && operations < 100)
-        return false;
-    /* A sound majority serves within the bound. Without one, the permanent fault has to end. */
-    if (world->stage.begun && !world->quiet)
-        return world->now < world->stage.sound_since + availability_bound(world) ||
-               clients->begun + operations / 50 >= operations;
-    /* The sessions of crashed nodes may fill a small table until they expire. */
-    const octo_time_ns full = server_clients_of(world)->refusals.sessions_full;
-    if (clients->begun + 1 == operations && full != 0 &&
-        world->now < full + replicas_of(world)->config.session_idle_ns)
-        return true;
-    /* A new cluster serves once its second entry has set the limits. */
-    return (operations > 1 && !world_rests(world)) || replicas_leader(world) == 0 ||
-           octo_oracles_committed(replicas_of(world)->oracles) < 2 ||
-           !replicas_at_rest(world, why, sizeof why);
+    return (operations > 1 && !world_rests(world)) || !cluster_ready(world);
 }
 
 static void operation_begin(struct octo_world *world, uint32_t number)
@@ -371,12 +410,15 @@ bool server_clients_create(struct octo_world *world)
     return octo_outcome_enable(replicas_of(world)->oracles, cluster_speaks_redis(world));
 }
 
+void server_clients_leave(struct octo_world *world)
+{
+    while (server_clients_of(world)->open != NULL)
+        redis_close(world, server_clients_of(world)->open, SOCKET_RESET);
+}
+
 bool server_clients_restart(struct octo_world *world)
 {
-    struct server_clients *clients = server_clients_of(world);
-
     once_restart(world);
-    while (clients->open != NULL)
-        redis_close(world, clients->open, SOCKET_RESET);
+    server_clients_leave(world);
     return octo_outcome_enable(replicas_of(world)->oracles, cluster_speaks_redis(world));
 }

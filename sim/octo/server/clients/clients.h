@@ -27,4 +27,7 @@ void server_clients_query(struct octo_world *world, octo_node_id machine,
                           const struct octo_node *node, const uint8_t *command, uint32_t size,
                           struct octo_buffer *result);
 
+/* server_clients_leave resets all connections of clients. */
+void server_clients_leave(struct octo_world *world);
+
 #endif

@@ -89,7 +89,7 @@ void operation_identify(struct octo_world *world, const struct sent *sent,
     struct octo_plan *recorder = world->seeded ? NULL : plan_recorder();
 
     if (recorder == NULL || recorder->form != OCTO_PLAN_OPERATIONS || attempt->sequence == 0 ||
-        sent->client == NO_CLIENT ||
+        sent->client == NO_CLIENT || world->strict ||
         world->clients->clients[sent->client].operation != sent->operation)
         return;
     const uint32_t line = world->clients->clients[sent->client].recorded;

@@ -101,7 +101,7 @@ void overload_configure(struct octo_world *world)
 
 bool overload_paces(const struct octo_world *world)
 {
-    return feature_on(world, FEATURE_OVERLOAD) && world->clients->script == NULL;
+    return feature_on(world, FEATURE_OVERLOAD) && world->clients->script == NULL && !world->strict;
 }
 
 bool overload_holds(const struct octo_world *world, uint32_t number)

@@ -310,6 +310,16 @@ static bool turn_postponed(struct machine *machine)
     return true;
 }
 
+/* A server has allocated all that it keeps once it is ready and listens for its peers. */
+static void heap_idle_note(const struct machine *machine)
+{
+    uint64_t *const least = &servers_of(machine->world)->idle_bytes;
+
+    if (machine->host->ready_seen && cluster_peer_port_open(machine->world, machine->id) &&
+        !machine->process.stopping)
+        *least = octo_min_u64(*least, machine->heap.blocks.bytes);
+}
+
 static void turn(struct machine *machine)
 {
     struct process *const process = &machine->process;
@@ -320,6 +330,7 @@ static void turn(struct machine *machine)
         if (!process_step(machine, &event) || !connections_write(machine))
             return;
     } while (process->turn_due);
+    heap_idle_note(machine);
     contract_turned(machine, process->effects + machine->world->events == before);
     if (!turn_postponed(machine))
         host_timer_set(machine->host,
