@@ -42,7 +42,7 @@ static bool kernel_busy(const struct octo_world *world, octo_node_id id, char *w
     return exceeds(id, "main segments", octo_simdisk_files(disk, OCTO_FILE_MAIN, NULL, 0), segments,
                    why, size) ||
            exceeds(id, "recovery segments", octo_simdisk_files(disk, OCTO_FILE_RECOVERY, NULL, 0),
-                   octo_simdisk_files(disk, OCTO_FILE_MAIN, NULL, 0), why, size) ||
+                   segments, why, size) ||
            exceeds(id, "snapshot files", octo_simdisk_files(disk, OCTO_FILE_SNAPSHOT, NULL, 0),
                    SNAPSHOT_FILES, why, size) ||
            (counted && exceeds(id, "entries after its snapshot", view.applied - view.snapshot,

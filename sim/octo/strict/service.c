@@ -79,7 +79,7 @@ static enum strict_result limit_stays(struct octo_world *world, octo_node_id id)
 {
     if (!sessions_expire(world))
         return STRICT_NOT_JUDGED;
-    world_break(world, OCTO_PROPERTY_AVAILABILITY,
+    world_break(world, OCTO_PROPERTY_LIVENESS,
                 "in the strict phase, " SAY_NODE " answers '%s' again and again", id,
                 world->clients->probe.refusal);
     world->over = true;
@@ -97,7 +97,7 @@ enum strict_result strict_service(struct octo_world *world, bool first, char *wh
     (void)snprintf(why, size, SAY_NODE " does not answer a %s", lowest(state->members),
                    state->requests % 2 != 0 ? "read" : "write");
     if (!first && probe->result == PROBE_REFUSED) {
-        world_break(world, OCTO_PROPERTY_AVAILABILITY,
+        world_break(world, OCTO_PROPERTY_LIVENESS,
                     "in the strict phase, " SAY_NODE " answers the only request with '%s'",
                     probe->node, probe->refusal);
         world->over = true;
@@ -189,7 +189,7 @@ enum strict_result strict_failover(struct octo_world *world, bool first, char *w
 
     (void)snprintf(why, size, "writes do not resume");
     if (until > due) {
-        world_break(world, OCTO_PROPERTY_AVAILABILITY,
+        world_break(world, OCTO_PROPERTY_LIVENESS,
                     ABOUT_ELECTION "in the strict phase, writes have not resumed %" PRIu64
                                    " ms after the leader " SAY_NODE " was killed; %" PRIu64
                                    " ms are enough",
