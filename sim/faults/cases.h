@@ -27,6 +27,7 @@
     C(REPLY, "reply")                 /* A reply is the one that the connection's model gives. */ \
     C(PEER, "peer")                   /* A server takes no peer for silent, and dials in time. */ \
     C(ADMIN_TIME, "admin-time")       /* A command of the operator is answered in time. */        \
+    C(EXIT, "exit")                   /* A process does not exit for good. */                     \
     C(BACKUP, "backup")               /* A backup or a recovery succeeds. */                      \
     C(DIVERGENCE, "divergence")       /* A node whose state differs is stopped in time. */        \
     /* The steps of the strict phase, which no fault exempts */                                   \

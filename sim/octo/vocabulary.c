@@ -107,8 +107,8 @@ static const char *server_detail(uint8_t purpose, uint8_t detail)
                                                         [30] = "raises-version",
                                                         [31] = "upgrade"};
     static const char *const states[] = {"digests", "state-corrupted", "apply-crash"};
-    static const char *const actions[DETAILS_NAMED] = {NULL, "query", "mistake",
-                                                       "without-faults", [6] = "can-stop"};
+    static const char *const actions[DETAILS_NAMED] = {
+        NULL, "query", "mistake", "without-faults", [6] = "can-stop", [7] = "stays-down"};
     static const char *const client[DETAILS_NAMED] = {NULL,
                                                       "habits",
                                                       "greeting",

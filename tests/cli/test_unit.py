@@ -17,6 +17,7 @@ from harness import FolderCase, execute, free_ports, take_paths
 from octo_cluster import Cluster
 
 UNIT, OCTOD, OCTOCTL = take_paths(3)
+SUPERVISOR = pathlib.Path(__file__).resolve().parents[2] / "sim/octo/server/host/supervisor.c"
 MOST_EXPOSED = 15  # of 100, as `systemd-analyze security` counts
 analyze = functools.partial(execute, "systemd-analyze", "--no-pager")
 
@@ -44,6 +45,13 @@ class Unit(FolderCase):
         self.assertEqual((done.returncode, done.stdout + done.stderr), (0, ""))
         done = analyze("security", "--offline=true", f"--threshold={MOST_EXPOSED}", self.unit)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_the_simulator_restarts_as_it_does(self):
+        settings = dict(re.findall(r"(?m)^(\w+)=(.*)$", self.text))
+        self.assertEqual(settings["Restart"], "on-failure")
+        self.assertFalse({"SuccessExitStatus", "RestartForceExitStatus"} & settings.keys())
+        simulated = re.search(r"#define UNIT_NOT_RESTARTED (.*)", SUPERVISOR.read_text())[1]
+        self.assertEqual(set(re.findall(r"<< (\d+)", simulated)), {"0", *settings["RestartPreventExitStatus"].split()})
 
     def test_a_node_needs_no_system_call_that_is_refused(self):
         allowed = calls_of("@system-service") - calls_of("@privileged") - calls_of("@resources")

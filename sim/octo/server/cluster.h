@@ -78,8 +78,8 @@ struct octo_shim_node cluster_node(struct octo_world *world, octo_node_id id, ui
  * lists the founders. It still needs an ID and an entry of its own. */
 uint32_t cluster_founders(const struct octo_world *world);
 
-/* A supervisor restarts the process of an enabled machine after a crash or an exit. Neither it nor
- * the fault schedule starts a disabled machine, and the end of a run does not wait for one.
+/* The process of an enabled machine is started again after a crash or a stop. The fault schedule
+ * does not start a disabled machine, and the end of a run does not wait for one.
  * cluster_start enables the machine and starts its process, unless one runs. cluster_stop disables
  * the machine and sends SIGTERM. cluster_kill disables it and sends SIGKILL. All three take effect
  * at the current virtual time, after the caller has returned. */
@@ -87,6 +87,10 @@ void cluster_start(struct octo_world *world, octo_node_id machine);
 void cluster_stop(struct octo_world *world, octo_node_id machine);
 void cluster_kill(struct octo_world *world, octo_node_id machine);
 bool cluster_enabled(const struct octo_world *world, octo_node_id machine);
+
+/* cluster_failed returns true if the process of an enabled machine has exited with status 1, and
+ * only cluster_start would start it again. */
+bool cluster_failed(const struct octo_world *world, octo_node_id machine);
 
 /* cluster_expect_stop reports that the process has accepted the command "stop", or has learned of
  * its removal. cluster_stop_requests counts these reports and the signals to the process. */

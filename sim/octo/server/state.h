@@ -170,7 +170,9 @@ struct machine {
     uint32_t connection_capacity;
     enum order order;     /* The operator's latest order takes effect when `ordered` fires. */
     bool impatient;       /* A second SIGTERM follows that of a fault. */
-    octo_time_ns down_ns; /* The supervisor waits this long after a fault's SIGTERM. */
+    bool failed;          /* Its process has exited for good. The host is `held` for that reason. */
+    octo_time_ns down_ns; /* Whoever has stopped the process starts it again after this time. */
+    octo_time_ns disk_since; /* The operator last emptied the directory at this time. */
     struct timer ordered, terminated, opened, listened, called;
 };
 

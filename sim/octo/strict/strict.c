@@ -8,10 +8,10 @@ static const struct step {
     enum counted_check check;
     strict_step *kernels, *servers; /* A host without a function cannot take the step. */
 } STEPS[] = {
-    {CHECK_STRICT_MEMBERS, kernel_repair, NULL},
+    {CHECK_STRICT_MEMBERS, kernel_repair, operator_repair},
     {CHECK_STRICT_SERVICE, strict_service, strict_service},
     {CHECK_STRICT_IDLE, strict_idle, strict_idle},
-    {CHECK_STRICT_BACKUP, NULL, NULL},
+    {CHECK_STRICT_BACKUP, NULL, operator_strict_backup},
     {CHECK_STRICT_FAILOVER, strict_failover, strict_failover},
     {CHECK_STRICT_DIVERGENCE, NULL, digests_strict},
 };

@@ -55,7 +55,7 @@ bool backups_break(struct backups *backups, const char *format, ...)
 
 enum command_fault command_fault_of(const struct octo_world *world, uint64_t bits)
 {
-    if (world->options.faults == OCTO_SIM_FAULTS_NONE)
+    if (world->options.faults == OCTO_SIM_FAULTS_NONE || world->strict)
         return COMMAND_SOUND;
     return (enum command_fault)octo_range(backups_bits(bits, CHOICE_FAULT), 3);
 }

@@ -258,6 +258,7 @@ void files_wipe(struct backups *backups, octo_node_id machine)
 
     octo_simdisk_wipe(place.disk, &place.host);
     machine_of(backups->world, machine)->rollback = (struct rollback){.active = false};
+    machine_of(backups->world, machine)->disk_since = backups->world->now;
     (void)files_directory(directory, machine);
     for (struct plain_file *file = backups->files; file < backups->files + PLAIN_FILES_MAX; file++)
         if (files_name_in(file, directory) != NULL)

@@ -1,11 +1,15 @@
-/* This starts and ends the processes of a machine, as a service manager and an operator do. */
+/* This starts and ends the processes of a machine, as systemd and an operator do. */
 #include "sim/faults/exempt.h"
 #include "sim/octo/server/backups/backups.h"
+#include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/state.h"
 #include "sim/octo/storage.h"
 
-#define RESTART_NS     (50 * OCTO_MS) /* The supervisor restarts a process after this long. */
-#define RESTART_HALTED (2 * OCTO_SECOND)
+/* With tools/octod/octod.service.in, systemd restarts no process that exits with one of these
+ * statuses. tests/cli/test_unit.py compares the two. */
+#define UNIT_NOT_RESTARTED (1u << 0 | 1u << 1 | 1u << 2)
+
+#define RESTART_NS     (50 * OCTO_MS) /* A process that was asked to stop is down for this long. */
 #define LIFE_WINDOWS   16u /* A fault's SIGTERM comes within this many windows of the start. */
 #define LOG_ERASED_PPM 100000u
 
@@ -104,6 +108,7 @@ static void order(struct octo_world *world, octo_node_id id, enum order what)
     struct machine *const machine = machine_of(world, id);
 
     machine->order = what;
+    machine->failed = false;
     machine->host->held = what != ORDER_START;
     if (what != ORDER_START)
         harms_fault(world, OCTO_FAULT_TERMINATE, id, 0);
@@ -138,7 +143,12 @@ uint32_t cluster_stop_requests(const struct octo_world *world, octo_node_id mach
 
 bool cluster_enabled(const struct octo_world *world, octo_node_id machine)
 {
-    return !world->hosts[machine].held;
+    return !world->hosts[machine].held || cluster_failed(world, machine);
+}
+
+bool cluster_failed(const struct octo_world *world, octo_node_id machine)
+{
+    return machine_of(world, machine)->failed;
 }
 
 /* ---- Starts and ends ------------------------------------------------------------------------- */
@@ -189,21 +199,37 @@ void supervisor_stop(struct octo_world *world, octo_node_id id, bool power_loss)
     process_end(machine, power_loss);
 }
 
-void supervisor_exited(struct machine *machine)
+/* Returns the time until the next start, or OCTO_NEVER. Whoever has asked for a stop starts the
+ * process again, unless the machine is disabled: the fault `terminate` stands for a reboot. */
+static octo_time_ns pause_after_exit(struct machine *machine)
 {
     struct octo_world *const world = machine->world;
     const enum octo_exit status = machine->process.exit.exit.status;
-    octo_time_ns pause = status == OCTO_EXIT_HALTED ? RESTART_HALTED : RESTART_NS;
+    const bool systemd_leaves_it_down = (UNIT_NOT_RESTARTED >> status & 1) != 0;
 
-    if (status == OCTO_EXIT_STOPPED && !world_calm(world))
-        pause = machine->down_ns;
-    if (status == OCTO_EXIT_HALTED && machine->rollback.active)
+    octo_assert(systemd_leaves_it_down);
+    if (status != OCTO_EXIT_STOPPED)
+        return operator_exit_handle(world, machine->id);
+    case_judged(world, CHECK_EXIT);
+    return world_calm(world) ? RESTART_NS : machine->down_ns;
+}
+
+void supervisor_exited(struct machine *machine)
+{
+    struct octo_world *const world = machine->world;
+    struct octo_host_node *const host = machine->host;
+
+    if (machine->process.exit.exit.status == OCTO_EXIT_HALTED && machine->rollback.active)
         machine->rollback.halt = machine->process.exit.exit.reason;
-    if (digests_exited(machine))
-        pause = RESTART_NS;
     contract_exited(machine);
+    const octo_time_ns pause = world->over ? OCTO_NEVER : pause_after_exit(machine);
     if (world->over)
         return;
+    /* An injected fault has explained the exit, and the node is down because of that. */
+    harms_fault(world, OCTO_FAULT_TERMINATE, machine->id, 0);
     host_end(world, machine->id, false);
-    world_at(world, world->now + pause, OCTO_ITEM_START, machine->id, machine->host->incarnation);
+    if (pause != OCTO_NEVER)
+        world_at(world, world->now + pause, OCTO_ITEM_START, machine->id, host->incarnation);
+    else if (!host->held)
+        host->held = machine->failed = true;
 }

@@ -1,4 +1,5 @@
 /* Which machine is which member, and what the operator writes into the machines' settings. */
+#include "sim/octo/server/backups/backups.h"
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/operator/state.h"
 
@@ -253,14 +254,8 @@ static void aliases_use(struct octo_world *world, octo_node_id machine)
 bool machine_overdue(const struct octo_world *world, octo_node_id machine, octo_time_ns since,
                      octo_time_ns allowed)
 {
-    const struct octo_host_node *host = &world->hosts[machine];
-    const uint64_t slowest = 1000000 - world->drawing.clock_drift_ppm;
-
-    if (since == OCTO_NEVER || stage_strikes(world, machine, OCTO_FAULT_CLOCK_RUNS_AWAY) ||
-        host->clock_away_since > since)
-        return false;
-    return world->now >
-           octo_max_u64(since, host->paused_until) + allowed / slowest * 1000000 + LOCAL_NS;
+    return since != OCTO_NEVER &&
+           world->now > deadline_of(world, machine, since, allowed).latest + LOCAL_NS;
 }
 
 void machine_stop(struct octo_world *world, octo_node_id machine)
@@ -270,6 +265,18 @@ void machine_stop(struct octo_world *world, octo_node_id machine)
     text_request(world, machine, "operator", "stops the node");
     stop_expect(world, machine, world->now);
     cluster_stop(world, machine);
+}
+
+/* The new node gets the release that the leader has. */
+void machine_renew(struct octo_world *world, octo_node_id machine)
+{
+    const struct rollout *rollout = &replicas_of(world)->rollout;
+
+    text_request(world, machine, "operator", "gives the machine an empty disk");
+    backups_erase(world, machine);
+    replica_replace(world, machine, 0);
+    if (rollout->on)
+        rollout_install(world, machine, (rollout->running >> replicas_leader(world) & 1) != 0);
 }
 
 /* A new node that lists a single member depends on that member to introduce the leader. */

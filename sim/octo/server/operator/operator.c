@@ -97,17 +97,57 @@ static bool allowed(const struct octo_world *world, enum octo_fault kind)
            (!world->stage.drawn && world->machine == &octo_machine_kv);
 }
 
+/* ---- Exemptions ------------------------------------------------------------------------------ */
+
+/* The operator's own stops belong to procedures, which wait for the nodes to return. */
+static uint32_t harms_disturbing(const struct octo_world *world)
+{
+    return world->crashes + world->faults[OCTO_FAULT_TERMINATE] > 0
+               ? HARM_ANY
+               : HARM_ANY & ~(uint32_t)HARM_STOP;
+}
+
+/* A fault may disturb the cluster for as long as that may take to serve clients again. */
+static octo_time_ns disturbed_from(const struct octo_world *world, octo_time_ns time)
+{
+    return time - octo_min_u64(time, availability_bound(world));
+}
+
+/* A scenario may make a cluster without faults too slow for its timeouts. */
+static bool timeouts_suffice(const struct octo_world *world)
+{
+    const struct octo_sim_tuning *tuning = &world->options.tuning;
+
+    return finish_too_slow(world) == NULL && !tuning_has(tuning, OCTO_TUNE_BANDWIDTH) &&
+           !tuning_has(tuning, OCTO_TUNE_APPLY_TIME);
+}
+
+bool operator_exempt(struct octo_world *world, octo_node_id machine, octo_time_ns since)
+{
+    if (timeouts_suffice(world))
+        return exempt(world, CHECK_ADMIN_TIME, machines_members(world) | 1u << machine,
+                      harms_disturbing(world), disturbed_from(world, since));
+    case_not_judged(world, CHECK_ADMIN_TIME);
+    return true;
+}
+
+/* A snapshot may find damage of any age. */
 uint64_t operator_disturbance(const struct octo_world *world, octo_node_id machine)
 {
     const struct operator_state *state = operator_of(world);
     const octo_node_id leader = replicas_leader(world);
+    const octo_time_ns harmed =
+        harmed_until(world, machines_members(world), harms_disturbing(world));
     struct octo_node_view view;
 
-    if (!state->faultless || leader == 0 || procedure_runs(&state->procedure) ||
+    if ((harmed != 0 && harmed >= disturbed_from(world, world->now)) || !timeouts_suffice(world) ||
+        harmed_until(world, 1u << machine, HARM_DAMAGE) != 0)
+        return 0;
+    if (leader == 0 || procedure_runs(&state->procedure) ||
         (machines_members(world) >> machine & 1) == 0 || !replica_look(world, machine, &view) ||
         view.leader != replicas_of(world)->ids[leader])
         return 0;
-    return 1 + state->disruptions + world->elections;
+    return 1 + state->disruptions + world->elections + harmed;
 }
 
 /* ---- Windows --------------------------------------------------------------------------------- */
@@ -334,8 +374,6 @@ bool operator_create(struct octo_world *world)
     replicas->operator_state = state;
     state->members_as_of = OCTO_NEVER;
     state->faults_on = faults_on(world);
-    state->faultless = !state->faults_on && world->options.tuning.set == 0 &&
-                       world->options.tuning.step_count == 0;
     (void)snprintf(state->inspection, sizeof state->inspection, "a member gives no status");
     for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
         state->processes[machine].stopping_since = OCTO_NEVER;
@@ -354,5 +392,9 @@ bool operator_create(struct octo_world *world)
     cluster_observe(world, &requests_observer);
     if (state->active)
         window_schedule(world, 1);
+    if (feature_on(world, FEATURE_STRICT)) /* That phase sends commands. */
+        check_relied_on(world, CHECK_ADMIN_TIME);
+    if (world->drawing.on[OCTO_FAULT_TERMINATE])
+        check_relied_on(world, CHECK_EXIT);
     return true;
 }

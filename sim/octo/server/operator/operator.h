@@ -32,6 +32,10 @@ const char *operator_unmet(const struct octo_world *world);
 /* operator_expects_halt returns true if a mistake of the operator explains why a process halts. */
 bool operator_expects_halt(struct octo_world *world, octo_node_id machine, enum octo_err reason);
 
+/* operator_exit_handle judges the exit of a process with status 1 or 2. It returns the time after
+ * which the operator starts the node again, or OCTO_NEVER. */
+octo_time_ns operator_exit_handle(struct octo_world *world, octo_node_id id);
+
 /* operator_delays_stop returns true if a stopping process may wait for its hand-over, or for the
  * answer to a command that it has forwarded. */
 bool operator_delays_stop(const struct octo_world *world, octo_node_id machine);

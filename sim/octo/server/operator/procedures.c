@@ -288,7 +288,7 @@ static void backup_plan(struct octo_world *world, struct procedure *procedure)
     const uint32_t members = machines_members(world);
     const octo_node_id any = pick(procedure, CHOICE_MACHINE, members);
 
-    if (world->machine == &octo_machine_kv && one_in(procedure, CHOICE_AWAY, 2) &&
+    if (world->machine == &octo_machine_kv && !world->strict && one_in(procedure, CHOICE_AWAY, 2) &&
         machines_survive(world, 0, 0, 1u << any)) {
         step(procedure, one_in(procedure, CHOICE_LEADER, 2) ? STEP_KILL : STEP_STOP, any);
         step(procedure, STEP_BACKUP, any);
@@ -371,6 +371,22 @@ static void rollback_plan(struct octo_world *world, struct procedure *procedure)
     step(procedure, STEP_REMOVE, old);
     step(procedure, STEP_STOP, old);
     join_plan(world, procedure, spare, 0);
+}
+
+/* This is "Replacing a failed node", on the same computer and with the same address and key. */
+void repair_plan(struct octo_world *world, struct procedure *procedure, uint32_t failed)
+{
+    stop_plan(world, procedure, STEP_STOP, failed);
+    stop_plan(world, procedure, STEP_REMOVE, failed);
+    step(procedure, STEP_CLEAR, 0);
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        if ((failed >> machine & 1) == 0)
+            continue;
+        step(procedure, STEP_RENEW, machine);
+        step(procedure, STEP_ADD, machine);
+        if ((machines_voters(world) >> machine & 1) != 0)
+            step(procedure, STEP_PROMOTE, machine);
+    }
 }
 
 void procedure_plan(struct octo_world *world, struct procedure *procedure)

@@ -190,6 +190,8 @@ static void answer_written(struct octo_world *world, struct request *request, co
 {
     char text[ANSWER_BYTES_MAX];
 
+    (void)exempt(world, CHECK_ADMIN_TIME, 1u << request->command.machine, HARM_PAUSE | HARM_CLOCK,
+                 request->sent); /* These put off the deadline of machine_overdue. */
     request->answer_bytes = size;
     request->owed = world->now;
     if (size < 3 || size > sizeof text || memchr(bytes, '\n', size) != bytes + size - 1) {

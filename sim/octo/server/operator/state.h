@@ -5,6 +5,8 @@
  *     steps.c        repeats each step until it has succeeded
  *     mistakes.c     sends commands beside the procedure, at a bad moment or in a bad form
  *     stray.c        forgets --joins, and corrects that
+ *     exits.c        decides what becomes of a node that systemd does not restart
+ *     strict_steps.c replaces failed nodes and takes a backup in the strict phase
  *     machines.c     knows which machine is which member, and edits the machines' settings
  *     requests.c     carries a command to a server, and its answer back
  *     results.c      follows a command through the kernel
@@ -15,12 +17,13 @@
  *     rollout.c      rolls out a new release of the state machine, and judges its version
  *     peers.c        judges the servers' peer tables
  *
- * A "machine" is a host of the world, and has one node ID for life. Sets of machines have bit n set
- * for machine n. An "absent" member is a learner that was added but has no machine.
+ * A "machine" is a host of the world, and keeps its node ID as long as its data. Sets of machines
+ * have bit n set for machine n. An "absent" member is a learner that was added but has no machine.
  */
 #ifndef OCTO_SIM_OCTO_SERVER_OPERATOR_STATE_H
 #define OCTO_SIM_OCTO_SERVER_OPERATOR_STATE_H
 
+#include "sim/faults/exempt.h"
 #include "sim/octo/replicas.h"
 #include "sim/octo/server/cluster.h"
 #include "sim/octo/server/host/rollback.h"
@@ -38,7 +41,8 @@ enum operator_decision {
     DECIDE_FAULTLESS = 3, /* A run without faults has an operator. */
     DECIDE_INIT = 4,   /* A new disk is initialized by the command, and not by its first process. */
     DECIDE_BACKUP = 5, /* A node is backed up before it restarts. */
-    DECIDE_CAREFUL = 6, /* A rolling restart asks whether each node can be stopped. */
+    DECIDE_CAREFUL = 6,    /* A rolling restart asks whether each node can be stopped. */
+    DECIDE_STAYS_DOWN = 7, /* A node that has to be replaced is not started again. */
 };
 
 /* ---- Commands -------------------------------------------------------------------------------- */
@@ -150,8 +154,9 @@ struct request {
     S(CAN_STOP, "can stop") /* ask the machine until it agrees */                                \
     S(STOP, "stop")         /* send SIGTERM, and keep the machine down */                        \
     S(STOP_ALL, "stop all")                                                                      \
-    S(STOP_COMMAND, "stop by command") /* its supervisor starts it again */                      \
+    S(STOP_COMMAND, "stop by command") /* and start it again */                                  \
     S(KILL, "kill")                                                                              \
+    S(RENEW, "renew")   /* give it an empty disk, as the next newcomer */                        \
     S(RELIST, "relist") /* write the members into its settings */                                \
     S(START, "start")                                                                            \
     S(START_ALL, "start all")                                                                    \
@@ -196,6 +201,7 @@ struct procedure {
     /* The rest describes the current step. */
     octo_time_ns began, resumes;
     uint32_t tries, failures; /* These count its commands, and the latest that failed in a row. */
+    uint64_t reached;         /* In the strict phase, the nodes have applied this much in all. */
     bool waits, answered;
     struct answer answer;
 };
@@ -214,6 +220,7 @@ struct process_watch {
     /* A shutdown has begun at the first time, and has been due since the second. Both are
      * OCTO_NEVER until then. */
     octo_time_ns stopping_since, stop_promised;
+    octo_time_ns removed_at; /* It has yet to hear of its removal at this time, unless it is 0. */
     octo_time_ns stopping_clock; /* The machine's clock showed this at the first time. */
     /* While it stops, its kernel leads, is handing over, or has given the result of that. */
     bool leads, hands_over, handed_over;
@@ -248,7 +255,6 @@ struct operator_state {
     uint32_t use_aliases; /* The settings of these machines have used an alias. */
     bool active;          /* Some of the operator's kinds are on. */
     bool faults_on;       /* Some other kinds are on. */
-    bool faultless;       /* None are, and no scenario has changed the timing. */
     bool tidy;            /* This is the latest result of machines_tidy. */
     uint32_t inspected;   /* The status of these machines has shown that they are at rest. */
     char inspection[128]; /* This says what was wrong with the latest other status. */
@@ -304,6 +310,10 @@ bool operator_on_duty(const struct octo_world *world);
  * machine's request to the leader fail. It returns 0 if such a request may fail anyway. */
 uint64_t operator_disturbance(const struct octo_world *world, octo_node_id machine);
 
+/* operator_exempt returns true if a fault may have disturbed the members or a machine, at a time or
+ * later. It counts a case of CHECK_ADMIN_TIME. */
+bool operator_exempt(struct octo_world *world, octo_node_id machine, octo_time_ns since);
+
 /* ---- procedures.c, steps.c, mistakes.c ------------------------------------------------------- */
 
 /* procedure_plan lists the steps of procedure->kind. It lists none if the cluster does not allow
@@ -313,6 +323,11 @@ void procedure_plan(struct octo_world *world, struct procedure *procedure);
 /* procedure_begin begins a procedure, if the cluster allows it. */
 void procedure_begin(struct octo_world *world, enum octo_fault kind, uint64_t window,
                      uint64_t bits);
+
+/* procedure_repair begins the procedure that removes the absent members, and replaces the nodes of
+ * a set of machines with new ones on the same machines. repair_plan lists its steps. */
+void procedure_repair(struct octo_world *world, uint32_t failed, uint64_t bits);
+void repair_plan(struct octo_world *world, struct procedure *procedure, uint32_t failed);
 
 /* procedure_continue runs the procedure until it has to wait. procedure_answered gives it the
  * answer to its command, which is not `ok` if none came. */
@@ -383,7 +398,7 @@ octo_node_id machines_pick(uint32_t machines, uint64_t bits);
 bool machines_survive(struct octo_world *world, uint32_t leaving, uint32_t joining, uint32_t down);
 
 /* machine_overdue returns true if more than `allowed` has passed on a machine's clock since a
- * virtual time, which may be OCTO_NEVER. A pause of the process starts the count again. */
+ * virtual time, which may be OCTO_NEVER. A pause or a runaway clock starts the count again. */
 bool machine_overdue(const struct octo_world *world, octo_node_id machine, octo_time_ns since,
                      octo_time_ns allowed);
 
@@ -394,6 +409,9 @@ void machine_stop(struct octo_world *world, octo_node_id machine);
  * settings. machine_address returns the peer address that a machine has to use for another one. */
 void machine_list(struct octo_world *world, octo_node_id machine, uint32_t others);
 const char *machine_address(struct octo_world *world, octo_node_id machine, octo_node_id other);
+
+/* machine_renew makes a machine spare, with an empty disk. It must be down, and no member. */
+void machine_renew(struct octo_world *world, octo_node_id machine);
 
 /* machine_join gives a spare machine its ID and its settings, and starts it. */
 void machine_join(struct octo_world *world, octo_node_id machine, octo_node_id id,

@@ -3,6 +3,7 @@
  * a procedure that does not succeed once the faults have stopped violates liveness. */
 #include "sim/octo/server/backups/backups.h"
 #include "sim/octo/server/operator/state.h"
+#include "sim/octo/strict/strict.h"
 #include "sim/workload/clients.h"
 
 #include <inttypes.h>
@@ -150,7 +151,7 @@ static enum progress change(struct octo_world *world, struct procedure *procedur
     const struct command command = {.verb = verb,
                                     .id = id_of(world, machine),
                                     .force = octo_range(bits, FORCE_ONE_IN) == 0 && !promotes &&
-                                             !world->stage.drawn};
+                                             !world->stage.drawn && !world->strict};
 
     if (members->outgoing != 0)
         return PROGRESS_WAITS;
@@ -158,7 +159,7 @@ static enum progress change(struct octo_world *world, struct procedure *procedur
         state->may_vote &= ~bit;
         return PROGRESS_DONE;
     }
-    if (procedure->tries == 0 &&
+    if (procedure->tries == 0 && !world->strict &&
         !machines_survive(world, promotes ? 0 : bit, promotes ? bit : 0, 0))
         return PROGRESS_ABANDONED;
     if (promotes && host_excused(world, machine))
@@ -283,6 +284,8 @@ static enum progress backup(struct octo_world *world, struct procedure *procedur
 {
     const bool stopped = (procedure->held >> machine & 1) != 0;
 
+    if (world->strict && procedure->answered && !succeeded(procedure))
+        return PROGRESS_ABANDONED;
     if (!stopped && !succeeded(procedure))
         return ask(world, procedure, (struct command){.verb = VERB_SNAPSHOT, .machine = machine});
     return backups_take(world, machine, stopped ? 0 : procedure->answer.value,
@@ -408,6 +411,11 @@ static enum progress step_run(struct octo_world *world, struct procedure *proced
         return stop_by_command(world, procedure, machine);
     case STEP_KILL:
         return kill_machine(world, procedure, machine);
+    case STEP_RENEW:
+        machine_renew(world, machine);
+        procedure->held &= ~(1u << machine);
+        procedure->newcomer = newcomer_of(world, machine);
+        return PROGRESS_DONE;
     case STEP_RELIST:
         machine_list(world, machine, machines_members(world));
         return PROGRESS_DONE;
@@ -481,8 +489,19 @@ static void step_begin(struct octo_world *world, struct procedure *procedure)
     procedure->began = world->now;
     procedure->tries = procedure->failures = 0;
     procedure->answered = false;
-    if (world_rests(world)) /* The time that the cluster may take to come to rest begins anew. */
+    procedure->reached = 0;
+    if (world->strict)
+        strict_progress(world);
+    else if (world_rests(
+                 world)) /* The time that the cluster may take to come to rest begins anew. */
         world->clients->progress = world->now;
+}
+
+static void procedure_start(struct octo_world *world, struct procedure *procedure)
+{
+    text_request(world, 0, "operator", "begins %s", octo_fault_text(procedure->kind));
+    step_begin(world, procedure);
+    operator_wake(world, world->now);
 }
 
 void procedure_begin(struct octo_world *world, enum octo_fault kind, uint64_t window, uint64_t bits)
@@ -491,11 +510,28 @@ void procedure_begin(struct octo_world *world, enum octo_fault kind, uint64_t wi
 
     *procedure = (struct procedure){.kind = kind, .window = window, .bits = bits};
     procedure_plan(world, procedure);
-    if (procedure->step_count == 0)
-        return;
-    text_request(world, 0, "operator", "begins %s", octo_fault_text(kind));
-    step_begin(world, procedure);
-    operator_wake(world, world->now);
+    if (procedure->step_count > 0)
+        procedure_start(world, procedure);
+}
+
+void procedure_repair(struct octo_world *world, uint32_t failed, uint64_t bits)
+{
+    struct procedure *procedure = &operator_of(world)->procedure;
+
+    *procedure = (struct procedure){.kind = OCTO_FAULT_OPERATOR_REPLACE, .bits = bits};
+    repair_plan(world, procedure, failed);
+    procedure_start(world, procedure);
+}
+
+/* Nothing excuses a failure in the strict phase. */
+static void strict_failure(struct octo_world *world, const struct procedure *procedure)
+{
+    const bool backs_up = procedure->kind == OCTO_FAULT_OPERATOR_BACKUP;
+
+    world_break(world, backs_up ? OCTO_PROPERTY_BACKUP : OCTO_PROPERTY_LIVENESS,
+                "in the strict phase, the step \"%s\" fails for " SAY_NODE,
+                procedure_step_text(procedure), procedure->steps[procedure->step].machine);
+    world->over = true;
 }
 
 void procedure_continue(struct octo_world *world)
@@ -508,15 +544,18 @@ void procedure_continue(struct octo_world *world)
         const enum progress progress = step_run(world, procedure, step.kind, step.machine);
         if (progress == PROGRESS_WAITS)
             return;
+        if (progress == PROGRESS_ABANDONED && world->strict)
+            strict_failure(world, procedure);
         procedure->step = progress == PROGRESS_DONE ? procedure->step + 1 : procedure->step_count;
         operator_of(world)->disruptions++;
         operator_of(world)->inspected = 0;
         step_begin(world, procedure);
         if (procedure_runs(procedure))
             continue;
+        /* A rollback counts as it happens. */
         if (progress != PROGRESS_DONE)
             text_request(world, 0, "operator", "abandons %s", octo_fault_text(procedure->kind));
-        else if (procedure->kind != OCTO_FAULT_OPERATOR_ROLLBACK) /* That counts as it happens. */
+        else if (!world->strict && procedure->kind != OCTO_FAULT_OPERATOR_ROLLBACK)
             record_fault(world, procedure->kind, 0, 0, procedure->window);
         start(world, procedure, procedure->held & machines_members(world));
         procedure->held = 0;

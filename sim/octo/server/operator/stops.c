@@ -3,6 +3,11 @@
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/operator/state.h"
 
+/* In election timeouts: a process has connected to its peers and knows its leader after the first
+ * time, and hears of a commit within the second. */
+#define CONNECTED_ELECTIONS 5u
+#define HEARD_ELECTIONS     3u
+
 static void stop_fail(struct octo_world *world, octo_node_id machine, const char *what)
 {
     world_break(world, OCTO_PROPERTY_ADMINISTRATION, SAY_NODE " has to stop, but %s", machine,
@@ -72,6 +77,19 @@ bool operator_delays_stop(const struct octo_world *world, octo_node_id machine)
     return forwards || hand_over_pending(process);
 }
 
+static void removal_judge(struct octo_world *world, octo_node_id machine)
+{
+    struct process_watch *process = &operator_of(world)->processes[machine];
+    const octo_time_ns election_ns = replicas_of(world)->config.election_timeout_ns;
+
+    if (process->removed_at == 0 ||
+        !machine_overdue(world, machine, process->removed_at, HEARD_ELECTIONS * election_ns))
+        return;
+    if (!operator_exempt(world, machine, process->removed_at))
+        stop_fail(world, machine, "has not begun to shut down");
+    process->removed_at = 0;
+}
+
 bool stop_deadline_judge(struct octo_world *world, octo_node_id machine)
 {
     const struct process_watch *process = &operator_of(world)->processes[machine];
@@ -84,7 +102,8 @@ bool stop_deadline_judge(struct octo_world *world, octo_node_id machine)
     }
     if (machine_overdue(world, machine, process->stop_promised, 0))
         stop_fail(world, machine, "has not begun to shut down");
-    return process->stop_promised != OCTO_NEVER;
+    removal_judge(world, machine);
+    return process->stop_promised != OCTO_NEVER || process->removed_at != 0;
 }
 
 void exit_judge(struct octo_world *world, octo_node_id machine,
@@ -113,10 +132,12 @@ void removal_expect(struct octo_world *world, octo_node_id id)
 {
     const octo_node_id machine = octo_oracles_node(operator_oracles(world), id);
     const octo_time_ns election_ns = replicas_of(world)->config.election_timeout_ns;
+    struct process_watch *process = &operator_of(world)->processes[machine];
     struct octo_node_view view;
 
-    if (machine != 0 && operator_of(world)->faultless && replica_look(world, machine, &view) &&
-        view.leader != 0 &&
-        world->now > operator_of(world)->processes[machine].opened + 5 * election_ns)
-        stop_expect(world, machine, world->now + 3 * election_ns);
+    if (machine == 0 || !replica_look(world, machine, &view) || view.leader == 0 ||
+        world->now <= process->opened + CONNECTED_ELECTIONS * election_ns)
+        return;
+    process->removed_at = world->now;
+    operator_wake(world, world->now + OPERATOR_POLL_NS);
 }
