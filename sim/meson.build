@@ -85,6 +85,7 @@ sim_sources = files(
   'octo/kernel/capacity.c',
   'octo/kernel/clients.c',
   'octo/kernel/engine.c',
+  'octo/kernel/halts.c',
   'octo/kernel/leadership.c',
   'octo/kernel/membership.c',
   'octo/kernel/packets.c',

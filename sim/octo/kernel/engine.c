@@ -9,8 +9,6 @@
 #include "sim/world/network.h"
 #include "sim/world/timer.h"
 
-#define HALT_PAUSE_NS (200 * OCTO_MS) /* A supervisor restarts a halted node after this long. */
-
 /* ---- Creation -------------------------------------------------------------------------------- */
 
 static size_t engine_bytes(const struct octo_sim_options *options)
@@ -129,20 +127,13 @@ __attribute__((noinline)) OCTO_FLAT static void message_send(const struct octo_h
     world_share(world, share);
 }
 
-static void restart_halted(struct octo_world *world, struct octo_host_node *host)
-{
-    host->halted = true;
-    host_end(world, host->id, false);
-    world_at(world, world->now + HALT_PAUSE_NS, OCTO_ITEM_START, host->id, host->incarnation);
-}
-
 __attribute__((noinline)) static void effects_execute(struct octo_host_node *host,
                                                       const struct octo_effects *effects)
 {
     struct octo_world *const world = host->world;
     const struct octo_effect *const end = effects->items + effects->count;
     const octo_node_id id = host->id;
-    bool halt = false;
+    enum octo_err halt = OCTO_ERR_OK;
     for (const struct octo_effect *effect = effects->items; effect < end && !world->over;
          effect++) {
         switch (effect->kind) {
@@ -150,6 +141,7 @@ __attribute__((noinline)) static void effects_execute(struct octo_host_node *hos
             message_send(host, effect->send.to, effect->send.bytes, effect->send.size);
             break;
         case OCTO_EFFECT_DISK:
+            kernel_of(world)->hosts[id].disk_pending++;
             if (!replica_disk_submit(host, &effect->disk))
                 return;
             break;
@@ -160,8 +152,8 @@ __attribute__((noinline)) static void effects_execute(struct octo_host_node *hos
             replica_traced(world, id, &effect->trace);
             break;
         case OCTO_EFFECT_HALT:
-            replica_halted(world, id, effect->halt.reason);
-            halt = true;
+            halt = effect->halt.reason;
+            replica_halted(world, id, halt);
             break;
         case OCTO_EFFECT_READ:
             clients_read(world, id, effect);
@@ -177,8 +169,8 @@ __attribute__((noinline)) static void effects_execute(struct octo_host_node *hos
             break;
         }
     }
-    if (halt && !world->over)
-        restart_halted(world, host);
+    if (halt != OCTO_ERR_OK && !world->over)
+        halts_follow(world, id, halt);
 }
 
 /* A kernel gets its TIMER when it asks for it, or when the iteration of this event ends. */
@@ -227,6 +219,7 @@ static void engine_start(struct octo_world *world, octo_node_id id)
     const struct octo_release *const release = upgrade_release(world, id);
     struct octo_node *node = NULL;
 
+    own->disk_pending = 0;
     own->full_capacity = config.sessions_max == replicas_of(world)->config.sessions_max;
     const enum octo_err err = release->init(own->block, own->block_bytes, &config, &node);
     octo_assert(err == OCTO_ERR_OK);
@@ -262,6 +255,15 @@ static void engine_timer(struct octo_host_node *host)
     step(host, &event);
 }
 
+static void engine_disk_done(struct octo_host_node *host, struct octo_event *event)
+{
+    uint32_t *const pending = &kernel_of(host->world)->hosts[host->id].disk_pending;
+
+    octo_assert(*pending > 0);
+    --*pending;
+    step(host, event);
+}
+
 /* Snapshots and periodic reports may wait for a heartbeat, and a busy disk wakes its node. */
 static bool is_urgent(const struct octo_effect *effect, bool disk_busy)
 {
@@ -285,8 +287,7 @@ __attribute__((noinline)) static void early_timer(struct octo_host_node *host)
 {
     struct octo_world *const world = host->world;
     const struct octo_effects *effects = &replicas_of(world)->effects;
-    const bool disk_busy = octo_max_u64(host->disk_until, host->paused_until) >= world->now ||
-                           stage_strikes(world, host->id, OCTO_FAULT_DISK_HUNG);
+    const bool disk_busy = kernel_of(world)->hosts[host->id].disk_pending != 0;
 
     if (host_clock(world, host->id) >= kernel_of(world)->hosts[host->id].deadline)
         return;
@@ -402,7 +403,7 @@ const struct world_engine octo_engine_kernel = {
     .start = engine_start,
     .stop = engine_stop,
     .timer = engine_timer,
-    .disk_done = step,
+    .disk_done = engine_disk_done,
     .receive = engine_receive,
     .item = engine_item,
     .timer_kind = OCTO_ITEM_STREAM,

@@ -28,6 +28,7 @@ struct kernel_host {
     octo_time_ns turn_ends; /* A batching kernel gets its next TIMER at this virtual time. */
     octo_time_ns deadline;  /* The kernel has asked for a TIMER at this time of its clock. */
     uint32_t receiving;     /* OCTO_ITEM_RECEIVING is queued for these senders. */
+    uint32_t disk_pending;  /* So many of the kernel's disk operations have not completed. */
 };
 
 /* The member on this host is being replaced, unless `host` is 0 (repair.c). */
@@ -73,6 +74,9 @@ void capacity_item(struct octo_world *world, octo_node_id id);
 struct octo_config capacity_config(const struct octo_world *world, octo_node_id id);
 bool capacity_rises(const struct octo_world *world);
 bool capacity_raise(struct octo_world *world, octo_node_id id);
+
+/* halts_follow ends the process of a kernel that has halted, and may schedule its restart. */
+void halts_follow(struct octo_world *world, octo_node_id id, enum octo_err reason);
 
 /* repair_begin enables membership changes if the strict phase may have to replace a member. */
 void repair_begin(struct octo_world *world);

@@ -268,8 +268,8 @@ static bool stays_out(const struct octo_world *world, octo_node_id id)
     return world->hosts[id].held || host_excused(world, id);
 }
 
-/* Nothing goes between two nodes in the quiet tail if one of them stays out. It is up for a moment
- * at each start: long enough to keep a shipment from its end, and others from its place. */
+/* Nothing goes between two nodes in the quiet tail if one of them stays out. It may be up for a
+ * moment at each start: long enough to keep a shipment from its end, and others from its place. */
 static bool in_vain(const struct octo_world *world, octo_node_id from, octo_node_id to)
 {
     return world->quiet && (stays_out(world, from) || stays_out(world, to));

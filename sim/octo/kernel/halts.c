@@ -1,0 +1,49 @@
+/* A bare kernel stands for a server, and is restarted as that would be (docs/running.md, "When a
+ * node halts"). After a halt that may pass, the server tries again. After any other it exits, and
+ * stays down until the operator has applied the remedy. */
+#include "sim/octo/kernel/engine.h"
+
+/* This is the longest pause that a simulated server begins with. */
+#define HALT_PAUSE_NS (200 * OCTO_MS)
+
+static bool may_pass(enum octo_err reason)
+{
+    return reason == OCTO_ERR_IO || reason == OCTO_ERR_NO_SPACE || reason == OCTO_ERR_NOT_FOUND;
+}
+
+/* The operator raises the setting and starts the node, which capacity_config stands for. */
+static bool lacks_capacity(enum octo_err reason)
+{
+    return reason == OCTO_ERR_ROOM_SESSIONS || reason == OCTO_ERR_ROOM_RESULTS ||
+           reason == OCTO_ERR_ROOM_MEMORY;
+}
+
+/* Returns false if the run requires this node to return, which only a replacement could achieve. */
+static bool may_stay_down(const struct octo_world *world, octo_node_id id)
+{
+    return host_excused(world, id) || world->options.unbounded ||
+           (world->options.tuning.unjudged >> OCTO_PROPERTY_LIVENESS & 1) != 0 ||
+           replicas_of(world)->nodes[id].release != &octo_release_present;
+}
+
+void halts_follow(struct octo_world *world, octo_node_id id, enum octo_err reason)
+{
+    struct octo_host_node *const host = &world->hosts[id];
+    const bool final = !may_pass(reason) && !lacks_capacity(reason);
+
+    host->halted = true;
+    if (final && !may_stay_down(world, id)) {
+        world_break(world, OCTO_PROPERTY_LIVENESS,
+                    ABOUT_DISK SAY_NODE " halts for good, although no fault has lost its data: %s",
+                    id, octo_err_text(reason));
+        world->over = true;
+        return;
+    }
+    host_end(world, id, false);
+    /* Without the strict phase nobody replaces the node. Its operator starts it again and again,
+     * which the lines of plans and the steps of scenarios may rely on. */
+    if (final && feature_on(world, FEATURE_STRICT))
+        host->held = true;
+    else
+        world_at(world, world->now + HALT_PAUSE_NS, OCTO_ITEM_START, id, host->incarnation);
+}
