@@ -106,16 +106,11 @@ static struct octo_transport_config endpoint_config(const struct octo_streams *s
     return wanted;
 }
 
-static uint32_t lanes_of(const struct octo_sim_options *options)
-{
-    return tuning_has(&options->tuning, OCTO_TUNE_NODE_REQUESTS) ? 1u << OCTO_LANE_RPC : 0;
-}
-
 size_t streams_bytes(const struct octo_sim_options *options, const struct octo_config *config)
 {
     if (!options->transport || octo_sim_transport() == NULL)
         return 0;
-    struct octo_streams streams = {.transport = octo_sim_transport(), .lanes = lanes_of(options)};
+    struct octo_streams streams = {.transport = octo_sim_transport(), .lanes = 1u << OCTO_LANE_RPC};
     keys_make(&streams, options->seed, options->node_count);
     const struct octo_transport_config wanted = endpoint_config(&streams, config, 1);
     return sizeof streams + options->node_count * (octo_sim_transport()->bytes(&wanted) + 4096);
@@ -131,7 +126,7 @@ bool streams_create(struct octo_world *world)
     memset(streams, 0, sizeof *streams);
     kernel_of(world)->streams = streams;
     streams->transport = octo_sim_transport();
-    streams->lanes = lanes_of(&world->options);
+    streams->lanes = replicas_of(world)->node_requests != 0 ? 1u << OCTO_LANE_RPC : 0;
     keys_make(streams, world->options.seed, world->options.node_count);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         struct host_endpoint *const host = &streams->hosts[id];
