@@ -104,7 +104,9 @@ bool octo_oracles_waits(struct octo_oracles *oracles, uint64_t event, octo_time_
            octo_oracles_waited(oracles, event, now - since, oracles->service_bound, nodes);
 }
 
-/* Once such a change is appended, there is no sound majority for which a wait could be judged. */
+/* Once such a change is appended, there is no sound majority for which a wait could be judged.
+ * The simulator forces changes itself, or checks that a server forces only those that it was told
+ * to (sim/octo/server/operator/results.c). */
 void oracle_change_available(struct octo_oracles *oracles, const struct oracle_step *step,
                              const struct oracle_members *members)
 {

@@ -96,6 +96,7 @@ sim_sources = files(
   'octo/kernel/upgrade.c',
   'octo/kv_workload.c',
   'octo/latency.c',
+  'octo/leaders.c',
   'octo/limits.c',
   'octo/locks.c',
   'octo/membership.c',

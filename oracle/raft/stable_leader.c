@@ -11,6 +11,9 @@
  *
  * Together they are the ceiling: as long as a majority hears its leader, and is heard, there is no
  * other one. A sound majority (availability.c) has a few rounds to find one, and then keeps it.
+ *
+ * These rules accept a hand-over, and a leader that steps down because of its disk. Whether there
+ * was a cause for those is known to the simulator, which checks it (sim/octo/leaders.c).
  */
 #include "oracle/oracle_state.h"
 

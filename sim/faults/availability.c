@@ -3,6 +3,7 @@
  * A wait lasts from a request to the next answer that its client gets. It may span several
  * attempts, so a client that gives up early, or is told that there is no leader, hides nothing.
  */
+#include "sim/faults/exempt.h"
 #include "sim/workload/clients.h"
 
 #define SAMPLE_NS (200 * OCTO_MS)
@@ -120,6 +121,24 @@ void availability_excused(struct octo_world *world, uint32_t number)
     *waiter_of(world, number) = (struct octo_waiter){.asked = 0};
 }
 
+/* A request counts as judged if its node and its link were sound while it waited, beside a majority
+ * that was sound at the last sample. */
+static void answer_count(struct octo_world *world, const struct octo_waiter *waiter)
+{
+    const struct octo_health *const health = &world->availability.health;
+    const octo_time_ns faulty = octo_max_u64(
+        octo_max_u64(health->node_until[waiter->node], health->link_until[0][waiter->node]),
+        health->detached_until[waiter->node]);
+
+    if (!judged(world) || health->quorums.candidates == 0)
+        case_not_judged(world, CHECK_AVAILABILITY);
+    else if (faulty <= waiter->asked &&
+             (world->availability.sound || health_since(world, 0, waiter->asked) <= waiter->asked))
+        case_judged(world, CHECK_AVAILABILITY);
+    else
+        case_exempted(world, CHECK_AVAILABILITY);
+}
+
 void availability_answered(struct octo_world *world, uint32_t number)
 {
     struct octo_availability *const availability = &world->availability;
@@ -128,6 +147,7 @@ void availability_answered(struct octo_world *world, uint32_t number)
     if (waiter->asked == 0)
         return;
     wait_judge(world, waiter);
+    answer_count(world, waiter);
     availability->counts.requests += availability->sound;
     availability_excused(world, number);
 }
@@ -156,6 +176,8 @@ static void sample(struct octo_world *world)
 
     availability->sampled = world->now;
     availability->sound = judged(world) && health_since(world, 0, from) <= from;
+    if (judged(world) && availability->health.quorums.candidates != 0)
+        check_relied_on(world, CHECK_AVAILABILITY);
     if (!availability->sound)
         return;
     availability->counts.bound_ns = availability_bound(world);

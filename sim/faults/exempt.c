@@ -1,5 +1,6 @@
 /* This records the harm that faults do, and answers which checks that exempts. */
 #include "sim/faults/exempt.h"
+#include "sim/world/network.h"
 
 #define PPM 1000000u
 
@@ -38,16 +39,16 @@ static const uint16_t HARMS[OCTO_FAULT_COUNT] = {
     [OCTO_FAULT_DISK_READ_ERROR] = HARM_DISK_ERROR,
     [OCTO_FAULT_DISK_WRITE_ERROR] = HARM_DISK_ERROR,
     [OCTO_FAULT_DISK_SYNC_ERROR] = HARM_DISK_ERROR,
-    [OCTO_FAULT_DISK_MISDIRECTED_READ] = HARM_DISK_ERROR,
+    [OCTO_FAULT_DISK_MISDIRECTED_READ] = HARM_DISK_ERROR | HARM_DAMAGE, /* The cache keeps it. */
     [OCTO_FAULT_DISK_DEAD] = HARM_DISK_ERROR,
     [OCTO_FAULT_DISK_LOST_WRITE] = HARM_DAMAGE,
     [OCTO_FAULT_DISK_MISDIRECTED_WRITE] = HARM_DAMAGE,
     [OCTO_FAULT_DISK_ROT] = HARM_DAMAGE,
-    [OCTO_FAULT_DISK_ROT_DOUBLE] = HARM_DAMAGE,
+    [OCTO_FAULT_DISK_ROT_DOUBLE] = HARM_DAMAGE | HARM_DATA_LOST,
     [OCTO_FAULT_DISK_UNREADABLE] = HARM_DAMAGE,
-    [OCTO_FAULT_DISK_WIPE] = HARM_DISK_LOST,
-    [OCTO_FAULT_DISK_SWAP] = HARM_DISK_LOST,
-    [OCTO_FAULT_OPERATOR_ROLLBACK] = HARM_DISK_LOST,
+    [OCTO_FAULT_DISK_WIPE] = HARM_DISK_LOST | HARM_DATA_LOST,
+    [OCTO_FAULT_DISK_SWAP] = HARM_DISK_LOST | HARM_DATA_LOST,
+    [OCTO_FAULT_OPERATOR_ROLLBACK] = HARM_DISK_LOST | HARM_DATA_LOST,
 };
 
 /* ---- The record ------------------------------------------------------------------------------ */
@@ -57,6 +58,11 @@ struct harms *harms_create(struct octo_arena *arena)
     struct harms *const harms = octo_arena_alloc(arena, sizeof *harms);
 
     return harms != NULL ? memset(harms, 0, sizeof *harms) : NULL;
+}
+
+uint32_t harms_of(enum octo_fault fault)
+{
+    return HARMS[fault];
 }
 
 void harms_add(struct octo_world *world, octo_node_id id, uint32_t harms, octo_time_ns until)
@@ -77,7 +83,7 @@ static uint32_t lasting(const struct octo_world *world, octo_node_id id)
 {
     const struct octo_ledger *const ledger = &world->ledger;
     const bool transient = !world_healed(world);
-    uint32_t harms = (ledger->out >> id & 1) != 0 ? HARM_DISK_LOST : 0;
+    uint32_t harms = (ledger->out >> id & 1) != 0 ? HARM_DISK_LOST | HARM_DATA_LOST : 0;
 
     if ((world->harms->stopped >> id & 1) != 0)
         harms |= HARM_STOP;
@@ -117,18 +123,22 @@ void harms_look(struct octo_world *world, octo_time_ns next)
     harms->next_look = next;
 }
 
-/* The last look has recorded the links that stay cut up to its own time. */
+/* A link that is cut, or that the last look has found faulty, stays so until the next look. */
 static octo_time_ns links_until(const struct octo_world *world, octo_node_id id, uint32_t others)
 {
     const struct octo_health *const health = &world->availability.health;
     octo_time_ns until = 0;
+    bool cut = false;
 
     for (octo_node_id other = 0; other <= world->options.node_count; other++) {
-        if ((others >> other & 1) != 0)
-            until = octo_max_u64(until, health->link_until[id][other]);
+        if ((others >> other & 1) == 0)
+            continue;
+        until = octo_max_u64(until, health->link_until[id][other]);
+        cut = cut || network_is_cut(world, id, other) || network_is_cut(world, other, id);
     }
-    return until != 0 && until >= health->looked ? octo_max_u64(until, world->harms->next_look)
-                                                 : until;
+    return cut || (health->looked != 0 && until >= health->looked)
+               ? octo_max_u64(until, world->harms->next_look)
+               : until;
 }
 
 octo_time_ns harmed_until(const struct octo_world *world, uint32_t nodes, uint32_t harms)
@@ -146,16 +156,27 @@ octo_time_ns harmed_until(const struct octo_world *world, uint32_t nodes, uint32
     return until;
 }
 
+bool harmed(const struct octo_world *world, uint32_t nodes, uint32_t harms, octo_time_ns since)
+{
+    const octo_time_ns until = harmed_until(world, nodes, harms);
+
+    return until != 0 && until >= since;
+}
+
 /* ---- Checks ---------------------------------------------------------------------------------- */
 
 bool exempt(struct octo_world *world, enum counted_check check, uint32_t nodes, uint32_t harms,
             octo_time_ns since)
 {
-    const octo_time_ns until = harmed_until(world, nodes, harms);
-    const bool harmed = until != 0 && until >= since;
+    const bool found = harmed(world, nodes, harms, since);
 
-    (harmed ? cases_of(world)->exempted : cases_of(world)->judged)[check]++;
-    return harmed;
+    (found ? case_exempted : case_judged)(world, check);
+    return found;
+}
+
+void case_exempted(struct octo_world *world, enum counted_check check)
+{
+    cases_of(world)->exempted[check]++;
 }
 
 void case_judged(struct octo_world *world, enum counted_check check)
@@ -191,14 +212,14 @@ const char *counted_check_text(size_t check)
 struct deadline deadline_of(const struct octo_world *world, octo_node_id id, octo_time_ns since,
                             octo_time_ns span)
 {
-    const uint32_t drift = world->drawing.clock_drift_ppm;
+    const uint32_t drift =
+        world->drawing.on[OCTO_FAULT_CLOCK_DRIFT] ? world->drawing.clock_drift_ppm : 0;
     const uint32_t node = id != 0 ? 1u << id : 0;
-    const octo_time_ns away = harmed_until(world, node, HARM_CLOCK);
     const octo_time_ns begins =
         octo_max_u64(since, harmed_until(world, node, HARM_CLOCK | HARM_PAUSE));
 
     return (struct deadline){
-        .earliest = away != 0 && away >= since
+        .earliest = harmed(world, node, HARM_CLOCK, since)
                         ? since
                         : since + (octo_time_ns)((octo_u128)span * PPM / (PPM + drift)),
         .latest =

@@ -21,18 +21,24 @@ enum harm {
     HARM_DISK_SLOW = 1u << 6,  /* Disk operations stall, or do not complete. */
     HARM_DISK_FULL = 1u << 7,  /* The disk has no free space. */
     HARM_DISK_ERROR = 1u << 8, /* A disk operation fails, or a read returns the wrong data. */
-    HARM_DAMAGE = 1u << 9,     /* Stored data is corrupted. */
+    HARM_DAMAGE = 1u << 9,     /* Stored or cached data is corrupted at this time. */
     HARM_DISK_LOST = 1u << 10, /* The disk is wiped, swapped or rolled back. */
     HARM_STATE = 1u << 11,     /* The state machine crashes or diverges. */
+    HARM_DATA_LOST = 1u << 12, /* The damage or the lost disk may have hit the node's only copy. */
 };
-#define HARM_KINDS 12u
-#define HARM_ANY   ((1u << HARM_KINDS) - 1)
-#define EVERY_NODE (~1u)
+#define HARM_KINDS       13u
+/* A disk that is only slow does all that it is asked to. These harms go beyond that. */
+#define HARM_DISK_FAULTY (HARM_DISK_FULL | HARM_DISK_ERROR | HARM_DAMAGE | HARM_DISK_LOST)
+#define HARM_ANY         ((1u << HARM_KINDS) - 1)
+#define EVERY_NODE       (~1u)
 
 /* ---- The record ------------------------------------------------------------------------------ */
 
 /* harms_create returns NULL if the arena is full. */
 struct harms *harms_create(struct octo_arena *arena) OCTO_MUST_USE;
+
+/* harms_of returns the harms that a kind of fault does to its node. */
+uint32_t harms_of(enum octo_fault fault);
 
 /* record_fault calls harms_fault. harms_add records harm that lasts until the given time, for a
  * fault whose subject or end record_fault cannot know. */
@@ -45,6 +51,8 @@ void harms_look(struct octo_world *world, octo_time_ns next);
  * if there was none. HARM_LINK means any link of a single node, and else the links within the set.
  */
 octo_time_ns harmed_until(const struct octo_world *world, uint32_t nodes, uint32_t harms);
+/* harmed is `exempt` without the count, for a check that asks several times about one case. */
+bool harmed(const struct octo_world *world, uint32_t nodes, uint32_t harms, octo_time_ns since);
 
 /* ---- Checks ---------------------------------------------------------------------------------- */
 
@@ -55,7 +63,8 @@ bool exempt(struct octo_world *world, enum counted_check check, uint32_t nodes, 
 
 /* case_judged counts a case that nothing can exempt, and case_not_judged one that the host or the
  * size of the cluster does not allow to judge. An engine's `create` calls check_relied_on for each
- * check of which runs like this one have cases. */
+ * check of which runs like this one have cases. case_exempted follows a call of `harmed`. */
+void case_exempted(struct octo_world *world, enum counted_check check);
 void case_judged(struct octo_world *world, enum counted_check check);
 void case_not_judged(struct octo_world *world, enum counted_check check);
 void check_relied_on(struct octo_world *world, enum counted_check check);

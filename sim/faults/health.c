@@ -1,4 +1,5 @@
 /* This tracks which nodes and links are free of faults, and finds the sound majorities. */
+#include "sim/faults/exempt.h"
 #include "sim/world/network.h"
 
 /* ---- Faults ---------------------------------------------------------------------------------- */
@@ -66,7 +67,7 @@ static bool lasting_fault(const struct octo_world *world, octo_node_id id)
     if (!host->up || host->halted || (affected >> id & 1) != 0)
         return true;
     /* A boot may spend any time on the damage that earlier faults have left. */
-    if (!host->ready_seen && host->ailed && !promised)
+    if (!host->ready_seen && !promised && harmed(world, 1u << id, HARM_DISK_FAULTY, 0))
         return true;
     return !world_healed(world) &&
            world->now < octo_max_u64(ledger->full_until[id], ledger->slow_until[id]);

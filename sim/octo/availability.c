@@ -1,5 +1,6 @@
 /* This tells sim/faults/availability.h about Octo: its configurations, the faults that only the
  * nodes' state shows, and the bound. */
+#include "sim/faults/exempt.h"
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/state.h"
 
@@ -7,7 +8,7 @@
 
 /* ---- The bound ------------------------------------------------------------------------------- */
 
-static octo_time_ns slowest_link(const struct octo_world *world)
+octo_time_ns replicas_message_ns(const struct octo_world *world)
 {
     octo_time_ns slowest = 0;
 
@@ -15,13 +16,7 @@ static octo_time_ns slowest_link(const struct octo_world *world)
         for (octo_node_id b = a + 1; b <= world->options.node_count; b++)
             slowest = octo_max_u64(slowest, world->options.tuning.links[a][b].latency_ns);
     }
-    return slowest;
-}
-
-/* Returns the virtual time in which the slowest clock advances by `time`. */
-static octo_time_ns at_slowest(const struct octo_world *world, octo_time_ns time)
-{
-    return time * 1000000 / (1000000 - world->drawing.clock_drift_ppm);
+    return world->drawing.latency_base_ns + world->drawing.latency_jitter_ns + slowest;
 }
 
 static struct octo_service service_of(const struct octo_world *world)
@@ -30,8 +25,8 @@ static struct octo_service service_of(const struct octo_world *world)
     const struct octo_replicas *replicas = replicas_of(world);
     struct octo_service service = {
         .node_count = world->options.node_count,
-        .election_ns = at_slowest(world, replicas->config.election_timeout_ns),
-        .message_ns = drawing->latency_base_ns + drawing->latency_jitter_ns + slowest_link(world),
+        .election_ns = deadline_of(world, 0, 0, replicas->config.election_timeout_ns).latest,
+        .message_ns = replicas_message_ns(world),
         .disk_ns = drawing->disk_latency_ns + drawing->disk_jitter_ns,
         .retry_ns = replicas->config.disk_retry_ns,
         .timeout_ns = drawing->timeout_ns,
@@ -43,9 +38,12 @@ static struct octo_service service_of(const struct octo_world *world)
      * recovered, and so may the next one, which began just too early. */
     const struct octo_server_sizes *sizes = cluster_sizes(world);
     service.node_count = 2;
-    service.timeout_ns = at_slowest(world, replicas->server->options.request_timeout_ms * OCTO_MS);
-    service.reconnect_ns = at_slowest(world, BULK_SILENCES * sizes->silence_ns +
-                                                 sizes->handshake_ns + sizes->redial_ns);
+    service.timeout_ns =
+        deadline_of(world, 0, 0, replicas->server->options.request_timeout_ms * OCTO_MS).latest;
+    service.reconnect_ns =
+        deadline_of(world, 0, 0,
+                    BULK_SILENCES * sizes->silence_ns + sizes->handshake_ns + sizes->redial_ns)
+            .latest;
     return service;
 }
 
@@ -88,7 +86,8 @@ static bool healed(struct octo_world *world, octo_node_id id, const struct octo_
     struct octo_replicas *const replicas = replicas_of(world);
     struct replica_contact *const contact = &replicas->nodes[id].contact;
     const octo_node_id leader = octo_oracles_node(replicas->oracles, view->leader);
-    const octo_time_ns patience = 2 * at_slowest(world, replicas->config.election_timeout_ns);
+    const octo_time_ns patience =
+        2 * deadline_of(world, 0, 0, replicas->config.election_timeout_ns).latest;
     struct octo_node_view leading;
 
     if (contact->incarnation != world->hosts[id].incarnation)
@@ -134,11 +133,12 @@ void replicas_survey(struct octo_world *world, struct octo_quorums *quorums)
     /* Without pre-vote or check-quorum, one faulty node can disrupt all others. */
     if ((replicas_unjudged(world) >> OCTO_PROPERTY_AVAILABILITY & 1) != 0)
         quorums->candidates = 0;
-    /* Only a node that the fault budget allows to lose data can be recovering. */
+    /* Only a node that has lost data can be recovering. */
     for (uint32_t set = world->ledger.impaired; set != 0; set &= set - 1) {
         const octo_node_id id = (octo_node_id)__builtin_ctz(set);
         struct octo_node_view view;
-        if (replica_look(world, id, &view) && view.floor_index != 0 && !healed(world, id, &view))
+        if (harmed(world, 1u << id, HARM_DATA_LOST, 0) && replica_look(world, id, &view) &&
+            view.floor_index != 0 && !healed(world, id, &view))
             health_node_fault(world, id, world->now);
     }
     if (replicas_of(world)->server != NULL)

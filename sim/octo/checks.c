@@ -64,7 +64,7 @@ static bool replica_healed(const struct octo_world *world, octo_node_id id,
     const struct replica *const replica = &replicas_of(world)->nodes[id];
     struct octo_node_report report;
 
-    if (replica->release != &octo_release_present || !churn_usual(&world->options))
+    if (replica->release != &octo_release_present)
         return true;
     octo_node_tell(replica->node, &(const struct octo_machine){.usage = NULL}, &report);
     if (view->floor_index == 0 && report.disk == OCTO_DISK_STATE_GOOD)
@@ -143,6 +143,12 @@ static bool check_end(struct octo_world *world, bool rests)
         if (awaited(world, id))
             nodes[id - 1] = replicas->nodes[id].node;
     }
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (replicas->nodes[id].node == NULL)
+            continue;
+        case_judged(world, CHECK_HALT);
+        repairs_follow(world, id);
+    }
     marks(world, counts);
     return latency_judge(world, counts) &&
            octo_oracles_finish(replicas->oracles, world->events, nodes, &replicas->images) &&
@@ -194,19 +200,21 @@ static octo_time_ns grace_ns(const struct octo_world *world)
 
 /* ---- Coverage -------------------------------------------------------------------------------- */
 
-/* Where nothing fails, a leader leads until it is restarted, is asked to hand over,
- * or hands over to a node with a higher priority. */
-static bool leaders_changed(const struct octo_world *world)
+/* Only the default runs are sure to include some with snapshots for followers, and some without
+ * faults. */
+void replicas_rely(struct octo_world *world)
 {
-    uint64_t counts[OCTO_MARK_COUNT];
-    uint64_t faults = 0;
+    const bool usual = churn_usual(&world->options);
 
-    for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++)
-        faults += world->faults[i] + world->drawing.on[i];
-    marks(world, counts);
-    return faults == 0 && world->options.tuning.set == 0 &&
-           world->elections > 1 + world->restarts + replicas_of(world)->lead_asks +
-                                  counts[OCTO_MARK_TRANSFER_PREFERRED];
+    check_relied_on(world, CHECK_HALT);
+    check_relied_on(world, CHECK_REPAIR);
+    if (world->drawing.founders > 1)
+        check_relied_on(world, CHECK_REFUSAL);
+    if (usual && world->drawing.founders > 2 &&
+        world->options.operations > 2 * replicas_of(world)->config.snapshot_entries)
+        check_relied_on(world, CHECK_ONE_SNAPSHOT);
+    if (usual && leaders_judged(world))
+        check_relied_on(world, CHECK_STEADY_LEADER);
 }
 
 static bool check_coverage(struct octo_world *world)
@@ -219,11 +227,8 @@ static bool check_coverage(struct octo_world *world)
         reads = reads * (clients->begun - clients->failed) / clients->begun;
     if (world->elections == 0)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no leader was ever elected");
-    else if (leaders_changed(world))
-        world_break(world, OCTO_PROPERTY_BOUNDED,
-                    ABOUT_ELECTION
-                    "nothing failed, and %u leaders were elected, with %u restarts of nodes",
-                    world->elections, world->restarts);
+    else if (!leaders_steady(world))
+        return false;
     else if (clients->acked == 0 &&
              world->options.operations > replicas_of(world)->config.sessions_max)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no operation was ever acknowledged");

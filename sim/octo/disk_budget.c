@@ -4,6 +4,7 @@
  *
  * A node has two copies of its log, and only one of them may be corrupt at a time. Only impaired
  * nodes may suffer corruption of both copies, or of a file that exists once. */
+#include "sim/faults/exempt.h"
 #include "sim/octo/storage.h"
 
 #define FILES_MAX 128u
@@ -63,6 +64,24 @@ bool budget_allows_double(const struct octo_world *world, octo_node_id id)
         return true;
     return ledger_impaired(world, id) &&
            !(lies_in(world, id, OCTO_FILE_MAIN) && lies_in(world, id, OCTO_FILE_RECOVERY));
+}
+
+void budget_spend(struct octo_world *world, octo_node_id id, struct octo_file file)
+{
+    const bool log = file.kind == OCTO_FILE_MAIN || file.kind == OCTO_FILE_RECOVERY;
+
+    octo_oracles_damaged(replicas_of(world)->oracles, id);
+    if (world->options.unbounded || !log || !twin_honest(world, id, file))
+        harms_add(world, id, HARM_DATA_LOST, world->now);
+}
+
+bool budget_unspent(const struct octo_world *world, octo_node_id id)
+{
+    for (uint32_t kind = OCTO_FILE_IDENTITY; kind <= OCTO_FILE_SNAPSHOT; kind++) {
+        if (lies_in(world, id, (uint8_t)kind))
+            return false;
+    }
+    return true;
 }
 
 /* Without a budget: anything but both topics of a segment twice in a life. A node may read a place

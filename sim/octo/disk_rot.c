@@ -77,7 +77,7 @@ static bool rot_line(struct octo_world *world, const struct octo_plan_line *line
                             plan_line_value(line, VALUE_SEED)) == 0)
         return false;
     plan_injected(world, line);
-    octo_oracles_damaged(replicas_of(world)->oracles, id);
+    budget_spend(world, id, file);
     record_fault(world, kind, id, 0,
                  (uint64_t)file.kind << 56 | (uint64_t)file.number << 32 | sector);
     return true;

@@ -5,6 +5,7 @@
  * got the lock, one asked for good that life before the other was told. Wrong clocks may shorten it
  * (docs/clients.md), but by no more than their errors differ.
  */
+#include "sim/faults/exempt.h"
 #include "sim/octo/replicas.h"
 
 /* Reads a command as the taking of the lock; life in ns. */
@@ -32,10 +33,9 @@ static bool lock_command(const struct octo_buffer *command, octo_time_ns *life)
 static octo_time_ns skew_ns(const struct octo_world *world)
 {
     const struct client_locks *locks = &replicas_of(world)->locks;
-    const uint64_t drift_ppm =
-        world->drawing.on[OCTO_FAULT_CLOCK_DRIFT] ? world->drawing.clock_drift_ppm : 0;
+    const struct deadline run = deadline_of(world, 0, 0, world->now);
 
-    return locks->lead_most - locks->lead_least + 2 * drift_ppm * (world->now / 1000000 + 1);
+    return locks->lead_most - locks->lead_least + run.latest - run.earliest;
 }
 
 void locks_told(struct octo_world *world, const struct octo_buffer *command, octo_time_ns asked,
@@ -46,7 +46,7 @@ void locks_told(struct octo_world *world, const struct octo_buffer *command, oct
     struct client_lock taken = {.asked = asked, .told = world->now};
     struct octo_kv_replies replies;
 
-    if (locks->flushed || drawing->clockless || world->stage.fault == OCTO_FAULT_CLOCK_RUNS_AWAY ||
+    if (locks->flushed || drawing->clockless || harmed(world, EVERY_NODE, HARM_CLOCK, 0) ||
         !lock_command(command, &taken.life) ||
         octo_kv_replies_read(result, size, &replies) != OCTO_ERR_OK || replies.size == 0 ||
         replies.bytes[0] != '+')
@@ -75,7 +75,7 @@ void locks_first_round(struct octo_world *world, octo_node_id leader)
     const octo_time_ns slowest = world->now + replicas->locks.lead_least;
     struct octo_node_view view;
 
-    if (world->stage.fault == OCTO_FAULT_CLOCK_RUNS_AWAY || !replica_look(world, leader, &view) ||
+    if (harmed(world, EVERY_NODE, HARM_CLOCK, 0) || !replica_look(world, leader, &view) ||
         view.clock == 0 || view.clock + 2 * replicas->config.heartbeat_ns >= slowest)
         return;
     world_break(world, OCTO_PROPERTY_LOG_TIME,

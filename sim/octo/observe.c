@@ -1,7 +1,8 @@
 /* This observes the steps of kernels, whichever engine runs them. */
 #include "kernel/kv/kv.h"
+#include "sim/faults/exempt.h"
 #include "sim/machine/guard.h"
-#include "sim/octo/replicas.h"
+#include "sim/octo/storage.h"
 
 #define CHECK_EVERY        512u /* After this many events a kernel checks all of its state. */
 #define ELECTED_CRASH_NS   (10 * OCTO_MS)
@@ -22,6 +23,8 @@ void replica_begin(struct octo_world *world, octo_node_id id, const struct octo_
     replica->node = node;
     replica->marks = release == &octo_release_present ? octo_node_marks(node) : NO_MARKS;
     replica->booted = true;
+    replica->began = world->now;
+    replica->asked_until = 0;
     replica->lies_before = host_lies(&world->hosts[id]);
     octo_oracles_release(replicas->oracles, id, release);
 }
@@ -33,6 +36,11 @@ void replica_end(struct octo_world *world, octo_node_id id)
 
     if (replica->node == NULL)
         return;
+    struct octo_node_view view;
+    replica->release->look(replica->node, &view);
+    if (view.role != OCTO_ROLE_HALTED)
+        case_judged(world, CHECK_HALT);
+    repairs_follow(world, id);
     const uint32_t *const marks = replica->release->marks(replica->node);
     for (uint32_t i = 0; i < OCTO_MARK_COUNT; i++)
         replicas->marks[i] += marks[i];
@@ -97,6 +105,18 @@ __attribute__((noinline)) static void repairs_judge(struct octo_world *world, oc
     }
 }
 
+/* Damage explains no later halt once a node has started without any, and lacks no entries. */
+static void intact_note(struct octo_world *world, octo_node_id id)
+{
+    struct replica *const replica = &replicas_of(world)->nodes[id];
+    struct octo_node_view view;
+
+    if (harmed(world, 1u << id, HARM_DAMAGE | HARM_DISK_LOST, replica->intact_since) &&
+        (!replica_look(world, id, &view) || view.floor_index != 0 || !budget_unspent(world, id)))
+        return;
+    replica->intact_since = replica->began;
+}
+
 /* Within the fault budget, only a node whose disk counts as lost can have been rolled back. */
 static void rollback_judge(struct octo_world *world, octo_node_id id,
                            const struct octo_trace *trace)
@@ -119,6 +139,7 @@ void replica_traced(struct octo_world *world, octo_node_id id, const struct octo
         host->ready_seen = true;
         host->formatted = true;
         host->halted = false;
+        intact_note(world, id);
         repairs_judge(world, id);
     } else if (trace->kind == OCTO_TRACE_ROLE && trace->words[1] == OCTO_ROLE_LEADER) {
         const struct replica *replica = &replicas_of(world)->nodes[id];
@@ -141,25 +162,62 @@ void replica_traced(struct octo_world *world, octo_node_id id, const struct octo
     }
 }
 
-/* A node whose disk has had no fault has no reason to stop. */
-static void halt_judge(struct octo_world *world, octo_node_id id, enum octo_err reason)
+/* Returns the harms that explain a halt for as long as their damage can be on the disk. */
+static uint32_t stored_causes(const struct octo_world *world, enum octo_err reason)
 {
-    /* The operator judges the halts of an upgrade. */
-    if (world->hosts[id].ailed ||
-        (reason == OCTO_ERR_OLD_MACHINE && replicas_of(world)->rollout.on))
-        return;
-    octo_oracles_break(replicas_of(world)->oracles, OCTO_PROPERTY_LIVENESS, world->events,
-                       ABOUT_DISK SAY_NODE " halts, although " SAY_REWORDED(
-                           "its disk never had a fault", "nothing ever ailed its disk") ": %s",
-                       id, octo_err_text(reason));
-    world->over = true;
+    /* A log that has lost its truncation records may be too long for the node. */
+    const bool loss = reason == OCTO_ERR_DAMAGED || reason == OCTO_ERR_VOTE_UNKNOWN ||
+                      reason == OCTO_ERR_FULL || reason == OCTO_ERR_IO;
+
+    return loss || world->options.unbounded ? HARM_DATA_LOST : HARM_DISK_LOST;
+}
+
+/* Returns the harms that explain a halt in the same incarnation. A kernel that is ready repeats
+ * whatever fails (K8). But a sector that it has failed to read too often counts as damaged. */
+static uint32_t passing_causes(const struct octo_world *world, octo_node_id id,
+                               enum octo_err reason)
+{
+    const struct replica *const replica = &replicas_of(world)->nodes[id];
+    const bool given_up = replica->release->marks(replica->node)[OCTO_MARK_SECTOR_UNREADABLE] != 0;
+
+    if (reason == OCTO_ERR_IO && !world->hosts[id].ready_seen)
+        return HARM_DISK_ERROR | HARM_DISK_FULL;
+    return given_up && stored_causes(world, reason) == HARM_DATA_LOST ? HARM_DISK_ERROR : 0;
+}
+
+static bool halt_explained(const struct octo_world *world, octo_node_id id, enum octo_err reason)
+{
+    const struct replica *const replica = &replicas_of(world)->nodes[id];
+
+    /* Without a fault budget, a majority may forget what it has acknowledged. */
+    if (world->options.unbounded &&
+        (reason == OCTO_ERR_ROLLED_BACK || reason == OCTO_ERR_COMMIT_CONFLICT))
+        return harmed(world, EVERY_NODE, HARM_DATA_LOST, 0);
+    return harmed(world, 1u << id, stored_causes(world, reason), replica->intact_since) ||
+           harmed(world, 1u << id, passing_causes(world, id, reason), replica->began);
 }
 
 void replica_halted(struct octo_world *world, octo_node_id id, enum octo_err reason)
 {
-    /* sim/octo/server/checks/digests.c judges a node whose state is said to differ. */
-    if (reason != OCTO_ERR_DIVERGED && !room_halted(world, id, reason))
-        halt_judge(world, id, reason);
+    /* sim/octo/server/checks/digests.c judges a node whose state is said to differ, and the
+     * operator judges the halts of an upgrade. */
+    if (reason == OCTO_ERR_DIVERGED || room_halted(world, id, reason) ||
+        (reason == OCTO_ERR_OLD_MACHINE && replicas_of(world)->rollout.on) ||
+        halt_explained(world, id, reason)) {
+        case_exempted(world, CHECK_HALT);
+        return;
+    }
+    case_judged(world, CHECK_HALT);
+    if (harmed(world, 1u << id, HARM_DISK_FAULTY, 0))
+        world_break(world, OCTO_PROPERTY_LIVENESS,
+                    ABOUT_DISK SAY_NODE " halts, although no fault of its disk explains that: %s",
+                    id, octo_err_text(reason));
+    else
+        world_break(world, OCTO_PROPERTY_LIVENESS,
+                    ABOUT_DISK SAY_NODE " halts, although " SAY_REWORDED(
+                        "its disk never had a fault", "nothing ever ailed its disk") ": %s",
+                    id, octo_err_text(reason));
+    world->over = true;
 }
 
 /* ---- Steps ----------------------------------------------------------------------------------- */
@@ -239,16 +297,22 @@ __attribute__((noinline)) static void refusal_judge(struct octo_world *world, oc
         world->over = true;
         return;
     }
-    for (uint32_t i = 0; i < effects->count && churn_usual(&world->options); i++) {
+    for (uint32_t i = 0; i < effects->count; i++) {
         const struct octo_effect *effect = &effects->items[i];
         if (effect->kind != OCTO_EFFECT_TRACE || effect->trace.kind != OCTO_TRACE_REFUSE)
             continue;
         const enum octo_err err = (enum octo_err) - (int64_t)effect->trace.words[0];
+        /* A fetch response may be from another log. */
         if (err == OCTO_ERR_IDENTITY || err == OCTO_ERR_OLD_MACHINE ||
             octo_message_decode(event->message.bytes, event->message.size,
-                                replicas_of(world)->config.cluster_id, &message) != OCTO_ERR_OK)
+                                replicas_of(world)->config.cluster_id, &message) != OCTO_ERR_OK ||
+            message.type == OCTO_MESSAGE_FETCH_RESPONSE) {
+            case_not_judged(world, CHECK_REFUSAL);
             return;
-        if (message.type == OCTO_MESSAGE_FETCH_RESPONSE) /* It may be from another log. */
+        }
+        /* Without a fault budget, nodes that have lost data may contradict each other. */
+        if (exempt(world, CHECK_REFUSAL, EVERY_NODE, world->options.unbounded ? HARM_DATA_LOST : 0,
+                   0))
             return;
         world_break(world, OCTO_PROPERTY_LIVENESS,
                     SAY_NODE " refuses a " SAY_REWORDED("valid", "sound") " %s: %s", id,
@@ -286,6 +350,7 @@ const struct octo_effects *replica_step(struct octo_host_node *host, const struc
     struct octo_replicas *const replicas = replicas_of(world);
     const struct replica *const replica = &replicas->nodes[host->id];
     const uint32_t refused = replica->marks[OCTO_MARK_MESSAGE_REFUSED];
+    const uint32_t yields = replica->marks[OCTO_MARK_STEPPED_DOWN_DISK];
 
     world->events++;
     wall_note(&replicas->locks, event->wall - world->now);
@@ -307,6 +372,10 @@ const struct octo_effects *replica_step(struct octo_host_node *host, const struc
         (seen->count == 0 &&
          (event->kind == OCTO_EVENT_REQUEST || event->kind == OCTO_EVENT_SESSION)))
         refusal_judge(world, host->id, event, seen);
+    else if (event->kind == OCTO_EVENT_MESSAGE && replica->marks != NO_MARKS)
+        case_judged(world, CHECK_REFUSAL);
+    leaders_follow(world, host->id, event, seen,
+                   replica->marks[OCTO_MARK_STEPPED_DOWN_DISK] != yields);
     if (replicas->transfers != 0 || event->kind == OCTO_EVENT_DISK)
         transfers_look(world, host->id, event, seen);
     if (replicas->moments.count != 0)

@@ -1,43 +1,31 @@
 /* A node survives most bugs in its handling of disks, because it takes their effects for damage and
  * repairs that. So every repair needs a fault that explains it, and every recovery a beginning. */
+#include "sim/faults/exempt.h"
 #include "sim/octo/replicas.h"
 
-/* Each of these explains all that the ones before it do. */
-enum harm { HARM_NONE, HARM_FULL, HARM_POWER, HARM_DAMAGE };
+#define FAILS   (HARM_DISK_FULL | HARM_DISK_ERROR)
+#define DAMAGED (HARM_DAMAGE | HARM_DISK_LOST)
 
-static const uint8_t HARMS[OCTO_FAULT_COUNT] = {
-    [OCTO_FAULT_DISK_FULL] = HARM_FULL,
-    [OCTO_FAULT_DISK_NO_SPACE] = HARM_FULL,
-    [OCTO_FAULT_DISK_STAYS_FULL] = HARM_FULL,
-    [OCTO_FAULT_POWER_LOSS] = HARM_POWER,
-    [OCTO_FAULT_CRASH_AT_IO] = HARM_POWER,
-    [OCTO_FAULT_OPEN_FAILED] = HARM_POWER, /* The first reads may fail too. */
-    [OCTO_FAULT_DISK_READ_ERROR] = HARM_DAMAGE,
-    [OCTO_FAULT_DISK_WRITE_ERROR] = HARM_DAMAGE,
-    [OCTO_FAULT_DISK_SYNC_ERROR] = HARM_DAMAGE,
-    [OCTO_FAULT_DISK_DEAD] = HARM_DAMAGE,
-    [OCTO_FAULT_DISK_LOST_WRITE] = HARM_DAMAGE,
-    [OCTO_FAULT_DISK_MISDIRECTED_WRITE] = HARM_DAMAGE,
-    [OCTO_FAULT_DISK_MISDIRECTED_READ] = HARM_DAMAGE,
-    [OCTO_FAULT_DISK_ROT] = HARM_DAMAGE,
-    [OCTO_FAULT_DISK_ROT_DOUBLE] = HARM_DAMAGE,
-    [OCTO_FAULT_DISK_UNREADABLE] = HARM_DAMAGE,
-    [OCTO_FAULT_DISK_WIPE] = HARM_DAMAGE,
-    [OCTO_FAULT_DISK_SWAP] = HARM_DAMAGE,
-};
-
-static const uint8_t CAUSES[OCTO_MARK_COUNT] = {
-    [OCTO_MARK_NO_SPACE] = HARM_FULL,
-    [OCTO_MARK_FLUSH_FAILED] = HARM_FULL,
-    [OCTO_MARK_VOTE_WRITE_FAILED] = HARM_FULL,
-    [OCTO_MARK_SNAPSHOT_FAILED] = HARM_FULL,
-    [OCTO_MARK_READ_FAILED] = HARM_POWER,
-    [OCTO_MARK_SECTOR_UNREADABLE] = HARM_POWER,
-    [OCTO_MARK_READ_BACK_OTHER_COPY] = HARM_POWER,
-    [OCTO_MARK_SNAPSHOT_DAMAGED] = HARM_POWER, /* A recycled file may get its old name back. */
-    [OCTO_MARK_DAMAGE_REREAD] = HARM_DAMAGE,
-    [OCTO_MARK_READ_BACK_FAILED] = HARM_DAMAGE,
-    [OCTO_MARK_RECOVERING] = HARM_DAMAGE,
+/* A repair needs one of the harms `now` in the same incarnation of the node, one of `ever` at that
+ * node, or one of `anywhere` at any node. A failed write or sync leaves traces as a power loss
+ * does, which a later incarnation may find. */
+static const struct repair {
+    enum octo_mark mark;
+    uint32_t now, ever, anywhere;
+} REPAIRS[] = {
+    {OCTO_MARK_NO_SPACE, HARM_DISK_FULL, 0, 0},
+    {OCTO_MARK_FLUSH_FAILED, FAILS, 0, 0},
+    {OCTO_MARK_VOTE_WRITE_FAILED, FAILS, 0, 0},
+    /* A leader may send a damaged snapshot. */
+    {OCTO_MARK_SNAPSHOT_FAILED, FAILS, DAMAGED, HARM_DATA_LOST},
+    {OCTO_MARK_READ_FAILED, HARM_DISK_ERROR, DAMAGED, 0},
+    {OCTO_MARK_SECTOR_UNREADABLE, HARM_DISK_ERROR, DAMAGED, 0},
+    {OCTO_MARK_READ_BACK_OTHER_COPY, 0, DAMAGED | HARM_DISK_ERROR | HARM_POWER, 0},
+    /* A recycled file may get its old name back. */
+    {OCTO_MARK_SNAPSHOT_DAMAGED, 0, DAMAGED | HARM_DISK_ERROR | HARM_POWER, 0},
+    {OCTO_MARK_DAMAGE_REREAD, 0, DAMAGED | HARM_DISK_ERROR, 0},
+    {OCTO_MARK_READ_BACK_FAILED, 0, DAMAGED | HARM_DISK_ERROR, 0},
+    {OCTO_MARK_RECOVERING, 0, DAMAGED | HARM_DISK_ERROR, 0},
 };
 
 static const struct {
@@ -52,34 +40,49 @@ static const struct {
 
 void repairs_spare_disks(struct octo_world *world)
 {
-    for (uint32_t fault = 0; fault < OCTO_FAULT_COUNT; fault++)
-        world->drawing.on[fault] = world->drawing.on[fault] && HARMS[fault] < HARM_DAMAGE;
-}
-
-static enum harm harm_done(const struct octo_world *world)
-{
-    enum harm worst = HARM_NONE;
-
-    if (world->faults[OCTO_FAULT_OPERATOR_ROLLBACK] != 0)
-        return HARM_DAMAGE;
     for (uint32_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
-        if (world->faults[fault] != 0 && HARMS[fault] > worst)
-            worst = (enum harm)HARMS[fault];
+        if (fault != OCTO_FAULT_OPEN_FAILED && fault != OCTO_FAULT_OPERATOR_ROLLBACK &&
+            (harms_of((enum octo_fault)fault) & (HARM_DISK_ERROR | DAMAGED)) != 0)
+            world->drawing.on[fault] = false;
     }
-    return worst;
 }
 
+void repairs_follow(struct octo_world *world, octo_node_id id)
+{
+    struct octo_replicas *const replicas = replicas_of(world);
+    const struct replica *const replica = &replicas->nodes[id];
+    bool explained = false;
+
+    for (const struct repair *repair = REPAIRS; repair < REPAIRS + sizeof REPAIRS / sizeof *REPAIRS;
+         repair++) {
+        if (replica->marks[repair->mark] == 0)
+            continue;
+        explained = harmed(world, 1u << id, repair->now, replica->began) ||
+                    harmed(world, 1u << id, repair->ever, 0) ||
+                    harmed(world, EVERY_NODE, repair->anywhere, 0);
+        if (explained)
+            continue;
+        if (replicas->unexplained_at == 0) {
+            replicas->unexplained_at = id;
+            replicas->unexplained = repair->mark;
+        }
+        break;
+    }
+    if (replica->release != &octo_release_present)
+        case_not_judged(world, CHECK_REPAIR); /* Its coverage probes are not known. */
+    else
+        (explained ? case_exempted : case_judged)(world, CHECK_REPAIR);
+}
+
+/* The verdict waits for the end of the run, because a lost write would be the more useful one. */
 bool repairs_explained(struct octo_world *world, const uint64_t marks[OCTO_MARK_COUNT])
 {
-    const enum harm harm = harm_done(world);
+    const struct octo_replicas *const replicas = replicas_of(world);
 
-    if (!churn_usual(&world->options))
-        return true;
-    for (uint32_t mark = 0; mark < OCTO_MARK_COUNT; mark++) {
-        if (marks[mark] == 0 || CAUSES[mark] <= harm)
-            continue;
-        world_break(world, OCTO_PROPERTY_ASSERT, "a node reports '%s', and no fault explains that",
-                    octo_mark_text((enum octo_mark)mark));
+    if (replicas->unexplained_at != 0) {
+        world_break(world, OCTO_PROPERTY_ASSERT,
+                    ABOUT_DISK SAY_NODE " reports '%s', and no fault explains that",
+                    replicas->unexplained_at, octo_mark_text(replicas->unexplained));
         return false;
     }
     for (uint32_t i = 0; i < sizeof EPISODES / sizeof *EPISODES; i++) {

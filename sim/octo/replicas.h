@@ -24,6 +24,10 @@ struct replica {
     const uint32_t *marks; /* These are its coverage probes, or zeros for an older release. */
     bool booted;           /* A kernel has started in this incarnation. It may have halted since. */
     uint64_t lies_before;  /* This is host_lies at the time of that start. */
+    octo_time_ns began;    /* That start was at this time. */
+    /* The disk had no damage left when the kernel that began at this time was ready. */
+    octo_time_ns intact_since;
+    octo_time_ns asked_until;     /* By its clock, a request lets it hand over until then. */
     octo_time_ns disk_busy_until; /* See disk_bandwidth. */
 
     /* The latest misdirected read was in segment `astray` - 1 (disk_budget.c). */
@@ -48,9 +52,10 @@ struct replica {
         uint32_t incarnation;
         octo_term term;
         octo_index index;
+        octo_time_ns began;
         octo_index goal;        /* The leader's log ended here when the node had the whole file. */
         octo_time_ns heard_at;  /* This is on the leader's clock. */
-        octo_index interrupted; /* A restart of the node has ended the transfer of this snapshot. */
+        octo_index interrupted; /* The transfer of this snapshot is not judged any more. */
     } transfer;
 };
 
@@ -169,6 +174,8 @@ struct octo_replicas {
     uint32_t transfers;              /* Bit n is set while node n has a `transfer`. */
     uint32_t lead_asks;              /* This counts the requests for a transfer or a campaign. */
     uint64_t marks[OCTO_MARK_COUNT]; /* These are the coverage probes of kernels that are gone. */
+    octo_node_id unexplained_at;     /* This node has made the first repair that had no cause. */
+    enum octo_mark unexplained;
     uint64_t double_rot[4];     /* The latest double rot had this time, node, segment and sector. */
     octo_index catch_up_to;     /* This was committed when the clients had finished, or it is 0. */
     uint64_t unreadable_before; /* Boots had given up this many sectors when faults stopped. */
@@ -271,6 +278,8 @@ octo_time_ns replica_stopwatch(void *world);
 /* replicas_at_rest returns true if every member is ready and has applied the leader's whole log. */
 bool replicas_at_rest(const struct octo_world *world, char *why, size_t size);
 
+/* replicas_message_ns returns the longest time that a message takes without a fault. */
+octo_time_ns replicas_message_ns(const struct octo_world *world);
 /* These are the members of struct octo_engine_checks with the same names (availability.c). */
 void replicas_survey(struct octo_world *world, struct octo_quorums *quorums);
 octo_time_ns replicas_answer_bound(const struct octo_world *world);
@@ -282,7 +291,7 @@ void replicas_stage_began(struct octo_world *world, uint32_t broken);
 bool churn_on(const struct octo_world *world);
 uint32_t churn_voters(const struct octo_world *world);
 bool churn_outside(const struct octo_world *world, octo_node_id id);
-/* churn_usual returns true if no option or scenario relies on a fixed membership. */
+/* churn_usual returns true in a default run, which may draw features and membership changes. */
 bool churn_usual(const struct octo_sim_options *options);
 
 /* ---- Clients --------------------------------------------------------------------------------- */
@@ -305,9 +314,11 @@ void latency_prepare(struct octo_world *world, uint64_t bits);
 void latency_answered(struct octo_world *world, uint32_t number);
 bool latency_judge(struct octo_world *world, const uint64_t marks[OCTO_MARK_COUNT]);
 
-/* repairs_spare_disks turns off I/O errors and corruption. repairs_explained returns false, and
- * records a violation, if the coverage probes of a run show a repair that no fault explains. */
+/* repairs_spare_disks turns off I/O errors and corruption. repairs_follow looks for a repair of a
+ * kernel that no fault explains. repairs_explained returns false, and records a violation, if any
+ * kernel of the run has made one. */
 void repairs_spare_disks(struct octo_world *world);
+void repairs_follow(struct octo_world *world, octo_node_id id);
 bool repairs_explained(struct octo_world *world, const uint64_t marks[OCTO_MARK_COUNT]);
 
 /* text_answer writes a trace line with a node's answer to a read of a user's state machine. */
@@ -331,6 +342,16 @@ void moments_look(struct octo_world *world, octo_node_id id);
 /* transfers_look follows a step of a kernel, and judges the snapshots that it sends. */
 void transfers_look(struct octo_world *world, octo_node_id id, const struct octo_event *event,
                     const struct octo_effects *effects);
+
+/* leaders_follow follows a step of a kernel, and judges whether it may hand over. If `yields`, it
+ * has stepped down because of its disk. leaders_steady returns false, and records a violation, if a
+ * run without faults has had too many leaders. leaders_judged says whether it judges such runs. */
+void leaders_follow(struct octo_world *world, octo_node_id id, const struct octo_event *event,
+                    const struct octo_effects *effects, bool yields);
+bool leaders_steady(struct octo_world *world);
+bool leaders_judged(const struct octo_world *world);
+/* replicas_rely calls check_relied_on for the checks of all kernels (checks.c). */
+void replicas_rely(struct octo_world *world);
 
 struct octo_images replicas_images(struct octo_world *world);
 /* effects_renumber replaces the node IDs in effects by host numbers. */

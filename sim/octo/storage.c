@@ -152,7 +152,7 @@ static bool admit_corruption(struct octo_world *world, octo_node_id id, struct o
 {
     if (read ? !budget_allows_read(world, id, file) : !budget_allows(world, id, file))
         return false;
-    octo_oracles_damaged(replicas_of(world)->oracles, id);
+    budget_spend(world, id, file);
     return true;
 }
 

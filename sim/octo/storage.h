@@ -11,6 +11,11 @@ bool budget_allows(const struct octo_world *world, octo_node_id id, struct octo_
 bool budget_allows_double(const struct octo_world *world, octo_node_id id);
 bool budget_allows_read(struct octo_world *world, octo_node_id id, struct octo_file file);
 
+/* budget_spend records that a file of the node is being corrupted. budget_unspent returns true if
+ * no file of the node is corrupt now. */
+void budget_spend(struct octo_world *world, octo_node_id id, struct octo_file file);
+bool budget_unspent(const struct octo_world *world, octo_node_id id);
+
 /* These are `rot` and `rot_inject` of struct octo_engine_storage. */
 void rot_strike(struct octo_world *world, enum octo_fault fault, uint64_t bits);
 void rot_inject(struct octo_world *world, const struct octo_plan_line *line);

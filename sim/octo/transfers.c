@@ -1,5 +1,6 @@
 /* This checks that one snapshot suffices for a follower. A second one hides that the leader has
  * dropped the log after the first, and with a large state the follower may never catch up. */
+#include "sim/faults/exempt.h"
 #include "sim/octo/replicas.h"
 
 static bool is_response(enum octo_message_type type)
@@ -8,26 +9,67 @@ static bool is_response(enum octo_message_type type)
            type == OCTO_MESSAGE_SNAPSHOT_RESPONSE;
 }
 
-/* The leader may drop the log once it has half of its segments in use, or its disk is faulty. */
+/* The leader may drop the log once it has half of its segments in use. */
 static bool leader_can_keep(const struct octo_world *world, octo_node_id leader)
 {
-    const struct octo_host_node *host = &world->hosts[leader];
+    return 2 * octo_simdisk_files(world->hosts[leader].disk, OCTO_FILE_MAIN, NULL, 0) <
+           replicas_of(world)->config.segments_max;
+}
 
-    return !host->ailed && 2 * octo_simdisk_files(host->disk, OCTO_FILE_MAIN, NULL, 0) <
-                               replicas_of(world)->config.segments_max;
+/* A leader keeps only one superseded snapshot, which may be that of an earlier transfer. */
+static bool leader_has_kept(const struct octo_world *world, octo_node_id leader)
+{
+    uint32_t first = 0;
+    const uint32_t count =
+        octo_simdisk_files(world->hosts[leader].disk, OCTO_FILE_SNAPSHOT, &first, 1);
+
+    return count > (first == 0 ? 2u : 1u); /* File 0 is the spare. */
+}
+
+/* A faulty disk makes the leader drop its log or its snapshot, or the follower need that again. */
+static bool disks_faulty(const struct octo_world *world, const struct transfer *transfer,
+                         octo_node_id follower)
+{
+    const struct replica *const nodes = replicas_of(world)->nodes;
+
+    return harmed(world, 1u << transfer->leader, HARM_DISK_FAULTY,
+                  nodes[transfer->leader].intact_since) ||
+           harmed(world, 1u << follower, HARM_DISK_FAULTY, transfer->began) ||
+           harmed(world, 1u << follower, HARM_DATA_LOST, nodes[follower].intact_since);
 }
 
 /* A transfer is judged as long as both nodes run, and the follower keeps answering. */
 static bool transfer_lasts(const struct octo_world *world, const struct transfer *transfer,
                            octo_node_id follower, octo_time_ns now)
 {
-    const struct octo_host_node *host = &world->hosts[follower];
     struct octo_node_view view;
 
     return replica_look(world, transfer->leader, &view) && view.role == OCTO_ROLE_LEADER &&
-           view.term == transfer->term && host->incarnation == transfer->incarnation &&
-           !host->ailed && leader_can_keep(world, transfer->leader) &&
+           view.term == transfer->term &&
+           world->hosts[follower].incarnation == transfer->incarnation &&
+           !disks_faulty(world, transfer, follower) && leader_can_keep(world, transfer->leader) &&
            now - transfer->heard_at < replicas_of(world)->config.election_timeout_ns;
+}
+
+/* A leader replaces a file that a follower has received twice. A restart or a faulty disk can cause
+ * that, so the same snapshot is not judged again after those. */
+static void transfer_end(struct octo_world *world, octo_node_id follower, bool done)
+{
+    struct octo_replicas *const replicas = replicas_of(world);
+    struct transfer *const transfer = &replicas->nodes[follower].transfer;
+    const bool faulty = disks_faulty(world, transfer, follower);
+    const bool restarted = world->hosts[follower].incarnation != transfer->incarnation ||
+                           replicas->nodes[follower].node == NULL;
+
+    if (done)
+        case_judged(world, CHECK_ONE_SNAPSHOT);
+    else if (faulty ||
+             harmed(world, 1u << follower | 1u << transfer->leader, HARM_ANY, transfer->began))
+        case_exempted(world, CHECK_ONE_SNAPSHOT);
+    else
+        case_not_judged(world, CHECK_ONE_SNAPSHOT);
+    *transfer = (struct transfer){.interrupted = faulty || restarted ? transfer->index : 0};
+    replicas->transfers &= ~(1u << follower);
 }
 
 static void chunk_sent(struct octo_world *world, octo_node_id leader, octo_time_ns now,
@@ -36,14 +78,17 @@ static void chunk_sent(struct octo_world *world, octo_node_id leader, octo_time_
     struct octo_replicas *const replicas = replicas_of(world);
     struct transfer *const transfer = &replicas->nodes[effect->send.to].transfer;
 
-    /* A leader keeps one superseded snapshot, which may be that of an earlier transfer. And it
-     * replaces a file that a follower has received twice, which a restart can cause. */
-    if (transfer->leader == 0 && name->index != transfer->interrupted &&
-        replicas->nodes[leader].marks[OCTO_MARK_SNAPSHOT_KEPT] == 0) {
+    if (transfer->leader == 0 && name->index == transfer->interrupted)
+        return;
+    if (transfer->leader == 0 && leader_has_kept(world, leader)) {
+        transfer->interrupted = name->index;
+        case_not_judged(world, CHECK_ONE_SNAPSHOT);
+    } else if (transfer->leader == 0) {
         *transfer = (struct transfer){.leader = leader,
                                       .incarnation = world->hosts[effect->send.to].incarnation,
                                       .term = name->term,
                                       .index = name->index,
+                                      .began = world->now,
                                       .heard_at = now};
         replicas->transfers |= 1u << effect->send.to;
     } else if (transfer->leader == leader && transfer->goal != 0 && name->index > transfer->index) {
@@ -78,10 +123,7 @@ static void transfer_follow(struct octo_world *world, octo_node_id follower, oct
         view.commit >= transfer->index &&
         (transfer->goal != 0 ? view.last >= transfer->goal : view.snapshot < transfer->index);
     if (done || (id != follower && !transfer_lasts(world, transfer, follower, event->now))) {
-        const bool restarted = world->hosts[follower].incarnation != transfer->incarnation ||
-                               !replica_look(world, follower, &view);
-        *transfer = (struct transfer){.interrupted = restarted ? transfer->index : 0};
-        replicas->transfers &= ~(1u << follower);
+        transfer_end(world, follower, done);
     } else if (id != follower && event->kind == OCTO_EVENT_MESSAGE &&
                octo_message_peek(event->message.bytes, event->message.size, &name) &&
                octo_oracles_node(replicas->oracles, name.from) == follower &&

@@ -159,18 +159,18 @@ static bool comes_to_rest(struct octo_world *world, octo_time_ns calm_since)
     return false;
 }
 
-static uint32_t excused_count(const struct octo_world *world)
-{
-    uint32_t count = 0;
-
-    for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        count += host_excused(world, id);
-    return count;
-}
-
 static void run_end(struct octo_world *world)
 {
-    world->excuses[OCTO_EXCUSE_NODE_HALTED] += excused_count(world);
+    const uint32_t members = world->availability.health.quorums.members; /* 0 if none is known */
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        const bool excused = host_excused(world, id);
+        world->excuses[OCTO_EXCUSE_NODE_HALTED] += excused;
+        if (!world->hosts[id].held && (members == 0 || (members >> id & 1) != 0))
+            (excused ? case_exempted : case_judged)(world, CHECK_RECOVERY);
+    }
+    if (liveness_judged(world))
+        check_relied_on(world, CHECK_RECOVERY);
     world->over = true;
 }
 

@@ -1,4 +1,5 @@
 /* The event loop of a simulated process (server/server.h), its directory and its library calls. */
+#include "sim/faults/exempt.h"
 #include "sim/machine/guard.h"
 #include "sim/octo/server/clients/state.h"
 #include "sim/octo/server/operator/operator.h"
@@ -50,6 +51,7 @@ static void identity_read_fail(struct machine *machine, struct octo_event *compl
     if (completion->disk.id != machine->process.identity_read || world_calm(machine->world))
         return;
     machine->host->ailed = true;
+    harms_add(machine->world, machine->id, HARM_DISK_ERROR, machine->world->now);
     health_node_fault(machine->world, machine->id, machine->world->now);
     completion->disk.result = OCTO_ERR_IO;
     completion->disk.data = NULL;
