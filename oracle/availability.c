@@ -5,10 +5,17 @@
 
 #include <stdio.h>
 
+/* A node reads its log, or receives a snapshot, before it counts. A simulated log has at most some
+ * tens of segments in two copies, which a boot reads in several passes and then repairs. */
 #define BOOT_DISK   1000u
+/* A snapshot has some tens of chunks, and a boot tries an unreadable sector 33 times. */
 #define BOOT_STEPS  100u
+/* Each round waits up to two timeouts. Even if one round in five has split votes, all of them fail
+ * in fewer than one of 10^8 elections. */
 #define ELECTIONS   12u
-#define STEP_DOWN   4u /* election time-outs: of yield.c in kernel/raft/ */
+/* A leader that cannot serve falls silent after two timeouts (kernel/raft/yield.c), and its
+ * followers wait up to two more. */
+#define STEP_DOWN   4u
 #define ROUND_TRIPS 4u /* messages of a pre-vote and a vote */
 
 /* Who measures time too fast wins elections, and gives up before anybody can answer. It has done so

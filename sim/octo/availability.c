@@ -19,6 +19,7 @@ octo_time_ns replicas_message_ns(const struct octo_world *world)
     return world->drawing.latency_base_ns + world->drawing.latency_jitter_ns + slowest;
 }
 
+/* The bound has a term only once a fault that can call for it has been injected. */
 static struct octo_service service_of(const struct octo_world *world)
 {
     const struct octo_drawing *drawing = &world->drawing;
@@ -28,7 +29,8 @@ static struct octo_service service_of(const struct octo_world *world)
         .election_ns = deadline_of(world, 0, 0, replicas->config.election_timeout_ns).latest,
         .message_ns = replicas_message_ns(world),
         .disk_ns = drawing->disk_latency_ns + drawing->disk_jitter_ns,
-        .retry_ns = replicas->config.disk_retry_ns,
+        .retry_ns =
+            harmed(world, EVERY_NODE, HARM_DISK_FAULTY, 0) ? replicas->config.disk_retry_ns : 0,
         .timeout_ns = drawing->timeout_ns,
     };
 
@@ -37,13 +39,17 @@ static struct octo_service service_of(const struct octo_world *world)
     /* A server finds the leader for its client. One request may time out before the cluster has
      * recovered, and so may the next one, which began just too early. */
     const struct octo_server_sizes *sizes = cluster_sizes(world);
+    /* Only a timeout reveals a connection whose other end, or whose link, has gone away. */
+    const octo_time_ns silence_ns =
+        harmed(world, EVERY_NODE | 1u,
+               HARM_LINK | HARM_STOP | HARM_PAUSE | HARM_CLOCK | HARM_MEMORY, 0)
+            ? BULK_SILENCES * sizes->silence_ns
+            : 0;
     service.node_count = 2;
     service.timeout_ns =
         deadline_of(world, 0, 0, replicas->server->options.request_timeout_ms * OCTO_MS).latest;
     service.reconnect_ns =
-        deadline_of(world, 0, 0,
-                    BULK_SILENCES * sizes->silence_ns + sizes->handshake_ns + sizes->redial_ns)
-            .latest;
+        deadline_of(world, 0, 0, silence_ns + sizes->handshake_ns + sizes->redial_ns).latest;
     return service;
 }
 

@@ -265,7 +265,8 @@ static bool must_halt(const struct machine *machine)
         &servers_of(machine->world)->corruption.machines[machine->id];
 
     return compared->stops > 0 && compared->halt_key == halt_key(machine) &&
-           !machine->host->ailed && (machine->world->ledger.out >> machine->id & 1) == 0 &&
+           !harmed(machine->world, 1u << machine->id, HARM_DISK_FAULTY, 0) &&
+           (machine->world->ledger.out >> machine->id & 1) == 0 &&
            machine->process.settings.options.digest_check != OCTO_DIGEST_ALARM;
 }
 
