@@ -166,7 +166,7 @@ static void run_end(struct octo_world *world)
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const bool excused = host_excused(world, id);
         world->excuses[OCTO_EXCUSE_NODE_HALTED] += excused;
-        if (!world->hosts[id].held && (members == 0 || (members >> id & 1) != 0))
+        if ((excused || !world->hosts[id].held) && (members == 0 || (members >> id & 1) != 0))
             (excused ? case_exempted : case_judged)(world, CHECK_RECOVERY);
     }
     if (liveness_judged(world))

@@ -86,7 +86,6 @@ bool rollback_begin(struct octo_world *world, octo_node_id machine, bool initial
     world->ledger.rolled_back |= 1u << machine & ~world->ledger.impaired;
     world->ledger.impaired |= 1u << machine;
     world->ledger.out |= 1u << machine;
-    world->hosts[machine].ailed = true;
     octo_oracles_impaired(replicas_of(world)->oracles, machine, true);
     octo_oracles_wiped(replicas_of(world)->oracles, machine);
     const struct rollback begun = {.active = true,

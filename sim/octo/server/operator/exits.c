@@ -7,13 +7,14 @@
 #define START_NS   (50 * OCTO_MS)    /* The operator takes this long to start a node, */
 #define INSTALL_NS (2 * OCTO_SECOND) /* and this long if it first has to change the program. */
 
-/* Returns the harms that can make a node halt for a reason whose remedy is to replace it. */
+/* Returns the harms that can make a node halt for a reason whose remedy is to replace it. A log
+ * that has lost its truncation records may be too long for the node. */
 static uint32_t causes_of(enum octo_err reason)
 {
-    const bool damage = reason == OCTO_ERR_UNFORMATTED || reason == OCTO_ERR_VOTE_UNKNOWN ||
-                        reason == OCTO_ERR_DAMAGED;
+    const bool damage =
+        reason == OCTO_ERR_VOTE_UNKNOWN || reason == OCTO_ERR_DAMAGED || reason == OCTO_ERR_FULL;
 
-    return HARM_DISK_LOST | (damage ? HARM_DAMAGE : 0);
+    return damage ? HARM_DATA_LOST : HARM_DISK_LOST;
 }
 
 /* Within the fault budget, only an impaired node loses data, and only to faults of its own disk. */
