@@ -11,6 +11,7 @@ struct harms {
     octo_time_ns next_look;
     uint32_t stopped; /* These nodes have not started since a fault stopped them. */
     uint32_t stopped_in[OCTO_SIM_NODES_MAX + 1]; /* They had these incarnations. */
+    uint32_t slowed; /* The disks of these nodes have been slow since the last look. */
     struct case_counts cases;
 };
 
@@ -72,6 +73,8 @@ void harms_add(struct octo_world *world, octo_node_id id, uint32_t harms, octo_t
         octo_time_ns *const end = &world->harms->until[id][__builtin_ctz(rest)];
         *end = octo_max_u64(*end, octo_max_u64(until, 1));
     }
+    if ((harms & HARM_DISK_SLOW) != 0)
+        world->harms->slowed |= 1u << id;
     if ((harms & HARM_STOP) != 0) {
         world->harms->stopped |= 1u << id;
         world->harms->stopped_in[id] = world->hosts[id].incarnation;
@@ -116,8 +119,9 @@ void harms_look(struct octo_world *world, octo_time_ns next)
         if (host->incarnation != harms->stopped_in[id])
             harms->stopped &= ~(1u << id);
         /* The operations that a slow disk has accepted stay slow. */
-        if (harms->until[id][__builtin_ctz(HARM_DISK_SLOW)] == world->now)
+        if ((harms->slowed >> id & 1) != 0)
             harms_add(world, id, HARM_DISK_SLOW, host->disk_until + 1);
+        harms->slowed &= ~(1u << id);
         harms_add(world, id, lasting(world, id), next);
     }
     harms->next_look = next;

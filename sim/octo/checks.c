@@ -152,7 +152,7 @@ static bool check_end(struct octo_world *world, bool rests)
     marks(world, counts);
     return latency_judge(world, counts) &&
            octo_oracles_finish(replicas->oracles, world->events, nodes, &replicas->images) &&
-           repairs_explained(world, counts);
+           repairs_explained(world);
 }
 
 static uint64_t sectors_given_up(const struct octo_world *world)

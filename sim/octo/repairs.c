@@ -47,26 +47,34 @@ void repairs_spare_disks(struct octo_world *world)
     }
 }
 
+static void unexplained_note(struct octo_replicas *replicas, octo_node_id id, enum octo_mark mark)
+{
+    if (replicas->unexplained_at != 0)
+        return;
+    replicas->unexplained_at = id;
+    replicas->unexplained = mark;
+}
+
 void repairs_follow(struct octo_world *world, octo_node_id id)
 {
     struct octo_replicas *const replicas = replicas_of(world);
     const struct replica *const replica = &replicas->nodes[id];
     bool explained = false;
 
-    for (const struct repair *repair = REPAIRS; repair < REPAIRS + sizeof REPAIRS / sizeof *REPAIRS;
-         repair++) {
-        if (replica->marks[repair->mark] == 0)
+    for (uint32_t i = 0; i < sizeof REPAIRS / sizeof *REPAIRS; i++) {
+        if (replica->marks[REPAIRS[i].mark] == 0)
             continue;
-        explained = harmed(world, 1u << id, repair->now, replica->began) ||
-                    harmed(world, 1u << id, repair->ever, 0) ||
-                    harmed(world, EVERY_NODE, repair->anywhere, 0);
-        if (explained)
-            continue;
-        if (replicas->unexplained_at == 0) {
-            replicas->unexplained_at = id;
-            replicas->unexplained = repair->mark;
+        explained = harmed(world, 1u << id, REPAIRS[i].now, replica->began) ||
+                    harmed(world, 1u << id, REPAIRS[i].ever, 0) ||
+                    harmed(world, EVERY_NODE, REPAIRS[i].anywhere, 0);
+        if (!explained) {
+            unexplained_note(replicas, id, REPAIRS[i].mark);
+            break;
         }
-        break;
+    }
+    for (uint32_t i = 0; i < sizeof EPISODES / sizeof *EPISODES; i++) {
+        if (replica->marks[EPISODES[i].ends] > replica->marks[EPISODES[i].begins])
+            unexplained_note(replicas, id, EPISODES[i].ends);
     }
     if (replica->release != &octo_release_present)
         case_not_judged(world, CHECK_REPAIR); /* Its coverage probes are not known. */
@@ -75,22 +83,22 @@ void repairs_follow(struct octo_world *world, octo_node_id id)
 }
 
 /* The verdict waits for the end of the run, because a lost write would be the more useful one. */
-bool repairs_explained(struct octo_world *world, const uint64_t marks[OCTO_MARK_COUNT])
+bool repairs_explained(struct octo_world *world)
 {
     const struct octo_replicas *const replicas = replicas_of(world);
 
-    if (replicas->unexplained_at != 0) {
-        world_break(world, OCTO_PROPERTY_ASSERT,
-                    ABOUT_DISK SAY_NODE " reports '%s', and no fault explains that",
-                    replicas->unexplained_at, octo_mark_text(replicas->unexplained));
-        return false;
-    }
+    if (replicas->unexplained_at == 0)
+        return true;
     for (uint32_t i = 0; i < sizeof EPISODES / sizeof *EPISODES; i++) {
-        if (marks[EPISODES[i].ends] <= marks[EPISODES[i].begins])
+        if (EPISODES[i].ends != replicas->unexplained)
             continue;
-        world_break(world, OCTO_PROPERTY_ASSERT, "the nodes report '%s' more often than '%s'",
-                    octo_mark_text(EPISODES[i].ends), octo_mark_text(EPISODES[i].begins));
+        world_break(world, OCTO_PROPERTY_ASSERT, SAY_NODE " reports '%s' more often than '%s'",
+                    replicas->unexplained_at, octo_mark_text(EPISODES[i].ends),
+                    octo_mark_text(EPISODES[i].begins));
         return false;
     }
-    return true;
+    world_break(world, OCTO_PROPERTY_ASSERT,
+                ABOUT_DISK SAY_NODE " reports '%s', and no fault explains that",
+                replicas->unexplained_at, octo_mark_text(replicas->unexplained));
+    return false;
 }

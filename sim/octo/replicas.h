@@ -319,7 +319,7 @@ bool latency_judge(struct octo_world *world, const uint64_t marks[OCTO_MARK_COUN
  * kernel of the run has made one. */
 void repairs_spare_disks(struct octo_world *world);
 void repairs_follow(struct octo_world *world, octo_node_id id);
-bool repairs_explained(struct octo_world *world, const uint64_t marks[OCTO_MARK_COUNT]);
+bool repairs_explained(struct octo_world *world);
 
 /* text_answer writes a trace line with a node's answer to a read of a user's state machine. */
 void text_answer(const struct octo_world *world, octo_node_id id, uint64_t read,

@@ -1,5 +1,5 @@
 /* The disk of a host: how long its operations take, and which of them fail. */
-#include "sim/world/world.h"
+#include "sim/faults/exempt.h"
 
 #define HUNG_NS            (50 * OCTO_MS) /* A hung disk is checked again after this long. */
 #define SLOW_TIMES         20u
@@ -358,6 +358,7 @@ void host_disk(struct octo_world *world, const struct octo_item *item)
     if (!host->up || item->token >> 32 != host->incarnation)
         return; /* the process that asked is gone, and the operation with it */
     if (stage_strikes(world, id, OCTO_FAULT_DISK_HUNG) || steps_ail(world, id, OCTO_SIM_HANG)) {
+        harms_add(world, id, HARM_DISK_SLOW, world->now + HUNG_NS);
         world_put_off(world, world->now + HUNG_NS, item);
         return;
     }
