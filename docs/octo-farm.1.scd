@@ -31,6 +31,8 @@ database. The summary contains:
 - the number of runs of each scenario, by verdict;
 - the counts of injected faults and coverage probes (_marks_), and the names of those
   that never occurred;
+- the cases that each check judged, exempted and could not judge, the share of runs that
+  ended with a node exempt, and the median failover;
 - the failures, grouped by signature, each with its smallest seed and replay command;
 - a digest that is equal for equal results.
 
@@ -168,6 +170,8 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	entries that matched none. _seeds_covered_ counts the distinct seeds of the farm and its
 	baselines, and _seeds_new_ those of the farm alone. _never_hit_ and _never_succeeded_ are
 	texts that list probes and kinds of command, and _warnings_ is the text of an engine's warnings.
+	_checks_ maps each check to its cases, _exempted_percent_, _relying_runs_ and _failed_.
+	_failover_ has _runs_, _median_permille_, _limit_permille_ and _failed_.
 
 *--junit*
 	JUnit XML, with one suite per scenario and one test per run. A violated property is a
@@ -179,7 +183,8 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 	the farm was stopped, skipped in a shard), that each of its two ceilings held, and
 	that its runs together met its requirements, if it has any. A test that had too few
 	runs to check anything is skipped. In a scenario with more than
-	1000 runs, the passing runs are combined into one test per 1000 seeds.
+	1000 runs, the passing runs are combined into one test per 1000 seeds. After enough runs,
+	the suite _all scenarios_ tests that the checks judged cases, and the median failover.
 
 *--html*
 	A self-contained page without scripts. It shows the failure groups with their replay
@@ -210,6 +215,8 @@ Flags cannot be abbreviated. A value follows as the next argument or after *=*.
 *1*
 	A property was violated, a run crashed, hung or exceeded the memory limit, more runs
 	were excused than the scenario allows, or a requirement of the scenario was not met.
+	Or a check judged no case in 300 runs or more that rely on it, or the median of 100
+	failovers or more is above its limit.
 
 *2*
 	Invalid usage or input, or a file could not be opened.

@@ -51,6 +51,7 @@ sim_sources = files(
   'machine/user_checks.c',
   'main/arguments.c',
   'main/block.c',
+  'main/cases.c',
   'main/confirm.c',
   'main/crash.c',
   'main/death.c',

@@ -231,7 +231,8 @@ static const char notes[] =
     "OCTO_SCENARIO_SEEDS in the environment is the count of seeds of every scenario, where "
     "neither\n--seeds nor --for is given.\n\n"
     "Exit status: 0 all properties held, or --known lists every failure; 1 one broke, or a run\n"
-    "crashed, hung or grew too large, or more runs were excused than the scenario allows; 2 bad\n"
+    "crashed, hung or grew too large, or more runs were excused than the scenario allows, or a\n"
+    "check that many runs rely on judged no case, or the median failover took too long; 2 bad\n"
     "usage or bad input; 3 the farm itself failed, or was interrupted, or --require-complete\n"
     "found runs missing; 4 more checks were undecided than the scenario allows.\n";
 

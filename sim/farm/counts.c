@@ -54,6 +54,7 @@ bool farm_counts_agree(struct farm_store *store)
         {"faults", fault_name, OCTO_FAULT_COUNT},
         {"marks", mark_name, OCTO_MARK_COUNT},
         {"excuses", excuse_name, OCTO_EXCUSE_COUNT},
+        {"checks", counted_check_text, COUNTED_CHECK_COUNT},
     };
     static char text[1 << 14];
 
@@ -69,7 +70,7 @@ bool farm_counts_agree(struct farm_store *store)
 /* ---- Counts ------------------------------------------------------------------------------------
  */
 
-#define COUNTS_BYTES 4096u
+#define COUNTS_BYTES 8192u
 
 static void add_counts(char text[COUNTS_BYTES], const uint64_t *counts, size_t count)
 {
@@ -99,7 +100,20 @@ static void bind_marks(sqlite3_stmt *put, int column, const struct octo_sim_resu
     (void)sqlite3_bind_text(put, column, text, -1, SQLITE_TRANSIENT);
 }
 
-/* The availability follows the faults behind a '|', so the table needs no further column. */
+/* farm_run_cases reads this. */
+static void add_cases(char text[COUNTS_BYTES], const struct case_counts *cases)
+{
+    add_counts(text, &cases->relied_on, 1);
+    add_counts(text, &cases->failover_permille, 1);
+    for (size_t check = 0; check < COUNTED_CHECK_COUNT; check++) {
+        add_counts(text, &cases->judged[check], 1);
+        add_counts(text, &cases->exempted[check], 1);
+        add_counts(text, &cases->not_judged[check], 1);
+    }
+}
+
+/* The availability and the cases follow the faults, each behind a '|', so the table needs no
+ * further column. */
 static void bind_faults(sqlite3_stmt *put, int column, const struct sim_outcome *outcome)
 {
     const struct octo_sim_availability *counts = &outcome->result.availability;
@@ -111,6 +125,8 @@ static void bind_faults(sqlite3_stmt *put, int column, const struct sim_outcome 
     add_counts(text, outcome->result.faults, OCTO_FAULT_COUNT);
     memcpy(text + strlen(text), " |", 3);
     add_counts(text, values, sizeof values / sizeof values[0]);
+    memcpy(text + strlen(text), " |", 3);
+    add_cases(text, &outcome->cases);
     (void)sqlite3_bind_text(put, column, text, -1, SQLITE_TRANSIENT);
 }
 

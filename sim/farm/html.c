@@ -80,6 +80,10 @@ static void put_verdict_text(const struct farm_page *page)
               page->out);
     else if (failed != 0)
         fprintf(page->out, "%" PRIu64 " run%s failed", failed, failed == 1 ? "" : "s");
+    else if (summary->cases.off)
+        fputs("A check judged nothing", page->out);
+    else if (summary->cases.slow)
+        fputs("Failovers took too long", page->out);
     else
         fprintf(page->out, "Too many runs were %s",
                 summary->status == SIM_EXIT_UNDECIDED ? "undecided" : "excused");
@@ -107,6 +111,11 @@ static void put_notice(FILE *out, const char *heading, const char *text)
     fputs("</p>\n", out);
 }
 
+static void put_reason(FILE *out, const char *text)
+{
+    put_notice(out, "failed", text);
+}
+
 static void put_verdict(const struct farm_page *page)
 {
     const struct farm_summary *summary = page->summary;
@@ -122,6 +131,7 @@ static void put_verdict(const struct farm_page *page)
         farm_markup(page->out, summary->progress);
         fputs("</p>\n", page->out);
     }
+    farm_cases_tell_failures(page->out, &summary->cases, put_reason);
     put_notice(page->out, FARM_NEVER_PROBES, summary->never.probes);
     put_notice(page->out, FARM_NEVER_COMMANDS, summary->never.commands);
     put_notice(page->out, "warning", summary->never.warnings);
@@ -226,7 +236,10 @@ void farm_html_write(FILE *out, const struct farm_summary *summary, struct farm_
               out);
     if (store->has_baseline)
         fputs("<a href=\"#baseline\">baseline</a> ", out);
-    fputs("<a href=\"#scenarios\">scenarios</a> <a href=\"#rate\">speed</a> ", out);
+    fputs("<a href=\"#scenarios\">scenarios</a> ", out);
+    if (summary->cases.count != 0)
+        fputs("<a href=\"#checks\">checks</a> ", out);
+    fputs("<a href=\"#rate\">speed</a> ", out);
     if (summary->names[FARM_OWN_MARKS].count > 0)
         fputs("<a href=\"#own_marks\">marks of the machine</a> ", out);
     fputs("<a href=\"#faults\">faults</a> <a href=\"#marks\">marks</a> ", out);
@@ -241,6 +254,8 @@ void farm_html_write(FILE *out, const struct farm_summary *summary, struct farm_
     if (store->has_baseline)
         farm_page_former_groups(&page);
     farm_page_scenarios(&page);
+    if (summary->cases.count != 0)
+        farm_page_checks(&page);
     farm_page_rate(&page);
     farm_page_coverage(&page);
     farm_page_slowest(&page);

@@ -292,6 +292,21 @@ static void put_notice(struct suite *suite, const char *name, const char *text)
     put_trouble(suite, "skipped", NULL, text, text);
 }
 
+/* Writes a suite of the whole farm, unless it is empty, and adds it to the sum. */
+static bool end_suite(FILE *out, struct suite *suite, struct suite *sum,
+                      const struct farm_summary *summary)
+{
+    const bool good = fclose(suite->out) == 0;
+
+    if (good && suite->tests != 0)
+        put_suite(out, suite, summary);
+    free(suite->text);
+    sum->tests += suite->tests;
+    sum->failures += suite->failures;
+    sum->skipped += suite->skipped;
+    return good;
+}
+
 /* What never happened is the first suite, if there is any such thing. */
 static bool write_notices(FILE *out, struct suite *sum, const struct farm_summary *summary)
 {
@@ -310,13 +325,44 @@ static bool write_notices(FILE *out, struct suite *sum, const struct farm_summar
         (void)snprintf(name, sizeof name, "unused known failure in line %u", entry.line);
         put_notice(&suite, name, entry.text);
     }
-    const bool good = fclose(suite.out) == 0;
-    if (good && suite.tests != 0)
-        put_suite(out, &suite, summary);
-    free(suite.text);
-    sum->tests += suite.tests;
-    sum->skipped += suite.skipped;
-    return good;
+    return end_suite(out, &suite, sum, summary);
+}
+
+/* `text` is the test's message if it failed, and otherwise its output. */
+static void put_measure(struct suite *suite, const char *name, bool failed, const char *text)
+{
+    begin_test(suite, name, 0);
+    suite->failures += failed;
+    if (failed) {
+        put_trouble(suite, "failure", "checks", text, text);
+        return;
+    }
+    fputs(">\n      <system-out>", suite->out);
+    farm_markup(suite->out, text);
+    fputs("</system-out>\n    </testcase>\n", suite->out);
+}
+
+/* The last suite has a test for each judgement for which the farm has had enough runs. */
+static bool write_checks(FILE *out, struct suite *sum, const struct farm_summary *summary)
+{
+    static const struct farm_scenario checks = {.name = "all scenarios",
+                                                .summary = "What all runs together have to show"};
+    const struct farm_cases *const cases = &summary->cases;
+    struct suite suite = {.scenario = &checks};
+    char name[96], text[FARM_CASES_TEXT_BYTES];
+
+    suite.out = open_memstream(&suite.text, &suite.size);
+    if (suite.out == NULL)
+        return false;
+    for (uint32_t i = 0; i < cases->count; i++) {
+        const struct farm_check *const check = &cases->checks[i];
+        (void)snprintf(name, sizeof name, "the check %.64s judged a case", check->name);
+        if (check->relying_runs >= FARM_RELYING_RUNS_MIN)
+            put_measure(&suite, name, check->off, farm_check_text(check, text));
+    }
+    if (cases->failovers >= FARM_FAILOVERS_MIN)
+        put_measure(&suite, "median failover", cases->slow, farm_failover_text(cases, text));
+    return end_suite(out, &suite, sum, summary);
 }
 
 static bool write_suites(FILE *out, struct suite *sum, const struct farm_summary *summary,
@@ -337,7 +383,7 @@ static bool write_suites(FILE *out, struct suite *sum, const struct farm_summary
         sum->skipped += suite.skipped;
     }
     farm_rows_close(&rows);
-    return good;
+    return good && write_checks(out, sum, summary);
 }
 
 void farm_junit_write(FILE *out, const struct farm_summary *summary, struct farm_store *store)

@@ -221,6 +221,11 @@ static void put_unused(FILE *out, const struct farm_summary *summary)
 
 /* ---- The whole ------------------------------------------------------------------------------- */
 
+static void put_reason(FILE *out, const char *text)
+{
+    put_span(out, "- **failed:** ", text, "\n");
+}
+
 static void put_head(FILE *out, const struct farm_summary *summary,
                      const uint64_t counts[SECTION_COUNT])
 {
@@ -234,6 +239,7 @@ static void put_head(FILE *out, const struct farm_summary *summary,
         fprintf(out, "## Seed farm%s", verdict);
     else
         put_span(out, "## Seed farm of ", summary->machine, verdict);
+    farm_cases_tell_failures(out, &summary->cases, put_reason);
     if (summary->never.probes[0] != '\0')
         put_span(out, "- **" FARM_NEVER_PROBES ":** ", summary->never.probes, "\n");
     if (summary->never.commands[0] != '\0')
@@ -249,7 +255,9 @@ static void put_head(FILE *out, const struct farm_summary *summary,
     fprintf(out, "- %s\n\n", farm_seeds_text(summary, seeds));
 }
 
-static void put_scenarios(FILE *out, const struct farm_summary *summary)
+/* Shows a table of the text report. */
+static void put_table(FILE *out, const char *heading, const struct farm_summary *summary,
+                      void (*print)(FILE *out, const struct farm_summary *summary))
 {
     char *text = NULL;
     size_t size = 0;
@@ -257,9 +265,9 @@ static void put_scenarios(FILE *out, const struct farm_summary *summary)
 
     if (table == NULL)
         return;
-    farm_report_scenarios(table, summary);
+    print(table, summary);
     if (fclose(table) == 0) {
-        fputs("### Scenarios\n\n", out);
+        fprintf(out, "### %s\n\n", heading);
         put_block(out, text);
     }
     free(text);
@@ -278,5 +286,7 @@ void farm_markdown_write(FILE *out, const struct farm_summary *summary, struct f
     }
     put_unused(out, summary);
     put_former(out, store);
-    put_scenarios(out, summary);
+    put_table(out, "Scenarios", summary, farm_report_scenarios);
+    if (summary->cases.count != 0)
+        put_table(out, "Checks", summary, farm_cases_print);
 }

@@ -10,6 +10,7 @@ endif
 farm_lib = static_library('octo-farm',
   'arguments.c',
   'baseline.c',
+  'cases.c',
   'counts.c',
   'farm.c',
   'forms.c',

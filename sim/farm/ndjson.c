@@ -42,6 +42,30 @@ static void put_number(struct octo_json *object, const char *name, bool is_there
         octo_json_text(object, name, NULL);
 }
 
+static void put_cases(struct octo_json *object, struct sim_cases cases)
+{
+    octo_json_number(object, "judged", cases.judged);
+    octo_json_number(object, "exempted", cases.exempted);
+    octo_json_number(object, "not_judged", cases.not_judged);
+}
+
+static void put_run_cases(struct octo_json *object, const struct farm_cases *all,
+                          const struct farm_run *run)
+{
+    struct farm_run_cases cases;
+
+    if (!farm_run_cases(run, &cases))
+        return;
+    struct octo_json checks = octo_json_open(object, "checks");
+    for (uint32_t i = 0; i < cases.count && i < all->count; i++) {
+        struct octo_json member = octo_json_open(&checks, all->checks[i].name);
+        put_cases(&member, cases.of[i]);
+        octo_json_close(&member);
+    }
+    octo_json_close(&checks);
+    octo_json_number(object, "failover_permille", cases.failover_permille);
+}
+
 static void put_run(FILE *out, const struct farm_summary *summary, const struct farm_run *run)
 {
     struct octo_json object = octo_json_to(out);
@@ -70,6 +94,7 @@ static void put_run(FILE *out, const struct farm_summary *summary, const struct 
     for (enum farm_kind kind = 0; kind < FARM_KIND_COUNT; kind++)
         put_counts(&object, summary, kind, run->counts[kind]);
     put_availability(&object, run->availability);
+    put_run_cases(&object, &summary->cases, run);
     octo_json_line(&object);
 }
 
@@ -113,6 +138,33 @@ static void put_unused(struct octo_json *object, const struct farm_summary *summ
     octo_json_close(&unused);
 }
 
+static void put_checks(struct octo_json *object, const struct farm_cases *cases)
+{
+    struct octo_json checks = octo_json_open(object, "checks");
+
+    for (uint32_t i = 0; i < cases->count; i++) {
+        const struct farm_check *const check = &cases->checks[i];
+        struct octo_json member = octo_json_open(&checks, check->name);
+        put_cases(&member, check->cases);
+        octo_json_format(&member, "exempted_percent", "%.3f", sim_cases_percent(check->cases));
+        octo_json_number(&member, "relying_runs", check->relying_runs);
+        octo_json_bool(&member, "failed", check->off);
+        octo_json_close(&member);
+    }
+    octo_json_close(&checks);
+}
+
+static void put_failover(struct octo_json *object, const struct farm_cases *cases)
+{
+    struct octo_json inner = octo_json_open(object, "failover");
+
+    octo_json_number(&inner, "runs", cases->failovers);
+    put_number(&inner, "median_permille", cases->failovers != 0, cases->failover_median_permille);
+    octo_json_number(&inner, "limit_permille", FARM_FAILOVER_MEDIAN_MAX_PERMILLE);
+    octo_json_bool(&inner, "failed", cases->slow);
+    octo_json_close(&inner);
+}
+
 static void put_summary(FILE *out, const struct farm_summary *summary, struct farm_store *store)
 {
     const struct farm_tally *total = &summary->total;
@@ -150,6 +202,8 @@ static void put_summary(FILE *out, const struct farm_summary *summary, struct fa
     for (uint32_t i = 0; i < summary->scenario_count; i++)
         octo_json_number(&runs, summary->scenarios[i].name, summary->scenarios[i].tally.runs);
     octo_json_close(&runs);
+    put_checks(&object, &summary->cases);
+    put_failover(&object, &summary->cases);
     put_groups(&object, store);
     put_unused(&object, summary);
     octo_json_line(&object);

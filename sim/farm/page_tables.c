@@ -1,4 +1,4 @@
-/* Tables of the HTML page: scenarios, groups of failures, slowest runs. */
+/* Tables of the HTML page: scenarios, checks, groups of failures, slowest runs. */
 #include "sim/farm/page.h"
 
 #include <inttypes.h>
@@ -118,6 +118,46 @@ void farm_page_scenarios(const struct farm_page *page)
     fputs("</tbody>\n<tfoot><tr><th scope=\"row\">all</th>", page->out);
     put_tally(page->out, &summary->total, summary->planned);
     fputs("</tr></tfoot>\n</table></div>\n</section>\n", page->out);
+}
+
+/* ---- Checks ---------------------------------------------------------------------------------- */
+
+static void put_check(FILE *out, const struct farm_check *check)
+{
+    fputs("<tr><th scope=\"row\">", out);
+    farm_markup(out, check->name);
+    fputs("</th>", out);
+    put_cell(out, check->relying_runs, check->off ? "bad" : "");
+    put_cell(out, check->cases.judged, "");
+    put_cell(out, check->cases.exempted, "");
+    fprintf(out, "<td>%.1f&nbsp;%%</td>", sim_cases_percent(check->cases));
+    put_cell(out, check->cases.not_judged, "");
+    fputs("</tr>\n", out);
+}
+
+void farm_page_checks(const struct farm_page *page)
+{
+    static const char *const heads[] = {"check",    "runs that rely on it", "judged",
+                                        "exempted", "exempted share",       "not judged"};
+    const struct farm_cases *const cases = &page->summary->cases;
+    char text[FARM_CASES_TEXT_BYTES];
+
+    farm_page_section(page, "checks", "Checks",
+                      "A case is exempted if an injected fault excuses it. It is not judged if the "
+                      "host or the size of the cluster does not allow that.");
+    fputs("<div class=\"wide\"><table>\n<thead><tr>", page->out);
+    for (size_t i = 0; i < sizeof heads / sizeof heads[0]; i++)
+        fprintf(page->out, "<th scope=\"col\">%s</th>", heads[i]);
+    fputs("</tr></thead>\n<tbody>\n", page->out);
+    for (uint32_t i = 0; i < cases->count; i++) {
+        if (farm_check_shown(&cases->checks[i]))
+            put_check(page->out, &cases->checks[i]);
+    }
+    fprintf(page->out, "</tbody>\n</table></div>\n<p>%s</p>\n",
+            farm_exempt_text(page->summary, text));
+    if (cases->failovers != 0)
+        fprintf(page->out, "<p>%s</p>\n", farm_failover_text(cases, text));
+    fputs("</section>\n", page->out);
 }
 
 /* ---- Groups of failures -----------------------------------------------------------------------

@@ -122,6 +122,11 @@ static void print_unused(FILE *out, const struct farm_summary *summary)
                 entry.line, entry.text);
 }
 
+static void print_reason(FILE *out, const char *text)
+{
+    fprintf(out, "failed: %s\n", text);
+}
+
 static void print_text(FILE *out, const struct farm_summary *summary,
                        const struct farm_coverage *coverage, struct farm_store *store)
 {
@@ -137,6 +142,7 @@ static void print_text(FILE *out, const struct farm_summary *summary,
         fprintf(out, "warning: %s\n", summary->never.warnings);
     print_unused(out, summary);
     farm_report_scenarios(out, summary);
+    farm_cases_tell_failures(out, &summary->cases, print_reason);
     if (summary->total.known != 0)
         fprintf(out, "known failures: %" PRIu64 " of %" PRIu64 " failed runs\n",
                 summary->total.known, farm_tally_failed(&summary->total));
@@ -150,6 +156,10 @@ static void print_text(FILE *out, const struct farm_summary *summary,
         print_all_failures(out, store);
     for (size_t i = 0; i < FARM_KIND_COUNT; i++)
         print_counts(out, summary, farm_kind_order[i], &counts[farm_kind_order[i]]);
+    if (summary->cases.count != 0) {
+        fputc('\n', out);
+        farm_cases_print(out, summary);
+    }
     if (!is_own)
         print_all_failures(out, store);
     fprintf(out, "\ndigest of the table, times left out: %016" PRIx64 "\n", summary->digest);
@@ -179,6 +189,7 @@ enum sim_exit farm_report(struct farm_store *store, const struct farm_arguments 
         coverage = farm_coverage_read(&summary, store);
     if (coverage != NULL) {
         farm_sums_judge(&summary, coverage, store);
+        farm_cases_judge(&summary, store);
         farm_never_read(&summary, coverage, store);
     }
     if (arguments->require_complete && !summary.complete && summary.status == SIM_EXIT_OK)

@@ -121,6 +121,7 @@ bool farm_rows_next(struct farm_rows *rows, struct farm_run *run)
         .counts = {some_text(row, 15), some_text(row, 16), second_part(some_text(row, 16)),
                    some_text(row, 17)},
         .availability = second_part(some_text(row, 15)),
+        .cases = second_part(second_part(some_text(row, 15))),
     };
 #define NUMBER_TAKE(name) run->name = number(row, column++);
     FARM_NUMBERS(NUMBER_TAKE)
@@ -140,6 +141,21 @@ uint32_t farm_counts_split(const char *at, uint64_t values[FARM_NAMES_MAX])
         count++;
     }
     return count;
+}
+
+bool farm_run_cases(const struct farm_run *run, struct farm_run_cases *cases)
+{
+    uint64_t values[FARM_NAMES_MAX];
+    const uint32_t count = farm_counts_split(run->cases, values);
+
+    if (count < 2)
+        return false;
+    cases->relied_on = values[0];
+    cases->failover_permille = values[1];
+    cases->count = 0;
+    for (uint32_t at = 2; at + 3 <= count && cases->count < FARM_CHECKS_MAX; at += 3)
+        cases->of[cases->count++] = (struct sim_cases){values[at], values[at + 1], values[at + 2]};
+    return true;
 }
 
 /* ---- Failures ---------------------------------------------------------------------------------

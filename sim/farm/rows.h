@@ -45,6 +45,7 @@ struct farm_run {
     const char *hash;
     const char *counts[FARM_KIND_COUNT]; /* numbers with blanks between, as the summary's names */
     const char *availability; /* These are numbers too. Rows of earlier releases have none. */
+    const char *cases;        /* The same holds for these; farm_run_cases reads them. */
 #define FARM_NUMBER_FIELD(name) uint64_t name;
     FARM_NUMBERS(FARM_NUMBER_FIELD)
 #undef FARM_NUMBER_FIELD
@@ -68,6 +69,16 @@ void farm_rows_close(struct farm_rows *rows);
 
 /* farm_counts_split makes numbers of the text; how many, at most FARM_NAMES_MAX. */
 uint32_t farm_counts_split(const char *at, uint64_t values[FARM_NAMES_MAX]);
+
+/* This is the struct case_counts of a run, in the order of the database's names of checks. */
+struct farm_run_cases {
+    uint64_t relied_on, failover_permille;
+    uint32_t count;
+    struct sim_cases of[FARM_CHECKS_MAX];
+};
+
+/* farm_run_cases returns false if the run did not end, or is of an earlier release. */
+bool farm_run_cases(const struct farm_run *run, struct farm_run_cases *cases) OCTO_MUST_USE;
 
 /* Runs that failed alike: those of one signature. Strings as above. */
 struct farm_group {

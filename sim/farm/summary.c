@@ -208,6 +208,7 @@ void farm_summary_read(struct farm_summary *summary, struct farm_store *store)
     for (enum farm_kind kind = 0; kind < FARM_KIND_COUNT; kind++)
         read_names(&summary->names[kind], store, farm_kind_text(kind));
     read_names(&summary->features, store, "features");
+    read_names(&summary->checks, store, "checks");
     read_scenarios(summary, store);
     check_runs(summary, store);
     farm_progress_judge(summary, store);
@@ -222,6 +223,7 @@ void farm_summary_free(struct farm_summary *summary)
     for (enum farm_kind kind = 0; kind < FARM_KIND_COUNT; kind++)
         free(summary->names[kind].text);
     free(summary->features.text);
+    free(summary->checks.text);
 }
 
 /* ---- Coverage ---------------------------------------------------------------------------------

@@ -2,6 +2,7 @@
 #ifndef OCTO_FARM_SUMMARY_H
 #define OCTO_FARM_SUMMARY_H
 
+#include "sim/farm/cases.h"
 #include "sim/farm/store.h"
 
 #define FARM_NAMES_MAX 256u
@@ -67,6 +68,8 @@ struct farm_summary {
     struct sim_known known; /* with the entries marked that these runs have used */
     struct farm_names names[FARM_KIND_COUNT];
     struct farm_names features; /* Databases without pairs have none. */
+    struct farm_names checks;   /* Those of earlier releases have none. */
+    struct farm_cases cases;
     enum sim_exit status; /* of the results; SIM_EXIT_HARNESS: --require-complete is not met */
 };
 

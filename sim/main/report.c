@@ -1,6 +1,7 @@
 #include "sim/main/report.h"
 
 #include "sim/engine/registry.h"
+#include "sim/main/cases.h"
 #include "sim/main/summary.h"
 #include "sim/scenario/programs.h"
 
@@ -118,6 +119,18 @@ static void excuse_rows(const struct sim_program *program, const uint64_t *excus
     }
 }
 
+static void case_rows(const struct sim_program *program, const struct case_counts *counts)
+{
+    for (size_t check = 0, shown = 0; check < COUNTED_CHECK_COUNT; check++) {
+        const struct sim_cases cases = sim_cases_of(counts, check);
+        if (!sim_cases_any(cases))
+            continue;
+        if (shown++ == 0)
+            sim_cases_heading(program->out, 2);
+        sim_cases_row(program->out, 2, counted_check_text(check), cases);
+    }
+}
+
 static const char *tint(const struct sim_program *program, const struct sim_outcome *outcome)
 {
     if (!program->colour)
@@ -202,6 +215,7 @@ static void counter_rows(const struct sim_program *program, const struct sim_out
     fault_rows(program, result->faults);
     operation_rows(program, result->acked, result->failed, result->unknown);
     excuse_rows(program, outcome->excuses);
+    case_rows(program, &outcome->cases);
     seconds_row(program, "virtual time", result->virtual_ns);
     seconds_row(program, "wall time", outcome->wall_ns);
     row(program, "events per second", sim_rate(result->events, outcome->wall_ns));
@@ -231,6 +245,8 @@ void sim_report_run(const struct sim_program *program, const struct sim_outcome 
         check_rows(program, result->engine_checks);
     else if (passed && !counters)
         sim_summary_checks(program, outcome);
+    if (passed && !counters)
+        sim_summary_cases(program->out, &outcome->cases);
     if (outcome->compared)
         fprintf(program->out, "  %-*s runs are equal after every event, and so is the replay\n",
                 columns, "determinism");
@@ -402,6 +418,7 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
         sum_marks(program, sums);
     }
     sum_own_marks(program, sums);
+    case_rows(program, &sums->cases);
     seconds_row(program, "virtual time", sums->virtual_ns);
     seconds_row(program, "wall time", sums->wall_ns);
     row(program, "events per second", sim_rate(sums->events, sums->wall_ns));

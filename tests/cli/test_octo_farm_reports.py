@@ -420,6 +420,76 @@ class Reports(FolderCase):
                                        "/failure"))
         self.assertIn("Too many runs were excused", page.text)
 
+    def count_cases(self, *runs):
+        """Replaces the runs by ones with these cases: the set relied on, the failover, and three counts per check."""
+        with sqlite3.connect(self.db) as db:
+            row = list(db.execute("SELECT * FROM run WHERE scenario='basic-3'").fetchone())
+            before = "|".join(row[22].split("|")[:2])
+            db.execute("DELETE FROM run")
+            db.execute("UPDATE meta SET value='first <second> unused' WHERE key='checks'")
+            for row[2], cases in enumerate(runs, 1):
+                row[22] = f"{before}| {cases}"
+                db.execute(f"INSERT INTO run VALUES({','.join('?' * len(row))})", row)
+        db.close()
+
+    def test_cases_are_counted_in_all_forms(self):
+        self.count_cases("1 1200 2 1 0 0 0 4 0 0 0", "1 0 1 0 0 0 0 1 0 0 0", "0 9000 0 0 0 0 0 0 0 0 0",
+                         "0 1500 0 0 0 0 0 0 0 0 0")
+        self.change("UPDATE run SET excuses='1' WHERE seed=1")
+        text, lines, _, page = self.report(1, "--markdown", self.home / "o.md")  # basic-3 allows no excuse
+        for form in (text, (self.home / "o.md").read_text()):
+            self.assertRegex(form, r"\n  first +3 +1 +25.0 % +0\n  <second> +0 +0 +0.0 % +5\nruns")
+        for form in (text, (self.home / "o.md").read_text(), page.text):
+            self.assertIn("runs that ended with a node exempt: 1 (25.0 %)", form)
+            self.assertIn("the median of 3 failovers is 1.500 election timeouts", form)
+            self.assertIn("<second>", form)
+            self.assertNotIn("failed:", form)
+        self.assertEqual(lines[0]["checks"]["<second>"], {"judged": 0, "exempted": 0, "not_judged": 4})
+        self.assertEqual(lines[-1]["checks"]["first"], {"judged": 3, "exempted": 1, "not_judged": 0,
+                                                        "exempted_percent": 25, "relying_runs": 2, "failed": False})
+        self.assertEqual((lines[0]["failover_permille"], lines[-1]["failover"]["median_permille"]), (1200, 1500))
+
+    def test_a_check_that_judged_nothing_fails_the_farm(self):
+        idle, elsewhere = "3 0 1 0 0 0 7 1 0 0 0", "1 0 1 0 0 5 0 0 0 0 0"
+        self.count_cases(*[idle] * 299, elsewhere)
+        self.report(0)
+        self.count_cases(*[idle] * 300, "3 0 1 0 0 1 0 0 0 0 0")
+        self.report(0)
+        self.count_cases(*[idle] * 300, elsewhere)
+        text, lines, root, page = self.report(1, "--markdown", self.home / "o.md")
+        failure, = root.iter("failure")
+        for form in (text, (self.home / "o.md").read_text(), page.text, failure.get("message")):
+            self.assertIn("the check '<second>' judged no case in the 300 runs that rely on it", form)
+        self.assertIn("A check judged nothing", page.text)
+        self.assertIn("301 judged", root.find(".//testcase[@name='the check first judged a case']/system-out").text)
+        self.assertEqual([check["failed"] for check in lines[-1]["checks"].values()], [False, True, False])
+        self.change("UPDATE run SET verdict='broken', property='x', signature='x', why='x' WHERE seed=1")
+        (self.home / "known").write_text("x\n")
+        self.report(0, "--known", self.home / "known")  # A run that failed may have ended before its cases.
+
+    def test_slow_failovers_fail_the_farm(self):
+        limit = self.report()[1][-1]["failover"]["limit_permille"]
+        fast, slow = f"0 {limit}", f"0 {limit + 1}"
+        for runs in ([slow] * 99 + ["0 0"], [slow] * 50 + [fast] * 51):
+            self.count_cases(*runs)
+            self.report(0)
+        self.count_cases(*[slow] * 51, *[fast] * 49)
+        text, lines, root, page = self.report(1)
+        self.assertIn("failed: the median of 100 failovers is", text)
+        self.assertIn("Failovers took too long", page.text)
+        self.assertIsNotNone(root.find(".//testcase[@name='median failover']/failure"))
+        self.assertTrue(lines[-1]["failover"]["failed"])
+
+    def test_a_database_without_cases_is_reported_and_merged(self):
+        self.count_cases("", "")
+        self.change("UPDATE run SET faults=rtrim(faults, '| ')")
+        self.change("DELETE FROM meta WHERE key='checks'")
+        text, lines, _, page = self.report()
+        self.assertNotIn("exempt", text + page.text)
+        self.assertEqual(("checks" in lines[0], lines[-1]["checks"]), (False, {}))
+        self.assertEqual(run("merge", self.home / "merged.db", self.db).returncode, 0)
+        self.assertEqual(run(*FEW, "--seeds", "1..1", "--baseline", self.home / "merged.db").returncode, 0)
+
     def test_what_cannot_be_written_loses_no_results(self):
         for form in ("--ndjson", "--junit", "--html"):
             with self.subTest(form):
