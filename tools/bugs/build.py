@@ -4,7 +4,7 @@ import os
 import shlex
 import shutil
 import subprocess
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent.parent
@@ -99,6 +99,11 @@ class MesonBuild:
         return without_lto(self.words(self.objects[file])[:-1], output)
 
     def link(self, program: str, objects: list[Path], output: Path) -> None:
-        words = without_lto(self.words(self.target(program)), output)
-        at = words.index(self.objects[program])
-        tool([*words[:at], *objects, *words[at:]], self.meson, f"{output.name} does not link")
+        self.link_target(self.target(program), objects, output, {})
+
+    def link_target(self, target: str, objects: list[Path], output: Path, instead: Mapping[str, Path]) -> None:
+        """Links `objects` in front of the target's own. `instead` replaces some of its objects or archives."""
+        words = without_lto(self.words(target), output)
+        at = next(at for at, word in enumerate(words) if word.endswith(".o"))
+        tool([*words[:at], *objects, *(instead.get(word, word) for word in words[at:])], self.meson,
+             f"{output.name} does not link")

@@ -1,10 +1,15 @@
 """Makes small changes by rule in kernel/ and server/, and hunts each with the default seeds (docs/measurements.md).
 
+A survivor is "provoked" if a run has another trace hash than the clean build's: a check is missing, and the report
+shows the first event that differs. If it is "never provoked" or "never reached", a workload is missing. Only runs
+that reach a mutant's statement are made. The clean build's runs are kept in DIR/bugs for later hunts.
+
 exit status: 0 every mutant is caught or argued to be harmless; 1 another one survived; 2 bad usage or input;
 3 the harness failed, or the hunt is incomplete
 """
 import argparse
 import concurrent.futures
+import functools
 import itertools
 import os
 import re
@@ -13,15 +18,17 @@ import sys
 import tempfile
 import threading
 from collections.abc import Iterator
-from dataclasses import asdict
 from pathlib import Path
 
-from . import report
-from .build import PLANTED, PROGRAM, ROOT, Bad, MesonBuild
-from .hunt import Hunter, Limits
+from . import report, trials
+from .build import PLANTED, PROGRAM, ROOT, Bad, MesonBuild, tool
+from .hunt import Hunt, Quarry
+from .process import Limits, Runner
 from .programs import Programs
 from .results import Result, Results, Settings, read_harmless, read_results, resume
 from .rules import Mutant, mutants_of, sample
+from .survey import Survey
+from .trials import FUZZ, HUNTS, SCENARIOS, SEEDS, SUITES, TESTS, Trial
 
 
 def is_wanted(words: list[str]) -> bool:
@@ -40,6 +47,13 @@ def seconds(text: str) -> float:
     return float(text)
 
 
+def hunt_names(text: str) -> list[str]:
+    names = list(HUNTS[1:]) if text == "all" else text.split(",")
+    if not set(names) <= set(HUNTS[1:]):
+        raise argparse.ArgumentTypeError(f"wants all, or some of {','.join(HUNTS[1:])}, not '{text}'")
+    return names
+
+
 def arguments(words: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="octo-bugs", allow_abbrev=False, description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -55,7 +69,17 @@ def arguments(words: list[str]) -> argparse.Namespace:
     add("--baseline", metavar="FILE", type=Path, help="compare with these earlier results")
     add("--harmless", metavar="FILE", type=Path, default=ROOT / "tests/bugs/harmless-mutants.txt",
         help="arguments that survivors are harmless (default tests/bugs/harmless-mutants.txt)")
-    add("--cpu", metavar="SECONDS", type=seconds, default=30.0, help="CPU time for each mutant (default 30)")
+    add("--with", dest="hunts", metavar="HUNT,...", type=hunt_names, default=[],
+        help=f"hunt the survivors further, in this order; all is {','.join(HUNTS[1:])}; may be added on resuming")
+    add("--every-hunt", action="store_true", help="give the mutants that are already caught to those hunts too")
+    add("--seeds", metavar="N", type=positive, default=1000, help="use the default seeds 1..N (default 1000)")
+    add("--cpu", metavar="SECONDS", type=seconds, default=30.0,
+        help="CPU time of the default seeds for each mutant (default 30)")
+    for hunt, what, cpu in ((TESTS, "unit tests", 20.0), (FUZZ, "fuzz corpora", 5.0), (SCENARIOS, "scenarios", 20.0)):
+        add(f"--{hunt}-cpu", metavar="SECONDS", type=seconds, default=cpu,
+            help=f"likewise for the {what} (default {cpu:g})")
+    add("--scenario-seeds", metavar="N", type=positive, default=10,
+        help="a mutant gets the scenarios that reach it within their first N seeds (default 10)")
     add("--hang", metavar="SECONDS", type=seconds, default=10.0, help="CPU time for one seed (default 10)")
     add("--memory", metavar="MIB", type=positive, default=2048, help="resident memory of a simulator (default 2048)")
     add("--source", metavar="DIR", type=Path, default=ROOT, help="the checkout to test (default: this one)")
@@ -69,6 +93,10 @@ def arguments(words: list[str]) -> argparse.Namespace:
         parser.error("--results needs --generate, without --list")
     if options.list and (options.report or options.baseline):
         parser.error("--list excludes --report and --baseline")
+    if options.hunts and (options.list or options.report):
+        parser.error("--with excludes --list and --report")
+    if options.every_hunt and not options.hunts:
+        parser.error("--every-hunt needs --with")
     return options
 
 
@@ -97,42 +125,78 @@ def select(options: argparse.Namespace, programs: Programs, results: Results) ->
     return (mutants[name] for name in dict.fromkeys(options.mutant))
 
 
+def budget(options: argparse.Namespace, hunt: str) -> float:
+    return options.cpu if hunt == SEEDS else getattr(options, f"{hunt}_cpu")
+
+
+def budget_text(options: argparse.Namespace, hunt: str) -> str:
+    reach = f" in those that reach it within {options.scenario_seeds} seeds" if hunt == SCENARIOS else ""
+    return f"{budget(options, hunt):g} CPU s for each mutant{reach}"
+
+
+def make_hunts(options: argparse.Namespace, programs: Programs, runner: Runner) -> dict[str, Hunt]:
+    build = programs.build
+    series = {SEEDS: [[Trial(build.target(PROGRAM), seed=seed) for seed in range(1, options.seeds + 1)]]}
+    for name in options.hunts:
+        series[name] = trials.scenarios(build) if name == SCENARIOS else [[test] for test in trials.tests(build, name)]
+    tool(["ninja", f"-j{options.jobs}", *{one[0].target for some in series.values() for one in some}], build.meson,
+         "the clean programs do not build")
+    programs.probe(options.jobs)
+    survey = Survey(programs, runner, options.jobs)
+    return {name: Hunt(name, series[name], options.scenario_seeds if name == SCENARIOS else options.seeds,
+                       Limits(budget(options, name), options.hang, options.memory), runner, survey,
+                       programs.clean_target) for name in series}
+
+
 def hunt_all(options: argparse.Namespace, programs: Programs, results: Results, mutants: Iterator[Mutant]) -> None:
-    hunter = Hunter(programs.clean, Limits(options.cpu, options.hang, options.memory))
+    runner = Runner(programs.build.meson)
+    hunts = make_hunts(options, programs, runner)
+    simulator = programs.build.target(PROGRAM)
     lock = threading.Lock()  # protects `mutants` and `results`
 
     def save() -> None:
         if options.results:
             results.write(options.results)
 
-    def work() -> None:
-        while not hunter.cancelled.is_set():
+    def pursue(mutant: Mutant, folder: Path) -> None:
+        @functools.cache
+        def program(target: str) -> Path:
+            kept = options.mutant and target == simulator
+            return programs.link(mutant, target, programs.build.folder if kept else folder)
+
+        result = results.mutants.get(mutant.id) or Result(mutant.id, mutant.rule, mutant.file, mutant.line(),
+                                                          mutant.function, mutant.diff(), {})
+        while (name := results.next_hunt(mutant.id)) is not None:
+            explain = not any(outcome.caught_by or outcome.difference for outcome in result.hunts.values())
+            outcome = hunts[name].pursue(Quarry(programs.layout.place(mutant), program, explain))
             with lock:
-                mutant = next((mutant for mutant in mutants if mutant.id not in results.mutants), None)
-            if mutant is None:
-                return
-            program = programs.link(mutant, programs.build.folder if options.mutant else programs.scratch)
-            outcome, clean_failures = hunter.hunt(program)
-            result = Result(mutant.id, mutant.rule, mutant.file, mutant.line(), mutant.function, mutant.diff(),
-                            clean_failures=clean_failures, **asdict(outcome))
-            with lock:
+                result.hunts[name] = outcome
                 results.mutants[mutant.id] = result
                 save()
-                print(f"[{len(results.mutants)}/{results.planned}] {report.title(result)} {report.verdict(result)}",
-                      file=sys.stderr)
-                if options.mutant:
-                    print(f"its simulator is {program}", file=sys.stderr)
-                else:
-                    program.unlink()
+        kept = f"\nits simulator is {program(simulator)}" if options.mutant else ""
+        with lock:
+            print(f"[{results.finished()}/{results.planned}] {report.title(result)} {report.verdicts(result)}{kept}",
+                  file=sys.stderr)
+
+    def work() -> None:
+        while not runner.cancelled.is_set():
+            with lock:
+                mutant = next((mutant for mutant in mutants if results.next_hunt(mutant.id)), None)
+            if mutant is None:
+                return
+            with tempfile.TemporaryDirectory(dir=programs.scratch) as folder:
+                pursue(mutant, Path(folder))
 
     save()
+    for hunt in hunts.values():
+        hunt.prepare()
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
         try:
             workers = [pool.submit(work) for _ in range(min(options.jobs, results.planned))]
             for worker in concurrent.futures.as_completed(workers):
                 worker.result()
         finally:
-            hunter.cancelled.set()
+            runner.cancelled.set()
     if len(results.mutants) < results.planned:
         print(f"octo-bugs: there are only {len(results.mutants)} usable mutants", file=sys.stderr)
         results.planned = len(results.mutants)
@@ -143,12 +207,16 @@ def generate(options: argparse.Namespace) -> Results:
     if not (options.source / PROGRAM).is_file():
         raise Bad(f"{options.source} is not a checkout of Octo")
     build = MesonBuild(options.build or options.source / "build", options.cc, options.source)
-    build.prepare({PROGRAM})
+    # A build that has one unit test has all tests.
+    tests = sorted(options.source.glob("tests/unit/test_*.c"))[:1] if SUITES.keys() & options.hunts else []
+    build.prepare({PROGRAM, *(str(test.relative_to(options.source)) for test in tests)})
     build.folder.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="mutants-", dir=build.folder) as scratch:
         programs = Programs(build, Path(scratch))
-        results = resume(options.results, Settings(options.seed, sorted(options.under or PLANTED), programs.identity(),
-                                                   programs.compiler(), options.cpu, options.hang, options.memory))
+        settings = Settings(options.seed, sorted(options.under or PLANTED), programs.identity(), programs.compiler(),
+                            options.cpu, options.hang, options.memory, options.seeds)
+        results = resume(options.results, settings, {hunt: budget_text(options, hunt) for hunt in options.hunts})
+        results.every_hunt = results.every_hunt or options.every_hunt
         wanted = options.generate or len(set(options.mutant))
         if wanted < results.planned:
             raise Bad(f"{options.results} has a sample of {results.planned}, which cannot shrink; --report prints it")
@@ -175,6 +243,6 @@ def main(words: list[str]) -> int:
     if options.list:
         return 0
     print(*report.report(results, harmless), *(report.comparison(results, baseline) if baseline else []), sep="\n")
-    if len(results.mutants) < results.planned:
+    if results.finished() < results.planned:
         return 3
-    return int(any(not result.caught_by and name not in harmless for name, result in results.mutants.items()))
+    return int(any(not result.is_caught() and name not in harmless for name, result in results.mutants.items()))

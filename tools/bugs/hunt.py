@@ -1,142 +1,127 @@
-"""Runs the default seeds on one mutant, within limits of CPU time and memory."""
-import json
-import math
-import os
-import resource
-import select
-import signal
-import subprocess
-import threading
+"""Hunts one mutant with one kind of trials, of which it runs only those that reach the mutant's statement."""
+import itertools
+import time
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 from .build import Bad
+from .difference import first_difference
+from .probes import Place
+from .process import Limits, Run, Runner
+from .results import Outcome
+from .survey import Reference, Survey
+from .trials import Trial
 
-LAST_SEED = 10 ** 9
-POLL_SECONDS = 0.05
-LINE_BYTES = 1 << 20
 MARGIN = 4  # After a hang or excess memory, the clean program must pass within this fraction of the limit.
 CLEAN_FAILURES_MAX = 20
-FROM_OUTSIDE = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGKILL)
+VACUOUS = "non-vacuous"  # A run that tested too little has found no bug.
+START_SECONDS = 1.0  # This stands for the cost of any trial, so that the shortest ones do not always come first.
 
 
 @dataclass(frozen=True)
-class Limits:
-    cpu_seconds: float  # for all seeds
-    hang_seconds: float  # for one seed
-    memory_mib: float  # resident
+class Quarry:
+    place: Place
+    program: Callable[[str], Path]  # links a target with the mutant, once
+    explain: bool  # Find the first difference, if it is provoked and survives.
 
 
-@dataclass
-class Outcome:
-    seed: int  # the seed that failed, or else the first one that did not finish
-    seconds: float = 0.0  # of CPU time
-    caught_by: str | None = None  # a property, "crash", "hang" or "memory"
-    why: str = ""
+@dataclass(frozen=True)
+class Hunt:
+    """Its trials come in series: all default seeds, the seeds of one scenario, or one test."""
+    name: str
+    series: list[list[Trial]]
+    surveyed: int  # The clean build is known for this many trials of each series.
+    limits: Limits  # `cpu_seconds` is the budget of one mutant.
+    runner: Runner
+    survey: Survey
+    clean: Callable[[str], Path]
 
+    def clean_limits(self, trial: Trial) -> Limits:
+        """A test may take the whole budget. The limit of a seed is independent of it, so that its run is reused."""
+        seconds = self.limits.hang_seconds if trial.seed else self.limits.cpu_seconds
+        return Limits(seconds, MARGIN * seconds, self.limits.memory_mib)
 
-def usage(pid: int) -> tuple[float, float, bool]:
-    """The CPU seconds and resident MiB of a process, and whether it sleeps."""
-    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    return ((int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK"),
-            int(fields[21]) * resource.getpagesize() / 2 ** 20, fields[0] == "S")
+    def reference(self, trial: Trial) -> Reference:
+        return self.survey.reference(trial, self.clean_limits(trial))
 
+    def prepare(self) -> None:
+        """Several series are ranked by their clean runs, which must therefore all be known."""
+        if len(self.series) > 1:
+            trials = [trial for series in self.series for trial in series[:self.surveyed]]
+            self.survey.complete(self.name, trials, self.clean_limits(trials[0]))
 
-def read_line(line: bytes, outcome: Outcome) -> None:
-    text = line.decode(errors="replace")
-    try:
-        result = json.loads(text)
-    except ValueError:
-        result = None
-    if not isinstance(result, dict):
-        outcome.why = text[:300]  # It may explain a crash.
-    elif result.get("verdict") == "broken":
-        outcome.caught_by, outcome.why = str(result.get("property")), str(result.get("why"))
-    elif "verdict" in result:
-        outcome.seed, outcome.why = outcome.seed + 1, ""
+    def order(self, place: Place) -> Iterator[tuple[Trial, Reference | None]]:
+        """The series take turns. Those that cover the most of the mutant's file in the least time come first."""
+        def relevance(series: list[Trial]) -> float:
+            return sum(place.coverage(reference.reached) / (reference.run.seconds + START_SECONDS)
+                       for reference in map(self.reference, series[:self.surveyed]))
 
+        ranked = sorted(filter(relevance, self.series), key=relevance, reverse=True) if self.series[1:] else self.series
+        for turn, trials in enumerate(itertools.zip_longest(*ranked)):
+            for trial in filter(None, trials):
+                yield trial, self.reference(trial) if turn < self.surveyed else None
 
-class Hunter:
-    def __init__(self, clean: Path, limits: Limits) -> None:
-        self.clean, self.limits = clean, limits
-        self.cancelled = threading.Event()
+    def attempt(self, trial: Trial, program: Path, seconds: float, reference: Reference | None) -> Run:
+        """A seed is stopped after `seconds`. A test that has begun runs until it ends or hangs."""
+        usual = reference.run.seconds + reference.run.asleep if reference and not trial.seed else 0
+        hang_seconds = self.limits.hang_seconds + MARGIN * usual
+        return trial.run(self.runner, program,
+                         Limits(seconds if trial.seed else 2 * hang_seconds, hang_seconds, self.limits.memory_mib))
 
-    def watch(self, pid: int, pipe: int, limits: Limits, outcome: Outcome) -> bool:
-        """Follows a simulator until it fails or reaches a limit. Returns True if it exits before that."""
-        pending, seed_began, asleep = b"", 0.0, 0.0
-        while outcome.caught_by is None:
-            if self.cancelled.is_set():
-                raise InterruptedError("the hunt was cancelled")
-            seed = outcome.seed
-            readable = select.select([pipe], [], [], POLL_SECONDS)[0]
-            if readable:
-                data = os.read(pipe, 1 << 16)
-                if not data:
-                    return True
-                *lines, pending = (pending[-LINE_BYTES:] + data).split(b"\n")
-                for line in lines:
-                    read_line(line, outcome)
-                    if outcome.caught_by is not None:
-                        return False
-            seconds, memory_mib, sleeps = usage(pid)
-            if outcome.seed != seed:
-                seed_began, asleep = seconds, 0.0
-            elif sleeps and not readable:
-                asleep += POLL_SECONDS
-            if seconds >= limits.cpu_seconds:
+    def is_confirmed(self, trial: Trial, program: Path, failure: Run, reference: Reference | None) -> bool:
+        """The clean program must pass. Some tests have time bounds, so a test must also fail twice."""
+        if trial.seed:
+            seconds = self.limits.hang_seconds / (MARGIN if failure.failure == "hang" else 1)
+            memory_mib = self.limits.memory_mib / (MARGIN if failure.failure == "memory" else 1)
+            control = trial.run(self.runner, self.clean(trial.target), Limits(seconds, seconds, memory_mib))
+        else:
+            control = self.attempt(trial, self.clean(trial.target), self.limits.cpu_seconds, reference)
+        return control.failure is None and not control.stopped and (
+            trial.seed != 0 or self.attempt(trial, program, self.limits.cpu_seconds, reference).failure is not None)
+
+    def leave_out(self, outcome: Outcome, trial: Trial, run: Run) -> None:
+        if run.failure != VACUOUS:
+            outcome.left_out.append(str(trial))
+        if len(outcome.left_out) == CLEAN_FAILURES_MAX:
+            raise Bad(f"the clean build fails {CLEAN_FAILURES_MAX} runs of the hunt '{self.name}', or the limits are "
+                      f"too low; the last was {trial}: {run.failure or 'out of time'} {run.why}")
+
+    def pursue(self, quarry: Quarry) -> Outcome:
+        """Ends with the first catch, with the budget, or with the trials."""
+        outcome = Outcome()
+        provoking: tuple[Trial, Run] | None = None
+        for trial, reference in self.order(quarry.place):
+            left = self.limits.cpu_seconds - outcome.seconds
+            if left <= 0:
                 break
-            if memory_mib > limits.memory_mib:
-                outcome.caught_by, outcome.why = "memory", f"it uses more than {limits.memory_mib:g} MiB"
-            elif seconds - seed_began + asleep > limits.hang_seconds:
-                outcome.caught_by, outcome.why = "hang", f"one seed takes more than {limits.hang_seconds:g} s"
-        return False
-
-    def run(self, program: Path, first: int, last: int, limits: Limits) -> Outcome:
-        """Runs seeds in one process. Line buffering tells which seed it was in when it died."""
-        outcome, exited = Outcome(first), False
-        backstop = math.ceil(limits.cpu_seconds) + 10  # ends the simulator even if this process is killed
-        command = ["prlimit", "--core=0", f"--cpu={backstop}", "stdbuf", "-oL",
-                   str(program), "--seeds", f"{first}..{last}", "--json"]
-        with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT) as process:
-            assert process.stdout is not None
-            try:
-                exited = self.watch(process.pid, process.stdout.fileno(), limits, outcome)
-            finally:
-                if not exited:
-                    os.kill(process.pid, signal.SIGKILL)  # Popen.kill might reap it, and lose its CPU time.
-                _, status, used = os.wait4(process.pid, 0)
-                code = process.returncode = os.waitstatus_to_exitcode(status)
-        outcome.seconds = used.ru_utime + used.ru_stime
-        if exited and outcome.seed <= last:
-            cause = signal.strsignal(-code) if code < 0 else f"exit status {code}"
-            outcome.caught_by, outcome.why = "crash", f"{cause} {outcome.why}".strip()
-            if -code in FROM_OUTSIDE or code in (126, 127):
-                raise OSError(f"{program} was stopped from outside, or could not start: {outcome.why}")
+            if reference and (reference.run.failure or reference.run.stopped):
+                self.leave_out(outcome, trial, reference.run)
+                continue
+            if reference and (not quarry.place.is_reached(reference.reached) or
+                              not trial.seed and reference.run.seconds > left):
+                continue
+            began = time.monotonic()
+            program = quarry.program(trial.target)
+            linking = 0 if trial.seed else time.monotonic() - began
+            run = self.attempt(trial, program, left, reference)
+            outcome.seconds = round(outcome.seconds + linking + run.seconds, 4)
+            if run.stopped:
+                outcome.runs = max(outcome.runs, 1)
+                break
+            outcome.runs += 1
+            if run.failure not in (None, VACUOUS):
+                if self.is_confirmed(trial, program, run, reference):
+                    outcome.caught_by, outcome.where, outcome.why = run.failure, str(trial), run.why
+                    return outcome
+                self.leave_out(outcome, trial, run)
+            elif reference and trial.seed:
+                outcome.compared += 1
+                if run.hash != reference.run.hash:
+                    outcome.provoked = (outcome.provoked or 0) + 1
+                    provoking = provoking or (trial, reference.run)
+        if provoking and quarry.explain:
+            trial, expected = provoking
+            outcome.difference = first_difference(self.runner, (self.clean(trial.target), quarry.program(trial.target)),
+                                                  trial, self.clean_limits(trial), expected)
         return outcome
-
-    def clean_passes(self, failure: Outcome) -> bool:
-        seconds = self.limits.hang_seconds / (MARGIN if failure.caught_by == "hang" else 1)
-        memory_mib = self.limits.memory_mib / (MARGIN if failure.caught_by == "memory" else 1)
-        control = self.run(self.clean, failure.seed, failure.seed, Limits(seconds, seconds, memory_mib))
-        return control.caught_by is None and control.seed > failure.seed
-
-    def hunt(self, program: Path) -> tuple[Outcome, list[int]]:
-        """Returns the first catch or the end of the hunt, and the seeds that the clean program failed too."""
-        limits, seed, spent = self.limits, 1, 0.0
-        clean_failures: list[int] = []
-        while spent < limits.cpu_seconds:
-            outcome = self.run(program, seed, LAST_SEED,
-                               Limits(limits.cpu_seconds - spent, limits.hang_seconds, limits.memory_mib))
-            seed, spent = outcome.seed, spent + outcome.seconds
-            if outcome.caught_by is None or spent > limits.cpu_seconds:
-                break
-            if outcome.caught_by != "non-vacuous":  # A run that tested too little has found no bug.
-                if self.clean_passes(outcome):
-                    return Outcome(seed, round(spent, 4), outcome.caught_by, outcome.why), clean_failures
-                clean_failures.append(seed)
-            if len(clean_failures) == CLEAN_FAILURES_MAX:
-                raise Bad(f"{self.clean} fails {CLEAN_FAILURES_MAX} of the seeds 1..{seed} without a mutant, or "
-                          f"the limits are too low; the last failure was {outcome.caught_by}: {outcome.why}")
-            seed += 1
-        return Outcome(seed, limits.cpu_seconds), clean_failures

@@ -7,8 +7,9 @@ from pathlib import Path
 from typing import Any, get_origin, get_type_hints
 
 from .build import Bad
+from .trials import SEEDS
 
-FORMAT = 1
+FORMAT = 2
 
 
 @dataclass(frozen=True)
@@ -21,6 +22,21 @@ class Settings:
     cpu_seconds: float
     hang_seconds: float
     memory_mib: int
+    seeds: int = 0  # Format 1 has no such limit, and spent its time on all seeds, not only those that reach a mutant.
+
+
+@dataclass
+class Outcome:
+    """What one kind of hunt has found."""
+    seconds: float = 0.0  # of CPU time
+    runs: int = 0  # Only runs that reach the mutant's statement are made.
+    compared: int = 0  # runs that passed, and whose clean trace hash is known
+    provoked: int | None = 0  # those with another hash; format 1 does not say
+    caught_by: str | None = None  # a property, "crash", "hang", "memory", or "failure" for a test
+    where: str = ""  # the seed or test that caught it
+    why: str = ""
+    difference: list[str] = field(default_factory=list)  # of the first run that provoked a survivor
+    left_out: list[str] = field(default_factory=list)  # runs that the clean build does not pass
 
 
 @dataclass(frozen=True)
@@ -31,11 +47,10 @@ class Result:
     line: int
     function: str
     diff: str
-    seed: int  # This and the next three are those of hunt.Outcome. A survivor's time is the limit.
-    seconds: float
-    caught_by: str | None
-    why: str
-    clean_failures: list[int]
+    hunts: dict[str, Outcome]  # It always has the default seeds.
+
+    def is_caught(self) -> bool:
+        return any(outcome.caught_by for outcome in self.hunts.values())
 
 
 def check_types(record: Any) -> None:
@@ -51,6 +66,19 @@ class Results:
     planned: int = 0
     mutants: dict[str, Result] = field(default_factory=dict)
     replaced: dict[str, str] = field(default_factory=dict)  # the reason for each ID
+    budgets: dict[str, str] = field(default_factory=dict)  # of each hunt beside the default seeds, in their order
+    every_hunt: bool = False  # A catch does not spare a mutant the other hunts.
+
+    def next_hunt(self, name: str) -> str | None:
+        """The hunt that a mutant still needs, if any."""
+        result = self.mutants.get(name)
+        if result is None:
+            return SEEDS
+        wanted = self.budgets if self.every_hunt or not result.is_caught() else {}
+        return next((hunt for hunt in wanted if hunt not in result.hunts), None)
+
+    def finished(self) -> int:
+        return sum(self.next_hunt(name) is None for name in self.mutants)
 
     def write(self, path: Path) -> None:
         """Replaces the file atomically."""
@@ -71,27 +99,45 @@ def read_text(path: Path) -> str:
         raise Bad(f"cannot read {path}: {error.strerror}") from error
 
 
+def result_of(data: dict[str, Any], form: int) -> Result:
+    if form == FORMAT:
+        hunts = {name: Outcome(**outcome) for name, outcome in data.pop("hunts").items()}
+    else:
+        seed, caught_by = data.pop("seed"), data.pop("caught_by")
+        hunts = {SEEDS: Outcome(data.pop("seconds"), seed if caught_by else seed - 1, 0, None, caught_by,
+                                f"seed {seed}" if caught_by else "", data.pop("why"), [],
+                                [f"seed {other}" for other in data.pop("clean_failures")])}
+    if SEEDS not in hunts:
+        raise ValueError("a mutant lacks the default seeds")
+    return Result(**data, hunts=hunts)
+
+
 def read_results(path: Path) -> Results:
     try:
         data = json.loads(read_text(path))
-        if data["format"] != FORMAT:
+        if data["format"] not in (1, FORMAT):
             raise ValueError(f"its format is {data['format']}, not {FORMAT}")
         results = Results(Settings(**data["settings"]), data["planned"],
-                          {name: Result(**result) for name, result in data["mutants"].items()}, data["replaced"])
-        for record in (results, results.settings, *results.mutants.values()):
+                          {name: result_of(result, data["format"]) for name, result in data["mutants"].items()},
+                          data["replaced"], data.get("budgets", {}), data.get("every_hunt", False))
+        for record in (results, results.settings, *results.mutants.values(),
+                       *(outcome for result in results.mutants.values() for outcome in result.hunts.values())):
             check_types(record)
         return results
     except (ValueError, KeyError, TypeError, AttributeError) as error:
         raise Bad(f"{path} is not a file of results: {error}") from error
 
 
-def resume(path: Path | None, settings: Settings) -> Results:
-    if path is None or not path.exists():
-        return Results(settings)
-    results = read_results(path)
+def resume(path: Path | None, settings: Settings, budgets: dict[str, str]) -> Results:
+    """Hunts may be added to those of the file."""
+    results = read_results(path) if path is not None and path.exists() else Results(settings)
     for name, value in asdict(results.settings).items():
         if value != getattr(settings, name):
             raise Bad(f"{path} cannot be resumed: its {name} is {value}, not {getattr(settings, name)}")
+    for name, budget in results.budgets.items():
+        if budget != budgets.get(name):
+            raise Bad(f"{path} cannot be resumed without its hunt '{name}', which has {budget}")
+    results.budgets = budgets
     return results
 
 

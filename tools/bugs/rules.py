@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from .syntax import CLOSING, CONTROL, JUMPS, OPENING, Source, Statement
+from .syntax import CLOSING, CONTROL, JUMPS, OPENING, Function, Source, Statement
 
 RULES = ("comparison", "condition", "assignment", "reset", "call", "variable")
 OFF_BY_ONE = {"<": "<=", "<=": "<", ">": ">=", ">=": ">"}
@@ -38,6 +38,7 @@ class Mutant:
     first: int
     end: int
     replacement: str
+    statement: int  # where its statement begins
     original: str = field(repr=False)
 
     def line(self) -> int:
@@ -109,25 +110,30 @@ def swapped_variables(source: Source, statement: Statement) -> Iterator[Edit]:
             yield Edit("variable", at, at + 1, min(others, key=lambda other: digest(context, other)))
 
 
-def mutants_of(file: str, text: str) -> Iterator[Mutant]:
-    """All mutants of a file. An ID depends on the tokens of the statement, and not on its line or layout."""
-    source = Source(text)
+def statements_of(file: str, source: Source) -> Iterator[tuple[Function, Statement]]:
+    """The statements that may be changed, in the order of the text."""
     in_kernel = file.startswith("kernel/")
-    seen: collections.Counter[str] = collections.Counter()
     for function in source.functions():
         if in_kernel and INVARIANT_CHECK.search(function.head):
             continue
         for statement in function.statements:
-            words = source.words[statement.first:statement.end]
-            if words[0] in DETECTORS or in_kernel and words[0].endswith("_check"):
-                continue
-            place = " ".join([file, function.name, *words])
-            seen[place] += 1
-            for edits in (comparisons, conditions, dropped_statements, swapped_variables):
-                for rule, first, end, replacement in edits(source, statement):
-                    yield Mutant(digest(place, seen[place], first - statement.first, end - first, replacement),
-                                 rule, file, function.name, source.spans[first][0], source.spans[end - 1][1],
-                                 replacement, text)
+            word = source.words[statement.first]
+            if not (word in DETECTORS or in_kernel and word.endswith("_check")):
+                yield function, statement
+
+
+def mutants_of(file: str, text: str) -> Iterator[Mutant]:
+    """All mutants of a file. An ID depends on the tokens of the statement, and not on its line or layout."""
+    source = Source(text)
+    seen: collections.Counter[str] = collections.Counter()
+    for function, statement in statements_of(file, source):
+        place = " ".join([file, function.name, *source.words[statement.first:statement.end]])
+        seen[place] += 1
+        for edits in (comparisons, conditions, dropped_statements, swapped_variables):
+            for rule, first, end, replacement in edits(source, statement):
+                yield Mutant(digest(place, seen[place], first - statement.first, end - first, replacement),
+                             rule, file, function.name, source.spans[first][0], source.spans[end - 1][1],
+                             replacement, source.spans[statement.first][0], text)
 
 
 def sample(mutants: Iterable[Mutant], seed: int, is_usable: Callable[[Mutant], bool]) -> Iterator[Mutant]:
