@@ -12,6 +12,11 @@ if shim_sources.length() > 0
   requests = executable('requests', 'requests.c', dependencies: [shim, farm], c_args: strict, kwargs: plain)
 endif
 primary_backup = executable('primary-backup', 'engines/primary-backup.c', dependencies: farm, c_args: strict, kwargs: plain)
+raft_engines = []
+foreach name, on : {'raft': '1', 'raft-no-check-quorum': '0'}
+  raft_engines += executable(name, 'engines/raft.c', dependencies: farm, c_args: strict + ['-DCHECK_QUORUM=' + on],
+    kwargs: plain)
+endforeach
 
 # SQLite is linked statically, so that its allocations and its globals belong to the node.
 sqlite_archive = sqlite.get_variable('libdir') / 'libsqlite3.a'

@@ -163,6 +163,39 @@ int octo_engine_main(int argc, char **argv, const struct octo_engine *given);
  * the result is NULL and *error is a constant text that says why. */
 const struct octo_machine *octo_engine_use(const struct octo_engine *given, const char **error);
 
+/* ---- Availability ---- */
+
+/* The table lists the permanent faults, as (name, bit). Scenarios write NODE_DEAF as node-deaf.
+ * Blocking calls take no time, so DISK_HUNG and DISK_CRAWLS affect only asynchronous operations.
+ * DISK_DEAD and DISK_STAYS_FULL affect only files. */
+#define OCTO_PERMANENT_FAULTS(P)                                                   \
+    P(NODE_DEAF, 0)        /* the node can send but not receive */                 \
+    P(NODE_MUTE, 1)        /* the node can receive but not send */                 \
+    P(NODE_ALONE, 2)       /* only clients can reach the node */                   \
+    P(NODE_CUT_OFF, 3)     /* neither nodes nor clients can */                     \
+    P(DISK_HUNG, 4)        /* no operation completes */                            \
+    P(DISK_DEAD, 5)        /* reads, writes and syncs fail */                      \
+    P(DISK_STAYS_FULL, 6)  /* files cannot grow */                                 \
+    P(DISK_CRAWLS, 7)      /* an operation takes half a timeout to four */         \
+    P(NODE_LATE, 8)        /* its messages take a quarter of a timeout to 32 */    \
+    P(PARTITION_STAYS, 9)  /* some of its links are cut, also with other faults */ \
+    P(CLOCK_RUNS_AWAY, 10) /* its clock is up to 65 times too fast, or 10 too slow */
+
+enum octo_permanent {
+#define OCTO_PERMANENT_ENUM(name, bit) OCTO_PERMANENT_##name = 1 << (bit),
+    OCTO_PERMANENT_FAULTS(OCTO_PERMANENT_ENUM)
+#undef OCTO_PERMANENT_ENUM
+};
+
+/* octo_engine_availability claims that a client gets a reply within `within_ns`, from 100 ms to
+ * 10 minutes, while a majority of the nodes is sound. A longer wait breaks `availability`. `faults`
+ * is a set of enum octo_permanent, and may be empty. Some runs then end with a phase in which a
+ * minority has one of these faults.
+ *
+ * Call it before octo_engine_main or octo_engine_use, which report an invalid claim. The engine
+ * needs `request`. A run with fewer than three nodes is not judged, and its report says so. */
+void octo_engine_availability(octo_time_ns within_ns, uint32_t faults);
+
 /* ---- Time, chance and settings ---- */
 
 /* octo_here returns the node whose callback is running on this thread, or NULL. It serves hooks

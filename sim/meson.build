@@ -1,5 +1,6 @@
 sim_sources = files(
   'engine/audit.c',
+  'engine/availability.c',
   'engine/calls.c',
   'engine/checks.c',
   'engine/claims.c',
@@ -19,6 +20,7 @@ sim_sources = files(
   'faults/aimed.c',
   'faults/availability.c',
   'faults/budget.c',
+  'faults/claim.c',
   'faults/crashes.c',
   'faults/disk_damage.c',
   'faults/exempt.c',

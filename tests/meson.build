@@ -212,6 +212,9 @@ wrong_engine = executable('octo-wrong-engine', 'cli/wrong_engine.c', dependencie
   c_args: strict + ['-D_GNU_SOURCE'])
 test('engines', python, args: [runner, files('cli/test_engines.py'), wrong_engine, primary_backup],
   suite: ['cli', 'unsanitized'], kwargs: usual)
+quorum_engine = executable('octo-quorum-engine', 'cli/quorum_engine.c', dependencies: farm, c_args: strict, kwargs: plain)
+test('engine-availability', python, args: [runner, files('cli/test_availability.py'), quorum_engine, raft_engines],
+  suite: 'cli', kwargs: usual)
 failing_engine = executable('octo-failing-engine', 'cli/failing_engine.c', dependencies: farm, kwargs: plain,
   c_args: strict + ['-D_GNU_SOURCE'])
 test('verdicts', python, args: [runner, files('cli/test_verdicts.py'), failing_engine, octo_view],
@@ -284,7 +287,7 @@ test('file-protocols', python, args: [runner, files('files/test_protocols.py'), 
 # Programs in the simulator have no sanitizers, whose runtimes need /proc.
 guests = []
 foreach name, sources : {'leaks-the-host': ['programs/leak.c'], 'without-ptrace': ['programs/without_ptrace.c'],
-    'linux-saver': ['programs/saver.c'],
+    'linux-saver': ['programs/saver.c'], 'quorum': ['programs/quorum.c'],
     'linux-calls': ['programs/calls/main.c', 'programs/calls/processes.c', 'programs/calls/descriptors.c',
       'programs/calls/files.c', 'programs/calls/sockets.c']}
   guests += executable(name, sources, include_directories: root, c_args: ['-D_GNU_SOURCE', '-U_FORTIFY_SOURCE'],
@@ -295,6 +298,8 @@ test('programs-calls', python, args: [runner, files('programs/test_calls.py'), m
 test('programs-runs', python, args: [runner, files('programs/test_runs.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min, octo_farm, octo_check], suite: 'cli', kwargs: usual)
 test('programs-disks', python, args: [runner, files('programs/test_disks.py'), meson.project_build_root()],
+  depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
+test('programs-availability', python, args: [runner, files('programs/test_availability.py'), meson.project_build_root()],
   depends: [guests, octo_sim, octo_min], suite: 'cli', kwargs: usual)
 test('shim-bugs-apply', python, args: [runner, files('programs/test_shim_bugs.py'), meson.project_build_root(), 'Apply'],
   suite: 'lint', kwargs: usual)

@@ -3,6 +3,7 @@
  * violation of liveness. */
 #include "sim/engine/history.h"
 
+#include "sim/faults/exempt.h"
 #include "sim/workload/clients.h"
 
 #include <inttypes.h>
@@ -66,9 +67,13 @@ static bool stopped(struct octo_world *world)
     struct user_engine *const user = user_of(world);
     bool all = true;
 
-    world->engine = &user_engine_plain; /* There need not be a leader any more. */
+    user_table_choose(world, false); /* There need not be a leader any more. */
     for (octo_node_id id = 1; user->table->stop != NULL && id <= world->options.node_count; id++) {
         struct octo_at *const at = &user->nodes[id];
+        if (!at->host->held) /* The world counts only the nodes that still run at the end. */
+            case_judged(world, CHECK_RECOVERY);
+        if ((world->options.tuning.unjudged >> OCTO_PROPERTY_LIVENESS & 1) == 0)
+            check_relied_on(world, CHECK_RECOVERY);
         at->host->held = true;
         if (at->host->up && !at->stopping && !world->over)
             octo_at_stop(at, 1);

@@ -212,7 +212,7 @@ void octo_role(struct octo_at *at, uint64_t epoch, bool leads)
     const bool resigned = !leads && at->leads;
 
     if (user_of(world)->phase < AUDIT_STOPPING)
-        world->engine = &user_engine_led;
+        user_table_choose(world, true);
     user_of(world)->checks |= 1u << CHECK_PROGRESS;
     if (epoch > at->epoch)
         user_of(world)->elections.campaigned = world->now;

@@ -1,9 +1,15 @@
 /* This relates the faults that an engine claims to survive to the world's kinds of fault, and
  * refuses options that do not fit the engine. */
 #include "sim/engine/node.h"
+#include "sim/faults/claim.h"
 
 #include <stdarg.h>
 #include <stdio.h>
+
+#define PERMANENT_ORDER(name, bit) \
+    _Static_assert(OCTO_FAULT_##name == OCTO_FAULT_NODE_DEAF + (bit), "both have one order");
+OCTO_PERMANENT_FAULTS(PERMANENT_ORDER)
+#undef PERMANENT_ORDER
 
 uint32_t user_cause_of(enum octo_fault fault)
 {
@@ -40,7 +46,7 @@ uint32_t user_cause_of(enum octo_fault fault)
 
     if (fault >= OCTO_FAULT_PARTITION_SYMMETRIC && fault <= OCTO_FAULT_PARTITION_CLIENTS)
         return OCTO_SURVIVES_PARTITIONS;
-    return causes[fault];
+    return stage_has(fault) ? 1u << CAUSE_PERMANENT : causes[fault];
 }
 
 bool user_survives(enum octo_fault fault)
@@ -49,6 +55,8 @@ bool user_survives(enum octo_fault fault)
     const bool crashes =
         (engine->survives & (OCTO_SURVIVES_KILLS | OCTO_SURVIVES_POWER_LOSSES)) != 0;
 
+    if (stage_has(fault))
+        return (user_claim()->faults >> (fault - OCTO_FAULT_NODE_DEAF) & 1) != 0;
     if (fault == OCTO_FAULT_CRASH_IN_RECOVERY)
         return crashes;
     if (fault == OCTO_FAULT_MAJORITY_CRASH)
@@ -60,9 +68,9 @@ bool user_survives(enum octo_fault fault)
 
 const char *user_causes_text(uint32_t causes, char text[CAUSES_TEXT_BYTES])
 {
-    static const char *const faults[CAUSE_ACTIONS] = {
+    static const char *const faults[CAUSE_ACTIONS] = {[CAUSE_PERMANENT] = "permanent-fault",
 #define SURVIVAL_TEXT(name, bit, words) [bit] = (words),
-        OCTO_SURVIVALS(SURVIVAL_TEXT)
+                                                      OCTO_SURVIVALS(SURVIVAL_TEXT)
 #undef SURVIVAL_TEXT
     };
     size_t used = 0;
@@ -186,8 +194,11 @@ bool user_options_fit(const struct octo_sim_options *options, char error[OCTO_SC
                       engine->nodes_min, engine->nodes_max);
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
         if (is_wanted(options, fault) && !user_survives(fault))
-            return refuse(error, "the engine '%s' does not claim to survive %s", engine->name,
-                          octo_fault_text(fault));
+            return refuse(error, "the engine '%s' does not claim to survive %s%s", engine->name,
+                          octo_fault_text(fault),
+                          stage_has(fault) ? "; see octo_engine_availability" : "");
+        if (is_wanted(options, fault) && stage_has(fault) && claim_lacks_nodes(options))
+            return refuse(error, "%s needs at least three nodes", octo_fault_text(fault));
     }
     return true;
 }

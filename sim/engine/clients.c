@@ -1,10 +1,15 @@
 /* A client sends an operation to one node after another, until one does not refuse it. It repeats a
  * request that may have been accepted only if the engine survives retries.
  *
+ * If the engine claims availability, a client that has no reply tries the nodes in turn, with short
+ * pauses, and accepts a late reply. In the permanent-fault phase and in the audit it does not give
+ * up: unless it may retry, it sends the command again as a new operation.
+ *
  * An engine without `request` has clients too. They send nothing, and only set the run's length.
  */
 #include "sim/engine/history.h"
 
+#include "sim/faults/claim.h"
 #include "sim/machine/user_checks.h"
 #include "sim/workload/kinds.h"
 #include "sim/workload/user_commands.h"
@@ -15,7 +20,6 @@
 
 #define USUAL_TARGET_PPM 750000u /* The client asks the node that it expects to serve it. */
 #define QUICK_ATTEMPTS   2u      /* After this many refusals it pauses. */
-#define PAUSE_STEPS      8u      /* The pause grows to a whole timeout in so many steps. */
 
 enum outcome { OUTCOME_DONE, OUTCOME_REFUSED, OUTCOME_UNKNOWN };
 
@@ -85,6 +89,8 @@ static octo_node_id target_choose(struct octo_world *world, uint32_t number)
                                                           : 0;
     struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_TARGET);
 
+    if (claim_made(world) && client->hint == 0 && client->target != 0)
+        return client->target % nodes + 1;
     key.attempt = client->attempt;
     const uint64_t bits = world_decide(world, &key);
     const uint64_t skipped = octo_range(bits * PAUSE_STEPS, octo_max_u64(nodes - 1, 1));
@@ -104,6 +110,8 @@ static void attempt_send(struct octo_world *world, uint32_t number)
     client->attempt++;
     client->target = target_choose(world, number);
     client->hint = 0;
+    if (claim_made(world) && !availability_waits(world, number))
+        availability_asks(world, number, 0);
     world->clients->packets_sent++;
     const uint64_t token = client->target | (uint64_t)client->attempt << 8;
     world_at(world, packet_arrival(world, operation, client->target, OCTO_PACKET_REQUEST),
@@ -128,12 +136,14 @@ static void operation_send(struct octo_world *world, uint32_t number, struct oct
     if (!audits)
         kinds_sent(&command);
     history->current[number] = history->count;
-    history->operations[history->count++] =
+    history->operations[history->count] =
         (struct operation){.command = memcpy(kept, command.bytes, command.size),
                            .command_size = command.size,
                            .client = number,
                            .sequence = (uint32_t)client->sequence,
+                           .first = history->count,
                            .audits = audits};
+    history->count++;
     client->attempt = 0;
     client->give_up_at = world->now + world->drawing.give_up_ns;
     attempt_send(world, number);
@@ -182,6 +192,10 @@ static void operation_begin(struct octo_world *world, uint32_t number)
 static void operation_end(struct octo_world *world, uint32_t number, bool done)
 {
     if (done)
+        availability_answered(world, number);
+    else
+        availability_unanswered(world, number);
+    if (done)
         kinds_succeeded(current_of(world, number)->command,
                         current_of(world, number)->command_size);
     if (!current_of(world, number)->audits) {
@@ -196,18 +210,61 @@ static void operation_end(struct octo_world *world, uint32_t number, bool done)
         client_timer(world, 0, CLIENT_IDLE, world->now + world->drawing.timeout_ns / PAUSE_STEPS);
 }
 
+static void operation_repeat(struct octo_world *world, uint32_t number)
+{
+    struct history *const history = history_of(world);
+    struct client *const client = &world->clients->clients[number];
+    const struct operation *const old = current_of(world, number);
+
+    history->repeats++;
+    history->operations[history->count] =
+        (struct operation){.command = old->command,
+                           .command_size = old->command_size,
+                           .client = number,
+                           .sequence = (uint32_t)++client->sequence,
+                           .first = old->first,
+                           .audits = old->audits};
+    history->current[number] = history->count++;
+    client->attempt = 0;
+}
+
 /* The client has no answer, or has been told that the outcome is unknown. */
 static void outcome_unknown(struct octo_world *world, uint32_t number)
 {
     const struct client *const client = &world->clients->clients[number];
+    const bool persists = (world->stage.begun && !world->quiet) ||
+                          (claim_made(world) && current_of(world, number)->audits);
 
-    if (!world->drawing.on[OCTO_FAULT_CLIENT_DUPLICATE] || world->now >= client->give_up_at) {
+    if (world->drawing.on[OCTO_FAULT_CLIENT_DUPLICATE] &&
+        (persists || world->now < client->give_up_at)) {
+        user_of(world)->causes |= OCTO_SURVIVES_RETRIES;
+    } else if (persists && history_of(world)->repeats < REPEATS_MAX) {
+        operation_repeat(world, number);
+    } else {
         operation_end(world, number, false);
         return;
     }
-    user_of(world)->causes |= OCTO_SURVIVES_RETRIES;
     client_timer(world, number, CLIENT_PAUSING,
                  world->now + world->drawing.timeout_ns / PAUSE_STEPS);
+}
+
+/* A reply counts although the client has moved on, because the claim may exceed its patience. */
+static void claimed_reply_arrives(struct octo_world *world, const struct operation *operation,
+                                  octo_node_id node)
+{
+    const uint32_t number = operation->client;
+    struct client *const client = &world->clients->clients[number];
+    const bool busy = client->state == CLIENT_WAITING || client->state == CLIENT_PAUSING;
+
+    if (busy && operation->first == current_of(world, number)->first) {
+        client->hint = node;
+        operation_end(world, number, true);
+        return;
+    }
+    availability_answered(world, number);
+    availability_excused(world, number); /* It may be between two attempts. */
+    if (busy)
+        availability_asks(world, number, 0);
 }
 
 static void reply_arrives(struct octo_world *world, uint32_t index, uint64_t token)
@@ -215,7 +272,12 @@ static void reply_arrives(struct octo_world *world, uint32_t index, uint64_t tok
     const uint32_t number = history_of(world)->operations[index].client;
     struct client *const client = &world->clients->clients[number];
     const octo_time_ns step = user_of(world)->table->timeout_ns / PAUSE_STEPS;
+    const uint32_t steps_max = claim_made(world) ? 1 : PAUSE_STEPS;
 
+    if (claim_made(world) && token >> 8 == OUTCOME_DONE) {
+        claimed_reply_arrives(world, &history_of(world)->operations[index], (uint8_t)token);
+        return;
+    }
     if (history_of(world)->current[number] != index || client->state != CLIENT_WAITING)
         return;
     if (token >> 8 == OUTCOME_DONE) {
@@ -225,8 +287,7 @@ static void reply_arrives(struct octo_world *world, uint32_t index, uint64_t tok
         outcome_unknown(world, number);
     } else if (client->attempt > QUICK_ATTEMPTS) {
         client_timer(world, number, CLIENT_PAUSING,
-                     world->now +
-                         step * octo_min_u64(client->attempt - QUICK_ATTEMPTS, PAUSE_STEPS));
+                     world->now + step * octo_min_u64(client->attempt - QUICK_ATTEMPTS, steps_max));
     } else {
         attempt_send(world, number);
     }
@@ -348,8 +409,9 @@ bool user_requests_create(struct octo_world *world)
         return false;
     const size_t bytes = sizeof(struct history) + world->clients->count * sizeof(uint32_t);
     struct history *const history = octo_arena_alloc(&world->arena, bytes);
-    struct operation *const operations = octo_arena_alloc(
-        &world->arena, (world->options.operations + AUDIT_TRIES_MAX) * sizeof *operations);
+    const size_t most =
+        world->options.operations + AUDIT_TRIES_MAX + (claim_made(world) ? REPEATS_MAX : 0);
+    struct operation *const operations = octo_arena_alloc(&world->arena, most * sizeof *operations);
     if (history == NULL || operations == NULL)
         return false;
     user_of(world)->history = memset(history, 0, bytes);

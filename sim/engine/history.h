@@ -11,6 +11,8 @@
 
 #define AUDIT_COMMANDS_MAX 256u
 #define AUDIT_TRIES_MAX    4096u /* of all of its commands together */
+#define REPEATS_MAX        4096u /* of all operations together; see clients.c */
+#define PAUSE_STEPS        8u /* The pause of a client grows to a whole timeout in so many steps. */
 
 struct operation {
     const uint8_t *command, *result;
@@ -20,6 +22,7 @@ struct operation {
     uint64_t part;
     uint32_t open; /* This many deliveries have not been refused. */
     uint32_t client, sequence;
+    uint32_t first; /* This is the index of the operation that it repeats, or else its own. */
     bool audits;
 };
 
@@ -29,6 +32,7 @@ struct history {
     uint64_t ticks;
     uint32_t audited, audit_tries; /* This many commands of the audit were answered, and sent. */
     bool audit_done;
+    uint32_t repeats;
     uint32_t current[]; /* Each client is at this operation. */
 };
 

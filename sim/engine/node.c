@@ -279,13 +279,54 @@ void octo_at_part_at(struct octo_at *at, enum node_part_number part, octo_time_n
     node_queue(at, ITEM_PART + part, time, token);
 }
 
+/* A clock that runs away changes its rate while timers are queued. In such a run, the token of
+ * ITEM_WAKE is the address of one of these, so that no timer expires early. */
+struct alarm {
+    octo_time_ns deadline; /* on the node's clock */
+    uint64_t token;
+    struct alarm *next_free;
+};
+
+static bool has_alarms(const struct octo_world *world)
+{
+    return world->stage.drawn && world->stage.fault == OCTO_FAULT_CLOCK_RUNS_AWAY;
+}
+
+static uint64_t alarm_make(struct octo_at *at, octo_time_ns deadline, uint64_t token)
+{
+    struct user_engine *const user = user_of(at->world);
+    struct alarm *const alarm =
+        user->free_alarms != NULL ? user->free_alarms : octo_at_memory(at, sizeof *alarm);
+
+    user->free_alarms = alarm->next_free;
+    *alarm = (struct alarm){.deadline = deadline, .token = token};
+    return (uintptr_t)alarm;
+}
+
+/* Replaces *token by that of the user. Returns false if it has queued the alarm again. */
+static bool alarm_rings(struct octo_at *at, uint64_t *token)
+{
+    struct alarm *const alarm = (struct alarm *)(uintptr_t)*token;
+    const octo_time_ns clock = host_clock(at->world, at->id);
+
+    if (clock < alarm->deadline) {
+        node_queue(at, ITEM_WAKE, host_virtual_time(at->host, clock, alarm->deadline), *token);
+        return false;
+    }
+    *token = alarm->token;
+    alarm->next_free = user_of(at->world)->free_alarms;
+    user_of(at->world)->free_alarms = alarm;
+    return true;
+}
+
 void octo_after(struct octo_at *at, octo_time_ns delay, uint64_t token)
 {
     octo_at_check(at, __func__);
     const octo_time_ns clock = host_clock(at->world, at->id);
     if (delay > PLAN_DURATION_MAX * 4) /* No run lasts that long. */
         return;
-    node_queue(at, ITEM_WAKE, host_virtual_time(at->host, clock, clock + delay), token);
+    node_queue(at, ITEM_WAKE, host_virtual_time(at->host, clock, clock + delay),
+               has_alarms(at->world) ? alarm_make(at, clock + delay, token) : token);
 }
 
 void user_nodes_item(struct octo_world *world, const struct octo_item *item)
@@ -296,10 +337,13 @@ void user_nodes_item(struct octo_world *world, const struct octo_item *item)
         host_defers(world, at->id, item))
         return;
     if (item->kind == ITEM_WAKE) {
+        uint64_t token = item->token;
+        if (has_alarms(world) && !alarm_rings(at, &token))
+            return;
         octo_at_event(at, ITEM_WAKE, 0);
         if (text_watched(world))
             text_request(world, at->id, "timer", "clock=%" PRIu64, host_clock(world, at->id));
-        octo_at_step(at, "'wake'", wake_body, &(struct wake){item->token, 0});
+        octo_at_step(at, "'wake'", wake_body, &(struct wake){token, 0});
     } else if (item->kind == ITEM_BOOTED) {
         at->booted = true;
         if (!at->stopping)

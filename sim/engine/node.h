@@ -98,6 +98,8 @@ struct user_engine {
     struct verdict_elections elections;
     octo_time_ns sent; /* The latest message was sent at this time. */
 
+    struct alarm *free_alarms; /* See node.c. */
+
     struct word_map facts; /* The checks keep what was agreed and promised here. */
     struct heap *heap;
     struct history *history;
@@ -197,8 +199,15 @@ void octo_at_forget(void);
 
 /* ---- The other files ------------------------------------------------------------------------- */
 
-/* table.c. The world uses the second table once a node has reported a role. */
-extern const struct world_engine user_engine_plain, user_engine_led;
+/* table.c. A world begins with user_engine_plain. user_table_choose gives it the table that suits
+ * its claim of availability, and that has a leader if it is `led`. */
+extern const struct world_engine user_engine_plain;
+void user_table_choose(struct octo_world *world, bool led);
+
+/* availability.c has these members of the world's checks. */
+void user_survey(struct octo_world *world, struct octo_quorums *quorums);
+octo_time_ns user_answer_bound(const struct octo_world *world);
+bool user_check_waited(struct octo_world *world, octo_time_ns waited);
 
 /* swarm.c. user_ticks_item injects restarts and actions. */
 bool user_configure(struct octo_world *world) OCTO_MUST_USE;

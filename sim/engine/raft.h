@@ -16,6 +16,9 @@ struct raft_link;
 const struct raft_link *user_raft_end(struct octo_at *at);
 void user_raft_sync(struct octo_at *at, const struct raft_link *end);
 
+/* user_raft_voters returns the voters that a node has last reported, or 0. `id` may be 0. */
+uint16_t user_raft_voters(const struct octo_world *world, octo_node_id id);
+
 extern const struct node_part user_raft_store;
 
 #endif

@@ -218,6 +218,14 @@ void octo_raft_voters(struct octo_at *at, uint32_t voters)
     node_of(at, __func__)->voters = voters;
 }
 
+uint16_t user_raft_voters(const struct octo_world *world, octo_node_id id)
+{
+    const struct raft_facts *const facts = user_of(world)->raft;
+    const uint32_t all = (2u << world->options.node_count) - 2;
+
+    return (uint16_t)(facts != NULL ? facts->nodes[id].voters & all : 0);
+}
+
 static void disks_check(struct octo_at *at, const struct raft_node *node,
                         const struct raft_link *entry)
 {

@@ -1,6 +1,7 @@
 /* This validates and keeps the user's engine. The rest of the simulator gets commands and their
  * text from a state machine and its tests, so the engine's model is presented as those. */
 #include "sim/engine/node.h"
+#include "sim/faults/claim.h"
 #include "sim/world/trap.h"
 
 #include <stdio.h>
@@ -18,6 +19,7 @@ _Static_assert(SETTING_COUNT <= OCTO_SIM_ENGINE_VALUES, "a tuning holds every se
 static struct octo_engine engine; /* Its size is 0 if there is none. */
 static struct octo_model model;
 static struct octo_machine machine;
+static struct user_claim claim, next_claim; /* The next registration takes over the second. */
 
 const struct octo_engine *user_engine(void)
 {
@@ -27,6 +29,11 @@ const struct octo_engine *user_engine(void)
 const struct octo_model *user_model(void)
 {
     return &model;
+}
+
+const struct user_claim *user_claim(void)
+{
+    return &claim;
 }
 
 /* ---- Commands as text ------------------------------------------------------------------------ */
@@ -151,6 +158,25 @@ static const char *engine_error(const struct octo_engine *e, const struct octo_m
     return lists_error(e);
 }
 
+void octo_engine_availability(octo_time_ns within_ns, uint32_t faults)
+{
+    next_claim = (struct user_claim){true, within_ns, faults};
+}
+
+static const char *claim_error(const struct octo_engine *e, const struct user_claim *c)
+{
+    if (c->within_ns < CLAIM_LEAST_NS || c->within_ns > CLAIM_MOST_NS)
+        return "octo_engine_availability needs a time from 100 ms to 10 minutes, in nanoseconds";
+    if (c->faults >= 2 * OCTO_PERMANENT_CLOCK_RUNS_AWAY)
+        return "octo_engine_availability needs a set of enum octo_permanent";
+    if (e->request == NULL)
+        return "octo_engine_availability needs `request`";
+    if (e->nodes_max < CLAIM_NODES_MIN)
+        return "octo_engine_availability needs `nodes_max` of at least 3, so that a majority "
+               "remains when a node fails";
+    return NULL;
+}
+
 static uint32_t or_else(uint32_t value, uint32_t fallback)
 {
     return value != 0 ? value : fallback;
@@ -182,13 +208,17 @@ const struct octo_machine *octo_engine_use(const struct octo_engine *given, cons
 {
     struct octo_engine e = {.size = 0};
     struct octo_model m = {.size = 0};
+    const struct user_claim c = next_claim;
 
+    next_claim = (struct user_claim){.made = false};
     *error = "`size` of the engine or of its model is not the size of the struct";
     if (given == NULL || !struct_copy(&e, sizeof e, given, given->size) ||
         (e.model != NULL && !struct_copy(&m, sizeof m, e.model, e.model->size)))
         return NULL;
     defaults_fill(&e);
     *error = engine_error(&e, &m);
+    if (*error == NULL && c.made)
+        *error = claim_error(&e, &c);
     if (*error != NULL)
         return NULL;
     if (!user_globals_capture()) {
@@ -197,6 +227,7 @@ const struct octo_machine *octo_engine_use(const struct octo_engine *given, cons
     }
     engine = e;
     model = m;
+    claim = c;
     machine = (struct octo_machine){.name = e.name, .version = 1, .sample = sample};
     struct octo_machine_tests tests = {.size = sizeof tests,
                                        .text = m.text != NULL ? m.text : plain_text,
@@ -223,6 +254,8 @@ const char *user_setting(uint32_t setting)
         return engine.tunables[setting].name;
     if (setting < SETTING_REORDERING)
         return engine.actions[setting - SETTING_ACTIONS];
+    if (setting == SETTING_AVAILABILITY)
+        return claim.made ? "availability" : NULL;
     return setting == SETTING_REORDERING && (engine.survives & OCTO_SURVIVES_REORDERING) != 0
                ? "reordering"
                : NULL;

@@ -13,6 +13,14 @@
 const struct octo_engine *user_engine(void);
 const struct octo_model *user_model(void);
 
+/* user_claim returns the arguments of octo_engine_availability. */
+struct user_claim {
+    bool made;
+    octo_time_ns within_ns;
+    uint32_t faults;
+};
+const struct user_claim *user_claim(void);
+
 /* user_survives returns whether the engine claims to survive a kind of fault. */
 bool user_survives(enum octo_fault fault);
 
@@ -27,6 +35,7 @@ enum user_setting {
     SETTING_TUNABLES = 0,
     SETTING_ACTIONS = OCTO_ENGINE_TUNABLES_MAX, /* The value is a mean interval. 0 is off. */
     SETTING_REORDERING = SETTING_ACTIONS + OCTO_ENGINE_ACTIONS_MAX,
+    SETTING_AVAILABILITY, /* The value replaces the time that the engine has claimed. */
     SETTING_COUNT,
 };
 const char *user_setting(uint32_t setting);
@@ -40,20 +49,21 @@ enum user_decision {
 };
 
 /* The table lists the bits of octo_sim_result.engine_checks, as (name, text, what turns it on). */
-#define ENGINE_CHECKS(C)                                         \
-    C(ALWAYS, "always", "octo_always")                           \
-    C(SOMETIMES, "sometimes", "octo_sometimes")                  \
-    C(AGREEMENT, "agreement", "octo_agree")                      \
-    C(LINEARIZABLE, "linearizability", "a model with `apply`")   \
-    C(AUDIT, "lost-writes", "a model with `apply` and `audit`")  \
-    C(PROMISES, "promises", "octo_promise and octo_recovered")   \
-    C(PROGRESS, "progress", "`request`, `pending` or octo_role") \
-    C(CONVERGENCE, "convergence", "`digest`")                    \
-    C(LEAKS, "leaks", "`stop`")                                  \
-    C(RAFT_LEADERS, "raft-leaders", "octo_raft_state")           \
-    C(RAFT_VOTES, "raft-votes", "octo_raft_voted")               \
-    C(RAFT_LOGS, "raft-logs", "octo_raft_appended")              \
-    C(RAFT_DISKS, "raft-disks", "octo_raft_synced and octo_raft_voters")
+#define ENGINE_CHECKS(C)                                                 \
+    C(ALWAYS, "always", "octo_always")                                   \
+    C(SOMETIMES, "sometimes", "octo_sometimes")                          \
+    C(AGREEMENT, "agreement", "octo_agree")                              \
+    C(LINEARIZABLE, "linearizability", "a model with `apply`")           \
+    C(AUDIT, "lost-writes", "a model with `apply` and `audit`")          \
+    C(PROMISES, "promises", "octo_promise and octo_recovered")           \
+    C(PROGRESS, "progress", "`request`, `pending` or octo_role")         \
+    C(CONVERGENCE, "convergence", "`digest`")                            \
+    C(LEAKS, "leaks", "`stop`")                                          \
+    C(RAFT_LEADERS, "raft-leaders", "octo_raft_state")                   \
+    C(RAFT_VOTES, "raft-votes", "octo_raft_voted")                       \
+    C(RAFT_LOGS, "raft-logs", "octo_raft_appended")                      \
+    C(RAFT_DISKS, "raft-disks", "octo_raft_synced and octo_raft_voters") \
+    C(ANSWERS, "availability", "octo_engine_availability, and three nodes")
 
 enum engine_check {
 #define ENGINE_CHECK_ENUM(name, text, how) CHECK_##name,
@@ -85,7 +95,7 @@ enum engine_check {
     N(FSYNC, "fsync or fdatasync")
 
 enum engine_notice {
-    NOTICE_NONE = CHECK_COUNT,
+    NOTICE_BEFORE_FIRST = CHECK_COUNT - 1,
 #define ENGINE_NOTICE_ENUM(name, text) NOTICE_##name,
     ENGINE_NOTICES(ENGINE_NOTICE_ENUM)
 #undef ENGINE_NOTICE_ENUM
@@ -98,12 +108,13 @@ enum engine_notice {
 void user_notices_print(uint32_t checks, FILE *out);
 const char *user_real_calls_text(uint32_t checks, char text[NOTICE_TEXT_BYTES]);
 
-/* octo_sim_result.engine_causes has the bits of enum octo_survives, and from this one on a bit for
- * each action. user_causes_text lists their names, or writes "none". */
+/* octo_sim_result.engine_causes has the bits of enum octo_survives, one for all permanent faults,
+ * and then one for each action. user_causes_text lists their names, or writes "none". */
+#define CAUSE_PERMANENT   23u
 #define CAUSE_ACTIONS     24u
 #define CAUSES_TEXT_BYTES 640u
 const char *user_causes_text(uint32_t causes, char text[CAUSES_TEXT_BYTES]);
-/* user_cause_of returns the bit of enum octo_survives to which a fault belongs, or 0. */
+/* user_cause_of returns the bit of engine_causes to which a fault belongs, or 0. */
 uint32_t user_cause_of(enum octo_fault fault);
 
 #endif

@@ -4,6 +4,8 @@
  * times are scaled to the engine's timeout, and faults are denser because runs are shorter.
  */
 #include "sim/engine/node.h"
+#include "sim/faults/claim.h"
+#include "sim/faults/exempt.h"
 
 #include <inttypes.h>
 
@@ -163,6 +165,7 @@ bool user_configure(struct octo_world *world)
         return false;
     world->engine_state = memset(user, 0, sizeof *user);
     user->table = user_engine();
+    user_table_choose(world, false);
     swarm_draw_faults(world);
     /* The world gives these two a power loss as their means, which the engine may not survive. */
     if (!drawing->on[OCTO_FAULT_POWER_LOSS] && !drawing->on[OCTO_FAULT_KILL]) {
@@ -180,6 +183,10 @@ bool user_configure(struct octo_world *world)
     drawing->calls_ppm = 0;
     drawing->clockless = false;
     drawing->whole_pauses = true;
+    if (claim_made(world))
+        stage_draw(world);
+    else if (user_claim()->made)
+        case_not_judged(world, CHECK_AVAILABILITY);
     if (tuning_has(&world->options.tuning, OCTO_TUNE_LULL))
         lull_draw(world);
     return true;

@@ -1,6 +1,7 @@
 /* This is the table through which the world runs a user's engine, as it runs Octo's own two. */
 #include "sim/engine/history.h"
 
+#include "sim/faults/claim.h"
 #include "sim/workload/clients.h"
 #include "sim/world/network.h"
 
@@ -125,7 +126,7 @@ static void result(const struct octo_world *world, struct octo_sim_result *out)
     const struct user_engine *const user = user_of(world);
 
     memcpy(out->own_marks, user->sometimes, sizeof out->own_marks);
-    out->engine_checks = user->checks;
+    out->engine_checks = user->checks | (uint32_t)claim_was_judged(world) << CHECK_ANSWERS;
     out->engine_causes = user->causes;
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
         if (world->faults[fault] != 0 && fault != OCTO_FAULT_CLOCK_OFFSET &&
@@ -157,24 +158,37 @@ static void dump(const struct octo_world *world, octo_node_id id, const struct o
     text_dump(world, watch, &line);
 }
 
-static const struct octo_engine_checks checks = {.verdict = verdict,
-                                                 .violated = violated,
-                                                 .undecided = undecided,
-                                                 .check_end = check_end,
-                                                 .healing_began = user_audit_begin,
-                                                 .progress = progress,
-                                                 .describe = describe,
-                                                 .explain = user_stall_explain,
-                                                 .result = result};
+#define USER_CHECKS                                                                           \
+    .verdict = verdict, .violated = violated, .undecided = undecided, .check_end = check_end, \
+    .healing_began = user_audit_begin, .progress = progress, .describe = describe,            \
+    .explain = user_stall_explain, .result = result
+
+static const struct octo_engine_checks checks = {USER_CHECKS};
+static const struct octo_engine_checks claim_checks = {
+    USER_CHECKS, .survey = user_survey, .answer_bound = user_answer_bound,
+    .check_waited = user_check_waited, .stage_began = claim_stage_began};
 static const struct octo_engine_text text = {.label = label, .dump = dump};
 
 /* Nodes have many timers and disks of their own, so `timer` and `disk_done` are never called. */
-#define USER_ENGINE_MEMBERS                                                               \
-    .bytes = bytes, .configure = user_configure, .create = create, .survives = survives,  \
-    .may_crash = octo_at_may_crash, .start = user_nodes_start, .stop = user_nodes_stop,   \
-    .receive = user_message_receive, .item = item, .clients_continue = clients_resume,    \
-    .clients_waiting = clients_waiting, .at_rest = user_audit_at_rest, .checks = &checks, \
+#define USER_ENGINE_MEMBERS                                                              \
+    .bytes = bytes, .configure = user_configure, .create = create, .survives = survives, \
+    .may_crash = octo_at_may_crash, .start = user_nodes_start, .stop = user_nodes_stop,  \
+    .receive = user_message_receive, .item = item, .clients_continue = clients_resume,   \
+    .clients_waiting = clients_waiting, .at_rest = user_audit_at_rest,                   \
     .item_load = user_item_load, .storage = &user_disk_storage, .text = &text
 
-const struct world_engine user_engine_plain = {USER_ENGINE_MEMBERS};
-const struct world_engine user_engine_led = {USER_ENGINE_MEMBERS, .leader = leader, .epoch = epoch};
+const struct world_engine user_engine_plain = {USER_ENGINE_MEMBERS, .checks = &checks};
+
+void user_table_choose(struct octo_world *world, bool led)
+{
+    static const struct world_engine with_leader = {USER_ENGINE_MEMBERS, .checks = &checks,
+                                                    .leader = leader, .epoch = epoch};
+    static const struct world_engine with_claim = {USER_ENGINE_MEMBERS, .checks = &claim_checks};
+    static const struct world_engine with_both = {USER_ENGINE_MEMBERS, .checks = &claim_checks,
+                                                  .leader = leader, .epoch = epoch};
+
+    if (user_claim()->made && world->options.node_count >= CLAIM_NODES_MIN)
+        world->engine = led ? &with_both : &with_claim;
+    else
+        world->engine = led ? &with_leader : &user_engine_plain;
+}

@@ -1,4 +1,5 @@
 /* This tracks which nodes and links are free of faults, and finds the sound majorities. */
+#include "sim/faults/claim.h"
 #include "sim/faults/exempt.h"
 #include "sim/world/network.h"
 
@@ -64,7 +65,8 @@ static bool lasting_fault(const struct octo_world *world, octo_node_id id)
 
     for (uint32_t action = 0; action < OCTO_SIM_ACTION_COUNT; action++)
         affected |= world->steps.ailing[action];
-    if (!host->up || host->halted || (affected >> id & 1) != 0)
+    /* claim_survey reports the nodes of a user that are down because of a fault. */
+    if ((!host->up && !claim_made(world)) || host->halted || (affected >> id & 1) != 0)
         return true;
     /* A boot may spend any time on the damage that earlier faults have left. */
     if (!host->ready_seen && !promised && harmed(world, 1u << id, HARM_DISK_FAULTY, 0))

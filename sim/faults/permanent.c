@@ -8,17 +8,25 @@
  * bound: clients do not give up meanwhile. The core is a majority without impaired nodes; the
  * leader is left out of it more often than not, as it is what clients would miss.
  */
+#include "sim/faults/claim.h"
 #include "sim/workload/clients.h"
 #include "sim/world/network.h"
 
 #define STAGE_PPM  200000u /* of the seeds that nobody has told anything */
+#define CLAIM_PPM  500000u /* of the runs of a user's system that have such a kind on */
 #define LEADER_PPM 800000u
 #define ALL_PPM    500000u /* all outside the core break, not one of them */
 #define RAGGED_PPM 400000u /* and some of their links to the core are cut as well */
 
-#define LATE_LEAST_NS  (50 * OCTO_MS)
-#define LATE_DOUBLINGS 8u
-#define CRAWL_NS       (100 * OCTO_MS) /* and up to seven times as much more */
+#define LATE_LEAST_NS    (50 * OCTO_MS)
+#define LATE_DOUBLINGS   8u
+#define CRAWL_NS         (100 * OCTO_MS) /* and up to seven times as much more */
+/* A user's engine has these delays if this is its timeout, and else in proportion. */
+#define USUAL_TIMEOUT_MS 200u
+
+/* The phase of timed clients lasts so many bounds: a wait that begins in the first can exceed it.
+ */
+#define TIMED_BOUNDS 2u
 
 enum {
     PART_KEPT = 1,
@@ -109,8 +117,8 @@ void stage_draw(struct octo_world *world)
     const enum plan_answer answer = world_planned(world, &key, &stage->bits, &fault);
     if (answer == PLAN_NOTHING)
         return;
-    if (answer == PLAN_SILENT &&
-        (stage_wanted(world) || (stage_usual(world) && octo_strikes(stage->bits, STAGE_PPM))))
+    const uint32_t ppm = claim_made(world) ? CLAIM_PPM : stage_usual(world) ? STAGE_PPM : 0;
+    if (answer == PLAN_SILENT && (stage_wanted(world) || octo_strikes(stage->bits, ppm)))
         fault = (uint8_t)fault_pick(world, stage->bits);
     if (fault == OCTO_FAULT_COUNT)
         return;
@@ -121,6 +129,8 @@ void stage_draw(struct octo_world *world)
         kept = operations * tuning->values[OCTO_TUNE_STAGE_OPERATIONS] / 1000000;
     stage->drawn = true;
     stage->fault = (enum octo_fault)fault;
+    if (world->drawing.timed_clients)
+        return;
     stage->kept = (uint32_t)world_value_in(world, VALUE_OPERATIONS, (int64_t)octo_max_u64(kept, 1),
                                            1, operations);
 }
@@ -271,7 +281,9 @@ void stage_begin(struct octo_world *world)
     stage->sound_since = sound_since(world);
     world->engine->checks->stage_began(world, broken);
 
-    stage->ragged = octo_strikes(part(stage->bits, PART_RAGGED), RAGGED_PPM);
+    stage->ragged =
+        octo_strikes(part(stage->bits, PART_RAGGED), RAGGED_PPM) &&
+        (!claim_made(world) || world->engine->survives(world, OCTO_FAULT_PARTITION_STAYS));
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if ((broken & 1u << id) != 0)
             strike(world, id);
@@ -282,18 +294,31 @@ void stage_begin(struct octo_world *world)
 /* ---- It lasts ----------------------------------------------------------------------------------
  */
 
+static octo_time_ns scaled(const struct octo_world *world, octo_time_ns time)
+{
+    const octo_time_ns timeout = world->drawing.election_ns;
+
+    return claim_made(world) && timeout != 0 ? time / OCTO_MS * timeout / USUAL_TIMEOUT_MS : time;
+}
+
 octo_time_ns stage_late(const struct octo_world *world, octo_node_id id)
 {
     if (!stage_strikes(world, id, OCTO_FAULT_NODE_LATE))
         return 0;
-    return LATE_LEAST_NS << octo_range(part(world->stage.bits, PART_LATE), LATE_DOUBLINGS);
+    return scaled(world, LATE_LEAST_NS)
+           << octo_range(part(world->stage.bits, PART_LATE), LATE_DOUBLINGS);
 }
 
 octo_time_ns stage_crawl(const struct octo_world *world, octo_node_id id, uint64_t bits)
 {
     if (!stage_strikes(world, id, OCTO_FAULT_DISK_CRAWLS))
         return 0;
-    return CRAWL_NS * (1 + (octo_mix(~bits) & 7));
+    return scaled(world, CRAWL_NS) * (1 + (octo_mix(~bits) & 7));
+}
+
+octo_time_ns stage_timed_end(const struct octo_world *world)
+{
+    return world->stage.sound_since + TIMED_BOUNDS * availability_bound(world);
 }
 
 /* Where availability is judged, its verdict comes first, although only part of a wait may count. */
@@ -303,6 +328,8 @@ bool stage_overdue(const struct octo_world *world)
                         world->availability.health.quorums.candidates == 0;
     const octo_time_ns asked = world->engine->clients_waiting(world);
 
+    if (world->drawing.timed_clients)
+        return world->now >= stage_timed_end(world);
     /* Clients that were never answered may keep their last operations for the quiet tail. */
     if (asked == OCTO_NEVER && world->clients->acked == 0)
         return world->now > world->stage.sound_since + 3 * availability_bound(world);

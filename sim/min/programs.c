@@ -50,7 +50,8 @@ static bool without_purpose(const struct change *change, struct octo_plan *plan)
     for (uint32_t i = 0; i < count; i++) {
         const struct octo_plan_line *const line = &plan->lines[i];
         const bool small = line->none || (!line->timed && line->key.purpose != OCTO_DECIDE_ENGINE &&
-                                          line->key.purpose != OCTO_DECIDE_STEP);
+                                          line->key.purpose != OCTO_DECIDE_STEP &&
+                                          line->key.purpose != OCTO_DECIDE_STAGE);
         if (change->value == OCTO_DECIDE_NONE ? !small : line->key.purpose != change->value)
             plan->lines[plan->count++] = *line;
     }
@@ -111,6 +112,29 @@ static void time_shorten(struct min_search *search)
     }
 }
 
+/* The permanent-fault phase keeps its length. */
+static bool stage_at(const struct change *change, struct octo_plan *plan)
+{
+    const octo_time_ns length = plan->quiet_ns - plan->stage_ns;
+
+    if (plan->stage_ns >= plan->quiet_ns || change->value + OCTO_SECOND / 2 > plan->stage_ns)
+        return false;
+    (void)healing_at(change, plan);
+    plan->stage_ns = change->value;
+    plan->quiet_ns = change->value + length;
+    return true;
+}
+
+static void stage_sooner(struct min_search *search)
+{
+    bool has_stage = false;
+
+    for (uint32_t i = 0; i < search->best.count; i++)
+        has_stage |= search->best.lines[i].key.purpose == OCTO_DECIDE_STAGE;
+    for (octo_time_ns at = FIRST_FAULT_NS; has_stage && at < search->best.stage_ns; at *= 2)
+        (void)try(search, (struct change){.apply = stage_at, .value = at}, "shortening");
+}
+
 static bool faults_sooner(const struct change *change, struct octo_plan *plan)
 {
     octo_time_ns first = OCTO_NEVER;
@@ -142,6 +166,7 @@ void min_programs(struct min_search *search)
     if (!min_make_readable(search))
         return;
     (void)try(search, (struct change){.apply = without_purpose}, "deleting kinds");
+    stage_sooner(search);
     time_shorten(search);
     faults_remove(search);
     (void)try(search,

@@ -1,5 +1,6 @@
 /* This starts and ends the commands of a scenario, and judges how their processes end. */
 #include "sim/engine/registry.h"
+#include "sim/faults/exempt.h"
 #include "sim/programs/state.h"
 #include "sim/workload/clients.h"
 
@@ -15,7 +16,6 @@
 #define SETUP_NS       (600 * OCTO_SECOND)
 #define REFUSED_NS     (500 * OCTO_MS) /* An exit may be due to a refusal this long before it. */
 #define RESTART_NS     (500 * OCTO_MS) /* after an exit that is due to a disk error */
-#define FIRST_CLIENT   (LINUX_CLIENT + 1)
 
 static void command_start(struct octo_world *world, uint32_t computer, enum programs_text command)
 {
@@ -49,6 +49,12 @@ static bool has(const struct octo_world *world, enum programs_text command)
 static bool works_alone(const struct octo_world *world)
 {
     return has(world, PROGRAMS_CHECK_NODE) && !has(world, PROGRAMS_CLIENT);
+}
+
+/* A sector of the node's disk has rotted or become unreadable. */
+static bool is_rotten(const struct octo_world *world, octo_node_id id)
+{
+    return harmed(world, 1u << id, HARM_DAMAGE, 0);
 }
 
 static const char *setup_name(const struct octo_world *world)
@@ -236,7 +242,7 @@ static bool node_exited(struct octo_world *world, const struct linux_exit *exit)
 
     if (station->set_up && linux_disk_failed(run->model, exit->computer))
         return failed || exit->last || (checks && exit->first);
-    if (station->rotten && !checks && station->stop_by == 0)
+    if (is_rotten(world, exit->computer) && !checks && station->stop_by == 0)
         return failed || is_crash(exit->status) || (exit->last && !works_alone(world));
     if (is_crash(exit->status))
         exit_break(world, exit, OCTO_PROPERTY_CRASH, exit->name);
@@ -303,7 +309,7 @@ static void command_ended(struct octo_world *world, uint32_t computer)
         work_begin_maybe(world);
     } else if (station->stop_by != 0) {
         node_stopped(world, computer, "it has stopped in good order");
-    } else if (station->rotten && world->quiet && station->command == PROGRAMS_NODE) {
+    } else if (is_rotten(world, computer) && world->quiet && station->command == PROGRAMS_NODE) {
         output_trace(world, computer, "exit", "it has ended on a rotten disk, and stays down");
     } else if (linux_disk_failed(run->model, computer) || station->command == PROGRAMS_NODE) {
         station->down_ns = RESTART_NS;
@@ -382,7 +388,7 @@ static bool progress_is_due(const struct octo_world *world)
     uint32_t rotten = 0;
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        rotten += run_of(world)->stations[id].rotten;
+        rotten += is_rotten(world, id);
     return 2 * rotten < world->options.node_count &&
            (world->options.tuning.unjudged >> OCTO_PROPERTY_LIVENESS & 1) == 0;
 }

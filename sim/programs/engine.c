@@ -1,5 +1,7 @@
 /* This is the table through which the world runs programs. */
 #include "sim/programs/programs.h"
+#include "sim/faults/claim.h"
+#include "sim/faults/exempt.h"
 #include "sim/files/volume.h"
 #include "sim/programs/state.h"
 #include "sim/programs/tracer/storage.h"
@@ -56,6 +58,12 @@ static void undecided(struct octo_world *world, const char *why)
 static bool check_end(struct octo_world *world, bool rests)
 {
     (void)rests;
+    /* A node may stay down on a rotten disk. The world counts the nodes that are not held. */
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        world->hosts[id].held = harmed(world, 1u << id, HARM_DAMAGE, 0);
+        if (world->hosts[id].held)
+            case_exempted(world, CHECK_RECOVERY);
+    }
     if (!operations_judge(world))
         return false;
     if (world->clients->acked == 0)
@@ -80,7 +88,8 @@ static void healing_began(struct octo_world *world)
 static void result(const struct octo_world *world, struct octo_sim_result *out)
 {
     memcpy(out->own_marks, run_of(world)->probes, sizeof out->own_marks);
-    out->engine_checks = run_of(world)->checks;
+    out->engine_checks = run_of(world)->checks | (uint32_t)claim_was_judged(world)
+                                                     << PROGRAMS_CHECKED_AVAILABILITY;
 }
 
 /* ---- The world's calls ----------------------------------------------------------------------- */
@@ -243,11 +252,9 @@ static void rot(struct octo_world *world, enum octo_fault fault, uint64_t bits)
 
 static void rot_inject(struct octo_world *world, const struct octo_plan_line *line)
 {
-    struct programs_run *const run = run_of(world);
-
     if (line->key.actor >= 1 && line->key.actor <= world->options.node_count &&
-        survives(world, (enum octo_fault)line->fault) && linux_rot(run->model, line))
-        run->stations[line->key.actor].rotten = true;
+        survives(world, (enum octo_fault)line->fault))
+        (void)linux_rot(run_of(world)->model, line);
 }
 
 /* ---- Inputs ---------------------------------------------------------------------------------- */
@@ -290,27 +297,40 @@ static bool digest(const struct programs *programs, const char *path, uint64_t *
     return listed;
 }
 
-static const struct octo_engine_checks checks = {.verdict = verdict,
-                                                 .violated = violated,
-                                                 .undecided = undecided,
-                                                 .check_end = check_end,
-                                                 .healing_began = healing_began,
-                                                 .result = result};
+#define CHECKS_MEMBERS                                                                        \
+    .verdict = verdict, .violated = violated, .undecided = undecided, .check_end = check_end, \
+    .healing_began = healing_began, .result = result
+
+static const struct octo_engine_checks checks = {CHECKS_MEMBERS};
+static const struct octo_engine_checks claim_checks = {
+    CHECKS_MEMBERS, .survey = programs_survey, .answer_bound = programs_answer_bound,
+    .check_waited = programs_check_waited, .stage_began = claim_stage_began};
 static const struct octo_engine_storage storage = {
     .rot = rot, .rot_inject = rot_inject, .has_data = has_data};
 static const struct octo_engine_text text = {.label = label, .dump = dump};
 
 /* Programs use neither the world's timers nor its disks of sectors. */
 #define ENGINE_MEMBERS                                                                        \
-    .bytes = bytes, .configure = programs_configure, .create = create, .survives = survives,  \
+    .bytes = bytes, .configure = configure, .create = create, .survives = survives,           \
     .destroy = destroy, .start = node_start, .stop = node_stop, .link_changed = link_changed, \
     .item = item, .clients_continue = clients_continue, .clients_waiting = clients_waiting,   \
-    .at_rest = at_rest, .checks = &checks, .storage = &storage, .text = &text
+    .at_rest = at_rest, .storage = &storage, .text = &text
+
+static bool configure(struct octo_world *world)
+{
+    static const struct world_engine plain = {ENGINE_MEMBERS, .checks = &claim_checks},
+                                     led = {ENGINE_MEMBERS, .checks = &claim_checks,
+                                            .leader = leader};
+
+    if (world->options.tuning.engine_values[PROGRAMS_AVAILABILITY] != 0)
+        world->engine = world->engine->leader != NULL ? &led : &plain;
+    return programs_configure(world);
+}
 
 void programs_use(void)
 {
-    static const struct world_engine plain = {ENGINE_MEMBERS},
-                                     led = {ENGINE_MEMBERS, .leader = leader};
+    static const struct world_engine plain = {ENGINE_MEMBERS, .checks = &checks},
+                                     led = {ENGINE_MEMBERS, .checks = &checks, .leader = leader};
     static const struct programs_support support = {tracer_unsupported, &plain,       &led, digest,
                                                     tracer_processor,   setup_prepare};
 

@@ -152,6 +152,14 @@ static void keys_see(struct printed_history *history, const struct printed *prin
         history->keyed_write |= *value == '[';
 }
 
+/* A compare-and-set that fails without an error message has found another value. */
+static bool is_answer(const struct printed *printed)
+{
+    return printed->type == TYPE_OK ||
+           (printed->type == TYPE_FAIL && strncmp(printed->function, ":cas ", 5) == 0 &&
+            printed->function[strlen(printed->function) - 1] == ']');
+}
+
 bool operations_take(struct octo_world *world, uint32_t computer, const char *text)
 {
     static const char *const outcomes[TYPES] = {"", "ok ", "failed ", "unknown "};
@@ -183,6 +191,7 @@ bool operations_take(struct octo_world *world, uint32_t computer, const char *te
         process->pending = 0;
     if (printed.type == TYPE_INFO) /* In Jepsen's histories, such a process does not go on. */
         process->number = run->history.next_number++;
+    programs_client_printed(world, computer, is_answer(&printed));
     return true;
 }
 

@@ -8,6 +8,7 @@
 _Static_assert(PROGRAMS_CLIENTS_MAX <= LINUX_CLIENTS_MAX, "every client has a computer");
 
 #define LAST_LINE_BYTES 280u
+#define FIRST_CLIENT    (LINUX_CLIENT + 1) /* This is its computer. */
 
 enum programs_item { ITEM_LOOK = OCTO_ITEM_ENGINE + LINUX_ITEMS, ITEM_ENDED, ITEM_POWER };
 
@@ -25,7 +26,6 @@ struct station {
     enum programs_text command; /* It runs this one, or has run it last. */
     octo_time_ns started;       /* That began then. */
     bool powerless;             /* Its power has failed at a file operation, in this instant. */
-    bool rotten;                /* A sector of its disk has rotted or become unreadable. */
     octo_time_ns stop_by;       /* It has got SIGTERM, and is killed then. 0: it has not. */
     octo_time_ns down_ns;       /* It is started again after this long. */
     uint32_t life;              /* This counts the commands that it has started. */
@@ -90,6 +90,14 @@ static inline struct programs_run *run_of(const struct octo_world *world)
 
 /* programs_configure is `configure` of the engine (swarm.c). */
 bool programs_configure(struct octo_world *world);
+
+/* ---- availability.c: the first three are members of the engine's checks ---- */
+
+void programs_survey(struct octo_world *world, struct octo_quorums *quorums);
+octo_time_ns programs_answer_bound(const struct octo_world *world);
+bool programs_check_waited(struct octo_world *world, octo_time_ns waited);
+/* programs_client_printed follows each line about an operation, once the history has it. */
+void programs_client_printed(struct octo_world *world, uint32_t computer, bool answered);
 
 /* ---- commands.c: the commands of a scenario, from their start to their end ---- */
 

@@ -1,5 +1,6 @@
 /* This draws the swarm configuration for programs. Real systems take seconds to notice a failure,
  * so faults last longer and are further apart than for Octo's own nodes. */
+#include "sim/faults/claim.h"
 #include "sim/programs/state.h"
 
 #define US             1000ull
@@ -126,9 +127,11 @@ bool programs_configure(struct octo_world *world)
             swarm_scaled(world, ITEM_WINDOW, OCTO_SECOND, 4 * OCTO_SECOND), window_most(world));
     drawing->faults_end_ns = time;
     drawing->heal_ns = OCTO_NEVER / 2; /* commands.c has the limits. */
-    drawing->client_count = 1;
+    drawing->client_count = claim_made(world) ? run->clients : 1;
     drawing->clockless = false;
     drawing->whole_pauses = true;
     drawing->timed_clients = true;
+    if (claim_made(world))
+        stage_draw(world);
     return true;
 }

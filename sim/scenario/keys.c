@@ -1,6 +1,7 @@
 /* The keys of a scenario: which there are, what each wants, and what it sets. */
 #include "sim/scenario/apply.h"
 #include "sim/engine/registry.h"
+#include "sim/faults/claim.h"
 #include "sim/plan/vocabulary.h"
 #include "sim/machine/user_checks.h"
 #include "sim/scenario/programs.h"
@@ -320,6 +321,8 @@ static bool set_engine(const struct apply *apply, uint32_t setting)
     if (setting < SETTING_REORDERING)
         return strcasecmp(apply->entry->value, "off") == 0 ||
                value_number(apply, UNIT_NS, OCTO_MS, 600 * OCTO_SECOND, value);
+    if (setting == SETTING_AVAILABILITY)
+        return value_number(apply, UNIT_NS, CLAIM_LEAST_NS, CLAIM_MOST_NS, value);
     const bool valid = value_switch(apply, &on);
     *value = on;
     return valid;

@@ -1,7 +1,7 @@
 /* This reads the section `programs`, and refuses what programs cannot do. */
 #include "sim/scenario/programs.h"
 
-#include "sim/faults/swarm.h"
+#include "sim/faults/claim.h"
 #include "sim/scenario/values.h"
 
 #include <stdlib.h>
@@ -78,6 +78,7 @@ static const struct {
     {"clients", PROGRAMS_CLIENTS, UNIT_COUNT, 1, PROGRAMS_CLIENTS_MAX},
     {"time", PROGRAMS_TIME, UNIT_NS, 100 * OCTO_MS, 3600 * OCTO_SECOND},
     {"recovery", PROGRAMS_RECOVERY, UNIT_NS, 100 * OCTO_MS, 3600 * OCTO_SECOND},
+    {"availability", PROGRAMS_AVAILABILITY, UNIT_NS, CLAIM_LEAST_NS, CLAIM_MOST_NS},
 };
 #define NUMBER_KEYS (sizeof number_keys / sizeof number_keys[0])
 
@@ -117,7 +118,8 @@ static bool is_error(enum octo_fault fault)
 {
     return fault == OCTO_FAULT_DISK_WRITE_ERROR || fault == OCTO_FAULT_DISK_SYNC_ERROR ||
            fault == OCTO_FAULT_DISK_FULL || fault == OCTO_FAULT_DISK_NO_SPACE ||
-           fault == OCTO_FAULT_DISK_ROT || fault == OCTO_FAULT_DISK_UNREADABLE;
+           fault == OCTO_FAULT_DISK_ROT || fault == OCTO_FAULT_DISK_UNREADABLE ||
+           fault == OCTO_FAULT_DISK_DEAD || fault == OCTO_FAULT_DISK_STAYS_FULL;
 }
 
 /* Reads names of kinds, which commas or spaces separate. */
@@ -129,9 +131,10 @@ static bool survives_read(const struct apply *apply, const char *text, struct pr
         while (fault < OCTO_FAULT_COUNT && (strncmp(octo_fault_text(fault), text, size) != 0 ||
                                             octo_fault_text(fault)[size] != '\0'))
             fault++;
-        if (!is_error(fault))
-            return value_refuse(apply, "some of disk-write-error, disk-sync-error, disk-full, "
-                                       "disk-rot and disk-unreadable");
+        if (!is_error(fault) && !stage_has(fault))
+            return value_refuse(
+                apply, "some of disk-write-error, disk-sync-error, disk-full, "
+                       "disk-rot and disk-unreadable, or permanent faults such as node-deaf");
         programs->survives[fault] = true;
     }
     return true;
@@ -196,9 +199,11 @@ static bool asks_for(const struct octo_sim_tuning *tuning, bool (*is)(enum octo_
 bool programs_disks_fail(const struct octo_sim_options *options)
 {
     const struct programs *const programs = programs_of(options);
+    bool claimed = false;
 
-    return options->io_error_ppm > 0 ||
-           (programs != NULL && programs->texts[PROGRAMS_SURVIVES] != NULL) ||
+    for (enum octo_fault fault = 0; programs != NULL && fault < OCTO_FAULT_COUNT; fault++)
+        claimed |= programs->survives[fault] && is_error(fault);
+    return options->io_error_ppm > 0 || claimed ||
            asks_for(&options->tuning, is_error, OCTO_SIM_FILL, OCTO_SIM_FAIL);
 }
 
@@ -209,6 +214,8 @@ bool programs_have_disks(const struct octo_sim_options *options)
     return options->faults == OCTO_SIM_FAULTS_DISK ||
            options->tuning.file_system != OCTO_FS_DEFAULT ||
            (programs != NULL && programs->texts[PROGRAMS_CHECK_NODE] != NULL) ||
+           (programs != NULL && (programs_survive(options, OCTO_FAULT_DISK_HUNG) ||
+                                 programs_survive(options, OCTO_FAULT_DISK_CRAWLS))) ||
            asks_for(&options->tuning, is_of_power, OCTO_SIM_POWER_LOSS, OCTO_SIM_SLOW) ||
            programs_disks_fail(options);
 }
@@ -218,7 +225,7 @@ bool programs_survive(const struct octo_sim_options *options, enum octo_fault fa
     if (options->io_error_ppm > 0 &&
         (fault == OCTO_FAULT_DISK_WRITE_ERROR || fault == OCTO_FAULT_DISK_SYNC_ERROR))
         return true;
-    if (is_error(fault))
+    if (is_error(fault) || stage_has(fault))
         return is_asked(&options->tuning, fault) || programs_of(options)->survives[fault];
     if (is_of_power(fault))
         return programs_have_disks(options);
@@ -277,6 +284,23 @@ static bool names_leader(const struct octo_sim_tuning *tuning)
            tuning_targets(tuning, OCTO_SIM_TARGET_FOLLOWER);
 }
 
+static const char *claim_flaw(const struct octo_sim_options *options)
+{
+    if (options->tuning.engine_values[PROGRAMS_AVAILABILITY] == 0) {
+        for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
+            if (stage_has(fault) && programs_survive(options, fault))
+                return "a permanent fault needs 'availability' in the section 'programs': the time "
+                       "within which a client must get an answer";
+        }
+        return NULL;
+    }
+    if (programs_of(options)->texts[PROGRAMS_CLIENT] == NULL)
+        return "'availability' needs a 'client'";
+    return claim_lacks_nodes(options) ? "'availability' needs at least three nodes, so that a "
+                                        "majority remains when one fails"
+                                      : NULL;
+}
+
 /* Returns what is wrong with a scenario as a whole, or NULL. */
 static const char *flaw(const struct octo_sim_options *options)
 {
@@ -301,7 +325,7 @@ static const char *flaw(const struct octo_sim_options *options)
         if (octo_max_u64(tuning->steps[i].at, tuning->steps[i].until) > time)
             return "every step has to end within the programs' 'time'";
     }
-    return NULL;
+    return claim_flaw(options);
 }
 
 bool programs_fit(const struct octo_sim_options *options, char error[OCTO_SCENARIO_ERROR_BYTES])

@@ -26,7 +26,13 @@ enum programs_text {
 };
 
 /* These are the indexes of tuning.engine_values. The first selects a struct programs. */
-enum programs_value { PROGRAMS_NUMBER, PROGRAMS_CLIENTS, PROGRAMS_TIME, PROGRAMS_RECOVERY };
+enum programs_value {
+    PROGRAMS_NUMBER,
+    PROGRAMS_CLIENTS,
+    PROGRAMS_TIME,
+    PROGRAMS_RECOVERY,
+    PROGRAMS_AVAILABILITY, /* This is 0 if the scenario claims none. */
+};
 
 /* One exists for each scenario that has been read, until the process ends. */
 struct programs {
@@ -34,9 +40,10 @@ struct programs {
     char *folder;                     /* of the scenario, absolute; NULL: it was not found */
     char *inputs;  /* the paths that runs in this process have depended on, a line each, or NULL */
     char *changes; /* how the host differs from that of the plan, a line each, or NULL */
-    bool survives[OCTO_FAULT_COUNT]; /* Seeds may draw these errors of disks. */
-    int images;                      /* a file in memory for what `setup-once` leaves */
-    bool makes_images;               /* This process runs that command, as `setup`. */
+    bool
+        survives[OCTO_FAULT_COUNT]; /* Seeds may draw these errors of disks and permanent faults. */
+    int images;                     /* a file in memory for what `setup-once` leaves */
+    bool makes_images;              /* This process runs that command, as `setup`. */
 };
 
 /* programs_of returns the section of options whose host is OCTO_SIM_HOST_PROGRAMS, or else NULL. */
@@ -66,7 +73,8 @@ bool programs_fit(const struct octo_sim_options *options,
     C(LINEARIZABLE, "linearizability", "clients that print their operations") \
     C(PROGRESS, "progress", "a client that still works after the faults") \
     C(COMMAND, "the final check", "the command 'check'") \
-    C(NODE, "the check of each restart", "the command 'check-node'")
+    C(NODE, "the check of each restart", "the command 'check-node'") \
+    C(AVAILABILITY, "availability", "the key 'availability'")
 /* clang-format on */
 enum programs_check {
 #define PROGRAMS_CHECK_ENUM(name, text, how) PROGRAMS_CHECKED_##name,

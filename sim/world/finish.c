@@ -166,11 +166,12 @@ static void run_end(struct octo_world *world)
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const bool excused = host_excused(world, id);
         world->excuses[OCTO_EXCUSE_NODE_HALTED] += excused;
-        if ((excused || !world->hosts[id].held) && (members == 0 || (members >> id & 1) != 0))
-            (excused ? case_exempted : case_judged)(world, CHECK_RECOVERY);
+        if ((world->hosts[id].held && !excused) || (members != 0 && (members >> id & 1) == 0))
+            continue;
+        (excused ? case_exempted : case_judged)(world, CHECK_RECOVERY);
+        if (liveness_judged(world))
+            check_relied_on(world, CHECK_RECOVERY);
     }
-    if (liveness_judged(world))
-        check_relied_on(world, CHECK_RECOVERY);
     world->over = true;
 }
 
@@ -241,7 +242,7 @@ static bool quiet_due(const struct octo_world *world)
     if (plan_calm(world))
         return world->now >= plan_quiet_ns(world);
     if (world->stage.begun)
-        return clients_done(world) || stage_overdue(world);
+        return (!world->drawing.timed_clients && clients_done(world)) || stage_overdue(world);
     return !world->stage.drawn && faults_over(world);
 }
 

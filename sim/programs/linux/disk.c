@@ -4,6 +4,7 @@
  *
  * Stores to a shared map pass unseen. They become writes when the file is synced or the power
  * fails. */
+#include "sim/faults/claim.h"
 #include "sim/files/volume.h"
 #include "sim/programs/linux/files.h"
 #include "sim/programs/tracer/storage.h"
@@ -306,6 +307,15 @@ int disk_link(struct computer *computer, const struct place *from, const struct 
 
 /* ---- Syncs ----------------------------------------------------------------------------------- */
 
+/* A sync on a disk that hangs lasts until the permanent-fault phase is due to end. */
+static uint64_t hung_ns(const struct octo_world *world, octo_node_id node)
+{
+    if (!stage_strikes(world, node, OCTO_FAULT_DISK_HUNG))
+        return 0;
+    const octo_time_ns end = stage_timed_end(world);
+    return end > world->now ? end - world->now : availability_bound(world);
+}
+
 uint64_t disk_latency(const struct thread *thread)
 {
     const struct octo_world *const world = model_of(thread)->world;
@@ -313,11 +323,12 @@ uint64_t disk_latency(const struct thread *thread)
     const uint64_t bits =
         model_draw(thread->computer, DRAW_SYNC, (uint64_t)thread->id, thread->steps);
     const bool slow =
-        node != 0 && ((!world->quiet && world->now < world->ledger.slow_until[node]) ||
+        node != 0 && ((!world_healed(world) && world->now < world->ledger.slow_until[node]) ||
                       steps_ail(world, node, OCTO_SIM_SLOW));
 
     return (world->drawing.disk_latency_ns + octo_range(bits, world->drawing.disk_jitter_ns + 1)) *
-           (slow ? SLOW_TIMES : 1);
+               (slow ? SLOW_TIMES : 1) +
+           stage_crawl(world, node, bits) + hung_ns(world, node);
 }
 
 static void all_sync(struct fs *fs, uint64_t horizon)

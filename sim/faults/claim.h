@@ -1,0 +1,36 @@
+/* A user's engine or programs may claim that each client gets an answer in time while a majority of
+ * the nodes is sound. This has what those two engines share of that check. It is private to sim/.
+ *
+ * Their clients choose the nodes, so they wait as node 0 of sim/faults/availability.h.
+ */
+#ifndef OCTO_SIM_FAULTS_CLAIM_H
+#define OCTO_SIM_FAULTS_CLAIM_H
+
+#include "sim/world/world.h"
+
+/* With fewer nodes, no majority remains when one fails. */
+#define CLAIM_NODES_MIN 3u
+/* The world looks for faults every 20 ms, which is too coarse for a shorter time. */
+#define CLAIM_LEAST_NS  (100 * OCTO_MS)
+#define CLAIM_MOST_NS   (600 * OCTO_SECOND)
+
+/* claim_lacks_nodes returns true if a run with these options may have too few nodes. */
+bool claim_lacks_nodes(const struct octo_sim_options *options);
+
+/* claim_made returns true if the world's engine has claim_stage_began in its checks. */
+bool claim_made(const struct octo_world *world);
+void claim_stage_began(struct octo_world *world, uint32_t broken);
+
+/* claim_survey reports the faults that both engines have, and a majority of all nodes. */
+void claim_survey(struct octo_world *world, struct octo_quorums *quorums);
+
+/* claim_broken records that a client has waited too long, although `within` was claimed. */
+void claim_broken(struct octo_world *world, octo_time_ns waited, octo_time_ns within);
+
+/* claim_was_judged returns true if a request was answered beside a sound majority. */
+bool claim_was_judged(const struct octo_world *world);
+
+/* stage_timed_end returns when the permanent-fault phase of timed clients ends (permanent.c). */
+octo_time_ns stage_timed_end(const struct octo_world *world);
+
+#endif

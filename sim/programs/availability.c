@@ -1,0 +1,56 @@
+/* This tells sim/faults/availability.h about programs whose scenario claims availability.
+ *
+ * Each client is one waiter, whatever processes it has. It waits from an invocation until one of
+ * its operations is answered, so its pauses between failed attempts count. */
+#include "sim/faults/claim.h"
+#include "sim/faults/exempt.h"
+#include "sim/programs/state.h"
+
+static octo_time_ns claimed_ns(const struct octo_world *world)
+{
+    return world->options.tuning.engine_values[PROGRAMS_AVAILABILITY];
+}
+
+octo_time_ns programs_answer_bound(const struct octo_world *world)
+{
+    return deadline_of(world, 0, 0, claimed_ns(world)).latest;
+}
+
+bool programs_check_waited(struct octo_world *world, octo_time_ns waited)
+{
+    if (operations_judge(world)) /* A violation in the history says more. */
+        claim_broken(world, waited, claimed_ns(world));
+    return false;
+}
+
+void programs_survey(struct octo_world *world, struct octo_quorums *quorums)
+{
+    const struct programs_run *const run = run_of(world);
+
+    claim_survey(world, quorums);
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (run->stations[id].stop_by != 0 || run->stations[id].command != PROGRAMS_NODE)
+            health_node_fault(world, id, world->now);
+    }
+    for (uint32_t i = 0; i < run->clients; i++) {
+        if (run->phase != PHASE_WORK || !linux_runs(run->model, FIRST_CLIENT + i))
+            availability_excused(world, i);
+    }
+}
+
+void programs_client_printed(struct octo_world *world, uint32_t computer, bool answered)
+{
+    const struct programs_run *const run = run_of(world);
+    const uint32_t waiter = computer - FIRST_CLIENT;
+    bool pending = false;
+
+    if (!claim_made(world) || computer < FIRST_CLIENT || run->phase != PHASE_WORK)
+        return;
+    if (answered)
+        availability_answered(world, waiter);
+    for (size_t i = 0; i < run->history.process_count; i++)
+        pending |= run->history.processes[i].computer == computer &&
+                   run->history.processes[i].pending != 0;
+    if (pending && !availability_waits(world, waiter))
+        availability_asks(world, waiter, 0);
+}
