@@ -183,7 +183,6 @@ struct server_engine {
     struct octo_transport monitored; /* The servers use this, which passes on to `transport`. */
     struct octo_quic quic;           /* Likewise, this passes on to octo_sim_quic. */
     struct flow *flows;
-    bool quic_abandoned; /* A process was killed, and could not tell its peers. */
     bool redis, listens;
     bool names;              /* The addresses of peers are host names. */
     bool obsolete_addresses; /* Each name has an obsolete address before the right one. */
@@ -341,7 +340,8 @@ void monitor_sent(struct octo_world *world, struct message_list *list, const uin
 void monitor_arrived(struct machine *machine, struct message_list *list,
                      const struct octo_transport_event *event);
 void monitor_dial_paid(struct machine *machine, octo_time_ns *paid_until, octo_time_ns now);
-void monitor_refused(struct machine *machine, enum octo_refusal refusal);
+void monitor_refused(struct machine *machine, const struct octo_transport_event *event,
+                     const struct socket *socket);
 /* monitor_waits reports that the process has no work left. */
 void monitor_waits(struct machine *machine);
 /* monitor_lane executes the effects LANE_STATE and LANE_MESSAGE. */

@@ -83,6 +83,7 @@ enum octo_err command_run(struct backups *backups, enum command_fault fault, uin
     backups->fault = fault;
     backups->countdown = (uint32_t)octo_range(backups_bits(bits, CHOICE_CALL), calls);
     backups->faulted = false;
+    memset(backups->damage_read, 0, sizeof backups->damage_read);
     backups->now = OCTO_SECOND;
     backups->why[0] = '\0';
     const enum octo_err err = run_until_power_loss(backups, function, arguments);

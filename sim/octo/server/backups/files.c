@@ -116,6 +116,8 @@ enum octo_err files_read(struct backups *backups, const struct place *place, uin
     struct octo_disk_op op = {.kind = OCTO_DISK_READ, .offset = offset, .length = *size};
     uint64_t end;
 
+    if (octo_simdisk_lies(place->disk, place->file, offset, *size) > 0)
+        backups->damage_read[place->machine] |= 1u << place->file.kind;
     if (!files_in_use(backups, place)) {
         const enum octo_err err = files_execute(backups, place, &op, bytes);
         *size = op.length;

@@ -78,6 +78,8 @@ struct backups {
     octo_node_id locked;
     char open[PATH_BYTES]; /* This directory is open as a disk. */
     uint32_t queue[DISK_QUEUE_MAX], queued, completed;
+    /* The command has read corrupted sectors of these machines, from this set of kinds of file. */
+    uint32_t damage_read[OCTO_SIM_NODES_MAX + 1];
     /* The kernel of a command has shown these. */
     struct octo_history_prefix logs[OCTO_SIM_NODES_MAX + 1];
     struct octo_members members;

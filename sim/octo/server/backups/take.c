@@ -1,4 +1,5 @@
 /* The commands backup and recover. */
+#include "sim/faults/exempt.h"
 #include "sim/octo/server/backups/state.h"
 #include "sim/octo/server/operator/state.h"
 
@@ -92,31 +93,52 @@ static bool file_judge(struct backups *backups, const char *path, octo_node_id m
     *claim = (struct octo_backup_claim){machine,     told->index, told->term,
                                         file->bytes, file->size,  backups->logs[machine]};
     text_request(world, machine, "operator", "has a backup up to entry %" PRIu64, told->index);
-    if (told->cluster != replicas->config.cluster_id ||
-        (told->node != replicas->ids[machine] && !world->hosts[machine].ailed))
+    if (told->cluster != replicas->config.cluster_id || told->node != replicas->ids[machine])
         return backups_break(backups, "the backup of " SAY_NODE " names another node or cluster",
                              machine);
     octo_backup_judge(replicas->oracles, world->events, claim);
     if (!verdict_holds(backups))
         return false;
     octo_prefix_members(replicas->oracles, &claim->prefix, claim->index, &members);
-    if (members.index == 0 && !world->hosts[machine].ailed &&
-        octo_get_u32(file->bytes + HEADER_AT_FOUNDERS) !=
-            cluster_settings(world, machine)->founders)
+    if (members.index == 0 && octo_get_u32(file->bytes + HEADER_AT_FOUNDERS) !=
+                                  cluster_settings(world, machine)->founders)
         return backups_break(backups, "the backup of " SAY_NODE " does not count its founders",
                              machine);
     return true;
 }
 
+/* ---- Failures -------------------------------------------------------------------------------- */
+
+/* This counts a case, and returns true if a command may fail because of the machine's disk. It was
+ * repeated after any fault of its own, so only two causes remain. It has read damage: in a file
+ * that exists once, in both log copies, or in a sector that cannot be copied. Or the stopped node
+ * has lost entries, and has not been intact since. */
+static bool disk_exempt(const struct backups *backups, octo_node_id machine, enum octo_err err)
+{
+    struct octo_world *world = backups->world;
+    const uint32_t logs = 1u << OCTO_FILE_MAIN | 1u << OCTO_FILE_RECOVERY;
+    const uint32_t read = backups->damage_read[machine];
+
+    if ((read & ~logs) != 0 || read == logs || (read != 0 && err == OCTO_ERR_IO))
+        return exempt(world, CHECK_BACKUP, 1u << machine, HARM_DAMAGE, 0);
+    /* A node takes a sector for lost if reads of it fail again and again. */
+    const bool given_up = err == OCTO_ERR_DAMAGED && ledger_impaired(world, machine);
+    if (backups->snapshot == 0 && !world->strict)
+        return exempt(world, CHECK_BACKUP, 1u << machine,
+                      HARM_DATA_LOST | (given_up ? HARM_DISK_ERROR : 0),
+                      replicas_of(world)->nodes[machine].intact_since);
+    case_judged(world, CHECK_BACKUP);
+    return false;
+}
+
 /* A log without entries has nothing to back up. Neither has one that ends before the first limits,
  * whose snapshot has the format of the first release. */
-static bool failure_excused(const struct backups *backups, octo_node_id machine, enum octo_err err)
+static bool nothing_to_back_up(const struct backups *backups, octo_node_id machine,
+                               enum octo_err err)
 {
     const struct octo_world *world = backups->world;
     const struct octo_history_prefix *log = &backups->logs[machine];
 
-    if (world->hosts[machine].ailed || (world->ledger.out >> machine & 1) != 0)
-        return true;
     if (backups->snapshot != 0)
         return false;
     return !world->hosts[machine].formatted ||
@@ -151,7 +173,9 @@ static bool take(struct backups *backups, octo_node_id machine, const char *file
         .shared = backups->snapshot != 0 ? octo_oracles_committed(oracles) : 0};
     const enum octo_err err = file_make(backups, file, bits, take_command, &taking);
     files_release(backups, machine);
-    if (world->over || (err != OCTO_ERR_OK && failure_excused(backups, machine, err)))
+    const bool harmed = disk_exempt(backups, machine, err);
+    if (world->over ||
+        (err != OCTO_ERR_OK && (harmed || nothing_to_back_up(backups, machine, err))))
         return false;
     if (err != OCTO_ERR_OK)
         return backups_break(backups, "the backup of " SAY_NODE " fails: %s", machine,
@@ -262,12 +286,12 @@ static bool majority_present(const struct backups *backups, const struct recover
 }
 
 static bool recovery_failed(struct backups *backups, const struct recovering *recovering,
-                            enum octo_err err)
+                            enum octo_err err, bool harmed)
 {
-    if (err == OCTO_ERR_RANGE && majority_present(backups, recovering))
+    if (harmed || (err == OCTO_ERR_RANGE && majority_present(backups, recovering)))
         return false;
     for (uint32_t i = 0; i < recovering->count; i++)
-        if (failure_excused(backups, recovering->machines[i], err))
+        if (nothing_to_back_up(backups, recovering->machines[i], err))
             return false;
     return backups_break(backups, "recover fails: %s", backups->why);
 }
@@ -289,10 +313,15 @@ bool backups_recover(struct octo_world *world, uint32_t survivors, uint64_t bits
     if (recovering.count == 0 || world->over)
         return false;
     const enum octo_err err = file_make(backups, BACKUPS_FILE, bits, recover_command, &recovering);
-    for (uint32_t i = 0; i < recovering.count; i++)
-        files_release(backups, recovering.machines[i]);
+    bool harmed = false;
+    for (uint32_t i = 0; i < recovering.count; i++) {
+        const octo_node_id machine = recovering.machines[i];
+        files_release(backups, machine);
+        if ((recovering.directories >> machine & 1) != 0)
+            harmed = disk_exempt(backups, machine, err) || harmed;
+    }
     if (err != OCTO_ERR_OK || world->over)
-        return !world->over && recovery_failed(backups, &recovering, err);
+        return !world->over && recovery_failed(backups, &recovering, err, harmed);
     const octo_node_id best = recovering.machines[recovering.best];
     if (!file_judge(backups, BACKUPS_FILE, best, &recovering.told[recovering.best],
                     &backups->latest))

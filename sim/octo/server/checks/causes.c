@@ -1,16 +1,28 @@
 /* A server that refuses a command, lets it time out or drops its connection must have a cause. This
  * file notes the possible causes as they happen, and judges by them. */
+#include "sim/faults/exempt.h"
 #include "sim/octo/server/clients/remote.h"
 
-#define PPM                1000000u
 /* A server looks at its deadlines every 10 ms, and its host may be slow to write the reply. */
 #define LIMIT_SLACK_NS     (100 * OCTO_MS)
-#define TURN_SLACK_NS      (20 * OCTO_MS)
+#define TURN_SLACK_NS      (20 * OCTO_MS) /* A reply is written this soon after it was made. */
+#define ROUND_SLACK_NS     (5 * OCTO_MS)  /* The turns and writes of a round trip take this long. */
 #define LINGER_NS          (5 * OCTO_SECOND) /* A closing client has this long to read its replies. */
 #define MEMORY_AMPLE       (64u << 10)       /* The buffers for one client stay below this. */
 /* After a fault, peers are connected again within this many election timeouts. */
 #define RECONNECT_TIMEOUTS 20u
+#define ATTEMPT_TIMEOUTS   2u /* A server repeats a request after this many election timeouts. */
 #define ENTRIES_PER_CLIENT 3u /* It may open a session, write and close a session. */
+#define ROUNDS_PER_REQUEST 8u /* Each of these is forwarded, and waits for the batch before it. */
+#define ROUND_MESSAGES     2u /* A round trip consists of an append and its acknowledgement, */
+#define ROUND_DISK_OPS     4u /* and of a write and a sync for each log copy. */
+/* For admission control (server/gateway/window.c), a latency is slow from this part of its horizon
+ * on. The horizon is the request timeout, or at most so many election timeouts. */
+#define SLOW_SHARE         6u
+#define HORIZON_TIMEOUTS   3u
+#define LONG_SHARE \
+    4u /* Its window begins with the bytes of the longest command, or so many parts. */
+#define LATE_SHARE 2u /* After this part of its timeout, a request may be too late to send. */
 
 /* ---- Time ------------------------------------------------------------------------------------ */
 
@@ -19,26 +31,27 @@ static octo_time_ns timeout_ns(struct octo_world *world, octo_node_id machine)
     return cluster_settings(world, machine)->options.request_timeout_ms * OCTO_MS;
 }
 
-static octo_time_ns drift_ns(const struct octo_world *world, octo_time_ns span)
+static octo_time_ns election_ns(const struct octo_world *world)
 {
-    return 2 * span / PPM * world->drawing.clock_drift_ppm + OCTO_MS;
+    return replicas_of(world)->config.election_timeout_ns;
 }
 
-static bool clock_ran_away(const struct octo_world *world)
+bool cause_elapsed(const struct octo_world *world, octo_node_id machine, octo_time_ns since,
+                   octo_time_ns span)
 {
-    return world->faults[OCTO_FAULT_CLOCK_RUNS_AWAY] != 0;
+    return world->now + CLOCK_ROUNDING_NS >= deadline_of(world, machine, since, span).earliest;
 }
 
 octo_time_ns cause_limit_ns(struct octo_world *world, octo_node_id machine)
 {
-    const octo_time_ns timeout = timeout_ns(world, machine);
-
-    return timeout + drift_ns(world, timeout) + LIMIT_SLACK_NS;
+    return deadline_of(world, 0, 0, timeout_ns(world, machine)).latest + LIMIT_SLACK_NS;
 }
 
 octo_time_ns cause_undisturbed_since(const struct octo_world *world, octo_node_id machine)
 {
-    return clock_ran_away(world) ? OCTO_NEVER : world->hosts[machine].paused_until;
+    return harmed_until(world, 1u << machine, HARM_CLOCK) > world->now
+               ? OCTO_NEVER
+               : harmed_until(world, 1u << machine, HARM_CLOCK | HARM_PAUSE);
 }
 
 static bool interrupted(const struct octo_world *world, octo_node_id machine, octo_time_ns since)
@@ -49,30 +62,96 @@ static bool interrupted(const struct octo_world *world, octo_node_id machine, oc
 
 static bool timed_out(struct octo_world *world, const struct sent *sent)
 {
-    const octo_time_ns timeout = timeout_ns(world, sent->machine);
+    return cause_elapsed(world, sent->machine, sent->at, timeout_ns(world, sent->machine));
+}
 
-    return clock_ran_away(world) || world->now + drift_ns(world, timeout) >= sent->at + timeout;
+/* ---- Timeouts under a steady leader ---------------------------------------------------------- */
+
+/* This bounds the time from an append message to its acknowledgement in a healthy cluster. */
+static octo_time_ns round_ns(const struct octo_world *world)
+{
+    const struct octo_drawing *drawing = &world->drawing;
+
+    return ROUND_MESSAGES * (drawing->latency_base_ns + drawing->latency_jitter_ns) +
+           ROUND_DISK_OPS * (drawing->disk_latency_ns + drawing->disk_jitter_ns) + ROUND_SLACK_NS;
+}
+
+uint32_t server_clients_window(const struct octo_world *world, octo_time_ns within_ns)
+{
+    const uint32_t entries = ENTRIES_PER_CLIENT * world->drawing.client_count;
+    const uint64_t rounds = octo_max_u64(within_ns / round_ns(world), 1);
+
+    return (uint32_t)((entries + rounds - 1) / rounds);
+}
+
+bool server_clients_crowd_leader(const struct octo_world *world)
+{
+    /* A client may have left one more request behind, by a timeout or a crash. */
+    return cluster_sizes(world)->forwarded_max <= (ENTRIES_PER_CLIENT + 1) * world->clients->count;
+}
+
+/* Returns true if the settings let a healthy cluster serve all clients at once, in time. */
+static bool capacity_suffices(struct octo_world *world, octo_node_id machine)
+{
+    const struct octo_config *config = &replicas_of(world)->config;
+    const uint32_t rounds = ROUNDS_PER_REQUEST +
+                            ENTRIES_PER_CLIENT * world->clients->count / config->append_entries_max;
+
+    return world->drawing.bandwidth_bytes == 0 && !feature_on(world, FEATURE_OVERLOAD) &&
+           !server_clients_crowd_leader(world) &&
+           rounds * round_ns(world) <
+               octo_min_u64(timeout_ns(world, machine), config->session_idle_ns);
+}
+
+static bool sound_since(const struct octo_world *world, octo_node_id machine, octo_time_ns since)
+{
+    return machine != 0 && availability_since(world, machine) <= since;
+}
+
+/* The property `availability` lets a client try other nodes. This check is about one node: long
+ * after its last fault, and under a steady leader, it neither sheds a request nor lets it time out.
+ * A kernel that changes its role or refuses a request is no excuse, unless the leader was faulty or
+ * had to reorganize. This function counts a case, and returns true if the case is judged. */
+static bool service_owed(struct octo_world *world, const struct sent *sent)
+{
+    const struct server_clients *clients = server_clients_of(world);
+    const octo_time_ns settling = RECONNECT_TIMEOUTS * election_ns(world);
+    struct octo_node_view view;
+
+    if (sent->at < settling || !capacity_suffices(world, sent->machine)) {
+        case_not_judged(world, CHECK_NO_TIMEOUT);
+        return false;
+    }
+    const octo_time_ns since = sent->at - settling;
+    const octo_node_id leader = replicas_leader(world);
+    const bool unsteady = sent->at < clients->unsteady + ATTEMPT_TIMEOUTS * election_ns(world);
+    /* A leader whose messages are late for good keeps its lead, and serves slowly. */
+    if (!sound_since(world, sent->machine, since) ||
+        stage_strikes(world, leader, OCTO_FAULT_NODE_LATE) ||
+        (unsteady && !sound_since(world, leader, since))) {
+        case_exempted(world, CHECK_NO_TIMEOUT);
+        return false;
+    }
+    if ((unsteady &&
+         octo_max_u64(clients->reorganized, replicas_of(world)->elections.elected) >= since) ||
+        !replica_look(world, sent->machine, &view) || view.applied < sent->committed) {
+        case_not_judged(world, CHECK_NO_TIMEOUT);
+        return false;
+    }
+    /* Sessions expire by the leader's clock. */
+    return !exempt(world, CHECK_NO_TIMEOUT, 1u << leader, HARM_CLOCK, since);
 }
 
 /* ---- Outcomes -------------------------------------------------------------------------------- */
-
-/* The library refuses a call at once if too many are pending. If it takes very few, the sessions
- * that are being closed may also be too many. */
-static bool library_overloaded(struct octo_world *world, const struct sent *sent)
-{
-    return !cluster_speaks_redis(world) &&
-           (server_clients_of(world)->troubles[sent->machine].calls_exceeded >= sent->at ||
-            cluster_settings(world, sent->machine)->options.clients_max < world->clients->count);
-}
 
 /* Returns true if a command that has been waiting since this time makes its node look overloaded.
  */
 static bool is_slow(struct octo_world *world, octo_node_id machine, octo_time_ns since)
 {
-    const octo_time_ns slow = octo_min_u64(timeout_ns(world, machine) / 6,
-                                           replicas_of(world)->config.election_timeout_ns / 2);
+    const octo_time_ns horizon =
+        octo_min_u64(timeout_ns(world, machine), HORIZON_TIMEOUTS * election_ns(world));
 
-    return world->now + drift_ns(world, slow) >= since + slow;
+    return cause_elapsed(world, machine, since, horizon / SLOW_SHARE);
 }
 
 /* A node sheds load only while it is slow to serve other commands. It also refuses a command that
@@ -81,9 +160,11 @@ static bool may_shed(struct octo_world *world, const struct sent *sent)
 {
     const struct server_clients *clients = server_clients_of(world);
     const octo_time_ns slow = clients->troubles[sent->machine].slow;
+    const octo_time_ns timeout = timeout_ns(world, sent->machine);
 
-    if (world->now >= sent->at + timeout_ns(world, sent->machine) / 2 ||
-        (slow != 0 && slow + cause_limit_ns(world, sent->machine) >= sent->at))
+    if (world->now >= sent->at + timeout / LATE_SHARE ||
+        (slow != 0 &&
+         deadline_of(world, sent->machine, slow, timeout).latest + LIMIT_SLACK_NS >= sent->at))
         return true;
     for (const struct redis_connection *connection = clients->open; connection != NULL;
          connection = connection->next) {
@@ -94,10 +175,38 @@ static bool may_shed(struct octo_world *world, const struct sent *sent)
     return false;
 }
 
+void cause_size_note(struct octo_world *world, octo_node_id machine, uint32_t size)
+{
+    if (size >= cluster_sizes(world)->kernel.command_bytes_max / LONG_SHARE)
+        server_clients_of(world)->troubles[machine].long_seen = world->now;
+}
+
+/* A few long commands or results fill the admission window even in a healthy cluster. If commands
+ * are then answered slowly, the workload has overloaded the node. */
+static bool window_filled(struct octo_world *world, const struct sent *sent)
+{
+    const struct machine_troubles *troubles = &server_clients_of(world)->troubles[sent->machine];
+    const octo_time_ns both = octo_min_u64(troubles->long_seen, troubles->slow_answered);
+
+    return both != 0 && both + cause_limit_ns(world, sent->machine) >= sent->at;
+}
+
+/* If a server takes very few clients, the sessions that it is closing may leave no place. */
+static bool takes_few(struct octo_world *world, octo_node_id machine)
+{
+    return cluster_settings(world, machine)->options.clients_max < world->clients->count;
+}
+
 void cause_note(struct octo_world *world, const struct sent *sent, enum octo_fate outcome)
 {
     struct machine_troubles *troubles = &server_clients_of(world)->troubles[sent->machine];
 
+    /* The timer of the call or the connection has not found this outcome overdue. */
+    if (outcome != OCTO_FATE_NONE)
+        (void)exempt(world, CHECK_OUTCOME_TIME, 1u << sent->machine, HARM_PAUSE | HARM_CLOCK,
+                     sent->at);
+    if (outcome == OCTO_FATE_DONE)
+        (void)service_owed(world, sent);
     if (!is_slow(world, sent->machine, sent->at))
         return;
     troubles->slow = world->now;
@@ -106,48 +215,53 @@ void cause_note(struct octo_world *world, const struct sent *sent, enum octo_fat
 }
 
 /* A Redis read shares the outcome of the writes that are pipelined with it. */
-static bool may_be_unknown(struct octo_world *world, const struct sent *sent)
+static bool may_be_unknown(const struct octo_world *world, const struct sent *sent)
 {
-    const struct kernel_refusals *refusals = &server_clients_of(world)->refusals;
-    const bool redis = cluster_speaks_redis(world);
-
-    if (sent->reads && !redis)
-        return false;
-    return timed_out(world, sent) || refusals->session_gone >= sent->at ||
-           (redis && refusals->result_lost >= sent->at);
+    return !sent->reads || cluster_speaks_redis(world);
 }
 
+/* Returns true if the outcome has a cause other than a timeout or load. */
 static bool has_cause(struct octo_world *world, const struct sent *sent, enum octo_fate outcome)
 {
-    const struct server_clients *clients = server_clients_of(world);
-    const struct kernel_refusals *refusals = &clients->refusals;
+    const struct machine_troubles *troubles = &server_clients_of(world)->troubles[sent->machine];
+    const bool redis = cluster_speaks_redis(world);
 
     switch (outcome) {
     case OCTO_FATE_NONE:
     case OCTO_FATE_DONE:
         return true;
     case OCTO_FATE_FORGOTTEN:
-        return refusals->result_lost >= sent->at;
+        return (sent->refusals & REFUSED_RESULT_LOST) != 0;
     case OCTO_FATE_UNKNOWN:
-        return may_be_unknown(world, sent);
+        return may_be_unknown(world, sent) &&
+               (sent->refusals & (REFUSED_SESSION_GONE | (redis ? REFUSED_RESULT_LOST : 0))) != 0;
     case OCTO_FATE_NO_LEADER:
-        return timed_out(world, sent);
-    case OCTO_FATE_BUSY:
-        return timed_out(world, sent) || sent->turned_away || library_overloaded(world, sent);
+        return false;
+    case OCTO_FATE_BUSY: /* The library refuses a call at once if too many are pending. */
+        return sent->turned_away ||
+               (troubles->calls_exceeded >= sent->at && !timed_out(world, sent));
     case OCTO_FATE_SESSIONS_FULL:
-        return refusals->sessions_full >= sent->at;
+        return (sent->refusals & REFUSED_SESSIONS_FULL) != 0;
     case OCTO_FATE_TOO_LARGE:
         return sent->too_large;
     case OCTO_FATE_NO_SPACE:
         if (!sent->frees)
-            return refusals->no_space >= sent->at;
-        return refusals->no_reserve >= sent->at &&
-               (sent->tried_reserve || !cluster_speaks_redis(world));
+            return (sent->refusals & REFUSED_NO_SPACE) != 0;
+        return (sent->refusals & REFUSED_NO_RESERVE) != 0 && (sent->tried_reserve || !redis);
     case OCTO_FATE_NOT_READY:
-        return clients->troubles[sent->machine].readable_since >= sent->at ||
-               interrupted(world, sent->machine, sent->at);
+        return troubles->readable_since >= sent->at || interrupted(world, sent->machine, sent->at);
     }
     return false;
+}
+
+/* Returns true if the outcome is that of a timeout, and does not come too early for one. */
+static bool expired(struct octo_world *world, const struct sent *sent, enum octo_fate outcome)
+{
+    if (outcome != OCTO_FATE_NO_LEADER && outcome != OCTO_FATE_BUSY &&
+        (outcome != OCTO_FATE_UNKNOWN || !may_be_unknown(world, sent)))
+        return false;
+    return exempt(world, CHECK_EARLY_TIMEOUT, 1u << sent->machine, HARM_CLOCK, sent->at) ||
+           timed_out(world, sent);
 }
 
 static void unexplained_judge(struct octo_world *world, void *context)
@@ -163,73 +277,24 @@ static void unexplained_judge(struct octo_world *world, void *context)
     world->over = true;
 }
 
-/* This bounds the time from an append message to its acknowledgement in a healthy cluster. */
-static octo_time_ns round_ns(const struct octo_world *world)
-{
-    const struct octo_drawing *drawing = &world->drawing;
-
-    return 2 * (drawing->latency_base_ns + drawing->latency_jitter_ns) +
-           4 * (drawing->disk_latency_ns + drawing->disk_jitter_ns) + TURN_SLACK_NS / 4;
-}
-
-/* This bounds the time for a request while all clients keep a healthy cluster busy. */
-static octo_time_ns service_ns(const struct octo_world *world)
-{
-    const uint32_t entries = ENTRIES_PER_CLIENT * world->clients->count;
-
-    return round_ns(world) * (8 + entries / replicas_of(world)->config.append_entries_max);
-}
-
-uint32_t server_clients_window(const struct octo_world *world, octo_time_ns within_ns)
-{
-    const uint32_t entries = ENTRIES_PER_CLIENT * world->drawing.client_count;
-    const uint64_t rounds = octo_max_u64(within_ns / round_ns(world), 1);
-
-    return (uint32_t)((entries + rounds - 1) / rounds);
-}
-
-/* The property `availability` lets a client try other nodes. This check is about one node: long
- * after the last fault, and under a steady leader, no request times out there. */
-static bool timeout_needless(struct octo_world *world, const struct sent *sent)
-{
-    const struct server_clients *clients = server_clients_of(world);
-    const struct octo_config *config = &replicas_of(world)->config;
-    const octo_time_ns sound = availability_since(world, sent->machine);
-    struct octo_node_view view;
-
-    if (sound == OCTO_NEVER || clock_ran_away(world) || world->drawing.bandwidth_bytes != 0 ||
-        feature_on(world, FEATURE_OVERLOAD) ||
-        sent->at < sound + RECONNECT_TIMEOUTS * config->election_timeout_ns ||
-        sent->at < clients->refusals.unsteady + 2 * config->election_timeout_ns)
-        return false;
-    /* A leader whose messages are late for good keeps its lead, and serves slowly. */
-    if (world->stage.begun && world->stage.fault == OCTO_FAULT_NODE_LATE &&
-        replicas_leader(world) != 0 &&
-        availability_since(world, replicas_leader(world)) == OCTO_NEVER)
-        return false;
-    return service_ns(world) <
-               octo_min_u64(timeout_ns(world, sent->machine), config->session_idle_ns) &&
-           cluster_sizes(world)->forwarded_max > 4 * world->clients->count &&
-           replica_look(world, sent->machine, &view) && view.applied >= sent->committed;
-}
-
 void cause_judge(struct octo_world *world, const struct sent *sent, enum octo_fate outcome)
 {
     struct server_clients *clients = server_clients_of(world);
-    const bool expired =
-        outcome == OCTO_FATE_NO_LEADER || (outcome == OCTO_FATE_BUSY && !sent->turned_away) ||
-        (outcome == OCTO_FATE_UNKNOWN && clients->refusals.result_lost < sent->at &&
-         clients->refusals.session_gone < sent->at);
-    const bool shed =
-        outcome == OCTO_FATE_BUSY && !has_cause(world, sent, outcome) && may_shed(world, sent);
 
+    if (has_cause(world, sent, outcome))
+        return;
+    const bool early = outcome == OCTO_FATE_BUSY && !timed_out(world, sent);
+    const bool crowded = early && !cluster_speaks_redis(world) && takes_few(world, sent->machine);
+    const bool shed = early && !crowded && may_shed(world, sent);
     if (shed && sent->client != NO_CLIENT)
         clients->clients[sent->client].shed = true;
-    if (!shed && !has_cause(world, sent, outcome)) {
+    if (!shed && !crowded && !expired(world, sent, outcome)) {
         clients->unexplained.sent = *sent;
         clients->unexplained.outcome = outcome;
         timer_set(world, &clients->unexplained.timer, world->now);
-    } else if (expired && (shed || timed_out(world, sent)) && timeout_needless(world, sent)) {
+    } else if (shed && window_filled(world, sent)) {
+        case_not_judged(world, CHECK_NO_TIMEOUT);
+    } else if (service_owed(world, sent)) {
         world_break(world, OCTO_PROPERTY_AVAILABILITY,
                     SAY_NODE " lets operation " SAY_OPERATION
                              " time out (%s), although it is healthy and the leader is steady",
@@ -239,11 +304,15 @@ void cause_judge(struct octo_world *world, const struct sent *sent, enum octo_fa
 
 /* ---- Connections ----------------------------------------------------------------------------- */
 
-static bool memory_lacked(struct octo_world *world, octo_node_id machine, octo_time_ns since)
+/* This counts a case, and returns true if the server may drop a connection for lack of memory or
+ * because of another harm. With little memory, it does so without any fault. */
+static bool drop_exempt(struct octo_world *world, octo_node_id machine, uint32_t harms,
+                        octo_time_ns since)
 {
-    return server_clients_of(world)->troubles[machine].allocation_failed >= since ||
-           cluster_sizes(world)->client_memory_bytes <
-               (uint64_t)MEMORY_AMPLE * world->clients->count;
+    if (cluster_sizes(world)->client_memory_bytes >= (uint64_t)MEMORY_AMPLE * world->clients->count)
+        return exempt(world, CHECK_CONNECTION, 1u << machine, HARM_MEMORY | harms, since);
+    case_not_judged(world, CHECK_CONNECTION);
+    return true;
 }
 
 /* Returns the client's side of a connection of the process, or NULL. */
@@ -255,7 +324,6 @@ static struct redis_connection *connection_at(struct octo_world *world, octo_nod
                : NULL;
 }
 
-/* If a server takes very few connections, the sessions that are being closed may be too many. */
 static void refusal_judge(struct octo_world *world, octo_node_id machine)
 {
     const struct machine *state = machine_of(world, machine);
@@ -264,8 +332,8 @@ static void refusal_judge(struct octo_world *world, octo_node_id machine)
 
     for (uint32_t i = OCTO_PORT_CLIENT; i < state->connection_capacity; i += OCTO_PORT_COUNT)
         count += connection_at(world, machine, i) != NULL;
-    if (count > limit || limit < world->clients->count || cluster_stopping(world, machine) ||
-        memory_lacked(world, machine, world->now))
+    if (count > limit || takes_few(world, machine) || cluster_stopping(world, machine) ||
+        drop_exempt(world, machine, 0, world->now))
         return;
     world_break(world, OCTO_PROPERTY_OUTCOME,
                 SAY_NODE " refuses a client while it has %u of %u connections", machine, count - 1,
@@ -292,15 +360,20 @@ static void closed(struct octo_world *world, struct redis_connection *connection
     const octo_node_id machine = connection->machine;
     const octo_time_ns idle = cluster_settings(world, machine)->options.idle_timeout_ms * OCTO_MS;
     const bool writing = machine_of(world, machine)->connections[number]->size > 0;
-    const bool disturbed = cause_undisturbed_since(world, machine) >= connection->served_at;
-    const octo_time_ns quiet = world->now - connection->served_at + TURN_SLACK_NS;
-    const bool was_idle = idle != 0 && (writing || !connection->in_request) &&
-                          (disturbed || quiet + drift_ns(world, idle) >= idle);
-    const bool lingered =
-        writing && world->now + drift_ns(world, LINGER_NS) >= connection->opened_at + LINGER_NS;
+    const bool idles = idle != 0 && (writing || !connection->in_request);
+    const octo_time_ns active =
+        connection->served_at - octo_min_u64(connection->served_at, TURN_SLACK_NS);
 
-    connection->may_drop = connection->may_drop || was_idle || lingered || clock_ran_away(world) ||
-                           memory_lacked(world, machine, connection->opened_at);
+    if (connection->may_drop || (idles && cause_elapsed(world, machine, active, idle)) ||
+        (writing && cause_elapsed(world, machine, connection->opened_at, LINGER_NS))) {
+        case_judged(world, CHECK_CONNECTION);
+        connection->may_drop = true;
+        return;
+    }
+    /* A pause delays the write of a reply, and the idle time counts from before that. */
+    const bool paused = idles && harmed(world, 1u << machine, HARM_PAUSE, connection->served_at);
+    connection->may_drop =
+        drop_exempt(world, machine, paused ? HARM_PAUSE : 0, connection->opened_at);
 }
 
 /* A shutdown waits for the requests in progress, until its timeout or a second signal. */
@@ -330,22 +403,63 @@ static void exits(struct octo_world *world, octo_node_id machine,
 
 /* ---- Observation ----------------------------------------------------------------------------- */
 
-static void refusal_note(struct octo_world *world, enum octo_err status, bool may_use_reserve)
+static uint8_t refusals_of(enum octo_err status, bool may_use_reserve)
 {
-    struct kernel_refusals *refusals = &server_clients_of(world)->refusals;
+    if (status == OCTO_ERR_NO_SPACE)
+        return REFUSED_NO_SPACE | (may_use_reserve ? REFUSED_NO_RESERVE : 0);
+    return status == OCTO_ERR_SESSIONS_FULL  ? REFUSED_SESSIONS_FULL
+           : status == OCTO_ERR_SESSION_GONE ? REFUSED_SESSION_GONE
+           : status == OCTO_ERR_STALE        ? REFUSED_RESULT_LOST
+                                             : 0;
+}
+
+/* A kernel's refusal explains only the outcomes of the call or the connection that made the
+ * request. A full log explains a delay only while a snapshot is under way, which frees the log. */
+static void refusal_note(struct octo_world *world, octo_node_id machine, struct request_key key,
+                         enum octo_err status, bool may_use_reserve)
+{
+    struct server_clients *clients = server_clients_of(world);
+    const uint8_t refusals = refusals_of(status, may_use_reserve);
 
     if (status == OCTO_ERR_SESSIONS_FULL)
-        refusals->sessions_full = world->now;
-    else if (status == OCTO_ERR_SESSION_GONE)
-        refusals->session_gone = world->now;
-    else if (status == OCTO_ERR_STALE)
-        refusals->result_lost = world->now;
-    else if (status == OCTO_ERR_NO_SPACE)
-        refusals->no_space = world->now;
-    else if (status == OCTO_ERR_FULL || status == OCTO_ERR_NOT_READY)
-        refusals->unsteady = world->now;
-    if (status == OCTO_ERR_NO_SPACE && may_use_reserve)
-        refusals->no_reserve = world->now;
+        clients->refusals.sessions_full = world->now;
+    if (status == OCTO_ERR_NO_SPACE)
+        clients->refusals.no_space = world->now;
+    if (status == OCTO_ERR_FULL || status == OCTO_ERR_NOT_READY)
+        clients->unsteady = world->now;
+    if (status == OCTO_ERR_FULL)
+        clients->reorganized =
+            octo_max_u64(clients->reorganized, clients->troubles[machine].snapshot_used);
+    if (refusals == 0)
+        return;
+    library_refused(world, key, refusals);
+    for (const struct redis_connection *connection = clients->open; connection != NULL;
+         connection = connection->next) {
+        if (!request_key_equal(connection->attempted, key))
+            continue;
+        for (struct expected *expected = connection->first; expected; expected = expected->next)
+            expected->sent.refusals |= refusals;
+    }
+}
+
+static void effect_note(struct octo_world *world, octo_node_id machine,
+                        const struct octo_effect *effect, bool frees)
+{
+    struct server_clients *clients = server_clients_of(world);
+
+    if (effect->kind == OCTO_EFFECT_REPLY) {
+        const struct request_key key = {effect->reply.client, effect->reply.sequence};
+        refusal_note(world, machine, key, effect->reply.status, frees);
+    } else if (effect->kind == OCTO_EFFECT_SESSION) {
+        const uint64_t token = effect->session.token;
+        const struct request_key key = {token != 0 ? token : effect->session.client, 0};
+        refusal_note(world, machine, key, effect->session.status, frees);
+    } else if (effect->kind == OCTO_EFFECT_DISK && effect->disk.file.kind == OCTO_FILE_SNAPSHOT) {
+        clients->troubles[machine].snapshot_used = world->now;
+    } else if (effect->kind == OCTO_EFFECT_TRACE && (effect->trace.kind == OCTO_TRACE_ROLE ||
+                                                     effect->trace.kind == OCTO_TRACE_MEMBERS)) {
+        clients->unsteady = world->now;
+    }
 }
 
 static void kernel_stepped(struct octo_world *world, octo_node_id machine,
@@ -365,16 +479,11 @@ static void kernel_stepped(struct octo_world *world, octo_node_id machine,
         troubles->readable_since = OCTO_NEVER;
     else if (troubles->readable_since == OCTO_NEVER)
         troubles->readable_since = world->now;
-    for (uint32_t i = 0; i < effects->count; i++) {
-        const struct octo_effect *effect = &effects->items[i];
-        if (effect->kind == OCTO_EFFECT_REPLY)
-            refusal_note(world, effect->reply.status, frees);
-        else if (effect->kind == OCTO_EFFECT_SESSION)
-            refusal_note(world, effect->session.status, frees);
-        else if (effect->kind == OCTO_EFFECT_TRACE && (effect->trace.kind == OCTO_TRACE_ROLE ||
-                                                       effect->trace.kind == OCTO_TRACE_MEMBERS))
-            clients->refusals.unsteady = world->now;
-    }
+    if (versions.withholds || event->kind == OCTO_EVENT_TRANSFER ||
+        event->kind == OCTO_EVENT_CAMPAIGN || event->kind == OCTO_EVENT_MEMBERS)
+        clients->reorganized = world->now;
+    for (uint32_t i = 0; i < effects->count; i++)
+        effect_note(world, machine, &effects->items[i], frees);
     watcher_stepped(world, machine, effects);
     if (event->kind == OCTO_EVENT_REQUEST || event->kind == OCTO_EVENT_SESSION)
         outcome_proposed(world, machine, event);
@@ -396,11 +505,6 @@ static void emitted(struct octo_world *world, octo_node_id machine,
             effect->leader.node != 0 ? world->now : OCTO_NEVER;
 }
 
-static void allocation_failed(struct octo_world *world, octo_node_id machine)
-{
-    server_clients_of(world)->troubles[machine].allocation_failed = world->now;
-}
-
 static void process_ended(struct octo_world *world, octo_node_id machine,
                           const struct octo_server_effect *exit)
 {
@@ -416,7 +520,6 @@ void causes_create(struct octo_world *world)
     static const struct cluster_observer observer = {
         .kernel_stepped = kernel_stepped,
         .emitted = emitted,
-        .allocation_failed = allocation_failed,
         .process_ended = process_ended,
     };
     struct server_clients *clients = server_clients_of(world);
@@ -426,4 +529,14 @@ void causes_create(struct octo_world *world)
             (struct machine_troubles){.readable_since = OCTO_NEVER, .leader_since = OCTO_NEVER};
     timer_init(&clients->unexplained.timer, unexplained_judge, &clients->unexplained, 0);
     cluster_observe(world, &observer);
+    /* A scenario may have no timeouts, or no time without faults. */
+    if (!churn_usual(&world->options) || feature_on(world, FEATURE_OVERLOAD))
+        return;
+    check_relied_on(world, CHECK_OUTCOME_TIME);
+    if (world->options.node_count > 1)
+        check_relied_on(world, CHECK_EARLY_TIMEOUT);
+    if (capacity_suffices(world, 1) && world->stage.drawn)
+        check_relied_on(world, CHECK_NO_TIMEOUT);
+    if (cluster_listens(world))
+        check_relied_on(world, CHECK_CONNECTION);
 }

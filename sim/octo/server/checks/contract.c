@@ -1,13 +1,14 @@
 /* This checks what a server promises its host. The cluster survives most breaches of that: another
  * event makes up for a missed deadline, and a supervisor restarts a process that exits. So each is
  * judged where it happens. */
+#include "sim/faults/exempt.h"
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/state.h"
 
 #include <stdio.h>
 
-#define PROBE_EVERY    16u /* Every so many waits end with a TURN that nothing has asked for. */
-#define IDLE_TURNS_MAX 1000u
+#define PROBE_EVERY    16u   /* Every so many waits end with a TURN that nothing has asked for. */
+#define IDLE_TURNS_MAX 1000u /* No work takes this many TURNs in a row that have no effect. */
 
 /* ---- The loop -------------------------------------------------------------------------------- */
 
@@ -230,9 +231,12 @@ static bool stops_early(const struct machine *machine)
            (process->disk_busy > 0 || owes_reply(machine));
 }
 
+/* sim/octo/observe.c has judged whether a fault explains the halt of a kernel. */
 static bool exit_justified(const struct machine *machine)
 {
     const struct process *const process = &machine->process;
+    const bool memory_lacks =
+        harmed(machine->world, 1u << machine->id, HARM_MEMORY, machine->world->now);
 
     switch (process->exit.exit.status) {
     case OCTO_EXIT_STOPPED:
@@ -242,9 +246,9 @@ static bool exit_justified(const struct machine *machine)
                (process->contract.halt != OCTO_ERR_OK && !may_pass(process->contract.halt));
     case OCTO_EXIT_NOT_STARTED:
         if (process->contract.listen_pending)
-            return machine->heap.failures > 0;
+            return memory_lacks;
         return process->contract.halt == OCTO_ERR_OK && !machine->host->ready_seen &&
-               (process->open_failed || machine->heap.failures > 0);
+               (process->open_failed || memory_lacks);
     }
     return false;
 }

@@ -5,10 +5,18 @@
  * A server numbers its connections to peers by the transport's streams, after its look-ups.
  */
 #include "server/peers/peers.h"
+#include "sim/faults/exempt.h"
 #include "sim/machine/guard.h"
 #include "sim/octo/server/state.h"
 
-#define DIALS_BURST 16u /* A stream may dial this often before the pauses must be long. */
+#define DIALS_BURST       16u /* A stream may dial this often before the pauses must be long. */
+#define DIAL_SLACK_NS     (20 * OCTO_MS) /* A turn may follow its deadline by this much. */
+#define BULK_SILENCES     4u /* A connection for snapshots has this many times the idle timeout. */
+/* Over QUIC, one end may give up unheard, and the silence at the other end begins only then. */
+#define QUIC_ENDS         2u
+/* A handshake takes up to six trips across a link, and a ping follows a quarter of the idle
+ * timeout. A link that needs no more than this part of that timeout is therefore fast enough. */
+#define TRIPS_PER_SILENCE 8u
 
 static struct server_engine *running(void)
 {
@@ -190,10 +198,13 @@ static void dial_judge(struct machine *machine, const struct octo_transport_even
                        octo_time_ns now)
 {
     struct dialed *const dialed = &machine->process.monitor.dialed[event->node][event->lane];
-    const octo_time_ns cost_ns = cluster_sizes(machine->world)->redial_ns / 2;
+    struct octo_world *const world = machine->world;
+    const octo_time_ns pause = cluster_sizes(world)->redial_ns + servers_of(world)->turn_ns;
 
-    if (dialed->closed_at > machine->host->paused_until && machine->host->clock_away_since == 0 &&
-        machine->world->now > dialed->closed_at + 6 * cost_ns)
+    if (dialed->closed_at != 0 &&
+        !exempt(world, CHECK_PEER, 1u << machine->id, HARM_PAUSE | HARM_CLOCK, dialed->closed_at) &&
+        world->now >
+            deadline_of(world, machine->id, dialed->closed_at, pause).latest + DIAL_SLACK_NS)
         BREACH(machine, LIVENESS, SAY_NODE " waits too long before it dials a peer again",
                machine->id);
     dialed->closed_at = 0;
@@ -201,24 +212,72 @@ static void dial_judge(struct machine *machine, const struct octo_transport_even
     monitor_dial_paid(machine, &dialed->paid_until, now);
 }
 
-static bool nothing_has_failed(const struct octo_world *world)
+/* Returns the machines that have or had this slot, or all of them if none is known. */
+static uint32_t machines_in_slot(struct octo_world *world, uint32_t slot)
 {
-    for (uint32_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
-        if (world->faults[fault] > 0)
-            return false;
+    uint32_t machines = 0;
+
+    for (octo_node_id id = 1; slot != 0 && id <= world->options.node_count; id++) {
+        const octo_node_id running = machine_of(world, id)->process.settings.options.node_id;
+        if (octo_slot(running) == slot ||
+            octo_slot(cluster_settings(world, id)->options.node_id) == slot)
+            machines |= 1u << id;
     }
-    return world->options.tuning.set == 0 && world->options.tuning.step_count == 0;
+    return machines != 0 ? machines : EVERY_NODE;
+}
+
+static bool links_too_slow(const struct octo_world *world, octo_node_id machine, uint32_t peers)
+{
+    const octo_time_ns usual = world->drawing.latency_base_ns + world->drawing.latency_jitter_ns;
+    octo_time_ns more = 0;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if ((peers >> id & 1) != 0)
+            more = octo_max_u64(more, world->options.tuning.links[machine][id].latency_ns);
+    }
+    return TRIPS_PER_SILENCE * (usual + more) > cluster_sizes(world)->silence_ns;
+}
+
+/* A timeout needs a fault of one of the two nodes, or of their link, during the silence. `socket`
+ * is NULL for QUIC, and while a name is looked up. */
+static bool timeout_exempt(struct machine *machine, const struct octo_transport_event *event,
+                           const struct socket *socket)
+{
+    struct octo_world *const world = machine->world;
+    const struct octo_server_sizes *const sizes = cluster_sizes(world);
+    const uint32_t harms = HARM_STOP | HARM_PAUSE | HARM_CLOCK | HARM_LINK | HARM_MEMORY;
+
+    if (socket != NULL && socket->other->machine == 0) /* This is an intruder. */
+        return true;
+    const uint32_t peers =
+        socket != NULL ? 1u << socket->other->machine : machines_in_slot(world, event->node);
+    if (links_too_slow(world, machine->id, peers)) {
+        case_not_judged(world, CHECK_PEER);
+        return true;
+    }
+    const octo_time_ns span = event->refusal == OCTO_REFUSAL_SLOW ? sizes->handshake_ns
+                              : socket != NULL                    ? sizes->silence_ns
+                                               : QUIC_ENDS * BULK_SILENCES * sizes->silence_ns;
+    const octo_time_ns longest =
+        deadline_of(world, 0, 0, span + servers_of(world)->turn_ns).latest + DIAL_SLACK_NS;
+    octo_time_ns since = world->now - octo_min_u64(world->now, longest);
+    if (socket != NULL) /* A connection for snapshots has been silent for longer. */
+        since =
+            octo_min_u64(since, socket->stream->active_at != 0 ? socket->stream->active_at : since);
+    return exempt(world, CHECK_PEER, 1u << machine->id | peers, harms, since);
 }
 
 /* No stream alters bytes, so a peer that seems to send nonsense shows a bug on one of the sides. */
-void monitor_refused(struct machine *machine, enum octo_refusal refusal)
+void monitor_refused(struct machine *machine, const struct octo_transport_event *event,
+                     const struct socket *socket)
 {
+    const enum octo_refusal refusal = event->refusal;
     const bool garbled = refusal == OCTO_REFUSAL_GREETING || refusal == OCTO_REFUSAL_VERSION ||
                          refusal == OCTO_REFUSAL_ALTERED || refusal == OCTO_REFUSAL_OVERSIZED ||
                          refusal == OCTO_REFUSAL_MALFORMED || refusal == OCTO_REFUSAL_SENDER;
     const bool timeout = refusal == OCTO_REFUSAL_SILENT || refusal == OCTO_REFUSAL_SLOW;
 
-    if (garbled || (timeout && nothing_has_failed(machine->world)))
+    if (garbled || (timeout && !timeout_exempt(machine, event, socket)))
         BREACH(machine, TRANSPORT,
                SAY_NODE " refuses a " SAY_REWORDED("legitimate", "sound") " peer: %s", machine->id,
                octo_refusal_text(refusal));
@@ -231,12 +290,14 @@ static bool monitor_next(struct octo_endpoint *endpoint, octo_time_ns now,
 
     if (!servers->transport->next(endpoint, now, event))
         return false;
-    if (event->kind == OCTO_TRANSPORT_MESSAGE)
+    if (event->kind == OCTO_TRANSPORT_MESSAGE) {
         message_judge(servers->stepping, event);
-    else if (event->kind == OCTO_TRANSPORT_CONNECT)
+    } else if (event->kind == OCTO_TRANSPORT_CONNECT) {
         dial_judge(servers->stepping, event, now);
-    else if (event->refusal != OCTO_REFUSAL_NONE)
-        monitor_refused(servers->stepping, event->refusal);
+    } else if (event->refusal != OCTO_REFUSAL_NONE) {
+        const struct connection *const connection = connection_of(servers->stepping, event->stream);
+        monitor_refused(servers->stepping, event, connection != NULL ? connection->socket : NULL);
+    }
     return true;
 }
 
@@ -276,6 +337,9 @@ void monitor_create(struct octo_world *world)
     servers->monitored.allow = monitor_allow;
     servers->monitored.standby = monitor_standby;
     servers->monitored.next = monitor_next;
+    if (churn_usual(&world->options) && !feature_on(world, FEATURE_OVERLOAD) &&
+        cluster_founders(world) > 1 && world->options.quic == OCTO_SIM_QUIC_OFF)
+        check_relied_on(world, CHECK_PEER);
 }
 
 /* Two servers that both have QUIC use it, and nothing else. */

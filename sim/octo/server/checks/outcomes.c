@@ -31,6 +31,7 @@ void server_clients_attempted(struct octo_world *world, octo_node_id machine,
         struct redis_connection *connection =
             cluster_connection_context(world, machine, attempt->connection);
         connection->served_at = world->now;
+        connection->attempted = (struct request_key){attempt->session, attempt->sequence};
         if (attempt->frees)
             connection->freed_at = world->now;
         connection->in_request = !connection->has_muted;
@@ -131,6 +132,7 @@ struct sent outcome_sent(struct octo_world *world, uint32_t number,
     command->operation = world->clients->clients[number].operation;
     command->client = number + 1;
     world->clients->packets_sent++;
+    cause_size_note(world, command->node, command->size);
     if (text_watched(world))
         sent_text(world, command);
     return (struct sent){
@@ -156,6 +158,7 @@ void outcome_told(struct octo_world *world, const struct sent *sent, enum octo_f
     if (outcome != OCTO_FATE_NONE && outcome != OCTO_FATE_DONE)
         cause_judge(world, sent, outcome);
     cause_note(world, sent, outcome);
+    cause_size_note(world, sent->machine, size);
     if (sent->remote != REMOTE_NONE && sent->remote != REMOTE_AWAIT &&
         !once_told(world, sent, &outcome, result, size))
         return;

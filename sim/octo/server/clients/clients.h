@@ -12,6 +12,9 @@ bool server_clients_create(struct octo_world *world) OCTO_MUST_USE;
  * of every client within this time. It needs only the swarm configuration. */
 uint32_t server_clients_window(const struct octo_world *world, octo_time_ns within_ns);
 
+/* server_clients_crowd_leader returns true if the clients may fill a leader's table of requests. */
+bool server_clients_crowd_leader(const struct octo_world *world);
+
 /* A restore begins a new history with new oracles. server_clients_restart must be called after they
  * are created, while no process runs. Operations in progress end with an unknown outcome. */
 bool server_clients_restart(struct octo_world *world) OCTO_MUST_USE;

@@ -1,9 +1,12 @@
 /* Clients that are threads of a server's process, and use the calls of the library. */
+#include "sim/faults/exempt.h"
 #include "sim/machine/guard.h"
 #include "sim/octo/server/clients/state.h"
 #include "sim/plan/table.h"
 
-#define RETRY_TIMEOUTS 3u /* A server repeats a request within this many election timeouts. */
+#define RETRY_TIMEOUTS 3u /* A server repeats a request within this many election timeouts, */
+#define RETRY_LEAST_NS (200 * OCTO_MS) /* or within twice its longest pause after a refusal. */
+#define PATIENCE       2u /* A client waits this many times as long for a node that is paused. */
 
 /* A call is judged until it is answered, even if its client has stopped waiting. */
 struct library_call {
@@ -11,6 +14,7 @@ struct library_call {
     struct timer timer;
     struct sent sent;
     octo_time_ns attempted_at;
+    struct request_key attempted;
     uint64_t read_hash; /* The trace finds the client of a query by this. */
 };
 
@@ -25,10 +29,9 @@ static void call_overdue(struct octo_world *world, void *context)
     struct library_call *call = context;
     const struct sent *sent = &call->sent;
     const octo_time_ns limit = cause_limit_ns(world, sent->machine);
-    const octo_time_ns since =
-        octo_max_u64(sent->at, cause_undisturbed_since(world, sent->machine));
+    const octo_time_ns due = deadline_of(world, sent->machine, sent->at, 0).latest + limit;
 
-    if (since != OCTO_NEVER && world->now >= since + limit) {
+    if (world->now >= due) {
         world_break(world, OCTO_PROPERTY_OUTCOME,
                     SAY_NODE " gives operation " SAY_OPERATION
                              " no outcome within its request timeout",
@@ -36,9 +39,9 @@ static void call_overdue(struct octo_world *world, void *context)
         world->over = true;
         return;
     }
-    if (since != OCTO_NEVER)
-        timer_set(world, &call->timer, since + limit);
-    if (sent->client != NO_CLIENT && (since == OCTO_NEVER || world->now >= sent->at + 2 * limit))
+    timer_set(world, &call->timer, due);
+    if (sent->client != NO_CLIENT && (cause_undisturbed_since(world, sent->machine) == OCTO_NEVER ||
+                                      world->now >= sent->at + PATIENCE * limit))
         library_abandon(world, sent->client);
 }
 
@@ -53,7 +56,7 @@ static void attempts_judge(struct octo_world *world, const struct library_call *
                      octo_max_u64(troubles->leader_since, troubles->slow_answered));
     const octo_time_ns limit = RETRY_TIMEOUTS * replicas_of(world)->config.election_timeout_ns;
 
-    if (since != OCTO_NEVER && world->now > since + octo_max_u64(limit, 200 * OCTO_MS))
+    if (since != OCTO_NEVER && world->now > since + octo_max_u64(limit, RETRY_LEAST_NS))
         world_break(world, OCTO_PROPERTY_OUTCOME,
                     SAY_NODE " gives up operation " SAY_OPERATION
                              ", although it knows a leader and has not tried for %llu ms",
@@ -102,8 +105,20 @@ uint32_t library_attempted(struct octo_world *world, const struct octo_server_at
     struct library_call *call = cluster_call_context(attempt->token);
 
     call->attempted_at = world->now;
+    call->attempted = (struct request_key){attempt->session, attempt->sequence};
     operation_identify(world, &call->sent, attempt);
     return call->sent.number;
+}
+
+void library_refused(struct octo_world *world, struct request_key key, uint8_t refusals)
+{
+    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
+        for (struct call *at = machine_of(world, machine)->process.calls; at; at = at->next) {
+            struct library_call *call = at->context;
+            if (at->handler == call_answered && request_key_equal(call->attempted, key))
+                call->sent.refusals |= refusals;
+        }
+    }
 }
 
 uint32_t library_reader(const struct octo_world *world, const uint8_t *command, uint32_t size)
@@ -204,6 +219,7 @@ void library_send(struct octo_world *world, uint32_t number)
                                   .size = command.size,
                               });
     call->attempted_at = world->now;
+    call->attempted = (struct request_key){0, 0};
     call->read_hash = client->reads ? octo_hash(command.bytes, command.size, 0) : 0;
     if (++troubles->calls > cluster_settings(world, client->target)->options.clients_max)
         troubles->calls_exceeded = world->now;

@@ -8,7 +8,7 @@
 #include "sim/octo/server/clients/remote.h"
 
 #define SUBSCRIBER_PPM    250000u
-#define ANNOUNCE_TIMEOUTS 3u
+#define ANNOUNCE_TIMEOUTS 3u /* The server has this many election timeouts; it waits for two. */
 #define TURNS_LATE        8u /* After a pause, a process needs a few turns to catch up. */
 
 struct failover {

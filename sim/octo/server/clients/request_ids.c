@@ -252,8 +252,7 @@ bool once_told(struct octo_world *world, const struct sent *sent, enum octo_fate
 {
     struct request_ids *ids = ids_of(world, sent->client);
 
-    if (sent->session_gone && sent->session != 0 &&
-        server_clients_of(world)->refusals.session_gone < sent->at)
+    if (sent->session_gone && sent->session != 0 && (sent->refusals & REFUSED_SESSION_GONE) == 0)
         BREACH(machine_of(world, sent->machine), OUTCOME,
                SAY_NODE " refuses the session of operation " SAY_OPERATION ", and no kernel has",
                sent->machine, sent->operation);

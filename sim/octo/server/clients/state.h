@@ -49,6 +49,25 @@ enum connection_detail {
     CONNECTION_WATCH_LAST = 25, /* WATCH follows an operation. */
 };
 
+/* A kernel knows a request by these. For one that opens a session, `session` is the token. */
+struct request_key {
+    uint64_t session, sequence;
+};
+
+static inline bool request_key_equal(struct request_key a, struct request_key b)
+{
+    return a.session == b.session && a.sequence == b.sequence;
+}
+
+/* These are the bits of a set of a kernel's refusals. */
+enum {
+    REFUSED_SESSIONS_FULL = 1u << 0,
+    REFUSED_SESSION_GONE = 1u << 1,
+    REFUSED_RESULT_LOST = 1u << 2,
+    REFUSED_NO_SPACE = 1u << 3,
+    REFUSED_NO_RESERVE = 1u << 4, /* There was no space even for a request that frees some. */
+};
+
 /* This is a command whose outcome a client is waiting for. */
 struct sent {
     uint32_t number; /* The oracles have given it this number. */
@@ -60,6 +79,7 @@ struct sent {
     bool reads, frees, too_large;
     bool tried_reserve; /* Since then, its connection has had a request that only frees space. */
     bool turned_away;   /* The server has refused its connection. */
+    uint8_t refusals;   /* Since then, the requests of its call or connection have met these. */
 
     enum { REMOTE_NONE = 0, REMOTE_OPEN, REMOTE_CLOSE, REMOTE_ONCE, REMOTE_AWAIT } remote;
     octo_client_id session; /* These three describe an attempt with a request ID. */
@@ -81,19 +101,18 @@ struct server_client {
 
 /* These are the latest times at which something happened that can explain a refusal. */
 struct machine_troubles {
-    octo_time_ns ended, allocation_failed;
+    octo_time_ns ended;
+    octo_time_ns snapshot_used;  /* The kernel read or wrote a snapshot. */
     octo_time_ns calls_exceeded; /* More calls were pending than the server takes. */
     uint32_t calls;
-    octo_time_ns slow; /* A command ended that had taken long enough to suggest overload. */
+    octo_time_ns slow;      /* A command ended that had taken long enough to suggest overload. */
+    octo_time_ns long_seen; /* A command or a result was long enough to fill an admission window. */
     octo_time_ns slow_answered;  /* One that had taken so long was answered. */
     octo_time_ns leader_since;   /* This is OCTO_NEVER while the library reports no leader. */
     octo_time_ns readable_since; /* This is OCTO_NEVER while the kernel cannot answer a query. */
 };
 struct kernel_refusals {
-    octo_time_ns sessions_full, session_gone, result_lost, no_space;
-    octo_time_ns
-        no_reserve;        /* There was no space for a session or for a command that frees some. */
-    octo_time_ns unsteady; /* A role or the members changed, or a kernel was busy or not ready. */
+    octo_time_ns sessions_full, no_space;
 };
 
 struct server_clients {
@@ -115,6 +134,9 @@ struct server_clients {
     struct octo_buffer command, calls, result; /* These are scratch buffers. */
     struct machine_troubles troubles[OCTO_SIM_NODES_MAX + 1];
     struct kernel_refusals refusals;
+    octo_time_ns unsteady; /* A role or the members changed, or a kernel was busy or not ready. */
+    /* A change of leader, members or version was asked for, or a full log waited for a snapshot. */
+    octo_time_ns reorganized;
     uint64_t freeing_token; /* The latest session for a request that only frees space had this. */
     /* A server answers its calls just before it exits. This outcome is judged after the step. */
     struct unexplained {
@@ -171,8 +193,16 @@ void causes_create(struct octo_world *world);
 /* cause_judge records a violation if nothing has caused an outcome other than DONE. */
 void cause_judge(struct octo_world *world, const struct sent *sent, enum octo_fate outcome);
 
+/* cause_size_note sees the size of every command and result. */
+void cause_size_note(struct octo_world *world, octo_node_id machine, uint32_t size);
+
 /* cause_note follows every outcome, including DONE. */
 void cause_note(struct octo_world *world, const struct sent *sent, enum octo_fate outcome);
+
+/* cause_elapsed returns true if the machine's clock may have advanced by `span` since that time. */
+#define CLOCK_ROUNDING_NS 1000u /* Clocks and deadlines are rounded by less than this. */
+bool cause_elapsed(const struct octo_world *world, octo_node_id machine, octo_time_ns since,
+                   octo_time_ns span);
 
 /* cause_limit_ns returns the virtual time within which an undisturbed server reports an outcome.
  * cause_undisturbed_since returns when a pause or a wrong clock last delayed the machine's process,
@@ -187,6 +217,8 @@ void library_send(struct octo_world *world, uint32_t number);
 void library_abandon(struct octo_world *world, uint32_t number);
 /* library_attempted notes an attempt for a call, and returns the number of its command. */
 uint32_t library_attempted(struct octo_world *world, const struct octo_server_attempt *attempt);
+/* library_refused adds refusals to the calls whose latest attempt had this key. */
+void library_refused(struct octo_world *world, struct request_key key, uint8_t refusals);
 /* operation_identify tells a recording under which session and sequence number an operation is
  * sent. */
 void operation_identify(struct octo_world *world, const struct sent *sent,
@@ -227,7 +259,8 @@ struct redis_connection {
 
     /* The server last made an attempt for it, or wrote to it, at this time. */
     octo_time_ns served_at;
-    bool in_request; /* That was an attempt, and a reply must follow. */
+    bool in_request;              /* That was an attempt, and a reply must follow. */
+    struct request_key attempted; /* The latest attempt had this. */
     bool has_muted;
     bool was_stale, was_fresh;  /* It has had READONLY, and has sent commands without it. */
     bool expensive;             /* It belongs to a crowd. */

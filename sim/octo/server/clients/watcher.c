@@ -5,13 +5,16 @@
  * A wait that the server has forgotten looks like one without a change. The watcher therefore also
  * looks at the server: while the wait is parked, each applied entry must be followed by a query.
  */
+#include "sim/faults/exempt.h"
 #include "sim/octo/server/clients/remote.h"
 
 #include <stdio.h>
 
 #define LOOKS_PER_ELECTION 4u
+/* A node without a leader reads again after an election timeout, and sweeps its waits as often. */
 #define LOOKS_UNREADY      (3u * LOOKS_PER_ELECTION)
-#define LONG_WAIT_MS       600000u
+#define LOOKS_MAX          (3ull * LOOKS_UNREADY) /* A watcher stays for at most this many. */
+#define LONG_WAIT_MS       600000u                /* This outlasts every watcher. */
 
 struct watcher {
     struct timer timer;
@@ -89,7 +92,7 @@ void watcher_consider(struct octo_world *world, uint32_t number, const struct oc
     memcpy(watcher->command.bytes, read->bytes, read->size);
     watcher->command.size = read->size;
     watcher->bits = bits;
-    watcher->looks_left = 1 + (uint32_t)octo_range(bits, 3ull * LOOKS_UNREADY);
+    watcher->looks_left = 1 + (uint32_t)octo_range(bits, LOOKS_MAX);
     watcher->left = false;
     memcpy(watcher->tag, "0", 2);
     if (options->password != NULL) {
@@ -105,19 +108,20 @@ void watcher_consider(struct octo_world *world, uint32_t number, const struct oc
     timer_set(world, &watcher->timer, world->now + election_ns(world) / LOOKS_PER_ELECTION);
 }
 
-/* Half of the wait is a safe margin for the drift of clocks. */
-static const char *reply_fault(const struct octo_world *world, const struct watcher *watcher,
+static const char *reply_fault(struct octo_world *world, const struct watcher *watcher,
                                const struct sent *sent, uint64_t result_hash)
 {
     const bool same = strcmp(watcher->connection->tag, watcher->tag) == 0;
 
     if (watcher->tag[1] != '\0' && same != (result_hash == watcher->result_hash))
         return "with a tag that does not follow the result";
-    if (!same || watcher->left || cause_undisturbed_since(world, sent->machine) == OCTO_NEVER)
+    if (!same || watcher->left ||
+        exempt(world, CHECK_EARLY_TIMEOUT, 1u << sent->machine, HARM_CLOCK, sent->at))
         return NULL;
-    if (world->now < sent->at + watcher->wait_ns / 2)
+    if (!cause_elapsed(world, sent->machine, sent->at, watcher->wait_ns))
         return "without a change, before its time is up";
-    if (watcher->attempted_at < sent->at + watcher->wait_ns / 2)
+    if (watcher->attempted_at + CLOCK_ROUNDING_NS <
+        deadline_of(world, sent->machine, sent->at, watcher->wait_ns).earliest)
         return "without a change, and has not confirmed that with a read";
     return NULL;
 }

@@ -1,4 +1,5 @@
 /* The connections of a process: what the system does for the effects ADOPT .. CLOSE. */
+#include "sim/faults/exempt.h"
 #include "sim/octo/server/state.h"
 
 #include <stdio.h>
@@ -295,10 +296,12 @@ static void look_up_begin(struct connection *connection, const struct octo_addre
             servers_of(world)->name_server_lost = true;
         record_fault(world, OCTO_FAULT_LOOK_UP_FAILED, machine->id, 0, how);
         health_node_fault(world, machine->id, due);
+        harms_add(world, machine->id, HARM_LINK, due);
     }
     if (servers_of(world)->name_server_lost) {
         due += look_up_failover_ns(world);
         health_node_fault(world, machine->id, due);
+        harms_add(world, machine->id, HARM_LINK, due);
     }
     timer_set(world, &connection->timer, due);
 }

@@ -34,8 +34,6 @@ void datagrams_end(struct machine *machine)
 {
     if (machine->process.quic == NULL)
         return;
-    if (machine->process.server == NULL && machine->process.exit.kind == 0)
-        servers_of(machine->world)->quic_abandoned = true;
     octo_sim_quic()->destroy(machine->process.quic);
     machine->process.quic = NULL;
 }
@@ -99,12 +97,10 @@ static enum octo_err monitored_send(struct octo_quic_endpoint *endpoint, octo_ti
     return err;
 }
 
-/* Two timeouts need no fault. The operator may kill a process, which UDP does not report. And a
- * dialler may give up a handshake for another connection, before it can tell the acceptor. */
+/* One timeout needs no fault: a dialler may give up a handshake for another connection, before it
+ * can tell the acceptor. */
 static bool timeout_excused(const struct octo_transport_event *event)
 {
-    if (servers_of(stepping()->world)->quic_abandoned)
-        return event->refusal == OCTO_REFUSAL_SLOW || event->refusal == OCTO_REFUSAL_SILENT;
     return event->refusal == OCTO_REFUSAL_SLOW && event->node == 0;
 }
 
@@ -120,7 +116,7 @@ static bool monitored_next(struct octo_quic_endpoint *endpoint, octo_time_ns now
     else if (common->kind == OCTO_TRANSPORT_CONNECT)
         monitor_dial_paid(stepping(), &stepping()->process.quic_paid_until[common->node], now);
     else if (common->kind == OCTO_TRANSPORT_REFUSED && !timeout_excused(common))
-        monitor_refused(stepping(), common->refusal);
+        monitor_refused(stepping(), common, NULL);
     return true;
 }
 

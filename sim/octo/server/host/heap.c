@@ -55,7 +55,6 @@ static bool allocation_fails(struct heap *heap, size_t size)
         return false;
     else if (octo_strikes(octo_mix(bits), 250000))
         heap->failing = (uint32_t)octo_range(octo_mix(~bits), FAILURES_MOST);
-    heap->failures++;
     record_fault(world, OCTO_FAULT_ALLOCATION_FAILED, heap->host->id, 0, size);
     OBSERVERS_NOTIFY(world, allocation_failed, heap->host->id);
     return true;
@@ -191,7 +190,7 @@ size_t heap_discard(struct heap *heap)
         (void)states_discard(heap->host->world, region->bytes, region->size);
         region_give(region);
     }
-    heap->allocations = heap->failures = 0;
+    heap->allocations = 0;
     heap->failing = 0;
     return bytes;
 }

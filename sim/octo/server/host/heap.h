@@ -11,9 +11,8 @@ struct heap {
     struct heap_blocks blocks;
     struct heap_region *regions; /* This lists all large blocks, in use or not. */
     uint64_t allocations;        /* These two count since the process started. */
-    uint64_t failures;
-    uint32_t failing; /* This many further allocations fail. */
-    bool reliable;    /* If this is set, no allocation fails. */
+    uint32_t failing;            /* This many further allocations fail. */
+    bool reliable;               /* If this is set, no allocation fails. */
 };
 
 /* heaps_store returns the empty store for all heaps of a world. heaps_check asserts that nothing

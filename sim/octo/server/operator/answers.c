@@ -3,12 +3,21 @@
  * An answer is compared with what the oracles know of the whole cluster, and with the result that
  * the node's kernel gave. A server may also refuse a command by itself, if it has a reason.
  */
+#include "sim/faults/exempt.h"
+#include "sim/octo/server/clients/clients.h"
 #include "sim/octo/server/operator/state.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+/* A node waits this many election timeouts for the leader, beyond the request timeout. */
+#define FORWARD_TIMEOUTS  4u
+/* The kernel gives up a transfer after this many election timeouts. A poll takes fewer. */
+#define TRANSFER_TIMEOUTS 2u
+/* A snapshot may need the leader, then the missing entries, and then several attempts. */
+#define SNAPSHOT_TIMEOUTS 4u
 
 void request_fail(struct octo_world *world, const struct request *request, const char *format, ...)
 {
@@ -227,8 +236,7 @@ static void snapshot_judge(struct octo_world *world, const struct request *reque
 
     if (!answer->ok) {
         /* A snapshot begins with a read, for which the clients may leave no place. */
-        const bool crowded =
-            answer->busy && cluster_sizes(world)->forwarded_max <= 4 * world->drawing.client_count;
+        const bool crowded = answer->busy && server_clients_crowd_leader(world);
         if (!crowded && undisturbed(world, request))
             request_fail(world, request, "reports an error, although nothing has failed");
     } else if (answer->value >
@@ -353,9 +361,9 @@ static octo_time_ns time_allowed(struct octo_world *world, const struct request 
     if (request->answer_bytes != 0)
         return 0;
     if (command->forward && request->executor != command->machine)
-        return timeout_ms * OCTO_MS + 4 * election_ns;
+        return timeout_ms * OCTO_MS + FORWARD_TIMEOUTS * election_ns;
     const bool waits = command->verb == VERB_TRANSFER || command->verb == VERB_CAN_STOP;
-    return waits && !request->decided ? 2 * election_ns : 0;
+    return waits && !request->decided ? TRANSFER_TIMEOUTS * election_ns : 0;
 }
 
 static void request_deadline_judge(struct octo_world *world, const struct request *request)
@@ -369,19 +377,18 @@ static void request_deadline_judge(struct octo_world *world, const struct reques
     const bool resolves = request->command.verb == VERB_ADD && request->executor == 0 &&
                           request->answer_bytes == 0 && world->drawing.look_up_ppm > 0;
     const octo_time_ns owed =
-        octo_max_u64(request->owed, resolves ? world->availability.health.node_until[machine] : 0);
+        octo_max_u64(request->owed, resolves ? harmed_until(world, 1u << machine, HARM_LINK) : 0);
     if (machine_overdue(world, machine, owed, time_allowed(world, request))) {
         request_fail(world, request, "has not %s after %" PRIu64 " ms, although it could",
                      request->answer_bytes == 0 ? "answered" : "closed the connection",
                      (uint64_t)((world->now - request->owed) / OCTO_MS));
         return;
     }
-    /* A snapshot may need the leader, then the missing entries, and then several attempts. */
     const octo_time_ns timeout_ns =
         cluster_settings(world, machine)->options.request_timeout_ms * OCTO_MS;
     if (request->command.verb == VERB_SNAPSHOT && world->now < request->disk_full_until &&
         machine_overdue(world, machine, request->sent,
-                        4 * timeout_ns + availability_bound(world))) {
+                        SNAPSHOT_TIMEOUTS * timeout_ns + availability_bound(world))) {
         request_fail(world, request, ABOUT_DISK "neither succeeds nor fails on a full disk");
         return;
     }

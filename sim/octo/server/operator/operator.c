@@ -394,6 +394,8 @@ bool operator_create(struct octo_world *world)
         window_schedule(world, 1);
     if (feature_on(world, FEATURE_STRICT)) /* That phase sends commands. */
         check_relied_on(world, CHECK_ADMIN_TIME);
+    if (feature_on(world, FEATURE_STRICT) && world->machine == &octo_machine_kv)
+        check_relied_on(world, CHECK_BACKUP);
     if (world->drawing.on[OCTO_FAULT_TERMINATE])
         check_relied_on(world, CHECK_EXIT);
     return true;

@@ -114,7 +114,7 @@ static void crowd_note(struct octo_world *world, octo_node_id machine)
 {
     struct process_watch *process = &operator_of(world)->processes[machine];
     const octo_time_ns since =
-        octo_max_u64(process->abandoned_at, world->hosts[machine].paused_until);
+        octo_max_u64(process->abandoned_at, harmed_until(world, 1u << machine, HARM_PAUSE));
 
     if (world->now > since + OPERATOR_POLL_NS)
         process->abandoned = 0;
