@@ -70,7 +70,9 @@ bool crowds_hold_up(struct octo_world *world, struct socket *socket)
     if (!octo_server_admits(machine->process.server, accepted->number,
                             host_clock(world, machine->id))) {
         host_timer_set(machine->host, world->now + 1);
-        timer_set(world, &socket->timer, world->now + 2);
+        /* After a pause that was ended early, the turn still comes at its planned end. */
+        timer_set(world, &socket->timer,
+                  octo_max_u64(world->now + 1, machine->host->paused_until) + 1);
         return true;
     }
     if (socket->stream->port != OCTO_PORT_CLIENT || !client->expensive)
