@@ -123,6 +123,8 @@ void harms_look(struct octo_world *world, octo_time_ns next)
             harms_add(world, id, HARM_DISK_SLOW, host->disk_until + 1);
         harms->slowed &= ~(1u << id);
         harms_add(world, id, lasting(world, id), next);
+        if (stage_late(world, id) != 0) /* Its messages are still in flight when the fault ends. */
+            harms_add(world, id, HARM_LINK, next + stage_late(world, id));
     }
     harms->next_look = next;
 }
