@@ -40,17 +40,19 @@ static size_t line_write(const struct octo_resp *client, char line[LINE_BYTES])
 {
     const struct resp_multi *multi = &client->multi;
     const int queued = (int)(client->gathered.calls + multi->here_count);
+    const bool subscribed = octo_resp_subscribed(client);
     const int size = snprintf(
         line, LINE_BYTES,
-        "id=%llu addr=%s laddr=%s name=%s age=%llu idle=%llu flags=%s db=0 sub=0 psub=0 ssub=0 "
-        "multi=%d qbuf=%zu omem=%zu events=r cmd=%s user=default redir=-1 resp=%u lib-name=%s "
+        "id=%llu addr=%s laddr=%s name=%s age=%llu idle=%llu flags=%s%s%s%s db=0 sub=%u psub=%u "
+        "ssub=0 multi=%d qbuf=%zu omem=%zu events=r cmd=%s user=default redir=-1 resp=%u "
+        "lib-name=%s "
         "lib-ver=%s\n",
         (unsigned long long)client->id, client->peer, client->local, client->name,
         (unsigned long long)seconds_since(client, client->opened),
-        (unsigned long long)seconds_since(client, client->heard),
-        multi->queueing ? "x"
-        : client->stale ? "r"
-                        : "N",
+        (unsigned long long)seconds_since(client, client->heard), subscribed ? "P" : "",
+        multi->queueing ? "x" : "", client->stale ? "r" : "",
+        subscribed || multi->queueing || client->stale ? "" : "N",
+        resp_subscription_count(client, false), resp_subscription_count(client, true),
         multi->queueing ? queued : -1, client->rest.size + client->command.size,
         resp_client_unread(client), client->last, client->protocol, client->library,
         client->library_version);
@@ -106,7 +108,29 @@ static bool chosen(struct octo_resp *client, struct resp_words *words, struct re
     return true;
 }
 
-/* LIST, LIST ID id ..., LIST TYPE type: all that there are here are normal ones. */
+/* No client is a master or a replica. It returns false after an error, which it has written. */
+static bool of_type(struct octo_resp *client, struct octo_kv_argument type, struct resp_block *page)
+{
+    const bool subscribers = resp_word_is(type, "pubsub");
+
+    if (resp_word_is(type, "master") || resp_word_is(type, "replica") ||
+        resp_word_is(type, "slave"))
+        return true;
+    if (!subscribers && !resp_word_is(type, "normal")) {
+        resp_put_errorf(client, "ERR Unknown client type '%.*s'",
+                        (int)octo_min_u64(type.size, RESP_NAME_MAX), (const char *)type.bytes);
+        return false;
+    }
+    client->server->work += client->server->clients;
+    for (const struct octo_resp *other = client->server->first; other != NULL;
+         other = other->next) {
+        if (octo_resp_subscribed(other) == subscribers && !page_add(client, page, other))
+            return false;
+    }
+    return true;
+}
+
+/* LIST, LIST ID id ..., LIST TYPE type. */
 static void list(struct octo_resp *client, struct resp_words *words)
 {
     struct resp_block page = {0};
@@ -119,8 +143,7 @@ static void list(struct octo_resp *client, struct resp_words *words)
         if (resp_word_is(option, "id") && words->left > 0) {
             good = chosen(client, words, &page);
         } else if (resp_word_is(option, "type") && words->left == 1) {
-            if (resp_word_is(resp_words_next(words), "normal"))
-                everybody(client, &page);
+            good = of_type(client, resp_words_next(words), &page);
         } else {
             resp_put_error(client, "ERR syntax error");
             good = false;
@@ -208,7 +231,7 @@ static void help(struct octo_resp *client, struct resp_words *words)
         "    Return the ID of the current connection.",
         "INFO",
         "    Return information about the current client connection.",
-        "LIST [TYPE normal | ID <client-id> [<client-id> ...]]",
+        "LIST [TYPE (NORMAL|PUBSUB) | ID <client-id> [<client-id> ...]]",
         "    Return information about the client connections of this node.",
         "NO-EVICT (ON|OFF)",
         "    Accepted: no client is evicted.",

@@ -80,6 +80,9 @@ void resp_watch_settle(struct octo_resp *client, size_t unread);
  * from the same host to this node. */
 bool resp_sentinel_referred(struct octo_resp *client);
 
+/* resp_subscription_count returns to how many channels, or patterns, the client has subscribed. */
+uint32_t resp_subscription_count(const struct octo_resp *client, bool patterns);
+
 /* resp_multi_refused says that a command was refused: if it should have been queued, EXEC fails. */
 void resp_multi_refused(struct octo_resp *client);
 

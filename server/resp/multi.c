@@ -38,6 +38,7 @@ void resp_multi_abort(struct octo_resp *client, const char *error)
 {
     resp_multi_over(client);
     resp_flow_clear(client);
+    resp_watch_clear(client); /* As in Redis, a malformed EXEC does so even without MULTI. */
     if (error != NULL)
         resp_put_error(client, error);
     else

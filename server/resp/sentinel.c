@@ -306,6 +306,16 @@ static uint64_t channel_bit(struct octo_kv_argument name)
     return 0;
 }
 
+uint32_t resp_subscription_count(const struct octo_resp *client, bool patterns)
+{
+    uint32_t count = 0;
+
+    for (uint32_t set = (uint32_t)(client->subscriptions >> (patterns ? PATTERNS : 0)); set != 0;
+         set &= set - 1)
+        count++;
+    return count;
+}
+
 bool octo_resp_subscribed(const struct octo_resp *client)
 {
     return client->subscriptions != 0;
@@ -316,11 +326,13 @@ void octo_resp_announce(struct octo_resp *client, const struct octo_resp_node *l
     if (client->subscriptions == 0 || client->closing != OCTO_RESP_OPEN)
         return;
     const struct octo_resp_node self = self_of(client);
+    const uint32_t mute = client->mute;
     char text[RESP_SERVICE_BYTES + 2 * OCTO_RESP_HOST_BYTES + 16];
 
     (void)snprintf(text, sizeof text, "%s %s %u %s %u",
                    client->service[0] != '\0' ? client->service : MASTER_NAME,
                    lost->port != 0 ? lost->host : "0.0.0.0", lost->port, self.host, self.port);
+    client->mute = RESP_MUTE_NONE; /* CLIENT REPLY does not apply to what is pushed. */
     for (uint32_t bit = 0; bit < PATTERNS + LENGTH(CHANNELS); bit++) {
         const bool pattern = bit >= PATTERNS;
         if ((client->subscriptions >> bit & 1) == 0)
@@ -335,22 +347,25 @@ void octo_resp_announce(struct octo_resp *client, const struct octo_resp_node *l
         resp_put_text(client, CHANNELS[0]);
         resp_put_text(client, text);
     }
+    client->mute = mute;
 }
 
-/* The reply is named after the command. A name without bytes is a null. */
+/* The reply is named after the command. A name without bytes is a null. It is pushed like a
+ * message, so CLIENT REPLY does not apply. */
 static void put_subscription(struct octo_resp *client, struct octo_kv_argument name)
 {
-    uint32_t count = 0;
+    const uint32_t mute = client->mute;
 
-    for (uint64_t set = client->subscriptions; set != 0; set &= set - 1)
-        count++;
+    client->mute = RESP_MUTE_NONE;
     resp_put_push(client, 3);
     resp_put_text(client, client->last);
     if (name.bytes != NULL)
         resp_put_bulk(client, name.bytes, name.size);
     else
         resp_put_null(client);
-    resp_put_integer(client, count);
+    resp_put_integer(client, resp_subscription_count(client, false) +
+                                 resp_subscription_count(client, true));
+    client->mute = mute;
 }
 
 static void subscribe(struct octo_resp *client, struct resp_words *words, uint32_t shift)

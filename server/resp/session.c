@@ -86,7 +86,7 @@ void resp_auth(struct octo_resp *client, struct resp_words *words)
 struct hello {
     uint32_t protocol;
     bool named;
-    struct octo_kv_argument name;
+    char name[RESP_LABEL_BYTES];
     bool authenticates;
     struct octo_kv_argument user;
     struct octo_kv_argument password;
@@ -116,7 +116,8 @@ static bool hello_read(struct octo_resp *client, struct resp_words *words, struc
             hello->password = resp_words_next(words);
         } else if (resp_word_is(option, "setname") && words->left >= 1) {
             hello->named = true;
-            hello->name = resp_words_next(words);
+            if (!resp_label_set(client, hello->name, resp_words_next(words), "Client names"))
+                return false;
         } else {
             resp_put_errorf(client, "ERR Syntax error in HELLO option '%.*s'",
                             (int)octo_min_u64(option.size, RESP_NAME_MAX),
@@ -164,8 +165,8 @@ void resp_hello(struct octo_resp *client, struct resp_words *words)
                        "time");
         return;
     }
-    if (hello.named && !resp_label_set(client, client->name, hello.name, "Client names"))
-        return;
+    if (hello.named)
+        memcpy(client->name, hello.name, sizeof client->name);
     client->protocol = hello.protocol;
     hello_reply(client);
 }
@@ -182,7 +183,8 @@ void resp_reset(struct octo_resp *client, struct resp_words *words)
     resp_client_known(client, !client->server->password);
     client->protocol = 2;
     client->stale = false;
-    client->mute = RESP_MUTE_NONE;
+    if (client->mute != RESP_MUTE_THIS) /* CLIENT REPLY SKIP also applies to RESET. */
+        client->mute = RESP_MUTE_NONE;
     client->name[0] = 0;
     resp_put_status(client, "RESET");
 }

@@ -263,6 +263,8 @@ SAME = [
      "multi", "type b", "exec", "type b", "msetnx a 1 b 2", "type a", "unlink a b c"],
     ["subscribe +switch-master +sdown", "psubscribe *", "unsubscribe +sdown x", "unsubscribe", "punsubscribe",
      "unsubscribe", "ping"],
+    ["client reply skip", "reset", "ping", "client list type foo", "client list type master", "client list type pubsub"],
+    ["watch a", "exec now", "set a 1", "multi", "get a", "exec"],
     ["get 'a", "ping"],
 ]
 

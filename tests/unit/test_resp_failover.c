@@ -82,6 +82,19 @@ Test(resp_failover, a_switch_reaches_channels_and_patterns)
     rig_free(rig);
 }
 
+Test(resp_failover, client_reply_does_not_mute_a_switch)
+{
+    struct rig *rig = rig_new();
+
+    rig_open(rig);
+    rig_say(rig, "psubscribe *\r\nclient reply off\r\n");
+    (void)rig_heard(rig);
+    octo_resp_announce(rig->client, &(struct octo_resp_node){.host = "n2", .port = 7002});
+    cr_assert_str_eq(rig_heard(rig), "*4\r\n$8\r\npmessage\r\n$1\r\n*\r\n$14\r\n+switch-master\r\n"
+                                     "$31\r\nmymaster n2 7002 127.0.0.1 7001\r\n");
+    rig_free(rig);
+}
+
 Test(resp_failover, deferred_commands_keep_their_order)
 {
     struct rig *rig = rig_new();
