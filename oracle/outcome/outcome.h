@@ -11,6 +11,7 @@
 #ifndef OCTO_ORACLE_OUTCOME_OUTCOME_H
 #define OCTO_ORACLE_OUTCOME_OUTCOME_H
 
+#include "kernel/kv_calls.h"
 #include "oracle/oracle.h"
 
 /* octo_outcome_enable must be called before the first command. It replaces octo_oracles_invoke and
@@ -34,9 +35,9 @@ struct octo_outcome_command {
     /* This is the command of the state machine. Redis commands use kernel/kv_calls.h. */
     const uint8_t *bytes;
     uint32_t size;
-    /* A transaction that follows WATCH begins with the call that verifies the keys. Its revisions
-     * are 0, because clients do not see them. This is the number of that WATCH command plus 1. */
-    uint32_t watch;
+    /* A transaction that follows WATCH begins with the call that verifies the keys. Clients do not
+     * see revisions, so each key has the position of its WATCH command in place of one. */
+    bool guarded;
 };
 
 /* octo_outcome_sent reports that a client has sent a command, and returns its number. */
@@ -104,5 +105,80 @@ enum octo_reply_scan octo_reply_element(const uint8_t *bytes, uint32_t size, uin
 /* octo_reply_scan finds the size of the first reply of `bytes`, including its children. */
 enum octo_reply_scan octo_reply_scan(const uint8_t *bytes, uint32_t size, uint32_t protocol,
                                      uint32_t *reply_size);
+
+/* octo_reply_matches compares a well-formed reply with a pattern. `flat` has `size` bytes, and
+ * takes the reply's flat form: a string is its text, a null is `_`, and an aggregate is its
+ * elements in parentheses. A pattern has these special characters:
+ *
+ *     *  any text      &  any word, even an empty one      #  a number      ?  any byte
+ *     % ~ > ^  in RESP3, a map, a set, a push or a verbatim string follows
+ *     \  the next character stands for itself
+ */
+bool octo_reply_matches(const uint8_t *reply, uint32_t size, uint32_t protocol, const char *pattern,
+                        char *flat);
+
+/* ---- The model of a Redis connection --------------------------------------------------------- */
+
+/* The model follows docs/clients.md and Redis, and shares no code with the server. */
+
+#define OCTO_REDIS_WORDS_MAX   10u /* A command other than a call of kv_calls.h has this many. */
+#define OCTO_REDIS_WATCHED_MAX 8u
+#define OCTO_REDIS_LABELS      3u  /* These are the name, and the library's name and version. */
+#define OCTO_REDIS_RESULT      "!" /* This pattern stands for a result of the state machine. */
+
+/* Connections may share this, if only one of them is within a transaction at a time. */
+struct octo_redis_setup {
+    const char *password; /* This is NULL if the server has none. */
+    bool keys;            /* The state machine is the key-value store. */
+    uint32_t command_bytes_max;
+    /* The model writes to these buffers. Each holds more than command_bytes_max. */
+    struct octo_buffer request, queue, patterns;
+};
+
+/* This is the state of a connection once the server has executed all that was sent. A new one is
+ * zeroed, except for `protocol`. A copy can take a command in order to try it out. */
+struct octo_redis_model {
+    uint8_t protocol;
+    bool authenticated, closed;
+    bool stale; /* READONLY may be in force. */
+    enum { OCTO_REPLIES_ON = 0, OCTO_REPLIES_OFF, OCTO_REPLIES_SKIP } replies;
+    uint8_t subscribed[2]; /* These are sets of channels and of patterns. */
+    char labels[OCTO_REDIS_LABELS][12];
+    /* These depend on whether a transaction will be executed. */
+    bool stale_unsure, label_unsure[OCTO_REDIS_LABELS];
+
+    bool queueing, spoiled;
+    uint32_t request_bytes, calls, queue_bytes; /* The transaction takes this much of the setup. */
+
+    struct octo_redis_watched {
+        uint32_t position; /* This is the position of the WATCH command. */
+        uint8_t size, key[7];
+    } watched[OCTO_REDIS_WATCHED_MAX];
+    uint32_t watched_count;
+    bool watch_muted; /* The client will not learn whether one of them has failed. */
+};
+
+/* This is what a server must do with a command. The pointers are valid until the next command. */
+struct octo_redis_due {
+    enum octo_redis_route {
+        OCTO_REDIS_UNSPECIFIED = 0, /* The model cannot tell, and its state is now undefined. */
+        OCTO_REDIS_LOCAL,           /* The server sends one reply for each pattern. */
+        OCTO_REDIS_CALL,            /* It sends `request` to the cluster. */
+        OCTO_REDIS_EXEC, /* So it does, and the reply has one element for each pattern. */
+    } route;
+    bool muted;           /* It sends no reply. */
+    bool lengthy;         /* The reply may describe all commands or all connections. */
+    const char *patterns; /* Each one ends with a zero byte. */
+    uint32_t count, size;
+    struct octo_buffer request;
+    /* WATCH, and EXEC after it, have the position of the first WATCH in force plus 1. */
+    uint32_t watch;
+    bool watch_muted;
+};
+
+/* octo_redis_model_step takes the command at this position of the connection. */
+struct octo_redis_due octo_redis_model_step(struct octo_redis_model *model,
+                                            struct octo_redis_setup *setup, uint32_t position,
+                                            const struct octo_kv_argument *words, uint32_t count);
 
 #endif

@@ -83,6 +83,7 @@ uint32_t octo_outcome_connection(struct octo_oracles *oracles)
 static void connection_append(struct octo_oracles *oracles, struct outcome_connection *connection,
                               uint32_t number)
 {
+    outcome_command_at(oracles, number)->previous = connection->last;
     if (connection->last == OUTCOME_NONE)
         connection->current = number;
     else
@@ -191,7 +192,7 @@ static uint32_t request_match(const struct octo_oracles *oracles, uint32_t first
 
     if (sent->connection != 0 && !outcome_is_transaction(sent->bytes))
         return pipeline_match(oracles, first, attempt);
-    if (sent->watch != 0)
+    if (sent->guarded)
         return outcome_watch_matches(sent, attempt->bytes, attempt->size);
     if (sent->connection == 0 && attempt->session == 0)
         return 1; /* The server may put a prefix before a read. Its query is checked instead. */

@@ -1,5 +1,5 @@
 /* A decoder of Redis replies, written from the specification of RESP2 and RESP3. */
-#include "oracle/outcome/outcome.h"
+#include "oracle/outcome/state.h"
 
 #define LENGTH_DIGITS_MAX  9u
 #define INTEGER_DIGITS_MAX 19u
@@ -93,4 +93,65 @@ enum octo_reply_scan octo_reply_scan(const uint8_t *bytes, uint32_t size, uint32
     }
     *reply_size = at;
     return OCTO_REPLY_COMPLETE;
+}
+
+/* ---- Patterns -------------------------------------------------------------------------------- */
+
+/* Writes the flat form of a well-formed reply, which is shorter, and returns the rest of it. */
+static const uint8_t *flatten(const uint8_t *at, const uint8_t *end, uint32_t protocol, char **flat)
+{
+    struct octo_reply_element element = {.size = 0};
+
+    (void)octo_reply_element(at, (uint32_t)(end - at), protocol, &element);
+    const uint8_t *next = at + element.size;
+    if (strchr("_%~>=", element.type) != NULL)
+        *(*flat)++ = (char)(element.type == '=' ? '^' : element.type);
+    if (strchr("*%~>", element.type) != NULL) {
+        *(*flat)++ = '(';
+        for (uint32_t i = 0; i < element.children; i++) {
+            if (i > 0)
+                *(*flat)++ = ' ';
+            next = flatten(next, end, protocol, flat);
+        }
+        *(*flat)++ = ')';
+    } else if (element.type != '_') {
+        if (element.type == '$' || element.type == '=')
+            at = (const uint8_t *)memchr(at, '\n', element.size) + 1;
+        for (at += element.type == '=' ? sizeof "txt" : 0; at < next - 2; at++)
+            *(*flat)++ = (char)*at;
+    }
+    return next;
+}
+
+bool outcome_text_matches(const char *pattern, const char *text, uint32_t protocol)
+{
+    for (; *pattern != '\0' && *pattern != '*'; pattern++) {
+        if (*pattern == '&') {
+            text += strcspn(text, " \n");
+        } else if (*pattern == '#' && *text >= '0' && *text <= '9') {
+            text += strspn(text, "0123456789");
+        } else if (protocol == 3 || strchr("%~>^", *pattern) == NULL) {
+            const bool any = *pattern == '?' && *text != '\0';
+            pattern += *pattern == '\\';
+            if (*text++ != *pattern && !any)
+                return false;
+        }
+    }
+    if (*pattern == '\0')
+        return *text == '\0';
+    while (!outcome_text_matches(pattern + 1, text, protocol)) {
+        if (*text++ == '\0')
+            return false;
+    }
+    return true;
+}
+
+bool octo_reply_matches(const uint8_t *reply, uint32_t size, uint32_t protocol, const char *pattern,
+                        char *flat)
+{
+    char *end = flat;
+
+    (void)flatten(reply, reply + size, protocol, &end);
+    *end = '\0';
+    return outcome_text_matches(pattern, flat, protocol);
 }

@@ -10,7 +10,7 @@
 /* Each command is also a struct oracle_operation with the same number. */
 struct outcome_command {
     struct octo_outcome_command sent; /* The oracles own the bytes. */
-    uint32_t next;                    /* This is the next command of the connection, or NONE. */
+    uint32_t next, previous;          /* These are its neighbours on the connection, or NONE. */
     uint32_t queries_before;          /* This many queries had run when it was sent. */
     octo_index least_index;           /* A read must see the entries up to this one. */
     enum { ROUTE_NONE = 0, ROUTE_QUERY, ROUTE_LOG } route; /* Its latest request went this way. */
@@ -83,6 +83,9 @@ void outcome_broken(struct octo_oracles *oracles, enum octo_property property, u
 /* outcome_read_explain finds the query that has produced the result of a read. */
 void outcome_read_explain(struct octo_oracles *oracles, uint32_t number, const uint8_t *result,
                           uint32_t size);
+
+/* outcome_text_matches compares a text with a pattern of octo_reply_matches. */
+bool outcome_text_matches(const char *pattern, const char *text, uint32_t protocol);
 
 /* ---- For the replay of the committed log (verdict.c) ----------------------------------------- */
 

@@ -1,4 +1,5 @@
-/* A transaction that follows WATCH must be executed if and only if no watched key has changed.
+/* A transaction that follows WATCH must be executed if and only if no key has changed since any
+ * WATCH that names it.
  *
  * The replay runs the same state machine as the nodes, so it cannot show that. This file knows
  * nothing of revisions. It reads the watched keys before and after every command, and notes which
@@ -101,35 +102,46 @@ void outcome_watches_observe(const struct octo_oracles *oracles, struct outcome_
     }
 }
 
+/* Returns the number of the command at a position of the same connection, before `number`. */
+static uint32_t earlier_find(const struct octo_oracles *oracles, uint32_t number, uint64_t position)
+{
+    while (outcome_command_at(oracles, number)->sent.position != position) {
+        number = outcome_command_at(oracles, number)->previous;
+        octo_assert(number != OUTCOME_NONE);
+    }
+    return number;
+}
+
 /* `calls` stands at the arguments of the call that verifies the keys. */
 static void transaction_judge(struct octo_oracles *oracles, const struct outcome_watches *watches,
                               const struct outcome_executed *executed, struct octo_kv_calls calls,
-                              octo_index since)
+                              const octo_index *effects)
 {
     const uint8_t first = executed->result.bytes[OCTO_KV_REPLIES_AT];
-    uint64_t changed = 0;
-    uint64_t touched = 0;
+    octo_index earliest = UINT64_MAX;
+    bool touched = false;
 
-    while (calls.arguments > 0) {
+    while (calls.arguments > 0 && !oracles->stopped) {
         const uint32_t i = key_find(oracles->outcomes, octo_kv_argument_next(&calls));
+        const uint64_t position = octo_get_u64(octo_kv_argument_next(&calls).bytes);
+        const octo_index since = effects[earlier_find(oracles, executed->number, position)];
         octo_assert(i < oracles->outcomes->watched_count);
-        (void)octo_kv_argument_next(&calls);
-        changed = octo_max_u64(changed, watches->keys[i].changed);
-        touched = octo_max_u64(touched, watches->keys[i].touched);
+        if (since == 0)
+            outcome_broken(oracles, OCTO_PROPERTY_OUTCOME, executed->number,
+                           "is a transaction that reaches the log although its WATCH has not");
+        else if (first == '+' && watches->keys[i].changed > 2 * since + 1)
+            outcome_broken(oracles, OCTO_PROPERTY_OUTCOME, executed->number,
+                           "is a transaction that is executed although entry " SAY_ENTRY
+                           " has changed a key that is watched since entry " SAY_ENTRY,
+                           watches->keys[i].changed / 2, since);
+        touched = touched || watches->keys[i].touched > 2 * since + 1;
+        earliest = octo_min_u64(earliest, since);
     }
-    if (since == 0)
-        outcome_broken(oracles, OCTO_PROPERTY_OUTCOME, executed->number,
-                       "is a transaction that reaches the log although its WATCH has not");
-    else if (first == '+' && changed > 2 * since + 1)
-        outcome_broken(oracles, OCTO_PROPERTY_OUTCOME, executed->number,
-                       "is a transaction that is executed although entry " SAY_ENTRY
-                       " has changed a key that is watched since entry " SAY_ENTRY,
-                       changed / 2, since);
-    else if (first == '_' && touched <= 2 * since + 1)
+    if (first == '_' && !touched && !oracles->stopped)
         outcome_broken(oracles, OCTO_PROPERTY_OUTCOME, executed->number,
                        "is a transaction that is aborted although no key has changed since its "
                        "WATCH in entry " SAY_ENTRY,
-                       since);
+                       earliest);
 }
 
 void outcome_watches_executed(struct octo_oracles *oracles, struct outcome_watches *watches,
@@ -146,8 +158,8 @@ void outcome_watches_executed(struct octo_oracles *oracles, struct outcome_watch
 
     while (calls.calls > 0) {
         const struct octo_kv_call_info *info = octo_kv_calls_next(&calls);
-        if (info->call == OCTO_KV_CALL_WATCH && sent->watch != 0)
-            transaction_judge(oracles, watches, executed, calls, effects[sent->watch - 1]);
+        if (info->call == OCTO_KV_CALL_WATCH && sent->guarded)
+            transaction_judge(oracles, watches, executed, calls, effects);
         if (info->call == OCTO_KV_CALL_WATCH || (info->flags & OCTO_KV_READ) != 0)
             continue;
         /* A plain SET is a change even if the key had the same value. */

@@ -1,5 +1,5 @@
-/* What Redis clients send: their operations, and now and then the other things that real clients
- * do. Each command is written together with the reply that it must get.
+/* What Redis clients send: their operations, and now and then commands of the grammar. The model of
+ * the connection takes each command, and says which reply it must get.
  *
  * The oracles learn only of the commands that may be executed. If the server passes on any other,
  * such as one of a discarded transaction, that is a violation.
@@ -11,9 +11,16 @@
 #define GREETING_PPM  600000u
 #define DIALOG_PPM    100000u
 #define PAUSE_MOST_NS (400 * OCTO_MS)
-#define LONG_KEY      "long"        /* The workload's own keys keep their short values. */
-#define FORBIDDEN     "SET key0 no" /* This stands where no command may be executed. */
+#define LONG_KEY      "long" /* The workload's own keys keep their short values. */
 #define SET_OVERHEAD  (OCTO_KV_CALLS_HEADER_BYTES + 5u + 2u * 4u + sizeof LONG_KEY - 1u)
+#define DIALOG_MOST                                                               \
+    8u /* A dialog has this many commands, and as many more to end a transaction. \
+        */
+/* Each request may take a request timeout, for which the operation behind it has to wait. */
+#define DIALOG_REQUESTS 2u
+/* A reply that needs no cluster is no longer than this, or than the second if it is lengthy. */
+#define REPLY_BYTES     1536u
+#define LENGTHY_BYTES   (32u * 1024u)
 
 struct writer {
     struct octo_world *world;
@@ -21,7 +28,18 @@ struct writer {
     struct redis_connection *connection;
     uint32_t client;
     uint64_t bits;
+    uint32_t requests; /* The grammar may cause this many more requests to the cluster. */
+    bool greets;
 };
+
+static struct writer writer_of(struct octo_world *world, struct redis_connection *connection,
+                               uint32_t client)
+{
+    return (struct writer){.world = world,
+                           .clients = server_clients_of(world),
+                           .connection = connection,
+                           .client = client};
+}
 
 static uint32_t draw(struct writer *writer, uint32_t bound)
 {
@@ -34,173 +52,13 @@ static uint32_t command_limit(const struct writer *writer)
     return cluster_sizes(writer->world)->kernel.command_bytes_max;
 }
 
-/* ---- Encoding -------------------------------------------------------------------------------- */
+/* ---- Commands and their replies -------------------------------------------------------------- */
 
-static void flush(struct writer *writer)
+enum use { FOR_OPERATION = 1, FOR_NOBODY, GENERATED };
+
+static const char *password_of(const struct writer *writer)
 {
-    struct octo_buffer *output = &writer->clients->output;
-
-    socket_write(writer->world, writer->connection->socket, output->bytes, output->size);
-    output->size = 0;
-}
-
-static void put(struct writer *writer, const void *bytes, size_t size)
-{
-    struct octo_buffer *output = &writer->clients->output;
-
-    if (size > output->capacity - output->size)
-        flush(writer);
-    if (size > 0)
-        memcpy(output->bytes + output->size, bytes, size);
-    output->size += (uint32_t)size;
-}
-
-static void put_length(struct writer *writer, char type, uint32_t length)
-{
-    char text[16];
-    char *at = text + sizeof text - 2;
-
-    memcpy(at, "\r\n", 2);
-    do {
-        *--at = (char)('0' + length % 10);
-        length /= 10;
-    } while (length > 0);
-    *--at = type;
-    put(writer, at, (size_t)(text + sizeof text - at));
-}
-
-static bool is_plain(uint8_t byte)
-{
-    return byte > ' ' && byte < 127 && byte != '"' && byte != '\'' && byte != '\\';
-}
-
-static void put_escaped(struct writer *writer, uint8_t byte)
-{
-    static const char digits[] = "0123456789abcdef";
-    static const char named[] = "\n\r\t\b\a\\\"'", names[] = "nrtba\\\"'";
-    const char *const found = memchr(named, byte, sizeof named - 1);
-    char escape[] = {'\\', 'x', digits[byte >> 4], digits[byte & 15]};
-
-    if (found != NULL)
-        escape[1] = names[found - named];
-    put(writer, escape, found != NULL ? 2 : sizeof escape);
-}
-
-/* A word is quoted if it has to be, and also if its size is a multiple of four. */
-static void put_typed(struct writer *writer, const uint8_t *bytes, uint32_t size)
-{
-    uint32_t plain = 0;
-
-    while (plain < size && is_plain(bytes[plain]))
-        plain++;
-    if (plain == size) {
-        const char *quote = size % 4 != 0 ? "" : size % 8 == 0 ? "'" : "\"";
-        put(writer, quote, strlen(quote));
-        put(writer, bytes, size);
-        put(writer, quote, strlen(quote));
-        return;
-    }
-    const bool single = size % 2 == 0 && memchr(bytes, '\'', size) != NULL &&
-                        memchr(bytes, '\\', size) == NULL && memchr(bytes, '\n', size) == NULL &&
-                        memchr(bytes, '\0', size) == NULL;
-    put(writer, single ? "'" : "\"", 1);
-    for (uint32_t i = 0; i < size; i++) {
-        if (single ? bytes[i] != '\'' : is_plain(bytes[i]))
-            put(writer, &bytes[i], 1);
-        else
-            put_escaped(writer, bytes[i]);
-    }
-    put(writer, single ? "'" : "\"", 1);
-}
-
-static void put_word(struct writer *writer, const void *bytes, uint32_t size, bool last)
-{
-    if (writer->connection->inlined) {
-        put_typed(writer, bytes, size);
-        put(writer, last ? "\r\n" : " ", last ? 2 : 1);
-        return;
-    }
-    put_length(writer, '$', size);
-    put(writer, bytes, size);
-    put(writer, "\r\n", 2);
-}
-
-static void command_begin(struct writer *writer, uint32_t words)
-{
-    writer->connection->position++;
-    if (!writer->connection->inlined)
-        put_length(writer, '*', words);
-}
-
-/* Writes a command whose words are separated by spaces. A reply of NULL means that none is due. */
-static void say(struct writer *writer, const char *command, const char *reply)
-{
-    uint32_t words = 1;
-
-    if (writer->connection->watch != 0 && strcmp(command, "MULTI") == 0) {
-        flush(writer);
-        watch_cancel(writer->world, writer->connection);
-    }
-    for (const char *at = command; *at != '\0'; at++)
-        words += *at == ' ';
-    command_begin(writer, words);
-    for (; words > 0; words--) {
-        const size_t size = strcspn(command, " ");
-        put_word(writer, command, (uint32_t)size, words == 1);
-        command += size + 1;
-    }
-    if (reply != NULL)
-        (void)redis_expect(writer->world, writer->connection, reply);
-}
-
-static void put_call(struct writer *writer, const struct octo_kv_call_info *info,
-                     struct octo_kv_calls *calls)
-{
-    command_begin(writer, 1 + calls->arguments);
-    put_word(writer, info->name, (uint32_t)strlen(info->name), calls->arguments == 0);
-    while (calls->arguments > 0) {
-        const struct octo_kv_argument argument = octo_kv_argument_next(calls);
-        put_word(writer, argument.bytes, argument.size, calls->arguments == 0);
-    }
-}
-
-/* ---- Commands of the state machine ----------------------------------------------------------- */
-
-enum use { FOR_OPERATION = 1, FOR_NOBODY, MUTED };
-
-/* Announces the command that was written last. It returns NULL if no reply is due. */
-static struct expected *announce(struct writer *writer, const uint8_t *bytes, uint32_t size,
-                                 enum use use)
-{
-    struct redis_connection *connection = writer->connection;
-    const bool reads = octo_kv_calls_only(bytes, size, OCTO_KV_READ);
-    struct sent sent = outcome_sent(
-        writer->world, writer->client,
-        &(struct octo_outcome_command){
-            .node = connection->machine,
-            .connection = connection->number,
-            .position = connection->position - 1,
-            .reads = reads,
-            .stale = reads && connection->stale,
-            .frees = reads || octo_kv_calls_only(bytes, size, OCTO_KV_READ | OCTO_KV_FREES),
-            .bytes = bytes,
-            .size = size,
-        });
-
-    if (use == MUTED) {
-        connection->muted++;
-        connection->has_muted = true;
-        connection->in_request = false;
-        return NULL;
-    }
-    if (use == FOR_OPERATION)
-        writer->clients->clients[writer->client].commands++;
-    else
-        sent.client = NO_CLIENT;
-    struct expected *expected = redis_expect(writer->world, connection, "");
-    expected->kind = EXPECT_COMMAND;
-    expected->sent = sent;
-    return expected;
+    return cluster_settings(writer->world, writer->connection->machine)->options.password;
 }
 
 static struct octo_kv_calls calls_of(const struct octo_buffer *command)
@@ -212,21 +70,155 @@ static struct octo_kv_calls calls_of(const struct octo_buffer *command)
     return calls;
 }
 
+/* Expects a reply that has these patterns. */
+static struct expected *expect(struct writer *writer, const struct octo_redis_due *due,
+                               const char *patterns, uint32_t size)
+{
+    struct redis_connection *connection = writer->connection;
+    struct expected *expected = redis_expect(writer->world, connection, "");
+
+    if (size == 0)
+        return expected;
+    expected->pattern = memcpy(pool_take(&writer->clients->pool, size), patterns, size);
+    expected->pattern_bytes = size;
+    expected->reply_bytes = due->lengthy ? LENGTHY_BYTES : size;
+    for (uint32_t at = 0; at < size; at += (uint32_t)strlen(patterns + at) + 1)
+        expected->reply_bytes += strchr(patterns + at, '*') != NULL ? REPLY_BYTES : 0;
+    connection->reply_bytes += expected->reply_bytes;
+    if (connection->reply_bytes >
+        cluster_settings(writer->world, connection->machine)->options.output_bytes_max)
+        connection->may_drop = true;
+    return expected;
+}
+
+/* Announces the request of the command that was written last. */
+static void announce(struct writer *writer, const struct octo_redis_due *due, bool stale,
+                     enum use use)
+{
+    struct redis_connection *connection = writer->connection;
+    const struct octo_buffer *request = &due->request;
+    const bool reads = octo_kv_calls_only(request->bytes, request->size, OCTO_KV_READ);
+    const bool executes = due->route == OCTO_REDIS_EXEC;
+    struct sent sent =
+        outcome_sent(writer->world, writer->client,
+                     &(struct octo_outcome_command){
+                         .node = connection->machine,
+                         .connection = connection->number,
+                         .position = connection->position - 1,
+                         .reads = reads,
+                         .stale = reads && stale,
+                         .frees = reads || octo_kv_calls_only(request->bytes, request->size,
+                                                              OCTO_KV_READ | OCTO_KV_FREES),
+                         .bytes = request->bytes,
+                         .size = request->size,
+                         .guarded = executes && due->watch != 0,
+                     });
+    bool recent = false;
+
+    for (struct octo_kv_calls calls = calls_of(request); use == GENERATED && calls.calls > 0;) {
+        const uint8_t call = octo_kv_calls_next(&calls)->call;
+        recent = recent || octo_kv_call_version(call) > 1;
+        if (call == OCTO_KV_CALL_FLUSHDB)
+            replicas_of(writer->world)->locks.flushed = true;
+    }
+    if (due->muted) {
+        connection->muted++;
+        connection->has_muted = true;
+        connection->in_request = false;
+        return;
+    }
+    if (use == FOR_OPERATION)
+        writer->clients->clients[writer->client].commands++;
+    else
+        sent.client = NO_CLIENT;
+    struct expected *expected = expect(writer, due, due->patterns, due->size);
+    expected->kind = executes ? EXPECT_EXEC : EXPECT_COMMAND;
+    expected->elements = due->count;
+    expected->sent = sent;
+    expected->role = due->watch != 0 ? (executes ? ROLE_GUARDED : ROLE_WATCH)
+                     : recent        ? ROLE_RECENT
+                                     : ROLE_NONE;
+    expected->position = connection->position - 1;
+    expected->watch = due->watch;
+    expected->watch_muted = due->watch_muted;
+}
+
+/* Returns false, and writes nothing, if the model cannot tell what the command does, or if the
+ * grammar has caused enough requests. */
+static bool command_write(struct writer *writer, const struct octo_kv_argument *words,
+                          uint32_t count, enum use use)
+{
+    struct redis_connection *connection = writer->connection;
+    struct octo_redis_model model = connection->model;
+    const bool stale = model.stale;
+
+    writer->clients->setup.password = password_of(writer);
+    const struct octo_redis_due due =
+        octo_redis_model_step(&model, &writer->clients->setup, connection->position, words, count);
+    const bool local = due.route == OCTO_REDIS_LOCAL;
+    if (due.route == OCTO_REDIS_UNSPECIFIED ||
+        (use == GENERATED && !local && writer->requests == 0))
+        return false;
+    writer->requests -= use == GENERATED && !local;
+    connection->model = model;
+    connection->was_stale = connection->was_stale || model.stale;
+    /* A node sends away only a connection that has used keys or has subscribed. */
+    if ((!model.stale || model.stale_unsure) &&
+        (!writer->greets || (model.subscribed[0] | model.subscribed[1]) != 0))
+        connection->was_fresh = true;
+    redis_put_command(writer->world, connection, words, count,
+                      connection->inlined != (use == GENERATED && draw(writer, 8) == 0));
+    if (!local)
+        announce(writer, &due, stale, use);
+    for (uint32_t at = 0, size = 0; local && !due.muted && at < due.size; at += size) {
+        size = (uint32_t)strlen(due.patterns + at) + 1;
+        (void)expect(writer, &due, due.patterns + at, size);
+    }
+    return true;
+}
+
+static bool say_as(struct writer *writer, const char *command, enum use use)
+{
+    struct sentence sentence;
+
+    sentence_split(&sentence, command);
+    return command_write(writer, sentence.words, sentence.count, use);
+}
+
+static void say(struct writer *writer, const char *command)
+{
+    const bool written = say_as(writer, command, FOR_NOBODY);
+
+    octo_assert(written);
+}
+
+void redis_say(struct octo_world *world, struct redis_connection *connection, const char *command)
+{
+    struct writer writer = writer_of(world, connection, connection->opener);
+
+    say(&writer, command);
+    redis_flush(world, connection);
+}
+
+/* ---- Commands of the state machine ----------------------------------------------------------- */
+
+static void call_write(struct writer *writer, struct octo_kv_calls *calls, enum use use)
+{
+    struct octo_kv_argument *words = writer->clients->words;
+    const char *name = octo_kv_calls_next(calls)->name;
+    uint32_t count = 1;
+
+    words[0] = (struct octo_kv_argument){(const uint8_t *)name, (uint32_t)strlen(name)};
+    while (calls->arguments > 0)
+        words[count++] = octo_kv_argument_next(calls);
+    (void)command_write(writer, words, count, use);
+}
+
 /* Each call is a command of its own. */
 static void pipeline_write(struct writer *writer, const struct octo_buffer *command, enum use use)
 {
-    static const uint8_t header[OCTO_KV_CALLS_HEADER_BYTES] = {OCTO_KV_CALLS, 0, 1, 0};
-    uint8_t *single = writer->clients->command.bytes;
-    struct octo_kv_calls calls = calls_of(command);
-
-    memcpy(single, header, sizeof header);
-    while (calls.calls > 0) {
-        const uint8_t *begin = calls.at;
-        put_call(writer, octo_kv_calls_next(&calls), &calls);
-        const uint32_t size = (uint32_t)(calls.at - begin);
-        memcpy(single + sizeof header, begin, size);
-        (void)announce(writer, single, (uint32_t)sizeof header + size, use);
-    }
+    for (struct octo_kv_calls calls = calls_of(command); calls.calls > 0;)
+        call_write(writer, &calls, use);
 }
 
 /* The server answers an ECHO itself, and has to put its reply between those of the state machine.
@@ -235,25 +227,19 @@ static void transaction_write(struct writer *writer, const struct octo_buffer *c
                               enum use use)
 {
     struct octo_kv_calls calls = calls_of(command);
-    const uint32_t count = calls.calls;
-    const bool echoes = writer->bits != 0 && command->size + 64 < command_limit(writer);
-    const uint32_t echo_at = echoes ? draw(writer, count + 1) : UINT32_MAX;
+    const uint32_t echo_at = writer->bits != 0 ? draw(writer, calls.calls + 1) : UINT32_MAX;
 
-    say(writer, "MULTI", "+OK\r\n");
-    for (uint32_t i = 0; i <= count; i++) {
-        if (i == echo_at)
-            say(writer, "ECHO inside", "+QUEUED\r\n");
-        if (i == count)
-            break;
-        put_call(writer, octo_kv_calls_next(&calls), &calls);
-        (void)redis_expect(writer->world, writer->connection, "+QUEUED\r\n");
+    if (writer->connection->model.watched_count > 0)
+        say(writer, "UNWATCH");
+    say(writer, "MULTI");
+    for (uint32_t i = 0; i == echo_at || calls.calls > 0; i++) {
+        if (i != echo_at)
+            call_write(writer, &calls, use);
+        else if (command->size + 64 < command_limit(writer))
+            (void)say_as(writer, "ECHO inside", use);
     }
-    say(writer, "EXEC", NULL);
-    struct expected *expected = announce(writer, command->bytes, command->size, use);
-    expected->kind = EXPECT_EXEC;
-    expected->echo_at = echo_at;
-    if (echoes)
-        (void)snprintf(expected->text, sizeof expected->text, "$6\r\ninside\r\n");
+    if (!say_as(writer, "EXEC", use))
+        say(writer, "DISCARD");
 }
 
 static const struct octo_buffer *call_make(struct writer *writer, uint32_t flags,
@@ -311,126 +297,144 @@ struct octo_buffer redis_translate(struct octo_world *world, const struct octo_b
     return operation_translate(&(struct writer){.clients = server_clients_of(world)}, command);
 }
 
-/* ---- The state of a connection --------------------------------------------------------------- */
+/* ---- Dialogs --------------------------------------------------------------------------------- */
 
-static const char *password_of(const struct writer *writer)
+static void generate(struct writer *writer, const char *start)
 {
-    return cluster_settings(writer->world, writer->connection->machine)->options.password;
+    struct sentence sentence;
+
+    writer->bits = octo_mix(writer->bits + 1);
+    grammar_draw(writer->world, start, password_of(writer), ~writer->bits, &sentence);
+    for (uint32_t i = 1; i < sentence.count; i++) {
+        struct octo_kv_argument *word = &sentence.words[i];
+        if (word->size == strlen(GRAMMAR_LONG_WORD) &&
+            memcmp(word->bytes, GRAMMAR_LONG_WORD, word->size) == 0)
+            *word = (struct octo_kv_argument){
+                memset(writer->clients->command.bytes, 'l', command_limit(writer)),
+                command_limit(writer)};
+    }
+    (void)command_write(writer, sentence.words, sentence.count, GENERATED);
 }
 
-static void hello(struct writer *writer, uint8_t protocol, const char *password)
+/* Writes up to `most` commands of the grammar, which may leave the connection in any state. */
+static void dialog_begin(struct writer *writer, const char *start, uint32_t most, uint32_t requests)
 {
-    char command[128];
-
-    (void)snprintf(command, sizeof command, "HELLO %u%s%s", protocol,
-                   password != NULL ? " AUTH default " : "", password != NULL ? password : "");
-    writer->connection->protocol = protocol;
-    say(writer, command, protocol == 3 ? "%7\r\n" : "*14\r\n");
+    writer->requests = requests;
+    for (uint32_t left = 1 + draw(writer, most); left > 0; left--)
+        generate(writer, writer->connection->model.queueing ? "<queued>" : start);
 }
 
-/* Nothing but the right password lets a client in. */
-static void intrude(struct writer *writer, const char *password)
+/* Leads the connection to a state in which it takes an operation. Watches, names and the protocol
+ * stay as they are. */
+static void dialog_end(struct writer *writer, bool was_stale)
 {
-    static const char *const refused[] = {FORBIDDEN, "GET key0", "MULTI", "HELLO 3", "PING"};
-    const uint32_t how = draw(writer, 6);
-    char command[128];
-
-    if (how == 0)
-        (void)snprintf(command, sizeof command, "AUTH %sx", password);
-    else if (how == 1)
-        (void)snprintf(command, sizeof command, "AUTH %.1s", password);
-    else if (how == 2)
-        (void)snprintf(command, sizeof command, "AUTH nobody %s", password);
-    else
-        (void)snprintf(command, sizeof command, "HELLO 3 AUTH default x%s", password);
-    if (how <= 3)
-        say(writer, command, "-WRONGPASS ");
-    const char *denied = refused[draw(writer, sizeof refused / sizeof refused[0])];
-    say(writer, cluster_speaks_redis(writer->world) ? denied : "PROPOSE no", "-NOAUTH ");
-}
-
-static void authenticate(struct writer *writer)
-{
+    const struct octo_redis_model *model = &writer->connection->model;
     const char *password = password_of(writer);
     char command[128];
 
-    if (password == NULL)
-        return;
-    if (writer->bits != 0 && draw(writer, 2) == 0) {
-        intrude(writer, password);
+    for (uint32_t left = DIALOG_MOST; model->queueing && left > 0; left--)
+        generate(writer, "<queued>");
+    if (model->queueing)
+        say(writer, "DISCARD");
+    if (password != NULL && !model->authenticated) {
+        if (writer->bits != 0 && draw(writer, 2) == 0)
+            (void)snprintf(command, sizeof command, "HELLO %u AUTH default %s", model->protocol,
+                           password);
+        else
+            (void)snprintf(command, sizeof command, "AUTH %s", password);
+        say(writer, command);
     }
-    (void)snprintf(command, sizeof command, "AUTH %s", password);
-    if (writer->bits != 0 && draw(writer, 2) == 0)
-        hello(writer, writer->connection->protocol, password);
-    else
-        say(writer, command, "+OK\r\n");
+    if (model->replies != OCTO_REPLIES_ON || writer->connection->muted > 0)
+        say(writer, "CLIENT REPLY ON");
+    if (model->subscribed[0] != 0)
+        say(writer, "UNSUBSCRIBE");
+    if (model->subscribed[1] != 0)
+        say(writer, "PUNSUBSCRIBE");
+    /* Stale reads are not checked for linearizability, so few dialogs leave them switched on. */
+    if (model->stale_unsure || (model->stale && !was_stale && draw(writer, 4) != 0))
+        say(writer, "READWRITE");
+}
+
+static void dialog_write(struct writer *writer, const char *start, uint32_t most, uint32_t requests)
+{
+    const bool was_stale = writer->connection->model.stale;
+
+    dialog_begin(writer, start, most, requests);
+    dialog_end(writer, was_stale);
+}
+
+static void any_dialog(struct writer *writer)
+{
+    dialog_write(writer, "<command>", DIALOG_MOST, DIALOG_REQUESTS);
 }
 
 static void staleness_switch(struct writer *writer)
 {
-    writer->connection->stale = !writer->connection->stale;
-    writer->connection->was_stale = true;
-    writer->connection->was_fresh = writer->connection->was_fresh || !writer->connection->stale;
-    say(writer, writer->connection->stale ? "READONLY" : "READWRITE", "+OK\r\n");
+    say(writer, writer->connection->model.stale ? "READWRITE" : "READONLY");
 }
 
 static void protocol_switch(struct writer *writer)
 {
-    hello(writer, writer->connection->protocol == 2 ? 3 : 2, NULL);
+    say(writer, writer->connection->model.protocol == 2 ? "HELLO 3" : "HELLO 2");
 }
 
 void redis_greet(struct octo_world *world, struct redis_connection *connection)
 {
-    struct writer writer = {world, server_clients_of(world), connection, connection->opener, 0};
+    struct writer writer = writer_of(world, connection, connection->opener);
     struct octo_key key = client_key(world, connection->opener, OCTO_DECIDE_CLIENT_CONNECTION);
     uint64_t bits;
 
     key.detail = CONNECTION_GREETING;
     key.attempt = world->clients->clients[connection->opener].attempt;
-    if (world_chance(world, &key, GREETING_PPM, false, &bits))
+    if (!world->strict && world_chance(world, &key, GREETING_PPM, false, &bits))
         writer.bits = octo_mix(bits) | 1;
+    writer.greets = true;
+    connection->was_fresh = false;
     connection->inlined = writer.bits != 0 && draw(&writer, 3) == 0;
-    authenticate(&writer);
+    if (writer.bits != 0 && draw(&writer, 2) == 0)
+        dialog_begin(&writer, "<greeting>", DIALOG_MOST / 2, 0);
+    dialog_end(&writer, false);
     if (writer.bits != 0 && draw(&writer, 2) == 0)
         protocol_switch(&writer);
     if (writer.bits != 0 && draw(&writer, 6) == 0)
         staleness_switch(&writer);
-    connection->was_fresh = !connection->stale;
-    flush(&writer);
+    connection->was_fresh = connection->was_fresh || !connection->model.stale;
+    redis_flush(world, connection);
 }
 
-/* ---- Other commands -------------------------------------------------------------------------- */
-
-static void local_command(struct writer *writer)
+void watch_write(struct octo_world *world, struct redis_connection *connection, uint32_t number)
 {
-    static const char *const commands[][2] = {
-        {"PING", "+PONG\r\n"},
-        {"echo between", "$7\r\nbetween\r\n"},
-        {"SELECT 0", "+OK\r\n"},
-        {"SET key0", "-ERR wrong number"},
-        {"FLUSHALL key0", "-ERR unknown command"},
-        {"EXEC", "-ERR EXEC without"},
-        {"DISCARD", "-ERR DISCARD without"},
-        {"EVAL return 0", "-ERR unknown command"},
-        {"COMMAND COUNT", ":"},
-        {"CLIENT GETNAME", ""},
-        {"CLIENT INFO", ""},
-        {"CONFIG GET save", ""},
-    };
-    const uint32_t which = draw(writer, sizeof commands / sizeof commands[0]);
+    struct writer writer = writer_of(world, connection, number);
 
-    say(writer, commands[which][0], commands[which][1]);
+    if (!client_decides(world, number, CONNECTION_WATCHES, writer.clients->watches_ppm,
+                        &writer.bits))
+        return;
+    dialog_write(&writer, "<watching>", 1, 1);
+    redis_flush(world, connection);
 }
 
-static void dialog_write(struct writer *writer)
+void watch_write_last(struct octo_world *world, struct redis_connection *connection,
+                      uint32_t number)
 {
-    const struct exchange *dialog = dialog_pick(octo_mix(writer->bits));
+    struct writer writer = writer_of(world, connection, number);
 
-    for (uint32_t i = 0; i < DIALOG_EXCHANGES && dialog[i].command != NULL; i++) {
-        say(writer, dialog[i].command, "");
-        writer->connection->last->pattern = dialog[i].pattern;
-    }
+    if (connection->socket == NULL || connection->ends ||
+        !client_decides(world, number, CONNECTION_WATCH_LAST, writer.clients->watches_ppm / 4,
+                        &writer.bits))
+        return;
+    /* Most transactions should have few watches, or nearly all would be aborted. */
+    if (connection->model.watched_count == 0 || draw(&writer, 4) == 0)
+        dialog_write(&writer, "<watch>", 1, 1);
+    redis_flush(world, connection);
 }
+
+void watch_cancel(struct octo_world *world, struct redis_connection *connection)
+{
+    if (connection->model.watched_count > 0)
+        redis_say(world, connection, "UNWATCH");
+}
+
+/* ---- Long commands and replies --------------------------------------------------------------- */
 
 /* Returns a SET of the long key that is a request of `size` bytes. */
 static const struct octo_buffer *long_set(struct writer *writer, uint32_t flags, uint32_t size)
@@ -451,13 +455,6 @@ static void long_get(struct writer *writer, uint32_t count)
     writer->connection->may_drop = true;
     for (; count > 0; count--)
         pipeline_write(writer, call_make(writer, 0, OCTO_KV_CALL_GET, &key, 1), FOR_NOBODY);
-}
-
-static void count_up(struct writer *writer, enum use use)
-{
-    const struct octo_kv_argument key = {(const uint8_t *)"count", 5};
-
-    pipeline_write(writer, call_make(writer, 0, OCTO_KV_CALL_INCR, &key, 1), use);
 }
 
 /* This short write returns the long value and leaves it as it is. A few such results displace those
@@ -484,9 +481,9 @@ static void long_replies(struct writer *writer)
     if (draw(writer, 3) == 0)
         pipeline_write(writer, long_set(writer, 0, limit / 4 + draw(writer, limit / 2)),
                        FOR_NOBODY);
-    count_up(writer, FOR_NOBODY);
+    say(writer, "INCR count");
     long_get(writer, 2 + draw(writer, 3));
-    count_up(writer, FOR_NOBODY);
+    say(writer, "INCR count");
 }
 
 /* A command or a transaction is just too large, or just small enough. */
@@ -501,55 +498,6 @@ static void size_limit(struct writer *writer)
         pipeline_write(writer, long_set(writer, 0, limit - 1 + draw(writer, 6)), FOR_NOBODY);
 }
 
-static void transaction_fails(struct writer *writer)
-{
-    const uint32_t how = draw(writer, 6);
-
-    say(writer, "MULTI", "+OK\r\n");
-    if (how == 0) {
-        say(writer, "EXEC", "*0\r\n");
-        return;
-    }
-    say(writer, FORBIDDEN, "+QUEUED\r\n");
-    if (draw(writer, 2) == 0)
-        say(writer, "PING", "+QUEUED\r\n");
-    if (how == 1) {
-        say(writer, "MULTI", "-ERR MULTI calls");
-        say(writer, "DISCARD", "+OK\r\n");
-        return;
-    }
-    if (how == 2) {
-        writer->connection->protocol = 2;
-        writer->connection->stale = false;
-        writer->connection->was_fresh = true;
-        say(writer, "RESET", "+RESET\r\n");
-        authenticate(writer);
-        return;
-    }
-    if (how == 3) {
-        struct octo_kv_calls calls = calls_of(long_set(writer, 0, command_limit(writer)));
-        put_call(writer, octo_kv_calls_next(&calls), &calls);
-        (void)redis_expect(writer->world, writer->connection, "-TOOLARGE ");
-    } else {
-        say(writer, how == 4 ? "GET" : "FLUSHALL", "-ERR ");
-    }
-    say(writer, FORBIDDEN, "+QUEUED\r\n");
-    say(writer, "EXEC", "-EXECABORT ");
-}
-
-static void without_replies(struct writer *writer)
-{
-    const bool once = draw(writer, 2) == 0;
-
-    say(writer, once ? "CLIENT REPLY SKIP" : "CLIENT REPLY OFF", NULL);
-    count_up(writer, MUTED);
-    if (once)
-        return;
-    say(writer, "PING", NULL);
-    count_up(writer, MUTED);
-    say(writer, "CLIENT REPLY ON", "+OK\r\n");
-}
-
 static void reading_stops(struct writer *writer)
 {
     redis_pause(writer->world, writer->connection, 1 + draw(writer, PAUSE_MOST_NS));
@@ -559,9 +507,9 @@ static void reading_stops(struct writer *writer)
 static void extra_write(struct writer *writer)
 {
     static void (*const extras[])(struct writer *) = {
-        local_command,     local_command,   local_command,    local_command, transaction_fails,
-        transaction_fails, protocol_switch, staleness_switch, long_replies,  long_replies,
-        size_limit,        without_replies, reading_stops,
+        any_dialog, any_dialog,      any_dialog,       any_dialog,   any_dialog,
+        any_dialog, protocol_switch, staleness_switch, long_replies, long_replies,
+        size_limit, any_dialog,      reading_stops,
     };
 
     extras[draw(writer, sizeof extras / sizeof extras[0])](writer);
@@ -577,22 +525,24 @@ static void ending_write(struct writer *writer)
     const uint32_t how = draw(writer, 8);
 
     redis_retire(writer->world, writer->connection);
-    if (how == 0) {
-        say(writer, "QUIT", "+OK\r\n");
-    } else if (how == 1) {
-        put(writer, broken, sizeof broken - 1);
-        (void)redis_expect(writer->world, writer->connection, "-ERR Protocol error");
-    } else if (how == 2) {
-        put(writer, incomplete, 1 + draw(writer, sizeof incomplete - 2));
-    } else if (how == 3) {
-        say(writer, "MULTI", "+OK\r\n");
-        say(writer, FORBIDDEN, "+QUEUED\r\n");
-    } else if (how > 4) {
+    if (how > 4)
         return; /* The client closes the connection once it has its replies. */
+    if (how == 3 || draw(writer, 2) == 0)
+        dialog_begin(writer, "<transaction>|<command>", DIALOG_MOST / 2, 1);
+    if (how == 0) {
+        say(writer, "QUIT");
+    } else if (how == 1) {
+        dialog_end(writer, true);
+        redis_put(writer->world, writer->connection, broken, sizeof broken - 1);
+        (void)redis_expect(writer->world, writer->connection, "-ERR Protocol error");
+        writer->connection->model.closed = true;
+    } else if (how == 2) {
+        redis_put(writer->world, writer->connection, incomplete,
+                  1 + draw(writer, sizeof incomplete - 2));
     }
     if (how <= 1)
-        say(writer, FORBIDDEN, NULL);
-    flush(writer);
+        say(writer, "SET key0 no");
+    redis_flush(writer->world, writer->connection);
     if (how > 1)
         socket_shutdown(writer->world, writer->connection->socket);
     redis_expect(writer->world, writer->connection, "")->kind = EXPECT_END;
@@ -601,11 +551,11 @@ static void ending_write(struct writer *writer)
 void redis_write(struct octo_world *world, struct redis_connection *connection, uint32_t number)
 {
     const struct client *client = &world->clients->clients[number];
-    struct writer writer = {world, server_clients_of(world), connection, number, 0};
+    struct writer writer = writer_of(world, connection, number);
 
     if (feature_on(world, FEATURE_DIALOGS) &&
         client_decides(world, number, CONNECTION_DIALOG, DIALOG_PPM, &writer.bits))
-        dialog_write(&writer);
+        any_dialog(&writer);
     if (client_decides(world, number, CONNECTION_LONG, writer.clients->long_ppm, &writer.bits))
         long_result(&writer);
     if (client_decides(world, number, CONNECTION_EXTRA, writer.clients->extra_ppm, &writer.bits))
@@ -615,16 +565,16 @@ void redis_write(struct octo_world *world, struct redis_connection *connection, 
     const struct octo_buffer generated =
         clients_command(world, client->operation, client->random, client->choice);
     const struct octo_buffer command = operation_translate(&writer, &generated);
-    if (command.size == 0) {
-        flush(&writer);
+    if (command.size > 0 && (calls_of(&command).flags & OCTO_KV_CALLS_ALL) != 0)
+        transaction_write(&writer, &command, FOR_OPERATION);
+    else if (command.size > 0)
+        pipeline_write(&writer, &command, FOR_OPERATION);
+    if (writer.clients->clients[number].commands == 0) {
+        redis_flush(world, connection);
         client_refused(world, number, OCTO_FATE_TOO_LARGE);
         return;
     }
-    if ((calls_of(&command).flags & OCTO_KV_CALLS_ALL) != 0)
-        transaction_write(&writer, &command, FOR_OPERATION);
-    else
-        pipeline_write(&writer, &command, FOR_OPERATION);
     if (client_decides(world, number, CONNECTION_ENDING, writer.clients->ending_ppm, &writer.bits))
         ending_write(&writer);
-    flush(&writer);
+    redis_flush(world, connection);
 }

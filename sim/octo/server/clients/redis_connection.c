@@ -1,10 +1,11 @@
 /* A connection of Redis clients. It knows which reply each command must get, and compares. */
+#include "sim/faults/exempt.h"
+#include "sim/octo/server/clients/redis_results.h"
 #include "sim/octo/server/clients/remote.h"
 
 #include <stdio.h>
 
 #define SHOWN_BYTES 48u
-#define ABORTED     "-EXECABORT Transaction discarded because of: "
 
 /* These are the errors of docs/clients.md. Every other reply is a result of the state machine. */
 static const struct {
@@ -20,18 +21,6 @@ static const struct {
     {"-DISKFULL ", OCTO_FATE_NO_SPACE},
     {"-LOADING ", OCTO_FATE_NOT_READY},
 };
-
-struct reply {
-    const uint8_t *bytes;
-    uint32_t size;
-};
-
-static bool begins_with(struct reply reply, const char *prefix)
-{
-    const size_t size = strlen(prefix);
-
-    return reply.size >= size && memcmp(reply.bytes, prefix, size) == 0;
-}
 
 static void printable(struct reply reply, char text[SHOWN_BYTES + 1])
 {
@@ -73,7 +62,7 @@ struct expected *redis_expect(struct octo_world *world, struct redis_connection 
     const size_t size = strlen(text);
 
     *expected = (struct expected){
-        .kind = EXPECT_TEXT, .protocol = connection->protocol, .muted = connection->muted};
+        .kind = EXPECT_TEXT, .protocol = connection->model.protocol, .muted = connection->muted};
     octo_assert(size < sizeof expected->text);
     memcpy(expected->text, text, size);
     connection->muted = 0;
@@ -91,6 +80,7 @@ struct expected *redis_expect(struct octo_world *world, struct redis_connection 
 static void expected_end(struct octo_world *world, struct redis_connection *connection,
                          enum octo_fate outcome, const struct octo_buffer *result)
 {
+    struct block_pool *pool = &server_clients_of(world)->pool;
     struct expected *expected = connection->first;
 
     connection->first = expected->next;
@@ -98,7 +88,10 @@ static void expected_end(struct octo_world *world, struct redis_connection *conn
     if (expected->kind == EXPECT_COMMAND || expected->kind == EXPECT_EXEC)
         outcome_told(world, &expected->sent, outcome, result != NULL ? result->bytes : NULL,
                      result != NULL ? result->size : 0);
-    pool_give(&server_clients_of(world)->pool, expected, sizeof *expected);
+    connection->reply_bytes -= expected->reply_bytes;
+    if (expected->pattern_bytes != 0)
+        pool_give(pool, (void *)(uintptr_t)expected->pattern, expected->pattern_bytes);
+    pool_give(pool, expected, sizeof *expected);
 }
 
 /* ---- The end --------------------------------------------------------------------------------- */
@@ -187,70 +180,6 @@ static void stream_ended(struct octo_world *world, struct redis_connection *conn
 
 /* ---- Replies --------------------------------------------------------------------------------- */
 
-/* Appends a well-formed reply in the state machine's protocol, which is RESP3. */
-static bool result_add(struct octo_buffer *result, struct reply reply, uint32_t protocol)
-{
-    struct octo_reply_element element;
-
-    if (reply.size > result->capacity - result->size)
-        return false;
-    for (uint32_t at = 0; at < reply.size; at += element.size) {
-        (void)octo_reply_element(reply.bytes + at, reply.size - at, protocol, &element);
-        if (element.type == '_' && reply.bytes[at] == '*')
-            return false; /* Only EXEC may reply with a null array. */
-        const uint32_t size = element.type == '_' ? 3 : element.size;
-        memcpy(result->bytes + result->size,
-               element.type == '_' ? (const uint8_t *)"_\r\n" : reply.bytes + at, size);
-        result->size += size;
-    }
-    return true;
-}
-
-/* Returns how many results of the state machine the reply of EXEC holds, or 0 if it is wrong. */
-static uint32_t transaction_add(struct octo_buffer *result, const struct expected *expected,
-                                struct reply reply)
-{
-    struct octo_reply_element array;
-    const bool echoes = expected->text[0] != '\0';
-
-    (void)octo_reply_element(reply.bytes, reply.size, expected->protocol, &array);
-    if (array.type != '*' || (echoes && array.children <= expected->echo_at))
-        return 0;
-    for (uint32_t i = 0, at = array.size; i < array.children; i++) {
-        struct reply item = {.bytes = reply.bytes + at};
-        (void)octo_reply_scan(item.bytes, reply.size - at, expected->protocol, &item.size);
-        if (echoes && i == expected->echo_at ? !begins_with(item, expected->text)
-                                             : !result_add(result, item, expected->protocol))
-            return 0;
-        at += item.size;
-    }
-    return array.children - echoes + (expected->role == ROLE_GUARDED);
-}
-
-/* Restores the result that the state machine must have given for the reply to be right. */
-static bool result_make(struct octo_buffer *result, const struct expected *expected,
-                        struct reply reply)
-{
-    const bool changed = expected->role == ROLE_GUARDED &&
-                         begins_with(reply, expected->protocol == 2 ? "*-1\r\n" : "_\r\n");
-    const bool aborted = changed || (expected->kind == EXPECT_EXEC && begins_with(reply, ABORTED));
-    uint32_t done = aborted ? 0 : 1;
-
-    result->size = OCTO_KV_REPLIES_AT;
-    if (changed)
-        reply = (struct reply){(const uint8_t *)(expected->protocol == 2 ? "$-1\r\n" : "_\r\n"),
-                               reply.size};
-    else if (expected->role == ROLE_GUARDED && !aborted) /* The server omits this reply. */
-        (void)result_add(result, (struct reply){(const uint8_t *)"+OK\r\n", 5}, 2);
-    if (expected->kind == EXPECT_EXEC && !aborted)
-        done = transaction_add(result, expected, reply);
-    else if (!result_add(result, reply, expected->protocol))
-        return false;
-    result->bytes[0] = OCTO_KV_OK;
-    octo_put_u16(result->bytes + 1, (uint16_t)done);
-    return aborted || done > 0;
-}
-
 static enum octo_fate outcome_of(struct reply reply)
 {
     for (uint32_t i = 0; reply.bytes[0] == '-' && i < sizeof ERRORS / sizeof ERRORS[0]; i++) {
@@ -268,7 +197,7 @@ static void text_judge(struct octo_world *world, struct redis_connection *connec
     char shown[SHOWN_BYTES + 1];
     char why[2 * SHOWN_BYTES];
 
-    if (expected->pattern != NULL ? dialog_matches(world, expected, reply.bytes, reply.size)
+    if (expected->pattern != NULL ? reply_matches(world, reply, expected->protocol, wanted)
                                   : begins_with(reply, wanted)) {
         expected_end(world, connection, OCTO_FATE_NONE, NULL);
         return;
@@ -286,34 +215,6 @@ static void crowded_out(struct octo_world *world, struct redis_connection *conne
         expected_end(world, connection, OCTO_FATE_BUSY, NULL);
     }
     redis_close(world, connection, SOCKET_CLOSE);
-}
-
-/* Takes the result from the reply to a command of docs/library.md, or to any other. */
-static bool result_take(struct redis_connection *connection, struct reply reply,
-                        struct octo_buffer *result)
-{
-    static const char tagged[] = "*2\r\n$16\r\n";
-    const uint32_t skipped = sizeof tagged - 1 + REDIS_TAG_BYTES + 2;
-    const struct expected *expected = connection->first;
-
-    if (expected->sent.remote == REMOTE_AWAIT) {
-        if (!begins_with(reply, tagged))
-            return false;
-        memcpy(connection->tag, reply.bytes + sizeof tagged - 1, REDIS_TAG_BYTES);
-        reply = (struct reply){reply.bytes + skipped, reply.size - skipped};
-    }
-    if (!expected->bulk)
-        return result_make(result, expected, reply);
-    result->size = 0;
-    if (expected->text[0] != '\0')
-        return begins_with(reply, expected->text);
-    const uint8_t *body = (const uint8_t *)memchr(reply.bytes, '\n', reply.size) + 1;
-    const uint32_t left = (uint32_t)(reply.bytes + reply.size - body);
-    if (reply.bytes[0] != '$' || left < 2 || left - 2 > result->capacity)
-        return false;
-    result->size = left - 2;
-    memcpy(result->bytes, body, result->size);
-    return true;
 }
 
 static void reply_judge(struct octo_world *world, struct redis_connection *connection,
@@ -340,11 +241,11 @@ static void reply_judge(struct octo_world *world, struct redis_connection *conne
         reply_wrong(world, connection, reply, "that belongs to no command");
     else if (expected->kind == EXPECT_TEXT)
         text_judge(world, connection, reply);
-    else if (watch_refused(world, connection, reply.bytes, reply.size))
+    else if (watch_refused(world, connection, reply))
         expected_end(world, connection, OCTO_FATE_NONE, NULL);
     else if (outcome != OCTO_FATE_DONE)
         expected_end(world, connection, outcome, NULL);
-    else if (result_take(connection, reply, result))
+    else if (result_take(world, connection, reply))
         expected_end(world, connection, outcome, result);
     else
         reply_wrong(world, connection, reply, "that does not fit its command");
@@ -357,7 +258,7 @@ static struct reply replies_judge(struct octo_world *world, struct redis_connect
 {
     while (input.size > 0 && connection->socket != NULL && !world->over) {
         const uint32_t protocol =
-            connection->first != NULL ? connection->first->protocol : connection->protocol;
+            connection->first != NULL ? connection->first->protocol : connection->model.protocol;
         struct reply reply = {.bytes = input.bytes};
         const enum octo_reply_scan scan =
             octo_reply_scan(input.bytes, input.size, protocol, &reply.size);
@@ -523,7 +424,7 @@ static struct redis_connection *connection_open(struct octo_world *world, uint32
         .was_fresh = true,
         .opened_at = world->now,
         .served_at = world->now,
-        .protocol = 2,
+        .model = {.protocol = 2},
     };
     if (clients->open != NULL)
         clients->open->previous = connection;
@@ -581,4 +482,24 @@ void redis_send(struct octo_world *world, uint32_t number)
     world->clients->clients[number].target = (*current)->machine;
     if ((*current)->connected)
         operation_write(world, *current, number);
+}
+
+void redis_create(struct octo_world *world)
+{
+    struct server_clients *clients = server_clients_of(world);
+    struct octo_redis_setup *setup = &clients->setup;
+    struct octo_buffer *buffers[] = {&setup->request, &setup->queue, &setup->patterns};
+    const uint32_t bytes = clients->command.capacity;
+
+    if (!cluster_listens(world))
+        return;
+    setup->keys = cluster_speaks_redis(world);
+    setup->command_bytes_max = cluster_sizes(world)->kernel.command_bytes_max;
+    for (size_t i = 0; i < sizeof buffers / sizeof *buffers; i++)
+        *buffers[i] = (struct octo_buffer){.bytes = pool_take(&clients->pool, 4 * bytes),
+                                           .capacity = 4 * bytes};
+    /* Each argument of a call takes at least four bytes. */
+    clients->words = pool_take(&clients->pool, bytes / 4 * sizeof *clients->words);
+    if (setup->keys && world->options.operations > 0)
+        check_relied_on(world, CHECK_REPLY);
 }

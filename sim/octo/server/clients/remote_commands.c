@@ -15,69 +15,49 @@ struct remote_command {
 
 void remote_create(struct octo_world *world)
 {
+    redis_create(world);
     once_create(world);
     watcher_create(world);
 }
 
 /* ---- Encoding -------------------------------------------------------------------------------- */
 
-static void word_add(struct octo_buffer *output, const void *bytes, size_t size)
+/* Writes the words of `text`, which may be empty, and then `name` and `count` more words. These
+ * are in the clients' scratch words already, behind OCTO_REDIS_WORDS_MAX unused ones. */
+static void command_write(struct octo_world *world, struct redis_connection *connection,
+                          const char *text, const char *name, uint32_t count)
 {
-    octo_assert(size + LINE_BYTES <= output->capacity - output->size);
-    output->size += (uint32_t)sprintf((char *)output->bytes + output->size, "$%zu\r\n", size);
-    if (size > 0)
-        memcpy(output->bytes + output->size, bytes, size);
-    memcpy(output->bytes + output->size + size, "\r\n", 2);
-    output->size += (uint32_t)size + 2;
-}
+    struct octo_kv_argument *words = server_clients_of(world)->words + OCTO_REDIS_WORDS_MAX;
+    struct sentence prefix = {.count = 0};
 
-/* Begins a command with the words of `text`, which `more` words will follow. */
-static void command_begin(struct octo_buffer *output, const char *text, uint32_t more)
-{
-    for (const char *at = text; *at != '\0'; at++)
-        more += at == text || *at == ' ';
-    output->size = (uint32_t)sprintf((char *)output->bytes, "*%u\r\n", more);
-    while (*text != '\0') {
-        const size_t size = strcspn(text, " ");
-        word_add(output, text, size);
-        text += size + (text[size] == ' ');
-    }
-}
-
-static void command_end(struct octo_world *world, struct redis_connection *connection)
-{
-    struct octo_buffer *output = &server_clients_of(world)->output;
-
-    socket_write(world, connection->socket, output->bytes, output->size);
-    output->size = 0;
-    connection->position++;
+    if (*text != '\0')
+        sentence_split(&prefix, text);
+    if (name != NULL)
+        prefix.words[prefix.count++] =
+            (struct octo_kv_argument){(const uint8_t *)name, (uint32_t)strlen(name)};
+    memcpy(words - prefix.count, prefix.words, prefix.count * sizeof *words);
+    redis_put_command(world, connection, words - prefix.count, prefix.count + count, false);
+    redis_flush(world, connection);
 }
 
 void remote_say(struct octo_world *world, struct redis_connection *connection, const char *text,
                 struct octo_kv_calls *calls)
 {
-    struct octo_buffer *output = &server_clients_of(world)->output;
     const char *name = calls != NULL ? octo_kv_calls_next(calls)->name : NULL;
+    uint32_t count = 0;
 
-    command_begin(output, text, calls != NULL ? 1 + calls->arguments : 0);
-    if (name != NULL)
-        word_add(output, name, strlen(name));
-    while (calls != NULL && calls->arguments > 0) {
-        const struct octo_kv_argument argument = octo_kv_argument_next(calls);
-        word_add(output, argument.bytes, argument.size);
-    }
-    command_end(world, connection);
+    while (calls != NULL && calls->arguments > 0)
+        server_clients_of(world)->words[OCTO_REDIS_WORDS_MAX + count++] =
+            octo_kv_argument_next(calls);
+    command_write(world, connection, text, name, count);
 }
 
 static void own_write(struct octo_world *world, struct redis_connection *connection,
                       const char *prefix, const struct octo_buffer *command, bool reads)
 {
-    struct octo_buffer *output = &server_clients_of(world)->output;
-
-    command_begin(output, prefix, 2);
-    word_add(output, reads ? "QUERY" : "PROPOSE", reads ? 5 : 7);
-    word_add(output, command->bytes, command->size);
-    command_end(world, connection);
+    server_clients_of(world)->words[OCTO_REDIS_WORDS_MAX] =
+        (struct octo_kv_argument){command->bytes, command->size};
+    command_write(world, connection, prefix, reads ? "QUERY" : "PROPOSE", 1);
 }
 
 /* Returns true if the calls are a transaction. */
@@ -166,17 +146,13 @@ static void own_operation_write(struct octo_world *world, struct redis_connectio
     uint64_t bits;
 
     /* A user's `ask` relies on the results that it is given. */
-    if (connection->stale && tests != NULL && tests->ask != NULL) {
-        connection->stale = false;
-        connection->was_fresh = true;
-        remote_say(world, connection, "READWRITE", NULL);
-        (void)redis_expect(world, connection, "+OK\r\n");
-    }
+    if (connection->model.stale && tests != NULL && tests->ask != NULL)
+        redis_say(world, connection, "READWRITE");
     const struct sent sent =
         outcome_sent(world, number,
                      &(struct octo_outcome_command){.node = connection->machine,
                                                     .reads = reads,
-                                                    .stale = reads && connection->stale,
+                                                    .stale = reads && connection->model.stale,
                                                     .bytes = command->bytes,
                                                     .size = command->size});
     server_clients_of(world)->clients[number].commands = 1;

@@ -4,8 +4,9 @@
  *     library_calls.c      clients that use the library's calls
  *     redis_connection.c   the connections of Redis clients, and the replies that they expect
  *     redis_commands.c     what Redis clients send
- *     redis_dialogs.c      the commands that a server answers by itself
- *     redis_watch.c        WATCH, and the other commands of version 2 of the key-value store
+ *     redis_grammar.c      the grammar of the commands beside their operations
+ *     redis_encoding.c     the bytes of commands
+ *     redis_results.c      the results in replies, and those of WATCH
  *     redis_crowd.c        crowds of clients whose bytes are expensive to read
  *     redis_failover.c     a Sentinel's subscriber, and nodes that send their clients away
  *     remote.h             request IDs, AWAIT, and the Redis clients of a user's state machine
@@ -41,8 +42,8 @@ enum connection_detail {
     CONNECTION_ONCE = 16,       /* An operation has a request ID, or the client opens a session. */
     CONNECTION_REPEAT = 17,     /* The client loses the reply to that, or does not wait for it. */
     CONNECTION_WATCH = 18,      /* Another connection waits for the result of a read to change. */
-    CONNECTION_WATCHES = 20,    /* A command of redis_watch.c precedes an operation. */
-    CONNECTION_DIALOG = 21,     /* So does a dialog of redis_dialogs.c. */
+    CONNECTION_WATCHES = 20,    /* WATCH or a transaction precedes an operation. */
+    CONNECTION_DIALOG = 21,     /* So do any commands of the grammar. */
     CONNECTION_CROWDS = 22,     /* The run has crowds, */
     CONNECTION_CROWD = 23,      /* and one arrives. */
     CONNECTION_SUBSCRIBER = 24, /* The run has a Sentinel's subscriber. */
@@ -132,6 +133,8 @@ struct server_clients {
     struct library_call *free_calls;
     struct octo_buffer output; /* This collects the bytes of one write to a socket. */
     struct octo_buffer command, calls, result; /* These are scratch buffers. */
+    struct octo_kv_argument *words;            /* This has space for the words of any command. */
+    struct octo_redis_setup setup;
     struct machine_troubles troubles[OCTO_SIM_NODES_MAX + 1];
     struct kernel_refusals refusals;
     octo_time_ns unsteady; /* A role or the members changed, or a kernel was busy or not ready. */
@@ -233,13 +236,18 @@ struct expected {
     struct expected *next;
     enum { EXPECT_TEXT = 1, EXPECT_COMMAND, EXPECT_EXEC, EXPECT_END } kind;
     uint8_t protocol;
-    uint8_t muted;    /* This many commands without a reply precede it. */
-    uint32_t echo_at; /* The reply of EXEC has `text` at this position, unless `text` is empty. */
-    char text[24];    /* The reply begins with this. */
-    const char *pattern; /* If this is set, the reply matches it; see redis_dialogs.c. */
-    struct sent sent;    /* This is set for COMMAND and EXEC. */
-    /* These mark the commands of redis_watch.c. GUARDED is a transaction that follows WATCH. */
+    uint8_t muted; /* This many commands without a reply precede it. */
+    char text[24]; /* The reply begins with this. */
+    /* If this is set, the reply matches it; see octo_reply_matches. EXEC has one pattern for each
+     * of its elements. If pattern_bytes is not 0, they are a block of the pool. */
+    const char *pattern;
+    uint32_t elements, pattern_bytes;
+    uint32_t reply_bytes; /* A reply that needs no cluster is no longer than this. */
+    struct sent sent;     /* This is set for COMMAND and EXEC. */
+    /* RECENT needs version 2 of the store. GUARDED is a transaction that follows WATCH. */
     enum { ROLE_NONE = 0, ROLE_RECENT, ROLE_WATCH, ROLE_GUARDED } role;
+    uint32_t position, watch; /* `watch` and watch_muted are as in struct octo_redis_due. */
+    bool watch_muted;
     bool bulk; /* The result is a bulk string, or the reply is `text` if that is not empty. */
 };
 
@@ -271,22 +279,25 @@ struct redis_connection {
 
     /* The server has this state once it has read all that was sent. */
     uint32_t position;
-    uint8_t protocol, muted;
-    bool stale, inlined;
+    struct octo_redis_model model;
+    uint8_t muted;
+    bool inlined;
+    uint32_t reply_bytes; /* This is the sum over the expected replies. */
 
     struct remote_command *remote; /* See remote.h. */
     bool watches;                  /* It is a watcher's. */
     octo_time_ns wait_ns;          /* A reply may take this much longer. */
     char tag[REDIS_TAG_BYTES + 1]; /* The latest reply to AWAIT had this. */
 
-    uint32_t watch; /* This is the number of the WATCH command in force plus 1, or 0. */
-    uint8_t watched_first, watched_count;
-    bool watch_failed; /* The latest reply to WATCH was an error. */
+    /* Of the WATCH commands that began with this one, some have succeeded, and some failed. */
+    uint32_t watch;
+    bool watch_held, watch_failed;
 
     struct expected *first, *last;
     struct octo_buffer input; /* This holds an incomplete reply. */
 };
 
+void redis_create(struct octo_world *world);
 /* redis_send sends the client's operation, as soon as its group has a connection. */
 void redis_send(struct octo_world *world, uint32_t number);
 /* redis_open connects to the client's target. */
@@ -309,6 +320,9 @@ struct expected *redis_expect(struct octo_world *world, struct redis_connection 
 
 /* ---- redis_commands.c ------------------------------------------------------------------------ */
 
+/* redis_say writes a command whose words are separated by spaces, and expects what the model says.
+ */
+void redis_say(struct octo_world *world, struct redis_connection *connection, const char *command);
 /* redis_greet writes the first commands of a connection. redis_write writes the client's operation,
  * and may end the connection after it. */
 void redis_greet(struct octo_world *world, struct redis_connection *connection);
@@ -316,16 +330,38 @@ void redis_write(struct octo_world *world, struct redis_connection *connection, 
 /* redis_translate returns an operation as Redis commands, or an empty buffer if it cannot. */
 struct octo_buffer redis_translate(struct octo_world *world, const struct octo_buffer *command);
 
-/* ---- redis_dialogs.c ------------------------------------------------------------------------- */
+/* watch_write may write commands before the client's operation. watch_write_last may write WATCH
+ * after it, so that the client waits for that reply. watch_cancel sends UNWATCH if the connection
+ * watches keys, which it must not do when an operation begins a transaction. */
+void watch_write(struct octo_world *world, struct redis_connection *connection, uint32_t number);
+void watch_write_last(struct octo_world *world, struct redis_connection *connection,
+                      uint32_t number);
+void watch_cancel(struct octo_world *world, struct redis_connection *connection);
 
-/* dialog_pick returns this many exchanges. The unused ones at the end have no command. */
-#define DIALOG_EXCHANGES 4u
-struct exchange {
-    const char *command, *pattern;
+/* ---- redis_encoding.c ------------------------------------------------------------------------ */
+
+/* redis_put and redis_put_command collect bytes, and redis_flush writes them to the socket. */
+void redis_put(struct octo_world *world, struct redis_connection *connection, const void *bytes,
+               size_t size);
+void redis_put_command(struct octo_world *world, struct redis_connection *connection,
+                       const struct octo_kv_argument *words, uint32_t count, bool inlined);
+void redis_flush(struct octo_world *world, struct redis_connection *connection);
+
+/* ---- redis_grammar.c ------------------------------------------------------------------------- */
+
+#define GRAMMAR_LONG_WORD "..." /* This stands for a word that no command has space for. */
+
+struct sentence {
+    struct octo_kv_argument words[OCTO_REDIS_WORDS_MAX];
+    uint32_t count;
+    char text[128];
 };
-const struct exchange *dialog_pick(uint64_t bits);
-bool dialog_matches(struct octo_world *world, const struct expected *expected, const uint8_t *reply,
-                    uint32_t size);
+
+/* grammar_draw expands `start`, such as "<command>". sentence_split takes the words of a text, and
+ * points into it. */
+void grammar_draw(struct octo_world *world, const char *start, const char *password, uint64_t bits,
+                  struct sentence *sentence);
+void sentence_split(struct sentence *sentence, const char *text);
 
 /* ---- redis_crowd.c, redis_failover.c --------------------------------------------------------- */
 
@@ -342,20 +378,5 @@ void failover_replied(struct octo_world *world, struct redis_connection *connect
                       enum octo_fate outcome);
 bool failover_explains_close(const struct octo_world *world,
                              const struct redis_connection *connection);
-
-/* ---- redis_watch.c --------------------------------------------------------------------------- */
-
-/* watch_write may write a command before the client's operation. watch_cancel sends UNWATCH if the
- * connection watches keys, which it must not do when another file begins a transaction. */
-void watch_write(struct octo_world *world, struct redis_connection *connection, uint32_t number);
-/* watch_write_last may write WATCH after the operation, so that the client waits for its reply. */
-void watch_write_last(struct octo_world *world, struct redis_connection *connection,
-                      uint32_t number);
-void watch_cancel(struct octo_world *world, struct redis_connection *connection);
-
-/* watch_refused sees the reply to every command. It returns true if that is a refusal which only
- * the commands of this file can get, and has then told the oracles. */
-bool watch_refused(struct octo_world *world, struct redis_connection *connection,
-                   const uint8_t *reply, uint32_t size);
 
 #endif
