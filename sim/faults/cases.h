@@ -14,7 +14,7 @@
     C(HALT, "halt")                   /* A kernel does not halt. */                               \
     C(REPAIR, "repair")               /* A node finds nothing to repair. */                       \
     C(REFUSAL, "refusal")             /* A node refuses no valid message. */                      \
-    C(ONE_SNAPSHOT, "one-snapshot")   /* One snapshot suffices for a follower. */                 \
+    C(CATCH_UP, "catch-up")           /* A follower needs one copy of the state. */               \
     C(STEADY_LEADER, "steady-leader") /* No leader is replaced unless it was asked to be. */      \
     C(LEASE, "lease")                 /* A node keeps the promise of a lease. */                  \
     C(LEASE_RESTART, "lease-restart") /* It does so after a restart. */                           \

@@ -212,7 +212,7 @@ void replicas_rely(struct octo_world *world)
         check_relied_on(world, CHECK_REFUSAL);
     if (usual && world->drawing.founders > 2 &&
         world->options.operations > 2 * replicas_of(world)->config.snapshot_entries)
-        check_relied_on(world, CHECK_ONE_SNAPSHOT);
+        check_relied_on(world, CHECK_CATCH_UP);
     if (usual && leaders_judged(world))
         check_relied_on(world, CHECK_STEADY_LEADER);
 }

@@ -145,7 +145,7 @@ void replica_replace(struct octo_world *world, octo_node_id host, octo_node_id i
 
     octo_assert(!computer->up);
     octo_simdisk_wipe(computer->disk, &computer->disk_host);
-    computer->formatted = computer->ready_seen = computer->halted = computer->ailed = false;
+    computer->formatted = computer->ready_seen = computer->halted = false;
     world->ledger.impaired &= others;
     world->ledger.out &= others;
     world->ledger.rolled_back &= others;

@@ -62,12 +62,12 @@ static void transfer_end(struct octo_world *world, octo_node_id follower, bool d
                            replicas->nodes[follower].node == NULL;
 
     if (done)
-        case_judged(world, CHECK_ONE_SNAPSHOT);
+        case_judged(world, CHECK_CATCH_UP);
     else if (faulty ||
              harmed(world, 1u << follower | 1u << transfer->leader, HARM_ANY, transfer->began))
-        case_exempted(world, CHECK_ONE_SNAPSHOT);
+        case_exempted(world, CHECK_CATCH_UP);
     else
-        case_not_judged(world, CHECK_ONE_SNAPSHOT);
+        case_not_judged(world, CHECK_CATCH_UP);
     *transfer = (struct transfer){.interrupted = faulty || restarted ? transfer->index : 0};
     replicas->transfers &= ~(1u << follower);
 }
@@ -82,7 +82,7 @@ static void chunk_sent(struct octo_world *world, octo_node_id leader, octo_time_
         return;
     if (transfer->leader == 0 && leader_has_kept(world, leader)) {
         transfer->interrupted = name->index;
-        case_not_judged(world, CHECK_ONE_SNAPSHOT);
+        case_not_judged(world, CHECK_CATCH_UP);
     } else if (transfer->leader == 0) {
         *transfer = (struct transfer){.leader = leader,
                                       .incarnation = world->hosts[effect->send.to].incarnation,

@@ -16,7 +16,6 @@ struct octo_host_node {
     uint32_t crashes;
     bool up, paused;
     bool powerless; /* It has lost power, and has not started since. */
-    bool ailed;     /* Its disk has had a fault that may force a node to halt. */
 
     /* The engine sets these four. The world clears ready_seen in each incarnation. */
     bool ready_seen; /* The node has finished recovery. */
@@ -87,7 +86,8 @@ octo_time_ns host_late(const struct octo_world *world);
 
 /* host_may_crash returns false if the engine does not claim to survive a crash of the node now. */
 bool host_may_crash(const struct octo_world *world, octo_node_id id);
-/* host_excused returns true for an impaired node that has halted. The cluster does not need it. */
+/* host_excused returns true for a node that has halted after a fault has destroyed some of its
+ * data. The cluster does not need it. */
 bool host_excused(const struct octo_world *world, octo_node_id id);
 /* host_leader returns the engine's leader, or 0 if there is none or the engine has no leaders. */
 octo_node_id host_leader(const struct octo_world *world);

@@ -2,6 +2,7 @@
  *
  * The oracles need whole steps. The kernel therefore finishes its step, but none of the effects is
  * executed, and the record keeps what it held during the entry. */
+#include "sim/faults/exempt.h"
 #include "sim/octo/server/state.h"
 
 #include <inttypes.h>
@@ -75,7 +76,7 @@ static void trace_judge(struct machine *machine, const struct octo_trace *trace,
                    ABOUT_STATE SAY_NODE " applies entry " SAY_ENTRY " again before it has named it",
                    machine->id, index);
         else if (replica_look(machine->world, machine->id, &view) && view.snapshot + 1 < index &&
-                 !crash->failed && !machine->host->ailed)
+                 !crash->failed && !harmed(machine->world, 1u << machine->id, HARM_DISK_FAULTY, 0))
             BREACH(machine, BACKUP,
                    ABOUT_SNAPSHOT SAY_NODE " applies entry " SAY_ENTRY " again without a snapshot",
                    machine->id, index);
