@@ -150,7 +150,7 @@ static void client_info(struct step *step)
 /* A subscriber is not a normal client. */
 static void client_list(struct step *step)
 {
-    step->due->lengthy = true;
+    step->due->lengthy++;
     if (!step_is(step, "* type normal") && !step_is(step, "* type pubsub"))
         step_report(step);
     else if (step->count == 4 && step_is(step, "* pubsub") == is_subscriber(step->model))

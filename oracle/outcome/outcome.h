@@ -167,7 +167,7 @@ struct octo_redis_due {
         OCTO_REDIS_EXEC, /* So it does, and the reply has one element for each pattern. */
     } route;
     bool muted;           /* It sends no reply. */
-    bool lengthy;         /* The reply may describe all commands or all connections. */
+    uint32_t lengthy;     /* This many reports may describe all commands or all connections. */
     const char *patterns; /* Each one ends with a zero byte. */
     uint32_t count, size;
     struct octo_buffer request;

@@ -183,6 +183,6 @@ void step_report(struct step *step)
     char scratch[REPORT_BYTES];
 
     if (step_is(step, "command") || step_is(step, "command info"))
-        step->due->lengthy = true;
+        step->due->lengthy++;
     step_reply(step, pattern_find(step->line, step->setup->keys, scratch));
 }

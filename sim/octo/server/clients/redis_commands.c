@@ -17,10 +17,11 @@
     8u /* A dialog has this many commands, and as many more to end a transaction. \
         */
 /* Each request may take a request timeout, for which the operation behind it has to wait. */
-#define DIALOG_REQUESTS 2u
-/* A reply that needs no cluster is no longer than this, or than the second if it is lengthy. */
-#define REPLY_BYTES     1536u
-#define LENGTHY_BYTES   (32u * 1024u)
+#define DIALOG_REQUESTS   2u
+/* A report is no longer than this. A lengthy one may also have a line for each client. */
+#define REPORT_BYTES      1536u
+#define LENGTHY_BYTES     (32u * 1024u)
+#define CLIENT_LINE_BYTES 256u
 
 struct writer {
     struct octo_world *world;
@@ -81,9 +82,10 @@ static struct expected *expect(struct writer *writer, const struct octo_redis_du
         return expected;
     expected->pattern = memcpy(pool_take(&writer->clients->pool, size), patterns, size);
     expected->pattern_bytes = size;
-    expected->reply_bytes = due->lengthy ? LENGTHY_BYTES : size;
+    expected->reply_bytes =
+        size + due->lengthy * (LENGTHY_BYTES + CLIENT_LINE_BYTES * writer->world->clients->count);
     for (uint32_t at = 0; at < size; at += (uint32_t)strlen(patterns + at) + 1)
-        expected->reply_bytes += strchr(patterns + at, '*') != NULL ? REPLY_BYTES : 0;
+        expected->reply_bytes += strchr(patterns + at, '*') != NULL ? REPORT_BYTES : 0;
     connection->reply_bytes += expected->reply_bytes;
     if (connection->reply_bytes >
         cluster_settings(writer->world, connection->machine)->options.output_bytes_max)
@@ -391,7 +393,8 @@ void redis_greet(struct octo_world *world, struct redis_connection *connection)
     writer.greets = true;
     connection->was_fresh = false;
     connection->inlined = writer.bits != 0 && draw(&writer, 3) == 0;
-    if (writer.bits != 0 && draw(&writer, 2) == 0)
+    /* A run that measures throughput has no bandwidth to spare for reports. */
+    if (writer.bits != 0 && !feature_on(world, FEATURE_OVERLOAD) && draw(&writer, 2) == 0)
         dialog_begin(&writer, "<greeting>", DIALOG_MOST / 2, 0);
     dialog_end(&writer, false);
     if (writer.bits != 0 && draw(&writer, 2) == 0)
@@ -520,7 +523,13 @@ static void extra_write(struct writer *writer)
 /* The server must still send all earlier replies, and must execute nothing that follows. */
 static void ending_write(struct writer *writer)
 {
-    static const char broken[] = "*2\r\n$3\r\nDEL\r\n$2\r\nkey0\r\n";
+    static const char *const broken[] = {"*2\r\n$3\r\nDEL\r\n$2\r\nkey0\r\n",
+                                         "*2\r\n$3\r\nDEL\r\n$-1\r\n",
+                                         "*2\r\n$3\r\nDEL\r\n+key0\r\n",
+                                         "*x\r\n",
+                                         "*9999999\r\n",
+                                         "DEL \"key0\r\n",
+                                         "DEL 'key0'x\r\n"};
     static const char incomplete[] = "*2\r\n$3\r\nDEL\r\n$4\r\nkey0\r\n";
     const uint32_t how = draw(writer, 8);
 
@@ -533,7 +542,8 @@ static void ending_write(struct writer *writer)
         say(writer, "QUIT");
     } else if (how == 1) {
         dialog_end(writer, true);
-        redis_put(writer->world, writer->connection, broken, sizeof broken - 1);
+        const char *bytes = broken[draw(writer, sizeof broken / sizeof *broken)];
+        redis_put(writer->world, writer->connection, bytes, strlen(bytes));
         (void)redis_expect(writer->world, writer->connection, "-ERR Protocol error");
         writer->connection->model.closed = true;
     } else if (how == 2) {
