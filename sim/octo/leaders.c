@@ -35,7 +35,7 @@ static bool disks_too_slow(const struct octo_world *world)
 
 /* A log that no snapshot trims in time fills up on any disk. Half of it leaves ample space for the
  * reserves that the kernel keeps. */
-static bool log_half_full(const struct octo_world *world, octo_node_id id)
+bool log_half_full(const struct octo_world *world, octo_node_id id)
 {
     const struct octo_config *const config = &replicas_of(world)->config;
     const struct replica *const replica = &replicas_of(world)->nodes[id];

@@ -275,6 +275,8 @@ void replicas_running(const struct octo_world *world,
 octo_node_id replicas_leader(const struct octo_world *world);
 /* replica_stopwatch is the stopwatch of struct octo_effects, with the world as its context. */
 octo_time_ns replica_stopwatch(void *world);
+/* log_half_full returns true if a running node uses half of a limit of its log (leaders.c). */
+bool log_half_full(const struct octo_world *world, octo_node_id id);
 /* replicas_at_rest returns true if every member is ready and has applied the leader's whole log. */
 bool replicas_at_rest(const struct octo_world *world, char *why, size_t size);
 

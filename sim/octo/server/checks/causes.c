@@ -413,13 +413,14 @@ static uint8_t refusals_of(enum octo_err status, bool may_use_reserve)
                                              : 0;
 }
 
-/* A kernel's refusal explains only the outcomes of the call or the connection that made the
- * request. A full log explains a delay only while a snapshot is under way, which frees the log. */
+/* A kernel's refusal explains only the outcomes of the call or connection that made the request.
+ * FULL explains a delay only if the log is long, and a snapshot that trims it is under way. */
 static void refusal_note(struct octo_world *world, octo_node_id machine, struct request_key key,
                          enum octo_err status, bool may_use_reserve)
 {
     struct server_clients *clients = server_clients_of(world);
     const uint8_t refusals = refusals_of(status, may_use_reserve);
+    const octo_time_ns snapshot_used = clients->troubles[machine].snapshot_used;
 
     if (status == OCTO_ERR_SESSIONS_FULL)
         clients->refusals.sessions_full = world->now;
@@ -427,9 +428,9 @@ static void refusal_note(struct octo_world *world, octo_node_id machine, struct 
         clients->refusals.no_space = world->now;
     if (status == OCTO_ERR_FULL || status == OCTO_ERR_NOT_READY)
         clients->unsteady = world->now;
-    if (status == OCTO_ERR_FULL)
-        clients->reorganized =
-            octo_max_u64(clients->reorganized, clients->troubles[machine].snapshot_used);
+    if (status == OCTO_ERR_FULL && snapshot_used > clients->reorganized &&
+        replicas_of(world)->nodes[machine].node != NULL && log_half_full(world, machine))
+        clients->reorganized = snapshot_used;
     if (refusals == 0)
         return;
     library_refused(world, key, refusals);
