@@ -222,9 +222,9 @@ static bool check_coverage(struct octo_world *world)
     const struct octo_clients *clients = world->clients;
     uint64_t reads = (uint64_t)clients->reads_possible * world->drawing.read_ppm / 1000000;
 
-    /* A server's client does not repeat a refused read. The cause of each refusal is judged. */
-    if (replicas_of(world)->server != NULL && clients->failed != 0)
-        reads = reads * (clients->begun - clients->failed) / clients->begun;
+    /* A server's client does not repeat a read that has failed. The cause of that is judged. */
+    if (replicas_of(world)->server != NULL && clients->begun != 0)
+        reads = reads * clients->acked / clients->begun;
     if (world->elections == 0)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS, "no leader was ever elected");
     else if (!leaders_steady(world))

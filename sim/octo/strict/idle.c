@@ -75,7 +75,7 @@ static bool tables_busy(struct octo_world *world, const struct machine *machine,
            exceeds(machine->id, "clients", clients, 0, why, size);
 }
 
-static bool server_busy(struct octo_world *world, octo_node_id id, char *why, size_t size)
+static bool has_clients(const struct octo_world *world, octo_node_id id, char *why, size_t size)
 {
     const struct machine *const machine = machine_of(world, id);
     uint32_t others = 0;
@@ -85,7 +85,14 @@ static bool server_busy(struct octo_world *world, octo_node_id id, char *why, si
         others += connection != NULL && connection->socket != NULL &&
                   octo_connection_port(i) != OCTO_PORT_PEER;
     }
-    return exceeds(id, "connections of clients", others, 0, why, size) ||
+    return exceeds(id, "connections of clients", others, 0, why, size);
+}
+
+static bool server_busy(struct octo_world *world, octo_node_id id, char *why, size_t size)
+{
+    const struct machine *const machine = machine_of(world, id);
+
+    return has_clients(world, id, why, size) ||
            exceeds(id, "sessions", sessions_count(world, id), replicas_of(world)->strict.sessions,
                    why, size) ||
            exceeds(id, "bytes of its heap", machine->heap.blocks.bytes,
@@ -95,14 +102,19 @@ static bool server_busy(struct octo_world *world, octo_node_id id, char *why, si
 
 /* Sessions expire only when another one is opened, so those of crashed nodes may still be there.
  * The library keeps a session for the next call, so each member may add one. */
-void strict_idle_prepare(struct octo_world *world)
+bool strict_clients_left(struct octo_world *world, char *why, size_t size)
 {
     if (replicas_of(world)->server == NULL)
-        return;
-    replicas_of(world)->strict.sessions =
-        sessions_count(world, replicas_leader(world)) +
-        (cluster_speaks_redis(world) ? 0 : host_count(strict_members(world)));
+        return true;
     server_clients_leave(world);
+    for (uint32_t set = strict_members(world); set != 0; set &= set - 1) {
+        if (has_clients(world, (octo_node_id)__builtin_ctz(set), why, size))
+            return false;
+    }
+    replicas_of(world)->strict.sessions =
+        sessions_count(world, strict_pick(world, strict_members(world))) +
+        (cluster_speaks_redis(world) ? 0 : host_count(strict_members(world)));
+    return true;
 }
 
 enum strict_result strict_idle(struct octo_world *world, bool first, char *why, size_t size)

@@ -1,5 +1,5 @@
 /* The strict phase requires service at every node, and again soon after the leader is killed. */
-#include "sim/octo/server/cluster.h"
+#include "sim/octo/server/clients/clients.h"
 #include "sim/octo/strict/strict.h"
 #include "sim/workload/clients.h"
 
@@ -69,8 +69,10 @@ static bool sessions_expire(const struct octo_world *world)
 /* Returns true until the pause after a documented limit is over. */
 static bool limit_pauses(struct octo_world *world, struct strict_clients *state)
 {
-    if (state->again == 0 && sessions_expire(world))
-        state->again = world->now + (LIMIT_PAUSE_NS << state->tries);
+    if (state->again == 0 && replicas_of(world)->server != NULL) {
+        server_clients_leave(world);
+        state->again = world->now + (LIMIT_PAUSE_NS << (sessions_expire(world) ? state->tries : 0));
+    }
     strict_progress(world);
     return world->now < state->again;
 }
@@ -91,12 +93,13 @@ enum strict_result strict_service(struct octo_world *world, bool first, char *wh
     struct strict_clients *const state =
         first ? state_begin(world) : replicas_of(world)->strict.clients;
     const struct client_probe *const probe = &world->clients->probe;
+    const bool asked = probe->count != 0;
 
-    if (first)
-        strict_idle_prepare(world);
+    if (!asked && !strict_clients_left(world, why, size))
+        return STRICT_WAITS;
     (void)snprintf(why, size, SAY_NODE " does not answer a %s", lowest(state->members),
                    state->requests % 2 != 0 ? "read" : "write");
-    if (!first && probe->result == PROBE_REFUSED) {
+    if (asked && probe->result == PROBE_REFUSED) {
         world_break(world, OCTO_PROPERTY_LIVENESS,
                     "in the strict phase, " SAY_NODE " answers the only request with '%s'",
                     probe->node, probe->refusal);
@@ -104,12 +107,12 @@ enum strict_result strict_service(struct octo_world *world, bool first, char *wh
     }
     if (world->over || !clients_done(world))
         return STRICT_WAITS;
-    if (!first && probe->result == PROBE_LIMITED) {
+    if (asked && probe->result == PROBE_LIMITED) {
         if (state->tries == LIMIT_TRIES)
             return limit_stays(world, probe->node);
         if (limit_pauses(world, state))
             return STRICT_WAITS;
-    } else if (!first) {
+    } else if (asked) {
         state->tries = 0;
         if (++state->requests % 2 == 0)
             state->members &= state->members - 1;

@@ -3,17 +3,19 @@
 #include "sim/octo/server/state.h"
 
 #define SMALL_MESSAGE_BYTES 1024u /* This holds the entry of a usual command. */
+#define VOTERS_LEAST        3u    /* With so many, a majority can do without any one node. */
 
 static const struct step {
     enum counted_check check;
     strict_step *kernels, *servers; /* A host without a function cannot take the step. */
+    bool own_machine;               /* Only the key-value store is sure to allow it. */
 } STEPS[] = {
-    {CHECK_STRICT_MEMBERS, kernel_repair, operator_repair},
-    {CHECK_STRICT_SERVICE, strict_service, strict_service},
-    {CHECK_STRICT_IDLE, strict_idle, strict_idle},
-    {CHECK_STRICT_BACKUP, NULL, operator_strict_backup},
-    {CHECK_STRICT_FAILOVER, strict_failover, strict_failover},
-    {CHECK_STRICT_DIVERGENCE, NULL, digests_strict},
+    {CHECK_STRICT_MEMBERS, kernel_repair, operator_repair, false},
+    {CHECK_STRICT_SERVICE, strict_service, strict_service, false},
+    {CHECK_STRICT_IDLE, strict_idle, strict_idle, false},
+    {CHECK_STRICT_BACKUP, NULL, operator_strict_backup, true},
+    {CHECK_STRICT_FAILOVER, strict_failover, strict_failover, false},
+    {CHECK_STRICT_DIVERGENCE, NULL, digests_strict, true},
 };
 
 #define STEP_COUNT (sizeof STEPS / sizeof *STEPS)
@@ -97,7 +99,8 @@ static bool step_over(struct octo_world *world, char *why, size_t size)
     phase->begun = true;
     const enum strict_result result =
         take != NULL ? take(world, first, why, size) : STRICT_NOT_JUDGED;
-    if (result != STRICT_NOT_JUDGED)
+    if (take != NULL && world->drawing.founders >= VOTERS_LEAST &&
+        (!step->own_machine || world->machine == &octo_machine_kv))
         check_relied_on(world, step->check);
     if (result != STRICT_WAITS)
         (result == STRICT_DONE ? case_judged : case_not_judged)(world, step->check);

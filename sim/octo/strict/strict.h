@@ -31,10 +31,10 @@ octo_time_ns strict_round_trip_ns(const struct octo_world *world);
 
 /* These send requests to every member, and kill the leader (service.c). */
 strict_step strict_service, strict_failover;
-/* This waits until the members are within their idle bounds (idle.c). strict_idle_prepare precedes
- * the first request. */
+/* This waits until the members are within their idle bounds (idle.c). strict_clients_left precedes
+ * the first request: it ends the connections of clients, and returns true when the servers know. */
 strict_step strict_idle;
-void strict_idle_prepare(struct octo_world *world);
+bool strict_clients_left(struct octo_world *world, char *why, size_t size);
 
 /* These replace the members that cannot return by themselves (kernel/repair.c, server/operator/).
  * They are not judged if the manual has no such repair for this cluster. */

@@ -179,7 +179,8 @@ uint64_t digests_compute(void *context, const struct octo_node *node)
 
 /* ---- The strict phase ------------------------------------------------------------------------ */
 
-/* Returns the members that must stop if their state differs. */
+/* Returns the members that must stop if their state differs. The stop of one that may have lost
+ * data would count as an exemption. */
 static uint32_t stoppable_find(const struct octo_world *world)
 {
     uint32_t found = 0;
@@ -189,7 +190,7 @@ static uint32_t stoppable_find(const struct octo_world *world)
         /* Newer code outvotes nobody. */
         if (version_of(machine) != version_of(machine_of(world, replicas_leader(world))))
             return 0;
-        if (stops_if_outvoted(machine) &&
+        if (stops_if_outvoted(machine) && !ledger_impaired(world, machine->id) &&
             hosts_are_majority(world, octo_server_kernel(machine->process.server),
                                strict_members(world) & ~(1u << machine->id)))
             found |= set & -set;
