@@ -60,6 +60,7 @@ kernel_sources = files(
   'raft/log_end.c',
   'raft/version.c',
   'raft/members.c',
+  'raft/noop.c',
   'raft/pre_vote.c',
   'raft/raft.c',
   'raft/read_index.c',

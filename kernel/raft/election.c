@@ -234,14 +234,6 @@ void octo_raft_lead(struct octo_raft *raft, struct octo_step *step)
     raft->active = 0;
     raft->term_first = log->last + 1;
     octo_raft_timers_begin(raft, step);
-
-    /* Entries of earlier terms are committed by one of our own only (section 5.4.2, 8). */
-    const struct octo_entry noop = {
-        .index = log->last + 1, .term = octo_raft_term(raft), .kind = OCTO_ENTRY_NOOP};
-    if (octo_wal_append(raft->wal, &noop) != OCTO_ERR_OK) {
+    if (!octo_raft_noop_append(raft, step))
         octo_step_mark(step, OCTO_MARK_LOG_FULL);
-        return;
-    }
-    octo_step_trace(step, OCTO_TRACE_APPEND, noop.index, noop.index, noop.term,
-                    octo_log_sequence(log, noop.index));
 }

@@ -39,7 +39,8 @@ void octo_raft_log_end_answer(struct octo_raft *raft, struct octo_step *step,
 {
     const struct octo_log *log = octo_raft_log(raft);
 
-    if (raft->role != OCTO_ROLE_LEADER || log->last == 0)
+    /* Only an entry of this term is ahead of all that the follower may have found again. */
+    if (raft->role != OCTO_ROLE_LEADER || log->last < raft->term_first)
         return;
     const struct octo_position end = octo_log_position(log, log->last);
     struct octo_message message = {

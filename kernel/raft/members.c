@@ -163,6 +163,13 @@ bool octo_raft_votes(const struct octo_raft *raft)
      TYPE(SNAPSHOT_RESPONSE) | TYPE(CHUNK_RESPONSE) | TYPE(CONFIRM_RESPONSE) | \
      TYPE(LEASE_RESPONSE) | TYPE(STANDING) | TYPE(READ_INDEX_REQUEST))
 
+/* A leader commits a pile of no-ops without asking the nodes that its log has removed (noop.c). */
+static bool shut_out(const struct octo_raft *raft, octo_node_id id)
+{
+    return id <= raft->members.id_last && octo_members_find(&raft->members, id) == 0 &&
+           octo_raft_noops_piled(raft);
+}
+
 /* All else is taken from anybody: a node that is behind does not know who leads by now. */
 bool octo_raft_disturbs(const struct octo_raft *raft, const struct octo_message *message)
 {
@@ -170,7 +177,8 @@ bool octo_raft_disturbs(const struct octo_raft *raft, const struct octo_message 
 
     if ((type & COUNTS) != 0)
         return message->from != octo_raft_id(raft, octo_slot(message->from));
-    return (type & ASKS) != 0 && octo_raft_removed(raft, message->from);
+    return (type & ASKS) != 0 &&
+           (octo_raft_removed(raft, message->from) || shut_out(raft, message->from));
 }
 
 void octo_raft_members_leave(struct octo_raft *raft, struct octo_step *step)

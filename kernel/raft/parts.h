@@ -306,6 +306,13 @@ void octo_raft_peer_refused(struct octo_raft *raft, struct octo_step *step, stru
                             const struct octo_append_response *refusal);
 void octo_raft_peers_check(const struct octo_raft *raft);
 
+/* noop.c. octo_raft_noop_append returns false if the leader's log has no space for its no-op.
+ * octo_raft_noops_commit commits a pile of no-ops that all members hold. octo_raft_noops_piled
+ * returns true if the entries that are not applied contain such a pile. */
+bool octo_raft_noop_append(struct octo_raft *raft, struct octo_step *step);
+void octo_raft_noops_commit(struct octo_raft *raft, struct octo_step *step);
+bool octo_raft_noops_piled(const struct octo_raft *raft);
+
 /* commit.c */
 void octo_raft_commit_count(struct octo_raft *raft, struct octo_step *step);
 

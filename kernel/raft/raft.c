@@ -300,6 +300,8 @@ void octo_raft_advance(struct octo_raft *raft, struct octo_step *step)
             octo_raft_log_end_ask(raft, step);
         return;
     }
+    if (raft->term_first > octo_raft_log(raft)->last && !octo_raft_noop_append(raft, step))
+        octo_raft_noops_commit(raft, step);
     octo_raft_transfer_follow(raft, step);
     octo_raft_confirm_begin(raft, step); /* A single voter has its answer at once. */
     octo_raft_read_answer_due(raft, step);

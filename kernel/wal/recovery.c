@@ -283,6 +283,12 @@ static void floor_find(struct octo_wal *wal, octo_index tail)
         scan->unreached.sequence > octo_max_u64(scan->accepted, scan->marker.sequence) &&
         octo_wal_ahead(&scan->unreached.at, &floor))
         floor = scan->unreached.at;
+    /* A loss may uncover replaced entries of a later term. They must not win an election, because
+     * what replaced them may be committed without an entry of a still later one (raft/noop.c). */
+    const struct octo_position last = octo_log_position(&wal->log, wal->log.last);
+    if (scan->lost && last.index > wal->log.base.index && last.index < tail &&
+        octo_wal_ahead(&last, &floor))
+        floor = (struct octo_position){.index = last.index + 1, .term = last.term};
     /* Without markers between records and acknowledgement a torn tail may have been acknowledged.
      * So may what stood in sectors that neither topic gives, if a marker had room behind it. One
      * such sector may have been the marker of records that are there; if the log does not reach

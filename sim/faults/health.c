@@ -3,6 +3,8 @@
 #include "sim/faults/exempt.h"
 #include "sim/world/network.h"
 
+#define CERTAIN_PPM 1000000u
+
 /* ---- Faults ---------------------------------------------------------------------------------- */
 
 static void extend(octo_time_ns *until, octo_time_ns time)
@@ -188,6 +190,8 @@ void health_look(struct octo_world *world)
     health->looked = world->now;
     links_look(world, cut);
     world->engine->checks->survey(world, &quorums);
+    if (world->drawing.crash_elected_ppm >= CERTAIN_PPM && !world_calm(world))
+        quorums.candidates = 0; /* A fault that hits every new leader spares no majority. */
     if (memcmp(&quorums, &health->quorums, sizeof quorums) != 0) {
         health->quorums_since = octo_min_u64(health_since(world, 0, 0), world->now);
         health->quorums = quorums;

@@ -2,6 +2,7 @@
  * behind them, and nothing is committed before that is here too. */
 #include <criterion/criterion.h>
 
+#include "kernel/wal/wal.h"
 #include "tests/unit/raft_bench.h"
 
 #define ENTRIES 64u
@@ -62,4 +63,88 @@ Test(log_full, keeps_room_for_its_own_noop)
     cr_assert_eq(bench_view(bench).role, OCTO_ROLE_LEADER);
     cr_assert_eq(bench_view(bench).last, last + 1);
     bench_free(bench);
+}
+
+/* ---- A pile of no-ops ------------------------------------------------------------------------ */
+
+/* Node 2 leads the next term, and appends this entry without committing anything. */
+static void next_term(struct bench *bench, struct octo_entry entry)
+{
+    const struct octo_node_view view = bench_view(bench);
+    uint8_t bytes[256];
+    struct octo_entry last = {.term = 0};
+
+    (void)octo_node_entry(bench->node, view.last, &last);
+    entry.term = view.term + 1;
+    bench_tell(bench, (struct octo_message){
+                          .type = OCTO_MESSAGE_APPEND_REQUEST,
+                          .from = 2,
+                          .term = entry.term,
+                          .append_request = {view.last, last.term, .entry_count = 1},
+                          .entries = bytes,
+                          .entries_bytes = octo_entry_encode(&entry, bytes, sizeof bytes)});
+    bench_settle(bench);
+    cr_assert_eq(bench_view(bench).last, view.last + 1);
+}
+
+static void noops(struct bench *bench, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        next_term(bench, (struct octo_entry){.kind = OCTO_ENTRY_NOOP});
+}
+
+/* Node 3 may hold other entries of a later term, so a majority is not enough (figure 8). */
+Test(log_full, commits_a_pile_that_all_members_hold)
+{
+    struct bench *bench = follower(1000, 0);
+
+    offer(bench, LIMIT, 0);
+    noops(bench, ENTRIES - LIMIT);
+    bench_crash(bench);
+    bench_lead(bench);
+    const octo_term term = bench_view(bench).term;
+    bench_ack(bench, 2, term, ENTRIES);
+    cr_assert_eq(bench_view(bench).commit, 0);
+
+    /* Its log is no bound for a node that has lost an unknown part of its own. */
+    bench_tell(bench, (struct octo_message){.type = OCTO_MESSAGE_FETCH_REQUEST,
+                                            .from = 3,
+                                            .term = term,
+                                            .fetch_request = {.index = OCTO_FLOOR_UNKNOWN}});
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_LOG_END, 3), 0);
+
+    bench_ack(bench, 3, term, ENTRIES);
+    cr_assert_eq(bench_view(bench).commit, ENTRIES);
+    bench_settle(bench);
+    cr_assert_eq(bench_view(bench).last, ENTRIES + 1);
+    bench_ack(bench, 2, term, ENTRIES + 1);
+    cr_assert_eq(bench_view(bench).commit, ENTRIES + 1);
+    bench_free(bench);
+}
+
+/* A leader may have committed the pile without the node that the log removes. */
+Test(log_full, a_pile_shuts_out_a_removed_node)
+{
+    for (uint32_t count = ENTRIES - LIMIT - 1; count <= ENTRIES - LIMIT; count++) {
+        const struct octo_members_change removal = {.kind = OCTO_MEMBERS_REMOVE, .id = 3};
+        struct bench *bench = bench_new(1, 3);
+        struct octo_members first, joint, last;
+        uint8_t bytes[OCTO_MEMBERS_BYTES_MAX];
+
+        bench->config.log_entries_max = ENTRIES;
+        bench->config.log_keep_entries = 0;
+        bench->config.members_max = 3;
+        bench_boot(bench);
+        bench_settle(bench);
+        octo_members_first(&first, 3);
+        cr_assert_eq(octo_members_change(&first, &removal, 3, &joint), OCTO_ERR_OK);
+        octo_members_finish(&joint, &last);
+        next_term(bench, (struct octo_entry){.kind = OCTO_ENTRY_MEMBERS,
+                                             .command = bytes,
+                                             .size = octo_members_encode(&last, bytes)});
+        noops(bench, count);
+        bench_vote_request(bench, 3, 100, 1, 99);
+        cr_assert_eq(bench_view(bench).vote, count < ENTRIES - LIMIT ? 3 : 0);
+        bench_free(bench);
+    }
 }

@@ -531,6 +531,44 @@ Test(wal_damage, lost_snapshot_that_the_log_never_saw)
     free(world);
 }
 
+/* An entry of term 1 has replaced one of term 2, and is lost. The replaced one comes to light, and
+ * would win an election against the logs that hold the other. */
+Test(wal_damage, replaced_entry_of_a_later_term)
+{
+    static const struct {
+        octo_index index;
+        octo_term term;
+    } entries[] = {{1, 1}, {2, 2}, {2, 1}};
+    struct world *world = world_make();
+    struct place place = {.number = 1, .damage = OCTO_DAMAGE_GARBAGE};
+
+    world_reset(world, 1);
+    world->config.segment_bytes = 1u << 14;
+    world_boot(world, true);
+    world_settle(world);
+    for (size_t i = 0; i < sizeof entries / sizeof entries[0]; i++) {
+        struct octo_step step = world_step_begin(world);
+        while (octo_simdisk_durable_sector(world->disk, topic_file(0, 1), place.sector) != NULL)
+            place.sector++;
+        world->term = entries[i].term;
+        world->model.promised = (struct octo_position){0}; /* The model's terms never fall. */
+        cr_assert(world_append(world, entries[i].index, 10) == OCTO_ERR_OK);
+        world_step_end(world, &step);
+        world_settle(world);
+    }
+    world->model.lossy = true;
+    for (uint32_t boots = 0; boots < 2; boots++) {
+        world_power_loss(world, LOSE_ALL);
+        for (uint32_t topic = 0; topic < 2; topic++)
+            (void)strike(world, topic, &place);
+        world_boot(world, false);
+        world_settle(world);
+        cr_assert_eq(octo_log_term(octo_wal_log(world->wal), 2), 2);
+        cr_assert(recovering(world));
+    }
+    free(world);
+}
+
 /* Every marker of both topics is damaged: what was promised is not known any more. */
 Test(wal_damage, all_markers)
 {

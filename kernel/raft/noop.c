@@ -1,0 +1,71 @@
+/* A leader's no-op, and the way out if the no-ops of earlier leaders leave no space for it.
+ *
+ * A majority commits entries of earlier terms only together with one of the leader's own, because a
+ * node with other entries of a later term could still be elected (section 5.4.2, figure 8). Leaders
+ * that commit nothing therefore leave a *pile* of no-ops, which fills any log in the end.
+ *
+ * A leader that is stuck behind a pile commits what *all* members have acknowledged in its term, as
+ * that section also allows. A snapshot then makes space. No node that lacks those entries can lead:
+ *
+ * - Every member has them. Learners count, because another log may have promoted them.
+ * - A member that loses them does not campaign, even if that uncovers entries of a later term
+ *   (kernel/wal/recovery.c).
+ * - A node that the log has removed gets no vote from a member, which either has applied the
+ *   removal or holds the pile after it (members.c).
+ */
+#include "kernel/raft/parts.h"
+
+/* So many no-ops in a row are a pile. Ordinary elections leave far fewer, and the number does not
+ * depend on the size of a log unless that reserves fewer slots. */
+#define PILE_ENTRIES 16u
+
+bool octo_raft_noop_append(struct octo_raft *raft, struct octo_step *step)
+{
+    const struct octo_entry noop = {
+        .index = raft->term_first, .term = octo_raft_term(raft), .kind = OCTO_ENTRY_NOOP};
+
+    octo_assert(noop.index == octo_raft_log(raft)->last + 1);
+    if (octo_wal_append(raft->wal, &noop) != OCTO_ERR_OK)
+        return false;
+    octo_step_trace(step, OCTO_TRACE_APPEND, noop.index, noop.index, noop.term,
+                    octo_log_sequence(octo_raft_log(raft), noop.index));
+    return true;
+}
+
+/* Returns true if a pile ends at `end` and lies above `after`. */
+static bool pile_ends(const struct octo_log *log, octo_index after, octo_index end)
+{
+    const uint64_t reserve = log->entries_max - octo_log_entries_limit(log);
+    const uint64_t count = octo_min_u64(PILE_ENTRIES, octo_max_u64(reserve, 1));
+
+    if (end < octo_max_u64(after, log->base.index) + count)
+        return false;
+    for (octo_index index = end; index > end - count; index--) {
+        if (octo_log_slot(log, index)->kind != OCTO_ENTRY_NOOP)
+            return false;
+    }
+    return true;
+}
+
+bool octo_raft_noops_piled(const struct octo_raft *raft)
+{
+    const struct octo_log *log = octo_raft_log(raft);
+
+    for (octo_index end = log->last; end > *raft->applied; end--) {
+        if (pile_ends(log, *raft->applied, end))
+            return true;
+    }
+    return false;
+}
+
+void octo_raft_noops_commit(struct octo_raft *raft, struct octo_step *step)
+{
+    const uint32_t others = octo_members_all(&raft->members) & ~octo_raft_bit(raft->slot);
+    octo_index held = octo_wal_durable(raft->wal);
+
+    octo_assert(raft->role == OCTO_ROLE_LEADER);
+    for (uint32_t set = others; set != 0; set &= set - 1)
+        held = octo_min_u64(held, raft->peers[__builtin_ctz(set) - 1].match);
+    if (pile_ends(octo_raft_log(raft), octo_max_u64(raft->commit, raft->members.index), held))
+        octo_raft_commit_raise(raft, step, held);
+}
