@@ -72,6 +72,23 @@ static bool room_find(struct octo_wal *wal, struct octo_step *step, uint32_t byt
     return wal->flush.count == 0 && octo_wal_segments_roll(wal, step, bytes, reserve);
 }
 
+/* Returns the most bytes that a batch with entries may have, or 0 if the next entry has to wait.
+ * The second half of a full disk's last segment is for markers, boots and no-ops. */
+static uint32_t batch_most(struct octo_wal *wal)
+{
+    const struct wal_segments *segments = &wal->segments;
+    const uint32_t most = (uint32_t)octo_min_u64(wal->config.flush_bytes_max, segment_room(wal));
+
+    if (!segments->no_space || segments->count > segments->live || wal->stage != OCTO_WAL_READY)
+        return most;
+    const uint64_t half = wal_sector_start(wal, wal_segment_current(wal)->bytes / 2);
+    const uint32_t least = batch_least(wal, true);
+    if (wal->flush.append_offset + least <= half)
+        return (uint32_t)octo_min_u64(most, half - wal->flush.append_offset);
+    const uint32_t next = octo_log_slot(&wal->log, wal->flush.submitted_index + 1)->kind;
+    return next == OCTO_ENTRY_NOOP ? least : 0;
+}
+
 /* ---- Records --------------------------------------------------------------------------------- */
 
 static void put(struct octo_wal *wal, struct wal_batch *batch, const struct octo_record *record)
@@ -181,7 +198,8 @@ bool octo_wal_fill(struct octo_wal *wal, struct octo_step *step, struct wal_batc
     /* A marker does not wait for room for entries. */
     if (entries)
         entries = room_find(wal, step, batch_least(wal, true), wal->stage == OCTO_WAL_READY);
-    if (!entries && (!heads || !room_find(wal, step, batch_least(wal, false), false)))
+    const uint32_t most = entries ? batch_most(wal) : 0;
+    if (most == 0 && (!heads || !room_find(wal, step, batch_least(wal, false), false)))
         return false;
 
     batch->stage = WAL_BATCH_FILLED;
@@ -193,9 +211,7 @@ bool octo_wal_fill(struct octo_wal *wal, struct octo_step *step, struct wal_batc
     batch->last = (struct wal_mark){0};
     batch->place = octo_segment_place(wal_segment_current(wal)->number, flush->append_offset);
     put_heads(wal, batch);
-    if (entries &&
-        put_entries(wal, batch,
-                    (uint32_t)octo_min_u64(wal->config.flush_bytes_max, segment_room(wal))) > 1)
+    if (most != 0 && put_entries(wal, batch, most) > 1)
         octo_step_mark(step, OCTO_MARK_GROUP_COMMIT);
     octo_assert(batch->used > 0);
     batch->bytes = (uint32_t)octo_align_up(batch->used, wal->config.sector_bytes);

@@ -199,21 +199,11 @@ static uint32_t entries_end(const struct wal_segments *segments)
     return segments->no_space && spares(segments) == 0 ? bytes / 4 : bytes;
 }
 
-/* Reads wait for the no-op of a new leader, so it goes beyond that end. Entries before it are taken
- * along in the first half only: a leader with more room has ever more of them. */
-static bool noop_passes(const struct octo_wal *wal)
-{
-    struct octo_entry next;
-
-    if (wal->flush.append_offset < 2 * entries_end(&wal->segments))
-        return noop_waits(wal);
-    return octo_log_entry(&wal->log, wal->flush.submitted_index + 1, &next) &&
-           next.kind == OCTO_ENTRY_NOOP;
-}
-
+/* Reads wait for the no-op of a new leader, so it goes beyond that end with the entries before it.
+ * fill.c limits how far: a leader with more room has ever more of them. */
 bool octo_wal_segments_kept(const struct octo_wal *wal)
 {
-    if (wal->flush.append_offset > entries_end(&wal->segments) && !noop_passes(wal))
+    if (wal->flush.append_offset > entries_end(&wal->segments) && !noop_waits(wal))
         return true;
     return wal->segments.kept && wal->segments.live > wal->config.segments_max;
 }
