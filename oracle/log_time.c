@@ -17,7 +17,8 @@ void octo_oracles_drift(struct octo_oracles *oracles, uint32_t drift_ppm)
     oracles->drift_ppm = drift_ppm;
 }
 
-octo_time_ns oracle_passed_at_most(const struct octo_oracles *oracles, octo_time_ns elapsed)
+/* Returns how far any clock can advance in so much virtual time. */
+static octo_time_ns passed_at_most(const struct octo_oracles *oracles, octo_time_ns elapsed)
 {
     return elapsed + elapsed * oracles->drift_ppm / PPM + 2;
 }
@@ -25,8 +26,7 @@ octo_time_ns oracle_passed_at_most(const struct octo_oracles *oracles, octo_time
 static octo_time_ns high_now(const struct octo_oracles *oracles, const struct oracle_node *node,
                              octo_time_ns now)
 {
-    return node->wall == 0 ? 0
-                           : node->wall_high + oracle_passed_at_most(oracles, now - node->wall_at);
+    return node->wall == 0 ? 0 : node->wall_high + passed_at_most(oracles, now - node->wall_at);
 }
 
 void oracle_time_seen(const struct octo_oracles *oracles, const struct oracle_step *step)
@@ -95,7 +95,7 @@ void oracle_time_stamped(struct octo_oracles *oracles, const struct oracle_step 
     /* Who belongs to the majority may change; log time goes on from where any before has let it
      * come. A leader that was replaced without knowing may be ahead of its successor. */
     const octo_time_ns gone_on =
-        oracles->stamped + oracle_passed_at_most(oracles, step->seen->time - oracles->stamped_at);
+        oracles->stamped + passed_at_most(oracles, step->seen->time - oracles->stamped_at);
     if (oracles->members.count > 0 || oracles->inherited > 0)
         high = octo_max_u64(high, gone_on);
     if (entry->time > high) {

@@ -133,6 +133,7 @@ struct oracle_node {
 struct oracle_term {
     octo_term term;
     octo_node_id leader; /* 0: none was seen */
+    uint32_t successors; /* The leader has sent TIMEOUT_NOW to these nodes. */
     uint64_t leader_event;
     uint8_t votes[OCTO_NODES_MAX + 1]; /* of each voter, 0 if none left */
     uint64_t vote_events[OCTO_NODES_MAX + 1];
@@ -256,6 +257,7 @@ struct octo_oracles {
     octo_term stood;    /* the highest one in which anybody stood for election */
     uint32_t drift_ppm; /* of clocks, at most */
     uint32_t lease_drift_ppm;
+    struct octo_lease_cases lease_cases;
     octo_time_ns time;                /* log time as of the committed entries */
     octo_time_ns stamped, stamped_at; /* the date that was furthest ahead, and when; virtual */
     bool time_begun;                  /* the leader of `led` has dated an entry */
@@ -388,6 +390,10 @@ bool oracle_thorough(const struct octo_oracles *oracles, octo_node_id id);
 
 /* ---- election.c ---------------------------------------------------------------------------- */
 
+/* oracle_term_of returns the item of a term, which it adds if necessary, or NULL if memory is full.
+ * The item is valid until the next call. */
+struct oracle_term *oracle_term_of(struct octo_oracles *oracles, octo_term term);
+
 /* oracle_voted: a vote of voter for candidate in term has left. */
 void oracle_voted(struct octo_oracles *oracles, octo_node_id voter, octo_node_id candidate,
                   octo_term term);
@@ -423,9 +429,6 @@ octo_index oracle_log_base(struct octo_oracles *oracles, const struct oracle_ste
 void oracle_log_read(struct octo_oracles *oracles, const struct oracle_step *step, octo_index from);
 
 /* ---- log_time.c ---------------------------------------------------------------------------- */
-
-/* oracle_passed_at_most returns how far any clock can advance in so much virtual time. */
-octo_time_ns oracle_passed_at_most(const struct octo_oracles *oracles, octo_time_ns elapsed);
 
 /* oracle_time_runs checks the rate of log time after a step of a leader. */
 void oracle_time_runs(struct octo_oracles *oracles, const struct oracle_step *step);

@@ -413,7 +413,7 @@ bool octo_oracles_step(struct octo_oracles *oracles, const struct octo_observati
         step.view.vote = octo_oracles_node(oracles, step.view.vote);
         step.view.leader = octo_oracles_node(oracles, step.view.leader);
     }
-    if (found.leases || oracles->leases) {
+    if (found.leases || oracles->leases || oracles->lease_drift_ppm != 0) {
         oracles->leases = true;
         oracle_lease_follow(oracles, &step);
     }

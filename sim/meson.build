@@ -105,6 +105,7 @@ sim_sources = files(
   'octo/membership.c',
   'octo/moments.c',
   'octo/observe.c',
+  'octo/promises.c',
   'octo/repairs.c',
   'octo/replicas.c',
   'octo/server/backups/calls.c',

@@ -24,8 +24,8 @@ static bool terms_grow(struct octo_oracles *oracles)
     return true;
 }
 
-/* The item of a term, made if need be; NULL if memory is full. Terms nearly always rise. */
-static struct oracle_term *term_of(struct octo_oracles *oracles, octo_term term)
+/* Terms nearly always rise. */
+struct oracle_term *oracle_term_of(struct octo_oracles *oracles, octo_term term)
 {
     struct oracle_terms *terms = &oracles->terms;
     uint32_t at = terms->count;
@@ -46,7 +46,7 @@ static struct oracle_term *term_of(struct octo_oracles *oracles, octo_term term)
 void oracle_voted(struct octo_oracles *oracles, octo_node_id voter, octo_node_id candidate,
                   octo_term term)
 {
-    struct oracle_term *item = term_of(oracles, term);
+    struct oracle_term *item = oracle_term_of(oracles, term);
 
     if (item == NULL)
         return;
@@ -90,7 +90,7 @@ void oracle_elected(struct octo_oracles *oracles, const struct oracle_step *step
         return;
     }
     oracle_voted(oracles, leader, leader, term);
-    struct oracle_term *item = term_of(oracles, term);
+    struct oracle_term *item = oracle_term_of(oracles, term);
     if (oracles->stopped || item == NULL)
         return;
     if (item->leader != 0 && item->leader != leader) {

@@ -2,16 +2,17 @@
 #ifndef OCTO_ORACLE_RAFT_LEASE_H
 #define OCTO_ORACLE_RAFT_LEASE_H
 
-#include "oracle/oracle.h"
+#include "oracle/raft/raft.h"
 
 #define ORACLE_LEASE_ROUNDS 8u
 
 /* A node's latest promise not to vote. It outlives the incarnation. */
 struct oracle_promise {
     octo_time_ns length_ns; /* This is 0 if there is no promise. */
-    octo_time_ns given_at;  /* This is virtual time. */
     octo_time_ns until;     /* This is on the clock of the present incarnation. */
+    octo_term term;
     uint64_t event;
+    bool restarted; /* An earlier incarnation gave it. */
 };
 
 /* The promises that a leader has received. All times are on its own clock. */

@@ -132,6 +132,7 @@ bool replicas_create(struct octo_world *world)
     world->drawing.election_ns = config->election_timeout_ns;
     replicas->images = replicas_images(world);
     replicas_rely(world);
+    promises_create(world);
     return guard_create(world) && effects_make(world) &&
            host_reads_reserve(world, config->read_bytes) && oracles_make(world) &&
            clients_create(world, config->command_bytes_max, config->result_bytes_max);

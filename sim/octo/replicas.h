@@ -57,6 +57,20 @@ struct replica {
         octo_time_ns heard_at;  /* This is on the leader's clock. */
         octo_index interrupted; /* The transfer of this snapshot is not judged any more. */
     } transfer;
+
+    /* This is what the incarnation has done to its disk (promises.c). */
+    struct replica_writes {
+        bool ready;
+        bool refused;        /* The disk has refused the latest space for a segment. */
+        uint64_t preparing;  /* This operation creates or allocates a segment. */
+        uint32_t segment;    /* The latest batch is in this segment, */
+        uint64_t end;        /* and ends at this offset. */
+        uint64_t sequence;   /* No entry has had a higher sequence number. */
+        octo_term mark_term; /* The latest commit marker vouches for this position. */
+        octo_index mark_index;
+        bool spare;                /* It has asked for the space of the next snapshot, */
+        octo_time_ns spare_due_at; /* which it has had to since this time. */
+    } writes;
 };
 
 /* These are the latest locks that clients were granted (locks.c). */
@@ -340,6 +354,11 @@ uint32_t replicas_unjudged(const struct octo_world *world);
 /* moments_draw selects the moments of a run. moments_look follows each step of a kernel. */
 void moments_draw(struct octo_world *world, uint64_t bits);
 void moments_look(struct octo_world *world, octo_node_id id);
+
+/* promises_create declares the checks of promises.c, and promises_look follows each kernel step. */
+void promises_create(struct octo_world *world);
+void promises_look(struct octo_world *world, octo_node_id id, const struct octo_event *event,
+                   const struct octo_effects *effects);
 
 /* transfers_look follows a step of a kernel, and judges the snapshots that it sends. */
 void transfers_look(struct octo_world *world, octo_node_id id, const struct octo_event *event,

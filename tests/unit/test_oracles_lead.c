@@ -166,8 +166,12 @@ static void lease(void)
 static bool vote_after_promise(uint32_t ms, bool restart)
 {
     lease();
-    const uint64_t promised = rig.event - 1;
-    cr_assert(!restart || (rig_crash(2) && rig_boot(2)));
+    uint64_t promised = rig.event - 1;
+    if (restart) { /* The promise begins again with the first step of the boot. */
+        cr_assert(rig_crash(2));
+        promised = rig.event + 1;
+        cr_assert(rig_boot(2));
+    }
     rig.event = promised + ms - 1;
     rig_vote(2, 2, 2);
     return rig_step(2);
@@ -181,13 +185,16 @@ Test(oracles_lead, a_promise_binds_until_its_end_or_a_transfer)
         cr_assert(vote_after_promise(ELECTION_MS, restart));
         rig_close();
     }
-    lease();
-    rig_vote(2, 2, 2);
-    cr_assert(take(2, (struct octo_message){.type = OCTO_MESSAGE_TIMEOUT_NOW,
-                                            .from = 1,
-                                            .term = 1,
-                                            .timeout_now = {.last_index = 4}}));
-    rig_close();
+    const struct octo_message handover = {
+        .type = OCTO_MESSAGE_TIMEOUT_NOW, .from = 1, .term = 1, .timeout_now = {.last_index = 4}};
+    for (octo_node_id successor = 2; successor <= 3; successor++) {
+        lease();
+        rig_send(handover, 1, successor);
+        cr_assert(rig_step(1));
+        rig_vote(2, 2, 2);
+        cr_assert_eq(take(2, handover), successor == 2);
+        rig_close();
+    }
 }
 
 Test(oracles_lead, a_lease_counts_from_the_request)

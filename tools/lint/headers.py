@@ -26,7 +26,7 @@ LAYERS = {
     "vfs": ["kernel"],
     "oracle": ["kernel"],
     "sim": ["common/*", "kernel", "kernel/kv", "kernel/ship", "server", "server/*", "vfs", "vfs/*", "oracle",
-            "oracle/backup", "oracle/history", "oracle/outcome", "oracle/verdict"],
+            "oracle/backup", "oracle/history", "oracle/outcome", "oracle/raft", "oracle/verdict"],
     "shim": ["common/json", "kernel", "kernel/ship", "kernel/snapshot", "kernel/wal", "server", "server/*", "vfs"],
     "tools": ["common/*", "kernel", "server", "server/*", "vfs", "oracle", "sim", "sim/farm", "sim/history",
               "sim/programs", "sim/view", "shim", "shim/*"],
