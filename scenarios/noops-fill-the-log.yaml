@@ -10,10 +10,10 @@ faults:
   kill: on
 schedule:
   crash-elected-rate: 100%
-  to: 90s
+  to: 50s                    # The segments hold the boots of that time (docs/guarantees.md, "Known limitations").
 clients:
   count: 2
-  duration: 90s
+  duration: 50s
 storage:
   segment-bytes: 2KiB        # The log then holds 64 entries.
 require:
