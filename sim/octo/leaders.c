@@ -61,6 +61,7 @@ static void yield_judge(struct octo_world *world, octo_node_id id)
 
     if (!steady_lead_promised(world) || disks_too_slow(world) || log_half_full(world, id)) {
         case_not_judged(world, CHECK_STEADY_LEADER);
+        replicas_of(world)->lead_asks++; /* The sizes of the run explain another election. */
     } else if (!exempt(world, CHECK_STEADY_LEADER, 1u << id, harms,
                        world->now - octo_min_u64(span, world->now))) {
         world_break(world, OCTO_PROPERTY_STEADY_LEAD,

@@ -210,6 +210,12 @@ static inline bool feature_on(const struct octo_world *world, enum feature featu
     return (replicas_of(world)->features >> feature & 1) != 0;
 }
 
+/* These are the halts after which docs/running.md says that the node tries again by itself. */
+static inline bool halt_may_pass(enum octo_err reason)
+{
+    return reason == OCTO_ERR_IO || reason == OCTO_ERR_NO_SPACE || reason == OCTO_ERR_NOT_FOUND;
+}
+
 extern const struct world_engine octo_engine_kernel;
 extern const struct world_engine octo_engine_server;
 

@@ -6,11 +6,6 @@
 /* This is the longest pause that a simulated server begins with. */
 #define HALT_PAUSE_NS (200 * OCTO_MS)
 
-static bool may_pass(enum octo_err reason)
-{
-    return reason == OCTO_ERR_IO || reason == OCTO_ERR_NO_SPACE || reason == OCTO_ERR_NOT_FOUND;
-}
-
 /* The operator raises the setting and starts the node, which capacity_config stands for. */
 static bool lacks_capacity(enum octo_err reason)
 {
@@ -29,7 +24,7 @@ static bool may_stay_down(const struct octo_world *world, octo_node_id id)
 void halts_follow(struct octo_world *world, octo_node_id id, enum octo_err reason)
 {
     struct octo_host_node *const host = &world->hosts[id];
-    const bool final = !may_pass(reason) && !lacks_capacity(reason);
+    const bool final = !halt_may_pass(reason) && !lacks_capacity(reason);
 
     host->halted = true;
     if (final && !may_stay_down(world, id)) {

@@ -3,6 +3,8 @@
 #include "sim/octo/server/state.h"
 
 #define SMALL_MESSAGE_BYTES 1024u /* This holds the entry of a usual command. */
+#define SPACE_RETRIES       10u   /* This is NO_SPACE_RETRY_TIMES of kernel/wal/segments.c. */
+#define SEGMENT_ROUND_TRIPS 8u    /* Two segments take up to 32 disk operations. */
 #define VOTERS_LEAST        3u    /* With so many, a majority can do without any one node. */
 
 static const struct step {
@@ -81,14 +83,24 @@ static bool transfer_may_last(const struct octo_world *world)
            world->now < deadline_of(world, 0, asked, 2 * world->drawing.election_ns).latest;
 }
 
+/* A log asks a full disk for space only now and then, and has then to prepare its segments. */
+static bool space_may_lack(const struct octo_world *world)
+{
+    const octo_time_ns full = harmed_until(world, EVERY_NODE, HARM_DISK_FULL);
+    const octo_time_ns pause = SPACE_RETRIES * replicas_of(world)->config.disk_retry_ns;
+
+    return full != 0 && world->now < deadline_of(world, 0, full, pause).latest +
+                                         SEGMENT_ROUND_TRIPS * strict_round_trip_ns(world);
+}
+
 /* Returns false while the current step, or the rest before it, has to be waited for. */
 static bool step_over(struct octo_world *world, char *why, size_t size)
 {
     struct strict_phase *const phase = &replicas_of(world)->strict;
     const bool first = !phase->begun;
 
-    if (first && (transfer_may_last(world) || replicas_leader(world) == 0 ||
-                  !world->engine->at_rest(world, why, size)))
+    if (first && (transfer_may_last(world) || space_may_lack(world) ||
+                  replicas_leader(world) == 0 || !world->engine->at_rest(world, why, size)))
         return false;
     if (phase->step == STEP_COUNT)
         return true;

@@ -34,12 +34,6 @@ bool contract_waited(struct machine *machine)
 
 /* ---- Halts, stops and exits ------------------------------------------------------------------ */
 
-/* These are the halts after which docs/running.md says that the node tries again by itself. */
-static bool may_pass(enum octo_err halt)
-{
-    return halt == OCTO_ERR_IO || halt == OCTO_ERR_NO_SPACE || halt == OCTO_ERR_NOT_FOUND;
-}
-
 static bool needs_operator(enum octo_err halt)
 {
     return halt == OCTO_ERR_UNFORMATTED || halt == OCTO_ERR_CLUSTER || halt == OCTO_ERR_IDENTITY ||
@@ -243,7 +237,7 @@ static bool exit_justified(const struct machine *machine)
         return process->stop_requests > 0;
     case OCTO_EXIT_HALTED:
         return operator_expects_halt(machine->world, machine->id, process->exit.exit.reason) ||
-               (process->contract.halt != OCTO_ERR_OK && !may_pass(process->contract.halt));
+               (process->contract.halt != OCTO_ERR_OK && !halt_may_pass(process->contract.halt));
     case OCTO_EXIT_NOT_STARTED:
         if (process->contract.listen_pending)
             return memory_lacks;

@@ -161,7 +161,9 @@ static const char *expand(struct expansion *expansion, const char *at)
 void sentence_split(struct sentence *sentence, const char *text)
 {
     for (sentence->count = 0;; text++) {
-        const uint32_t size = (uint32_t)strcspn(text, " ");
+        uint32_t size = 0;
+        while (text[size] != ' ' && text[size] != '\0')
+            size++;
         octo_assert(sentence->count < OCTO_REDIS_WORDS_MAX);
         sentence->words[sentence->count++] = (struct octo_kv_argument){(const uint8_t *)text, size};
         text += size;
