@@ -15,4 +15,4 @@ consensus:
   transfer-each: 1s
   lease-drift: 5%
 ceilings:
-  excused: 80%     # as in swarm: nodes with wiped or swapped disks stay out
+  excused: 80%     # nodes with wiped or swapped disks stay out

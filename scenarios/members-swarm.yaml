@@ -8,6 +8,6 @@ storage:
 consensus:
   voters: 3
 ceilings:
-  excused: 80%     # as in swarm: nodes with wiped or swapped disks stay out
+  excused: 80%     # nodes with wiped or swapped disks stay out
 require:
   members-changed: 15 in 5 seeds  # a few seeds have no leader to ask as long as their faults last

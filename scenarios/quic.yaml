@@ -8,4 +8,4 @@ nodes: 3
 operations: 300
 mix: swarm
 ceilings:
-  excused: 80%     # as in swarm
+  excused: 80%     # nodes with wiped or swapped disks stay out

@@ -5,4 +5,4 @@ summary: Whole servers, and each seed draws its faults
 host: server
 mix: swarm
 ceilings:
-  excused: 80%     # as in swarm
+  excused: 5%      # as in swarm

@@ -4,4 +4,4 @@ name: swarm
 summary: Each seed draws its faults, a fifth of the seeds draws none
 mix: swarm
 ceilings:
-  excused: 80%     # seeds that draw wiped or swapped disks have nodes that stay out
+  excused: 5%      # the strict phase replaces the nodes that have lost their data

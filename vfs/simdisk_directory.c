@@ -303,6 +303,13 @@ uint32_t octo_simdisk_files(const struct octo_simdisk *disk, uint8_t kind, uint3
     return found;
 }
 
+uint32_t octo_simdisk_listed(const struct octo_simdisk *disk, uint8_t kind)
+{
+    uint32_t all[SIMDISK_FILES_MAX];
+
+    return simdisk_directory_numbers(disk, disk->names, kind, all);
+}
+
 void octo_simdisk_wipe(struct octo_simdisk *disk, const struct octo_disk_host *host)
 {
     for (uint32_t i = 0; i < disk->pending_used; i++)

@@ -256,6 +256,9 @@ void octo_simdisk_remove(struct octo_simdisk *disk, struct octo_file file,
 uint32_t octo_simdisk_files(const struct octo_simdisk *disk, uint8_t kind, uint32_t *numbers,
                             uint32_t count);
 
+/* octo_simdisk_listed returns how many files of `kind` a LIST would show, durable or not. */
+uint32_t octo_simdisk_listed(const struct octo_simdisk *disk, uint8_t kind);
+
 /* octo_simdisk_durable_sector returns the 512 durable bytes of a sector, without silent corruption.
  * It returns NULL if the sector is a hole, which reads as zeros, or if the file does not durably
  * exist. */

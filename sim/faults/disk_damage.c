@@ -195,6 +195,10 @@ bool damage_possible(const struct octo_world *world, enum octo_fault kind)
         return impaired >= 2;
     if (kind == OCTO_FAULT_DISK_WIPE || kind == OCTO_FAULT_DISK_ROT_DOUBLE)
         return impaired >= 1;
+    /* The schedule crashes only ready nodes, unless crashes in recovery are on. */
+    if (kind == OCTO_FAULT_POWER_LOSS || kind == OCTO_FAULT_KILL ||
+        kind == OCTO_FAULT_MAJORITY_CRASH)
+        return any >= 1 || world->options.tuning.kinds[kind] == OCTO_SIM_KIND_ON;
     return true;
 }
 

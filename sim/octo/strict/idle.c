@@ -39,11 +39,11 @@ static bool kernel_busy(const struct octo_world *world, octo_node_id id, char *w
     /* With snapshot_log_bytes, a large state defers its snapshots. */
     const bool counted = config->snapshot_entries != 0 && config->snapshot_log_bytes == 0 &&
                          world->machine->snapshot != NULL && world->machine->restore != NULL;
-    return exceeds(id, "main segments", octo_simdisk_files(disk, OCTO_FILE_MAIN, NULL, 0), segments,
+    return exceeds(id, "main segments", octo_simdisk_listed(disk, OCTO_FILE_MAIN), segments, why,
+                   size) ||
+           exceeds(id, "recovery segments", octo_simdisk_listed(disk, OCTO_FILE_RECOVERY), segments,
                    why, size) ||
-           exceeds(id, "recovery segments", octo_simdisk_files(disk, OCTO_FILE_RECOVERY, NULL, 0),
-                   segments, why, size) ||
-           exceeds(id, "snapshot files", octo_simdisk_files(disk, OCTO_FILE_SNAPSHOT, NULL, 0),
+           exceeds(id, "snapshot files", octo_simdisk_listed(disk, OCTO_FILE_SNAPSHOT),
                    SNAPSHOT_FILES, why, size) ||
            (counted && exceeds(id, "entries after its snapshot", view.applied - view.snapshot,
                                2 * (uint64_t)config->snapshot_entries, why, size));

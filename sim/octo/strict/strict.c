@@ -73,24 +73,26 @@ octo_time_ns strict_round_trip_ns(const struct octo_world *world)
            replicas->apply_ns;
 }
 
-/* A transfer that was asked for before the faults ended may still be under way. The leader refuses
- * requests meanwhile, and gives up after an election timeout. Then the election may follow. */
-static bool transfer_may_last(const struct octo_world *world)
+/* Returns when the faults have no more effect. Messages may still be late, and disks slow.
+ *
+ * A transfer that was asked for may be under way. The leader refuses requests meanwhile, and gives
+ * up after an election timeout. Then the election may follow.
+ *
+ * A log asks a full disk for space only now and then, and has then to prepare its segments. */
+static octo_time_ns faults_linger_until(const struct octo_world *world)
 {
-    const octo_time_ns asked = octo_max_u64(world->quiet_since, host_late(world));
-
-    return replicas_of(world)->lead_asks != 0 &&
-           world->now < deadline_of(world, 0, asked, 2 * world->drawing.election_ns).latest;
-}
-
-/* A log asks a full disk for space only now and then, and has then to prepare its segments. */
-static bool space_may_lack(const struct octo_world *world)
-{
+    const struct octo_replicas *const replicas = replicas_of(world);
     const octo_time_ns full = harmed_until(world, EVERY_NODE, HARM_DISK_FULL);
-    const octo_time_ns pause = SPACE_RETRIES * replicas_of(world)->config.disk_retry_ns;
+    octo_time_ns until = harmed_until(world, UINT32_MAX, HARM_LINK | HARM_PAUSE | HARM_DISK_SLOW);
 
-    return full != 0 && world->now < deadline_of(world, 0, full, pause).latest +
-                                         SEGMENT_ROUND_TRIPS * strict_round_trip_ns(world);
+    until = octo_max_u64(until, world->quiet_since);
+    if (replicas->lead_asks != 0)
+        until = deadline_of(world, 0, until, 2 * replicas->config.election_timeout_ns).latest;
+    if (full == 0)
+        return until;
+    const octo_time_ns pause = SPACE_RETRIES * replicas->config.disk_retry_ns;
+    return octo_max_u64(until, deadline_of(world, 0, full, pause).latest +
+                                   SEGMENT_ROUND_TRIPS * strict_round_trip_ns(world));
 }
 
 /* Returns false while the current step, or the rest before it, has to be waited for. */
@@ -99,8 +101,7 @@ static bool step_over(struct octo_world *world, char *why, size_t size)
     struct strict_phase *const phase = &replicas_of(world)->strict;
     const bool first = !phase->begun;
 
-    if (first && (transfer_may_last(world) || space_may_lack(world) ||
-                  replicas_leader(world) == 0 || !world->engine->at_rest(world, why, size)))
+    if (first && (replicas_leader(world) == 0 || !world->engine->at_rest(world, why, size)))
         return false;
     if (phase->step == STEP_COUNT)
         return true;
@@ -127,7 +128,9 @@ bool strict_look(struct octo_world *world)
     if (!feature_on(world, FEATURE_STRICT))
         return true;
     if (phase->progress == 0)
-        strict_progress(world);
+        phase->progress = octo_max_u64(world->now, faults_linger_until(world));
+    if (world->now < phase->progress)
+        return false;
     while (step_over(world, why, sizeof why) && !world->over) {
         if (phase->step == STEP_COUNT)
             return true;
