@@ -333,7 +333,8 @@ static octo_time_ns reply_limit_ns(struct octo_world *world,
                                    const struct redis_connection *connection)
 {
     const octo_time_ns limit = cause_limit_ns(world, connection->machine);
-    const bool again = server_clients_of(world)->refusals.no_space != 0;
+    const octo_time_ns refused = server_clients_of(world)->refusals.no_space;
+    const bool again = refused != 0 && refused + limit >= connection->waits_since;
 
     return limit * (1u + connection->first->muted) * (again ? 2 : 1) + connection->wait_ns;
 }
