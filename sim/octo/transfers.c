@@ -16,14 +16,17 @@ static bool leader_can_keep(const struct octo_world *world, octo_node_id leader)
            replicas_of(world)->config.segments_max;
 }
 
-/* A leader keeps only one superseded snapshot, which may be that of an earlier transfer. */
+/* A leader keeps only one superseded snapshot, which may be that of an earlier transfer. A file
+ * that is about to be recycled looks the same, so the leader must also have reported keeping one.
+ */
 static bool leader_has_kept(const struct octo_world *world, octo_node_id leader)
 {
     uint32_t first = 0;
     const uint32_t count =
         octo_simdisk_files(world->hosts[leader].disk, OCTO_FILE_SNAPSHOT, &first, 1);
 
-    return count > (first == 0 ? 2u : 1u); /* File 0 is the spare. */
+    return count > (first == 0 ? 2u : 1u) && /* File 0 is the spare. */
+           replicas_of(world)->nodes[leader].marks[OCTO_MARK_SNAPSHOT_KEPT] != 0;
 }
 
 /* A faulty disk makes the leader drop its log or its snapshot, or the follower need that again. */
