@@ -126,7 +126,7 @@ def select(options: argparse.Namespace, programs: Programs, results: Results) ->
 
 
 def budget(options: argparse.Namespace, hunt: str) -> float:
-    return options.cpu if hunt == SEEDS else getattr(options, f"{hunt}_cpu")
+    return float(options.cpu if hunt == SEEDS else getattr(options, f"{hunt}_cpu"))
 
 
 def budget_text(options: argparse.Namespace, hunt: str) -> str:

@@ -35,7 +35,9 @@ def symbol(file: str) -> str:
 def probed(file: str, text: str) -> tuple[str, list[int]]:
     """Returns the text with probes, and the positions of their statements. Lines keep their numbers."""
     source = Source(text)
-    parts, positions, done = [], [], 0
+    parts: list[str] = []
+    positions: list[int] = []
+    done = 0
     for _, statement in statements_of(file, source):
         words = source.words[statement.first:statement.end]
         # A pragma must stay next to its loop. A macro without a semicolon hides the end of a statement.
