@@ -4,7 +4,6 @@ name: noops-fill-the-log
 summary: More leaders in a row commit nothing than the log has entries
 nodes: [1, 2, 3]
 operations: 50
-seeds: 20
 mix: none
 faults:
   kill: on

@@ -245,8 +245,6 @@ void sim_report_run(const struct sim_program *program, const struct sim_outcome 
         check_rows(program, result->engine_checks);
     else if (passed && !counters)
         sim_summary_checks(program, outcome);
-    if (passed && !counters)
-        sim_summary_cases(program->out, &outcome->cases);
     if (outcome->compared)
         fprintf(program->out, "  %-*s runs are equal after every event, and so is the replay\n",
                 columns, "determinism");

@@ -134,27 +134,6 @@ void sim_summary_checks(const struct sim_program *program, const struct sim_outc
                 INDENT, "");
 }
 
-static void cases_print(struct list list, const uint64_t counts[COUNTED_CHECK_COUNT])
-{
-    char item[COLUMNS];
-
-    for (size_t check = 0; check < COUNTED_CHECK_COUNT; check++) {
-        if (counts[check] == 0)
-            continue;
-        (void)snprintf(item, sizeof item, "%s %" PRIu64, counted_check_text(check), counts[check]);
-        item_add(&list, item);
-    }
-    if (list.column != 0)
-        fputc('\n', list.out);
-}
-
-void sim_summary_cases(FILE *out, const struct case_counts *counts)
-{
-    cases_print((struct list){.out = out, .label = "judged"}, counts->judged);
-    cases_print((struct list){.out = out, .label = "exempted"}, counts->exempted);
-    cases_print((struct list){.out = out, .label = "unjudged"}, counts->not_judged);
-}
-
 void sim_summary_next(const struct sim_program *program, const struct sim_outcome *outcome)
 {
     struct list list = {.out = program->out, .label = "next"};

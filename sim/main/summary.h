@@ -10,9 +10,6 @@ void sim_summary_print(FILE *out, const struct sim_outcome *outcome);
 /* sim_summary_checks says what was checked in a run of Octo's own nodes that passed. */
 void sim_summary_checks(const struct sim_program *program, const struct sim_outcome *outcome);
 
-/* sim_summary_cases counts the cases of each check that had any. */
-void sim_summary_cases(FILE *out, const struct case_counts *counts);
-
 /* sim_summary_next suggests flags for the next command. */
 void sim_summary_next(const struct sim_program *program, const struct sim_outcome *outcome);
 

@@ -400,10 +400,6 @@ class Many(unittest.TestCase):
         for words in (["--seeds", "3..3"], ["--seed", "3", "--counters"]):
             rows = re.findall(r"(?m)^    (\S+) +(\d+) +(\d+) +[\d.]+ % +(\d+)$", sim(*words, *SMALL).stdout)
             self.assertEqual({name: tuple(map(int, counts)) for name, *counts in rows}, expected)
-        lists = dict(re.findall(r"(?m)^  (\w+) +(.*(?:\n {12}.*)*)", sim("--seed", "3", *SMALL).stdout))
-        for column, label in enumerate(("judged", "exempted", "unjudged")):
-            self.assertEqual(re.findall(r"(\S+) (\d+)", lists.get(label, "")),
-                             [(name, str(counts[column])) for name, counts in expected.items() if counts[column]])
 
     def test_the_last_seed_of_all(self):
         done = sim("--seeds", f"{U64 - 1}..{U64}", *SMALL, "--json", "--keep-going")

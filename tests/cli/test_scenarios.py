@@ -155,7 +155,8 @@ class BuiltIn(unittest.TestCase):
                                min(row["ops"], 1000))
                 self.assertEqual((run["verdict"], run["scenario"]), ("ok", row["scenario"]),
                                  run["why"])
-                several = {"changes": (3, 5, 7), "even-clusters": (2, 4, 6), "shipments": (2, 3, 5)}
+                several = {"changes": (3, 5, 7), "even-clusters": (2, 4, 6), "noops-fill-the-log": (1, 2, 3),
+                           "shipments": (2, 3, 5)}
                 self.assertIn(run["nodes"], several.get(row["scenario"], (row["nodes"],)))
 
     def test_a_name_and_its_file_are_the_same_run(self):
