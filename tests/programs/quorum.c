@@ -54,11 +54,12 @@ int main(int argc, char **argv)
 
     if (argc < 2)
         serve(udp);
-    for (int number = 0; argc == 2; number++) {
+    if (argc != 2)
+        return 1;
+    for (int number = 0;; number++) {
         const int needed = (int)strtol(argv[1], NULL, 10);
         puts("0 :invoke :read nil");
         puts(echoes_count(udp, number, needed) == needed ? "0 :ok :read nil" : "0 :fail :read nil");
         (void)usleep(THINK_US);
     }
-    return 1;
 }
