@@ -174,7 +174,7 @@ uint64_t digests_compute(void *context, const struct octo_node *node)
     octo_node_look(node, &view);
     corruption->machines[machine->id].index = view.applied;
     corruption->machines[machine->id].at = world->now;
-    return wrong ? octo_mix(digest) : digest;
+    return wrong ? octo_mix(digest) | (digest == 0) : digest; /* octo_mix keeps a 0. */
 }
 
 /* ---- The strict phase ------------------------------------------------------------------------ */
