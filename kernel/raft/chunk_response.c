@@ -2,10 +2,26 @@
  * leader makes of it. */
 #include "kernel/raft/parts.h"
 
+/* An installed snapshot is no longer in reception, and is acknowledged only once the log's new base
+ * is durable. If the follower reported nothing meanwhile, the leader would send the file again, and
+ * take it for damaged. */
+static struct octo_snapshot_progress progress_of(const struct octo_raft *raft, octo_time_ns now)
+{
+    const struct octo_snapshot_file *const newest = octo_snapshots_newest(raft->snapshots);
+
+    if (newest->position.index != raft->receiving.index ||
+        newest->content != raft->receiving_content || raft->receiving.index > raft->commit)
+        return octo_snapshots_progress(raft->snapshots, now, raft->receiving.index,
+                                       raft->receiving_content);
+    return (struct octo_snapshot_progress){.index = newest->position.index,
+                                           .content = newest->content,
+                                           .offset = newest->bytes,
+                                           .ahead = newest->bytes};
+}
+
 void octo_raft_chunk_answer(struct octo_raft *raft, struct octo_step *step)
 {
-    const struct octo_snapshot_progress progress = octo_snapshots_progress(
-        raft->snapshots, step->now, raft->receiving.index, raft->receiving_content);
+    const struct octo_snapshot_progress progress = progress_of(raft, step->now);
     const uint64_t room_end = progress.offset + progress.room; /* rises with what is written */
     struct octo_message response = {
         .type = OCTO_MESSAGE_CHUNK_RESPONSE,

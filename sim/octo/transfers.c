@@ -29,12 +29,17 @@ static bool leader_has_kept(const struct octo_world *world, octo_node_id leader)
            replicas_of(world)->nodes[leader].marks[OCTO_MARK_SNAPSHOT_KEPT] != 0;
 }
 
-/* A faulty disk makes the leader drop its log or its snapshot, or the follower need that again. */
+/* A faulty disk makes the leader drop its log or its snapshot, or the follower need that again. The
+ * leader also replaces a file that a fault has made another follower receive twice. */
 static bool disks_faulty(const struct octo_world *world, const struct transfer *transfer,
                          octo_node_id follower)
 {
     const struct replica *const nodes = replicas_of(world)->nodes;
 
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (id != follower && nodes[id].transfer.interrupted == transfer->index)
+            return true;
+    }
     return harmed(world, 1u << transfer->leader, HARM_DISK_FAULTY,
                   nodes[transfer->leader].intact_since) ||
            harmed(world, 1u << follower, HARM_DISK_FAULTY, transfer->began) ||

@@ -120,6 +120,9 @@ enum octo_err files_read(struct backups *backups, const struct place *place, uin
         backups->damage_read[place->machine] |= 1u << place->file.kind;
     if (!files_in_use(backups, place)) {
         const enum octo_err err = files_execute(backups, place, &op, bytes);
+        if (err ==
+            OCTO_ERR_IO) /* The sector is unreadable, in a file whose new name is not durable. */
+            backups->damage_read[place->machine] |= 1u << place->file.kind;
         *size = op.length;
         return err;
     }

@@ -90,17 +90,30 @@ bool server_clients_crowd_leader(const struct octo_world *world)
     return cluster_sizes(world)->forwarded_max <= (ENTRIES_PER_CLIENT + 1) * world->clients->count;
 }
 
+/* This bounds the time for a request while all clients keep a healthy cluster busy. */
+static octo_time_ns service_ns(const struct octo_world *world)
+{
+    const uint32_t entries = ENTRIES_PER_CLIENT * world->clients->count;
+
+    return round_ns(world) *
+           (ROUNDS_PER_REQUEST + entries / replicas_of(world)->config.append_entries_max);
+}
+
+/* Admission control aims at a latency of at least a quarter of its horizon, which is the request
+ * timeout or three election timeouts. A cluster that cannot reach that sheds load by design. */
+static bool target_reachable(struct octo_world *world, octo_node_id machine)
+{
+    return 4 * service_ns(world) < octo_min_u64(timeout_ns(world, machine), 3 * election_ns(world));
+}
+
 /* Returns true if the settings let a healthy cluster serve all clients at once, in time. */
 static bool capacity_suffices(struct octo_world *world, octo_node_id machine)
 {
     const struct octo_config *config = &replicas_of(world)->config;
-    const uint32_t rounds = ROUNDS_PER_REQUEST +
-                            ENTRIES_PER_CLIENT * world->clients->count / config->append_entries_max;
 
     return world->drawing.bandwidth_bytes == 0 && !feature_on(world, FEATURE_OVERLOAD) &&
            !server_clients_crowd_leader(world) &&
-           rounds * round_ns(world) <
-               octo_min_u64(timeout_ns(world, machine), config->session_idle_ns);
+           service_ns(world) < octo_min_u64(timeout_ns(world, machine), config->session_idle_ns);
 }
 
 static bool sound_since(const struct octo_world *world, octo_node_id machine, octo_time_ns since)
@@ -292,7 +305,7 @@ void cause_judge(struct octo_world *world, const struct sent *sent, enum octo_fa
         clients->unexplained.sent = *sent;
         clients->unexplained.outcome = outcome;
         timer_set(world, &clients->unexplained.timer, world->now);
-    } else if (shed && window_filled(world, sent)) {
+    } else if (shed && (window_filled(world, sent) || !target_reachable(world, sent->machine))) {
         case_not_judged(world, CHECK_NO_TIMEOUT);
     } else if (service_owed(world, sent)) {
         world_break(world, OCTO_PROPERTY_AVAILABILITY,
