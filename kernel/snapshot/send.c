@@ -124,6 +124,7 @@ bool octo_snapshot_send_completion(struct octo_snapshots *snapshots, struct octo
         .file_bytes = file->bytes,
     };
     snapshots->chunk_read = true;
+    snapshots->sent_at = step->now; /* A slow read must not use up the time for the answer. */
     return true;
 }
 

@@ -4,8 +4,6 @@
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/server/state.h"
 
-#define BULK_SILENCES 4u /* A connection for snapshots has this many times the idle timeout. */
-
 /* ---- The bound ------------------------------------------------------------------------------- */
 
 octo_time_ns replicas_message_ns(const struct octo_world *world)

@@ -31,6 +31,8 @@
 #define SERVER_DETAIL_APPLY_CRASH 114u
 #define PEER_PORT                 7000u
 
+#define BULK_SILENCES 4u /* A connection for snapshots has this many times the idle timeout. */
+
 /* This is a connection of a process, from ADOPT, LOOK_UP or CONNECT until CLOSE or CLOSED. */
 struct connection {
     struct machine *machine;

@@ -11,7 +11,6 @@
 
 #define DIALS_BURST       16u /* A stream may dial this often before the pauses must be long. */
 #define DIAL_SLACK_NS     (20 * OCTO_MS) /* A turn may follow its deadline by this much. */
-#define BULK_SILENCES     4u /* A connection for snapshots has this many times the idle timeout. */
 /* Over QUIC, one end may give up unheard, and the silence at the other end begins only then. */
 #define QUIC_ENDS         2u
 /* A handshake takes up to six trips across a link, and a ping follows a quarter of the idle
