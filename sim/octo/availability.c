@@ -114,8 +114,30 @@ static bool healed(struct octo_world *world, octo_node_id id, const struct octo_
 
 /* ---- The survey ------------------------------------------------------------------------------ */
 
+/* A connection that a fault has reset without notice stays faulty until the leader gives it up.
+ * That takes longest for a connection of snapshots, which matters to a follower that needs one. */
+static void lost_connections_survey(struct octo_world *world)
+{
+    const octo_node_id leader = replicas_leader(world);
+    struct octo_node_view leading, view;
+
+    if (world->faults[OCTO_FAULT_CONNECTION_RESET] == 0 || leader == 0 ||
+        !replica_look(world, leader, &leading))
+        return;
+    const struct machine *const machine = machine_of(world, leader);
+    for (uint32_t i = OCTO_PORT_PEER; i < machine->connection_capacity; i += OCTO_PORT_COUNT) {
+        const struct connection *const connection = machine->connections[i];
+        if (connection == NULL || connection->socket == NULL || !connection->socket->stream->lost)
+            continue;
+        const octo_node_id other = connection->socket->other->machine;
+        if (other != 0 && replica_look(world, other, &view) && view.commit < leading.base)
+            health_link_fault(world, leader, other, world->now);
+    }
+}
+
 static void servers_survey(struct octo_world *world, struct octo_quorums *quorums)
 {
+    lost_connections_survey(world);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if (cluster_stopping(world, id))
             health_node_fault(world, id, world->now);

@@ -194,10 +194,27 @@ static bool may_give_up(const struct octo_world *world, const struct client *cli
            world->clients->sessions + SESSIONS_SPARE < replicas_of(world)->limits.sessions_max;
 }
 
+/* All operations have ended when the strict phase begins, but a client may still be asking for a
+ * session that it no longer needs. */
+static bool opening_dropped(struct octo_world *world, uint32_t number)
+{
+    const struct client_probe *const probe = &world->clients->probe;
+    struct client *const client = &world->clients->clients[number];
+
+    if (!world->strict || !client->opening || (probe->count != 0 && probe->client == number))
+        return false;
+    client->opening = false;
+    client->state = CLIENT_DONE;
+    availability_excused(world, number);
+    return true;
+}
+
 static void attempt_again(struct octo_world *world, uint32_t number)
 {
     const struct client *client = &world->clients->clients[number];
 
+    if (opening_dropped(world, number))
+        return;
     if (!may_give_up(world, client))
         attempt_send(world, number);
     else if (client->opening)
@@ -312,7 +329,7 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
     const bool present = client->session == packet->session &&
                          client->sequence == packet->sequence &&
                          (client->state == CLIENT_WAITING || client->state == CLIENT_PAUSING);
-    if (!present) {
+    if (!present || opening_dropped(world, number)) {
         answer_overheard(world, packet);
         return;
     }

@@ -121,24 +121,6 @@ static bool sound_since(const struct octo_world *world, octo_node_id machine, oc
     return machine != 0 && availability_since(world, machine) <= since;
 }
 
-/* A connection for snapshots that was reset without notice is replaced later than the others. That
- * matters while a member needs a snapshot. */
-static octo_time_ns settling_ns(const struct octo_world *world)
-{
-    const octo_node_id leader = replicas_leader(world);
-    const octo_time_ns usual = RECONNECT_TIMEOUTS * election_ns(world);
-    struct octo_node_view leading, view;
-
-    if (leader == 0 || !replica_look(world, leader, &leading))
-        return usual;
-    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (replica_look(world, id, &view) && view.commit < leading.base &&
-            harmed(world, 1u << leader | 1u << id, HARM_LINK, 0))
-            return usual + (BULK_SILENCES - 1) * cluster_sizes(world)->silence_ns;
-    }
-    return usual;
-}
-
 /* The property `availability` lets a client try other nodes. This check is about one node: long
  * after its last fault, and under a steady leader, it neither sheds a request nor lets it time out.
  * A kernel that changes its role or refuses a request is no excuse, unless the leader was faulty or
@@ -146,7 +128,7 @@ static octo_time_ns settling_ns(const struct octo_world *world)
 static bool service_owed(struct octo_world *world, const struct sent *sent)
 {
     const struct server_clients *clients = server_clients_of(world);
-    const octo_time_ns settling = settling_ns(world);
+    const octo_time_ns settling = RECONNECT_TIMEOUTS * election_ns(world);
     struct octo_node_view view;
 
     if (sent->at < settling || !capacity_suffices(world, sent->machine)) {
