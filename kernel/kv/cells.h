@@ -90,6 +90,17 @@ static inline const void *octo_kv_cell_at(const struct octo_allocator *allocator
     return (const void *)((uintptr_t)allocator + offset);
 }
 
+/* octo_kv_cells_prefetch starts to load a cell and its neighbours, which are usually the next cells
+ * of its chain. `at` may be 0. */
+static inline void octo_kv_cells_prefetch(const struct octo_allocator *allocator, kv_at at,
+                                          uint32_t count)
+{
+    const uintptr_t cell = (uintptr_t)allocator + (size_t)at * OCTO_ALLOCATOR_UNIT;
+
+    for (uint32_t i = 0; i < count; i++)
+        __builtin_prefetch((const void *)(cell + i * KV_CELL_BYTES));
+}
+
 /* octo_kv_frozen_save copies a cell into the frozen version, unless that has it (frozen.c). */
 void octo_kv_frozen_save(const struct octo_allocator *allocator, kv_at at);
 

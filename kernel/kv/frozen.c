@@ -67,10 +67,7 @@ void octo_kv_frozen_save(const struct octo_allocator *allocator, kv_at at)
 /* Entries lie all over the memory, so a walk spends most of its time on cache misses. */
 static void prefetch(const struct kv_view *view, kv_at at)
 {
-    const uintptr_t cell = (uintptr_t)view->allocator + (size_t)at * OCTO_ALLOCATOR_UNIT;
-
-    for (uint32_t i = 0; i < 3; i++) /* The cells of a chain are usually neighbours. */
-        __builtin_prefetch((const void *)(cell + i * KV_CELL_BYTES));
+    octo_kv_cells_prefetch(view->allocator, at, 3);
 }
 
 static void descend(struct kv_walk *walk, kv_at at, uint32_t hash)

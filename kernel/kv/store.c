@@ -95,11 +95,14 @@ static kv_at entry_path(const struct octo_allocator *allocator, struct kv_store 
     octo_kv_path_begin(path, &store->root);
     for (kv_at at = octo_kv_path_at(path); at != 0; at = octo_kv_path_at(path)) {
         const uint32_t hash = octo_kv_entry_at(allocator, at)->hash;
-        const int order =
-            hash != upper ? (hash < upper ? -1 : 1) : octo_kv_key_order(allocator, at, key);
-        if (order == 0)
-            return at;
-        octo_kv_path_down(allocator, path, order < 0);
+        bool right = hash < upper;
+        if (hash == upper) {
+            const int order = octo_kv_key_order(allocator, at, key);
+            if (order == 0)
+                return at;
+            right = order < 0;
+        }
+        octo_kv_path_down(allocator, path, right);
     }
     return 0;
 }
@@ -252,13 +255,47 @@ kv_at octo_kv_store_find(const struct octo_allocator *allocator, const struct kv
 
     while (at != 0) {
         const struct kv_entry *entry = octo_kv_entry_at(allocator, at);
-        const int order = entry->hash != upper ? (entry->hash < upper ? -1 : 1)
-                                               : octo_kv_key_order(allocator, at, key);
-        if (order == 0)
-            return has_expired(allocator, store, at) ? 0 : at;
-        at = order < 0 ? entry->node.right : entry->node.left;
+        bool right = entry->hash < upper;
+        if (entry->hash == upper) {
+            const int order = octo_kv_key_order(allocator, at, key);
+            if (order == 0)
+                return has_expired(allocator, store, at) ? 0 : at;
+            right = order < 0;
+        }
+        at = *octo_kv_link(&entry->node, right);
     }
     return 0;
+}
+
+void octo_kv_store_prefetch(const struct octo_allocator *allocator, const struct kv_store *store,
+                            const struct kv_key *keys, uint32_t count)
+{
+    struct {
+        kv_at at;
+        uint32_t hash;
+    } searches[KV_PREFETCH_KEYS];
+
+    octo_assert(count <= KV_PREFETCH_KEYS);
+    for (uint32_t i = 0; i < count; i++) {
+        searches[i].at = store->root;
+        searches[i].hash = KV_HASH_UPPER(keys[i].hash);
+    }
+    for (uint32_t active = store->root != 0 ? count : 0, next; active > 0; active = next) {
+        next = 0;
+        for (uint32_t i = 0; i < active; i++) {
+            const struct kv_entry *entry = octo_kv_entry_at(allocator, searches[i].at);
+            const uint32_t hash = searches[i].hash;
+            if (entry->hash == hash) {
+                octo_kv_cells_prefetch(allocator, entry->next, 2);
+                continue;
+            }
+            const kv_at child = *octo_kv_link(&entry->node, entry->hash < hash);
+            octo_kv_cells_prefetch(allocator, child, 1);
+            searches[next].at = child;
+            searches[next].hash = hash;
+            next += child != 0;
+        }
+    }
 }
 
 uint32_t octo_kv_store_count(const struct octo_allocator *allocator, const struct kv_store *store)

@@ -39,6 +39,13 @@ kv_at octo_kv_store_find(const struct octo_allocator *allocator, const struct kv
                          const struct kv_key *key);
 uint32_t octo_kv_store_count(const struct octo_allocator *allocator, const struct kv_store *store);
 
+/* octo_kv_store_prefetch brings the entries of up to KV_PREFETCH_KEYS keys, and the paths to them,
+ * into the CPU's caches. It changes nothing. The searches advance together, so that their cache
+ * misses overlap. */
+#define KV_PREFETCH_KEYS 32u
+void octo_kv_store_prefetch(const struct octo_allocator *allocator, const struct kv_store *store,
+                            const struct kv_key *keys, uint32_t count);
+
 /* octo_kv_store_write makes the first `keep` bytes of the present value, then bytes, the value of
  * key, and `when` (later than now, or 0: never) its expiry. It creates the entry if there is none;
  * keep is then 0. False, and nothing changed, if there is no room. */

@@ -97,10 +97,29 @@ static enum kv_outcome pairs_write(struct kv_run *run)
 {
     enum kv_outcome outcome = KV_DONE;
     while (run->calls.arguments > 0 && outcome == KV_DONE) {
-        const struct kv_key key = octo_kv_run_key(run);
-        outcome = octo_kv_run_write(run, &key, 0, octo_kv_argument_next(&run->calls), 0);
+        struct kv_key keys[KV_PREFETCH_KEYS];
+        struct octo_kv_argument values[KV_PREFETCH_KEYS];
+        uint32_t count = 0;
+        for (; count < KV_PREFETCH_KEYS && run->calls.arguments > 0; count++) {
+            keys[count] = octo_kv_run_key(run);
+            values[count] = octo_kv_argument_next(&run->calls);
+        }
+        octo_kv_store_prefetch(run->allocator, run->store, keys, count);
+        for (uint32_t i = 0; i < count && outcome == KV_DONE; i++)
+            outcome = octo_kv_run_write(run, &keys[i], 0, values[i], 0);
     }
     return outcome;
+}
+
+/* Returns true if the pairs fit beside all that is stored, so that no write can fail. */
+static bool pairs_fit(const struct kv_run *run, struct octo_kv_calls calls)
+{
+    uint32_t cells = 0;
+    while (calls.arguments > 0) {
+        const uint32_t key_size = octo_kv_argument_next(&calls).size;
+        cells += octo_kv_cells_for(key_size + octo_kv_argument_next(&calls).size);
+    }
+    return octo_kv_pool_has(&run->store->pool, 0, cells);
 }
 
 static bool pairs_absent(struct kv_run *run, struct octo_kv_calls calls)
@@ -128,17 +147,18 @@ enum kv_outcome octo_kv_mset(struct kv_run *run)
         return outcome;
     if (only_new && !pairs_absent(run, pairs))
         return octo_kv_answer_integer(run, 0);
-    const bool alone = !run->store->saving; /* else all calls are undone together */
-    if (alone)
+    /* In a transaction, all calls are undone together. */
+    const bool saves = !run->store->saving && !pairs_fit(run, pairs);
+    if (saves)
         octo_kv_store_save(run->store);
     outcome = pairs_write(run);
-    while (alone && pairs.arguments > 0) {
+    while (saves && pairs.arguments > 0) {
         const struct octo_kv_argument argument = octo_kv_argument_next(&pairs);
         const struct kv_key key = octo_kv_key(argument.bytes, argument.size);
         octo_kv_store_settle(run->allocator, run->store, &key, outcome != KV_DONE);
         octo_kv_argument_next(&pairs);
     }
-    if (alone)
+    if (saves)
         octo_kv_store_saved(run->allocator, run->store, outcome != KV_DONE);
     if (outcome != KV_DONE)
         return outcome;

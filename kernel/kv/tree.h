@@ -44,6 +44,14 @@ static inline uint32_t octo_kv_total(const struct octo_allocator *allocator, kv_
     return at == 0 ? 0 : octo_kv_node_at(allocator, at)->total;
 }
 
+/* octo_kv_link returns the link to a child. It computes the address, because the CPU cannot predict
+ * a branch on a hash. */
+static inline const kv_at *octo_kv_link(const struct kv_node *node, bool right)
+{
+    _Static_assert(offsetof(struct kv_node, left) == 0, "the links begin a node");
+    return (const kv_at *)((const uint8_t *)node + right * offsetof(struct kv_node, right));
+}
+
 /* octo_kv_path_begin stands at the root; octo_kv_path_at is the node where the path ends, 0 if the
  * link is empty; octo_kv_path_down goes on from there. */
 static inline void octo_kv_path_begin(struct kv_path *path, kv_at *root)
@@ -64,7 +72,7 @@ static inline void octo_kv_path_down(const struct octo_allocator *allocator, str
     path->right[path->depth] = right;
     path->depth++;
     octo_assert(path->depth < KV_PATH_MAX);
-    path->links[path->depth] = right ? &node->right : &node->left;
+    path->links[path->depth] = octo_kv_link(node, right);
 }
 
 /* octo_kv_tree_enter puts a node of some weight at the empty link where the path ends;
