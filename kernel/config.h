@@ -170,12 +170,11 @@ struct octo_config {
     /* If any member sets this, the state machine's version rises only after an UPGRADE event. */
     bool defers_upgrade;
 
-    /* The remaining fields are for large states (docs/running.md). 0 disables each of them. */
+    /* The next seven fields are for large states (docs/running.md). 0 disables each of them. */
 
     /* The state machine has this many GiB on top of machine_memory_bytes, which must then be at
-     * least
-     * 64. The sum is at most OCTO_ALLOCATOR_BYTES_MAX. It requires `versions` and limits_from_log.
-     */
+     * least 64. The sum is at most OCTO_ALLOCATOR_BYTES_MAX. It requires `versions` and
+     * limits_from_log. */
     uint32_t machine_memory_gib;
     /* A snapshot is also due when the log has this many bytes. Neither this nor snapshot_entries
      * makes one due before the log is half as large as the state. Nodes that pause for a snapshot
@@ -198,6 +197,11 @@ struct octo_config {
     /* While the node serves clients, it works on its own snapshot one chunk at a time, and pauses
      * this long after each. It does not pause if the snapshot falls behind the log. */
     octo_time_ns snapshot_pause_ns;
+
+    /* Set this only if every member runs release 0.3.0 or later. A leader may then commit without
+     * an entry of its own term when no-ops have filled the log (docs/guarantees.md). Members with
+     * `versions` report their release, and do not need it. */
+    bool all_upgraded;
 };
 
 #define OCTO_LOG_GROWTH_MAX   128u

@@ -119,7 +119,7 @@ struct octo_machine {
     /* restore loads the next piece of a snapshot into a newly initialized state. A piece is the
      * complete output of one or more calls of snapshot. `last` is true for the final piece, which
      * may be empty. If restore returns OCTO_ERR_MALFORMED or OCTO_ERR_FULL, the state is
-     * unusable. */
+     * unusable. A node may abandon a snapshot after any piece, and then destroys the state. */
     enum octo_err (*restore)(struct octo_machine_context *context, const uint8_t *bytes,
                              uint32_t size, bool last);
 

@@ -87,6 +87,7 @@ kernel_sources = files(
   'snapshot/codec.c',
   'snapshot/content.c',
   'snapshot/pace.c',
+  'snapshot/preload.c',
   'snapshot/receive.c',
   'snapshot/scan.c',
   'snapshot/send.c',

@@ -198,7 +198,10 @@ struct octo_trace {
     M(MEMORY_RELEASED, "memory-released")                                                          \
     M(SNAPSHOT_LOADING, "snapshot-loading")                                                        \
     M(APPEND_WHILE_LOADING, "append-while-loading")                                                \
-    M(READ_BACK_OLD_TERM, "read-back-old-term")
+    M(READ_BACK_OLD_TERM, "read-back-old-term")                                                    \
+    M(SNAPSHOT_PRELOADED, "snapshot-preloaded") /* it was loaded while it was received */          \
+    M(PRELOAD_DROPPED, "preload-dropped")                                                          \
+    M(READ_VOUCHED, "read-vouched") /* the asking follower and the leader were a majority */
 
 enum octo_mark {
 #define OCTO_MARK_ENUM(name, text) OCTO_MARK_##name,

@@ -64,6 +64,7 @@ unit_tests = {
     '../tools/load/pace.c'))],
   'log': [hook, kernel],
   'log_full': [hook, vfs],
+  'preload': [hook, vfs],
   'log_time': [hook, vfs],
   'members': [hook, kernel],
   'membership': [hook, vfs],

@@ -67,6 +67,8 @@ void octo_node_snapshot_follow(struct octo_node *node, struct octo_step *step)
         octo_node_time_set(node, step, position->time);
         break;
     }
+    if (node->applied == 0 && (node->raft.commit != 0 || node->raft.role == OCTO_ROLE_LEADER))
+        octo_snapshots_preload_drop(node->snapshots, step); /* The log needs the state now. */
     if (kept != 0 && !octo_wal_retains(node->wal))
         octo_snapshots_release(node->snapshots);
 }

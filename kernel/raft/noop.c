@@ -12,6 +12,8 @@
  *   (kernel/wal/recovery.c).
  * - A node that the log has removed gets no vote from a member, which either has applied the
  *   removal or holds the pile after it (members.c).
+ *
+ * Releases before 0.3.0 lack the last two rules, so the leader must know that no member runs one.
  */
 #include "kernel/raft/parts.h"
 
@@ -64,6 +66,9 @@ void octo_raft_noops_commit(struct octo_raft *raft, struct octo_step *step)
     octo_index held = octo_wal_durable(raft->wal);
 
     octo_assert(raft->role == OCTO_ROLE_LEADER);
+    if (others != 0 && !raft->config->all_upgraded &&
+        !octo_raft_all_report(raft, OCTO_FORMATS_PILES))
+        return;
     for (uint32_t set = others; set != 0; set &= set - 1)
         held = octo_min_u64(held, raft->peers[__builtin_ctz(set) - 1].match);
     if (pile_ends(octo_raft_log(raft), octo_max_u64(raft->commit, raft->members.index), held))

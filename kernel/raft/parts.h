@@ -154,7 +154,7 @@ enum octo_err octo_raft_lease_response(struct octo_raft *raft, struct octo_step 
 void octo_raft_read_start(struct octo_raft *raft);
 void octo_raft_read_follow(struct octo_raft *raft, struct octo_step *step);
 void octo_raft_read_answer_due(struct octo_raft *raft, struct octo_step *step);
-void octo_raft_read_index_request(struct octo_raft *raft, const struct octo_step *step,
+void octo_raft_read_index_request(struct octo_raft *raft, struct octo_step *step,
                                   const struct octo_message *message);
 void octo_raft_read_index_response(struct octo_raft *raft, const struct octo_message *message);
 

@@ -4,6 +4,9 @@
  *     follower ──number──> leader: confirms that it leads ──number, read index──> follower: applies
  *     up to there, and answers all reads that came before it asked
  *
+ * If the follower and the leader are a majority, as in a cluster of three, the question itself is
+ * the confirmation: both were in this term after the reads had come, so no later leader existed.
+ *
  * One question is under way at a time, and is repeated with the same number until it is answered;
  * reads that come meanwhile share the next one. Numbers begin anywhere after each boot, so that an
  * answer to a former incarnation speaks for no read of this one (E2).
@@ -96,7 +99,15 @@ void octo_raft_read_index_response(struct octo_raft *raft, const struct octo_mes
 
 /* ---- The leader ------------------------------------------------------------------------------ */
 
-void octo_raft_read_index_request(struct octo_raft *raft, const struct octo_step *step,
+/* The first round is always needed, because it also sets the leader's clock. */
+static bool vouches(const struct octo_raft *raft, octo_node_id asker)
+{
+    const uint32_t both = octo_members_find(&raft->members, asker) | octo_raft_bit(raft->slot);
+
+    return raft->confirmed != 0 && octo_members_majority(&raft->members, both);
+}
+
+void octo_raft_read_index_request(struct octo_raft *raft, struct octo_step *step,
                                   const struct octo_message *message)
 {
     if (message->term < octo_raft_term(raft) || raft->role != OCTO_ROLE_LEADER ||
@@ -111,9 +122,12 @@ void octo_raft_read_index_request(struct octo_raft *raft, const struct octo_step
     if ((raft->asked_by & octo_raft_bit(slot)) != 0 && asked->number == number)
         return;
     raft->asked_by |= octo_raft_bit(slot);
+    const bool vouched = vouches(raft, message->from);
+    if (vouched)
+        octo_step_mark(step, OCTO_MARK_READ_VOUCHED);
     *asked = (struct octo_asked){
         .number = number,
-        .round = octo_raft_read_round(raft, step->now),
+        .round = vouched ? raft->confirmed : octo_raft_read_round(raft, step->now),
         .index = octo_raft_read_index(raft),
     };
 }

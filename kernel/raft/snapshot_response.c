@@ -74,7 +74,8 @@ enum octo_err octo_raft_snapshot_response(struct octo_raft *raft, struct octo_st
     peer->heard = true;
     octo_raft_peer_heard(raft, step, message->from);
     if (response->installed != 0) {
-        if (peer->mode == OCTO_PEER_SNAPSHOT) {
+        /* The answer to a delayed chunk of an earlier snapshot does not end this transfer. */
+        if (peer->mode == OCTO_PEER_SNAPSHOT && response->index >= peer->snapshot.index) {
             octo_raft_peer_snapshot_end(raft, peer, OCTO_PEER_PROBE);
             peer->next = 0;
         }

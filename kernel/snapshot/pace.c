@@ -122,7 +122,7 @@ uint32_t octo_snapshot_step_bytes(const struct octo_snapshots *snapshots, octo_t
         return config->snapshot_chunk_bytes;
     if (config->snapshot_sync_bytes == 0)
         return UINT32_MAX;
-    return (uint32_t)octo_max_u64(config->snapshot_chunk_bytes, config->snapshot_write_bytes);
+    return octo_snapshot_piece_bytes(config);
 }
 
 bool octo_snapshot_sync_due(const struct octo_snapshots *snapshots, octo_time_ns now)

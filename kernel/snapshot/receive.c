@@ -75,12 +75,12 @@ static void chunk_take(struct octo_snapshots *snapshots, const struct octo_snaps
     job->complete = reception->held == reception->file_bytes;
 }
 
-bool octo_snapshot_reception_next(struct octo_snapshots *snapshots, struct octo_disk_op *op)
+bool octo_snapshot_reception_next(struct octo_snapshots *snapshots, struct octo_step *step,
+                                  struct octo_disk_op *op)
 {
     struct octo_snapshot_job *job = &snapshots->job;
-    const struct octo_config *config = snapshots->config;
     const uint64_t at = job->offset % ring_bytes(snapshots);
-    const uint64_t most = octo_max_u64(config->snapshot_chunk_bytes, config->snapshot_write_bytes);
+    const uint64_t most = octo_snapshot_piece_bytes(snapshots->config);
     const uint64_t there =
         octo_min_u64(job->reception.held - job->offset, ring_bytes(snapshots) - at);
 
@@ -88,6 +88,8 @@ bool octo_snapshot_reception_next(struct octo_snapshots *snapshots, struct octo_
     job->pending = (uint32_t)octo_min_u64(there, most);
     op->length = job->pending;
     op->data = snapshots->stored + at;
+    if (job->pending > 0)
+        octo_snapshot_preload_add(snapshots, step, op->data, op->length);
     return job->pending > 0;
 }
 
@@ -176,6 +178,7 @@ enum octo_err octo_snapshots_receive(struct octo_snapshots *snapshots, struct oc
         octo_snapshot_job_begin(snapshots, step, &chunk->position, chunk->peer);
         job->reception.content = chunk->content;
         job->reception.file_bytes = chunk->file_bytes;
+        octo_snapshot_preload_begin(snapshots, step);
     }
     job->leader = chunk->peer;
     job->reception.heard_at = step->now;

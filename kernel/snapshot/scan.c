@@ -82,12 +82,17 @@ static void verified(struct octo_snapshot_scan *scan, struct octo_step *step, ui
     scan->have -= bytes;
 }
 
+static uint8_t *buffer_of(const struct octo_snapshots *snapshots)
+{
+    return snapshots->scan.preloads ? snapshots->incoming : snapshots->stored;
+}
+
 static enum octo_scan_verdict header_read(struct octo_snapshots *snapshots, struct octo_step *step,
                                           enum octo_err *err)
 {
     struct octo_snapshot_scan *scan = &snapshots->scan;
 
-    *err = octo_snapshot_header_decode(snapshots->stored, snapshots->config->cluster_id,
+    *err = octo_snapshot_header_decode(buffer_of(snapshots), snapshots->config->cluster_id,
                                        &scan->header);
     if (*err == OCTO_ERR_OK)
         *err = octo_snapshot_version_judge(snapshots, step, &scan->header);
@@ -95,7 +100,7 @@ static enum octo_scan_verdict header_read(struct octo_snapshots *snapshots, stru
         return OCTO_SCAN_REFUSED;
     if (*err != OCTO_ERR_OK)
         return damage(snapshots);
-    scan->seed = scan->content = octo_snapshot_seed(snapshots->stored);
+    scan->seed = scan->content = octo_snapshot_seed(buffer_of(snapshots));
     scan->headed = true;
     verified(scan, step, OCTO_SNAPSHOT_HEADER_BYTES);
     return OCTO_SCAN_GOES_ON;
@@ -123,14 +128,15 @@ static enum octo_scan_verdict block_take(struct octo_snapshots *snapshots, struc
     return last ? OCTO_SCAN_WHOLE : OCTO_SCAN_GOES_ON;
 }
 
-/* Takes all that is whole in `stored`. A few bytes can stand for very many: once the step has done
- * twice its share, the rest is dropped, and read again in a smaller piece. */
-static enum octo_scan_verdict blocks_read(struct octo_snapshots *snapshots, struct octo_step *step,
-                                          enum octo_err *err)
+/* A few bytes can stand for very many. Once the step has done twice its share, the rest is dropped
+ * and read again in a smaller piece; a preload keeps it for the next step. */
+enum octo_scan_verdict octo_snapshot_scan_blocks(struct octo_snapshots *snapshots,
+                                                 struct octo_step *step, enum octo_err *err)
 {
     struct octo_snapshot_scan *scan = &snapshots->scan;
     enum octo_scan_verdict verdict = OCTO_SCAN_GOES_ON;
-    const uint8_t *at = snapshots->stored;
+    uint8_t *const buffer = buffer_of(snapshots);
+    const uint8_t *at = buffer;
     const uint64_t raw_end =
         scan->raw_bytes + 2 * (uint64_t)octo_snapshot_step_bytes(snapshots, step->now);
 
@@ -152,12 +158,13 @@ static enum octo_scan_verdict blocks_read(struct octo_snapshots *snapshots, stru
         verdict = block_take(snapshots, step, &block, err);
         at += block.bytes;
         if (scan->raw_bytes >= raw_end) {
-            scan->enough = (uint32_t)(at - snapshots->stored) + block.bytes;
-            scan->have = 0;
+            scan->enough = (uint32_t)(at - buffer) + block.bytes;
+            scan->have = scan->preloads ? scan->have : 0;
+            break;
         }
     }
     if (verdict == OCTO_SCAN_GOES_ON && scan->have > 0)
-        memmove(snapshots->stored, at, scan->have);
+        memmove(buffer, at, scan->have);
     return verdict;
 }
 
@@ -169,7 +176,7 @@ void octo_snapshot_scan_overlap(struct octo_snapshots *snapshots, struct octo_st
     if (!scan->waiting)
         return;
     scan->waiting = false;
-    const enum octo_scan_verdict verdict = blocks_read(snapshots, step, &scan->err);
+    const enum octo_scan_verdict verdict = octo_snapshot_scan_blocks(snapshots, step, &scan->err);
     if (verdict != OCTO_SCAN_GOES_ON || scan->offset + scan->have != next)
         scan->verdict = verdict;
 }
@@ -246,5 +253,5 @@ enum octo_scan_verdict octo_snapshot_scan_completion(struct octo_snapshots *snap
     memcpy(snapshots->stored + scan->have, event->disk.data, length);
     scan->have += length;
     scan->waiting = overlaps(snapshots);
-    return scan->waiting ? OCTO_SCAN_GOES_ON : blocks_read(snapshots, step, err);
+    return scan->waiting ? OCTO_SCAN_GOES_ON : octo_snapshot_scan_blocks(snapshots, step, err);
 }

@@ -165,6 +165,10 @@ struct octo_snapshot_chunk {
 enum octo_err octo_snapshots_receive(struct octo_snapshots *snapshots, struct octo_step *step,
                                      const struct octo_snapshot_chunk *chunk) OCTO_MUST_USE;
 
+/* octo_snapshots_preload_drop makes the state empty again, if it was being loaded from a snapshot
+ * that is still being received. The reception goes on. */
+void octo_snapshots_preload_drop(struct octo_snapshots *snapshots, struct octo_step *step);
+
 /* octo_snapshots_wanted is the offset of the chunk of this snapshot that is wanted next, of a
  * leader that sends one at a time: all before it was written. 0 if it is not being received. */
 uint64_t octo_snapshots_wanted(const struct octo_snapshots *snapshots, octo_node_id peer,

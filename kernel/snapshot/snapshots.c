@@ -18,7 +18,7 @@ size_t octo_snapshots_bytes(const struct octo_config *config)
 {
     return struct_bytes() + octo_block_work_bytes() + OCTO_BLOCK_RAW_MAX +
            octo_align_up(octo_snapshot_buffer_bytes(config), 64) + config->sector_bytes +
-           frozen_bytes(config);
+           octo_snapshot_preload_bytes(config) + frozen_bytes(config);
 }
 
 static void *must_alloc(struct octo_arena *arena, size_t size)
@@ -45,6 +45,7 @@ struct octo_snapshots *octo_snapshots_init(const struct octo_config *config,
     snapshots->stored =
         (uint8_t *)must_alloc(arena, octo_snapshot_buffer_bytes(config) + config->sector_bytes) +
         gap;
+    snapshots->incoming = must_alloc(arena, octo_snapshot_preload_bytes(config));
     octo_arena_init(&snapshots->frozen.arena, must_alloc(arena, frozen_bytes(config)),
                     frozen_bytes(config));
     snapshots->frozen.stale = snapshots->frozen.arena;
@@ -134,6 +135,8 @@ void octo_snapshots_drive(struct octo_snapshots *snapshots, struct octo_step *st
     snapshots->chunk_read = false; /* its bytes were those of the event */
     if (snapshots->work == OCTO_SNAPSHOT_REST && step->now < snapshots->again_at)
         octo_step_deadline(step, snapshots->again_at);
+    if (octo_snapshot_preload_drive(snapshots, step))
+        return;
     if (snapshots->op != 0) {
         octo_snapshot_scan_overlap(snapshots, step);
         return;
@@ -178,7 +181,8 @@ enum octo_snapshot_news octo_snapshots_news(struct octo_snapshots *snapshots)
 
 bool octo_snapshots_restoring(const struct octo_snapshots *snapshots)
 {
-    return snapshots->work == OCTO_SNAPSHOT_RESTORE;
+    return snapshots->work == OCTO_SNAPSHOT_RESTORE ||
+           snapshots->preload.stage != OCTO_PRELOAD_NONE;
 }
 
 void octo_snapshots_check(const struct octo_snapshots *snapshots)
@@ -195,6 +199,8 @@ void octo_snapshots_check(const struct octo_snapshots *snapshots)
                 snapshots->work == OCTO_SNAPSHOT_RESTORE);
     octo_assert(snapshots->content.machine->frozen == NULL ||
                 (job->active && job->leader == 0 && !job->complete));
+    octo_assert(snapshots->preload.stage == OCTO_PRELOAD_NONE ||
+                (job->active && job->leader != 0 && *snapshots->content.applied == 0));
     octo_assert(snapshots->failures < OCTO_SNAPSHOT_FAILURES);
     octo_assert(snapshots->awaited_turn == 0 || snapshots->work == OCTO_SNAPSHOT_RENAME);
     if (octo_snapshots_frozen(snapshots) && octo_snapshots_holds(snapshots))

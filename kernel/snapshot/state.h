@@ -70,6 +70,7 @@ enum octo_scan_verdict {
 struct octo_snapshot_scan {
     uint32_t number;
     bool restores;
+    bool preloads;     /* The bytes are in `incoming`, and cannot be read again. */
     bool headed;       /* the header was read */
     bool reread;       /* the block that comes next was damaged when it was first read */
     bool probing;      /* the present operation asks whether the disk answers at all */
@@ -108,6 +109,19 @@ struct octo_snapshot_reception {
     uint32_t piece_count;
     struct octo_snapshot_piece pieces[OCTO_SNAPSHOT_PIECES_MAX]; /* apart, in order */
     octo_time_ns heard_at;                                       /* a chunk last came */
+};
+
+enum octo_preload_stage {
+    OCTO_PRELOAD_NONE = 0,
+    OCTO_PRELOAD_LOADING,
+    OCTO_PRELOAD_LOADED,
+};
+
+/* This is how far the state holds the snapshot that is being received (preload.c). */
+struct octo_snapshot_preload {
+    enum octo_preload_stage stage;
+    bool waiting;     /* `incoming` has bytes that must be loaded before the next operation. */
+    uint64_t content; /* LOADED: of octo_snapshot_file */
 };
 
 /* The snapshot that is being written. */
@@ -177,6 +191,7 @@ struct octo_snapshots {
     struct octo_snapshot_stream stream;
     struct octo_snapshot_scan scan;
     struct octo_snapshot_job job;
+    struct octo_snapshot_preload preload;
     struct octo_snapshot_frozen frozen;
     octo_time_ns busy_until;                         /* clients count as active until then */
     struct octo_snapshot_send sends[OCTO_NODES_MAX]; /* [slot - 1] */
@@ -188,6 +203,7 @@ struct octo_snapshots {
     uint8_t *work_memory; /* lz4's */
     uint8_t *raw;         /* OCTO_BLOCK_RAW_MAX */
     uint8_t *stored;      /* octo_snapshot_buffer_bytes: what is written, or was read */
+    uint8_t *incoming;    /* octo_snapshot_preload_bytes */
 };
 
 /* A whole header and block, or what a read adds to one that is not whole. */
@@ -208,6 +224,22 @@ static inline uint32_t octo_snapshot_buffer_bytes(const struct octo_config *conf
             : OCTO_SNAPSHOT_WINDOW_CHUNKS * (uint64_t)config->snapshot_chunk_bytes;
 
     return (uint32_t)octo_min_u64(octo_max_u64(least, window), UINT32_MAX / 2);
+}
+
+/* A received snapshot is written in pieces of at most this size. */
+static inline uint32_t octo_snapshot_piece_bytes(const struct octo_config *config)
+{
+    return (uint32_t)octo_max_u64(config->snapshot_chunk_bytes, config->snapshot_write_bytes);
+}
+
+/* This is space for an incomplete block and a piece. Only a node that bounds the work of a step
+ * preloads. */
+static inline size_t octo_snapshot_preload_bytes(const struct octo_config *config)
+{
+    return config->snapshot_sync_bytes == 0
+               ? 0
+               : octo_align_up(OCTO_BLOCK_BYTES_MAX + (size_t)octo_snapshot_piece_bytes(config),
+                               64);
 }
 
 static inline struct octo_file octo_snapshot_name(uint32_t number)
@@ -269,6 +301,18 @@ enum octo_scan_verdict octo_snapshot_scan_completion(struct octo_snapshots *snap
                                                      struct octo_step *step,
                                                      const struct octo_event *event,
                                                      enum octo_err *err);
+/* octo_snapshot_scan_blocks takes the whole blocks that the scan has, up to the limit of a step. */
+enum octo_scan_verdict octo_snapshot_scan_blocks(struct octo_snapshots *snapshots,
+                                                 struct octo_step *step, enum octo_err *err);
+
+/* preload.c. `begin` follows the start of a reception, and `add` each write of it. `drive` loads
+ * what was added, and returns true if some of that is left. `end` follows when the file counts, and
+ * returns true if the state is that of the file. */
+void octo_snapshot_preload_begin(struct octo_snapshots *snapshots, struct octo_step *step);
+void octo_snapshot_preload_add(struct octo_snapshots *snapshots, struct octo_step *step,
+                               const uint8_t *bytes, uint32_t size);
+bool octo_snapshot_preload_drive(struct octo_snapshots *snapshots, struct octo_step *step);
+bool octo_snapshot_preload_end(struct octo_snapshots *snapshots, struct octo_step *step);
 
 /* boot.c */
 void octo_snapshot_boot_drive(struct octo_snapshots *snapshots, struct octo_step *step);
@@ -292,7 +336,8 @@ void octo_snapshot_write_completion(struct octo_snapshots *snapshots, struct oct
 /* receive.c. octo_snapshot_reception_stale: nobody goes on with it, and it must not keep others
  * waiting. octo_snapshot_reception_next: what is to be written next; false: it has not come yet. */
 bool octo_snapshot_reception_stale(const struct octo_snapshots *snapshots, octo_time_ns now);
-bool octo_snapshot_reception_next(struct octo_snapshots *snapshots, struct octo_disk_op *op);
+bool octo_snapshot_reception_next(struct octo_snapshots *snapshots, struct octo_step *step,
+                                  struct octo_disk_op *op);
 
 /* send.c */
 bool octo_snapshot_send_completion(struct octo_snapshots *snapshots, struct octo_step *step,

@@ -121,7 +121,7 @@ static void blocks_make(struct octo_snapshots *snapshots, const struct octo_step
 }
 
 /* False: what comes next has not come yet. */
-static bool write_due(struct octo_snapshots *snapshots, const struct octo_step *step,
+static bool write_due(struct octo_snapshots *snapshots, struct octo_step *step,
                       struct octo_disk_op *op)
 {
     struct octo_snapshot_job *job = &snapshots->job;
@@ -130,7 +130,7 @@ static bool write_due(struct octo_snapshots *snapshots, const struct octo_step *
     op->kind = OCTO_DISK_WRITE;
     op->offset = job->offset;
     if (job->leader != 0)
-        return octo_snapshot_reception_next(snapshots, op);
+        return octo_snapshot_reception_next(snapshots, step, op);
     blocks_make(snapshots, step);
     op->length = job->pending;
     op->data = snapshots->stored;
@@ -219,6 +219,7 @@ static void job_fail(struct octo_snapshots *snapshots, struct octo_step *step, e
     snapshots->kept_over = snapshots->kept_over || err == OCTO_ERR_NO_SPACE;
     snapshots->again_at = step->now + PAUSES * snapshots->config->disk_retry_ns;
     octo_snapshot_work_set(snapshots, OCTO_SNAPSHOT_REST);
+    octo_snapshots_preload_drop(snapshots, step);
 }
 
 /* Likewise, and removes a file whose content or name is not to be trusted any more (K8). */
@@ -379,6 +380,19 @@ static bool keeps(const struct octo_snapshots *snapshots, octo_time_ns now)
            (octo_snapshots_sending(snapshots, now) || now < snapshots->needed_until);
 }
 
+/* The state is that of the newest snapshot, which a leader has sent. */
+static void installed(struct octo_snapshots *snapshots, struct octo_step *step)
+{
+    const struct octo_snapshot_file *newest = &snapshots->newest;
+
+    octo_step_mark(step, OCTO_MARK_SNAPSHOT_INSTALLED);
+    octo_step_trace(step, OCTO_TRACE_SNAPSHOT_INSTALLED, newest->position.index,
+                    newest->position.term, newest->number, newest->bytes);
+    snapshots->job.active = false;
+    snapshots->news = OCTO_SNAPSHOT_INSTALLED;
+    recycle_next(snapshots);
+}
+
 /* It counts. */
 static void name_synced(struct octo_snapshots *snapshots, struct octo_step *step, enum octo_err err)
 {
@@ -408,6 +422,10 @@ static void name_synced(struct octo_snapshots *snapshots, struct octo_step *step
     };
     if (job->leader != 0 && job->position.index > *snapshots->content.applied) {
         octo_step_mark(step, OCTO_MARK_SNAPSHOT_LOADING);
+        if (octo_snapshot_preload_end(snapshots, step)) {
+            installed(snapshots, step);
+            return;
+        }
         octo_snapshot_work_set(snapshots, OCTO_SNAPSHOT_RESTORE);
         err = octo_snapshot_scan_begin(snapshots, step, job->number, true);
         if (err != OCTO_ERR_OK)
@@ -425,19 +443,13 @@ static void name_synced(struct octo_snapshots *snapshots, struct octo_step *step
 static void restore_goes_on(struct octo_snapshots *snapshots, struct octo_step *step,
                             const struct octo_event *event)
 {
-    const struct octo_snapshot_file *newest = &snapshots->newest;
     enum octo_err err;
 
     switch (octo_snapshot_scan_completion(snapshots, step, event, &err)) {
     case OCTO_SCAN_GOES_ON:
         break;
     case OCTO_SCAN_WHOLE:
-        octo_step_mark(step, OCTO_MARK_SNAPSHOT_INSTALLED);
-        octo_step_trace(step, OCTO_TRACE_SNAPSHOT_INSTALLED, newest->position.index,
-                        newest->position.term, newest->number, newest->bytes);
-        snapshots->job.active = false;
-        snapshots->news = OCTO_SNAPSHOT_INSTALLED;
-        recycle_next(snapshots);
+        installed(snapshots, step);
         break;
     case OCTO_SCAN_DAMAGED: /* since it was verified: the state is neither old nor new */
         octo_snapshot_fail(snapshots, OCTO_ERR_IO);

@@ -128,6 +128,7 @@ void octo_server_config(const struct octo_shim_options *options,
     config->gathers = true;
     config->detects_rollback = true;
     config->versions = true;
+    config->all_upgraded = false;
     config->batches_overlap = true;
 }
 

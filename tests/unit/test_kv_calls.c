@@ -273,6 +273,35 @@ Test(kv_calls, expired_keys_are_freed_bit_by_bit)
 
 /* A full machine: what frees always works, in MULTI as well, and then there is room; and so there
  * is when the allocator has become larger. */
+/* The pairs span several prefetches, and the last MSET that is done is the last that fits. */
+Test(kv_calls, long_msets_are_atomic)
+{
+    enum { PAIRS = 70 };
+    static const uint8_t value[100] = {1};
+    struct host host = redis_new(65536);
+    struct octo_kv_argument words[1 + 2 * PAIRS] = {{(const uint8_t *)"MSET", 4}};
+    char keys[PAIRS][16], size[16];
+    static struct calls calls;
+    uint32_t stored = 0;
+
+    for (bool done = true; done;) {
+        for (uint32_t i = 0; i < PAIRS; i++) {
+            const int length = snprintf(keys[i], sizeof keys[i], "key%u", stored + i);
+            words[1 + 2 * i] = (struct octo_kv_argument){(uint8_t *)keys[i], (uint32_t)length};
+            words[2 + 2 * i] = (struct octo_kv_argument){value, sizeof value};
+        }
+        calls_begin(&calls, 0);
+        calls_words(&calls, words, 1 + 2 * PAIRS);
+        done = calls_do(&host, &calls, 1000, false).bytes[0] == '+';
+        stored += done ? PAIRS : 0;
+        snprintf(size, sizeof size, ":%u", stored);
+        cr_assert_str_eq(ask(&host, "DBSIZE"), size);
+        octo_kv_check(&host.context);
+    }
+    cr_assert_eq(stored, 4 * PAIRS); /* A pair takes three cells of 64 bytes. */
+    host_free(&host);
+}
+
 Test(kv_calls, full)
 {
     const uint32_t memory = 4096;

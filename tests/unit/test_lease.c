@@ -85,12 +85,17 @@ static void lead_on(struct bench *bench, const struct other *other, octo_time_ns
     bench_forget(bench);
 }
 
-static void confirm(struct bench *bench, uint64_t round)
+static void confirm_by(struct bench *bench, octo_node_id from, uint64_t round)
 {
     bench_tell(bench, (struct octo_message){.type = OCTO_MESSAGE_CONFIRM_RESPONSE,
-                                            .from = 2,
+                                            .from = from,
                                             .term = 1,
                                             .confirm_response = {.round = round, .formats = 1}});
+}
+
+static void confirm(struct bench *bench, uint64_t round)
+{
+    confirm_by(bench, 2, round);
 }
 
 static struct bench *leader(uint32_t drift)
@@ -323,11 +328,34 @@ Test(read_index, a_leader_that_does_not_answer_is_named_instead)
     bench_free(bench);
 }
 
-Test(read_index, a_leader_answers_when_its_lead_is_confirmed)
+Test(read_index, the_question_confirms_a_leader_of_three)
 {
     struct bench *bench = leader(0);
     struct octo_message response;
 
+    bench_tell(bench, (struct octo_message){.type = OCTO_MESSAGE_READ_INDEX_REQUEST,
+                                            .from = 3,
+                                            .term = 1,
+                                            .read_index_request = {.number = 77}});
+    cr_assert_eq(bench_sent(bench, OCTO_MESSAGE_READ_INDEX_RESPONSE, 3, &response), 1);
+    cr_assert_eq(response.read_index_response.index, 1);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_CONFIRM_REQUEST, 2), 0);
+    bench_free(bench);
+}
+
+Test(read_index, a_leader_of_four_answers_when_its_lead_is_confirmed)
+{
+    struct bench *bench = bench_new(1, 4);
+    struct octo_message response;
+
+    bench_boot(bench);
+    bench_settle(bench);
+    bench_lead(bench);
+    for (octo_node_id id = 2; id <= 3; id++) {
+        bench_ack(bench, id, 1, 1);
+        confirm_by(bench, id, 1);
+    }
+    bench_forget(bench);
     bench_tell(bench, (struct octo_message){.type = OCTO_MESSAGE_READ_INDEX_REQUEST,
                                             .from = 3,
                                             .term = 1,
@@ -338,6 +366,7 @@ Test(read_index, a_leader_answers_when_its_lead_is_confirmed)
                                             .term = 1,
                                             .read_index_request = {.number = 77}});
     confirm(bench, 2); /* the round of the first time will do */
+    confirm_by(bench, 4, 2);
     cr_assert_eq(bench_sent(bench, OCTO_MESSAGE_READ_INDEX_RESPONSE, 3, &response), 1);
     cr_assert_eq(response.read_index_response.number, 77);
     cr_assert_eq(response.read_index_response.index, 1);

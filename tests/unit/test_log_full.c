@@ -93,16 +93,50 @@ static void noops(struct bench *bench, uint32_t count)
         next_term(bench, (struct octo_entry){.kind = OCTO_ENTRY_NOOP});
 }
 
-/* Node 3 may hold other entries of a later term, so a majority is not enough (figure 8). */
-Test(log_full, commits_a_pile_that_all_members_hold)
+static struct bench *stuck_leader(bool all_upgraded)
 {
     struct bench *bench = follower(1000, 0);
 
     offer(bench, LIMIT, 0);
     noops(bench, ENTRIES - LIMIT);
+    bench->config.all_upgraded = all_upgraded;
+    bench->config.versions = !all_upgraded;
+    bench->config.members_max = all_upgraded ? 0 : 3;
     bench_crash(bench);
     bench_lead(bench);
+    return bench;
+}
+
+static void formats_report(struct bench *bench, octo_node_id from, uint64_t round, uint32_t formats)
+{
+    bench_tell(bench,
+               (struct octo_message){.type = OCTO_MESSAGE_CONFIRM_RESPONSE,
+                                     .from = from,
+                                     .term = bench_view(bench).term,
+                                     .confirm_response = {.round = round, .formats = formats}});
+}
+
+/* A member of an earlier release might campaign after losing the pile. */
+Test(log_full, a_pile_waits_for_the_upgrade)
+{
+    for (uint32_t formats = OCTO_FORMATS_VERSIONS; formats <= OCTO_FORMATS_PILES; formats++) {
+        struct bench *bench = stuck_leader(false);
+        bench_ack(bench, 2, bench_view(bench).term, ENTRIES);
+        bench_ack(bench, 3, bench_view(bench).term, ENTRIES);
+        formats_report(bench, 2, 1, OCTO_FORMATS_PILES);
+        cr_assert_eq(bench_view(bench).commit, 0);
+        formats_report(bench, 3, 1, formats);
+        cr_assert_eq(bench_view(bench).commit, formats == OCTO_FORMATS_PILES ? ENTRIES : 0);
+        bench_free(bench);
+    }
+}
+
+/* Node 3 may hold other entries of a later term, so a majority is not enough (figure 8). */
+Test(log_full, commits_a_pile_that_all_members_hold)
+{
+    struct bench *bench = stuck_leader(true);
     const octo_term term = bench_view(bench).term;
+
     bench_ack(bench, 2, term, ENTRIES);
     cr_assert_eq(bench_view(bench).commit, 0);
 
@@ -147,4 +181,32 @@ Test(log_full, a_pile_shuts_out_a_removed_node)
         cr_assert_eq(bench_view(bench).vote, count < ENTRIES - LIMIT ? 3 : 0);
         bench_free(bench);
     }
+}
+
+/* ---- A follower that the log has left behind ------------------------------------------------- */
+
+/* A new transfer would be of a newer snapshot, and the log after this one would be dropped. */
+Test(log_full, an_old_installation_does_not_restart_a_transfer)
+{
+    struct bench *bench = follower(10, 0);
+
+    bench_lead(bench);
+    for (uint64_t sequence = 1; sequence <= 15; sequence++) {
+        bench_request(bench, 1, sequence, 8);
+        bench_settle(bench);
+        bench_ack(bench, 2, 1, bench_view(bench).last);
+        bench_settle(bench);
+    }
+    cr_assert_eq(bench_view(bench).base, 10);
+    formats_report(bench, 3, 1, 1);
+    bench_settle(bench);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_SNAPSHOT_REQUEST, 3), 1);
+    bench_forget(bench);
+    bench_tell(bench, (struct octo_message){.type = OCTO_MESSAGE_SNAPSHOT_RESPONSE,
+                                            .from = 3,
+                                            .term = 1,
+                                            .snapshot_response = {.index = 5, .installed = 1}});
+    bench_settle(bench);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_SNAPSHOT_REQUEST, 3), 0);
+    bench_free(bench);
 }
