@@ -81,8 +81,10 @@ static void estimate_add(struct window *window, octo_time_ns now, struct load lo
     if (!is_fresh(window, now)) {
         window->best[0] = (struct load){0};
         window->slowest[0] = 0;
-        window->strained = window->saturated = window->probes = false;
+        window->strained = window->probes = false;
     }
+    /* An overload that has ended in an idle period does not return with the next answer. */
+    window->saturated = window_saturated(window, now);
     if (now - window->period_at >= span(window, PERIOD)) {
         window->best[1] = window->best[0];
         window->best[0] = (struct load){0};

@@ -370,6 +370,9 @@ void host_disk(struct octo_world *world, const struct octo_item *item)
     octo_simdisk_complete(host->disk, (uint32_t)item->token, &host->disk_host,
                           into != NULL ? into : world->scratch, world->scratch_bytes, &event);
     world_share(world, share);
+    /* An unreadable sector is injected once, but delays the node at every read. */
+    if (event.disk.result == OCTO_ERR_IO)
+        health_node_fault(world, id, world->now);
     world->engine->disk_done(host, &event);
 }
 

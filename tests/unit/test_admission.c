@@ -1,6 +1,7 @@
 /* A gateway that leads, before a mock of a kernel which applies one command after the other. */
 #include "heap.h"
 #include "server/gateway/gateway.h"
+#include "server/gateway/window.h"
 
 #include <criterion/criterion.h>
 
@@ -236,4 +237,27 @@ Test(admission, slow_queries_are_spread_over_iterations)
     round_confirm();
     cr_assert_eq(world.fates[OCTO_FATE_DONE], 8);
     octo_gateway_free(world.gateway);
+}
+
+/* Returns the time of the answer. */
+static octo_time_ns request_time(struct window *window, octo_time_ns now, octo_time_ns latency)
+{
+    struct ticket ticket = {.waited = true};
+
+    window_admit(window, now, 10, &ticket);
+    window_end(window, now + latency, &ticket, ENDING_ANSWERED, 10);
+    return now + latency;
+}
+
+Test(admission, an_overload_does_not_return_after_an_idle_period)
+{
+    struct window window;
+
+    window_init(&window, TIMEOUT, TIMEOUT, (struct load){24, 4096});
+    octo_time_ns now = request_time(&window, OCTO_SECOND, TIMEOUT / 2);
+    cr_assert(window_saturated(&window, now));
+    now += TIMEOUT + TIMEOUT / 4;
+    cr_assert_not(window_saturated(&window, now));
+    now = request_time(&window, now, OCTO_MS);
+    cr_assert_not(window_saturated(&window, now));
 }
