@@ -257,6 +257,8 @@ struct octo_sim_step {
     uint8_t action;      /* This is an enum octo_sim_action. */
 };
 
+#define OCTO_SIM_LENGTHS_MAX 16u
+
 /* A tuning overrides parts of the swarm configuration. A zeroed tuning changes nothing. */
 struct octo_sim_tuning {
     uint64_t set; /* Bit n is set if values[n] is given. The seed selects the other settings. */
@@ -298,6 +300,9 @@ struct octo_sim_tuning {
     /* These hold the section `engine` of a scenario. Their encoding is private. */
     uint32_t engine_set;
     uint64_t engine_values[OCTO_SIM_ENGINE_VALUES];
+    /* A seed selects its number of operations from those before the first 0, each with the same
+     * chance. If there are none, `operations` of the options is used. */
+    uint32_t operation_counts[OCTO_SIM_LENGTHS_MAX];
 };
 
 /* A fault mix selects the enabled kinds of fault. The table lists (name, value, text). */
@@ -379,8 +384,8 @@ const struct octo_transport *octo_sim_transport(void);
  * (sim/engine.h) has its own numbers of nodes and operations. */
 struct octo_sim_options octo_sim_options_default(void);
 
-/* octo_sim_options_seed sets the seed. If tuning.node_counts is nonzero, it also selects node_count
- * from that set, and it replaces a DRAWN host by octo_sim_host_of. Call it on a copy of the options
+/* octo_sim_options_seed sets the seed. It also selects node_count and `operations` if the tuning
+ * offers a choice, and replaces a DRAWN host by octo_sim_host_of. Call it on a copy of the options
  * for each seed, before creating a world. */
 void octo_sim_options_seed(struct octo_sim_options *options, uint64_t seed);
 

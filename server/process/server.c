@@ -316,7 +316,8 @@ void octo_server_look(const struct octo_server *server, struct octo_server_view 
                                       .waits = server->waits.count,
                                       .disk_pending = server->kernel.disk_pending,
                                       .restarts = server->life.restarts};
-    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+    for (uint32_t set = server->membership.table.present; set != 0; set &= set - 1) {
+        const uint32_t slot = (uint32_t)__builtin_ctz(set);
         if (server_peers_up(server, octo_server_peer(server, slot)))
             view->connected |= octo_members_bit(slot);
     }

@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-#define FARM_SCENARIOS_MAX 128u
+#define FARM_SCENARIOS_MAX 256u
 #define FARM_BASELINES_MAX 1024u
 #define FARM_JOBS_MAX      1024u
 #define FARM_SEED_MAX      ((uint64_t)INT64_MAX) /* what the database's integers hold */

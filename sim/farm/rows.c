@@ -93,6 +93,14 @@ static enum octo_sim_host host_of(const char *replay)
                : OCTO_SIM_HOST_KERNEL;
 }
 
+/* It also has the sizes that the seed drew. `usual` is the scenario's, which is the highest. */
+static uint64_t size_of(const char *replay, const char *flag, uint64_t usual)
+{
+    for (const char *at = replay; (at = strstr(at, flag)) != NULL; at++)
+        usual = strtoull(at + strlen(flag), NULL, 10); /* The last one is not part of a path. */
+    return usual;
+}
+
 bool farm_rows_next(struct farm_rows *rows, struct farm_run *run)
 {
     sqlite3_stmt *row = rows->statement;
@@ -110,8 +118,8 @@ bool farm_rows_next(struct farm_rows *rows, struct farm_run *run)
         .signature = text(row, 6),
         .why = text(row, 7),
         .seed = number(row, 8),
-        .nodes = number(row, 9),
-        .ops = number(row, 10),
+        .nodes = size_of(some_text(row, 4), " --nodes ", number(row, 9)),
+        .ops = size_of(some_text(row, 4), " --ops ", number(row, 10)),
         .wall_ns = number(row, 11),
         .ended_ms = sqlite3_column_int64(row, 12),
         .broke = sqlite3_column_type(row, 13) != SQLITE_NULL,

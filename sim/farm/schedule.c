@@ -4,8 +4,22 @@
 
 #define NONE UINT32_MAX
 
-/* The favoured scenario gets this many times the time of all the others together. */
+/* The favoured scenarios get this many times the time of all the others together. */
 #define FAVOUR 3u
+
+/* A probe is rare while at most one run in this many has hit it. A scenario that is not favoured
+ * gets up to RARE_GAIN times the time of the others, by the share of its runs that hit one. */
+#define RARE_RUNS 200u
+#define RARE_GAIN 4u
+
+/* Most built-in scenarios aim at one mechanism. These draw from all faults and features, and find
+ * most bugs sooner; the short ones soonest (docs/measurements.md). */
+static const struct {
+    const char *name;
+    uint32_t weight;
+} FAVOURED[] = {
+    {"short-servers", 7}, {"short-swarm", 5}, {"any-size", 1}, {"servers", 1}, {"swarm", 1},
+};
 
 static uint32_t scenario_named(const struct farm_arguments *arguments, const char *name)
 {
@@ -16,20 +30,14 @@ static uint32_t scenario_named(const struct farm_arguments *arguments, const cha
     return NONE;
 }
 
-/* Most built-in scenarios aim at one mechanism of the kernel. A user's state machine is better
- * tested by the two swarms, which draw from all faults. Scenarios that the user named are equals.
- */
-static bool is_favoured(const struct farm_arguments *arguments, uint32_t scenario)
+/* Returns the weight of a favoured scenario, or 0. Scenarios that the user named are equals. */
+static uint32_t favour_of(const struct farm_schedule *schedule, uint32_t scenario)
 {
-    const char *const name = arguments->scenarios[scenario].name;
-
-    if (arguments->for_ns == 0 || arguments->machine == &octo_machine_kv)
-        return false;
-    for (uint32_t i = 0; i < arguments->scenario_count; i++) {
-        if (arguments->given[i] != NULL)
-            return false;
+    for (size_t i = 0; schedule->weighs && i < sizeof FAVOURED / sizeof *FAVOURED; i++) {
+        if (strcmp(schedule->arguments->scenarios[scenario].name, FAVOURED[i].name) == 0)
+            return FAVOURED[i].weight;
     }
-    return strcmp(name, "swarm") == 0 || strcmp(name, "servers") == 0;
+    return 0;
 }
 
 static void read_spent(struct farm_schedule *schedule)
@@ -100,12 +108,14 @@ void farm_schedule_init(struct farm_schedule *schedule, const struct farm_argume
                         struct farm_store *store)
 {
     const bool timed = arguments->for_ns != 0;
-    *schedule = (struct farm_schedule){.arguments = arguments, .store = store};
+    *schedule = (struct farm_schedule){.arguments = arguments, .store = store, .weighs = timed};
+    for (uint32_t i = 0; i < arguments->scenario_count; i++)
+        schedule->weighs = schedule->weighs && arguments->given[i] == NULL;
     for (uint32_t i = 0; i < arguments->scenario_count; i++) {
         const uint64_t last = arguments->ranged ? arguments->last : FARM_SEED_MAX;
         const uint64_t whole = timed ? last - arguments->first + 1 : farm_seeds_whole(arguments, i);
         schedule->lanes[i].seeds = farm_seeds_share(whole, arguments->shard, arguments->shards);
-        schedule->lanes[i].favoured = is_favoured(arguments, i);
+        schedule->lanes[i].favour = favour_of(schedule, i);
         schedule->total += timed ? 0 : schedule->lanes[i].seeds;
     }
     if (timed)
@@ -125,6 +135,16 @@ static uint64_t usage_of(const struct farm_schedule *schedule, uint32_t scenario
     return lane->spent_ns + lane->in_flight * each_ns;
 }
 
+/* Returns the usage of a scenario by which it is compared with others of its kind. */
+static uint64_t weighted(const struct farm_lane *lane, uint64_t usage)
+{
+    if (lane->favour != 0)
+        return usage / lane->favour;
+    if (lane->rare == 0)
+        return usage;
+    return usage / (lane->probed + (RARE_GAIN - 1) * lane->rare) * lane->probed;
+}
+
 static uint32_t choose(const struct farm_schedule *schedule)
 {
     const struct farm_arguments *arguments = schedule->arguments;
@@ -132,17 +152,21 @@ static uint32_t choose(const struct farm_schedule *schedule)
     const uint32_t start = (arguments->shard - 1) * count / arguments->shards;
     /* The index says whether the scenarios are favoured. */
     uint32_t best[2] = {NONE, NONE};
+    uint64_t least[2] = {0, 0};
     uint64_t usage[2] = {0, 0};
 
     for (uint32_t i = 0; i < count; i++) {
         const uint32_t scenario = (start + i) % count;
         const struct farm_lane *lane = &schedule->lanes[scenario];
-        uint32_t *const least = &best[lane->favoured];
+        const bool favoured = lane->favour != 0;
         if (lane->taken == lane->seeds)
             continue;
-        usage[lane->favoured] += usage_of(schedule, scenario);
-        if (*least == NONE || usage_of(schedule, scenario) < usage_of(schedule, *least))
-            *least = scenario;
+        const uint64_t used = usage_of(schedule, scenario);
+        usage[favoured] += used;
+        if (best[favoured] == NONE || weighted(lane, used) < least[favoured]) {
+            best[favoured] = scenario;
+            least[favoured] = weighted(lane, used);
+        }
     }
     return best[best[true] != NONE && usage[true] / FAVOUR <= usage[false]];
 }
@@ -213,6 +237,21 @@ bool farm_schedule_next(struct farm_schedule *schedule, uint64_t elapsed_ns, str
     return false;
 }
 
+/* Counts the probes of a run, and returns true if one of them was rare. */
+static bool probes_count(struct farm_schedule *schedule, const struct octo_sim_result *result)
+{
+    bool rare = false;
+
+    for (uint32_t i = 0; i < OCTO_MARK_COUNT + OCTO_OWN_MARKS_MAX; i++) {
+        if ((i < OCTO_MARK_COUNT ? result->marks[i] : result->own_marks[i - OCTO_MARK_COUNT]) == 0)
+            continue;
+        rare = rare || schedule->hit_runs[i] <= schedule->probed / RARE_RUNS;
+        schedule->hit_runs[i]++;
+    }
+    schedule->probed++;
+    return rare;
+}
+
 void farm_schedule_done(struct farm_schedule *schedule, const struct farm_result *result)
 {
     struct farm_lane *lane = &schedule->lanes[result->task.scenario];
@@ -223,4 +262,8 @@ void farm_schedule_done(struct farm_schedule *schedule, const struct farm_result
     lane->in_flight--;
     lane->done++;
     lane->spent_ns += result->outcome.wall_ns;
+    if (schedule->weighs) {
+        lane->probed++;
+        lane->rare += probes_count(schedule, &result->outcome.result);
+    }
 }

@@ -4,7 +4,8 @@
  * With --for, seeds that the baseline has tried are then left out.
  * With a fixed set of seeds, the scenarios take turns. With --for, they share the time: the next
  * run goes to the scenario that has used the least so far, counting earlier invocations on the same
- * database. Ties are broken from a starting scenario that differs between shards.
+ * database. Unless the user has named them, they also have weights. Ties are broken from a starting
+ * scenario that differs between shards.
  */
 #ifndef OCTO_FARM_SCHEDULE_H
 #define OCTO_FARM_SCHEDULE_H
@@ -15,12 +16,14 @@
 
 /* The progress of one scenario. */
 struct farm_lane {
-    bool favoured;        /* The favoured scenarios share most of the time. */
+    uint32_t favour;      /* The favoured scenarios share most of the time by this weight. */
     uint64_t seeds;       /* in this shard */
     uint64_t taken;       /* of those */
     uint64_t untried_end; /* The baseline has tried no seed from the next one up to this one. */
     uint64_t in_flight, done;
     uint64_t spent_ns; /* by the runs that are done */
+    uint64_t probed;   /* runs of this invocation */
+    uint64_t rare;     /* of those, the ones that hit a rare probe */
 };
 
 struct farm_schedule {
@@ -29,6 +32,9 @@ struct farm_schedule {
     uint64_t total; /* runs of this shard; 0 with --for */
     uint64_t kept;  /* runs that were passed over because the database has them */
     struct farm_lane lanes[FARM_SCENARIOS_MAX];
+    bool weighs;     /* The scenarios do not get equal shares of the time. */
+    uint64_t probed; /* runs of this invocation, and how many of them hit each probe */
+    uint64_t hit_runs[OCTO_MARK_COUNT + OCTO_OWN_MARKS_MAX];
     bool explored; /* A run that is no retest has been handed out. */
     uint32_t retest_count, retests_taken;
     struct farm_retest {

@@ -34,6 +34,17 @@ octo_time_ns availability_since(const struct octo_world *world, octo_node_id nod
 
 /* ---- Waits ----------------------------------------------------------------------------------- */
 
+/* Returns since when the present attempt has had a node and a link without faults. */
+static octo_time_ns endpoints_since(const struct octo_world *world,
+                                    const struct octo_waiter *waiter)
+{
+    const struct octo_health *const health = &world->availability.health;
+    const octo_node_id node = waiter->node;
+
+    return octo_max_u64(octo_max_u64(waiter->asked, health->node_until[node]),
+                        octo_max_u64(health->link_until[0][node], health->detached_until[node]));
+}
+
 /* Returns the part of a wait, up to now, that was spent at nodes of a sound majority. Earlier
  * attempts count only if the majority has been sound since the first of them; *first is updated. */
 static octo_time_ns sound_wait(const struct octo_world *world, const struct octo_waiter *waiter,
@@ -73,8 +84,11 @@ static void wait_judge(struct octo_world *world, const struct octo_waiter *waite
     struct octo_availability *const availability = &world->availability;
     octo_time_ns first = waiter->first;
 
-    if (waiter->asked == 0 ||
-        waiter->waited + (world->now - waiter->asked) <= availability->counts.longest_ns ||
+    if (waiter->asked == 0)
+        return;
+    /* This bound spares most searches for a sound majority. */
+    const octo_time_ns earliest = octo_min_u64(endpoints_since(world, waiter), world->now);
+    if (waiter->waited + (world->now - earliest) <= availability->counts.longest_ns ||
         !judged(world))
         return;
     const octo_time_ns waited = sound_wait(world, waiter, &first);
@@ -126,13 +140,10 @@ void availability_excused(struct octo_world *world, uint32_t number)
 static void answer_count(struct octo_world *world, const struct octo_waiter *waiter)
 {
     const struct octo_health *const health = &world->availability.health;
-    const octo_time_ns faulty = octo_max_u64(
-        octo_max_u64(health->node_until[waiter->node], health->link_until[0][waiter->node]),
-        health->detached_until[waiter->node]);
 
     if (!judged(world) || health->quorums.candidates == 0)
         case_not_judged(world, CHECK_AVAILABILITY);
-    else if (faulty <= waiter->asked &&
+    else if (endpoints_since(world, waiter) == waiter->asked &&
              (world->availability.sound || health_since(world, 0, waiter->asked) <= waiter->asked))
         case_judged(world, CHECK_AVAILABILITY);
     else

@@ -19,6 +19,18 @@ bool sim_nodes_take(void *member, const char *value)
     return true;
 }
 
+bool sim_ops_take(void *member, const char *value)
+{
+    struct octo_sim_options *options = member;
+    uint64_t count;
+
+    if (!command_number(value, 1, 100000, &count))
+        return false;
+    options->operations = (uint32_t)count;
+    memset(options->tuning.operation_counts, 0, sizeof options->tuning.operation_counts);
+    return true;
+}
+
 bool sim_faults_take(void *faults, const char *value)
 {
     return octo_sim_faults_parse(value, faults);

@@ -23,8 +23,9 @@
                   "the seed chooses (default without a scenario)", INTO(options.host)),            \
     {"nodes", 0, "N", "voters in the cluster: 1 to 15 (default 5)", COMMAND_CUSTOM, INTO(options), \
      .take = sim_nodes_take, .wants = "a whole number from 1 to 15", .groups = SIM_GIVEN_RUN},     \
-    {"ops", 0, "N", "client operations: 1 to 100000 (default 1000)", COMMAND_NUMBER,               \
-     INTO(options.operations), 1, 100000, .groups = SIM_GIVEN_RUN},                                \
+    {"ops", 0, "N", "client operations: 1 to 100000 (default 1000)", COMMAND_CUSTOM,               \
+     INTO(options), .take = sim_ops_take, .wants = "a whole number from 1 to 100000",              \
+     .groups = SIM_GIVEN_RUN},                                                                     \
     {"faults", 0, "MIX", "swarm: each seed draws its faults, a fifth draw none (default); none; "  \
      "all; disk: disks and crashes only", COMMAND_CUSTOM, INTO(options.faults),                    \
      .take = sim_faults_take, .wants = "swarm, none, all or disk", .groups = SIM_GIVEN_RUN},       \
@@ -48,6 +49,7 @@
 
 bool sim_host_take(void *host, const char *value);
 bool sim_nodes_take(void *member, const char *value);
+bool sim_ops_take(void *member, const char *value);
 bool sim_faults_take(void *faults, const char *value);
 bool sim_machine_memory_take(void *member, const char *value);
 bool sim_file_system_take(void *profile, const char *value);

@@ -41,16 +41,40 @@ static bool set_summary(const struct apply *apply)
     return true;
 }
 
-/* One of several numbers, of which every seed draws one: the options have the highest. */
+/* Reads one of several numbers, of which every seed draws one. The options get the highest. */
+static bool item_number(const struct apply *apply, uint32_t most, uint32_t *number)
+{
+    struct entry named = *apply->entry;
+    const struct apply item = {apply->entries, &named, apply->scenario};
+
+    memcpy(named.key, named.section, sizeof named.key);
+    return value_small_number(&item, UNIT_COUNT, 1, most, number);
+}
+
+static bool add_operations(const struct apply *apply)
+{
+    struct octo_sim_options *options = &apply->scenario->options;
+    uint32_t *const counts = options->tuning.operation_counts;
+    uint32_t at = 0;
+
+    while (at < OCTO_SIM_LENGTHS_MAX && counts[at] != 0)
+        at++;
+    if (at == OCTO_SIM_LENGTHS_MAX)
+        return entries_refuse(apply->entries, apply->entry->line,
+                              "'operations' lists at most %u numbers", OCTO_SIM_LENGTHS_MAX);
+    if (!item_number(apply, 100000, &counts[at]))
+        return false;
+    if (at == 0 || counts[at] > options->operations)
+        options->operations = counts[at];
+    return true;
+}
+
 static bool add_nodes(const struct apply *apply)
 {
     struct octo_sim_options *options = &apply->scenario->options;
-    struct entry named = *apply->entry;
-    const struct apply item = {apply->entries, &named, apply->scenario};
     uint32_t nodes = 0;
 
-    memcpy(named.key, named.section, sizeof named.key);
-    if (!value_small_number(&item, UNIT_COUNT, 1, OCTO_SIM_NODES_MAX, &nodes))
+    if (!item_number(apply, OCTO_SIM_NODES_MAX, &nodes))
         return false;
     if (options->tuning.node_counts >> nodes == 0)
         options->node_count = nodes;
@@ -506,6 +530,8 @@ bool scenario_key_apply(const struct apply *apply)
         return true;
     if (entry->is_item && strcmp(entry->section, "nodes") == 0)
         return add_nodes(apply);
+    if (entry->is_item && strcmp(entry->section, "operations") == 0)
+        return add_operations(apply);
     if (entry->is_item)
         return entries_refuse(apply->entries, entry->line,
                               "lists are not used here: '%s' wants lines of 'key: value'",
@@ -520,11 +546,11 @@ bool scenario_key_apply(const struct apply *apply)
     }
     if (!entry->is_section)
         return apply_setting(apply);
-    if (strcmp(entry->key, "nodes") == 0) {
+    if (strcmp(entry->key, "nodes") == 0 || strcmp(entry->key, "operations") == 0) {
         const struct entry *end = apply->entries->items + apply->entries->count;
         return (entry + 1 < end && entry[1].is_item) ||
                entries_refuse(apply->entries, entry->line,
-                              "'nodes' wants one value, or a list of some");
+                              "'%s' wants one value, or a list of some", entry->key);
     }
     for (size_t i = 0; i < COUNT_OF(plain_keys); i++) {
         if (plain_keys[i].section[0] == '\0' && strcmp(plain_keys[i].key, entry->key) == 0)

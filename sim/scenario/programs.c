@@ -263,7 +263,8 @@ static const char *foreign_setting(const struct octo_sim_options *options)
         if (action == OCTO_SIM_HANG || action > OCTO_SIM_CLOCK)
             return "a step that hangs or erases a disk, or changes the release";
     }
-    if (options->operations != octo_sim_options_default().operations)
+    if (options->operations != octo_sim_options_default().operations ||
+        options->tuning.operation_counts[0] != 0)
         return "operations";
     return options->crash_cycles > 0                            ? "crash-cycles"
            : options->unbounded                                 ? "unbounded"

@@ -52,7 +52,11 @@ struct octo_host_node {
 /* host_count returns the size of a set of nodes. */
 static inline uint32_t host_count(uint32_t nodes)
 {
-    return (uint32_t)__builtin_popcount(nodes);
+    uint32_t count = 0; /* __builtin_popcount is a call on plain x86-64, and the sets are small. */
+
+    for (; nodes != 0; nodes &= nodes - 1)
+        count++;
+    return count;
 }
 
 /* ---- Starts, stops and pauses (host.c) ------------------------------------------------------- */

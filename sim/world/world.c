@@ -11,7 +11,8 @@
 #define WORLD_ALIGNMENT 4096u
 #define OPERATIONS_MAX  100000u
 
-#define NODES_SALT 0x6e6f6465636f756eull /* "nodecoun" */
+#define NODES_SALT  0x6e6f6465636f756eull /* "nodecoun" */
+#define LENGTH_SALT 0x6c656e67746873ull
 
 /* Address space: what every world may need, and what grows with the run (sectors, history). */
 #define WORLD_BYTES_BASE          (256ull << 20)
@@ -36,6 +37,11 @@ void octo_sim_options_seed(struct octo_sim_options *options, uint64_t seed)
     }
     if (count > 0)
         options->node_count = counts[octo_range(octo_mix(seed ^ NODES_SALT), count)];
+    const uint32_t *const lengths = options->tuning.operation_counts;
+    for (count = 0; count < OCTO_SIM_LENGTHS_MAX && lengths[count] != 0;)
+        count++;
+    if (count > 0)
+        options->operations = lengths[octo_range(octo_mix(seed ^ LENGTH_SALT), count)];
     options->host = octo_sim_host_of(options);
 }
 

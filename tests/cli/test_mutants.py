@@ -11,7 +11,7 @@ from harness import FolderCase, execute
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 sys.path.insert(0, str(ROOT / "tools"))
-from bugs import build, difference, hunt, probes, process, report, results, rules, survey, trials
+from bugs import build, difference, farm, hunt, probes, process, report, results, rules, survey, trials
 
 
 def changed(body, rule=None):
@@ -144,6 +144,32 @@ class Hunts(InFolder):
         self.assertEqual(self.hunt("2) while :; do :; done;;", cpu=0.1), (None, None, []))
         self.assertRaises(OSError, self.hunt, "2) kill -TERM $$;;")
         self.assertRaises(build.Bad, self.hunt, "*) broken x;;", "*) broken x;;")
+
+
+FARM = """
+import sqlite3, sys, time
+with sqlite3.connect(sys.argv[sys.argv.index("--db") + 1]) as db:
+    db.execute("CREATE TABLE run(scenario, seed, verdict, property, why, wall_ns, ended_ms)")
+    db.executemany("INSERT INTO run VALUES ('a', ?1, ?2, ?3, '', 5e8, ?1)", RUNS)
+time.sleep(SECONDS)
+"""
+
+
+class Farms(InFolder):
+    def outcome(self, runs, seconds):
+        """The clean simulator fails seed 3."""
+        text = FARM.replace("RUNS", repr(runs)).replace("SECONDS", str(seconds))
+        self.write("farm", f"#!{sys.executable}{text}").chmod(0o755)
+        self.write("clean", SIMULATOR.replace("CASES", "3) broken y;;")).chmod(0o755)
+        found = farm.FarmHunt("", "", process.Limits(20, 10, 64), process.Runner(self.home), lambda _: self.home / "clean"
+                              ).pursue(hunt.Quarry(probes.Place(range(0), None), lambda _: self.home / "farm", False))
+        return found.caught_by, found.where, found.seconds, found.left_out
+
+    def test_the_first_catch_ends_the_farm(self):
+        passed = [(1, "ok", None), (2, "broken", "non-vacuous"), (3, "broken", "y")]
+        self.assertEqual(self.outcome(passed, 0), (None, "", 1.5, ["a seed 3"]))
+        self.assertEqual(self.outcome([(5, "broken", "x"), (4, "crash", None), *passed], 3600),
+                         ("crash", "a seed 4", 2.0, ["a seed 3"]))
 
 
 class Reports(InFolder):
@@ -338,7 +364,8 @@ class Command(InFolder):
 
     def test_usage(self):
         for words in (["--generate", "0"], ["--generate", "1", "--cpu", "nan"], ["--generate", "1"],
-                      ["--report", "absent"], ["--generate", "1", "--with", "seeds"]):
+                      ["--report", "absent"], ["--generate", "1", "--with", "seeds"],
+                      ["--generate", "1", "--farm", "--with", "all"]):
             self.command(2, *words)
 
 

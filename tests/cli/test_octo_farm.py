@@ -414,16 +414,25 @@ class Farm(FolderCase):
         shares, longest = self.shares(path)
         self.assertLess(abs(shares["long"] - shares["short"]), 2 * longest)
 
-    def test_the_swarms_get_most_of_the_time_of_a_users_machine(self):
-        path = self.home / "swarm.db"
-        farm = self.start("--for", "1h", "--jobs", 1, "--db", path, program=TRAPPED)
-        wait_for(lambda: committed(path) and rows(path, "SELECT count(DISTINCT scenario) > 3 FROM run")[0][0],
-                 "enough runs")
-        farm.kill()
-        shares, longest = self.shares(path)
-        self.assertGreater(shares["swarm"] + shares["servers"] + 2 * longest, 0.75)
-        self.assertLess(abs(shares["swarm"] - shares["servers"]), 2 * longest)
-        self.assertIn(max(shares, key=shares.get), ("swarm", "servers"))
+    def test_the_short_swarms_get_most_of_the_time(self):
+        wanted = {"short-servers": 0.35, "short-swarm": 0.25, "any-size": 0.05, "servers": 0.05, "swarm": 0.05}
+        for number, program in enumerate((PROGRAM, TRAPPED)):
+            path = self.home / f"{number}.db"
+            farm = self.start("--for", "1h", "--jobs", 1, "--db", path, program=program)
+            wait_for(lambda: committed(path) and rows(path, "SELECT count(DISTINCT scenario) > 15 FROM run")[0][0],
+                     "enough runs")
+            farm.kill()
+            shares, longest = self.shares(path)
+            for name, share in wanted.items():
+                self.assertLess(abs(shares[name] - share), 2 * longest, shares)
+            self.assertIn(max(shares, key=shares.get), wanted)
+
+    def test_reports_give_the_sizes_that_each_seed_drew(self):
+        done = run("--scenario", "short-swarm", "--seeds", "1..12", "--ndjson", "-", "-q")
+        runs = [line for line in map(json.loads, done.stdout.splitlines()) if "seed" in line]
+        self.assertEqual(({one["nodes"] for one in runs}, {one["ops"] for one in runs}), ({3, 5}, {100, 200, 400}))
+        for one in runs:
+            self.assertIn(f" --nodes {one['nodes']} --ops {one['ops']}", one["replay"])
 
     def test_shards_start_at_different_scenarios(self):
         words = [word for name in "abcdef" for word in self.tiny(name, 1000)]

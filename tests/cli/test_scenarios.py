@@ -30,7 +30,10 @@ REFUSED = [
     ("name: &a mine\n", ":1: anchors"),
     ("name: *a\n", ":1: aliases"),
     ("name: !!str mine\n", ":1: tags"),
-    ("operations: [1, 2]\n", ":1: 'operations' wants one value"),
+    ("seeds: [1, 2]\n", ":1: 'seeds' wants one value"),
+    ("operations: []\n", ":1: 'operations' wants one value, or a list of some"),
+    ("operations: [1, 0]\n", ":1: 'operations' wants"),
+    (f"operations: {[1] * 17}\n", ":1: 'operations' lists at most 16 numbers"),
     (HEAD + "faults: [kill]\n", ":3: lists are not used here: 'faults' wants lines"),
     (HEAD + "steps:\n  - at 3s: stop n2\n", ":4: a list's item is a text without ': '"),
     (HEAD + "steps:\n  - [at 3s stop n2]\n", ":4: lists are not used here"),
@@ -79,7 +82,7 @@ REFUSED = [
     (HEAD + "nodes:\n", "from 1 to 15"),
     (HEAD + "nodes: []\n", ":3: 'nodes' wants one value, or a list of some"),
     (HEAD + "nodes: [3, 16]\n", ":3: 'nodes' wants a whole number from 1 to 15, not '16'"),
-    (HEAD + "operations: [3, 10]\n", ":3: 'operations' wants one value, not a section or a list"),
+    (HEAD + "crash-cycles: [3, 10]\n", ":3: 'crash-cycles' wants one value, not a section or a list"),
     (HEAD + "operations: 0\n", "from 1 to 100000"),
     (HEAD + "mix: some\n", ":3: 'mix' wants swarm, none, all or disk, not 'some'"),
     (HEAD + "unbounded: 1\n", f":3: 'unbounded' wants {SWITCH}, not '1'"),
@@ -145,8 +148,8 @@ class BuiltIn(unittest.TestCase):
             self.assertIn(f"\nsummary: {row['summary']}\n", text)
             self.assertTrue(text.startswith("# "), "says why")
             self.assertEqual(row["seeds"], 50)
-            operations = re.search(r"^operations: (\d+)", text, re.M)
-            self.assertEqual(row["ops"], int(operations[1]) if operations else 1000)
+            operations = re.search(r"^operations: \[?([\d, ]+)", text, re.M)
+            self.assertEqual(row["ops"], max(map(int, operations[1].split(","))) if operations else 1000)
 
     def test_every_one_runs_and_names_itself(self):
         for row in map(json.loads, sim("--list-scenarios", "--json").stdout.splitlines()):
@@ -156,7 +159,8 @@ class BuiltIn(unittest.TestCase):
                 self.assertEqual((run["verdict"], run["scenario"]), ("ok", row["scenario"]),
                                  run["why"])
                 several = {"changes": (3, 5, 7), "even-clusters": (2, 4, 6), "noops-fill-the-log": (1, 2, 3),
-                           "shipments": (2, 3, 5)}
+                           "shipments": (2, 3, 5), "short-servers": (3, 5), "short-swarm": (3, 5),
+                           "any-size": (1, 2, 3, 4, 6, 7)}
                 self.assertIn(run["nodes"], several.get(row["scenario"], (row["nodes"],)))
 
     def test_a_name_and_its_file_are_the_same_run(self):
@@ -575,6 +579,19 @@ class Files(FolderCase):
                 again = run_json("--scenario", self.path, "--seed", run["seed"], *words)
                 self.assertEqual((again["nodes"], again["hash"]), (run["nodes"], run["hash"]))
         self.assertEqual(run_json("--scenario", self.path, "--nodes", 7)["nodes"], 7)
+
+    def test_seeds_draw_one_of_several_lengths(self):
+        self.path.write_text(HEAD + "nodes: 3\noperations: [10, 10, 10, 40]\nmix: none\n")
+        done = sim("--scenario", self.path, "--seeds", "1..40", "--json")
+        runs = [json.loads(line) for line in done.stdout.splitlines()][:-1]
+        lengths = [run["ops"] for run in runs]
+        self.assertEqual(set(lengths), {10, 40})
+        self.assertGreater(lengths.count(10), 1.5 * lengths.count(40))
+        run, plan = runs[lengths.index(10)], self.path.with_suffix(".plan")
+        for words in (["--record", plan], ["--ops", 10]):
+            self.assertEqual(run_json("--scenario", self.path, "--seed", run["seed"], *words)["hash"], run["hash"])
+        self.assertEqual(run_json("--replay", plan)["hash"], run["hash"])
+        self.assertEqual(run_json("--scenario", self.path, "--ops", 7)["ops"], 7)
 
     def test_without_check_quorum_a_leader_that_is_cut_off_stays(self):
         text = "nodes: 3\nmix: none\nsteps:\n  - at 2s cut leader from the others, clients for 2s\n"

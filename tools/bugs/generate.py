@@ -20,7 +20,7 @@ import threading
 from collections.abc import Iterator
 from pathlib import Path
 
-from . import report, trials
+from . import farm, report, trials
 from .build import PLANTED, PROGRAM, ROOT, Bad, MesonBuild, tool
 from .hunt import Hunt, Quarry
 from .process import Limits, Runner
@@ -72,6 +72,8 @@ def arguments(words: list[str]) -> argparse.Namespace:
     add("--with", dest="hunts", metavar="HUNT,...", type=hunt_names, default=[],
         help=f"hunt the survivors further, in this order; all is {','.join(HUNTS[1:])}; may be added on resuming")
     add("--every-hunt", action="store_true", help="give the mutants that are already caught to those hunts too")
+    add("--farm", action="store_true",
+        help="hunt with the defaults of octo-farm --for, in place of the default seeds and with their CPU time")
     add("--seeds", metavar="N", type=positive, default=1000, help="use the default seeds 1..N (default 1000)")
     add("--cpu", metavar="SECONDS", type=seconds, default=30.0,
         help="CPU time of the default seeds for each mutant (default 30)")
@@ -95,6 +97,8 @@ def arguments(words: list[str]) -> argparse.Namespace:
         parser.error("--list excludes --report and --baseline")
     if options.hunts and (options.list or options.report):
         parser.error("--with excludes --list and --report")
+    if options.farm and (options.hunts or options.list or options.report):
+        parser.error("--farm excludes --with, --list and --report")
     if options.every_hunt and not options.hunts:
         parser.error("--every-hunt needs --with")
     return options
@@ -134,8 +138,11 @@ def budget_text(options: argparse.Namespace, hunt: str) -> str:
     return f"{budget(options, hunt):g} CPU s for each mutant{reach}"
 
 
-def make_hunts(options: argparse.Namespace, programs: Programs, runner: Runner) -> dict[str, Hunt]:
+def make_hunts(options: argparse.Namespace, programs: Programs, runner: Runner) -> dict[str, Hunt | farm.FarmHunt]:
     build = programs.build
+    if options.farm:
+        return {SEEDS: farm.FarmHunt(build.target(farm.PROGRAM), build.target(PROGRAM),
+                                     Limits(options.cpu, options.hang, options.memory), runner, programs.clean_target)}
     series = {SEEDS: [[Trial(build.target(PROGRAM), seed=seed) for seed in range(1, options.seeds + 1)]]}
     for name in options.hunts:
         series[name] = trials.scenarios(build) if name == SCENARIOS else [[test] for test in trials.tests(build, name)]
@@ -209,12 +216,13 @@ def generate(options: argparse.Namespace) -> Results:
     build = MesonBuild(options.build or options.source / "build", options.cc, options.source)
     # A build that has one unit test has all tests.
     tests = sorted(options.source.glob("tests/unit/test_*.c"))[:1] if SUITES.keys() & options.hunts else []
-    build.prepare({PROGRAM, *(str(test.relative_to(options.source)) for test in tests)})
+    build.prepare({PROGRAM, *[farm.PROGRAM] * options.farm,
+                   *(str(test.relative_to(options.source)) for test in tests)})
     build.folder.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="mutants-", dir=build.folder) as scratch:
         programs = Programs(build, Path(scratch))
         settings = Settings(options.seed, sorted(options.under or PLANTED), programs.identity(), programs.compiler(),
-                            options.cpu, options.hang, options.memory, options.seeds)
+                            options.cpu, options.hang, options.memory, 0 if options.farm else options.seeds, options.farm)
         results = resume(options.results, settings, {hunt: budget_text(options, hunt) for hunt in options.hunts})
         results.every_hunt = results.every_hunt or options.every_hunt
         wanted = options.generate or len(set(options.mutant))

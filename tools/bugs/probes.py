@@ -83,7 +83,7 @@ class Layout:
         self.size = (end // resource.getpagesize() + 1) * resource.getpagesize()
 
     def place(self, mutant: Mutant) -> Place:
-        part, positions = self.parts[mutant.file], self.positions[mutant.file]
+        part, positions = self.parts.get(mutant.file, range(0)), self.positions.get(mutant.file, [])
         return Place(part, part[positions.index(mutant.statement)] if mutant.statement in positions else None)
 
     def runtime(self) -> str:

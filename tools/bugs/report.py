@@ -86,8 +86,9 @@ def scores(results: Results, harmless: dict[str, str]) -> Iterator[str]:
         yield (f"harmful survivors of the default seeds: {provoked} provoked, "
                f"{len(survivors) - provoked - unreached} never provoked, {unreached} never reached")
         yield score("the default seeds catch, of the harmful ones that they provoke", caught, caught + provoked)
-    yield score("the default seeds catch, of the harmful mutants", caught, len(harmful))
-    yield score("the default seeds catch, of all mutants", caught, len(every))
+    hunter = "a timed farm catches" if results.settings.farm else "the default seeds catch"
+    yield score(f"{hunter}, of the harmful mutants", caught, len(harmful))
+    yield score(f"{hunter}, of all mutants", caught, len(every))
     for hunt in results.budgets:
         tried = [result.hunts[hunt] for result in harmful if hunt in result.hunts]
         yield score(f"the hunt '{hunt}' catches, of the harmful ones that it got",
@@ -150,7 +151,7 @@ def comparison(results: Results, baseline: Results) -> Iterator[str]:
     for name, (old, new) in times.items():
         if (old < limit) != (new < limit):
             yield f"{'newly' if new < limit else 'no longer'} caught: {title(results.mutants[name])}"
-    for name in ("compiler", "hang_seconds", "memory_mib", "seeds"):
+    for name in ("compiler", "hang_seconds", "memory_mib", "seeds", "farm"):
         theirs, ours = getattr(baseline.settings, name), getattr(results.settings, name)
         if theirs != ours:
             yield f"warning: the baseline's {name} is {theirs}, not {ours}"

@@ -22,7 +22,8 @@ class Settings:
     cpu_seconds: float
     hang_seconds: float
     memory_mib: int
-    seeds: int = 0  # Format 1 has no such limit, and spent its time on all seeds, not only those that reach a mutant.
+    seeds: int = 0  # A farm and format 1 have no such limit, and also make the runs that cannot reach a mutant.
+    farm: bool = False  # A timed farm takes the place of the default seeds.
 
 
 @dataclass

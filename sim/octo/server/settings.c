@@ -96,10 +96,14 @@ static bool unusual(struct octo_world *world, enum unusual what, uint32_t one_in
 
 /* Limits that refuse clients, and options that move the leader, are for the default mix only. A
  * scenario that counts answers or elections can then rely on their absence. */
+static bool swarms(const struct octo_world *world)
+{
+    return world->options.faults == OCTO_SIM_FAULTS_SWARM && !feature_on(world, FEATURE_OVERLOAD);
+}
+
 static bool in_swarm(struct octo_world *world, enum unusual what, uint32_t one_in, uint64_t *bits)
 {
-    return world->options.faults == OCTO_SIM_FAULTS_SWARM && !feature_on(world, FEATURE_OVERLOAD) &&
-           unusual(world, what, one_in, bits);
+    return swarms(world) && unusual(world, what, one_in, bits);
 }
 
 /* ---- Faults and connections ------------------------------------------------------------------ */
@@ -223,8 +227,9 @@ static void options_draw(struct octo_world *world, struct octo_shim_options *opt
         options->idle_timeout_ms = election_ms + (uint32_t)octo_range(bits, 10ull * election_ms);
     if (in_swarm(world, UNUSUAL_FEW_CLIENTS, 12, &bits))
         options->clients_max = 2 + (uint32_t)octo_range(bits, clients);
-    if (!tuning_has(&world->options.tuning, OCTO_TUNE_SESSIONS) &&
-        in_swarm(world, UNUSUAL_FEW_SESSIONS, 8, &bits))
+    /* Without wall clocks no session expires, so crashes would fill a small table for good. */
+    if (!tuning_has(&world->options.tuning, OCTO_TUNE_SESSIONS) && swarms(world) &&
+        selected(world, UNUSUAL_FEW_SESSIONS, world->drawing.clockless ? 0 : 1000000 / 8, &bits))
         options->sessions_max = 4 + (uint32_t)octo_range(bits, clients + 12);
 }
 
