@@ -35,6 +35,7 @@ ROWS = {
     "writes_inside_s": "writes/s inside",
     "p99_ms": "p99 outside, ms",
     "p99_inside_ms": "p99 inside, ms",
+    "max_ms": "longest wait outside, ms",
     "max_inside_ms": "longest wait inside, ms",
     "loaded_snapshot_s": "snapshot under load, s",
     "elections": "elections under load",
@@ -118,14 +119,18 @@ def measure(cluster: Cluster, mib: int, value_bytes: int, seconds: float) -> dic
     cluster.remove(learner)
     shutil.rmtree(cluster.directory / f"n{learner}")
 
-    cluster.write(batches(min(keys, int(LONG_LOG * mib * MIB) // (KEY_BYTES + value_bytes + 8)), value_bytes))
+    long_log = min(keys, int(LONG_LOG * mib * MIB) // (KEY_BYTES + value_bytes + 8))
+    cluster.write(batches(long_log, value_bytes))
     result["long_restart_s"] = start_seconds(cluster, 1)
     snapshot_seconds(cluster)
     wait_for_compaction(cluster)
 
     cluster.load(keys, value_bytes, lambda: time.sleep(seconds))  # The first seconds after a fill are slower.
-    term = cluster.status(1)["term"]
-    result["writes_s"], result["p99_ms"], _ = cluster.load(keys, value_bytes, lambda: time.sleep(seconds))
+    snapshot_seconds(cluster)
+    status = cluster.status(1)
+    term, last, end = status["term"], status["applied"] + long_log, time.monotonic() + seconds
+    result["writes_s"], result["p99_ms"], result["max_ms"] = cluster.load(keys, value_bytes, lambda: cluster.wait(
+        "the load", lambda: time.monotonic() >= end or cluster.status(1)["applied"] >= last))  # No snapshot is due yet.
     result["writes_inside_s"], result["p99_inside_ms"], result["max_inside_ms"] = cluster.load(
         keys, value_bytes, lambda: result.update(loaded_snapshot_s=snapshot_seconds(cluster)))
     result["elections"] = cluster.status(1)["term"] - term
@@ -162,7 +167,7 @@ def arguments() -> argparse.Namespace:
     add("--etcd", type=int, default=1024, metavar="MIB", help="the size at which etcd runs too (default 1024; 0: none)")
     add("--nodes", type=int, choices=(1, 3), default=3, help="voters up to 1024 MiB; larger states have one (default 3)")
     add("--one-core", action="store_true", help="run all nodes on the same core")
-    add("--seconds", type=float, default=5, help="the duration of the load outside a snapshot (default 5)")
+    add("--seconds", type=float, default=5, help="the longest load outside a snapshot (default 5)")
     add("--json", action="store_true", help="print one object for each measurement")
     options = parser.parse_args()
     if min(options.sizes) < 4 or not all(1 <= size <= BATCH_BYTES for size in options.values):

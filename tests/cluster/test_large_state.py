@@ -101,7 +101,7 @@ class Benchmark(FolderCase):
         result = json.loads(execute(ROOT / "bench/scale", "--build", PROGRAMS.build, "--dir", self.home, "--sizes", 8,
                                     "--values", 100, "--nodes", 1, "--seconds", 0.2, "--json", status=0).stdout)
         self.assertEqual(list(self.home.iterdir()), [])
-        for name in ("fill_mib_s", "restart_s", "catch_up_s", "p99_ms", "resident_mib"):
+        for name in ("fill_mib_s", "restart_s", "catch_up_s", "p99_ms", "max_ms", "resident_mib"):
             self.assertGreater(result[name], 0, result)
 
 
