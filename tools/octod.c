@@ -9,7 +9,7 @@ static const char about[] =
     "any\n"
     "command, what was acknowledged survives the loss of a minority of the nodes, and GET never\n"
     "answers what is out of date. SIGTERM stops it in order. SIGHUP reloads the passwords, the\n"
-    "TLS certificate and the log settings.\n";
+    "TLS certificate, the peers' public keys and the log settings.\n";
 
 static const char notes[] =
     "A file of settings, for the first of three nodes:\n"
