@@ -13,6 +13,8 @@
  * The one that counts stays until the next one is durable under its own number and was read back
  * whole: a crash at any point leaves one or the other. Whatever fails on the way ends the attempt;
  * its file is removed, and the next attempt writes a new one (K8).
+ *
+ * A node with an empty state loads a snapshot while it receives it (preload.c).
  */
 #ifndef OCTO_KERNEL_SNAPSHOT_SNAPSHOT_H
 #define OCTO_KERNEL_SNAPSHOT_SNAPSHOT_H
