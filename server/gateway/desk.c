@@ -239,9 +239,33 @@ static void held_release(struct octo_gateway *gateway, octo_time_ns now)
     }
 }
 
+/* The waiting commands get a turn between two waits, even if the kernel has added entries. */
+static void gather_follow(struct octo_gateway *gateway, octo_time_ns now, octo_index last,
+                          octo_index applied)
+{
+    if (gateway->gather.awaited != 0) {
+        if (applied >= gateway->gather.awaited || last < gateway->gather.awaited ||
+            now >= gateway->gather.until)
+            gateway->gather.awaited = 0;
+    } else if (last > gateway->gather.last && last >= applied + gateway->options.gather_entries &&
+               gateway->options.gather_ns != 0) {
+        gateway->gather.awaited = last;
+        gateway->gather.until = now + gateway->options.gather_ns;
+    }
+    gateway->gather.last = last;
+}
+
+octo_time_ns octo_gateway_gathers_until(const struct octo_gateway *gateway)
+{
+    return gateway->gather.awaited != 0 && gateway->asks_in.heads[DESK_READY].first != 0
+               ? gateway->gather.until
+               : OCTO_NEVER;
+}
+
 void octo_gateway_backlog(struct octo_gateway *gateway, octo_time_ns now, octo_index last,
                           octo_index applied)
 {
+    gather_follow(gateway, now, last, applied);
     /* The log is shorter than before if this node has stopped leading. */
     if (applied >= gateway->backlog.index || last < gateway->backlog.index) {
         if (gateway->backlog.draining)
@@ -273,7 +297,7 @@ bool octo_gateway_event(struct octo_gateway *gateway, struct octo_event *event)
 
     octo_deallocate(&gateway->host.heap, gateway->given, gateway->given_bytes);
     gateway->given = NULL;
-    if (number == 0 || gateway->backlog.draining)
+    if (number == 0 || gateway->backlog.draining || gateway->gather.awaited != 0)
         return round_begin(gateway, event);
     const struct ask *ask = &gateway->asks[number].ask;
     lists_move(&gateway->asks_in, number, DESK_KERNEL);

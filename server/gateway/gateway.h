@@ -66,6 +66,8 @@ struct octo_gateway_options {
                                      before it is closed */
     octo_time_ns session_timeout_ns; /* The cluster forgets an unused session after this. */
     octo_time_ns query_ns_max;
+    uint32_t gather_entries; /* These two are explained at octo_gateway_backlog. */
+    octo_time_ns gather_ns;
     bool reads_here; /* reads are asked at this node first, whoever leads */
 };
 
@@ -155,9 +157,15 @@ void octo_gateway_reads(struct octo_gateway *gateway, octo_time_ns now, bool rea
  * than it is applied, and every new command would time out too. The gateway then holds commands
  * back until the log has drained, and drops those whose callers give up meanwhile. Despite
  * admission control, this happens if the cluster slows down suddenly, or if nodes of earlier
- * releases forward commands. */
+ * releases forward commands.
+ *
+ * Every batch costs each node a write and a sync in both log copies. So if a batch leaves at least
+ * `gather_entries` entries waiting, further commands gather for the next one until those are
+ * applied, but for at most `gather_ns`. octo_gateway_gathers_until returns the time at which the
+ * backlog must be reported again for that, or OCTO_NEVER if no command is gathering. */
 void octo_gateway_backlog(struct octo_gateway *gateway, octo_time_ns now, octo_index last,
                           octo_index applied);
+octo_time_ns octo_gateway_gathers_until(const struct octo_gateway *gateway);
 
 /* octo_gateway_event gives the next event for the node's kernel (kind and its struct; not `now`,
  * not `wall`); false: there is none. The bytes in it are valid until the next call. */

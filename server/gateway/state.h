@@ -101,6 +101,11 @@ struct octo_gateway {
         octo_time_ns since;
         bool draining; /* Commands are held back until `index` is applied. */
     } backlog;
+    struct {
+        octo_index last;    /* This was the end of the log at the previous report. */
+        octo_index awaited; /* Commands are held back until this is applied. 0: they are not. */
+        octo_time_ns until; /* They are held back no longer than this. */
+    } gather;
     octo_time_ns swept; /* when the desk was last looked through for what expired */
 
     uint8_t *frame; /* scratch: a header, and the longest command or result */

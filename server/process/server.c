@@ -11,6 +11,11 @@
 /* Linearizable reads get this part of a heartbeat interval in each iteration of the event loop. */
 #define QUERY_PARTS 4u
 
+/* These limit the gathering of commands (octo_gateway_backlog). With fewer entries, it would delay
+ * a few clients for no gain. With a longer time, a slow disk would be idle. */
+#define GATHER_ENTRIES 8u
+#define GATHER_NS      OCTO_MS
+
 void server_random(struct octo_server *server, void *bytes, size_t size)
 {
     uint8_t counter[8];
@@ -123,6 +128,8 @@ static bool gateway_create(struct octo_server *server)
         .session_idle_ns = server->sizes.spare_session_ns,
         .session_timeout_ns = config->session_idle_ns,
         .query_ns_max = config->heartbeat_ns / QUERY_PARTS,
+        .gather_entries = GATHER_ENTRIES,
+        .gather_ns = GATHER_NS,
         .reads_here = server->options.follower_reads,
     };
     const struct octo_gateway_host host = {

@@ -111,6 +111,7 @@ octo_time_ns server_deadline(const struct octo_server *server)
         due = octo_min_u64(due, server->kernel.deadline);
     if (octo_gateway_reads_wait(server->gateway))
         due = octo_min_u64(due, server->now + 1);
+    due = octo_min_u64(due, octo_gateway_gathers_until(server->gateway));
     if (server->setup.redis)
         due = octo_min_u64(due, server->redis.sweep_at);
     due = octo_min_u64(due, server_waits_deadline(server));

@@ -671,6 +671,43 @@ Test(gateway, an_overloaded_leader_drains_its_log_and_drops_abandoned_commands)
     octo_gateway_free(gateway);
 }
 
+Test(gateway, commands_gather_behind_a_large_batch_for_a_limited_time)
+{
+    const struct octo_gateway_options options = {.node_id = 1,
+                                                 .callers_max = 1,
+                                                 .asks_max = 8,
+                                                 .asks_bytes_max = 8,
+                                                 .timeout_ns = OCTO_SECOND,
+                                                 .gather_entries = 8,
+                                                 .gather_ns = OCTO_MS};
+    /* The log has 10 applied entries at first. The second report is at `now`. */
+    static const struct {
+        octo_index batch_end, last, applied;
+        octo_time_ns now;
+        bool held;
+    } cases[] = {
+        {17, 17, 10, 1, false},          /* The batch is small. */
+        {18, 18, 17, OCTO_MS - 1, true}, /* Its last entry waits. */
+        {18, 18, 18, 1, false},          /* It is applied. */
+        {18, 18, 10, OCTO_MS, false},    /* The time is over. */
+        {18, 19, 10, OCTO_MS, false},    /* An entry of the kernel does not extend it. */
+        {18, 0, 0, 1, false},            /* The node has stopped leading. */
+    };
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct octo_gateway *gateway =
+            octo_gateway_create(&options, &(struct octo_gateway_host){.heap = TEST_HEAP});
+        octo_gateway_backlog(gateway, 0, cases[i].batch_end, 10);
+        cr_assert_eq(octo_gateway_gathers_until(gateway), OCTO_NEVER, "case %zu", i);
+        command_forward(gateway, 0, FIRST + 1);
+        octo_gateway_backlog(gateway, cases[i].now, cases[i].last, cases[i].applied);
+        cr_assert_eq(octo_gateway_gathers_until(gateway), cases[i].held ? OCTO_MS : OCTO_NEVER,
+                     "case %zu", i);
+        cr_assert_eq(command_next(gateway), cases[i].held ? 0 : FIRST + 1, "case %zu", i);
+        octo_gateway_free(gateway);
+    }
+}
+
 static void outcome_keep(void *context, void *caller, enum octo_fate fate, const uint8_t *result,
                          uint32_t size)
 {
