@@ -39,6 +39,7 @@ unit_tests = {
   'decision': sim,
   'drawing': sim,
   'engine': sim,
+  'farm_schedule': farm,
   'files': sim,
   'lull': sim,
   'gateway': [hook, server],
