@@ -106,7 +106,7 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	- *swarm* (the default): each seed chooses which kinds are enabled and at what
 	  rates. One seed in five enables none.
 	- *none*: no faults are injected.
-	- *all*: every kind is enabled.
+	- *all*: most kinds are enabled at once.
 	- *disk*: only crashes and disk faults are enabled. Disk faults are failed and
 	  short reads; failed writes and fsyncs; torn, lost and misdirected writes; bit
 	  rot; and full, slow, wiped and swapped disks.
@@ -121,14 +121,14 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	1 to 100.
 
 *--file-system* _PROFILE_
-	Select what a power loss may do to the files of your own engine: *posix*,
+	Select what a power loss may do to the files of engines and programs: *posix*,
 	*sqlite*, *atomic-sectors*, *ext4*, *xfs*, *btrfs* or *prefix*. With *any*,
 	each seed draws *ext4*, *xfs* or *btrfs*. The default is the engine's choice.
 	Octo's own nodes are not affected.
 
 *--machine-memory* _SIZE_
 	Give the state machine on every node at least this much memory: 64KiB to
-	256MiB. Without this flag it gets at least 64 KiB.
+	256MiB. Without this flag, the machine and the seed decide.
 
 *--unbounded*
 	Disable the fault budget, so that any node, or even a majority, may lose any
@@ -162,9 +162,9 @@ Flags cannot be abbreviated. Give a value as the next argument or after *=*.
 	as _passed_, _failed_, _known_, _stale_, _undecided_ or _invalid_.
 
 	Replaying a recording reproduces the trace hash of the recorded run. A replay
-	never fails the property _non-vacuous_. *octo-sim* reports plan lines that
-	matched no decision of the run, and a result that differs from the failure
-	that the plan expects.
+	fails the property _non-vacuous_ only if it misses one of the plan's *marks*.
+	*octo-sim* reports plan lines that matched no decision of the run, and a
+	result that differs from the failure that the plan expects.
 
 	A plan is _stale_ if the replay does not do what the plan says: a line never
 	matches, a fault has no effect, or a leader, a result or the meaning of a

@@ -224,7 +224,7 @@ static void answer(struct octo_endpoint *endpoint, struct link *link, octo_time_
         link_refuse(endpoint, link, now, OCTO_REFUSAL_CLUSTER, octo_get_u64(text + 8));
         return;
     case VERDICT_IDENTITY:
-        link_refuse(endpoint, link, now, OCTO_REFUSAL_IDENTITY, octo_get_u64(text + 16));
+        link_refuse(endpoint, link, now, OCTO_REFUSAL_IDENTITY, octo_get_u32(text + 16));
         return;
     default:
         link_refuse(endpoint, link, now, OCTO_REFUSAL_MALFORMED, 0);

@@ -38,11 +38,11 @@
      "damage knows no budget: judged is only that no node lies, crashes or diverges",              \
      COMMAND_SWITCH, INTO(options.unbounded), .groups = SIM_GIVEN_RUN},                            \
     {"machine-memory", 0, "SIZE",                                                                  \
-     "the machine has at least so much for its state: 64KiB to 256MiB (default 64KiB)",            \
+     "the machine has at least so much for its state: 64KiB to 256MiB (default: by the seed)",     \
      COMMAND_CUSTOM, INTO(options.tuning), .take = sim_machine_memory_take,                        \
      .wants = "a size from 64KiB to 256MiB, as in 4MiB", .groups = SIM_GIVEN_RUN},                 \
     {"file-system", 0, "PROFILE",                                                                  \
-     "what a power loss may do to the files of your own engine: " OCTO_FS_PROFILE_NAMES,           \
+     "what a power loss may do to the files of engines and programs: " OCTO_FS_PROFILE_NAMES,      \
      COMMAND_CUSTOM, INTO(options.tuning.file_system), .take = sim_file_system_take,               \
      .wants = OCTO_FS_PROFILE_NAMES, .groups = SIM_GIVEN_RUN}
 /* clang-format on */

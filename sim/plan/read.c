@@ -195,7 +195,7 @@ static int header_parse(const char *text, struct octo_plan *plan, octo_time_ns *
     if (is_header(text, "host"))
         return octo_sim_host_parse(value, &options->host) && options->host != OCTO_SIM_HOST_DRAWN
                    ? 1
-                   : (plan_refuse(error, value, "host wants kernel or server"), -1);
+                   : (plan_refuse(error, value, "host wants kernel, server or programs"), -1);
     if (is_header(text, "file-system"))
         return octo_fs_profile_parse(value, &options->tuning.file_system)
                    ? 1

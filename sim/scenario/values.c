@@ -33,8 +33,12 @@ bool value_percent(const char *text, uint64_t *ppm)
 
 static void number_text(enum value_unit unit, uint64_t value, char *out, size_t bytes)
 {
-    if (unit == UNIT_PPM)
-        (void)snprintf(out, bytes, "%llu%%", (unsigned long long)(value / PPM_OF_A_PERCENT));
+    const unsigned long long whole = value / PPM_OF_A_PERCENT, rest = value % PPM_OF_A_PERCENT;
+
+    if (unit == UNIT_PPM && rest != 0)
+        (void)snprintf(out, bytes, "%llu.%04llu%%", whole, rest);
+    else if (unit == UNIT_PPM)
+        (void)snprintf(out, bytes, "%llu%%", whole);
     else
         command_measure_text((enum command_unit)unit, value, out, bytes);
 }

@@ -434,7 +434,7 @@ class Plans(FolderCase):
 
     def test_a_bad_plan_is_refused(self):
         for text, wants in (("octo-plan 9\n", f"{self.plan}:1: expected 'octo-plan 1'"),
-                            ("octo-plan 2\nhost any\n", f"{self.plan}:2: host wants kernel or server"),
+                            ("octo-plan 2\nhost any\n", f"{self.plan}:2: host wants kernel, server or programs"),
                             ("octo-plan 2\nhost server\nunbounded 1\n", "needs the host 'kernel'"),
                             ("octo-plan 1\nnodes 0\n", f"{self.plan}:2: nodes wants")):
             self.plan.write_text(text)

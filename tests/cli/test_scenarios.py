@@ -44,6 +44,7 @@ REFUSED = [
     (HEAD + "steps:\n  - at 3s upgrade n2\n", "'upgrade' wants older nodes"),
     (HEAD + "consensus:\n  release: 1\nstorage:\n  room-apart: 5%\n", "cannot have 'room-apart'"),
     (HEAD + "consensus:\n  successors: 50%\n", "'successors' wants 'voters'"),
+    (HEAD + "consensus:\n  voters: 3\n  successors: 0%\n", "from 0.0001% to 100%"),
     (HEAD + "transport: noise\nconsensus:\n  voters: 3\n  successors: 50%\n",
      "goes without 'transport'"),
     (HEAD + "nodes: 3\nconsensus:\n  voters: 3\n  successors: 50%\n", "more 'nodes' than 'voters'"),
