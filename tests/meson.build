@@ -44,6 +44,7 @@ unit_tests = {
   'lull': sim,
   'gateway': [hook, server],
   'admission': [hook, server],
+  'server': [hook, server, vfs],
   'server_digests': [hook, server],
   'server_peer_table': [hook, server],
   'server_snapshots': [hook, server],

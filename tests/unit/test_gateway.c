@@ -619,6 +619,26 @@ Test(gateway, an_expired_session_is_a_refusal_only_if_no_attempt_is_unanswered)
     }
 }
 
+Test(gateway, the_pause_after_a_refusal_doubles_up_to_a_limit)
+{
+    static const uint32_t pauses_ms[] = {5, 10, 20, 40, 80, 100, 100};
+    struct process process;
+    octo_time_ns now = 0;
+
+    process_start(&process, 1, 0);
+    process.status = OCTO_ERR_NOT_LEADER;
+    octo_gateway_lost(process.gateway, now, 2);
+    for (uint32_t i = 0; i < sizeof pauses_ms / sizeof *pauses_ms; i++) {
+        now += pauses_ms[i] * OCTO_MS;
+        octo_gateway_tick(process.gateway, now - 1);
+        cr_assert_eq(octo_gateway_counts(process.gateway)->attempts, i + 1, "pause %u", i);
+        octo_gateway_tick(process.gateway, now);
+        cr_assert_eq(octo_gateway_counts(process.gateway)->attempts, i + 2, "pause %u", i);
+        octo_gateway_received(process.gateway, now, 2, process.answer, sizeof process.answer);
+    }
+    octo_gateway_free(process.gateway);
+}
+
 static void command_forward(struct octo_gateway *gateway, octo_time_ns now, uint64_t session)
 {
     const struct ask ask = {

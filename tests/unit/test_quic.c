@@ -4,6 +4,7 @@
 #include "server/quic/endpoint.h"
 
 #include <criterion/criterion.h>
+#include <malloc.h>
 
 #define CONNECT_NS (100 * OCTO_MS)
 
@@ -212,6 +213,33 @@ Test(quic, a_node_that_restarts_is_connected_at_once)
     }
 }
 
+Test(quic, a_sound_network_counts_every_byte_and_no_drop)
+{
+    create(2);
+    net->nodes[1].passive = true;
+    start(CONNECT_NS);
+    assert_delivers(2, 1, OCTO_LANE_REQUEST);
+    for (octo_node_id id = 1; id <= 2; id++) {
+        cr_assert_eq(net_counts(net, id)->transport.bytes_received,
+                     net_counts(net, 3 - id)->transport.bytes_sent);
+        cr_assert_eq(drops(id, OCTO_QUIC_DROP_ALTERED), 0);
+    }
+}
+
+/* The first restarts fill the caches of malloc and GnuTLS. */
+Test(quic, an_endpoint_returns_its_memory)
+{
+    size_t used[2];
+
+    create(2);
+    for (uint32_t round = 0; round < 2; round++) {
+        for (uint32_t i = 0; i < 32; i++)
+            net_start(net, 1);
+        used[round] = mallinfo2().uordblks;
+    }
+    cr_assert_leq(used[1], used[0] + 16384, "%zu, then %zu", used[0], used[1]);
+}
+
 Test(quic, a_pause_of_the_process_is_not_the_silence_of_its_peer)
 {
     connect_two();
@@ -408,6 +436,18 @@ Test(quic, a_forged_source_gets_a_small_answer_and_no_state)
     cr_assert_eq(connections(1), 0);
     (void)inject(1, net_address(2), &tape[1]);
     cr_assert_eq(connections(1), 1);
+}
+
+Test(quic, a_first_packet_needs_an_id_of_8_bytes_to_get_a_token)
+{
+    create(2);
+    net_start(net, 1);
+    for (uint8_t id_bytes = 0; id_bytes <= 21; id_bytes++) {
+        struct net_packet initial = {.size = 1200, .bytes = {0xc0, 0, 0, 0, 1, id_bytes}};
+        initial.bytes[8 + id_bytes] = 0x44; /* The payload has 1024 bytes. */
+        cr_assert_eq(inject(1, net_address(2), &initial) > 0, id_bytes >= 8 && id_bytes <= 20,
+                     "%u bytes", id_bytes);
+    }
 }
 
 static bool deaf_after_retry(struct net *network, struct net_packet *packet)

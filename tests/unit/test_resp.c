@@ -339,6 +339,29 @@ Test(resp, transaction_that_fills_the_request_can_be_ended)
     }
 }
 
+Test(resp, watched_keys_may_fill_the_request)
+{
+    static const uint8_t revision[] = {OCTO_KV_OK, 1, 0, ':', '7', '\r', '\n'};
+    /* The request and its call have headers, and each key has two lengths and a revision. */
+    const int space = 4096 - OCTO_KV_CALLS_HEADER_BYTES - 5 - 2 * (8 + OCTO_KV_REVISION_BYTES);
+    struct octo_resp_request request;
+    char line[4096];
+
+    for (int over = 0; over <= 1; over++) {
+        struct rig *rig = rig_new();
+        rig->server.limits.command_bytes_max = 4096;
+        rig_open(rig);
+        for (int key = 0; key < 2; key++) {
+            const int size = key == 0 ? 2000 : space - 2000 + over;
+            rig_feed(rig, line, snprintf(line, sizeof line, "watch %0*d\r\n", size, key));
+            cr_assert(octo_resp_take(rig->client, &request));
+            octo_resp_answer(rig->client, OCTO_RESP_DONE, revision, sizeof revision);
+        }
+        cr_assert_not_null(strstr(rig_heard(rig), over ? "+OK\r\n-TOOLARGE" : "+OK\r\n+OK\r\n"));
+        rig_free(rig);
+    }
+}
+
 Test(resp, a_header_allocates_nothing)
 {
     struct rig *rig = rig_new();
@@ -585,7 +608,9 @@ Test(resp, info_of_leader_and_follower)
     heard = rig_heard(rig);
     cr_assert_not_null(strstr(heard,
                               "\r\nrole:slave\r\nmaster_host:10.0.0.2\r\nmaster_port:7002\r\n"
-                              "master_link_status:up\r\n"));
+                              "master_link_status:up\r\nmaster_sync_in_progress:0\r\n"
+                              "slave_repl_offset:90\r\nslave_priority:100\r\n"
+                              "slave_read_only:0\r\nconnected_slaves:0\r\n"));
     cr_assert_not_null(strstr(heard, "# Server\r\nredis_version:"));
     facts->leader = 0;
     rig_say(rig, "info\r\n");
@@ -630,6 +655,24 @@ Test(resp, every_command_has_help)
     rig_free(rig);
 }
 
+Test(resp, another_state_machine_lists_no_commands_about_keys)
+{
+    static const char *const names[] = {"get", "multi", "exec", "discard", "watch", "unwatch"};
+    char line[64];
+
+    for (size_t i = 0; i < 2 * ROWS(names); i++) {
+        struct rig *rig = rig_new();
+        rig->server.own.machine = i % 2;
+        rig_open(rig);
+        snprintf(line, sizeof line, "command info %s ping\r\n", names[i / 2]);
+        rig_say(rig, line);
+        const char *heard = rig_heard(rig);
+        cr_assert_eq(strstr(heard, names[i / 2]) == NULL, i % 2, "%s", heard);
+        cr_assert_not_null(strstr(heard, "ping"));
+        rig_free(rig);
+    }
+}
+
 Test(resp, client_list_tells_of_all)
 {
     struct rig *rig = rig_new();
@@ -643,6 +686,13 @@ Test(resp, client_list_tells_of_all)
                                      "idle=0 "));
     cr_assert_not_null(
         strstr(heard, "id=2 addr=10.0.0.9:5 laddr=10.0.0.1:7001 name= age=3 idle=3 "));
+    rig_say(rig, "client list id 2\r\n");
+    heard = rig_heard(rig);
+    cr_assert_not_null(strstr(heard, "id=2 addr=10.0.0.9:5 "));
+    cr_assert_null(strstr(heard, "id=1"));
+    rig_say(rig, "client list type normal\r\n");
+    heard = rig_heard(rig);
+    cr_assert(strstr(heard, "id=1 ") != NULL && strstr(heard, "id=2 ") != NULL);
     octo_resp_release(other);
     rig_say(rig, "client list id 2 1 7\r\n");
     heard = rig_heard(rig);

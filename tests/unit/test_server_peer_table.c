@@ -97,6 +97,59 @@ Test(server_peer_table, of_two_with_one_slot_the_later_one_counts)
     cr_assert(octo_roster_has(&roster, 1), "this node keeps its own slot");
 }
 
+Test(server_peer_table, a_node_stays_until_its_removal_is_committed)
+{
+    for (octo_node_id id = 4; id <= 5; id++) {
+        struct octo_members members =
+            with(with(begin(), 4, true, "four:4", 4), 5, true, "five:5", 5);
+
+        octo_roster_log(&roster, &members);
+        members.voters &= ~BIT(id);
+        members.items[id - 1] = (struct octo_member){.id = 0};
+        octo_roster_log(&roster, &members);
+        cr_assert(octo_roster_has(&roster, id), "node %u", id);
+        octo_roster_remove(&roster, id);
+        cr_assert_not(octo_roster_has(&roster, id), "node %u", id);
+    }
+}
+
+Test(server_peer_table, a_node_without_an_address_does_not_inherit_that_of_its_slot)
+{
+    for (uint32_t source = 0; source < 3; source++) {
+        const octo_node_id id = source == 0 ? 2 : 3; /* The settings name node 2. */
+        const struct octo_members first = with(begin(), 3, true, "three:3", 3);
+        struct octo_members later = with(first, id + OCTO_NODES_MAX, true, "new:1", 9);
+
+        (source == 1 ? octo_roster_introduce : octo_roster_log)(&roster, &first);
+        later.items[id - 1].about_size = 0;
+        octo_roster_log(&roster, &later);
+        cr_assert_eq(octo_roster_at(&roster, id), 0, "source %u", source);
+    }
+}
+
+Test(server_peer_table, only_a_peer_gets_a_new_key_and_only_an_unused_one)
+{
+    static const struct {
+        octo_node_id id;
+        uint8_t key;
+        bool changes;
+    } rows[] = {{2, 9, true},   {3, 9, true},  {1, 9, false}, {4, 9, false},
+                {17, 9, false}, {2, 1, false}, {2, 2, false}, {2, 3, false}};
+
+    for (uint32_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        const struct octo_members members = with(begin(), 3, true, "three:3", 3);
+        const struct octo_shim_node node = {.id = rows[i].id, .public_key = {rows[i].key}};
+
+        octo_roster_log(&roster, &members);
+        cr_assert_eq(octo_roster_rekey(&roster, &node), rows[i].changes, "row %u", i);
+        octo_roster_log(&roster, &members);
+        cr_assert_eq(roster.present, BIT(1) | BIT(2) | BIT(3), "row %u", i);
+        for (octo_node_id id = 1; id <= 3; id++)
+            cr_assert_eq(roster.nodes[id - 1].public_key[0],
+                         rows[i].changes && id == rows[i].id ? rows[i].key : id, "row %u", i);
+    }
+}
+
 Test(server_peer_table, whatever_is_read_is_written_alike)
 {
     const struct octo_shim_node whole = {

@@ -3,6 +3,7 @@
 #include "server/process/meter.h"
 
 #include <criterion/criterion.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 static struct octo_meter meter;
@@ -31,6 +32,18 @@ Test(shim_meter, commits_are_timed_while_the_node_leads)
     trace(14 * OCTO_MS, OCTO_TRACE_ROLE, OCTO_ROLE_LEADER, OCTO_ROLE_FOLLOWER, 3);
     trace(15 * OCTO_MS, OCTO_TRACE_COMMIT, 5, 6, 3); /* by whoever leads now */
     cr_assert_eq(octo_histogram_count(&meter.commits), 2);
+}
+
+/* A new leader's first commit may cover any number of entries. */
+Test(shim_meter, a_long_commit_times_its_last_entries_with_bounded_work)
+{
+    const octo_index last = 1ull << 60;
+
+    cr_assert_eq(setrlimit(RLIMIT_CPU, &(struct rlimit){5, 5}), 0);
+    trace(0, OCTO_TRACE_ROLE, OCTO_ROLE_CANDIDATE, OCTO_ROLE_LEADER, 2);
+    trace(0, OCTO_TRACE_APPEND, last - OCTO_METER_ENTRIES, last, 2);
+    trace(OCTO_MS, OCTO_TRACE_COMMIT, 0, last, 2);
+    cr_assert_eq(octo_histogram_count(&meter.commits), OCTO_METER_ENTRIES);
 }
 
 Test(shim_meter, syncs_are_timed_and_errors_counted)

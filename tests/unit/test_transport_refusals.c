@@ -150,6 +150,8 @@ Test(transport_refusals, other_protocols_are_refused_at_once)
         {"\x16\x03\x01\x02\x00\x01\x00\x01\xfc", 9, OCTO_REFUSAL_GREETING},
         {"\0\0", 2, OCTO_REFUSAL_GREETING},
         {"\0\x05hello", 7, OCTO_REFUSAL_GREETING},
+        {"\0\x07octonet", 9, OCTO_REFUSAL_GREETING},
+        {"\0\x27octonet\x01yyyyyyyyyyyyyyyyyyyyyyyyyyyyyyy", 41, OCTO_REFUSAL_GREETING},
         {"\0\x28octonet\x02yyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyy", 42, OCTO_REFUSAL_VERSION},
         {"\0\x29octonet\x01yyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyy", 43, OCTO_REFUSAL_MALFORMED},
         /* a key that gives the same secret, whatever the other one is */
