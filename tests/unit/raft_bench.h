@@ -26,6 +26,7 @@ struct bench {
     octo_time_ns wall; /* its wall clock when `now` was 0; 0: it has none */
     octo_time_ns deadline;
     bool format;
+    struct octo_apply_record *applying;    /* for each boot; may be NULL */
     struct octo_effect all[BENCH_EFFECTS]; /* since bench_forget, in order */
     uint32_t all_count;
     uint8_t bytes[BENCH_BYTES]; /* what was sent and answered, copied */
@@ -158,6 +159,7 @@ static inline void bench_boot(struct bench *bench)
     struct octo_event event = {.kind = OCTO_EVENT_BOOT};
     event.boot.seed = 1;
     event.boot.format = bench->format;
+    event.boot.applying = bench->applying;
     bench->format = false;
     bench_step(bench, &event);
 }

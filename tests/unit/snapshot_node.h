@@ -28,6 +28,7 @@ struct node {
     octo_index applied;
     void *block;
     uint32_t marks[OCTO_MARK_COUNT];
+    uint32_t disk_errors, no_spaces; /* as traced */
     uint64_t next_op;
     struct octo_effects effects;
     struct octo_effect items[64];
@@ -141,6 +142,10 @@ static inline void step_end(struct node *node, struct octo_step *step)
     for (uint32_t i = 0; i < node->effects.count; i++) {
         if (node->items[i].kind == OCTO_EFFECT_DISK)
             node->pending[node->pending_count++] = node->items[i].disk;
+        if (node->items[i].kind == OCTO_EFFECT_TRACE) {
+            node->disk_errors += node->items[i].trace.kind == OCTO_TRACE_DISK_ERROR;
+            node->no_spaces += node->items[i].trace.kind == OCTO_TRACE_NO_SPACE;
+        }
     }
 }
 

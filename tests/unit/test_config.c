@@ -67,6 +67,36 @@ Test(config, every_limit_is_checked)
     TRY(inflight_max, 64, GOOD);
     TRY(inflight_max, 65, BAD);
     TRY(apply_max, 0, BAD);
+    TRY(apply_max, 1u << 24, GOOD);
+    TRY(apply_max, (1u << 24) + 1, BAD);
+    TRY(reads_max, 1u << 20, GOOD);
+    TRY(reads_max, (1u << 20) + 1, BAD);
+    TRY(snapshot_pause_ns, OCTO_NEVER, BAD);
+    TRY(lease_drift_ppm, OCTO_LEASE_DRIFT_MAX, GOOD);
+    TRY(lease_drift_ppm, OCTO_LEASE_DRIFT_MAX + 1, BAD);
+    TRY(log_growth, OCTO_LOG_GROWTH_MAX, GOOD);
+    TRY(log_growth, OCTO_LOG_GROWTH_MAX + 1, BAD);
+    TRY(batches_max, 0, BAD);
+    TRY(batches_max, 8, GOOD);
+    TRY(batches_max, 9, BAD);
+    TRY(segment_bytes, 3 * 512, BAD);
+    TRY(segment_bytes, 4 * 512, GOOD);
+    TRY(segment_bytes, 4 * 512 + 1, BAD);
+    TRY(segments_max, 3, BAD);
+    TRY(segments_max, 4, GOOD);
+    TRY(segments_max, 65536, GOOD);
+    TRY(segments_max, 65537, BAD);
+    TRY(log_keep_entries, config.log_entries_max - 1, GOOD);
+    TRY(log_keep_entries, config.log_entries_max, BAD);
+    TRY(snapshot_chunk_bytes, 511, BAD);
+    TRY(snapshot_chunk_bytes, 512, GOOD);
+    TRY(snapshot_chunk_bytes, config.message_bytes_max, BAD);
+    TRY(snapshot_reserve_bytes, 0, BAD);
+    TRY(snapshot_reserve_bytes, 512, GOOD);
+    TRY(snapshot_reserve_bytes, 513, BAD);
+    TRY(snapshot_write_bytes, UINT32_MAX, BAD);
+    TRY(snapshot_window_bytes, UINT32_MAX, BAD);
+    TRY(session_idle_ns, OCTO_MS + 1, BAD);
     TRY(log_entries_max, 0, BAD);
     TRY(log_bytes_max, 4095, BAD);
     TRY(sector_bytes, 0, BAD);
@@ -88,7 +118,7 @@ Test(config, every_limit_is_checked)
     TRY(pre_vote, false, GOOD);
     TRY(check_quorum, false, GOOD);
 #undef TRY
-    cr_assert_eq(tried, 48);
+    cr_assert_eq(tried, 78);
 }
 
 Test(config, names_are_there_and_differ)

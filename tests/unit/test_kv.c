@@ -612,6 +612,29 @@ Test(kv, samples_follow_the_workload)
     cr_assert_leq(longest, 300);
 }
 
+Test(kv, the_share_of_reads_leaves_the_mixture_of_writes_alone)
+{
+    const struct octo_workload workloads[] = {usual, {.mixed = true, .reads_ppm = 200000}};
+    static const uint32_t in_65[] = {
+        [OCTO_KV_SET] = 30, [OCTO_KV_DEL] = 7, [OCTO_KV_CAS] = 15, [OCTO_KV_APPEND] = 13};
+
+    for (uint32_t i = 0; i < 2; i++) {
+        uint32_t ops[OCTO_KV_APPEND + 1] = {0};
+        for (uint64_t word = 0, writes = 0; writes < 65 * 200; word++) {
+            uint8_t bytes[2048];
+            struct octo_buffer out = {.bytes = bytes, .capacity = sizeof bytes};
+            struct octo_kv_command command;
+            octo_machine_kv.sample(&workloads[i], octo_mix(word), octo_mix(~word), &out);
+            cr_assert_eq(octo_kv_decode(out.bytes, out.size, &command), OCTO_ERR_OK);
+            ops[command.op] += command.op != OCTO_KV_GET;
+            writes += command.op != OCTO_KV_GET;
+        }
+        for (uint32_t op = OCTO_KV_SET; op <= OCTO_KV_APPEND; op++)
+            cr_assert(ops[op] >= in_65[op] * 180 && ops[op] <= in_65[op] * 220,
+                      "workload %u, op %u: %u", i, op, ops[op]);
+    }
+}
+
 Test(kv, samples_respect_the_buffer)
 {
     for (uint32_t capacity = 0; capacity < 100; capacity++) {

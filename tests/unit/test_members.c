@@ -60,7 +60,10 @@ Test(members, reach_is_the_highest_value_of_a_majority)
                 holders |= values[slot - 1] >= value ? octo_members_bit(slot) : 0;
             highest = octo_members_majority(&members, holders) ? value : highest;
         }
-        cr_assert_eq(octo_members_reach(&members, values), highest, "round %u", round);
+        const uint64_t reach = octo_members_reach(&members, values);
+        const uint64_t none = octo_members_reach(&(struct octo_members){.index = 0}, values);
+        cr_assert_eq(reach, highest, "round %u", round);
+        cr_assert_eq(none, 0, "round %u, without voters", round);
     }
 }
 

@@ -560,3 +560,23 @@ Test(raft, a_leader_that_contradicts_itself_does_no_harm)
     cr_assert_eq(bench_view(bench).last, 2);
     bench_free(bench);
 }
+
+Test(raft, a_replacement_of_a_committed_entry_is_refused)
+{
+    static const struct {
+        const char *terms;
+        uint32_t refused;
+        octo_index last;
+    } rows[] = {{"2", 1, 4}, {"12", 1, 4}, {"112", 0, 3}, {"11", 0, 4}};
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct bench *bench = bench_open(1, 3);
+        bench_append(bench,
+                     &(struct bench_append){.from = 2, .term = 3, .commit = 2, .terms = "1111"});
+        bench_settle(bench);
+        bench_append(bench, &(struct bench_append){.from = 2, .term = 3, .terms = rows[i].terms});
+        cr_assert_eq(bench_mark(bench, OCTO_MARK_MESSAGE_REFUSED), rows[i].refused, "row %zu", i);
+        cr_assert_eq(bench_view(bench).last, rows[i].last, "row %zu", i);
+        bench_free(bench);
+    }
+}

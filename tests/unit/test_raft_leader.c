@@ -294,6 +294,79 @@ Test(raft_leader, skips_terms_that_cannot_match)
     bench_free(bench);
 }
 
+/* The follower had acknowledged all 5 entries, and refuses the entry after them. */
+Test(raft_leader, a_follower_that_lost_entries_still_matches_up_to_its_hint)
+{
+    static const struct {
+        octo_index refused, hint_index, prev_index;
+    } rows[] = {{5, 4, 4}, {5, 2, 2}, {5, 0, 0}, {5, 5, 4}, {2, 5, 1}};
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct bench *bench = bench_open(1, 3);
+        struct octo_message request;
+        bench_lead(bench);
+        for (uint64_t sequence = 1; sequence <= 4; sequence++)
+            bench_request(bench, 7, sequence, 10);
+        bench_ack(bench, 2, 1, 5);
+        bench_forget(bench);
+        bench_answer(bench, 2, 1,
+                     (struct octo_append_response){.index = rows[i].refused,
+                                                   .hint_index = rows[i].hint_index,
+                                                   .hint_term = rows[i].hint_index != 0,
+                                                   .lost = 1});
+        cr_assert_eq(bench_sent(bench, OCTO_MESSAGE_APPEND_REQUEST, 2, &request), 1, "row %zu", i);
+        cr_assert_eq(request.append_request.prev_index, rows[i].prev_index, "row %zu", i);
+        bench_answer(bench, 2, 1, (struct octo_append_response){.index = rows[i].prev_index});
+        cr_assert_eq(bench_count(bench, OCTO_MESSAGE_APPEND_REQUEST, 2), 1, "row %zu: stale", i);
+        bench_free(bench);
+    }
+}
+
+/* A heartbeat could overtake the entries, and its refusal would stop the pipeline. */
+Test(raft_leader, spares_the_heartbeat_of_a_follower_that_answers_and_was_just_sent_entries)
+{
+    for (uint32_t variant = 0; variant < 4; variant++) {
+        const bool answers = variant % 2 == 0, just_sent = variant / 2 == 0;
+        struct bench *bench = bench_open(1, 3);
+        bench_lead(bench);
+        bench_ack(bench, 2, 1, 1);
+        bench_forget(bench);
+        while (bench_count(bench, OCTO_MESSAGE_APPEND_REQUEST, 3) == 0)
+            bench_timer(bench);
+        bench->now += bench->config.heartbeat_ns * (just_sent ? 3 : 1) / 4;
+        if (answers)
+            bench_ack(bench, 2, 1, 1);
+        bench_request(bench, 7, 1, 10);
+        bench_forget(bench);
+        while (bench_count(bench, OCTO_MESSAGE_APPEND_REQUEST, 3) == 0)
+            bench_timer(bench);
+        cr_assert_eq(bench_count(bench, OCTO_MESSAGE_APPEND_REQUEST, 2), !(answers && just_sent),
+                     "variant %u", variant);
+        bench_free(bench);
+    }
+}
+
+Test(raft_leader, asks_for_no_confirmation_once_all_have_told_their_formats)
+{
+    for (uint32_t count = 2; count <= OCTO_NODES_MAX; count++) {
+        struct bench *bench = bench_open(1, count);
+        struct octo_message told = {.type = OCTO_MESSAGE_CONFIRM_RESPONSE,
+                                    .term = 1,
+                                    .confirm_response = {.round = 1, .formats = 1}};
+        bench_lead(bench);
+        for (told.from = 2; told.from <= count; told.from++)
+            bench_tell(bench, told);
+        bench_forget(bench);
+        while (bench_count(bench, OCTO_MESSAGE_APPEND_REQUEST, 2) < 4) {
+            for (octo_node_id id = 2; id <= count; id++)
+                bench_ack(bench, id, 1, 1);
+            bench_timer(bench);
+        }
+        cr_assert_eq(bench_count(bench, OCTO_MESSAGE_CONFIRM_REQUEST, 0), 0, "%u nodes", count);
+        bench_free(bench);
+    }
+}
+
 Test(raft_leader, does_not_send_again_what_is_only_not_durable_yet)
 {
     struct bench *bench = bench_open(1, 3);
@@ -537,6 +610,59 @@ Test(raft_leader, applies_a_page_at_a_time)
 }
 
 /* ---- The node ------------------------------------------------------------------------------ */
+
+Test(node, counts_the_crashes_in_an_entry_until_it_is_applied)
+{
+    static const struct {
+        octo_node_id owner;
+        octo_index applying, crashed;
+        uint64_t crashes;
+    } rows[] = {{1, 1, 1, 4}, {1, 1, 2, 1}, {1, 0, 1, 3}, {2, 1, 1, 0}};
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct bench *bench = bench_open(1, 3);
+        struct octo_apply_record record = {.owner = octo_apply_owner(BENCH_CLUSTER, rows[i].owner),
+                                           .applying = {.index = rows[i].applying},
+                                           .crashed = {.index = rows[i].crashed},
+                                           .crashes = 3};
+        bench->applying = &record;
+        bench_crash(bench);
+        cr_assert_eq(record.owner, octo_apply_owner(BENCH_CLUSTER, 1));
+        cr_assert_eq(record.crashes, rows[i].crashes, "row %zu", i);
+        cr_assert_eq(octo_apply_record_index(&record), rows[i].crashes != 0, "row %zu", i);
+        bench_append(bench,
+                     &(struct bench_append){.from = 2, .term = 1, .commit = 1, .terms = "1"});
+        bench_settle(bench);
+        cr_assert_eq(bench_view(bench).applied, 1, "row %zu", i);
+        cr_assert_eq(octo_apply_record_index(&record), 0, "row %zu", i);
+        cr_assert_eq(record.crashes, 0, "row %zu", i);
+        bench_free(bench);
+    }
+}
+
+Test(node, releases_what_a_growing_log_has_dropped)
+{
+    for (uint32_t growth = 1; growth <= 2; growth++) {
+        struct bench *bench = bench_new(1, 1);
+        bench->config.log_growth = growth;
+        bench->config.release_bytes = 4096;
+        bench->config.snapshot_entries = 10;
+        bench->config.log_keep_entries = 0;
+        bench_boot(bench);
+        bench_settle(bench);
+        bench_lead(bench);
+        cr_assert_eq(bench_mark(bench, OCTO_MARK_MEMORY_RELEASED), 0);
+        for (uint64_t sequence = 1; sequence <= 60; sequence++) {
+            bench_forget(bench);
+            bench_request(bench, 7, sequence, 1024);
+            cr_assert_leq(bench->effects.unused_bytes, 4096);
+            bench_settle(bench);
+        }
+        const uint32_t pieces = bench_mark(bench, OCTO_MARK_MEMORY_RELEASED);
+        cr_assert(growth == 1 ? pieces == 0 : pieces >= 10 && pieces <= 17, "%u pieces", pieces);
+        bench_free(bench);
+    }
+}
 
 Test(node, halts_once_and_then_ignores_everything)
 {

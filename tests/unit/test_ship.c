@@ -2,6 +2,7 @@
  * damaged, reads and writes take their time, connections break and processes start anew. What is
  * complete is byte for byte what was sent, everything ends, and what was there is not sent again.
  */
+#include "kernel/ship/frames.h"
 #include "kernel/ship/ship.h"
 #include "tests/unit/draw.h"
 
@@ -534,6 +535,62 @@ Test(ship, keeps_to_its_rate)
     cr_assert_leq(took, 700 * OCTO_MS);
 }
 
+/* The test plays node 2, and reports this state of the first shipment of node 1. Nothing that node
+ * 1 sends arrives. Returns how many probes it sends within `wait`. */
+static uint32_t state_tell(struct frame state, octo_time_ns wait)
+{
+    uint8_t bytes[FRAME_STATE_BYTES];
+    uint32_t probes = 0;
+
+    state.kind = FRAME_STATE;
+    state.name = (struct frame_name){.start = options_of(1).start, .generation = 1};
+    state.epoch = state.asked = 1;
+    state.piece_bytes = PIECE;
+    octo_ship_received(world.ships[1], world.now, 2, bytes, ship_frame_encode(&state, bytes));
+    for (const octo_time_ns end = world.now + wait; world.now < end;) {
+        world.frame_count = 0;
+        turn();
+        for (uint32_t i = 0; i < world.frame_count; i++) {
+            struct frame sent;
+            cr_assert(ship_frame_decode(world.frames[i].bytes, world.frames[i].size, &sent));
+            cr_assert(sent.kind != FRAME_PIECE || sent.index * PIECE < world.cargoes[0].size);
+            probes += sent.kind == FRAME_OFFER;
+        }
+    }
+    return probes;
+}
+
+Test(ship, only_progress_ends_the_backoff_of_probes)
+{
+    static const struct {
+        struct frame state;
+        uint32_t probes;
+    } rows[] = {{{.limit = 8, .got = 4}, 0},
+                {{.limit = 7}, 0},
+                {{.limit = 9, .got = 4}, 2},
+                {{.limit = 8, .got = 2}, 2},
+                {{.base = 3, .limit = 8}, 2}};
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        begin(13, 0);
+        cargo_add(1, 2, 50000);
+        turn();
+        cr_assert_eq(state_tell(rows[0].state, 17 * PROBE), 5); /* after 1, 2, 4, 8 and 16 */
+        cr_assert_eq(state_tell(rows[i].state, 3 * PROBE), rows[i].probes, "row %zu", i);
+    }
+}
+
+Test(ship, sends_nothing_beyond_the_end_whatever_the_window)
+{
+    for (uint32_t size = 2 * PIECE - 1; size <= 2 * PIECE + 1; size++) {
+        begin(14, 0);
+        cargo_add(1, 2, size);
+        turn();
+        state_tell((struct frame){.limit = OCTO_SHIP_WINDOW_MAX}, PROBE);
+        cr_assert_geq(world.piece_bytes_sent, 2 * PIECE);
+    }
+}
+
 Test(ship, refuses_what_is_out_of_range)
 {
     begin(12, 0);
@@ -564,6 +621,12 @@ Test(ship, refuses_what_is_out_of_range)
     for (uint32_t i = 0; i < 4; i++)
         cr_assert_eq(octo_ship_offer(world.ships[1], world.now, &offers[i], &shipment),
                      OCTO_ERR_RANGE);
+    static const uint8_t name[OCTO_SHIP_NAME_MAX];
+    const struct octo_ship_offer largest = {.node = OCTO_NODE_ID_MAX,
+                                            .name = name,
+                                            .name_bytes = sizeof name,
+                                            .size = OCTO_SHIP_SIZE_MAX};
+    cr_assert_eq(octo_ship_offer(world.ships[1], world.now, &largest, &shipment), OCTO_ERR_OK);
     octo_ship_cancel(world.ships[1], world.now, 12345);
     octo_ship_accept(world.ships[1], world.now, SENDING, 0);
     cr_assert_eq(octo_ship_taken(world.ships[1], 12345), 0);

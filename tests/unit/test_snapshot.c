@@ -34,6 +34,9 @@ static void sweep_one(uint64_t at, uint32_t fault, uint64_t dies, bool kill, uin
                   "operation %lu fault %u", (unsigned long)at, fault);
     if (dies == NO_LIMIT)
         cr_assert_geq(node->saved, 10 * ROUNDS, "operation %lu fault %u", (unsigned long)at, fault);
+    if (dies == NO_LIMIT && (fault == SNAPDISK_WORKS || fault == SNAPDISK_FAILS))
+        cr_assert_eq(node->disk_errors, fault == SNAPDISK_FAILS, "operation %lu",
+                     (unsigned long)at);
     const octo_index saved = node->saved;
     node_free(node);
     if (!kill)
@@ -125,6 +128,8 @@ Test(snapshot, full_disk_and_space_again)
         node_work(node, disk->operations + 10);
     cr_assert_eq(node->saved, 0);
     cr_assert_gt(node->marks[OCTO_MARK_SNAPSHOT_FAILED], 3);
+    cr_assert_geq(node->no_spaces, node->marks[OCTO_MARK_SNAPSHOT_FAILED]);
+    cr_assert_eq(node->disk_errors, 0);
     disk->full = false;
     node_work(node, NO_LIMIT);
     cr_assert_geq(node->saved, 10 * ROUNDS);
@@ -224,4 +229,67 @@ Test(snapshot, blocks_that_share_a_write_make_the_same_file)
         snapdisk_free(disk);
     }
     free(bytes);
+}
+
+/* The node writes the format of the first release for as long as that can hold its state. */
+Test(snapshot, the_format_follows_the_state_that_was_loaded)
+{
+    for (uint32_t variant = 0; variant < 3; variant++) {
+        const bool damaged = variant == 1, upgraded = variant == 2;
+        struct octo_machine machine = octo_machine_kv;
+        struct snapdisk *disk = snapdisk_make();
+        struct node *node = node_new(disk);
+        node_boot(node);
+        cr_assert(node_ready(node));
+        node->newer = damaged;
+        node_work(node, NO_LIMIT);
+        while (node_turn(node))
+            ;
+        const struct octo_snapshot_file *newest = octo_snapshots_newest(node->snapshots);
+        const struct octo_file name = {OCTO_FILE_SNAPSHOT, newest->number};
+        struct snapdisk_file *file = snapdisk_find(disk, snapdisk_name(name));
+        file->cache[newest->bytes - 1] ^= damaged;
+        file->durable[newest->bytes - 1] ^= damaged;
+        node_free(node);
+        node = node_new(disk);
+        if (upgraded) /* The code no longer runs as the version that is in force. */
+            machine.version_oldest = ++machine.version;
+        node->config.versions = upgraded;
+        node->effects.machine = &machine;
+        node_boot(node);
+        cr_assert(node_ready(node), "variant %u", variant);
+        cr_assert_eq(node->applied == 0, damaged);
+        cr_assert_eq(node->newer, upgraded, "variant %u", variant);
+        node_free(node);
+        snapdisk_free(disk);
+    }
+}
+
+Test(snapshot, the_size_of_the_members_must_leave_space_for_the_sessions)
+{
+    static const struct {
+        uint64_t members, rest;
+        bool good;
+    } rows[] = {{0, 100, false},
+                {40, 41, true},
+                {40, 40, false},
+                {40, 39, false},
+                {OCTO_MEMBERS_BYTES_MAX, 1u << 20, true},
+                {OCTO_MEMBERS_BYTES_MAX + 1, 1u << 20, false}};
+    struct snapdisk *disk = snapdisk_make();
+    struct node *node = node_new(disk);
+    const struct octo_step step = step_begin(node);
+    uint8_t raw[8 + OCTO_LIMITS_BYTES + OCTO_SNAPSHOT_MEMBERS_HEAD] = {0};
+
+    node->snapshots->scan.header = (struct octo_snapshot_header){.version = 2, .members = true};
+    octo_limits_encode(raw + 8, &node->limits);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        octo_put_u64(raw, sizeof raw - 8 + rows[i].rest);
+        octo_put_u64(raw + sizeof raw - 8, rows[i].members);
+        octo_snapshot_stream_begin(node->snapshots);
+        cr_assert_eq(octo_snapshot_stream_write(node->snapshots, &step, raw, sizeof raw, false),
+                     rows[i].good ? OCTO_ERR_OK : OCTO_ERR_MALFORMED, "row %zu", i);
+    }
+    node_free(node);
+    snapdisk_free(disk);
 }

@@ -148,9 +148,11 @@ Test(transfer, refused_at_once)
     }
     standing(bench, 2, 0, true);
     lead_ask(bench, OCTO_EVENT_TRANSFER, 6, 0);
-    bench_forget(bench);
-    lead_ask(bench, OCTO_EVENT_TRANSFER, 7, 2);
-    answer_is(bench, 7, OCTO_ERR_FULL, 0);
+    for (octo_node_id to = 0; to <= 4; to++) { /* One is in progress, so no target is examined. */
+        bench_forget(bench);
+        lead_ask(bench, OCTO_EVENT_TRANSFER, 7, to);
+        answer_is(bench, 7, OCTO_ERR_FULL, 0);
+    }
     bench_forget(bench);
     standing(bench, 2, 0, false);
     answer_is(bench, 6, OCTO_ERR_CANNOT_LEAD, 1);

@@ -449,7 +449,7 @@ Test(wal_damage, unreadable_topics)
         world_copy(saved, world);
         for (int kind = OCTO_FILE_MAIN; kind <= OCTO_FILE_RECOVERY; kind++) {
             world_copy(world, saved);
-            world->unreadable = (uint8_t)kind;
+            world->unreadable = 1u << kind;
             boot(world);
             cr_assert(world->model.complaint == NULL, "%s: age %zu", world->model.complaint, i);
             cr_assert(ready(world));
@@ -461,6 +461,22 @@ Test(wal_damage, unreadable_topics)
     }
     free(world);
     free(saved);
+}
+
+/* No read tells where the files end. The boot ends nonetheless, and knows that it lost the log. */
+Test(wal_damage, both_topics_unreadable)
+{
+    struct world *world = world_make();
+    struct octo_position floor;
+
+    lived(world, 3);
+    world->unreadable = 1u << OCTO_FILE_MAIN | 1u << OCTO_FILE_RECOVERY;
+    world->model.lossy = true;
+    boot(world);
+    cr_assert(world->model.complaint == NULL, "%s", world->model.complaint);
+    cr_assert(octo_wal_floor(world->wal, &floor));
+    cr_assert_eq(floor.index, OCTO_FLOOR_UNKNOWN);
+    free(world);
 }
 
 /* The snapshot that the log goes on from is gone, and an older one is not there. */

@@ -2,6 +2,7 @@
  * The log may say that it has lost something; it never ends earlier in silence. */
 #include <criterion/criterion.h>
 
+#include "kernel/wal/wal_state.h"
 #include "tests/unit/wal_places.h"
 
 #define BOOT_OPERATIONS 160u
@@ -106,4 +107,54 @@ Test(wal_misread, a_window_in_doubt)
     }
     free(world);
     free(saved);
+}
+
+/* The other topic shows that a single read went astray, and the second reading settles it. */
+Test(wal_misread, one_topic_is_read_again_and_not_repaired)
+{
+    struct world *world = world_make();
+    struct world *saved = world_make();
+    uint32_t noticed = 0;
+
+    lived(world, 20);
+    boot(world);
+    world_copy(saved, world);
+    for (uint32_t at = 3; at < BOOT_OPERATIONS; at++) {
+        world_copy(world, saved);
+        world->strike = (struct world_strike){
+            .operation = world->operations + at, .kind = OCTO_CHANCE_MISDIRECTED_READ, .answer = 1};
+        boot(world);
+        cr_assert(world->model.complaint == NULL, "%s: %u", world->model.complaint, at);
+        cr_assert_eq(world->marks[OCTO_MARK_TOPIC_REPAIRED],
+                     saved->marks[OCTO_MARK_TOPIC_REPAIRED]);
+        noticed += world->marks[OCTO_MARK_DAMAGE_REREAD] > saved->marks[OCTO_MARK_DAMAGE_REREAD];
+    }
+    cr_assert_geq(noticed, 2);
+    free(world);
+    free(saved);
+}
+
+/* What the buffer held before would pass for the content of the sector. */
+Test(wal_misread, an_unreadable_sector_is_given_as_zeros)
+{
+    struct world *world = world_make();
+    struct wal_reader reader = {.active = false};
+    uint8_t buffer[3 * 512];
+
+    lived(world, 1);
+    memset(buffer, 0xa5, sizeof buffer);
+    octo_wal_reader_start(&reader, topic_file(0, 1), 0, buffer, 2 * 512);
+    while (reader.active) {
+        struct octo_step step = world_step_begin(world);
+        step.now = reader.retry_at;
+        octo_wal_reader_drive(&step, &reader);
+        const bool probe = world->items[0].disk.file.kind != OCTO_FILE_MAIN;
+        const struct octo_event event = {
+            .disk = {.result = probe ? OCTO_ERR_OK : OCTO_ERR_IO, .length = probe}};
+        octo_wal_reader_completion(&step, &reader, &event);
+    }
+    cr_assert_eq(reader.given, 2);
+    for (uint32_t i = 0; i < sizeof buffer; i++)
+        cr_assert_eq(buffer[i], i < 2 * 512 ? 0 : 0xa5, "byte %u", i);
+    free(world);
 }

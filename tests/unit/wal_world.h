@@ -59,7 +59,7 @@ struct world {
     struct world_strike strike;
     uint32_t rates[OCTO_CHANCE_COUNT]; /* per million */
     uint8_t liar;                      /* kind of file that lies; 0: none */
-    uint8_t unreadable;                /* kind of file that cannot be read; 0: none */
+    uint32_t unreadable;               /* bit k: files of kind k cannot be read */
     enum world_loss loss;
 
     struct octo_effect items[WORLD_EFFECTS];
@@ -138,7 +138,7 @@ static inline uint64_t world_ask(void *context, const struct octo_disk_question 
         return strike->answer;
     }
     if (kind == OCTO_CHANCE_READ_ERROR && question->op == OCTO_DISK_READ &&
-        question->file.kind == world->unreadable)
+        (world->unreadable >> question->file.kind & 1) != 0)
         return 1;
     if (lie && question->file.kind != world->liar)
         return 0;
