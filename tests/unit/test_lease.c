@@ -158,6 +158,23 @@ Test(lease, none_from_a_clock_that_breaks_its_bound)
     }
 }
 
+Test(lease, ends_at_once_when_the_other_clock_jumps)
+{
+    for (int64_t sign = -1; sign <= 1; sign += 2) {
+        struct bench *bench = leader(DRIFT);
+        struct other other = {0, bench->now};
+        lead_on(bench, &other, 3 * bench->config.election_timeout_ns);
+        read_ask(bench, 2);
+        cr_assert(read_served(bench, 2));
+        other.since += (octo_time_ns)(sign * 100) * OCTO_MS;
+        lead_on(bench, &other, bench->config.heartbeat_ns);
+        cr_assert_eq(bench_mark(bench, OCTO_MARK_LEASE_DOUBTED), 1);
+        read_ask(bench, 3);
+        cr_assert_not(read_served(bench, 3), "its earlier promises count no longer");
+        bench_free(bench);
+    }
+}
+
 Test(lease, off_unless_configured)
 {
     struct bench *bench = leader(0);

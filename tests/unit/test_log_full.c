@@ -185,8 +185,8 @@ Test(log_full, a_pile_shuts_out_a_removed_node)
 
 /* ---- A follower that the log has left behind ------------------------------------------------- */
 
-/* A new transfer would be of a newer snapshot, and the log after this one would be dropped. */
-Test(log_full, an_old_installation_does_not_restart_a_transfer)
+/* A leader whose log begins after 10. Node 3 has acknowledged nothing. */
+static struct bench *compacted(void)
 {
     struct bench *bench = follower(10, 0);
 
@@ -198,6 +198,70 @@ Test(log_full, an_old_installation_does_not_restart_a_transfer)
         bench_settle(bench);
     }
     cr_assert_eq(bench_view(bench).base, 10);
+    return bench;
+}
+
+/* Only what precedes the base is taken on trust: the term of the base itself is known. */
+Test(log_full, the_consistency_check_reaches_back_to_the_base)
+{
+    for (octo_index prev = 9; prev <= 11; prev++) {
+        for (octo_term term = 1; term <= 2; term++) {
+            struct bench *bench = compacted();
+            bench_append(bench, &(struct bench_append){
+                                    .from = 2, .term = 2, .prev_index = prev, .prev_term = term});
+            bench_settle(bench);
+            cr_assert_eq(bench_mark(bench, OCTO_MARK_APPEND_REJECTED), prev >= 10 && term != 1,
+                         "index %lu, term %lu", prev, term);
+            bench_free(bench);
+        }
+    }
+}
+
+/* Node 3 answers `request`, and the result is the number of chunks that it is sent then. */
+static uint32_t chunks_after(struct bench *bench, struct octo_message *request, uint64_t offset,
+                             uint64_t ahead)
+{
+    bench_forget(bench);
+    bench_tell(bench,
+               (struct octo_message){.type = OCTO_MESSAGE_CHUNK_RESPONSE,
+                                     .from = 3,
+                                     .term = 1,
+                                     .chunk_response = {.index = request->chunk_request.index,
+                                                        .content = request->chunk_request.content,
+                                                        .offset = offset,
+                                                        .ahead = ahead,
+                                                        .room = 65536,
+                                                        .round = request->chunk_request.round}});
+    bench_settle(bench);
+    return bench_sent(bench, OCTO_MESSAGE_CHUNK_REQUEST, 3, request);
+}
+
+Test(log_full, a_gap_in_a_snapshot_is_sent_again_at_once_and_then_once_a_round)
+{
+    struct bench *bench = compacted();
+    struct octo_message request;
+
+    formats_report(bench, 3, 1, OCTO_FORMATS_VERSIONS);
+    bench_settle(bench);
+    cr_assert_gt(bench_sent(bench, OCTO_MESSAGE_CHUNK_REQUEST, 3, &request), 0);
+    cr_assert_eq(chunks_after(bench, &request, 0, 0), 1);
+    (void)chunks_after(bench, &request, 16, 16);
+    for (uint32_t round = 0; round < 2; round++) {
+        cr_assert_eq(chunks_after(bench, &request, 16, 48), 1);
+        cr_assert_eq(request.chunk_request.offset, 16);
+        cr_assert_eq(request.bytes_size, 32);
+        cr_assert_eq(chunks_after(bench, &request, 16, 48), 0);
+        while (bench_sent(bench, OCTO_MESSAGE_CHUNK_REQUEST, 3, &request) == 0)
+            bench_timer(bench);
+    }
+    bench_free(bench);
+}
+
+/* A new transfer would be of a newer snapshot, and the log after this one would be dropped. */
+Test(log_full, an_old_installation_does_not_restart_a_transfer)
+{
+    struct bench *bench = compacted();
+
     formats_report(bench, 3, 1, 1);
     bench_settle(bench);
     cr_assert_eq(bench_count(bench, OCTO_MESSAGE_SNAPSHOT_REQUEST, 3), 1);

@@ -36,6 +36,22 @@ static void acknowledge(struct bench *bench)
     bench_settle(bench);
 }
 
+Test(log_time, counts_the_last_clock_of_the_largest_cluster)
+{
+    struct bench *bench = bench_open(1, OCTO_NODES_MAX);
+
+    bench->wall = WALL;
+    bench_lead(bench);
+    for (octo_node_id i = 0; i < OCTO_NODES_MAX / 2; i++) {
+        bench_request(bench, 7, 1, 10);
+        cr_assert_eq(last_entry(bench).kind, OCTO_ENTRY_NOOP);
+        confirm(bench, OCTO_NODES_MAX - i, WALL + bench->now);
+    }
+    bench_request(bench, 7, 1, 10);
+    cr_assert_eq(last_entry(bench).time, WALL + bench->now);
+    bench_free(bench);
+}
+
 Test(log_time, begins_with_a_majority)
 {
     static const struct {

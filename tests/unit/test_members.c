@@ -117,6 +117,21 @@ Test(members, voter_becomes_a_learner_and_returns)
     cr_assert_eq(finished(&members).voters, 0x6);
 }
 
+Test(members, a_result_belongs_to_no_entry_yet)
+{
+    struct octo_members members;
+
+    octo_members_first(&members, 3);
+    members.index = 7;
+    members = changed(&members, (struct octo_members_change){.kind = OCTO_MEMBERS_ADD, .id = 4});
+    cr_assert_eq(members.index, 0);
+    members.index = 8;
+    members = changed(&members, (struct octo_members_change){.kind = OCTO_MEMBERS_REMOVE, .id = 1});
+    cr_assert_eq(members.index, 0);
+    members.index = 9;
+    cr_assert_eq(finished(&members).index, 0);
+}
+
 Test(members, refusals)
 {
     struct octo_members members;

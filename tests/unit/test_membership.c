@@ -246,6 +246,33 @@ Test(membership, leader_removes_itself)
     world_free(world);
 }
 
+Test(membership, may_be_as_long_as_a_command)
+{
+    static const uint8_t about[101];
+    struct octo_members_change add = {
+        .kind = OCTO_MEMBERS_ADD, .id = 4, .about = about, .about_size = sizeof about - 1};
+    struct world *world = world_make(1024);
+    struct octo_members first, next;
+    uint8_t bytes[OCTO_MEMBERS_BYTES_MAX];
+
+    octo_members_first(&first, 3);
+    cr_assert_eq(octo_members_change(&first, &add, NODES, &next), OCTO_ERR_OK);
+    for (octo_node_id id = 1; id <= NODES; id++) {
+        struct octo_config *config = &world->cluster.nodes[id].config;
+        config->members_max = NODES;
+        config->node_count = id <= 3 ? 3 : 0;
+        config->command_bytes_max = octo_members_encode(&next, bytes);
+    }
+    world_start(world);
+    leader_await(world);
+    turns(world, 1000);
+    add.about_size++;
+    cr_assert_eq(change_ask(world, leader_of(world), add), OCTO_ERR_RANGE);
+    add.about_size--;
+    change_do(world, add);
+    world_free(world);
+}
+
 Test(membership, one_change_at_a_time)
 {
     struct world *world = world_new(3);

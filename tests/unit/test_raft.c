@@ -117,6 +117,26 @@ Test(raft, pre_votes_are_no_votes)
     bench_free(bench);
 }
 
+Test(raft, grants_and_refusals_are_traced_and_repeated_grants_are_not)
+{
+    struct bench *bench = bench_open(1, 5);
+
+    bench_timer(bench);
+    bench_forget(bench); /* its own vote */
+    bench_pre_vote(bench, 2, 1, true);
+    bench_pre_vote(bench, 2, 1, true);
+    cr_assert_eq(bench_traced(bench, OCTO_TRACE_VOTE_RECEIVED), 1);
+    bench_pre_vote(bench, 3, 1, true);
+    bench_settle(bench);
+    bench_forget(bench);
+    bench_vote(bench, 2, 1, false);
+    cr_assert_eq(bench_traced(bench, OCTO_TRACE_VOTE_RECEIVED), 1);
+    bench_vote(bench, 3, 1, true);
+    bench_vote(bench, 3, 1, true);
+    cr_assert_eq(bench_traced(bench, OCTO_TRACE_VOTE_RECEIVED), 2);
+    bench_free(bench);
+}
+
 /* ---- Votes --------------------------------------------------------------------------------- */
 
 Test(raft, a_candidate_asks_once_its_own_vote_is_saved)

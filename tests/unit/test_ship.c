@@ -591,6 +591,37 @@ Test(ship, sends_nothing_beyond_the_end_whatever_the_window)
     }
 }
 
+Test(ship, an_offer_is_decoded_only_if_every_field_is_valid)
+{
+    static const struct {
+        uint32_t at; /* after the header */
+        uint8_t byte;
+        bool valid;
+    } rows[] = {
+        {8, 1, true},                     /* any version */
+        {7, 0xff, false},                 /* too large */
+        {25, 0, false},   {27, 1, false}, /* pieces too small, too large */
+        {28, 0, false},                   /* question 0 */
+        {32, 1, true},    {32, 2, false}, /* hashed */
+        {33, 1, false},                   /* a name that is missing */
+        {34, 1, false},   {35, 1, false}, /* padding */
+        {36, 1, false},   {67, 1, false}, /* a digest, though not hashed */
+    };
+    const struct frame good = {.kind = FRAME_OFFER,
+                               .name = {.start = 1, .generation = 1},
+                               .piece_bytes = PIECE,
+                               .asked = 1};
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        uint8_t bytes[FRAME_OFFER_BYTES];
+        struct frame frame;
+        const uint32_t size = ship_frame_encode(&good, bytes);
+        bytes[FRAME_HEADER_BYTES + rows[i].at] = rows[i].byte;
+        octo_put_u64(bytes, octo_hash(bytes + 8, size - 8, 0));
+        cr_assert_eq(ship_frame_decode(bytes, size, &frame), rows[i].valid, "row %zu", i);
+    }
+}
+
 Test(ship, refuses_what_is_out_of_range)
 {
     begin(12, 0);

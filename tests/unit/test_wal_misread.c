@@ -134,6 +134,24 @@ Test(wal_misread, one_topic_is_read_again_and_not_repaired)
     free(saved);
 }
 
+/* Each attempt may take a failing disk seconds. */
+Test(wal_misread, a_second_reading_does_not_insist_on_an_unreadable_sector)
+{
+    struct world *world = world_make();
+
+    for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
+        lived(world, 1);
+        cr_assert_eq(strike(world, topic, &(struct place){1, 0, OCTO_DAMAGE_UNREADABLE}), 1);
+        memset(world->marks, 0, sizeof world->marks);
+        boot(world);
+        cr_assert(world->model.complaint == NULL, "%s", world->model.complaint);
+        cr_assert_geq(world->marks[OCTO_MARK_SECTOR_UNREADABLE], 2);
+        cr_assert_lt(world->marks[OCTO_MARK_READ_FAILED],
+                     world->marks[OCTO_MARK_SECTOR_UNREADABLE] * OCTO_READ_FAILURES_MAX);
+    }
+    free(world);
+}
+
 /* What the buffer held before would pass for the content of the sector. */
 Test(wal_misread, an_unreadable_sector_is_given_as_zeros)
 {
