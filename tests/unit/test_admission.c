@@ -261,3 +261,19 @@ Test(admission, an_overload_does_not_return_after_an_idle_period)
     now = request_time(&window, now, OCTO_MS);
     cr_assert_not(window_saturated(&window, now));
 }
+
+Test(admission, a_probe_that_is_answered_times_out_or_is_abandoned_reopens_the_window)
+{
+    for (enum ending ending = ENDING_ANSWERED; ending <= ENDING_ABANDONED; ending++) {
+        struct window window;
+        struct ticket probe = {0}, next = {0};
+        window_init(&window, TIMEOUT, TIMEOUT, (struct load){24, 4096});
+        const octo_time_ns now = request_time(&window, OCTO_SECOND, OCTO_MS);
+        window.probes = true;
+        window_admit(&window, now, 10, &probe);
+        cr_assert_not(window_open(&window, now));
+        window_end(&window, now + OCTO_MS, &probe, ending, 10);
+        window_admit(&window, now + OCTO_MS, 10, &next);
+        cr_assert(window_open(&window, now + OCTO_MS), "ending %d", ending);
+    }
+}

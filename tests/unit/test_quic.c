@@ -258,6 +258,31 @@ Test(quic, a_revoked_key_loses_its_connections)
     cr_assert_gt(refusals(1, OCTO_REFUSAL_STRANGER), 0);
 }
 
+static bool withhold(struct net *network, struct net_packet *packet)
+{
+    return record(network, packet) && packet->from != 2;
+}
+
+Test(quic, unread_messages_end_with_their_connection)
+{
+    connect_two();
+    struct octo_quic_endpoint *endpoint = net->nodes[1].endpoint;
+    net->passes = withhold;
+    cr_assert_eq(net_send(net, 2, 1, OCTO_LANE_REQUEST, 100), OCTO_ERR_OK);
+    cr_assert_eq(net_send(net, 2, 1, OCTO_LANE_SHIP, 100), OCTO_ERR_OK);
+    net_step(net);
+    cr_assert_gt(taped, 0);
+    for (uint32_t i = 0; i < taped; i++)
+        (void)net->quic->receive(
+            endpoint, net->now,
+            &(struct octo_datagram){net_address(2), tape[i].bytes, tape[i].size},
+            &(struct octo_datagram){0});
+    cr_assert_eq(net->quic->allow(endpoint, net->now, net->nodes[1].peers, 1), OCTO_ERR_OK);
+    net_run(net, CONNECT_NS);
+    cr_assert_eq(net->nodes[1].downs, 1);
+    cr_assert_eq(net_counts(net, 1)->transport.messages_received, 0);
+}
+
 /* ---- Refusals -------------------------------------------------------------------------------- */
 
 Test(quic, wrong_credentials_are_refused_with_growing_pauses)

@@ -82,6 +82,19 @@ Test(resp_failover, a_switch_reaches_channels_and_patterns)
     rig_free(rig);
 }
 
+Test(resp_failover, a_switch_names_the_service_that_was_last_asked_for)
+{
+    struct rig *rig = rig_new();
+
+    rig_open(rig);
+    rig_say(rig, "sentinel get-master-addr-by-name longer\r\n"
+                 "sentinel get-master-addr-by-name db\r\nsubscribe +switch-master\r\n");
+    (void)rig_heard(rig);
+    octo_resp_announce(rig->client, &(struct octo_resp_node){.host = "n2", .port = 7002});
+    cr_assert_not_null(strstr(rig_heard(rig), "\r\ndb n2 7002 "));
+    rig_free(rig);
+}
+
 Test(resp_failover, client_reply_does_not_mute_a_switch)
 {
     struct rig *rig = rig_new();

@@ -18,6 +18,7 @@ static struct octo_transport transport;
 static enum octo_err send_result;
 static uint32_t sent; /* The transport has taken messages for these slots. */
 static char text[OCTO_ADMIN_ANSWER_BYTES];
+static char logged[2048]; /* This is the last line of the log. */
 
 /* ---- The rig --------------------------------------------------------------------------------- */
 
@@ -39,6 +40,10 @@ static void emit(void *context, const struct octo_server_effect *effect)
     if (effect->kind == OCTO_SERVER_WRITE)
         snprintf(text, sizeof text, "%.*s", (int)effect->write.size,
                  (const char *)effect->write.bytes);
+    if (effect->kind == OCTO_SERVER_EXIT)
+        snprintf(text, sizeof text, "%s", effect->exit.why);
+    if (effect->kind == OCTO_SERVER_LOG)
+        snprintf(logged, sizeof logged, "%s %s", effect->log.event, effect->log.fields);
 }
 
 static bool peer_up(const struct octo_endpoint *endpoint, octo_node_id node, enum octo_lane lane)
@@ -82,6 +87,7 @@ static void setup(void)
     bench_settle(bench);
     server->now = bench->now;
     server->effects = &effects;
+    server->options.log_level = OCTO_SHIM_INFO;
     server->kernel.node = bench->node;
     server->kernel.view = bench_view(bench);
     octo_assert(server_peers_create(server, secret) == OCTO_ERR_OK);
@@ -184,6 +190,124 @@ Test(server, the_status_lists_only_refusals_that_have_happened)
     cr_assert_null(strstr(page(admin_status), "\"transport\""));
 }
 
+Test(server, a_full_cluster_refuses_a_new_member_and_says_why)
+{
+    struct admin_connection *connection = admin_open(server);
+
+    connection->answer =
+        (struct octo_buffer){.bytes = malloc(sizeof text), .capacity = sizeof text};
+    bench_free(bench);
+    bench = bench_open(SELF, OCTO_NODES_MAX);
+    server->kernel.node = bench->node;
+    server->kernel.view.role = OCTO_ROLE_LEADER;
+    connection->change = (struct admin_change){
+        .kind = OCTO_MEMBERS_ADD, .node = {.address = "10.0.0.16:1", .public_key = {16}}};
+    admin_change_begin(server, connection);
+    cr_assert_not_null(strstr(text, "at most 15 members: remove one first"), "%s", text);
+}
+
+/* Keeps the addresses that a change of the members gives for node 1. */
+static void addresses_keep(void *context, struct octo_node *node, struct octo_event *event,
+                           struct octo_effects *effects)
+{
+    struct octo_shim_node first;
+    char addresses[OCTO_SHIM_ADDRESSES_MAX + 1];
+
+    (void)context, (void)node;
+    effects->count = 0;
+    strcpy(text, "none");
+    if (octo_about_decode(&event->members.change->known[0], &first, addresses))
+        strcpy(text, first.client_address == NULL ? "peer" : "both");
+}
+
+Test(server, the_first_change_records_the_addresses_that_fit)
+{
+    static char longest[OCTO_SHIM_ADDRESSES_MAX + 1];
+    const char *rows[][3] = {{"a:1", "b:1", "both"},
+                             {"a:1", NULL, "peer"},
+                             {"a:1", longest, "peer"},
+                             {longest, "b:1", "peer"}};
+    struct admin_connection connection = {.change = {.kind = OCTO_MEMBERS_DEMOTE, .node.id = 2}};
+
+    memset(longest, 'x', sizeof longest - 3);
+    strcat(longest, ":1");
+    server->setup.kernel_step = addresses_keep;
+    server_membership_follow_log(server);
+    for (size_t i = 0; i < ROWS(rows); i++) {
+        server->membership.table.nodes[0].address = rows[i][0];
+        server->membership.table.nodes[0].client_address = rows[i][1];
+        admin_change_begin(server, &connection);
+        cr_assert_str_eq(text, rows[i][2], "row %zu", i);
+    }
+}
+
+Test(server, the_log_names_roles_and_gives_other_words_as_numbers)
+{
+    server_log_trace(server,
+                     &(struct octo_trace){.kind = OCTO_TRACE_ROLE,
+                                          .words = {OCTO_ROLE_CANDIDATE, OCTO_ROLE_LEADER, 2, 3}});
+    cr_assert_str_eq(logged, "role from=candidate to=leader term=2 leader=3");
+}
+
+Test(server, a_disk_that_hangs_is_logged_once_and_so_is_its_return)
+{
+    static const struct {
+        uint32_t second, pending;
+        const char *line;
+    } steps[] = {{4, 2, ""},
+                 {5, 2, "disk-hangs operations=2 ms=5000 do=\"See the system's log (dmesg).\""},
+                 {6, 2, ""},
+                 {7, 0, "disk-responds ms=7000"},
+                 {8, 0, ""}};
+    const octo_time_ns began = server->now | 1;
+
+    server->diagnostics.disk_active = began;
+    for (size_t i = 0; i < ROWS(steps); i++) {
+        logged[0] = '\0';
+        server->now = began + steps[i].second * OCTO_SECOND;
+        server->kernel.disk_pending = steps[i].pending;
+        server_diagnostics_turn(server);
+        cr_assert_str_eq(logged, steps[i].line, "step %zu", i);
+    }
+}
+
+/* ---- Halts ----------------------------------------------------------------------------------- */
+
+static void halt(enum octo_err reason)
+{
+    server->options.directory = "n3";
+    server->life = (struct server_lifecycle){
+        .started = true, .restart_at = OCTO_NEVER, .restart_pause = server->sizes.restart_pause_ns};
+    server->kernel.halted = reason;
+    server_lifecycle_turn(server, false);
+}
+
+Test(server, a_final_halt_exits_with_the_reason_and_the_remedy)
+{
+    halt(OCTO_ERR_VERSION);
+    cr_assert(server->life.exited);
+    cr_assert_str_eq(text, "n3: the data were written by a newer version of octod. Start that "
+                           "version, or a newer one, on this directory.");
+}
+
+Test(server, a_restart_begins_at_its_deadline_and_logs_why_it_fails)
+{
+    server->kernel.node = NULL;
+    halt(OCTO_ERR_IO);
+    for (uint32_t attempt = 0; attempt < 2; attempt++) {
+        const octo_time_ns due = server_lifecycle_deadline(server);
+        cr_assert_eq(due - server->now, server->sizes.restart_pause_ns << attempt);
+        for (octo_time_ns now = due - 1; now <= due; now++) {
+            server->now = now;
+            server_lifecycle_turn(server, false);
+            cr_assert_eq(server->life.opening, now == due);
+        }
+        server_opened(server, &(struct octo_server_event){
+                                  .opened = {.status = OCTO_ERR_IO, .why = "no\ndisk"}});
+        cr_assert_str_eq(logged, "not-restarted why=\"no\\x0adisk\"");
+    }
+}
+
 /* ---- Clients --------------------------------------------------------------------------------- */
 
 Test(server, a_new_node_has_nobody_to_dismiss_and_nothing_to_announce)
@@ -245,6 +369,23 @@ Test(server, a_founder_halts_only_if_its_peer_says_that_it_joined_later)
         cr_assert_eq(server_founders_admit(server, &message), rows[i].founders == 3, "row %zu", i);
         cr_assert_eq(server->kernel.halted, rows[i].halts ? OCTO_ERR_FOUNDERS : OCTO_ERR_OK,
                      "row %zu", i);
+    }
+}
+
+Test(server, a_node_that_has_joined_is_none_of_the_founders)
+{
+    static const struct {
+        uint32_t own, says;
+        octo_node_id node;
+        bool admitted;
+    } rows[] = {{3, 0, 1, false}, {4, 0, 4, false}, {4, 0, 5, true},
+                {0, 2, 1, true},  {0, 3, 1, false}, {0, 0, 1, true}};
+
+    for (size_t i = 0; i < ROWS(rows); i++) {
+        const struct octo_transport_event message = {
+            .node = rows[i].node, .tag = 0x80 | rows[i].says, .lane = OCTO_LANE_KERNEL};
+        server->kernel.config.node_count = rows[i].own;
+        cr_assert_eq(server_founders_admit(server, &message), rows[i].admitted, "row %zu", i);
     }
 }
 
@@ -315,6 +456,35 @@ Test(server, the_head_start_of_quic_ends_at_its_deadline)
     server_quic_turn(server);
     quic->endpoint = NULL;
     cr_assert_eq(quic->waiting, BIT(2));
+}
+
+static struct octo_quic_counts counted;
+
+static const struct octo_transport_counts *tcp_counts(const struct octo_endpoint *endpoint)
+{
+    (void)endpoint;
+    return &counted.transport;
+}
+
+static const struct octo_quic_counts *quic_counts(const struct octo_quic_endpoint *endpoint)
+{
+    (void)endpoint;
+    return &counted;
+}
+
+Test(server, every_count_is_the_sum_of_both_transports)
+{
+    static const struct octo_quic counting = {.counts = quic_counts};
+    struct octo_transport_counts sum, twice;
+
+    memset(&counted.transport, 1, sizeof counted.transport);
+    memset(&twice, 2, sizeof twice);
+    transport.counts = tcp_counts;
+    server->setup.quic = &counting;
+    server->peers.quic.endpoint = (void *)text;
+    (void)server_peers_counts(server, &sum);
+    server->peers.quic.endpoint = NULL;
+    cr_assert_arr_eq(&sum, &twice, sizeof sum);
 }
 
 /* ---- Digests --------------------------------------------------------------------------------- */

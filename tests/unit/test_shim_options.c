@@ -144,6 +144,23 @@ Test(shim_options, what_is_wrong_is_named)
     }
 }
 
+Test(shim_options, each_password_has_1_to_512_bytes)
+{
+    static const size_t sizes[] = {0, 1, 512, 513};
+
+    for (uint32_t i = 0; i < 8; i++) {
+        struct octo_shim_options options = usual();
+        const size_t size = sizes[i / 2];
+        char password[514] = "";
+        char why[OCTO_SHIM_WHY_BYTES];
+        memset(password, 'x', size);
+        options.password = i % 2 == 0 ? password : "first";
+        options.second_password = i % 2 == 0 ? NULL : password;
+        cr_assert_eq(octo_shim_check(&options, why, sizeof why),
+                     size >= 1 && size <= 512 ? OCTO_ERR_OK : OCTO_ERR_RANGE, "case %u", i);
+    }
+}
+
 /* Longer than anything is repeated, but the clients of killed nodes make room soon. */
 Test(shim_options, sessions_outlive_requests)
 {

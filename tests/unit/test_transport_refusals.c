@@ -1,4 +1,6 @@
 /* Who is not let in, and what is not believed of who is. */
+#include "server/plain/plain.h"
+#include "server/transport/endpoint.h"
 #include "transport_rig.h"
 
 #include <criterion/criterion.h>
@@ -259,5 +261,49 @@ Test(transport_refusals, the_list_changes_and_other_connections_stay)
     }
     cr_assert_eq(rig_counts(rig, 1)->refusals[OCTO_REFUSAL_WRONG_KEY], 0, "3 is called no more");
     cr_assert_eq(rig->down[2], 0);
+    rig_free(rig);
+}
+
+static uint32_t dialed_by(const struct rig *rig, octo_node_id id)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < RIG_WIRES; i++)
+        count += rig->wires[i].open && rig->wires[i].ends[0].node == id;
+    return count;
+}
+
+Test(transport_refusals, standby_closes_only_what_the_node_has_dialed)
+{
+    struct rig *const rig = rig_cluster(2, MESSAGE_MAX);
+    rig_settle(rig);
+    const uint32_t dialed = dialed_by(rig, 1), made = rig->wires_made;
+    noise->standby(rig->endpoints[1], rig->now, 1u << 2);
+    rig_pass(rig, 5 * OCTO_SECOND);
+    cr_assert_eq(dialed_by(rig, 1), 0);
+    cr_assert_eq(dialed_by(rig, 2), dialed);
+    cr_assert_eq(rig->wires_made, made);
+    noise->standby(rig->endpoints[1], rig->now, 0);
+    rig_pass(rig, 5 * OCTO_SECOND);
+    rig_all_up(rig);
+    rig_free(rig);
+}
+
+Test(transport_refusals, the_plain_hash_reads_exactly_its_input)
+{
+    struct rig *const rig = rig_cluster(1, MESSAGE_MAX);
+    struct octo_transport_config *const config = &rig->configs[1];
+    const struct octo_transport plain = octo_transport_plain();
+    struct octo_endpoint *endpoint;
+    uint8_t bytes[100] = {0}, before[NOISE_HASH_BYTES], after[NOISE_HASH_BYTES];
+    plain.key_make(rig->secrets[1], config->secret, rig->peers[0].key);
+    cr_assert_eq(plain.init(rig->blocks[1], noise->bytes(config), config, rig->now, &endpoint),
+                 OCTO_ERR_OK);
+    for (uint32_t i = 0; i < sizeof bytes; i++) {
+        endpoint->suite->hash(bytes, 20, bytes + 50, 10, before);
+        bytes[i]++;
+        endpoint->suite->hash(bytes, 20, bytes + 50, 10, after);
+        cr_assert_eq(memcmp(before, after, sizeof after) != 0, i < 20 || (i >= 50 && i < 60),
+                     "byte %u", i);
+    }
     rig_free(rig);
 }
