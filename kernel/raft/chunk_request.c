@@ -35,6 +35,7 @@ static void request_send(struct octo_raft *raft, struct octo_step *step, struct 
     };
 
     if (chunk != NULL) {
+        octo_assert(chunk->position.index == file->position.index);
         message.chunk_request.offset = chunk->offset;
         message.bytes = chunk->bytes;
         message.bytes_size = chunk->size;

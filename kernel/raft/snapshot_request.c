@@ -29,6 +29,7 @@ static void request_send(struct octo_raft *raft, struct octo_step *step, struct 
     };
 
     if (chunk != NULL) {
+        octo_assert(chunk->position.index == position->index);
         message.snapshot_request.last = chunk->last;
         message.bytes = chunk->bytes;
         message.bytes_size = chunk->size;

@@ -37,6 +37,7 @@ static bool repair_find(struct octo_wal *wal)
         const uint8_t lacks = scan->lacking[repair->sector];
         if (lacks != 1u << WAL_MAIN && lacks != 1u << WAL_RECOVERY)
             continue;
+        octo_assert(scan->repairing);
         repair->topic = lacks == 1u << WAL_MAIN ? WAL_MAIN : WAL_RECOVERY;
         repair->count = 1;
         while (repair->sector + repair->count < end &&

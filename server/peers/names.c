@@ -39,6 +39,7 @@ bool server_name_address(const struct octo_server *server, uint32_t index,
 
     if (entry->count == 0)
         return false;
+    octo_assert(entry->next < entry->count);
     (void)snprintf(address->host, sizeof address->host, "%s", entry->addresses[entry->next]);
     address->port = entry->port;
     return true;
