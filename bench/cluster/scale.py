@@ -81,9 +81,12 @@ def start_seconds(cluster: Cluster, node: int) -> float:
 
 
 def settle(cluster: Cluster) -> None:
+    """A new leader of octod refuses to change the members until it has committed its first entry."""
     def agreed() -> bool:
-        views = {(status["leader"], status["applied"]) for status in map(cluster.status, cluster.nodes)}
-        return len(views) == 1 and views.pop()[0] != 0
+        statuses = list(map(cluster.status, cluster.nodes))
+        views = {(status["leader"], status["applied"]) for status in statuses}
+        applied = all(status["applied"] == status.get("last", status["applied"]) for status in statuses)
+        return applied and len(views) == 1 and views.pop()[0] != 0
     cluster.wait("a leader", agreed)
 
 
