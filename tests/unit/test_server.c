@@ -88,6 +88,7 @@ static void setup(void)
     server->now = bench->now;
     server->effects = &effects;
     server->options.log_level = OCTO_SHIM_INFO;
+    server->machine = &raft_machine;
     server->kernel.node = bench->node;
     server->kernel.view = bench_view(bench);
     octo_assert(server_peers_create(server, secret) == OCTO_ERR_OK);
