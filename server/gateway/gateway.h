@@ -161,8 +161,9 @@ void octo_gateway_reads(struct octo_gateway *gateway, octo_time_ns now, bool rea
  *
  * Every batch costs each node a write and a sync in both log copies. So if a batch leaves at least
  * `gather_entries` entries waiting, further commands gather for the next one until those are
- * applied, but for at most `gather_ns`. octo_gateway_gathers_until returns the time at which the
- * backlog must be reported again for that, or OCTO_NEVER if no command is gathering. */
+ * applied, but for at most `gather_ns`; 0 turns this off. Requests to open or close a session wait
+ * with them, and reads do not. octo_gateway_gathers_until returns the time at which the backlog
+ * must be reported again for that, or OCTO_NEVER if nothing is gathering. */
 void octo_gateway_backlog(struct octo_gateway *gateway, octo_time_ns now, octo_index last,
                           octo_index applied);
 octo_time_ns octo_gateway_gathers_until(const struct octo_gateway *gateway);
