@@ -62,14 +62,6 @@ static void losses_look(const struct octo_raft *raft, struct octo_step *step,
     octo_step_mark(step, OCTO_MARK_CHUNK_RESENT);
 }
 
-/* Answers may overtake each other. One of the same round is older if it knows of less; a follower
- * that has begun anew says so again in the next. */
-static bool overtaken(const struct octo_peer_snapshot *snapshot, uint64_t round, uint64_t offset)
-{
-    return snapshot->told && (round < snapshot->told_round ||
-                              (round == snapshot->told_round && offset < snapshot->offset));
-}
-
 enum octo_err octo_raft_chunk_response(struct octo_raft *raft, struct octo_step *step,
                                        const struct octo_message *message)
 {
@@ -89,11 +81,16 @@ enum octo_err octo_raft_chunk_response(struct octo_raft *raft, struct octo_step 
     const bool here =
         octo_snapshots_find(raft->snapshots, response->index, response->content) != NULL;
     const bool present = here && response->index == snapshot->index;
-    if (overtaken(snapshot, response->round, present ? response->offset : 0))
+    if (snapshot->told &&
+        octo_raft_snapshot_overtaken(snapshot, response->round, present ? response->offset : 0))
         return OCTO_ERR_OK;
     if (here && !present) /* it has a part of another one, and that is to be had here, too */
         *snapshot = (struct octo_peer_snapshot){.index = response->index};
     const uint64_t offset = here ? response->offset : 0;
+    /* The transfer may have begun with snapshot requests. A follower that has got the file by those
+     * reports none of it here while it verifies it, and then all of it again. */
+    if (!snapshot->told)
+        snapshot->had = 0;
     octo_raft_snapshot_had(raft, step, peer, offset);
     if (!snapshot->told && offset > 0)
         octo_step_mark(step, OCTO_MARK_SNAPSHOT_RESUMED);

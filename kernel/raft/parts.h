@@ -203,6 +203,12 @@ void octo_raft_snapshot_ack_due(struct octo_raft *raft, struct octo_step *step);
 enum octo_err octo_raft_snapshot_response(struct octo_raft *raft, struct octo_step *step,
                                           const struct octo_message *message) OCTO_MUST_USE;
 
+/* octo_raft_snapshot_overtaken returns true if a later response of this peer has arrived already.
+ * Within a round, the one with the lower offset counts as older: a follower that has started over
+ * says so again in the next round. */
+bool octo_raft_snapshot_overtaken(const struct octo_peer_snapshot *snapshot, uint64_t round,
+                                  uint64_t offset);
+
 /* octo_raft_snapshot_had: a peer says that it has the file up to offset. */
 void octo_raft_snapshot_had(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer,
                             uint64_t offset);

@@ -23,13 +23,13 @@ enum octo_peer_mode {
 
 /* The snapshot that a peer is sent. */
 struct octo_peer_snapshot {
-    octo_index index; /* 0: none yet */
-    uint64_t offset;  /* of the first byte that it lacks, as last told */
-    uint32_t had;     /* so often it has had all of it */
+    octo_index index;    /* 0: none yet */
+    uint64_t offset;     /* of the first byte that it lacks, as last told */
+    uint64_t told_round; /* in which it said so last */
+    uint32_t had;        /* so often it has had all of it */
 
     /* Of one that takes chunks in any order: chunk_request.c. */
     bool told;            /* it has said how far it is */
-    uint64_t told_round;  /* in which it said so last */
     uint64_t room_end;    /* it has room for what lies before */
     uint64_t next;        /* the first byte that was not sent yet */
     uint64_t sent_round;  /* in which the last chunk was sent */

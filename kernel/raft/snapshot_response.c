@@ -43,6 +43,13 @@ void octo_raft_snapshot_ack_due(struct octo_raft *raft, struct octo_step *step)
     raft->told = octo_max_u64(raft->told, index);
 }
 
+bool octo_raft_snapshot_overtaken(const struct octo_peer_snapshot *snapshot, uint64_t round,
+                                  uint64_t offset)
+{
+    return round < snapshot->told_round ||
+           (round == snapshot->told_round && offset < snapshot->offset);
+}
+
 /* A follower that has all of the file for the second time has found it damaged the first time. It
  * may be the file here that is, and then it would be refused for ever. */
 void octo_raft_snapshot_had(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer,
@@ -82,11 +89,14 @@ enum octo_err octo_raft_snapshot_response(struct octo_raft *raft, struct octo_st
         octo_raft_peer_matched(raft, peer, response->index);
         return OCTO_ERR_OK;
     }
+    if (peer->mode != OCTO_PEER_SNAPSHOT || peer->told.formats >= OCTO_FORMATS_CHUNKS ||
+        response->index != peer->snapshot.index ||
+        octo_raft_snapshot_overtaken(&peer->snapshot, response->round, response->offset))
+        return OCTO_ERR_OK;
+    peer->snapshot.told_round = response->round;
     /* The same offset again is a reason to send the chunk again only in answer to a heartbeat after
      * it: the follower may be busy with it. And nothing is sent again to one that is silent. */
-    if (peer->mode == OCTO_PEER_SNAPSHOT && peer->told.formats < OCTO_FORMATS_CHUNKS &&
-        response->index == peer->snapshot.index &&
-        (response->offset != peer->snapshot.offset || response->round > peer->probe_round)) {
+    if (response->offset != peer->snapshot.offset || response->round > peer->probe_round) {
         octo_raft_snapshot_had(raft, step, peer, response->offset);
         peer->snapshot.offset = response->offset;
         peer->probe_sent = false;

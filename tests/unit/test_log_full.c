@@ -274,3 +274,57 @@ Test(log_full, an_old_installation_does_not_restart_a_transfer)
     cr_assert_eq(bench_count(bench, OCTO_MESSAGE_SNAPSHOT_REQUEST, 3), 0);
     bench_free(bench);
 }
+
+/* Node 3 reports that it has the snapshot up to `offset`, as nodes of the first release do. */
+static void offset_report(struct bench *bench, uint64_t round, uint64_t offset)
+{
+    bench_tell(bench, (struct octo_message){
+                          .type = OCTO_MESSAGE_SNAPSHOT_RESPONSE,
+                          .from = 3,
+                          .term = 1,
+                          .snapshot_response = {.index = 10, .offset = offset, .round = round}});
+    bench_settle(bench);
+}
+
+/* Node 3 gets the whole file in one snapshot request, and reports it. */
+static struct bench *file_sent(struct octo_message *request)
+{
+    struct bench *bench = compacted();
+
+    formats_report(bench, 3, 1, 1);
+    bench_settle(bench);
+    cr_assert_eq(bench_sent(bench, OCTO_MESSAGE_SNAPSHOT_REQUEST, 3, request), 1);
+    cr_assert(request->snapshot_request.last);
+    offset_report(bench, request->snapshot_request.round, request->bytes_size);
+    return bench;
+}
+
+Test(log_full, only_a_later_round_shows_that_a_follower_has_rejected_the_file)
+{
+    for (uint64_t later = 0; later <= 1; later++) {
+        struct octo_message request;
+        struct bench *bench = file_sent(&request);
+
+        offset_report(bench, request.snapshot_request.round + later, 0);
+        offset_report(bench, request.snapshot_request.round + later, request.bytes_size);
+        cr_assert_eq(bench_mark(bench, OCTO_MARK_SNAPSHOT_DOUBTED), later);
+        bench_free(bench);
+    }
+}
+
+Test(log_full, a_file_that_is_reported_in_both_protocols_was_received_once)
+{
+    struct octo_message request;
+
+    bench_free(file_sent(&request));
+    const uint64_t bytes = request.bytes_size;
+    struct bench *bench = compacted(); /* Node 3 has not reported its formats yet. */
+    offset_report(bench, request.snapshot_request.round, bytes);
+    formats_report(bench, 3, 1, OCTO_FORMATS_VERSIONS);
+    bench_settle(bench);
+    cr_assert_gt(bench_sent(bench, OCTO_MESSAGE_CHUNK_REQUEST, 3, &request), 0);
+    (void)chunks_after(bench, &request, 0, 0);
+    (void)chunks_after(bench, &request, bytes, bytes);
+    cr_assert_eq(bench_mark(bench, OCTO_MARK_SNAPSHOT_DOUBTED), 0);
+    bench_free(bench);
+}
