@@ -46,6 +46,7 @@ enum octo_err octo_address_parse(const char *text, struct octo_address *address)
     }
     if (!host_ok(host, size) || (memchr(host, ':', size) != NULL) != bracketed)
         return OCTO_ERR_RANGE;
+    octo_assert(size < sizeof read.host);
     memcpy(read.host, host, size);
     *address = read;
     return OCTO_ERR_OK;

@@ -8,6 +8,7 @@ void octo_put(struct octo_buffer *out, const char *format, ...)
     va_list arguments;
     const uint32_t room = out->capacity - out->size;
 
+    octo_assert(out->size <= out->capacity);
     va_start(arguments, format);
     const int size = vsnprintf((char *)out->bytes + out->size, room, format, arguments);
     va_end(arguments);
@@ -49,6 +50,7 @@ const char *octo_log_quote(const char *text, size_t size, char out[OCTO_LOG_QUOT
         out[at++] = digits[byte >> 4];
         out[at++] = digits[byte & 15];
     }
+    octo_assert(at + 2 <= OCTO_LOG_QUOTE_BYTES);
     out[at++] = '"';
     out[at] = 0;
     return out;

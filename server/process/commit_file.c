@@ -112,6 +112,8 @@ static void submit(struct octo_server *server, enum octo_disk_kind kind)
     struct server_commit_file *file = &server->commit_file;
     struct octo_disk_op op = {.id = OPERATION_ID | ++file->operations, .kind = (uint8_t)kind};
 
+    /* The directory is open only while there is a kernel. */
+    octo_assert(server->kernel.node != NULL);
     if (kind != OCTO_DISK_DIR_SYNC)
         op.file.kind = OCTO_FILE_COMMIT;
     if (kind == OCTO_DISK_WRITE) {
@@ -136,9 +138,11 @@ static struct octo_commit_record record_to_save(const struct octo_server *server
         return record;
     }
     record.index = index_to_save(server);
+    octo_assert(record.index >= file->saved.index);
     const bool found = octo_node_entry(server->kernel.node, record.index, &entry);
     octo_assert(found || record.index == server->kernel.view.base);
     record.chain = entry.chain;
+    octo_assert(file->commit_term != 0);
     record.term = file->commit_term;
     return record;
 }
@@ -149,6 +153,8 @@ void commit_file_flush(struct octo_server *server)
 
     if (!save_wanted(server))
         return;
+    /* A write in flight would still use `bytes`. */
+    octo_assert(file->doing == OCTO_DISK_NONE);
     file->saving = record_to_save(server);
     encode(&server->kernel.config, &file->saving, file->bytes);
     /* CREATE also restores a name that a failed sync of the directory has dropped. */
@@ -186,6 +192,8 @@ bool commit_file_completed(struct octo_server *server, const struct octo_event *
 
     if ((completion->disk.id & OPERATION_ID) == 0)
         return false;
+    octo_assert(file->doing != OCTO_DISK_NONE);
+    octo_assert(completion->disk.id == (OPERATION_ID | file->operations));
     if (completion->disk.result != OCTO_ERR_OK)
         save_end(server, completion->disk.result);
     else if (file->doing == OCTO_DISK_CREATE)

@@ -70,6 +70,7 @@ static void disk_check(struct octo_server *server)
 
     if (server->kernel.disk_pending > 0)
         since = octo_min_u64(state->disk_active, octo_meter_oldest_sync(&server->meter));
+    octo_assert(since <= server->now);
     const bool hung = server->now - since >= HUNG_NS;
     if (hung && state->hung_since == 0)
         server_log(server, OCTO_SHIM_WARNING, "disk-hangs",

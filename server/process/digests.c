@@ -83,12 +83,15 @@ void server_digests_stepped(struct octo_server *server)
     struct server_digests *digests = &server->digests;
     const struct octo_node *node = server->kernel.node;
 
+    octo_assert(digests->awaited);
     if (server->kernel.view.applied < digests->round.index)
         return;
     digests->awaited = false;
     if (server->kernel.view.applied != digests->round.index || !octo_node_readable(node) ||
         server->now < digests->sample_at)
         return;
+    /* A node computes at most one digest in a round. */
+    octo_assert(digests->round.reports[own_slot(server) - 1].node == 0);
     digests->sample_at = server->now + server->sizes.digest_interval_ns / 2;
     digests->index = digests->round.index;
     digests->digest = server->setup.kernel_digest != NULL
@@ -121,6 +124,7 @@ static void broadcast(struct octo_server *server)
     const struct digest_report *mine = &round->reports[own_slot(server) - 1];
     uint8_t frame[FRAME_BYTES] = {SERVER_FRAME_DIGEST, mine->node != 0};
 
+    octo_assert(!server->digests.unsent || mine->node != 0);
     octo_put_u16(frame + 2, (uint16_t)round->slots);
     octo_put_u64(frame + 4, round->term);
     octo_put_u64(frame + 12, round->number);
@@ -148,6 +152,7 @@ static void round_open(struct octo_server *server)
                                  .index = server->kernel.view.last,
                                  .slots = octo_members_bit(own_slot(server))};
 
+    octo_assert(server->kernel.view.role == OCTO_ROLE_LEADER);
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
         if (server_peers_current(server, octo_server_peer(server, slot)))
             round.slots |= octo_members_bit(slot);
@@ -192,6 +197,8 @@ static void report_compare(struct octo_server *server, uint32_t slot)
     const bool differs = report->digest != digests->digest;
     const bool differed = digests->differing[slot - 1] == report->node;
 
+    octo_assert(slot != own_slot(server));
+    octo_assert(octo_slot(report->node) == slot);
     digests->compared |= octo_members_bit(slot);
     digests->comparisons++;
     digests->mismatches += differs && !digests->counted;
@@ -216,9 +223,14 @@ static void round_judge(struct octo_server *server)
     const uint32_t own = own_slot(server);
     struct octo_members members;
 
+    octo_assert(digests->compared != 0 || !digests->counted);
+    octo_assert(digests->counted || digests->settle_at == 0);
     digests->unjudged = false;
     if (digests->round.reports[own - 1].node == 0)
         return;
+    octo_assert(!digests->awaited);
+    octo_assert(digests->index == digests->round.index);
+    octo_assert(digests->digest == digests->round.reports[own - 1].digest);
     digests->compared |= octo_members_bit(own);
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
         if (digests->round.reports[slot - 1].node != 0 &&

@@ -27,6 +27,8 @@ static bool memory_reserve(struct octo_server *server)
     struct server_kernel *kernel = &server->kernel;
     struct octo_effects *effects = &kernel->effects;
 
+    octo_assert(kernel->block == NULL);
+    octo_assert(effects->items == NULL);
     octo_effects_limits(&kernel->config, &effects->capacity, &effects->bytes_capacity);
     effects->machine = server->machine;
     effects->stopwatch = server->setup.stopwatch;
@@ -44,6 +46,7 @@ bool server_kernel_boot(struct octo_server *server, struct octo_apply_record *ap
     uint8_t seed[8];
 
     octo_assert(kernel->node == NULL);
+    octo_assert(kernel->disk_pending == 0);
     if (!memory_reserve(server)) {
         server_kernel_release(server);
         return false;
@@ -83,6 +86,7 @@ static void trace_follow(struct octo_server *server, const struct octo_trace *tr
         server->membership.log_changed = true;
     if (trace->kind == OCTO_TRACE_TERM && trace->words[2] == server->options.node_id) {
         const enum octo_cause cause = octo_node_cause(server->kernel.node);
+        octo_assert((uint32_t)cause < OCTO_CAUSE_COUNT);
         server->meter.elections[cause]++;
         server_log(server, OCTO_SHIM_INFO, "election", "term=%llu cause=%s",
                    (unsigned long long)trace->words[1], octo_cause_text(cause));
@@ -128,6 +132,7 @@ void server_kernel_step(struct octo_server *server, struct octo_event *event)
 
     if (!server_kernel_runs(server))
         return;
+    octo_assert(!server->life.opening);
     event->now = server->now;
     event->wall = server->wall;
     kernel->effects.apply_pause = server->digests.awaited ? server->digests.round.index : 0;
@@ -153,6 +158,8 @@ void server_disk_done(struct octo_server *server, const struct octo_event *compl
 
     octo_assert(event.kind == OCTO_EVENT_DISK);
     octo_assert(server->kernel.disk_pending > 0);
+    /* The kernel is not released before its operations have ended. */
+    octo_assert(server->kernel.node != NULL);
     server->kernel.disk_pending--;
     server->diagnostics.disk_active = server->now;
     if (commit_file_completed(server, &event))

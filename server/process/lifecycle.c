@@ -8,6 +8,8 @@
 void server_exit(struct octo_server *server, enum octo_exit status, enum octo_err reason,
                  const char *why)
 {
+    octo_assert(!server->life.exited);
+    octo_assert((status == OCTO_EXIT_STOPPED) == (reason == OCTO_ERR_OK));
     server_calls_abort(server);
     server_quic_close(server); /* The system closes only the connections of TCP. */
     server->life.exited = true;
@@ -19,6 +21,7 @@ void server_exit(struct octo_server *server, enum octo_exit status, enum octo_er
 
 static void directory_open(struct octo_server *server)
 {
+    octo_assert(!server->life.opening);
     octo_assert(server->kernel.disk_pending == 0);
     server_kernel_release(server);
     server->life.opening = true;
@@ -102,6 +105,8 @@ static void halted(struct octo_server *server)
     char text[OCTO_LOG_QUOTE_BYTES];
     char happened[OCTO_HALT_TEXT_BYTES];
 
+    octo_assert(server->kernel.halted != OCTO_ERR_OK);
+    octo_assert(!commit_file_halt_unsaved(server));
     octo_halt_name_versions(&halt, server->kernel.node, server->machine, happened);
     if (server->kernel.halted == OCTO_ERR_DIVERGED) {
         (void)snprintf(happened, sizeof happened, "%s at entry %llu", halt.happened,
@@ -170,6 +175,8 @@ void server_shutdown_turn(struct octo_server *server)
     struct octo_event transfer = {.kind = OCTO_EVENT_TRANSFER,
                                   .lead = {.id = OCTO_SERVER_HAND_OVER}};
 
+    octo_assert(life->stopping || life->hand_over == HAND_OVER_DUE);
+    octo_assert(life->stopping || !life->removed);
     if (!life->stopping && server_membership_ended(server)) {
         life->removed = true;
         server_log(
@@ -188,6 +195,7 @@ void server_shutdown_turn(struct octo_server *server)
 /* FULL means that another transfer is in progress. It may fail, so the server asks again later. */
 void server_handed_over(struct octo_server *server, enum octo_err status)
 {
+    octo_assert(server->life.hand_over == HAND_OVER_ASKED);
     server->life.hand_over = status == OCTO_ERR_FULL ? HAND_OVER_DUE : HAND_OVER_ENDED;
     server->life.hand_over_at = server->now + server->kernel.config.heartbeat_ns;
     if (status != OCTO_ERR_OK && status != OCTO_ERR_FULL)

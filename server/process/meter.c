@@ -93,6 +93,7 @@ void octo_meter_completed(struct octo_meter *meter, octo_time_ns now, uint64_t i
     meter->disk_errors += result == OCTO_ERR_IO;
     if (id == 0 || meter->sync[at].id != id)
         return;
+    octo_assert(meter->sync[at].since <= now);
     meter->sync[at].id = 0;
     if (result == OCTO_ERR_OK)
         observe(&meter->syncs, now - meter->sync[at].since);
@@ -145,5 +146,6 @@ void octo_meter_ended(struct octo_meter *meter, const uint32_t *marks)
 
 uint64_t octo_meter_mark(const struct octo_meter *meter, const uint32_t *marks, enum octo_mark mark)
 {
+    octo_assert((uint32_t)mark < OCTO_MARK_COUNT);
     return meter->marks[mark] + (marks == NULL ? 0 : marks[mark]);
 }

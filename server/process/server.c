@@ -47,6 +47,7 @@ static void on_done(void *context, void *caller, enum octo_fate fate, const uint
         admin_snapshot_located(caller, fate, result, size);
         return;
     }
+    octo_assert((uint32_t)fate < OCTO_FATE_COUNT);
     server->meter.fates[fate]++;
     if (!server_calls_own(server, caller))
         server_redis_done(server, caller, fate, result, size);

@@ -10,6 +10,7 @@ static octo_node_id leader(struct octo_server *server)
         return server->kernel.view.leader;
     }
     for (uint32_t i = 0; i <= OCTO_NODES_MAX; i++) {
+        octo_assert(server->leader_guess <= OCTO_NODES_MAX);
         const octo_node_id id = octo_server_peer(server, server->leader_guess);
         if (server_peers_up(server, id))
             return id;
@@ -33,6 +34,7 @@ static void refuse(struct octo_server *server, const struct octo_event *event)
         effect.session.client = event->session.close;
         effect.session.status = OCTO_ERR_NOT_READY;
     } else {
+        octo_assert(event->kind == OCTO_EVENT_READ);
         effect.kind = OCTO_EFFECT_READ;
         effect.read.id = event->read.id;
         effect.read.status = OCTO_ERR_NOT_READY;
