@@ -256,6 +256,7 @@ struct quic_connection *quic_connection_accept(struct octo_quic_endpoint *endpoi
 
     if (connection == NULL)
         return NULL;
+    octo_assert(endpoint->counts.unproven <= endpoint->config.unproven_max);
     configure(endpoint, original, &settings, &params);
     compat_validated(&settings, &params, compat_token(header));
     params.original_dcid = *original;
@@ -279,6 +280,7 @@ void quic_connection_close(struct quic_connection *connection, bool refused)
     if (endpoint->farewell_count == QUIC_FAREWELLS ||
         (!connection->dialed && ngtcp2_conn_get_remote_transport_params(connection->conn) == NULL))
         return;
+    octo_assert(endpoint->farewell_count < QUIC_FAREWELLS);
     struct quic_farewell *farewell = &endpoint->farewells[endpoint->farewell_count];
     ngtcp2_ccerr_default(&error);
     error.error_code = refused ? NGTCP2_CONNECTION_REFUSED : NGTCP2_NO_ERROR;
@@ -299,6 +301,8 @@ void quic_connection_free(struct quic_connection *connection)
     while (*link != connection)
         link = &(*link)->next;
     *link = connection->next;
+    if (!connection->dialed && connection->state != QUIC_UP)
+        octo_assert(connection->endpoint->counts.unproven > 0);
     connection->endpoint->counts.unproven -= !connection->dialed && connection->state != QUIC_UP;
     ngtcp2_conn_del(connection->conn);
     if (connection->session != NULL)
@@ -368,6 +372,7 @@ static ngtcp2_ssize packet_write(struct quic_connection *connection)
     uint32_t blocked = 0;
 
     for (;;) {
+        octo_assert(connection->out_sent <= connection->out_used);
         ngtcp2_vec bytes = {connection->out + connection->out_sent,
                             connection->out_used - connection->out_sent};
         const bool shakes = bytes.len > 0 && (blocked & 1) == 0;
@@ -411,6 +416,7 @@ uint32_t quic_connection_write(struct quic_connection *connection)
         return 0;
     }
     if (connection->state == QUIC_UP) {
+        octo_assert(quic_peer_of(connection)->links[connection->kind].up == connection);
         quic_peer_of(connection)->links[connection->kind].packets_sent += size > 0;
         pace(connection, (uint32_t)size);
     }

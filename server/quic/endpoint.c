@@ -122,6 +122,9 @@ void quic_notice(const struct quic_connection *connection, enum octo_refusal ref
 {
     struct octo_quic_endpoint *endpoint = connection->endpoint;
 
+    octo_assert(refusal != OCTO_REFUSAL_NONE);
+    octo_assert(refusal < OCTO_REFUSAL_COUNT);
+    octo_assert(endpoint->notice_count <= QUIC_NOTICES);
     endpoint->counts.transport.refusals[refusal]++;
     if (endpoint->notice_count == QUIC_NOTICES)
         return;
@@ -141,6 +144,7 @@ static bool next_change(struct octo_quic_endpoint *endpoint, octo_node_id node,
 {
     struct quic_peer *peer = &endpoint->peers[node];
 
+    octo_assert((peer->lost & peer->told) == 0);
     if (peer->lost != 0) {
         event->kind = OCTO_TRANSPORT_DOWN;
         event->lane = (enum octo_lane)__builtin_ctz(peer->lost);
@@ -168,6 +172,7 @@ static bool next_of_peer(struct octo_quic_endpoint *endpoint, octo_node_id node,
     while (!next_change(endpoint, node, &event->transport)) {
         if (peer->readable != 0) {
             const enum octo_lane lane = (enum octo_lane)__builtin_ctz(peer->readable);
+            octo_assert(peer->links[quic_kind_of(lane)].up != NULL);
             if (quic_lane_message(peer->links[quic_kind_of(lane)].up, lane, event))
                 return true;
             peer->readable &= ~(1u << lane);
@@ -197,6 +202,8 @@ static bool quic_next(struct octo_quic_endpoint *endpoint, octo_time_ns now,
     }
     if (endpoint->notice_count == 0)
         return false;
+    octo_assert(endpoint->notice_first < QUIC_NOTICES);
+    octo_assert(endpoint->notices[endpoint->notice_first].transport.kind == OCTO_TRANSPORT_REFUSED);
     *event = endpoint->notices[endpoint->notice_first];
     endpoint->notice_first = (endpoint->notice_first + 1) % QUIC_NOTICES;
     endpoint->notice_count--;
@@ -233,6 +240,7 @@ static bool quic_output(struct octo_quic_endpoint *endpoint, octo_time_ns now,
     }
     if (datagram->size == 0 && endpoint->farewell_count > 0) {
         const struct quic_farewell *farewell = &endpoint->farewells[--endpoint->farewell_count];
+        octo_assert(farewell->size > 0);
         *datagram = (struct octo_datagram){farewell->remote, farewell->bytes, farewell->size};
     }
     endpoint->counts.transport.bytes_sent += datagram->size;

@@ -125,6 +125,7 @@ static bool third(struct quic_connection *connection, const uint8_t hello[HELLO_
     }
     hello_take(connection, hello);
     hello_encode(connection, (uint8_t)verdict, welcome);
+    octo_assert(connection->out_used == NOISE_SECOND_BYTES);
     const bool sealed = welcome_crypt(connection, welcome, connection->out + connection->out_used);
     octo_assert(sealed); /* The key is new. */
     connection->out_used += WELCOME_BYTES;
@@ -141,6 +142,7 @@ static bool second(struct quic_connection *connection)
 
     if (quic_key_node(connection->endpoint, connection->noise.rs) != connection->node)
         return fail(connection, OCTO_REFUSAL_WRONG_KEY, 0);
+    octo_assert(connection->out_used == NOISE_FIRST_BYTES);
     hello_encode(connection, (uint8_t)connection->kind, hello);
     return put(connection, hello, sizeof hello, QUIC_WELCOME);
 }
@@ -174,10 +176,14 @@ static bool step(struct quic_connection *connection)
     uint8_t payload[QUIC_HANDSHAKE_BYTES];
     size_t payload_size;
 
+    octo_assert(connection->in_taken <= connection->in_used);
+    octo_assert(connection->in_used <= sizeof connection->in);
     if (connection->state == QUIC_TLS)
         return ngtcp2_conn_get_handshake_completed(connection->conn) && begin(connection);
     if (size == 0 || connection->in_used - connection->in_taken < size)
         return false;
+    octo_assert(connection->dialed ==
+                (connection->state == QUIC_SECOND || connection->state == QUIC_WELCOME));
     connection->in_taken += size;
     if (connection->state == QUIC_WELCOME)
         return answer(connection, message);

@@ -98,6 +98,7 @@ static void ring_append(struct quic_outgoing *out, uint32_t capacity, const uint
     const uint64_t at = (out->queued - out->origin) % capacity;
     const uint64_t straight = octo_min_u64(size, capacity - at);
 
+    octo_assert(out->queued - out->acked + size <= capacity);
     memcpy(out->ring + at, bytes, straight);
     memcpy(out->ring, bytes + straight, size - straight);
     out->queued += size;
@@ -114,6 +115,9 @@ enum octo_err quic_send(struct octo_quic_endpoint *endpoint, octo_time_ns now, o
     struct quic_connection *connection = endpoint->peers[to].links[quic_kind_of(lane)].up;
     struct quic_outgoing *out = &endpoint->peers[to].outgoing[lane];
     const bool up = quic_up(endpoint, to, lane);
+    /* ngtcp2 reports the acknowledged bytes in order, and each of them once. */
+    octo_assert(out->acked <= out->sent);
+    octo_assert(up || out->queued == 0);
     if (up && size > connection->message_bytes_max)
         return OCTO_ERR_RANGE;
     if (!up || out->queued - out->acked + sizeof header + size > capacity) {
@@ -121,6 +125,7 @@ enum octo_err quic_send(struct octo_quic_endpoint *endpoint, octo_time_ns now, o
         return up ? OCTO_ERR_FULL : OCTO_ERR_NOT_READY;
     }
     if (out->acked == out->queued) {
+        octo_assert(out->waiting == 0);
         out->origin = out->queued; /* The start of the ring is likely to be in the cache. */
         out->progress_at = now;
     }
@@ -143,6 +148,8 @@ enum octo_lane quic_lanes_pending(const struct quic_connection *connection, uint
         const struct quic_outgoing *out = &quic_peer_of(connection)->outgoing[lane];
         if (out->sent == out->queued || (blocked >> lane & 1) != 0)
             continue;
+        octo_assert(out->origin <= out->sent);
+        octo_assert(out->sent < out->queued);
         const uint64_t at = (out->sent - out->origin) % capacity;
         *bytes = (ngtcp2_vec){out->ring + at, octo_min_u64(out->queued - out->sent, capacity - at)};
         return lane;
@@ -156,6 +163,8 @@ void quic_lane_sent(struct quic_connection *connection, enum octo_lane lane, uin
     struct octo_quic_endpoint *endpoint = connection->endpoint;
     struct quic_outgoing *out = &quic_peer_of(connection)->outgoing[lane];
 
+    octo_assert(quic_kind_of(lane) == connection->kind);
+    octo_assert(out->sent <= out->boundary);
     if (connection->kind == QUIC_BULK)
         connection->turn = (uint32_t)lane - OCTO_LANE_BULK + 1;
     out->sent += size;
@@ -164,6 +173,8 @@ void quic_lane_sent(struct quic_connection *connection, enum octo_lane lane, uin
         for (uint32_t i = 0; i < sizeof header; i++)
             header[i] = out->ring[(out->boundary + i - out->origin) % endpoint->config.queue_bytes];
         out->boundary += sizeof header + octo_get_u32(header);
+        octo_assert(out->boundary <= out->queued);
+        octo_assert(out->waiting > 0);
         out->waiting--;
         endpoint->counts.transport.messages_sent++;
     }
@@ -207,6 +218,8 @@ bool quic_lane_received(struct quic_connection *connection, int64_t stream, cons
     struct quic_incoming *in = &peer->incoming[lane];
     if ((connection->lanes >> lane & 1) == 0)
         return false;
+    octo_assert(in->first <= in->end);
+    octo_assert(in->end <= quic_window_bytes(connection->endpoint));
     if (in->first > 0)
         memmove(in->bytes, in->bytes + in->first, in->end - in->first);
     in->end -= in->first;
@@ -243,6 +256,8 @@ bool quic_lane_message(struct quic_connection *connection, enum octo_lane lane,
     const uint32_t held = in->end - in->first;
     const uint32_t size = held >= QUIC_HEADER_BYTES ? octo_get_u32(in->bytes + in->first) : 1;
 
+    octo_assert(connection->state == QUIC_UP);
+    octo_assert(in->first <= in->end);
     if (size == 0 || size > endpoint->config.message_bytes_max) {
         quic_end(connection, size == 0 ? OCTO_REFUSAL_MALFORMED : OCTO_REFUSAL_OVERSIZED, 0);
         return false;

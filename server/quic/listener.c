@@ -35,6 +35,7 @@ static void token_mac(const struct octo_quic_endpoint *endpoint,
     const uint8_t port[] = {(uint8_t)(remote->port >> 8), (uint8_t)remote->port};
     crypto_generichash_state state;
 
+    octo_assert(token.len >= TOKEN_HEAD_BYTES);
     (void)crypto_generichash_init(&state, endpoint->token_key, sizeof endpoint->token_key,
                                   MAC_BYTES);
     (void)crypto_generichash_update(&state, remote->ip, sizeof remote->ip);

@@ -27,6 +27,7 @@ static void back_off(const struct octo_quic_endpoint *endpoint, struct quic_link
 {
     const octo_time_ns longest = endpoint->config.redial_ns;
 
+    octo_assert(link->pause <= longest);
     link->redial_at = endpoint->now + link->pause;
     link->pause = octo_min_u64(octo_max_u64(2 * link->pause, longest / PAUSE_SHARE), longest);
 }
@@ -36,6 +37,8 @@ static void link_down(struct quic_connection *connection)
     struct octo_quic_endpoint *endpoint = connection->endpoint;
     struct quic_link *link = link_of(connection);
 
+    octo_assert(link->up == connection);
+    octo_assert(link->dialing == NULL);
     link->packets_lost += quic_lanes_lost(connection);
     quic_lanes_clear(connection);
     link->up = NULL;
@@ -96,6 +99,8 @@ static void dial(struct octo_quic_endpoint *endpoint, octo_node_id node, enum qu
 {
     struct quic_link *link = &endpoint->peers[node].links[kind];
 
+    octo_assert(link->up == NULL);
+    octo_assert(link->dialing == NULL);
     link->dialing = quic_connection_dial(endpoint, address, kind);
     if (link->dialing == NULL) {
         back_off(endpoint, link);
@@ -137,6 +142,9 @@ bool quic_adopt(struct quic_connection *connection)
     struct quic_peer *peer = quic_peer_of(connection);
     struct quic_link *link = link_of(connection);
 
+    octo_assert(connection->state == (connection->dialed ? QUIC_WELCOME : QUIC_PARTING));
+    /* Revoking a key ends the connections that were dialled to its node. */
+    octo_assert(peer->known);
     if (!quic_lanes_reserve(connection)) {
         quic_end(connection, OCTO_REFUSAL_NONE, 0);
         return false;
@@ -145,6 +153,15 @@ bool quic_adopt(struct quic_connection *connection)
         quic_end(link->up, OCTO_REFUSAL_NONE, 0);
     if (link->dialing != NULL && link->dialing != connection)
         quic_end(link->dialing, OCTO_REFUSAL_NONE, 0);
+    /* A connection for bulk data exists only while the one for consensus is up. */
+    if (connection->kind == QUIC_CONSENSUS) {
+        octo_assert(peer->links[QUIC_BULK].up == NULL);
+        octo_assert(peer->links[QUIC_BULK].dialing == NULL);
+        octo_assert(peer->told == 0);
+        octo_assert(peer->readable == 0);
+    } else {
+        octo_assert(peer->links[QUIC_CONSENSUS].up != NULL);
+    }
     link->dialing = NULL;
     link->up = connection;
     peer->wants_address = false;
@@ -152,6 +169,7 @@ bool quic_adopt(struct quic_connection *connection)
         peer->links[QUIC_BULK].redial_at = endpoint->now;
     connection->state = QUIC_UP;
     connection->since = connection->heard = endpoint->now;
+    octo_assert(connection->dialed || endpoint->counts.unproven > 0);
     endpoint->counts.unproven -= !connection->dialed;
     endpoint->counts.transport.handshakes++;
     endpoint->eventful |= 1u << connection->node;
