@@ -48,6 +48,7 @@ void server_calls_done(struct octo_server *server, struct server_call *call, enu
                        const uint8_t *result, uint32_t size)
 {
     octo_assert(call->pending);
+    octo_assert(server->calls.pending > 0);
     call->pending = false;
     call->next_free = server->calls.free;
     server->calls.free = call;
@@ -85,12 +86,14 @@ static void forward(struct octo_server *server, void *token,
 {
     struct server_call *call = server->calls.free;
 
+    octo_assert((call == NULL) == (server->calls.pending == server->setup.calls_max));
     if (call != NULL && call->caller == 0)
         call->caller = octo_gateway_attach(server->gateway, call);
     if (call == NULL || call->caller == 0) {
         refuse(server, token, OCTO_FATE_BUSY);
         return;
     }
+    octo_assert(!call->pending);
     server->calls.free = call->next_free;
     server->calls.pending++;
     call->pending = true;
@@ -153,6 +156,7 @@ void server_calls_turn(struct octo_server *server)
 void server_calls_abort(struct octo_server *server)
 {
     for (uint32_t i = 0; server->calls.pending > 0; i++) {
+        octo_assert(i < server->setup.calls_max);
         struct server_call *call = &server->calls.slots[i];
         if (!call->pending)
             continue;

@@ -93,6 +93,8 @@ struct failover_actions failover_actions(struct octo_server *server)
                        "the node has had no leader for a request timeout");
     if (server->now < failover->announce_at)
         return actions;
+    octo_assert(failover->announcements > 0);
+    octo_assert(failover->lost != 0);
     if (!has_leader(server) || server->life.stopping) {
         failover->announce_at = server->now + config->heartbeat_ns;
         return actions;

@@ -18,6 +18,7 @@ void server_info_peers(struct octo_server *server)
         if (id == 0)
             continue;
         const char *client_address = server->membership.table.nodes[slot - 1].client_address;
+        octo_assert(facts->node_count < OCTO_NODES_MAX);
         struct octo_resp_node *node =
             id == facts->node ? &facts->self : &facts->nodes[facts->node_count++];
         *node = (struct octo_resp_node){.id = id};
@@ -76,6 +77,7 @@ void server_info_complete(void *context)
     facts->memory_bytes = report.things_bytes;
     for (uint32_t i = 0; i < facts->node_count; i++) {
         struct octo_resp_node *node = &facts->nodes[i];
+        octo_assert(node->id != 0);
         node->connected = server_peers_up(server, node->id);
         node->match = report.nodes[octo_slot(node->id) - 1].match;
     }

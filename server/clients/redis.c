@@ -44,6 +44,8 @@ static void sweep_schedule(struct octo_server *server)
 
 static void client_release(struct octo_server *server, struct redis_client *client)
 {
+    octo_assert(client->resp != NULL);
+    octo_assert(server->redis.count > 0);
     server_wait_cancel(server, &client->wait);
     octo_gateway_detach(server->gateway, client->caller, server->now);
     octo_resp_release(client->resp);
@@ -97,6 +99,7 @@ static bool requests_begin(struct octo_server *server, struct redis_client *clie
 
     while (!client->waiting && octo_resp_take(client->resp, &request)) {
         const bool stale = request.reads && request.stale;
+        octo_assert(client->wait.client == NULL);
         any = true;
         if (server->life.stopping ||
             (stale && !server_read_stale(server, request.command, request.size, &result))) {
@@ -130,6 +133,7 @@ static bool requests_begin(struct octo_server *server, struct redis_client *clie
 void server_redis_done(struct octo_server *server, struct redis_client *client, enum octo_fate fate,
                        const uint8_t *result, uint32_t size)
 {
+    octo_assert(client->resp != NULL);
     octo_assert(client->waiting);
     if (server_wait_parks(server, &client->wait, fate, result, size))
         return;
@@ -145,6 +149,7 @@ void server_redis_done(struct octo_server *server, struct redis_client *client, 
 void server_redis_identify(const struct octo_server *server, const struct redis_client *client,
                            struct octo_server_attempt *attempt)
 {
+    octo_assert(client->waiting);
     attempt->connection = connection_of(server, client);
     attempt->position = client->position;
 }
@@ -240,6 +245,7 @@ static void sweep(struct octo_server *server)
     const struct failover_actions actions = failover_actions(server);
     const uint32_t from = redis->sweep_from;
 
+    octo_assert(from <= redis->used);
     redis->sweep_at = OCTO_NEVER;
     for (uint32_t i = 0; i < redis->used; i++) {
         struct redis_client *client = &redis->slots[(from + i) % redis->used];
@@ -259,6 +265,7 @@ void server_redis_turn(struct octo_server *server)
 {
     struct server_redis *redis = &server->redis;
 
+    octo_assert((redis->free == NULL) == (redis->count == redis->used));
     redis->protocol.work = 0;
     client_share_turn(&redis->shares[false]);
     client_share_turn(&redis->shares[true]);
@@ -270,6 +277,7 @@ void server_redis_turn(struct octo_server *server)
     redis->sweep_at = octo_min_u64(redis->sweep_at, failover_deadline(server));
     while (redis->dirty != NULL) {
         struct redis_client *client = redis->dirty;
+        octo_assert(client->dirty);
         redis->dirty = client->next_dirty;
         client->dirty = false;
         if (client->resp != NULL)
@@ -310,10 +318,13 @@ static bool client_open(struct octo_server *server, const struct octo_server_eve
     if (server->life.stopping || redis->count == server->setup.callers_max)
         return false;
     if (redis->free == NULL) {
+        octo_assert(redis->used < server->setup.callers_max);
         redis->free = &redis->slots[redis->used++];
         *redis->free = (struct redis_client){.resp = NULL};
     }
     struct redis_client *client = redis->free;
+    octo_assert(client->resp == NULL);
+    octo_assert(!client->wait.parked);
     const octo_caller caller = octo_gateway_attach(server->gateway, client);
     if (caller == 0)
         return false;

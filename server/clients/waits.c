@@ -8,6 +8,8 @@
 
 static void list_append(struct server_waits *waits, struct server_wait *wait)
 {
+    octo_assert(!wait->parked);
+    octo_assert((waits->count == 0) == (waits->last == NULL));
     wait->parked = true;
     wait->next = NULL;
     wait->previous = waits->last;
@@ -18,6 +20,10 @@ static void list_append(struct server_waits *waits, struct server_wait *wait)
 
 static void list_remove(struct server_waits *waits, struct server_wait *wait)
 {
+    octo_assert(wait->parked);
+    octo_assert(waits->count > 0);
+    octo_assert((wait->previous == NULL) == (waits->first == wait));
+    octo_assert((wait->next == NULL) == (waits->last == wait));
     *(wait->previous != NULL ? &wait->previous->next : &waits->first) = wait->next;
     *(wait->next != NULL ? &wait->next->previous : &waits->last) = wait->previous;
     wait->parked = false;
@@ -29,6 +35,7 @@ static void list_remove(struct server_waits *waits, struct server_wait *wait)
  * so a change that races with the read is not missed. */
 static void read_begin(struct octo_server *server, struct server_wait *wait)
 {
+    octo_assert(wait->client != NULL);
     if (wait->parked)
         list_remove(&server->waits, wait);
     wait->read_at = server->now;
@@ -62,6 +69,7 @@ bool server_wait_parks(struct octo_server *server, struct server_wait *wait, enu
 {
     struct server_waits *waits = &server->waits;
 
+    octo_assert(!wait->parked);
     if (wait->client == NULL || fate != OCTO_FATE_DONE || wait->read_at >= wait->until ||
         octo_resp_tag(result, size) != wait->tag) {
         wait->client = NULL;
@@ -136,6 +144,8 @@ void server_waits_turn(struct octo_server *server)
 {
     struct server_waits *waits = &server->waits;
 
+    octo_assert(waits->unchecked <= waits->count);
+    octo_assert(waits->count <= server->redis.count);
     while (server->life.stopping && waits->first != NULL) {
         struct redis_client *client = waits->first->client;
         server_wait_cancel(server, waits->first);

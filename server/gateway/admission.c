@@ -45,6 +45,8 @@ void admission_init(struct octo_gateway *gateway)
 static void admit(struct octo_gateway *gateway, octo_time_ns now, struct caller *caller,
                   bool waited)
 {
+    octo_assert(!caller->admitted);
+    octo_assert(caller->phase == PHASE_OPENING || caller->phase == PHASE_ASKING);
     caller->ticket.opens = caller->phase == PHASE_OPENING;
     window_admit(&gateway->windows[gate_of(caller)], now, caller->request.size, &caller->ticket);
     caller->ticket.waited = waited;
@@ -53,6 +55,7 @@ static void admit(struct octo_gateway *gateway, octo_time_ns now, struct caller 
 
 static void refuse(struct octo_gateway *gateway, uint32_t number)
 {
+    octo_assert(!gateway->callers[number].admitted);
     lists_move(&gateway->callers_in, number, CALLERS_REFUSED);
 }
 
@@ -87,6 +90,7 @@ static uint32_t place_find(const struct octo_gateway *gateway, uint32_t list,
     const struct lists *lists = &gateway->callers_in;
     uint32_t front = lists->heads[list].first, back = lists->heads[list].last;
 
+    octo_assert(served_at != OCTO_NEVER);
     for (; front != 0; front = lists->links[front].next, back = lists->links[back].previous) {
         if (gateway->callers[back].served_at <= served_at)
             return lists->links[back].next;
@@ -116,6 +120,7 @@ bool admission_enter(struct octo_gateway *gateway, octo_time_ns now, struct call
     const struct window *window = &gateway->windows[gate_of(caller)];
     const uint32_t list = CALLERS_WAITING + gate_of(caller);
 
+    octo_assert(lists_in(&gateway->callers_in, number_of(gateway, caller)) == CALLERS_BUSY);
     if (caller->request.reads &&
         (gateway->options.reads_here || gateway->leader == gateway->options.node_id))
         return true;
@@ -139,6 +144,7 @@ void admission_leave(struct octo_gateway *gateway, octo_time_ns now, struct call
 {
     if (!caller->admitted)
         return;
+    octo_assert(lists_in(&gateway->callers_in, number_of(gateway, caller)) == CALLERS_BUSY);
     caller->admitted = false;
     if (ending == ENDING_ANSWERED)
         caller->served_at = now;
@@ -157,6 +163,7 @@ struct caller *admission_next(struct octo_gateway *gateway, octo_time_ns now)
         while (lists->heads[CALLERS_WAITING + gate].first != 0 && window_open(window, now)) {
             const uint32_t number = lists->heads[CALLERS_WAITING + gate].first;
             struct caller *caller = &gateway->callers[number];
+            octo_assert(gate_of(caller) == gate);
             if (too_late(window, now, caller)) {
                 refuse(gateway, number);
                 continue;

@@ -75,6 +75,7 @@ static struct ask ask_of(const struct octo_gateway *gateway, const struct caller
 
 static void pause(struct caller *caller, octo_time_ns now)
 {
+    octo_assert(caller->pause >= PAUSE_MIN_NS);
     caller->asked = false;
     caller->hops = 0;
     caller->again = now + caller->pause;
@@ -83,6 +84,7 @@ static void pause(struct caller *caller, octo_time_ns now)
 
 static bool ask_send(struct octo_gateway *gateway, octo_node_id to, const struct ask *ask)
 {
+    octo_assert(ask->size <= gateway->frame_bytes - ASK_HEADER_BYTES);
     ask_encode(ask, gateway->frame);
     if (ask->size > 0)
         memcpy(gateway->frame + ASK_HEADER_BYTES, ask->command, ask->size);
@@ -93,6 +95,12 @@ static bool ask_send(struct octo_gateway *gateway, octo_node_id to, const struct
 static void attempt(struct octo_gateway *gateway, octo_time_ns now, struct caller *caller,
                     octo_node_id to)
 {
+    octo_assert(lists_in(&gateway->callers_in, (uint32_t)(caller - gateway->callers)) ==
+                CALLERS_BUSY);
+    octo_assert(!caller->asked);
+    octo_assert(caller->hops <= HOPS_MAX);
+    /* The bytes of a command belong to its connection. */
+    octo_assert(caller->phase != PHASE_ASKING || caller->connection != NULL);
     caller->attempt++;
     if (to == 0) {
         pause(caller, now);
@@ -101,6 +109,8 @@ static void attempt(struct octo_gateway *gateway, octo_time_ns now, struct calle
     const struct ask ask = ask_of(gateway, caller, now);
 
     octo_assert((ask.session == 0) == (ask.kind == ASK_READ));
+    octo_assert(ask.kind != ASK_COMMAND || ask.sequence != 0);
+    octo_assert(ask.kind != ASK_COMMAND || caller->admitted);
     if (gateway->host.attempted != NULL && caller->connection != NULL)
         gateway->host.attempted(gateway->host.context, caller->connection,
                                 &(struct octo_gateway_attempt){ask.command, ask.size, ask.session,
@@ -181,6 +191,8 @@ static void desk_clear(struct octo_gateway *gateway, const struct caller *caller
 
 static void caller_free(struct octo_gateway *gateway, struct caller *caller)
 {
+    octo_assert(caller->connection == NULL);
+    octo_assert(!caller->admitted);
     caller->phase = PHASE_NONE;
     caller->session = 0;
     lists_move(&gateway->callers_in, (uint32_t)(caller - gateway->callers), LIST_FREE);
@@ -200,6 +212,7 @@ static void finish(struct octo_gateway *gateway, struct caller *caller, enum oct
     caller->phase = PHASE_NONE;
     caller->request.command = NULL;
     lists_move(&gateway->callers_in, (uint32_t)(caller - gateway->callers), CALLERS_QUIET);
+    octo_assert(gateway->counts.busy > 0);
     gateway->counts.busy--;
     gateway->counts.fates_unknown += fate == OCTO_FATE_UNKNOWN;
     const bool told = fate == OCTO_FATE_DONE && answer != NULL;
@@ -236,6 +249,7 @@ static void answered(struct octo_gateway *gateway, octo_time_ns now, struct call
         finish(gateway, caller, OCTO_FATE_DONE, &(struct answer){.result = id, .size = sizeof id});
         return;
     }
+    octo_assert(caller->session == 0);
     caller->session = answer->session;
     caller->sequence = 0;
     phase_begin(gateway, now, caller, caller->connection == NULL ? PHASE_CLOSING : PHASE_ASKING);
@@ -303,6 +317,8 @@ static void unused_close(struct octo_gateway *gateway, octo_time_ns now, octo_cl
 
     if (number == 0)
         return; /* it will expire */
+    octo_assert(caller->phase == PHASE_NONE);
+    octo_assert(!is_foreign(caller));
     caller->connection = NULL;
     caller->session = session;
     caller->deadline = now + gateway->options.timeout_ns;
@@ -346,6 +362,8 @@ octo_caller octo_gateway_attach(struct octo_gateway *gateway, void *connection)
     }
     if (number == 0)
         return 0; /* too many sessions wait to be closed */
+    octo_assert(gateway->callers[number].connection == NULL);
+    octo_assert(gateway->counts.callers < gateway->options.callers_max);
     gateway->callers[number].connection = connection;
     gateway->callers[number].served_at = OCTO_NEVER;
     gateway->counts.callers++;
@@ -359,10 +377,13 @@ void octo_gateway_detach(struct octo_gateway *gateway, octo_caller number, octo_
 
     octo_assert(list != LIST_FREE);
     octo_assert(caller->connection != NULL);
+    octo_assert((list == CALLERS_QUIET) == (caller->phase == PHASE_NONE));
+    octo_assert(gateway->counts.callers > 0);
     admission_leave(gateway, now, caller, ENDING_ABANDONED, 0);
     caller->connection = NULL;
     gateway->counts.callers--;
     gateway->counts.busy -= list != CALLERS_QUIET;
+    octo_assert(gateway->counts.busy <= gateway->counts.callers);
     if (is_foreign(caller)) {
         if (caller->phase != PHASE_NONE)
             desk_clear(gateway, caller);
@@ -389,6 +410,9 @@ void octo_gateway_begin(struct octo_gateway *gateway, octo_caller number, octo_t
     struct caller *caller = &gateway->callers[number];
 
     octo_assert(lists_in(&gateway->callers_in, number) == CALLERS_QUIET);
+    octo_assert(caller->phase == PHASE_NONE);
+    octo_assert(!caller->admitted);
+    octo_assert(gateway->counts.busy < gateway->counts.callers);
     lists_move(&gateway->callers_in, number, CALLERS_BUSY);
     gateway->counts.busy++;
     gateway->counts.requests++;
@@ -449,6 +473,9 @@ static void spares_close(struct octo_gateway *gateway, octo_time_ns now)
         struct caller *caller = &gateway->callers[number];
         if (number == 0 || caller->again > now)
             break;
+        octo_assert(caller->connection == NULL);
+        octo_assert(caller->session != 0);
+        octo_assert(!is_foreign(caller));
         lists_move(&gateway->callers_in, number, CALLERS_BUSY);
         caller->deadline = now + gateway->options.timeout_ns;
         phase_begin(gateway, now, caller, PHASE_CLOSING);

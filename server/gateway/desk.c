@@ -42,6 +42,7 @@ static uint32_t find(const struct octo_gateway *gateway, struct key key)
 
 static void command_free(struct octo_gateway *gateway, struct desk_ask *ask)
 {
+    octo_assert(ask->owned == NULL || gateway->owned_bytes >= ask->ask.size);
     if (ask->owned != NULL)
         gateway->owned_bytes -= ask->ask.size;
     octo_deallocate(&gateway->host.heap, ask->owned, ask->ask.size);
@@ -54,6 +55,9 @@ static void forget(struct octo_gateway *gateway, uint32_t number)
     struct desk_ask *ask = &gateway->asks[number];
     uint32_t *link = bucket_of(gateway, key_of(&ask->ask, ask->from));
 
+    octo_assert(lists_in(&gateway->asks_in, number) != LIST_FREE);
+    octo_assert(*link != 0);
+    octo_assert(gateway->counts.waiting > 0);
     while (*link != number)
         link = &gateway->asks[*link].bucket;
     *link = ask->bucket;
@@ -134,6 +138,7 @@ void desk_ask(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
     gateway->counts.asks++;
     if (former != 0 && (ask->kind == ASK_OPEN || ask->kind == ASK_CLOSE) &&
         lists_in(&gateway->asks_in, former) == DESK_KERNEL) {
+        octo_assert(gateway->asks[former].owned == NULL);
         gateway->asks[former].ask = *ask;
         gateway->asks[former].from = from;
         gateway->asks[former].expires = now + ask->patience_ms * OCTO_MS;
@@ -164,6 +169,8 @@ void desk_ask(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
     kept->bucket = *bucket;
     *bucket = number;
     gateway->counts.waiting++;
+    octo_assert(gateway->counts.waiting ==
+                gateway->asks_in.touched - gateway->asks_in.heads[LIST_FREE].count);
 }
 
 void desk_forget(struct octo_gateway *gateway, const struct ask *ask)
@@ -217,6 +224,8 @@ static bool round_begin(struct octo_gateway *gateway, struct octo_event *event)
 
     if (gateway->asks_in.heads[DESK_GATHERED].count == 0 || gateway->rounds[at] != 0)
         return false;
+    /* A read must not share a round that began before it arrived. */
+    octo_assert(gateway->asks_in.heads[DESK_ROUNDS + at].count == 0);
     while (gateway->asks_in.heads[DESK_GATHERED].first != 0)
         lists_move(&gateway->asks_in, gateway->asks_in.heads[DESK_GATHERED].first,
                    DESK_ROUNDS + at);
@@ -283,6 +292,10 @@ void octo_gateway_backlog(struct octo_gateway *gateway, octo_time_ns now, octo_i
 /* The kernel copies a command: its bytes go with the next event, not with the answer. */
 static void command_give(struct octo_gateway *gateway, struct desk_ask *ask)
 {
+    octo_assert(gateway->given == NULL);
+    octo_assert((ask->owned != NULL) ==
+                (ask->from != gateway->options.node_id && ask->ask.size > 0));
+    octo_assert(ask->owned == NULL || gateway->owned_bytes >= ask->ask.size);
     gateway->given = ask->owned;
     gateway->given_bytes = ask->ask.size;
     if (ask->owned != NULL)
@@ -300,6 +313,7 @@ bool octo_gateway_event(struct octo_gateway *gateway, struct octo_event *event)
     if (number == 0 || gateway->backlog.draining || gateway->gather.awaited != 0)
         return round_begin(gateway, event);
     const struct ask *ask = &gateway->asks[number].ask;
+    octo_assert(ask->kind != ASK_READ);
     lists_move(&gateway->asks_in, number, DESK_KERNEL);
     if (ask->kind == ASK_COMMAND)
         *event = (struct octo_event){.kind = OCTO_EVENT_REQUEST,
@@ -362,6 +376,8 @@ static bool read_answer(struct octo_gateway *gateway, octo_time_ns now, uint32_t
     struct octo_buffer result = {.bytes = gateway->frame + ANSWER_HEADER_BYTES,
                                  .capacity = gateway->options.result_bytes_max};
 
+    octo_assert(lists_in(&gateway->asks_in, number) >= DESK_CONFIRMED);
+    octo_assert(ask->kind == ASK_READ);
     if (now != gateway->query_at)
         gateway->query_ns = 0;
     gateway->query_at = now;

@@ -4,6 +4,9 @@ static void link_before(struct lists *lists, uint32_t number, uint32_t list, uin
 {
     uint32_t *const back = next == 0 ? &lists->heads[list].last : &lists->links[next].previous;
 
+    octo_assert(list < LISTS_MAX);
+    octo_assert(next == 0 || lists_in(lists, next) == list);
+    octo_assert((lists->heads[list].count == 0) == (lists->heads[list].first == 0));
     lists->links[number] = (struct link){.next = next, .previous = *back, .list = list};
     if (*back == 0)
         lists->heads[list].first = number;
@@ -19,6 +22,9 @@ void lists_insert(struct lists *lists, uint32_t number, uint32_t list, uint32_t 
 
     octo_assert(number != 0);
     octo_assert(number <= lists->touched);
+    octo_assert(lists->heads[link.list].count > 0);
+    octo_assert((link.previous == 0) == (lists->heads[link.list].first == number));
+    octo_assert((link.next == 0) == (lists->heads[link.list].last == number));
     if (link.previous == 0)
         lists->heads[link.list].first = link.next;
     else
@@ -42,6 +48,7 @@ uint32_t lists_take(struct lists *lists, uint32_t list)
 
     octo_assert(list != LIST_FREE);
     if (number != 0) {
+        octo_assert(lists->links[number].list == LIST_FREE);
         lists_move(lists, number, list);
         return number;
     }

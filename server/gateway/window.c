@@ -60,6 +60,7 @@ static octo_time_ns fair_target(const struct window *window, const struct ticket
     const uint64_t all = octo_max_u64(window->entries, ticket->entries + own) - ticket->entries;
     const octo_time_ns most = span(window, TARGET_MOST);
 
+    octo_assert(window->ended > ticket->ended);
     if (window->entries == 0 || 4 * own <= all)
         return most;
     return most - span(window, TARGET_MOST - TARGET_LEAST) / all * octo_min_u64(4 * own - all, all);
@@ -111,6 +112,7 @@ static void measure(struct window *window, octo_time_ns now, const struct ticket
     const octo_time_ns latency = octo_max_u64(now - ticket->at, timed_out ? window->horizon_ns : 0);
     const octo_time_ns fair = fair_target(window, ticket);
 
+    octo_assert(ticket->with.count > 0);
     window->base_ns = octo_min_u64(window->base_ns, latency);
     const octo_time_ns target = target_of(window, fair, latency);
     estimate_add(window, now, load_for(ticket->with, latency, target));
@@ -179,8 +181,10 @@ void window_end(struct window *window, octo_time_ns now, const struct ticket *ti
     struct load *load = ticket->opens ? &window->opening : &window->flying;
 
     octo_assert(load->count > 0);
+    octo_assert(load->bytes >= ticket->bytes);
     load->count--;
     load->bytes -= ticket->bytes;
+    octo_assert(load->count > 0 || load->bytes == 0);
     window->ended++;
     switch (ticket->opens ? ENDING_OTHER : ending) {
     case ENDING_OTHER:
