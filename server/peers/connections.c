@@ -79,6 +79,7 @@ static void attempt_failed(struct octo_server *server, const struct peer_connect
 
     if (!resolving && connection->state != PEER_CONNECTING)
         return;
+    octo_assert(connection->node != 0); /* An accepted connection is open from the start. */
     const uint32_t slot = octo_slot(connection->node);
     if (!resolving)
         server_name_failed(server, slot, connection->host_hash);
@@ -97,6 +98,8 @@ static void attempt_failed(struct octo_server *server, const struct peer_connect
 static void dial(struct octo_server *server, struct peer_connection *connection,
                  const struct octo_address *address)
 {
+    octo_assert(connection->state == PEER_CLOSED || connection->state == PEER_RESOLVING);
+    octo_assert(!connection->writing);
     connection->state = PEER_CONNECTING;
     (void)octo_address_text(address, connection->remote);
     server_emit(server, &(struct octo_server_effect){
@@ -166,6 +169,7 @@ void server_peers_resolved(struct octo_server *server, const struct octo_server_
 
 static void refusal_log(const struct octo_server *server, const struct octo_transport_event *event)
 {
+    octo_assert(event->stream < server->peers.count);
     const struct peer_connection *connection = &server->peers.connections[event->stream];
     const bool gone = connection->state == PEER_CLOSED && event->node != 0;
 
@@ -188,12 +192,15 @@ void server_peers_stream_events(struct octo_server *server)
     struct octo_transport_event event;
 
     while (server->setup.transport->next(peers->endpoint, server->now, &event)) {
+        octo_assert(event.node <= OCTO_NODES_MAX);
         event.node = peers->ids[event.node];
         switch (event.kind) {
         case OCTO_TRANSPORT_CONNECT:
+            octo_assert(event.stream < peers->count);
             dial_begin(server, &peers->connections[event.stream], event.node);
             break;
         case OCTO_TRANSPORT_CLOSE:
+            octo_assert(event.stream < peers->count);
             if (event.refusal != OCTO_REFUSAL_NONE &&
                 peers->connections[event.stream].state != PEER_RESOLVING &&
                 peers->connections[event.stream].state != PEER_CONNECTING)
@@ -202,6 +209,7 @@ void server_peers_stream_events(struct octo_server *server)
             connection_close(server, &peers->connections[event.stream]);
             break;
         case OCTO_TRANSPORT_WRITE:
+            octo_assert(event.stream < peers->count);
             mark_dirty(peers, &peers->connections[event.stream]);
             break;
         case OCTO_TRANSPORT_REFUSED:
@@ -246,6 +254,7 @@ static void received(struct octo_server *server, struct peer_connection *connect
     while (size > 0 && connection->generation == generation) {
         const uint32_t used = server->setup.transport->receive(
             server->peers.endpoint, server->now, stream_of(server, connection), bytes, size);
+        octo_assert(used <= size);
         bytes += used;
         size -= used;
         server_peers_stream_events(server);
@@ -264,8 +273,10 @@ static void accepted(struct octo_server *server, const char *remote)
         server->setup.transport->accept(server->peers.endpoint, server->now, source);
     if (stream == OCTO_STREAM_NONE)
         return;
+    octo_assert(stream < server->peers.count);
     struct peer_connection *connection = &server->peers.connections[stream];
     octo_assert(connection->state == PEER_CLOSED);
+    octo_assert(!connection->writing);
     connection->state = PEER_OPEN;
     connection->node = 0;
     (void)snprintf(connection->remote, sizeof connection->remote, "%s", remote);
@@ -288,6 +299,7 @@ static void connection_event(struct octo_server *server, const struct octo_serve
         transport->sent(server->peers.endpoint, server->now, stream, event->written.size);
         connection_write(server, connection);
     } else if (event->kind == OCTO_SERVER_CONNECTED) {
+        octo_assert(connection->state == PEER_CONNECTING);
         connection->state = PEER_OPEN;
         transport->connected(server->peers.endpoint, server->now, stream);
     } else {
@@ -320,6 +332,7 @@ bool server_peers_turn(struct octo_server *server)
     while (peers->dirty != NULL) {
         while (peers->dirty != NULL) {
             struct peer_connection *connection = peers->dirty;
+            octo_assert(connection->dirty);
             peers->dirty = connection->next_dirty;
             connection->dirty = false;
             connection_write(server, connection);
@@ -377,6 +390,8 @@ static enum octo_err endpoint_create(struct octo_server *server,
     const struct octo_transport *transport = server->setup.transport;
     struct server_peers *peers = &server->peers;
 
+    octo_assert(peers->block == NULL);
+    octo_assert(peers->endpoint == NULL);
     peers->block_bytes = transport->bytes(config);
     if (peers->block_bytes == 0)
         return OCTO_ERR_RANGE;

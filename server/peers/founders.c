@@ -32,6 +32,7 @@ static void decide(struct octo_server *server, struct server_dissenter *peer)
     const struct octo_config *config = &server->kernel.config;
     struct octo_members members;
 
+    octo_assert(peer->node != 0);
     octo_node_members(server->kernel.node, &members);
     if (members.index != 0) {
         /* Earlier releases let a node without `joins` receive the log. Its founders ceased to

@@ -117,6 +117,7 @@ static void removals_follow(struct octo_server *server)
             !octo_node_removed(server->kernel.node, id) || farewell(server, slot, id))
             continue;
         octo_roster_remove(&membership->table, id);
+        octo_assert(!octo_roster_has(&membership->table, id)); /* Or the loop would not end. */
         membership->table_changed = true;
         slot = 0; /* It may have hidden an earlier node with the same key, which has left too. */
     }

@@ -33,6 +33,7 @@ static void lane_changed(struct octo_server *server, const struct octo_transport
 {
     const bool up = event->kind == OCTO_TRANSPORT_UP;
 
+    octo_assert(up || event->kind == OCTO_TRANSPORT_DOWN);
     server->peers.lane_changed = true;
     if (event->lane != OCTO_LANE_KERNEL) {
         server_emit(server, &(struct octo_server_effect){

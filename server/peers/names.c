@@ -13,6 +13,7 @@ uint64_t server_host_hash(const char *host)
 void server_name_refresh(struct octo_server *server, uint32_t index,
                          const struct octo_address *name, octo_node_id node)
 {
+    octo_assert(index < SERVER_NAMES);
     struct server_name *entry = &server->names[index];
     const octo_connection number = octo_connection_of(OCTO_PORT_PEER, index);
     const uint64_t hash = server_host_hash(name->host) + name->port;
@@ -50,6 +51,7 @@ static uint32_t position(const struct server_name *entry, uint64_t host_hash)
 {
     uint32_t at = 0;
 
+    octo_assert(entry->count <= SERVER_NAME_ADDRESSES_MAX);
     while (at < entry->count && server_host_hash(entry->addresses[at]) != host_hash)
         at++;
     return at;
@@ -64,6 +66,7 @@ void server_name_failed(struct octo_server *server, uint32_t index, uint64_t hos
 {
     struct server_name *entry = &server->names[index];
 
+    octo_assert(entry->count == 0 || entry->next < entry->count);
     if (entry->count > 0 && position(entry, host_hash) == entry->next)
         entry->next = (entry->next + 1) % entry->count;
 }
@@ -81,6 +84,7 @@ static bool found_has(const struct octo_server_event *event, const char *host)
  * gets its turn. */
 static void addresses_update(struct server_name *entry, const struct octo_server_event *event)
 {
+    octo_assert(entry->count == 0 || entry->next < entry->count);
     const uint64_t present = entry->count > 0 ? server_host_hash(entry->addresses[entry->next]) : 0;
     uint32_t kept = 0;
 
@@ -96,6 +100,7 @@ static void addresses_update(struct server_name *entry, const struct octo_server
             (void)snprintf(entry->addresses[entry->count++], sizeof entry->addresses[0], "%.63s",
                            host);
     }
+    octo_assert(entry->count > 0); /* The look-up has found at least one address. */
     entry->next = position(entry, present);
     if (entry->next == entry->count)
         entry->next = 0;
@@ -104,6 +109,7 @@ static void addresses_update(struct server_name *entry, const struct octo_server
 void server_name_resolved(struct octo_server *server, const struct octo_server_event *event,
                           const char *text)
 {
+    octo_assert(server_connection_index(event->connection) < SERVER_NAMES);
     struct server_name *entry = &server->names[server_connection_index(event->connection)];
     char why[OCTO_LOG_QUOTE_BYTES];
 

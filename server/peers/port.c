@@ -62,6 +62,8 @@ void server_port_resolved(struct octo_server *server, const struct octo_server_e
 {
     struct octo_address address;
 
+    octo_assert(server->port.opening);
+    octo_assert(server->port.named);
     server_name_resolved(server, event, server->options.node_listen);
     if (!server_name_address(server, SERVER_NAME_OWN, &address)) {
         name_retry(server, "the name of this node does not resolve");

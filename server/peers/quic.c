@@ -31,6 +31,8 @@ const char *octo_udp_address_text(const struct octo_udp_address *udp, char text[
 static bool peer_address(const struct octo_server *server, uint32_t slot,
                          struct octo_address *address)
 {
+    octo_assert(slot >= 1);
+    octo_assert(slot <= OCTO_NODES_MAX);
     return octo_server_peer(server, slot) != 0 &&
            octo_address_parse(server->membership.table.nodes[slot - 1].address, address) ==
                OCTO_ERR_OK;
@@ -146,6 +148,7 @@ static void events(struct octo_server *server)
     while (server->setup.quic->next(server->peers.quic.endpoint, server->now, &event)) {
         const uint32_t slot = common->node;
         const bool up = common->kind == OCTO_TRANSPORT_UP;
+        octo_assert(slot <= OCTO_NODES_MAX);
         if ((up || common->kind == OCTO_TRANSPORT_DOWN) && common->lane == OCTO_LANE_KERNEL)
             carrier_change(server, slot, up);
         common->node = server->peers.ids[slot];

@@ -44,6 +44,7 @@ bool octo_about_encode(const struct octo_shim_node *node, struct octo_member *me
 bool octo_about_decode(const struct octo_member *member, struct octo_shim_node *node,
                        char text[OCTO_SHIM_ADDRESSES_MAX + 1])
 {
+    octo_assert(member->about_size <= OCTO_MEMBER_ABOUT_MAX); /* The kernel accepts no more. */
     if (member->about_size <= OCTO_SHIM_KEY_BYTES)
         return false;
     const uint32_t size = member->about_size - OCTO_SHIM_KEY_BYTES;
@@ -173,6 +174,7 @@ void octo_roster_introduce(struct octo_roster *roster, const struct octo_members
 
 void octo_roster_remove(struct octo_roster *roster, octo_node_id id)
 {
+    octo_assert(id != 0);
     octo_node_id *gone = &roster->gone[octo_slot(id) - 1];
 
     *gone = id > *gone ? id : *gone;

@@ -75,6 +75,7 @@ static bool unseal(const uint8_t key[NOISE_KEY_BYTES], uint64_t nonce, const uin
 
     (void)ad;
     (void)ad_size;
+    octo_assert(size >= NOISE_TAG_BYTES); /* noise_decrypt rejects anything shorter. */
     tag_write(key, nonce, text_size, tag);
     if (memcmp(tag, bytes + text_size, sizeof tag) != 0)
         return false;

@@ -134,6 +134,7 @@ static void peer_place(struct octo_endpoint *endpoint, struct places *places,
         uint8_t *const record = place(places, record_bytes(full));
         uint8_t *const out = place(places, outgoing_bytes(full));
         if (endpoint != NULL) {
+            octo_assert(endpoint->dialed_count < endpoint->link_count);
             struct link *const link = &endpoint->links[endpoint->dialed_count++];
             endpoint->peers[id].records[kind] = record;
             link->out = out;
@@ -327,6 +328,8 @@ static uint32_t noise_receive(struct octo_endpoint *endpoint, octo_time_ns now, 
             return size;
         const enum record_found found =
             record_read(&link->in, bytes + used, size - used, &taken, &record);
+        octo_assert(taken <= size - used);
+        octo_assert(taken > 0 || found == RECORD_OVERSIZED);
         used += taken;
         endpoint->counts.bytes_received += taken;
         if (link->state == LINK_UP)
@@ -357,6 +360,8 @@ static uint32_t noise_output(struct octo_endpoint *endpoint, octo_time_ns now, o
         link->writing = false;
         return 0;
     }
+    octo_assert(link->out_sent < link->out_used);
+    octo_assert(link->out_used <= link->out_capacity);
     *bytes = link->out + link->out_sent;
     return link->out_used - link->out_sent;
 }
@@ -383,6 +388,7 @@ static bool noise_up(const struct octo_endpoint *endpoint, octo_node_id node, en
         lane < OCTO_LANE_KERNEL || lane >= OCTO_LANE_COUNT || (endpoint->lanes >> lane & 1) == 0)
         return false;
     const octo_stream stream = endpoint->peers[node].dialed[lane_kind(lane)];
+    octo_assert(stream < endpoint->dialed_count);
     return endpoint->links[stream].state == LINK_UP;
 }
 
@@ -468,9 +474,12 @@ static bool link_next(struct octo_endpoint *endpoint, struct link *link,
         event->kind = OCTO_TRANSPORT_CONNECT;
         link->tell &= (uint8_t)~TELL_CONNECT;
     } else if ((link->tell & TELL_WRITE) != 0) {
+        octo_assert(link->state != LINK_FREE);
         event->kind = OCTO_TRANSPORT_WRITE;
         link->tell &= (uint8_t)~TELL_WRITE;
     } else if ((link->tell & TELL_RECEIVING) != 0) {
+        octo_assert(link->state == LINK_UP);
+        octo_assert(!link->dialed);
         event->kind = OCTO_TRANSPORT_RECEIVING;
         link->tell &= (uint8_t)~TELL_RECEIVING;
     }
@@ -481,8 +490,11 @@ static bool next_link(struct octo_endpoint *endpoint, struct octo_transport_even
 {
     while (endpoint->first != OCTO_STREAM_NONE) {
         struct link *const link = &endpoint->links[endpoint->first];
+        octo_assert(link->listed);
         if (link_next(endpoint, link, event))
             return true;
+        octo_assert(link->tell == 0);
+        octo_assert((link->next == OCTO_STREAM_NONE) == (endpoint->first == endpoint->last));
         link->listed = false;
         endpoint->first = link->next;
     }

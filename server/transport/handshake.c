@@ -65,6 +65,9 @@ static bool put(struct octo_endpoint *endpoint, struct link *link, const uint8_t
 void handshake_begin(struct octo_endpoint *endpoint, struct link *link)
 {
     uint8_t ephemeral[NOISE_KEY_BYTES];
+    octo_assert(link->state == (link->dialed ? LINK_CONNECTING : LINK_FREE));
+    octo_assert(link->out_used == 0);
+    octo_assert(link->in.used == 0);
     draw(endpoint, ephemeral);
     noise_begin(&link->handshake, endpoint->suite, link->dialed, greeting, sizeof greeting,
                 endpoint->secret, ephemeral);
@@ -235,6 +238,8 @@ static void answer(struct octo_endpoint *endpoint, struct link *link, octo_time_
 void handshake_record(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now,
                       const struct record *record)
 {
+    octo_assert(link->dialed == (link->state == LINK_SECOND || link->state == LINK_WELCOME));
+    octo_assert(record->size <= HAND_BYTES); /* The reader takes no more before the link is up. */
     switch (link->state) {
     case LINK_FIRST:
         first(endpoint, link, now, record);

@@ -19,6 +19,7 @@ bool lanes_seal(struct link *link, uint8_t kind, uint32_t size)
     uint8_t *const record = link->out + link->out_used;
     uint8_t *const text = record + RECORD_HEADER_BYTES;
     octo_assert(link->out_used + RECORD_EXTRA + size <= link->out_capacity);
+    octo_assert(link->sending.has_key); /* Without a key, the text would be sent in the clear. */
     text[0] = kind;
     if (noise_encrypt(&link->sending, NULL, 0, text, RECORD_KIND_BYTES + size, text) != OCTO_ERR_OK)
         return false;
@@ -31,6 +32,7 @@ bool lanes_seal(struct link *link, uint8_t kind, uint32_t size)
 enum octo_err lanes_open(struct octo_endpoint *endpoint, struct link *link,
                          const struct record *record, uint32_t *size)
 {
+    octo_assert(link->receiving.has_key); /* Without a key, any record would pass. */
     if (record->size < NOISE_TAG_BYTES + RECORD_KIND_BYTES)
         return OCTO_ERR_TRUNCATED;
     const enum octo_err err =
@@ -77,6 +79,8 @@ void transport_message_admit(octo_node_id self, struct octo_transport_event *eve
 static void deliver(struct octo_endpoint *endpoint, const struct link *link, enum octo_lane lane,
                     const uint8_t *bytes, uint32_t size)
 {
+    octo_assert(endpoint->message.kind == 0); /* The previous message has been fetched. */
+    octo_assert(size <= endpoint->message_bytes_max);
     endpoint->message = (struct octo_transport_event){
         .stream = link_stream(endpoint, link),
         .node = link->node,
@@ -93,6 +97,8 @@ static void piece(struct octo_endpoint *endpoint, struct link *link, octo_time_n
                   enum octo_lane lane, bool more, const uint8_t *bytes, uint32_t size)
 {
     struct assembly *const assembly = &endpoint->peers[link->node].assemblies[lane - 1];
+    octo_assert(endpoint->peers[link->node].accepted[link->kind] == link_stream(endpoint, link));
+    octo_assert(assembly->used <= endpoint->message_bytes_max);
     if (size == 0) {
         link_refuse(endpoint, link, now, OCTO_REFUSAL_MALFORMED, 0);
     } else if (size > endpoint->message_bytes_max - assembly->used) {
@@ -196,6 +202,8 @@ static bool signal(struct link *link, bool *wanted, enum record_kind kind)
 
 void lanes_fill(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now)
 {
+    octo_assert(link->state == LINK_UP);
+    octo_assert(!(link->dialed ? link->pong : link->ping)); /* Only the dialler sends PING. */
     bool good = signal(link, &link->ping, RECORD_PING) && signal(link, &link->pong, RECORD_PONG);
     struct peer *const peer = &endpoint->peers[link->node];
     while (good && link->dialed && room(endpoint, link)) {

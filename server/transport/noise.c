@@ -129,6 +129,7 @@ static size_t write_ephemeral(struct noise_handshake *handshake, uint8_t *out)
 static size_t write_static(struct noise_handshake *handshake, uint8_t *out)
 {
     uint8_t key[NOISE_KEY_BYTES];
+    octo_assert(handshake->cipher.has_key); /* Without a key, it would be sent in the clear. */
     handshake->cipher.suite->public_key(handshake->s, key);
     return encrypt_and_hash(handshake, key, sizeof key, out);
 }
@@ -168,6 +169,7 @@ static void read_ephemeral(struct noise_handshake *handshake, const uint8_t *mes
 
 static enum octo_err read_static(struct noise_handshake *handshake, const uint8_t *message)
 {
+    octo_assert(handshake->cipher.has_key); /* Without a key, the tag would be copied to rs too. */
     return decrypt_and_hash(handshake, message, NOISE_KEY_BYTES + NOISE_TAG_BYTES, handshake->rs);
 }
 
@@ -211,6 +213,7 @@ void noise_split(struct noise_handshake *handshake, struct noise_cipher *sending
 {
     uint8_t first[NOISE_HASH_BYTES], second[NOISE_HASH_BYTES];
     octo_assert(handshake->messages == 3);
+    octo_assert(handshake->cipher.has_key); /* A handshake is split only once. */
     handshake->cipher.suite->hkdf(handshake->ck, NULL, 0, first, second);
     sending->suite = receiving->suite = handshake->cipher.suite;
     cipher_key(sending, handshake->initiator ? first : second);

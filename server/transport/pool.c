@@ -17,6 +17,7 @@ octo_stream link_stream(const struct octo_endpoint *endpoint, const struct link 
 void link_tell(struct octo_endpoint *endpoint, struct link *link, uint8_t tell)
 {
     const octo_stream stream = link_stream(endpoint, link);
+    octo_assert(stream < endpoint->link_count);
     link->tell |= tell;
     if (link->listed)
         return;
@@ -31,6 +32,8 @@ void link_tell(struct octo_endpoint *endpoint, struct link *link, uint8_t tell)
 
 void link_write(struct octo_endpoint *endpoint, struct link *link)
 {
+    octo_assert(link->state != LINK_FREE);
+    octo_assert(link->state != LINK_OVER);
     if (link->writing)
         return;
     link->writing = true;
@@ -80,6 +83,10 @@ static octo_time_ns link_due(const struct octo_endpoint *endpoint, const struct 
 
 static void link_begin(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now)
 {
+    octo_assert(link->state == LINK_FREE);
+    octo_assert(link->tell == 0);
+    octo_assert(!link->sending.has_key); /* link_forget has wiped the previous keys. */
+    octo_assert(!link->receiving.has_key);
     link->since = now;
     link->in = (struct record_reader){.bytes = link->hand_in, .capacity = sizeof link->hand_in};
     link->out_used = link->out_sent = 0;
@@ -104,6 +111,8 @@ static void link_act(struct octo_endpoint *endpoint, struct link *link, octo_tim
     } else if (now >= link->heard + patience(endpoint, link)) {
         link_refuse(endpoint, link, now, OCTO_REFUSAL_SILENT, 0);
     } else {
+        octo_assert(link->dialed);
+        octo_assert(now >= link->ping_at);
         link->ping_at = now + endpoint->silence_ns / SILENCE_SHARE;
         link->ping = true;
         link_write(endpoint, link);
@@ -147,6 +156,8 @@ void pool_tick(struct octo_endpoint *endpoint, octo_time_ns now)
 static void forget_accepted(struct octo_endpoint *endpoint, const struct link *link)
 {
     struct peer *const peer = &endpoint->peers[link->node];
+    octo_assert((peer->accepted[link->kind] == link_stream(endpoint, link)) ==
+                (link->state == LINK_UP));
     if (peer->accepted[link->kind] != link_stream(endpoint, link))
         return;
     peer->accepted[link->kind] = OCTO_STREAM_NONE;
@@ -178,6 +189,8 @@ static void forget_dialed(struct octo_endpoint *endpoint, struct link *link, oct
     octo_time_ns *const pause = &peer->pause[link->kind];
     const uint16_t bit = (uint16_t)(1u << link->node);
     const bool was_up = link->state == LINK_UP;
+    octo_assert(peer->dialed[link->kind] == link_stream(endpoint, link));
+    octo_assert(was_up || (endpoint->gained[link->kind] & bit) == 0);
     for (uint32_t lane = 1; lane <= LANES; lane++) {
         if (lane_kind((enum octo_lane)lane) == link->kind)
             endpoint->counts.messages_dropped += queue_clear(&peer->queues[lane - 1]);
@@ -219,6 +232,7 @@ void link_refuse(struct octo_endpoint *endpoint, struct link *link, octo_time_ns
 {
     if (link->state == LINK_FREE || link->state == LINK_OVER)
         return;
+    octo_assert(refusal < OCTO_REFUSAL_COUNT);
     if (refusal != OCTO_REFUSAL_NONE)
         endpoint->counts.refusals[refusal]++;
     link_forget(endpoint, link, now);
@@ -234,6 +248,7 @@ void link_end(struct octo_endpoint *endpoint, struct link *link, octo_time_ns no
     if (link->state == LINK_FREE || link->state == LINK_OVER)
         return;
     if (link->state == LINK_PARTING) {
+        octo_assert(link->refusal != OCTO_REFUSAL_NONE);
         endpoint->counts.refusals[link->refusal]++;
     } else if (link->dialed && shaking) {
         endpoint->counts.refusals[OCTO_REFUSAL_UNWELCOME]++;
@@ -298,6 +313,8 @@ octo_stream pool_accept(struct octo_endpoint *endpoint, octo_time_ns now, uint64
         endpoint->counts.refusals[OCTO_REFUSAL_FLOOD]++;
         return OCTO_STREAM_NONE;
     }
+    octo_assert(!free_link->dialed);
+    octo_assert(free_link->node == 0);
     free_link->source = source;
     link_begin(endpoint, free_link, now);
     handshake_begin(endpoint, free_link);
@@ -309,12 +326,17 @@ octo_stream pool_accept(struct octo_endpoint *endpoint, octo_time_ns now, uint64
 void link_up(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now)
 {
     struct peer *const peer = &endpoint->peers[link->node];
+    octo_assert(link->state == (link->dialed ? LINK_WELCOME : LINK_THIRD));
+    octo_assert(peer->known); /* A node that leaves the list loses its links at once. */
+    octo_assert(link->in.used == 0);
     link->state = LINK_UP;
     link->since = link->heard = now;
     link->ping_at = now + endpoint->silence_ns / SILENCE_SHARE;
     endpoint->counts.handshakes++;
     pool_due(endpoint, link_due(endpoint, link));
     if (link->dialed) {
+        /* Nothing is queued while the link is down. */
+        octo_assert(peer_queue(peer, kind_lane(link->kind))->used == 0);
         if (link->kind != LINK_BULK)
             endpoint->gained[link->kind] |= (uint16_t)(1u << link->node);
         return;
@@ -324,6 +346,7 @@ void link_up(struct octo_endpoint *endpoint, struct link *link, octo_time_ns now
     if (peer->accepted[link->kind] != OCTO_STREAM_NONE)
         link_refuse(endpoint, &endpoint->links[peer->accepted[link->kind]], now, OCTO_REFUSAL_NONE,
                     0);
+    octo_assert(peer->accepted[link->kind] == OCTO_STREAM_NONE);
     peer->accepted[link->kind] = link_stream(endpoint, link);
     link->in = (struct record_reader){.bytes = peer->records[link->kind],
                                       .capacity = endpoint->record_bytes_max};

@@ -9,6 +9,7 @@ static void ring_write(struct queue *queue, const uint8_t *bytes, uint32_t size)
 {
     const uint32_t at = (uint32_t)(((uint64_t)queue->first + queue->used) % queue->capacity);
     const uint32_t straight = (uint32_t)octo_min_u64(size, queue->capacity - at);
+    octo_assert((uint64_t)queue->used + size <= queue->capacity);
     memcpy(queue->bytes + at, bytes, straight);
     memcpy(queue->bytes, bytes + straight, size - straight);
     queue->used += size;
@@ -17,6 +18,7 @@ static void ring_write(struct queue *queue, const uint8_t *bytes, uint32_t size)
 static void ring_read(struct queue *queue, uint8_t *out, uint32_t size)
 {
     const uint32_t straight = (uint32_t)octo_min_u64(size, queue->capacity - queue->first);
+    octo_assert(queue->first < queue->capacity);
     octo_assert(size <= queue->used);
     memcpy(out, queue->bytes + queue->first, straight);
     memcpy(out + straight, queue->bytes, size - straight);
@@ -28,6 +30,7 @@ bool queue_put(struct queue *queue, const uint8_t *bytes, uint32_t size)
 {
     uint8_t header[QUEUE_HEADER_BYTES];
     octo_assert(size > 0);
+    octo_assert(queue->used <= queue->capacity);
     if ((uint64_t)size + sizeof header > queue->capacity - queue->used)
         return false;
     octo_put_u32(header, size);
@@ -40,6 +43,7 @@ bool queue_put(struct queue *queue, const uint8_t *bytes, uint32_t size)
 uint32_t queue_take(struct queue *queue, uint8_t *out, uint32_t size, bool *last)
 {
     *last = false;
+    octo_assert(queue->messages > 0 || queue->left == 0);
     if (queue->messages == 0)
         return 0;
     if (queue->left == 0) {

@@ -17,6 +17,9 @@ void record_header(uint8_t *out, uint32_t size)
 static bool collect(struct record_reader *reader, uint32_t wanted, const uint8_t *bytes,
                     uint32_t size, uint32_t *taken)
 {
+    octo_assert(reader->used <= wanted);
+    octo_assert(wanted <= reader->capacity);
+    octo_assert(*taken <= size);
     const uint32_t part = (uint32_t)octo_min_u64(wanted - reader->used, size - *taken);
     memcpy(reader->bytes + reader->used, bytes + *taken, part);
     reader->used += part;
