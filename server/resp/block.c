@@ -23,6 +23,7 @@ bool resp_block_reserve(const struct octo_resp_memory *memory, struct resp_block
 
 struct resp_piece resp_block_piece(const struct resp_block *block, size_t from)
 {
+    octo_assert(from <= block->size);
     if (block->size == from)
         return (struct resp_piece){block->bytes, 0};
     return (struct resp_piece){block->bytes + from, block->size - from};
@@ -37,6 +38,7 @@ void resp_block_empty(const struct octo_resp_memory *memory, struct resp_block *
 
 void resp_block_free(const struct octo_resp_memory *memory, struct resp_block *block)
 {
+    octo_assert((block->bytes == NULL) == (block->capacity == 0));
     if (block->bytes != NULL)
         memory->resize(memory->context, block->bytes, block->capacity, 0);
     *block = (struct resp_block){0};

@@ -33,6 +33,7 @@ static struct octo_resp_limits limits_of(const struct octo_resp_limits *told)
 
 static void server_enter(struct octo_resp_server *server, struct octo_resp *client)
 {
+    octo_assert((server->first == NULL) == (server->clients == 0));
     client->server = server;
     client->next = server->first;
     if (server->first != NULL)
@@ -44,6 +45,10 @@ static void server_enter(struct octo_resp_server *server, struct octo_resp *clie
 
 static void server_leave(struct octo_resp *client)
 {
+    octo_assert(client->server->clients > 0);
+    octo_assert((client->previous != NULL ? client->previous->next : client->server->first) ==
+                client);
+    octo_assert(client->next == NULL || client->next->previous == client);
     if (client->previous != NULL)
         client->previous->next = client->next;
     else
@@ -149,6 +154,7 @@ static void rest_keep(struct octo_resp *client, const struct resp_piece *piece)
     if (piece->left == 0 || client->closing != OCTO_RESP_OPEN)
         return;
     if (client->rest_used > 0) {
+        octo_assert(client->rest_used < rest->size);
         rest->size -= client->rest_used;
         memmove(rest->bytes, rest->bytes + client->rest_used, rest->size);
         client->rest_used = 0;
@@ -166,13 +172,17 @@ void octo_resp_receive(struct octo_resp *client, const uint8_t *bytes, size_t si
     struct resp_piece piece = {bytes, size};
 
     client->heard = client->server->facts.now;
-    if (client->flight == RESP_FLIGHT_NONE && !client->deferred)
+    if (client->flight == RESP_FLIGHT_NONE && !client->deferred) {
+        /* These bytes must not overtake any that were kept for later. */
+        octo_assert(client->rest.size == 0 || client->closing != OCTO_RESP_OPEN);
         resp_flow_read(client, &piece);
+    }
     rest_keep(client, &piece);
 }
 
 size_t resp_client_unread(const struct octo_resp *client)
 {
+    octo_assert(client->written <= client->writing.size);
     return client->output.size + client->writing.size - client->written;
 }
 

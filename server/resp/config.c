@@ -74,6 +74,7 @@ static void parameter_put(struct octo_resp *client, const struct parameter *para
     const int size =
         snprintf(text, sizeof text, "%.*s%llu%s", (int)(percent - parameter->text), parameter->text,
                  (unsigned long long)number_of(client, parameter->value), percent + strlen("%llu"));
+    octo_assert((size_t)size < sizeof text);
     resp_put_bulk(client, text, (size_t)size);
 }
 

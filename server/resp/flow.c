@@ -46,9 +46,12 @@ static bool is_early(const struct octo_resp *client, const struct octo_kv_call_i
 static void batch_add(const struct octo_resp *client, struct resp_batch *batch,
                       const struct octo_kv_call_info *info, size_t end)
 {
+    octo_assert(end >= batch->to + RESP_CALL_HEADER);
+    octo_assert(batch->calls < OCTO_KV_CALLS_MAX);
     batch->to = end;
     batch->calls++;
     batch->scans += info->call == OCTO_KV_CALL_SCAN;
+    octo_assert(batch->scans <= SCANS_MAX);
     batch->early = batch->early || is_early(client, info);
     batch->reads = batch->reads && (info->flags & OCTO_KV_READ) != 0 && !batch->early;
     batch->spares = batch->spares && info->flags != 0;
@@ -72,10 +75,12 @@ static struct resp_batch batch_next(const struct octo_resp *client)
 
     while (next.calls < all->calls) {
         const struct octo_kv_call_info *info = octo_kv_call_of(client->command.bytes[next.to]);
+        octo_assert(info != NULL);
         if (client->cut && next.calls > 0 && next.spares != (info->flags != 0))
             break;
         batch_add(client, &next, info, call_end(client, next.to));
     }
+    octo_assert((next.calls == all->calls) == (next.to == all->to));
     return next;
 }
 
@@ -84,6 +89,10 @@ static void batch_send(struct octo_resp *client, struct resp_batch batch)
 {
     uint8_t *header = client->command.bytes + batch.from - HEADER;
 
+    octo_assert(client->flight == RESP_FLIGHT_NONE);
+    octo_assert(batch.calls > 0);
+    octo_assert(batch.from >= HEADER);
+    octo_assert(batch.to <= client->command.size);
     header[0] = OCTO_KV_CALLS;
     header[1] = client->multi.executing ? OCTO_KV_CALLS_ALL : 0;
     octo_put_u16(header + 2, (uint16_t)batch.calls);
@@ -101,6 +110,9 @@ bool octo_resp_take(struct octo_resp *client, struct octo_resp_request *request)
     if (sent->reads && client->stale &&
         !work_take(client, sent->to - sent->from + (uint64_t)sent->scans * SCAN_WORK))
         return false;
+    octo_assert(sent->from == client->gathered.from);
+    octo_assert(!client->multi.queueing);
+    octo_assert(!client->multi.executing || sent->calls == client->gathered.calls);
     client->flight = RESP_FLIGHT_TAKEN;
     client->requested = true;
     *request = (struct octo_resp_request){
@@ -150,6 +162,7 @@ static bool call_gather(struct octo_resp *client, const struct octo_kv_call_info
         }
         return queueing;
     }
+    octo_assert(client->command.size <= client->limits.command_bytes_max);
     uint8_t *header = client->command.bytes + gathered->to;
     client->last = info->name;
     header[0] = info->call;
@@ -184,6 +197,13 @@ bool resp_flow_command(struct octo_resp *client)
             ? NULL
             : octo_kv_call_named(parser->name, parser->name_size);
 
+    octo_assert(parser->too_large ||
+                client->command.size >= client->gathered.to + RESP_CALL_HEADER);
+    /* Each of these lasts only until its request is answered, and no command is read until then. */
+    octo_assert(!client->multi.executing);
+    octo_assert(!client->watch.pending);
+    octo_assert(!client->alone);
+    octo_assert(!client->cut);
     if (client->mute == RESP_MUTE_NEXT)
         client->mute = RESP_MUTE_THIS;
     if (info != NULL && client->known && !parser->too_large &&
@@ -226,6 +246,7 @@ static bool command_begin(struct octo_resp *client)
 
 static enum resp_parse command_parse(struct octo_resp *client, struct resp_piece *piece)
 {
+    octo_assert(client->parser.stranger == !client->known);
     if (!command_begin(client))
         return RESP_PARSE_MEMORY;
     struct resp_target target = {
@@ -248,6 +269,7 @@ void resp_flow_read(struct octo_resp *client, struct resp_piece *piece)
 {
     bool more = true;
 
+    octo_assert(client->flight == RESP_FLIGHT_NONE);
     resp_watch_settle(client, piece->left);
     while (more && client->flight == RESP_FLIGHT_NONE && client->closing == OCTO_RESP_OPEN) {
         switch (command_parse(client, piece)) {
@@ -371,6 +393,8 @@ void resp_flow_clear(struct octo_resp *client)
     struct resp_block *command = &client->command;
     const size_t begun = command->size - client->gathered.to;
 
+    octo_assert(client->flight == RESP_FLIGHT_NONE);
+    octo_assert(command->size >= client->gathered.to);
     if (begun > 0) {
         memmove(command->bytes + HEADER, command->bytes + client->gathered.to, begun);
         command->size = HEADER + begun;

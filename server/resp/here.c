@@ -187,6 +187,7 @@ static void unknown(struct octo_resp *client, struct resp_words words)
         const uint8_t *end = run > 0 ? memchr(word.bytes, 0, run) : NULL;
         if (end != NULL)
             run = (size_t)(end - word.bytes);
+        octo_assert(size + run + 3 <= sizeof list);
         list[size++] = '\'';
         if (run > 0)
             memcpy(list + size, word.bytes, run);

@@ -15,6 +15,9 @@ void resp_multi(struct octo_resp *client, struct resp_words *words)
         resp_put_error(client, "ERR MULTI calls can not be nested");
         return;
     }
+    octo_assert(!client->multi.broken);
+    octo_assert(!client->multi.guarded);
+    octo_assert(client->multi.here_count == 0);
     resp_put_ok(client);
     client->multi.queueing = true;
     resp_watch_guard(client);
@@ -73,6 +76,7 @@ void resp_exec(struct octo_resp *client, struct resp_words *words)
                                      ? NULL
                                      : "EXECABORT Transaction discarded because WATCH failed.");
     } else if (client->gathered.calls > 0) {
+        octo_assert(multi->guarded == (client->watch.keys > 0));
         multi->queueing = false;
         multi->executing = true;
     } else {
@@ -112,6 +116,8 @@ void resp_multi_queue(struct octo_resp *client, uint32_t here)
         resp_client_close(client, OCTO_RESP_CLOSING_MEMORY);
         return;
     }
+    octo_assert(client->multi.queueing);
+    octo_assert(size >= RESP_CALL_HEADER);
     uint8_t *entry = kept->bytes + kept->size;
     octo_put_u32(entry, client->gathered.calls);
     octo_put_u32(entry + 4, size);
@@ -148,11 +154,18 @@ bool resp_multi_replies(struct octo_resp *client, struct resp_piece *piece, uint
         return resp_put_replies(client, piece, 1); /* an error for all of them */
     if (passed > 0 && !piece_skip(piece, "+OK\r\n"))
         return false;
+    octo_assert(done == client->gathered.calls);
+    octo_assert(passed <= done);
+    octo_assert((kept.left == 0) == (client->multi.here_count == 0));
     resp_put_array(client, (uint64_t)done - passed + client->multi.here_count);
     while (kept.left > 0) {
+        octo_assert(kept.left >= ENTRY_HEADER + RESP_CALL_HEADER);
         const uint32_t before = octo_get_u32(kept.at);
         const uint32_t size = octo_get_u32(kept.at + 4);
         const uint8_t *const command = kept.at + ENTRY_HEADER;
+        octo_assert(size <= kept.left - ENTRY_HEADER);
+        octo_assert(passed <= before);
+        octo_assert(before <= done);
         if (!resp_put_replies(client, piece, before - passed))
             return false;
         passed = before;

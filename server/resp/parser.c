@@ -64,6 +64,7 @@ static enum resp_parse line_take(struct resp_parser *parser, const struct octo_r
     const uint8_t *end = memchr(piece->at, '\n', look);
     const size_t run = end == NULL ? look : (size_t)(end - piece->at);
 
+    octo_assert(kept->size <= bytes_max);
     if (end == NULL && kept->size + run > bytes_max)
         return RESP_PARSE_ERROR;
     if (end != NULL && kept->size == 0) {
@@ -105,6 +106,11 @@ static enum resp_parse number_take(struct resp_parser *parser, struct resp_targe
 
 static enum resp_parse begin(struct resp_parser *parser, const struct resp_piece *piece)
 {
+    octo_assert(piece->left > 0);
+    octo_assert(!parser->named);
+    octo_assert(parser->name_size == 0);
+    octo_assert(parser->arguments == 0);
+    octo_assert(parser->line.size == 0);
     parser->stage = *piece->at == '*' ? STAGE_COUNT : STAGE_TYPED;
     return GO_ON;
 }
@@ -181,6 +187,7 @@ static enum resp_parse argument_room(struct resp_parser *parser, struct resp_tar
     if (parse != GO_ON)
         return parse;
     if (!parser->too_large) {
+        octo_assert(target->block->size >= target->begin + RESP_CALL_HEADER);
         octo_put_u32(target->block->bytes + target->block->size, parser->left);
         target->block->size += 4;
     }
@@ -205,6 +212,7 @@ static enum resp_parse bytes_take(struct resp_parser *parser, struct resp_target
     if (run > 0 && !parser->named) {
         name_keep(parser, piece->at, run);
     } else if (run > 0 && !parser->too_large) {
+        octo_assert(run <= target->block->capacity - target->block->size);
         memcpy(target->block->bytes + target->block->size, piece->at, run);
         target->block->size += run;
     }
@@ -222,6 +230,7 @@ static enum resp_parse bytes_take(struct resp_parser *parser, struct resp_target
  * own data as commands. */
 static enum resp_parse end_take(struct resp_parser *parser, struct resp_piece *piece)
 {
+    octo_assert(parser->left == 1 || parser->left == 2);
     while (parser->left > 0 && piece->left > 0) {
         if (*piece->at != (parser->left == 2 ? '\r' : '\n'))
             return complain(parser, "an argument is longer than its length");
@@ -234,6 +243,7 @@ static enum resp_parse end_take(struct resp_parser *parser, struct resp_piece *p
     if (parser->named)
         parser->arguments++;
     parser->named = true;
+    octo_assert(parser->missing > 0);
     parser->missing--;
     parser->stage = parser->missing > 0 ? STAGE_LENGTH : STAGE_COMPLETE;
     return GO_ON;
@@ -272,6 +282,7 @@ static bool words_take(struct resp_parser *parser, struct resp_block *block)
     for (;;) {
         uint8_t *const size_at = block->bytes + block->size;
         uint32_t size = 0;
+        octo_assert(4 + (size_t)(end - at) <= block->capacity - block->size);
         const enum resp_word word = resp_inline_word(&at, end, size_at + 4, &size);
         if (word != RESP_WORD_ONE)
             return word == RESP_WORD_NONE;
@@ -290,6 +301,10 @@ static enum resp_parse split(struct resp_parser *parser, struct resp_target *tar
 {
     struct resp_block *block = target->block;
 
+    /* A line that had to wait is split again from its start. */
+    octo_assert(!parser->named);
+    octo_assert(parser->name_size == 0);
+    octo_assert(parser->arguments == 0);
     /* Every other byte may be a word. */
     if (!resp_block_reserve(target->memory, block, 8 + 3 * parser->line.size))
         return RESP_PARSE_MEMORY;
@@ -356,6 +371,7 @@ static enum resp_parse call_begin(struct resp_parser *parser, struct resp_target
 enum resp_parse resp_parse(struct resp_parser *parser, struct resp_target *target,
                            struct resp_piece *piece)
 {
+    octo_assert(target->begin <= target->block->size);
     /* From STAGE_SPLIT on no further byte is needed. */
     while (piece->left > 0 || parser->stage >= STAGE_SPLIT) {
         enum resp_parse parse = call_begin(parser, target);
@@ -369,6 +385,8 @@ enum resp_parse resp_parse(struct resp_parser *parser, struct resp_target *targe
 
 void resp_parser_next(struct resp_parser *parser)
 {
+    octo_assert(parser->stage == STAGE_COMPLETE);
+    octo_assert(parser->missing == 0);
     parser->stage = STAGE_BEGIN;
     parser->arguments = 0;
     parser->named = false;

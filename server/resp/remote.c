@@ -65,6 +65,7 @@ static bool tag_parse(struct octo_kv_argument word, uint64_t *tag)
 /* The command takes the place of one call, so that the connection waits for its reply. */
 static void command_gather(struct octo_resp *client)
 {
+    octo_assert(!client->multi.queueing);
     client->gathered.to = client->command.size;
     client->gathered.calls = 1;
 }
@@ -83,6 +84,8 @@ static void inner_run(struct octo_resp *client, struct octo_kv_argument name,
     uint8_t *first = command->bytes + client->gathered.to + RESP_CALL_HEADER;
     const size_t size = (size_t)(command->bytes + command->size - words->at);
 
+    octo_assert(words->at > first);
+    octo_assert(words->at <= command->bytes + command->size);
     octo_assert(name.size <= RESP_NAME_MAX);
     memcpy(client->parser.name, name.bytes, name.size);
     client->parser.name_size = name.size;
@@ -229,6 +232,8 @@ static void payload_request(struct octo_resp *client, struct octo_resp_request *
 
     request->command = size + 4;
     request->size = octo_get_u32(size);
+    octo_assert(RESP_CALL_HEADER + 4 + (size_t)request->size <=
+                client->sent.to - client->sent.from);
     request->frees = client->remote.frees;
     request->reads = client->remote.kind == RESP_REMOTE_QUERY;
     if (request->reads) { /* The request is taken once, so its size is not needed again. */
@@ -242,6 +247,9 @@ void resp_remote_request(struct octo_resp *client, struct octo_resp_request *req
 {
     const struct resp_remote *remote = &client->remote;
 
+    octo_assert(remote->kind != RESP_REMOTE_OPEN || remote->session == 0);
+    octo_assert(!remote->awaits || remote->session == 0);
+    octo_assert(remote->sequence == 0 || remote->session != 0);
     if (remote->kind == RESP_REMOTE_PROPOSE || remote->kind == RESP_REMOTE_QUERY)
         payload_request(client, request);
     else if (remote->kind != RESP_REMOTE_CALLS)

@@ -18,6 +18,7 @@ static uint8_t *room(struct octo_resp *client, size_t more)
         return NULL;
     if (client->closing == OCTO_RESP_CLOSING_SLOW || client->closing == OCTO_RESP_CLOSING_MEMORY)
         return NULL;
+    octo_assert(resp_client_unread(client) <= client->limits.output_bytes_max);
     if (more > client->limits.output_bytes_max - resp_client_unread(client)) {
         resp_client_close(client, OCTO_RESP_CLOSING_SLOW);
         return NULL;
@@ -271,6 +272,7 @@ bool resp_put_replies(struct octo_resp *client, struct resp_piece *piece, uint32
     while (missing > 0) {
         if (!element_read(piece, &element))
             return false;
+        octo_assert(element.size <= piece->left);
         missing--;
         if (has_elements(element.type))
             missing += (uint64_t)element.number * (element.type == '%' ? 2 : 1);

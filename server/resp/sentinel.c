@@ -121,6 +121,7 @@ static struct octo_resp_node master_of(struct octo_resp *client)
     const struct octo_resp_node *node = facts->nodes;
     while (node->port == 0 || skipped-- > 0)
         node++;
+    octo_assert(node < facts->nodes + facts->node_count);
     struct octo_resp_node other = *node;
     other.connected = true;
     return other;
@@ -337,6 +338,7 @@ void octo_resp_announce(struct octo_resp *client, const struct octo_resp_node *l
         const bool pattern = bit >= PATTERNS;
         if ((client->subscriptions >> bit & 1) == 0)
             continue;
+        octo_assert(bit % PATTERNS < LENGTH(CHANNELS));
         const char *name = CHANNELS[bit % PATTERNS];
         if (bit % PATTERNS != 0 && !(pattern && strcmp(name, "*") == 0))
             continue;

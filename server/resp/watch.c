@@ -35,6 +35,7 @@ void resp_watch_settle(struct octo_resp *client, size_t unread)
     resp_client_close(client, OCTO_RESP_CLOSING_WATCH);
     if (!resp_client_uses(client, "jedis"))
         return;
+    octo_assert(output->size > 0);
     /* Jedis's pool drops a connection only if it breaks during a command, so withhold the error. */
     do
         output->size--;
@@ -57,6 +58,8 @@ static bool pairs_append(struct octo_resp *client, uint64_t revision)
     const size_t more = client->sent.to - client->sent.from - RESP_CALL_HEADER +
                         (size_t)words.left * (PAIR_EXTRA_BYTES - 4);
 
+    octo_assert(client->sent.calls == 1);
+    octo_assert(call[0] == OCTO_KV_CALL_WATCH);
     if (OCTO_KV_CALLS_HEADER_BYTES + RESP_CALL_HEADER + watch->pairs.size + more >
             client->limits.command_bytes_max ||
         watch->keys + words.left > OCTO_KV_ARGUMENTS_MAX / 2)
@@ -68,6 +71,7 @@ static bool pairs_append(struct octo_resp *client, uint64_t revision)
     for (; words.left > 0; watch->keys++) {
         const struct octo_kv_argument key = resp_words_next(&words);
         uint8_t *pair = watch->pairs.bytes + watch->pairs.size;
+        octo_assert(key.size + PAIR_EXTRA_BYTES <= watch->pairs.capacity - watch->pairs.size);
         memcpy(pair, key.bytes - 4, 4 + key.size);
         octo_put_u32(pair + 4 + key.size, OCTO_KV_REVISION_BYTES);
         octo_put_u64(pair + 8 + key.size, revision);
@@ -96,6 +100,7 @@ void resp_watch_guard(struct octo_resp *client)
     const struct resp_watch *watch = &client->watch;
     struct resp_block *command = &client->command;
 
+    octo_assert((watch->keys == 0) == (watch->pairs.size == 0));
     if (watch->keys == 0)
         return;
     command->size = client->gathered.to;
