@@ -82,6 +82,7 @@ static bool decide(struct octo_server *server, struct admin_connection *connecti
     const uint32_t trusted = poll->trusts_old ? slots_in(poll, ADMIN_NODE_OLD) : 0;
     struct octo_members members;
 
+    octo_assert(connection->state == ADMIN_AWAITS_POLL);
     server_kernel_members(server, &members);
     const uint32_t others = others_of(server, &members);
     const uint32_t counted = (slots_in(poll, ADMIN_NODE_READY) | trusted) & others;
@@ -113,6 +114,8 @@ void admin_can_stop_round(struct octo_server *server, struct admin_connection *c
     struct admin_poll *poll = &connection->poll;
     struct octo_members members;
 
+    octo_assert(!connection->remote);
+    octo_assert(connection->token != 0);
     server_kernel_members(server, &members);
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
         const octo_node_id id = members.items[slot - 1].id;
@@ -133,6 +136,7 @@ void admin_can_stop_round(struct octo_server *server, struct admin_connection *c
     }
     if (decide(server, connection, poll->rounds == ROUNDS))
         return;
+    octo_assert(poll->rounds < ROUNDS);
     poll->rounds++;
     connection->deadline = server->now + server->kernel.config.election_timeout_ns / ROUNDS;
 }

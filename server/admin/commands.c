@@ -13,6 +13,8 @@ static octo_connection number_of(const struct octo_server *server,
 
 void admin_release(struct octo_server *server, struct admin_connection *connection)
 {
+    octo_assert(connection->state != ADMIN_FREE);
+    octo_assert(server->admin.count > 0);
     if (connection->state == ADMIN_AWAITS_SNAPSHOT)
         admin_snapshots_cancel(&server->admin.snapshots, server->now, connection);
     octo_deallocate(&server->setup.allocator, connection->answer.bytes,
@@ -23,6 +25,7 @@ void admin_release(struct octo_server *server, struct admin_connection *connecti
 
 static void connection_close(struct octo_server *server, struct admin_connection *connection)
 {
+    octo_assert(!connection->remote); /* It would have no socket. */
     server_command(server, OCTO_SERVER_CLOSE, number_of(server, connection));
     admin_release(server, connection);
 }
@@ -31,6 +34,8 @@ static void connection_close(struct octo_server *server, struct admin_connection
 
 static void answer_write(struct octo_server *server, struct admin_connection *connection)
 {
+    octo_assert(connection->state == ADMIN_WRITING);
+    octo_assert(connection->written <= connection->answer.size);
     if (connection->written == connection->answer.size)
         connection_close(server, connection);
     else
@@ -41,6 +46,10 @@ static void answer_write(struct octo_server *server, struct admin_connection *co
 
 void admin_answer_send(struct octo_server *server, struct admin_connection *connection)
 {
+    /* A command is answered once. */
+    octo_assert(connection->state != ADMIN_FREE);
+    octo_assert(connection->state != ADMIN_WRITING);
+    octo_assert(connection->answer.size > 0);
     if (connection->remote) {
         admin_forward_answer(server, connection);
         return;
@@ -53,6 +62,7 @@ void admin_answer_send(struct octo_server *server, struct admin_connection *conn
 static void answer_error(struct octo_server *server, struct admin_connection *connection,
                          const char *why)
 {
+    octo_assert(connection->answer.size == 0);
     octo_put(&connection->answer, "{\"error\":\"%s\"}", why);
     admin_answer_send(server, connection);
 }
@@ -73,6 +83,7 @@ void admin_put_refusal(struct octo_buffer *answer, enum octo_err status, octo_no
 void admin_refuse(struct octo_server *server, struct admin_connection *connection,
                   enum octo_err status, octo_node_id leader, const char *why)
 {
+    octo_assert(connection->answer.size == 0);
     admin_put_refusal(&connection->answer, status, leader, why);
     admin_answer_send(server, connection);
 }
@@ -88,6 +99,7 @@ static void on_snapshot_done(void *server, void *asker, octo_index index, const 
 {
     struct admin_connection *connection = asker;
 
+    octo_assert(connection->state == ADMIN_AWAITS_SNAPSHOT);
     if (index == 0) {
         answer_error(server, connection, why);
         return;
@@ -104,6 +116,7 @@ static void kernel_answer(struct octo_server *server, struct admin_connection *c
     const octo_node_id leader = lead ? effect->lead.leader : effect->members.leader;
     struct octo_members members;
 
+    octo_assert(connection->state == (lead ? ADMIN_AWAITS_LEADER : ADMIN_AWAITS_MEMBERS));
     if (status != OCTO_ERR_OK) {
         if (lead)
             admin_refuse(server, connection, status, leader, octo_err_text(status));
@@ -144,6 +157,7 @@ void server_admin_listening(struct octo_server *server, enum octo_err status, co
         struct admin_connection *connection = &server->admin.connections[i];
         if (connection->state != ADMIN_AWAITS_PORT)
             continue;
+        octo_assert(connection->change.kind == OCTO_MEMBERS_ADD);
         if (status == OCTO_ERR_OK)
             admin_change_begin(server, connection);
         else
@@ -157,6 +171,8 @@ void server_admin_turn(struct octo_server *server)
 {
     const struct octo_node_view *view = &server->kernel.view;
 
+    /* Each request for a snapshot belongs to a connection. */
+    octo_assert(server->admin.snapshots.count <= server->admin.count);
     admin_readiness_turn(server);
     admin_upgrade_turn(server);
     if (server->admin.count == 0)
@@ -248,6 +264,8 @@ bool admin_execute(struct octo_server *server, struct admin_connection *connecti
     const bool local = !connection->remote && !forwards;
     struct octo_buffer *answer = &connection->answer;
 
+    octo_assert(connection->state == ADMIN_READING);
+    octo_assert(answer->bytes == NULL);
     answer->capacity = local && strcmp(connection->line, "status") == 0 ? OCTO_ADMIN_ANSWER_BYTES
                                                                         : ADMIN_SHORT_ANSWER_BYTES;
     answer->bytes = octo_allocate_raw(&server->setup.allocator, answer->capacity);
@@ -278,6 +296,7 @@ static void received(struct octo_server *server, struct admin_connection *connec
         connection_close(server, connection);
         return;
     }
+    octo_assert(connection->line_size < sizeof connection->line - 1);
     const uint32_t taken = (uint32_t)octo_min_u64(size, space);
     memcpy(connection->line + connection->line_size, bytes, taken);
     connection->line_size += taken;
@@ -286,6 +305,7 @@ static void received(struct octo_server *server, struct admin_connection *connec
         *end = '\0';
         if (!admin_execute(server, connection))
             connection_close(server, connection);
+        octo_assert(connection->state != ADMIN_READING); /* It waits, or it has been answered. */
     } else if (taken == space) {
         connection_close(server, connection);
     }
@@ -297,10 +317,15 @@ struct admin_connection *admin_open(struct octo_server *server)
         struct admin_connection *connection = &server->admin.connections[i];
         if (connection->state != ADMIN_FREE)
             continue;
+        octo_assert(server->admin.count < ADMIN_CONNECTIONS_MAX);
+        octo_assert(connection->line_size == 0);
+        octo_assert(connection->written == 0);
+        octo_assert(!connection->remote);
         connection->state = ADMIN_READING;
         server->admin.count++;
         return connection;
     }
+    octo_assert(server->admin.count == ADMIN_CONNECTIONS_MAX);
     return NULL;
 }
 

@@ -26,6 +26,7 @@ bool admin_forward(struct octo_server *server, struct admin_connection *connecti
 {
     const octo_node_id leader = server->kernel.view.leader;
 
+    octo_assert(!connection->remote); /* A command is forwarded at most once. */
     if (!server_kernel_runs(server) || server->life.stopping ||
         !server_peers_current(server, leader))
         return false;
@@ -52,6 +53,7 @@ static void answer_take(struct octo_server *server, octo_node_id from, uint64_t 
         if (connection->state != ADMIN_AWAITS_FORWARD || connection->peer != from ||
             connection->token != token || size + 2 > connection->answer.capacity)
             continue;
+        octo_assert(connection->answer.size == 0);
         memcpy(connection->answer.bytes, text, size);
         connection->answer.size = size;
         admin_answer_send(server, connection);
@@ -126,6 +128,7 @@ static struct admin_connection *remote_open(struct octo_server *server)
 
     for (uint32_t i = 0; i < ADMIN_CONNECTIONS_MAX; i++)
         count += server->admin.connections[i].remote ? 1 : 0;
+    octo_assert(count <= REMOTE_MAX);
     return count < REMOTE_MAX ? admin_open(server) : NULL;
 }
 
@@ -142,6 +145,7 @@ static void command_take(struct octo_server *server, octo_node_id from, uint64_t
         connection->peer = from;
         connection->remote_token = token;
         memcpy(connection->line, line, size);
+        octo_assert(connection->line[size] == '\0'); /* A free connection is all zeros. */
         if (admin_execute(server, connection))
             return;
         admin_release(server, connection);

@@ -143,6 +143,7 @@ void admin_put_nodes(const struct octo_server *server, struct octo_buffer *out, 
     const char *separator = octo_members_count(nodes) == 1 ? "node " : "nodes ";
     struct octo_members members;
 
+    octo_assert(nodes != 0);
     octo_node_members(server->kernel.node, &members);
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
         if ((nodes & octo_members_bit(slot)) == 0)
@@ -159,6 +160,8 @@ void admin_change_refuse(struct octo_server *server, struct admin_connection *co
     char why[OCTO_SHIM_WHY_BYTES] = "";
     struct octo_buffer out = {.bytes = (uint8_t *)why, .capacity = sizeof why - 1};
 
+    octo_assert(effect->kind == OCTO_EFFECT_MEMBERS);
+    octo_assert(status != OCTO_ERR_OK);
     octo_put(&out, "%s", octo_err_text(status));
     if (effect->members.nodes != 0) {
         octo_put(&out, ": ");

@@ -12,6 +12,7 @@ const char *admin_condition_text(enum admin_condition condition)
     static const char *const texts[] = {ADMIN_CONDITIONS(CONDITION_TEXT)};
 #undef CONDITION_TEXT
 
+    octo_assert(condition < ADMIN_NODE_COUNT);
     return texts[condition];
 }
 
@@ -92,6 +93,7 @@ static bool caught_up(const struct octo_server *server)
         return false;
     if (view->role == OCTO_ROLE_LEADER && view->applied == view->commit)
         return true;
+    octo_assert(state->reached_until <= state->goal_until);
     return state->term == view->term &&
            server->now < (view->applied >= state->goal ? state->goal_until : state->reached_until);
 }

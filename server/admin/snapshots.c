@@ -15,6 +15,7 @@ bool admin_snapshots_begin(struct admin_snapshots *all, octo_time_ns now, void *
         struct admin_snapshot *request = &all->requests[i];
         if (request->stage != ADMIN_SNAPSHOT_FREE)
             continue;
+        octo_assert(all->count < ADMIN_SNAPSHOTS_MAX);
         const octo_caller caller = octo_gateway_attach(all->gateway, request);
         if (caller == 0)
             return false;
@@ -24,6 +25,7 @@ bool admin_snapshots_begin(struct admin_snapshots *all, octo_time_ns now, void *
         octo_gateway_begin(all->gateway, caller, now, &read);
         return true;
     }
+    octo_assert(all->count == ADMIN_SNAPSHOTS_MAX);
     return false;
 }
 
@@ -63,6 +65,8 @@ bool admin_snapshot_query(const uint8_t *command, uint32_t size, octo_index appl
 
 static void release(struct admin_snapshots *all, struct admin_snapshot *request, octo_time_ns now)
 {
+    octo_assert(request->stage != ADMIN_SNAPSHOT_FREE);
+    octo_assert(all->count > 0);
     octo_gateway_detach(all->gateway, request->caller, now);
     request->stage = ADMIN_SNAPSHOT_FREE;
     all->count--;
@@ -83,6 +87,7 @@ static void progress_check(const struct admin_snapshots *all, struct admin_snaps
 {
     const bool was_behind = request->applied < request->index;
 
+    octo_assert(request->failures < FAILURES_MAX);
     if (request->progressed == 0 || view->applied != request->applied) {
         request->applied = view->applied;
         request->progressed = now | 1;
@@ -119,6 +124,7 @@ static void advance(struct admin_snapshots *all, struct admin_snapshot *request,
     if (request->stage == ADMIN_SNAPSHOT_SAVING)
         progress_check(all, request, now, view);
     if (request->stage == ADMIN_SNAPSHOT_FAILED) {
+        octo_assert(request->why != NULL);
         release(all, request, now);
         all->done(all->context, request->asker, 0, request->why);
     }
@@ -128,6 +134,7 @@ static void advance(struct admin_snapshots *all, struct admin_snapshot *request,
         release(all, request, now);
         all->done(all->context, request->asker, view->snapshot, NULL);
     } else if (view->applied < request->index) {
+        octo_assert(request->progressed != 0);
         request->retry_at = request->progressed + all->patience_ns;
     } else if (now >= request->retry_at) {
         request->retry_at = now + RETRY_NS;

@@ -157,6 +157,7 @@ static void put_utc(struct octo_json *out, const char *name, octo_time_ns wall)
         day -= year_days(year++);
     while (month < 11 && day >= month_days(year, month))
         day -= month_days(year, month++);
+    octo_assert(day < month_days(year, month));
     octo_json_format(out, name, "\"%u-%02u-%02uT%02u:%02u:%02uZ\"", year, month + 1, day + 1,
                      second / 3600, second / 60 % 60, second % 60);
 }

@@ -52,6 +52,7 @@ static void commit_log(struct octo_runner *runner, octo_node_id leader)
     const struct octo_node_view *view = &runner->view;
     struct octo_entry last;
 
+    octo_assert(leader != runner->config.node_id);
     if (!octo_node_entry(runner->node, view->last, &last))
         last.term = view->base_term;
     const bool follows = view->role == OCTO_ROLE_FOLLOWER && view->leader != 0;
@@ -81,6 +82,7 @@ static void urge(struct octo_runner *runner)
     struct octo_event snapshot = {.kind = OCTO_EVENT_SNAPSHOT};
     const octo_node_id leader = forged_leader(runner);
 
+    octo_assert(runner->view.role != OCTO_ROLE_STARTING);
     if (leader != 0 && runner->view.commit < runner->view.last)
         commit_log(runner, leader);
     if (runner->view.applied == runner->view.last)
@@ -289,6 +291,7 @@ static enum octo_err stopped_take(const struct octo_storage *storage, const char
     if (err == OCTO_ERR_OK)
         err = copy_run(&stopped);
     storage->calls->unlock(storage->context);
+    octo_assert(err != OCTO_ERR_OK || stopped.index != 0); /* With 0, any snapshot would do. */
     if (err == OCTO_ERR_OK)
         err = octo_backup_file_write(storage, copy.text, stopped.index, file, told);
     memcpy(told->voters, stopped.voters, sizeof told->voters);

@@ -69,6 +69,8 @@ static const char *snapshot_verify(struct octo_backup_file *backup, enum octo_er
     const struct octo_shim_backup *told = &backup->told;
     const struct octo_snapshot_facts *facts = &backup->facts;
 
+    octo_assert(backup->size >= HEADER_BYTES);
+    octo_assert(backup->snapshot == backup->bytes + HEADER_BYTES);
     *err = OCTO_ERR_TRUNCATED;
     if (told->bytes > backup->size - HEADER_BYTES)
         return "the backup is not whole: its end is missing";
@@ -99,6 +101,7 @@ static enum octo_err verify(const struct octo_storage *storage, const char *file
 static enum octo_err work_take(const struct octo_storage *storage, const char *file,
                                struct octo_backup_file *backup)
 {
+    octo_assert(backup->work == NULL);
     backup->work = storage->heap.reserve(storage->heap.context, octo_adopt_bytes(), false);
     return backup->work != NULL ? OCTO_ERR_OK
                                 : octo_storage_fail(storage, OCTO_ERR_FULL, "%s: no memory", file);
@@ -211,6 +214,8 @@ static void header_encode(const struct writing *writing, const struct octo_backu
     const struct octo_snapshot_facts *facts = &backup->facts;
     struct octo_owner owner;
 
+    octo_assert(HEADER_BYTES + facts->bytes <= backup->size);
+    octo_assert(facts->index >= writing->least);
     memset(header, 0, HEADER_BYTES);
     octo_put_u32(header + AT_MAGIC, MAGIC);
     header[AT_VERSION] = VERSION;

@@ -94,6 +94,7 @@ static enum octo_err machine_read(const struct octo_storage *storage, const char
         return octo_storage_check(storage, path.text, err);
     if (bytes.size == 0)
         return octo_storage_fail(storage, OCTO_ERR_IO, "%s: the file is empty", path.text);
+    octo_assert(bytes.size < MACHINE_NAME_BYTES);
     name[bytes.size] = '\0';
     char *end = strchr(name, '\n');
     if (end != NULL)

@@ -10,6 +10,7 @@ enum octo_err octo_storage_fail(const struct octo_storage *storage, enum octo_er
 {
     va_list arguments;
 
+    octo_assert(err != OCTO_ERR_OK);
     va_start(arguments, format);
     (void)vsnprintf(storage->why, storage->why_bytes, format, arguments);
     va_end(arguments);

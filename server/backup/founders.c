@@ -69,6 +69,7 @@ static enum octo_err named_add(const struct octo_storage *storage, struct octo_m
                                  "founders: %u and %u differ by a multiple of %u, so only one of "
                                  "them can be a member",
                                  member->id, id, OCTO_NODES_MAX);
+    octo_assert((members->voters & octo_members_bit(octo_slot(id))) == 0);
     member->id = id;
     members->voters |= octo_members_bit(octo_slot(id));
     members->used |= members->voters;
@@ -85,6 +86,8 @@ static enum octo_err from_request(const struct octo_storage *storage,
     struct octo_members *members = &founders->members;
     uint32_t old_members = 0;
 
+    octo_assert(request->founder_count > 0);
+    octo_assert(old->outgoing == 0);
     *members = (struct octo_members){.id_last = old->id_last, .used = old->used};
     for (uint32_t i = 0; i < request->founder_count; i++) {
         const octo_node_id id = request->founders[i];
@@ -222,6 +225,7 @@ enum octo_err octo_founders_choose(const struct octo_storage *storage,
     }
     if (err != OCTO_ERR_OK)
         return err;
+    octo_assert(founders->members.voters != 0);
     /* Nodes with different founders must not work together. Those that have a count in their
      * identity files compare it when they connect. For the others, the clusters differ. */
     const uint64_t hash = founders->in_snapshot ? members_hash(&founders->members) : 0;

@@ -52,6 +52,7 @@ static enum octo_err place_examine(struct recovery *recovery, uint32_t i)
         return octo_storage_fail(storage, OCTO_ERR_CLUSTER,
                                  "%s: this is of another cluster than the first",
                                  recovery->places[i]);
+    octo_assert(i == 0 || recovery->best < i);
     if (i > 0 && !ahead(&told[i], &told[recovery->best]))
         return OCTO_ERR_OK;
     recovery->best = i;
@@ -75,6 +76,7 @@ static enum octo_err majority_refuse(const struct recovery *recovery, const char
     uint32_t voters = 0;
     uint32_t present = 0;
 
+    octo_assert(recovery->best < recovery->count);
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
         const octo_node_id voter = recovery->told[recovery->best].voters[slot - 1];
         voters += voter != 0;

@@ -62,6 +62,7 @@ static bool snapshot_append(void *context, const uint8_t *bytes, uint32_t size)
     struct restoring *restoring = context;
     const struct octo_storage *storage = restoring->storage;
 
+    octo_assert(restoring->wrote == OCTO_ERR_OK); /* A later write would hide the error. */
     restoring->wrote = storage->calls->write(storage->context, restoring->snapshot.text,
                                              restoring->written, bytes, size);
     restoring->written += size;
@@ -95,6 +96,8 @@ static enum octo_err mark_remove(const struct restoring *restoring)
     const struct octo_storage *storage = restoring->storage;
     const struct octo_node_view *view = &restoring->runner.view;
 
+    octo_assert(restoring->runner.halted == OCTO_ERR_OK);
+    octo_assert(restoring->runner.disk_busy == 0);
     if (view->snapshot != restoring->backup.told.index || view->applied < view->snapshot)
         return octo_storage_fail(storage, OCTO_ERR_DAMAGED,
                                  "%s: the node does not find what was restored",
@@ -166,6 +169,12 @@ static enum octo_err directory_make(struct restoring *restoring,
     const bool existed = octo_path_exists(storage, restoring->directory);
     struct octo_path lock;
 
+    octo_assert(octo_cluster_matches(founders->cluster, options->cluster_id));
+    octo_assert(octo_members_find(&founders->members, options->node_id) != 0);
+    /* A count in the identity file can only stand for the voters 1 .. n. */
+    octo_assert(founders->in_snapshot ||
+                founders->members.id_last == octo_members_count(founders->members.voters));
+    octo_assert(founders->in_snapshot || founders->members.outgoing == 0);
     octo_runner_init(runner, storage, options);
     runner->config.cluster_id = founders->cluster;
     runner->config.node_count =

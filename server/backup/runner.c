@@ -27,6 +27,7 @@ static enum octo_err memory_take(struct octo_runner *runner)
     struct octo_effects *effects = &runner->effects;
     const size_t size = octo_node_bytes(&runner->config);
 
+    octo_assert(runner->block == NULL);
     octo_effects_limits(&runner->config, &effects->capacity, &effects->bytes_capacity);
     runner->block = heap->reserve(heap->context, size, true);
     effects->bytes = heap->reserve(heap->context, effects->bytes_capacity, true);
@@ -75,6 +76,7 @@ void octo_runner_step(struct octo_runner *runner, struct octo_event *event)
 {
     const struct octo_storage *storage = runner->storage;
 
+    octo_assert(runner->node != NULL); /* It has booted, and has not been closed. */
     event->now = storage->calls->now(storage->context);
     event->wall = storage->calls->wall(storage->context);
     octo_node_step(runner->node, event, &runner->effects);
@@ -128,6 +130,7 @@ void octo_runner_advance(struct octo_runner *runner, octo_time_ns until)
 {
     struct octo_event timer = {.kind = OCTO_EVENT_TIMER};
 
+    octo_assert(runner->halted == OCTO_ERR_OK);
     if (runner->storage->calls->now(runner->storage->context) >= runner->effects.deadline)
         octo_runner_step(runner, &timer);
     else
