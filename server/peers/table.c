@@ -124,6 +124,9 @@ static uint32_t take(struct octo_roster *roster, const struct octo_members *memb
         const bool better = ((roster->configured | roster->introduced) & bit) != 0;
         if ((wanted & bit) == 0 || (better && node->id >= member->id))
             continue;
+        /* The membership that a restore begins with has no addresses, and erases none. */
+        if (member->id == node->id && member->about_size == 0)
+            continue;
         roster->configured &= ~bit;
         roster->introduced &= ~bit;
         roster->logged &= ~bit;

@@ -67,6 +67,18 @@ Test(server_peer_table, a_learner_whose_entry_is_lost_makes_way)
     cr_assert_str_eq(roster.nodes[3].address, "kept:4");
 }
 
+/* The membership that a restore begins with has no addresses. */
+Test(server_peer_table, an_introduction_without_addresses_erases_none)
+{
+    const struct octo_members restored = begin();
+    const struct octo_members logged = with(restored, 3, true, "three:3", 3);
+
+    octo_roster_log(&roster, &logged);
+    octo_roster_introduce(&roster, &restored);
+    cr_assert(octo_roster_has(&roster, 3));
+    cr_assert_str_eq(roster.nodes[2].address, "three:3");
+}
+
 Test(server_peer_table, a_key_stands_for_its_newest_number_or_for_this_node)
 {
     const struct octo_members members =
