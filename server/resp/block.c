@@ -6,6 +6,7 @@
 bool resp_block_reserve(const struct octo_resp_memory *memory, struct resp_block *block,
                         size_t more)
 {
+    octo_assert(block->size <= block->capacity);
     if (more <= block->capacity - block->size)
         return true;
     const size_t needed = block->size + more;

@@ -226,7 +226,8 @@ static void command_over(struct octo_resp *client)
 {
     client->server->commands_total++;
     client->commands++;
-    client->command.size = client->gathered.to;
+    if (client->command.size > 0) /* The end of a transaction may have released the block. */
+        client->command.size = client->gathered.to;
     resp_parser_next(&client->parser);
     if (client->mute == RESP_MUTE_THIS && !is_behind(client))
         client->mute = RESP_MUTE_NONE;

@@ -324,6 +324,22 @@ Test(resp, transaction_that_grows_too_large)
     rig_free(rig);
 }
 
+/* The buffer of so long a transaction is released at its end. */
+Test(resp, a_command_can_follow_a_long_transaction_that_has_filled_the_request)
+{
+    for (uint32_t size = 20000 - 24; size <= 20000 - 18; size++) {
+        struct rig *rig = rig_new();
+        rig->server.limits.command_bytes_max = 20000;
+        rig_open(rig);
+        rig_say(rig, "multi\r\n");
+        say_set(rig, size);
+        cr_assert_str_eq(rig_heard(rig), "+OK\r\n+QUEUED\r\n");
+        rig_say(rig, "discard\r\nget a\r\n");
+        cr_assert_str_eq(rig_heard(rig), "+OK\r\n$5\r\nget a\r\n");
+        rig_free(rig);
+    }
+}
+
 Test(resp, transaction_that_fills_the_request_can_be_ended)
 {
     for (uint32_t size = 4060; size < 4080; size++) {
