@@ -161,7 +161,7 @@ enum octo_err octo_shim_backup_before_crash(const char *directory, const char *f
  * the surviving node with the most recent log to `file`. `places` lists `count` paths, each of
  * which is the directory of a stopped node or a backup of another node. told[i] describes
  * places[i], and *best is the index of the one that was chosen. The errors are:
- * - RANGE: the directories form a majority, so nothing has been lost.
+ * - RANGE: `count` is 0, or the directories form a majority, so nothing has been lost.
  * - CLUSTER: the places belong to different clusters.
  * - Any other error comes from octo_shim_backup or, for a backup file, from octo_shim_restore. */
 enum octo_err octo_shim_recover(const char *const *places, uint32_t count, const char *file,

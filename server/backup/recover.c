@@ -97,8 +97,9 @@ enum octo_err octo_backup_recover(const struct octo_storage *storage, const char
     struct recovery recovery = {.storage = storage, .places = places, .count = count, .told = told};
     enum octo_err err = OCTO_ERR_OK;
 
-    octo_assert(count > 0);
     *best = 0;
+    if (count == 0)
+        return octo_storage_fail(storage, OCTO_ERR_RANGE, "no directory or backup was given");
     (void)octo_path_beside(&recovery.next, file, ".next");
     if (strlen(octo_path_beside(&recovery.kept, file, ".best")) >= OCTO_PATH_BYTES_MAX)
         return octo_storage_fail(storage, OCTO_ERR_RANGE, "%s: the name is too long", file);

@@ -53,6 +53,8 @@ struct octo_shim_options octo_shim_filled(const struct octo_shim_options *option
     FILL(stop_timeout_ms);
     FILL(log_level);
 #undef FILL
+    if (filled.nodes == NULL) /* octo_shim_check reports that. */
+        return filled;
     for (uint32_t i = 0; i < filled.node_count && filled.node_listen == NULL; i++)
         if (filled.nodes[i].id == filled.node_id)
             filled.node_listen = filled.nodes[i].address;

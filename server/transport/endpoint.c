@@ -153,7 +153,7 @@ static size_t layout(uint8_t *base, const struct octo_transport_config *full)
     const uint32_t links = 2 * kinds * count + full->unproven_max + SPARE_LINKS;
     struct octo_endpoint *const endpoint = place(&places, sizeof *endpoint);
     struct link *const table = place(&places, links * sizeof *table);
-    uint8_t *const plain = place(&places, record_bytes(full));
+    uint8_t *const plain = place(&places, octo_max_u64(record_bytes(full), HAND_BYTES));
     if (endpoint != NULL) {
         memset(endpoint, 0, sizeof *endpoint);
         memset(table, 0, links * sizeof *table);

@@ -84,6 +84,16 @@ Test(shim_options, the_defaults_do_and_zeros_mean_them)
     cr_assert(same(&filled, &zeros));
 }
 
+Test(shim_options, a_count_without_nodes_is_an_error)
+{
+    struct octo_shim_options options = usual();
+    char why[OCTO_SHIM_WHY_BYTES] = "";
+
+    options.nodes = NULL;
+    cr_assert_neq(octo_shim_check(&options, why, sizeof why), OCTO_ERR_OK);
+    cr_assert_eq(strncmp(why, "nodes: needed", 13), 0, "%s", why);
+}
+
 Test(shim_options, what_is_wrong_is_named)
 {
     static const struct {
