@@ -19,6 +19,9 @@
     C(LEASE, "lease")                 /* A node keeps the promise of a lease. */                  \
     C(LEASE_RESTART, "lease-restart") /* It does so after a restart. */                           \
     C(LOG_RESERVE, "log-reserve")     /* The log has the space that its recovery needs. */        \
+    C(LOCK, "lock")                   /* No two clients hold a lock at once. */                   \
+    C(LOG_TIME, "log-time")           /* A leader's log time is close to the clocks. */           \
+    C(LATENCY, "latency")             /* Without faults, no request waits for a timer. */         \
     /* Octo's servers */                                                                          \
     C(OUTCOME_TIME, "outcome-time")   /* A request has an outcome within its timeout. */          \
     C(EARLY_TIMEOUT, "early-timeout") /* It does not time out before that. */                     \
@@ -27,6 +30,8 @@
     C(REPLY, "reply")                 /* A reply is the one that the connection's model gives. */ \
     C(PEER, "peer")                   /* A server takes no peer for silent, and dials in time. */ \
     C(ADMIN_TIME, "admin-time")       /* A command of the operator is answered in time. */        \
+    C(ADMIN_RESULT, "admin-result")   /* A snapshot or a forwarded command does not fail. */      \
+    C(APPLY_RETRY, "apply-retry")     /* A snapshot precedes the retry of a crashing entry. */    \
     C(EXIT, "exit")                   /* A process does not exit for good. */                     \
     C(BACKUP, "backup")               /* A backup or a recovery succeeds. */                      \
     C(DIVERGENCE, "divergence")       /* A node whose state differs is stopped in time. */        \

@@ -18,6 +18,10 @@
 #define ALL_PPM    500000u /* all outside the core break, not one of them */
 #define RAGGED_PPM 400000u /* and some of their links to the core are cut as well */
 
+/* A stage in which clients wait ends after this many bounds of availability, so that a wait which
+ * is judged only in part can still reach the bound. */
+#define STALL_BOUNDS 3u
+
 #define LATE_LEAST_NS    (50 * OCTO_MS)
 #define LATE_DOUBLINGS   8u
 #define CRAWL_NS         (100 * OCTO_MS) /* and up to seven times as much more */
@@ -332,9 +336,10 @@ bool stage_overdue(const struct octo_world *world)
         return world->now >= stage_timed_end(world);
     /* Clients that were never answered may keep their last operations for the quiet tail. */
     if (asked == OCTO_NEVER && world->clients->acked == 0)
-        return world->now > world->stage.sound_since + 3 * availability_bound(world);
-    return asked != OCTO_NEVER && world->now > octo_max_u64(asked, world->stage.sound_since) +
-                                                   (exempt ? 1 : 3) * availability_bound(world);
+        return world->now > world->stage.sound_since + STALL_BOUNDS * availability_bound(world);
+    return asked != OCTO_NEVER &&
+           world->now > octo_max_u64(asked, world->stage.sound_since) +
+                            (exempt ? 1 : STALL_BOUNDS) * availability_bound(world);
 }
 
 bool stage_vacuous(const struct octo_world *world)

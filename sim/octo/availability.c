@@ -76,14 +76,19 @@ void replicas_stage_began(struct octo_world *world, uint32_t broken)
     /* This also limits the number of leaders, which an operator changes at will. */
     if (replicas_of(world)->server == NULL)
         octo_oracles_sound(replicas_of(world)->oracles, &service, world->stage.sound_since);
-    if (service.clocks_away != 0)
+    if (service.clocks_away != 0) {
         octo_oracles_drift(replicas_of(world)->oracles, STAGE_DRIFT_MAX_PPM);
+        case_exempted(world, CHECK_LOG_TIME);
+    }
 }
 
 /* ---- Lost data ------------------------------------------------------------------------------- */
 
+/* A leader that still leads after this many election timeouts has heard a majority meanwhile. */
+#define CONTACT_TIMEOUTS 2u
+
 /* Returns true if the node has the whole log of a leader with which it has been in undisturbed
- * contact for two election timeouts. It then lacks nothing, whatever it reports. */
+ * contact for that long. It then lacks nothing, whatever it reports. */
 static bool healed(struct octo_world *world, octo_node_id id, const struct octo_node_view *view)
 {
     const struct octo_health *health = &world->availability.health;
@@ -91,7 +96,7 @@ static bool healed(struct octo_world *world, octo_node_id id, const struct octo_
     struct replica_contact *const contact = &replicas->nodes[id].contact;
     const octo_node_id leader = octo_oracles_node(replicas->oracles, view->leader);
     const octo_time_ns patience =
-        2 * deadline_of(world, 0, 0, replicas->config.election_timeout_ns).latest;
+        CONTACT_TIMEOUTS * deadline_of(world, 0, 0, replicas->config.election_timeout_ns).latest;
     struct octo_node_view leading;
 
     if (contact->incarnation != world->hosts[id].incarnation)

@@ -1,12 +1,17 @@
 /* This checks the latency of a cluster without faults. Work that waits for the next heartbeat by
  * mistake stays far below the bound of availability.c. It shows only if messages and disks are much
  * faster than any timer, and if no other client wakes the nodes up. */
+#include "sim/faults/exempt.h"
 #include "sim/octo/replicas.h"
 #include "sim/workload/clients.h"
 
-#define LATE_NS        (200 * LOW_LATENCY_NS)
-#define CLIENTS_MAX    2u
-#define ANSWERS_ENOUGH 50u
+#define LATE_NS           (200 * LOW_LATENCY_NS)
+#define CLIENTS_MAX       2u
+#define ANSWERS_ENOUGH    50u
+#define OPERATIONS_ENOUGH (4 * ANSWERS_ENOUGH) /* So many give enough reads or enough writes. */
+#define LATE_SHARE \
+    3u /* Elections, snapshots and the operator delay less than one answer in so many. */
+#define LEASE_TIMEOUTS 3u /* The first leader has a lease after this many election timeouts. */
 
 void latency_prepare(struct octo_world *world, uint64_t bits)
 {
@@ -30,7 +35,7 @@ void latency_answered(struct octo_world *world, uint32_t number)
     if (latencies->first_at == 0)
         latencies->first_at = world->now;
     latencies->settled_reads +=
-        reads && world->now > latencies->first_at + 3 * world->drawing.election_ns;
+        reads && world->now > latencies->first_at + LEASE_TIMEOUTS * world->drawing.election_ns;
     latencies->late[reads] += asked != 0 && world->now - asked > LATE_NS;
 }
 
@@ -51,16 +56,22 @@ static bool lease_judge(struct octo_world *world, const uint64_t marks[OCTO_MARK
     return false;
 }
 
-/* Elections, snapshots and the operator delay a few answers. */
 bool latency_judge(struct octo_world *world, const uint64_t marks[OCTO_MARK_COUNT])
 {
     const struct latencies *const latencies = &replicas_of(world)->latencies;
 
-    if (!feature_on(world, FEATURE_LOW_LATENCY) || world->clients->count > CLIENTS_MAX)
-        return true; /* A plan may have any number of clients. */
+    if (!feature_on(world, FEATURE_LOW_LATENCY))
+        return true;
+    if (world->options.operations >= OPERATIONS_ENOUGH)
+        check_relied_on(world, CHECK_LATENCY);
+    if (world->clients->count > CLIENTS_MAX) { /* A plan may have any number of clients. */
+        case_not_judged(world, CHECK_LATENCY);
+        return true;
+    }
     for (uint32_t reads = 0; reads < 2; reads++) {
-        if (latencies->answers[reads] < ANSWERS_ENOUGH ||
-            3 * latencies->late[reads] < latencies->answers[reads])
+        const bool enough = latencies->answers[reads] >= ANSWERS_ENOUGH;
+        (enough ? case_judged : case_not_judged)(world, CHECK_LATENCY);
+        if (!enough || LATE_SHARE * latencies->late[reads] < latencies->answers[reads])
             continue;
         world_break(
             world, OCTO_PROPERTY_AVAILABILITY,

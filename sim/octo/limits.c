@@ -71,8 +71,10 @@ bool room_halted(struct octo_world *world, octo_node_id id, enum octo_err reason
     if (reason != OCTO_ERR_ROOM_SESSIONS && reason != OCTO_ERR_ROOM_RESULTS &&
         reason != OCTO_ERR_ROOM_MEMORY)
         return false;
-    /* Others said what holds before it came: it gets room, and returns. */
-    if (replicas_of(world)->config.limits_from_log || churn_on(world))
+    /* Others said what holds before it came: it gets room, and returns. A server's exit is
+     * judged in sim/octo/server/operator/exits.c. */
+    if ((replicas_of(world)->config.limits_from_log || churn_on(world)) &&
+        (replicas_of(world)->nodes[id].reduced || replicas_of(world)->server != NULL))
         return true;
     octo_node_limits(replicas_of(world)->nodes[id].node, &limits);
     octo_oracles_break(

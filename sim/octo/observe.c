@@ -146,15 +146,15 @@ void replica_traced(struct octo_world *world, octo_node_id id, const struct octo
         replica->release->check(
             replica->node); /* What is left of an earlier term shows only now. */
         world->elections++;
-        replicas_of(world)->elections.elected = world->now;
+        replicas_of(world)->elections.elected = replicas_of(world)->nodes[id].elected = world->now;
         crash_elected(world, id, trace->words[2]);
     } else if (trace->kind == OCTO_TRACE_VOTE_RECEIVED) {
         struct verdict_elections *const elections = &replicas_of(world)->elections;
         elections->campaigned = world->now;
         if (trace->words[0] != id)
             *(trace->words[2] != 0 ? &elections->granted : &elections->refused) = world->now;
-    } else if (trace->kind == OCTO_TRACE_CONFIRMED && trace->words[0] == 1) {
-        locks_first_round(world, id);
+    } else if (trace->kind == OCTO_TRACE_CONFIRMED) {
+        locks_confirmed(world, id, trace->words[0], trace->words[1]);
     } else if (trace->kind == OCTO_TRACE_TRUNCATE) {
         crash_truncated(world, id, trace->words[0]);
     } else if (trace->kind == OCTO_TRACE_ROLLED_BACK || trace->kind == OCTO_TRACE_COMMIT_CONFLICT) {
@@ -201,7 +201,8 @@ void replica_halted(struct octo_world *world, octo_node_id id, enum octo_err rea
 {
     /* sim/octo/server/checks/digests.c judges a node whose state is said to differ, and the
      * operator judges the halts of an upgrade. */
-    if (reason == OCTO_ERR_DIVERGED || room_halted(world, id, reason) ||
+    if ((reason == OCTO_ERR_DIVERGED && replicas_of(world)->server != NULL) ||
+        room_halted(world, id, reason) ||
         (reason == OCTO_ERR_OLD_MACHINE && replicas_of(world)->rollout.on) ||
         halt_explained(world, id, reason)) {
         case_exempted(world, CHECK_HALT);

@@ -25,6 +25,8 @@ struct replica {
     bool booted;           /* A kernel has started in this incarnation. It may have halted since. */
     uint64_t lies_before;  /* This is host_lies at the time of that start. */
     octo_time_ns began;    /* That start was at this time. */
+    octo_time_ns elected;  /* It last became the leader at this time. */
+    bool reduced;          /* It gave a bare kernel less than the run's full capacity. */
     /* The disk had no damage left when the kernel that began at this time was ready. */
     octo_time_ns intact_since;
     octo_time_ns asked_until;     /* By its clock, a request lets it hand over until then. */
@@ -78,10 +80,14 @@ struct replica {
 struct client_locks {
     struct client_lock {
         octo_time_ns asked, told, life;
+        octo_time_ns late; /* Faults may have put the log time of its entry this far behind. */
     } items[CLIENT_LOCKS];
     uint32_t count;
     octo_time_ns lead_least, lead_most; /* Wall clocks were this far ahead of virtual time. */
-    bool flushed;                       /* A client has sent FLUSHDB, which deletes the lock. */
+    octo_term term;               /* The leader of this term was the last to begin log time, */
+    octo_time_ns began;           /* at this time. */
+    octo_time_ns late, late_most; /* Faults may have delayed it so much, and any leader so much. */
+    bool flushed;                 /* A client has sent FLUSHDB, which deletes the lock. */
 };
 
 /* Faults are aimed at these coverage probes (moments.c). */
@@ -326,8 +332,8 @@ void locks_told(struct octo_world *world, const struct octo_buffer *command, oct
 /* kv_workload_sample is `sample` of struct octo_drawing. */
 bool kv_workload_sample(const struct octo_world *world, uint64_t random, struct octo_buffer *out);
 
-/* locks_first_round judges the log time of a leader whose first round was just confirmed. */
-void locks_first_round(struct octo_world *world, octo_node_id leader);
+/* locks_confirmed follows the log time of a leader for which a round was just confirmed. */
+void locks_confirmed(struct octo_world *world, octo_node_id leader, uint64_t round, octo_term term);
 
 /* latency_prepare makes a run without faults fast and nearly idle. latency_answered notes that a
  * client has its answer. latency_judge returns false, and records a violation, if such a run was

@@ -62,7 +62,7 @@ static bool check_end(struct octo_world *world, bool rests)
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         world->hosts[id].held = harmed(world, 1u << id, HARM_DAMAGE, 0);
         if (world->hosts[id].held)
-            case_exempted(world, CHECK_RECOVERY);
+            (world->hosts[id].up ? case_judged : case_exempted)(world, CHECK_RECOVERY);
     }
     if (!operations_judge(world))
         return false;

@@ -17,6 +17,9 @@
 /* A scenario may require several procedures in a row, and faults delay each of them. */
 #define REQUIRED_WINDOWS_MAX (4 * WINDOWS_MAX)
 
+/* A pre-vote and a vote take this many messages, and as many writes and syncs of votes. */
+#define ELECTION_STEPS 4u
+
 /* Returns true if the cluster is at rest. Otherwise it writes the reason to `why`. */
 static bool at_rest(const struct octo_world *world, char *why, size_t size)
 {
@@ -71,9 +74,9 @@ const char *finish_too_slow(const struct octo_world *world)
 
     if (drawing->election_ns == 0)
         return NULL;
-    if (4 * message_ns >= drawing->election_ns)
+    if (ELECTION_STEPS * message_ns >= drawing->election_ns)
         return " (messages take too long for 'election-timeout': raise that)";
-    return 4 * disk_ns >= drawing->election_ns
+    return ELECTION_STEPS * disk_ns >= drawing->election_ns
                ? " (disks are too slow for 'election-timeout': raise that)"
                : NULL;
 }

@@ -47,6 +47,15 @@ struct octo_config capacity_config(const struct octo_world *world, octo_node_id 
     return config;
 }
 
+bool capacity_reduced(const struct octo_world *world, const struct octo_config *config)
+{
+    const struct octo_config *const full = &replicas_of(world)->config;
+
+    return config->sessions_max != full->sessions_max ||
+           config->result_bytes_max != full->result_bytes_max ||
+           config->machine_memory_bytes != full->machine_memory_bytes;
+}
+
 /* The last one is restarted, starts, and a leader says so in the log. */
 bool capacity_rises(const struct octo_world *world)
 {

@@ -224,6 +224,7 @@ static void engine_start(struct octo_world *world, octo_node_id id)
     const enum octo_err err = release->init(own->block, own->block_bytes, &config, &node);
     octo_assert(err == OCTO_ERR_OK);
     replica_begin(world, id, release, node);
+    replicas_of(world)->nodes[id].reduced = capacity_reduced(world, &config);
     rpc_start(world, id);
     streams_start(world, id);
     shipping_start(world, id);

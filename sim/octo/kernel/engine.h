@@ -72,6 +72,7 @@ bool leadership_follower_reads(const struct octo_world *world, uint32_t client);
 void capacity_begin(struct octo_world *world);
 void capacity_item(struct octo_world *world, octo_node_id id);
 struct octo_config capacity_config(const struct octo_world *world, octo_node_id id);
+bool capacity_reduced(const struct octo_world *world, const struct octo_config *config);
 bool capacity_rises(const struct octo_world *world);
 bool capacity_raise(struct octo_world *world, octo_node_id id);
 

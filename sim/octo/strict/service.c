@@ -17,6 +17,7 @@
 /* An election takes a pre-vote, a vote and a no-op. The client then hears of the leader, opens a
  * session and writes. Each of these is a round trip with two syncs in a row. */
 #define ROUND_TRIPS   7u
+#define SPLIT_TRIPS   2u  /* A split vote costs another pre-vote and vote. */
 #define TERMS_MAX     16u /* Votes are not split this often in a row. */
 
 struct strict_clients {
@@ -152,7 +153,7 @@ static octo_time_ns failover_due(const struct octo_world *world, struct strict_c
         (WAITS + splits) * WAIT_TIMEOUTS * replicas_of(world)->config.election_timeout_ns;
 
     return deadline_of(world, 0, state->killed_at, waits).latest +
-           (ROUND_TRIPS + 2 * splits) * strict_round_trip_ns(world) + 2 * CLIENT_PAUSE_NS;
+           (ROUND_TRIPS + SPLIT_TRIPS * splits) * strict_round_trip_ns(world) + 2 * CLIENT_PAUSE_NS;
 }
 
 static bool leader_kill(struct octo_world *world, struct strict_clients *state)

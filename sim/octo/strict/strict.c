@@ -5,7 +5,9 @@
 #define SMALL_MESSAGE_BYTES 1024u /* This holds the entry of a usual command. */
 #define SPACE_RETRIES       10u   /* This is NO_SPACE_RETRY_TIMES of kernel/wal/segments.c. */
 #define SEGMENT_ROUND_TRIPS 8u    /* Two segments take up to 32 disk operations. */
-#define VOTERS_LEAST        3u    /* With so many, a majority can do without any one node. */
+#define ROUND_TRIP_DISK_OPS 4u    /* The leader and a follower each write and sync. */
+#define TRANSFER_TIMEOUTS   2u /* A transfer is given up after one, and an election may follow. */
+#define VOTERS_LEAST        3u /* With so many, a majority can do without any one node. */
 
 static const struct step {
     enum counted_check check;
@@ -69,8 +71,8 @@ octo_time_ns strict_round_trip_ns(const struct octo_world *world)
 
     /* Each sync follows a write, and each of these steps ends in a turn. */
     return 2 * (drawing->latency_base_ns + drawing->latency_jitter_ns + turn_ns) +
-           4 * (drawing->disk_latency_ns + drawing->disk_jitter_ns + turn_ns) + sending_ns +
-           replicas->apply_ns;
+           ROUND_TRIP_DISK_OPS * (drawing->disk_latency_ns + drawing->disk_jitter_ns + turn_ns) +
+           sending_ns + replicas->apply_ns;
 }
 
 /* Returns when the faults have no more effect. Messages may still be late, and disks slow.
@@ -87,7 +89,9 @@ static octo_time_ns faults_linger_until(const struct octo_world *world)
 
     until = octo_max_u64(until, world->quiet_since);
     if (replicas->lead_asks != 0)
-        until = deadline_of(world, 0, until, 2 * replicas->config.election_timeout_ns).latest;
+        until =
+            deadline_of(world, 0, until, TRANSFER_TIMEOUTS * replicas->config.election_timeout_ns)
+                .latest;
     if (full == 0)
         return until;
     const octo_time_ns pause = SPACE_RETRIES * replicas->config.disk_retry_ns;

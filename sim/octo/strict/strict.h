@@ -37,7 +37,7 @@ strict_step strict_idle;
 bool strict_clients_left(struct octo_world *world, char *why, size_t size);
 
 /* These replace the members that cannot return by themselves (kernel/repair.c, server/operator/).
- * They are not judged if the manual has no such repair for this cluster. */
+ */
 strict_step kernel_repair, operator_repair;
 /* These take a backup, and make one node diverge (server/operator/, server/checks/digests.c). */
 strict_step operator_strict_backup, digests_strict;

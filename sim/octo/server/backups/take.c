@@ -211,8 +211,11 @@ bool backups_take(struct octo_world *world, octo_node_id machine, octo_index lea
     backups->snapshot = least;
     backups->latest.index = 0;
     backups->origin = replicas_of(world)->oracles;
-    return (world->ledger.out >> machine & 1) == 0 &&
-           take(backups, machine, BACKUPS_FILE, bits, &backups->latest);
+    if ((world->ledger.out >> machine & 1) != 0) { /* A fault has taken its disk away. */
+        case_exempted(world, CHECK_BACKUP);
+        return false;
+    }
+    return take(backups, machine, BACKUPS_FILE, bits, &backups->latest);
 }
 
 bool backups_exist(const struct octo_world *world)

@@ -20,6 +20,7 @@
  * on. The horizon is the request timeout, or at most so many election timeouts. */
 #define SLOW_SHARE         6u
 #define HORIZON_TIMEOUTS   3u
+#define TARGET_SHARE       4u /* It aims at a latency of at least this part of the horizon. */
 #define LONG_SHARE \
     4u /* Its window begins with the bytes of the longest command, or so many parts. */
 #define LATE_SHARE 2u /* After this part of its timeout, a request may be too late to send. */
@@ -99,11 +100,15 @@ static octo_time_ns service_ns(const struct octo_world *world)
            (ROUNDS_PER_REQUEST + entries / replicas_of(world)->config.append_entries_max);
 }
 
-/* Admission control aims at a latency of at least a quarter of its horizon, which is the request
- * timeout or three election timeouts. A cluster that cannot reach that sheds load by design. */
+static octo_time_ns horizon_ns(struct octo_world *world, octo_node_id machine)
+{
+    return octo_min_u64(timeout_ns(world, machine), HORIZON_TIMEOUTS * election_ns(world));
+}
+
+/* A cluster that cannot reach the target of admission control sheds load by design. */
 static bool target_reachable(struct octo_world *world, octo_node_id machine)
 {
-    return 4 * service_ns(world) < octo_min_u64(timeout_ns(world, machine), 3 * election_ns(world));
+    return TARGET_SHARE * service_ns(world) < horizon_ns(world, machine);
 }
 
 /* Returns true if the settings let a healthy cluster serve all clients at once, in time. */
@@ -161,10 +166,7 @@ static bool service_owed(struct octo_world *world, const struct sent *sent)
  */
 static bool is_slow(struct octo_world *world, octo_node_id machine, octo_time_ns since)
 {
-    const octo_time_ns horizon =
-        octo_min_u64(timeout_ns(world, machine), HORIZON_TIMEOUTS * election_ns(world));
-
-    return cause_elapsed(world, machine, since, horizon / SLOW_SHARE);
+    return cause_elapsed(world, machine, since, horizon_ns(world, machine) / SLOW_SHARE);
 }
 
 /* A node sheds load only while it is slow to serve other commands. It also refuses a command that

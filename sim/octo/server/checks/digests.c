@@ -260,15 +260,16 @@ static void stop_judge(struct machine *machine, const char *fields)
     }
 }
 
-static bool must_halt(const struct machine *machine)
+/* The halt is stored in a file, which any earlier fault of the disk may have damaged. */
+static bool must_halt(struct machine *machine)
 {
     const struct compared *const compared =
         &servers_of(machine->world)->corruption.machines[machine->id];
 
     return compared->stops > 0 && compared->halt_key == halt_key(machine) &&
-           !harmed(machine->world, 1u << machine->id, HARM_DISK_FAULTY, 0) &&
            (machine->world->ledger.out >> machine->id & 1) == 0 &&
-           machine->process.settings.options.digest_check != OCTO_DIGEST_ALARM;
+           machine->process.settings.options.digest_check != OCTO_DIGEST_ALARM &&
+           !exempt(machine->world, CHECK_DIVERGENCE, 1u << machine->id, HARM_DISK_FAULTY, 0);
 }
 
 void digests_logged(struct machine *machine, const char *event, const char *fields)
@@ -294,6 +295,10 @@ bool digests_exited(struct machine *machine)
 
     if (machine->process.exit.exit.reason != OCTO_ERR_DIVERGED)
         return false;
+    if (servers_of(machine->world)->corruption.machine == 0)
+        BREACH(machine, CONVERGENCE,
+               ABOUT_STATE SAY_NODE " exits as diverged, although no state was corrupted",
+               machine->id);
     compared->stops++;
     compared->halt_key = halt_key(machine);
     return true;

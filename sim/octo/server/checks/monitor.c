@@ -246,8 +246,10 @@ static bool timeout_exempt(struct machine *machine, const struct octo_transport_
     const struct octo_server_sizes *const sizes = cluster_sizes(world);
     const uint32_t harms = HARM_STOP | HARM_PAUSE | HARM_CLOCK | HARM_LINK | HARM_MEMORY;
 
-    if (socket != NULL && socket->other->machine == 0) /* This is an intruder. */
+    if (socket != NULL && socket->other->machine == 0) { /* This is an intruder. */
+        case_exempted(world, CHECK_PEER);
         return true;
+    }
     const uint32_t peers =
         socket != NULL ? 1u << socket->other->machine : machines_in_slot(world, event->node);
     if (links_too_slow(world, machine->id, peers)) {

@@ -51,6 +51,16 @@ octo_time_ns apply_crash_stopwatch(void *context)
     return replica_stopwatch(machine->world);
 }
 
+/* Damage of any age may have cost the node its snapshot. sim/octo/repairs.c judges whether a
+ * snapshot has failed for a cause. */
+static bool snapshot_owed(struct machine *machine)
+{
+    if (!machine->crash.failed)
+        return !exempt(machine->world, CHECK_APPLY_RETRY, 1u << machine->id, HARM_DISK_FAULTY, 0);
+    case_exempted(machine->world, CHECK_APPLY_RETRY);
+    return false;
+}
+
 static void trace_judge(struct machine *machine, const struct octo_trace *trace, bool *announced)
 {
     struct apply_crash *const crash = &machine->crash;
@@ -75,8 +85,8 @@ static void trace_judge(struct machine *machine, const struct octo_trace *trace,
             BREACH(machine, LIVENESS,
                    ABOUT_STATE SAY_NODE " applies entry " SAY_ENTRY " again before it has named it",
                    machine->id, index);
-        else if (replica_look(machine->world, machine->id, &view) && view.snapshot + 1 < index &&
-                 !crash->failed && !harmed(machine->world, 1u << machine->id, HARM_DISK_FAULTY, 0))
+        else if (snapshot_owed(machine) && replica_look(machine->world, machine->id, &view) &&
+                 view.snapshot + 1 < index)
             BREACH(machine, BACKUP,
                    ABOUT_SNAPSHOT SAY_NODE " applies entry " SAY_ENTRY " again without a snapshot",
                    machine->id, index);

@@ -4,6 +4,7 @@
  * GnuTLS encrypts with randomness from the system, so the bytes of a datagram differ from run to
  * run. Only sizes may enter the trace or a decision.
  */
+#include "sim/faults/exempt.h"
 #include "sim/machine/guard.h"
 #include "sim/octo/server/state.h"
 #include "sim/world/network.h"
@@ -115,7 +116,9 @@ static bool monitored_next(struct octo_quic_endpoint *endpoint, octo_time_ns now
         monitor_arrived(stepping(), flow_of(stepping(), common->node, false, common->lane), common);
     else if (common->kind == OCTO_TRANSPORT_CONNECT)
         monitor_dial_paid(stepping(), &stepping()->process.quic_paid_until[common->node], now);
-    else if (common->kind == OCTO_TRANSPORT_REFUSED && !timeout_excused(common))
+    else if (common->kind == OCTO_TRANSPORT_REFUSED && timeout_excused(common))
+        case_not_judged(stepping()->world, CHECK_PEER);
+    else if (common->kind == OCTO_TRANSPORT_REFUSED)
         monitor_refused(stepping(), common, NULL);
     return true;
 }

@@ -62,10 +62,20 @@ static bool serves(const struct octo_world *world, octo_node_id machine)
            !stray_halting(world, machine);
 }
 
-static bool undisturbed(const struct octo_world *world, const struct request *request)
+/* Returns true if nothing explains a failure of the request, and counts the case. */
+static bool undisturbed(struct octo_world *world, const struct request *request)
 {
-    return request->disturbance != 0 && !request->may_close &&
-           request->disturbance == operator_disturbance(world, request->command.machine);
+    const octo_node_id machine = request->command.machine;
+    const bool judged = request->disturbance != 0 && !request->may_close &&
+                        request->disturbance == operator_disturbance(world, machine);
+
+    if (judged)
+        case_judged(world, CHECK_ADMIN_RESULT);
+    else if (operator_harmed(world, machine, request->sent))
+        case_exempted(world, CHECK_ADMIN_RESULT);
+    else
+        case_not_judged(world, CHECK_ADMIN_RESULT);
+    return judged;
 }
 
 /* Returns true if the answer passes on the result of the kernel. */
@@ -233,11 +243,12 @@ static void snapshot_judge(struct octo_world *world, const struct request *reque
 {
     const octo_node_id machine = request->command.machine;
     const struct answer *answer = &request->answer;
+    const bool must_succeed = undisturbed(world, request);
 
     if (!answer->ok) {
         /* A snapshot begins with a read, for which the clients may leave no place. */
         const bool crowded = answer->busy && server_clients_crowd_leader(world);
-        if (!crowded && undisturbed(world, request))
+        if (!crowded && must_succeed)
             request_fail(world, request, "reports an error, although nothing has failed");
     } else if (answer->value >
                octo_oracles_saved(operator_oracles(world), machine, &replicas_of(world)->images)) {
@@ -271,9 +282,12 @@ static bool forwarding_failed(struct octo_world *world, const struct request *re
 {
     const bool unknown = request->answer.code == OCTO_ERR_TIMED_OUT;
 
-    if (!request->command.forward || request->answer.ok)
+    if (!request->command.forward)
         return false;
-    if (unknown && !request->decided && !request->deposed && undisturbed(world, request))
+    const bool must_reach = undisturbed(world, request);
+    if (request->answer.ok)
+        return false;
+    if (unknown && !request->decided && !request->deposed && must_reach)
         request_fail(world, request, "gives up on the leader, although nothing has failed");
     return unknown || request->executor == 0;
 }

@@ -132,22 +132,27 @@ bool operator_exempt(struct octo_world *world, octo_node_id machine, octo_time_n
 }
 
 /* A snapshot may find damage of any age. */
+bool operator_harmed(const struct octo_world *world, octo_node_id machine, octo_time_ns since)
+{
+    return harmed(world, machines_members(world), harms_disturbing(world),
+                  disturbed_from(world, since)) ||
+           harmed(world, 1u << machine, HARM_DAMAGE, 0);
+}
+
 uint64_t operator_disturbance(const struct octo_world *world, octo_node_id machine)
 {
     const struct operator_state *state = operator_of(world);
     const octo_node_id leader = replicas_leader(world);
-    const octo_time_ns harmed =
-        harmed_until(world, machines_members(world), harms_disturbing(world));
     struct octo_node_view view;
 
-    if ((harmed != 0 && harmed >= disturbed_from(world, world->now)) || !timeouts_suffice(world) ||
-        harmed_until(world, 1u << machine, HARM_DAMAGE) != 0)
+    if (operator_harmed(world, machine, world->now) || !timeouts_suffice(world))
         return 0;
     if (leader == 0 || procedure_runs(&state->procedure) ||
         (machines_members(world) >> machine & 1) == 0 || !replica_look(world, machine, &view) ||
         view.leader != replicas_of(world)->ids[leader])
         return 0;
-    return 1 + state->disruptions + world->elections + harmed;
+    return 1 + state->disruptions + world->elections +
+           harmed_until(world, machines_members(world), harms_disturbing(world));
 }
 
 /* ---- Windows --------------------------------------------------------------------------------- */

@@ -306,6 +306,10 @@ void operator_wake(struct octo_world *world, octo_time_ns time);
 /* operator_on_duty returns true while the operator may begin something. */
 bool operator_on_duty(const struct octo_world *world);
 
+/* operator_harmed returns true if a fault may make a request to a machine fail that was sent at
+ * `since`. */
+bool operator_harmed(const struct octo_world *world, octo_node_id machine, octo_time_ns since);
+
 /* operator_disturbance returns a number that changes whenever something happens that may make a
  * machine's request to the leader fail. It returns 0 if such a request may fail anyway. */
 uint64_t operator_disturbance(const struct octo_world *world, octo_node_id machine);
