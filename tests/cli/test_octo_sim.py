@@ -336,6 +336,40 @@ class Hosts(unittest.TestCase):
                 self.assertEqual((failed[4] > 0, failed[200]), (True, 0), host)
 
 
+class StrictPhase(FolderCase):
+    STEPS = {"members", "service", "idle", "backup", "failover", "divergence"}
+
+    def runs(self, *words):
+        done = sim("--seeds", "1..12", "--ops", 60, *words, "--json")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return [run for run in map(json.loads, done.stdout.splitlines()) if "seed" in run]
+
+    def steps(self, run, count):
+        return {step for step in self.STEPS if run["checks"][f"strict-{step}"][count]}
+
+    def test_each_step_is_judged_or_reported_as_not_judged(self):
+        for host, nodes, never in (("server", 3, set()), ("kernel", 3, {"backup", "divergence"}),
+                                   ("server", 1, {"failover", "divergence"})):
+            with self.subTest(host=host, nodes=nodes):
+                runs = self.runs("--host", host, "--nodes", nodes)
+                for run in runs:
+                    self.assertEqual(self.steps(run, "judged") ^ self.steps(run, "not_judged"), self.STEPS)
+                    self.assertEqual(self.steps(run, "exempted"), set())
+                self.assertEqual(set().union(*(self.steps(run, "judged") for run in runs)), self.STEPS - never)
+
+    def test_its_kill_and_its_operations_are_not_counted(self):
+        runs = [run for run in self.runs("--host", "kernel") if "failover" in self.steps(run, "judged")]
+        self.assertIn(0, [run["crashes"] for run in runs])
+        self.assertEqual({run["acked"] + run["failed"] + run["unknown"] for run in runs}, {60})
+
+    def test_runs_without_faults_or_liveness_have_none(self):
+        scenario = self.home / "safety.yaml"
+        scenario.write_text("name: safety\nsummary: Safety alone\nmix: swarm\noracles:\n  liveness: off\n")
+        for words in (("--faults", "none"), ("--scenario", scenario)):
+            for run in self.runs(*words):
+                self.assertEqual(self.steps(run, "judged") | self.steps(run, "not_judged"), set(), words)
+
+
 class Traces(unittest.TestCase):
     def test_trace_file(self):
         with tempfile.TemporaryDirectory() as folder:
