@@ -230,18 +230,31 @@ void octo_node_members_apply(struct octo_node *node, struct octo_step *step,
     octo_raft_members_settle(&node->raft, step, &members);
 }
 
-/* A leader has applied the newest change. */
-__attribute__((noinline)) static void change_go_on(struct octo_node *node, struct octo_step *step)
+/* Returns true if the entry that ends a joint configuration has been appended. */
+static bool joint_finish(struct octo_node *node, struct octo_step *step)
 {
     const struct octo_raft *raft = &node->raft;
     struct octo_members next;
 
+    if (raft->commit < raft->term_first)
+        return false;
+    octo_members_finish(&raft->members, &next);
+    if (members_propose(node, step, &next) == OCTO_ERR_OK)
+        return true;
+    octo_step_deadline(step, step->now + node->config.heartbeat_ns); /* as soon as there is room */
+    return false;
+}
+
+/* A leader has applied the newest change. */
+__attribute__((noinline)) static void change_go_on(struct octo_node *node, struct octo_step *step)
+{
+    const struct octo_raft *raft = &node->raft;
+
     if (raft->members.outgoing != 0) {
-        if (raft->commit < raft->term_first)
-            return;
-        octo_members_finish(&raft->members, &next);
-        if (members_propose(node, step, &next) != OCTO_ERR_OK) /* as soon as there is room */
-            octo_step_deadline(step, step->now + node->config.heartbeat_ns);
+        /* A node that was elected before it knew of an earlier change may be in neither half. */
+        if (!joint_finish(node, step) &&
+            (octo_members_voting(&raft->members) & octo_members_bit(raft->slot)) == 0)
+            octo_raft_members_leave(&node->raft, step);
         return;
     }
     if (node->change_token != 0)

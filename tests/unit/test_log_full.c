@@ -87,6 +87,15 @@ static void next_term(struct bench *bench, struct octo_entry entry)
     cr_assert_eq(bench_view(bench).last, view.last + 1);
 }
 
+static void members_append(struct bench *bench, const struct octo_members *members)
+{
+    uint8_t bytes[OCTO_MEMBERS_BYTES_MAX];
+
+    next_term(bench, (struct octo_entry){.kind = OCTO_ENTRY_MEMBERS,
+                                         .command = bytes,
+                                         .size = octo_members_encode(members, bytes)});
+}
+
 static void noops(struct bench *bench, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++)
@@ -163,7 +172,6 @@ Test(log_full, a_pile_shuts_out_a_removed_node)
         const struct octo_members_change removal = {.kind = OCTO_MEMBERS_REMOVE, .id = 3};
         struct bench *bench = bench_new(1, 3);
         struct octo_members first, joint, last;
-        uint8_t bytes[OCTO_MEMBERS_BYTES_MAX];
 
         bench->config.log_entries_max = ENTRIES;
         bench->config.log_keep_entries = 0;
@@ -173,14 +181,42 @@ Test(log_full, a_pile_shuts_out_a_removed_node)
         octo_members_first(&first, 3);
         cr_assert_eq(octo_members_change(&first, &removal, 3, &joint), OCTO_ERR_OK);
         octo_members_finish(&joint, &last);
-        next_term(bench, (struct octo_entry){.kind = OCTO_ENTRY_MEMBERS,
-                                             .command = bytes,
-                                             .size = octo_members_encode(&last, bytes)});
+        members_append(bench, &last);
         noops(bench, count);
         bench_vote_request(bench, 3, 100, 1, 99);
         cr_assert_eq(bench_view(bench).vote, count < ENTRIES - LIMIT ? 3 : 0);
         bench_free(bench);
     }
+}
+
+/* Node 1 does not know that its removal is committed, and is elected while node 3 is being removed.
+ * It cannot append before it has learned the clocks. */
+Test(log_full, a_leader_that_is_in_neither_half_does_not_wait_to_end_the_change)
+{
+    struct octo_members_change removal = {.kind = OCTO_MEMBERS_REMOVE, .id = 1};
+    struct bench *bench = bench_new(1, 3);
+    struct octo_members members, joint;
+
+    bench->config.members_max = 3;
+    bench->wall = OCTO_SECOND;
+    bench_boot(bench);
+    bench_settle(bench);
+    octo_members_first(&members, 3);
+    cr_assert_eq(octo_members_change(&members, &removal, 3, &joint), OCTO_ERR_OK);
+    members_append(bench, &joint);
+    octo_members_finish(&joint, &members);
+    members_append(bench, &members);
+    removal.id = 3;
+    cr_assert_eq(octo_members_change(&members, &removal, 3, &joint), OCTO_ERR_OK);
+    members_append(bench, &joint);
+    bench_lead(bench);
+    cr_assert_eq(bench_view(bench).role, OCTO_ROLE_LEADER);
+    for (octo_node_id id = 2; id <= 3; id++)
+        bench_ack(bench, id, bench_view(bench).term, 4);
+    bench_settle(bench);
+    cr_assert_eq(bench_view(bench).applied, 4);
+    cr_assert_eq(bench_mark(bench, OCTO_MARK_TRANSFER_BEGUN), 1);
+    bench_free(bench);
 }
 
 /* ---- A follower that the log has left behind ------------------------------------------------- */
