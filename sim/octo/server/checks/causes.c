@@ -156,8 +156,9 @@ static bool service_owed(struct octo_world *world, const struct sent *sent)
         case_not_judged(world, CHECK_NO_TIMEOUT);
         return false;
     }
-    /* Sessions expire by the leader's clock. */
-    return !exempt(world, CHECK_NO_TIMEOUT, 1u << leader, HARM_CLOCK, since);
+    /* Sessions expire by the leader's clock. A leader that is paused again and again, each time
+     * briefly, also keeps its lead. */
+    return !exempt(world, CHECK_NO_TIMEOUT, 1u << leader, HARM_CLOCK | HARM_PAUSE, since);
 }
 
 /* ---- Outcomes -------------------------------------------------------------------------------- */
