@@ -59,6 +59,7 @@ struct oracle_node {
     octo_node_id id;                    /* its number */
     octo_node_id name;                  /* the id in its messages and files */
     bool stray;                         /* It takes itself for a founder by mistake. */
+    bool solicited;                     /* It was asked for its vote since it last had a leader. */
     bool ready;                         /* READY was seen in this incarnation */
 
     /* Of this incarnation, as of the last step. */

@@ -146,11 +146,25 @@ bool octo_raft_succeeded(const struct octo_raft *raft, const struct octo_members
     return members->items[raft->slot - 1].id > raft->config->node_id;
 }
 
+/* A candidate asks a learner only if its own log makes that a voter, perhaps by an entry that the
+ * learner's log has replaced. It then needs a vote that it cannot get, and its longer log keeps the
+ * other voters from winning. After this many refusals the learner stands itself, and hands over. */
+#define BLOCKED_MAX 4u
+
+void octo_raft_blocks(struct octo_raft *raft)
+{
+    if (raft->blocked < BLOCKED_MAX)
+        raft->blocked++;
+}
+
 /* Whom the newest entry removes may be the only one to have it: nobody with a shorter log gets its
  * vote, so it has to stand itself as long as it does not know that the entry is committed (thesis
  * 4.2.2). */
 bool octo_raft_votes(const struct octo_raft *raft)
 {
+    if (raft->blocked == BLOCKED_MAX &&
+        (raft->members.learners & octo_members_find(&raft->members, raft->config->node_id)) != 0)
+        return true;
     if (raft->members.index == raft->settled.index)
         return voter(raft, &raft->members);
     return raft->stands && !octo_raft_succeeded(raft, &raft->members);

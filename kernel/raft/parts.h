@@ -63,6 +63,8 @@ uint32_t octo_raft_others(const struct octo_raft *raft);
 /* octo_raft_members_fit: false if an entry brings members that this node cannot have. */
 bool octo_raft_members_fit(const struct octo_raft *raft, const struct octo_entry *entry);
 bool octo_raft_votes(const struct octo_raft *raft);
+/* octo_raft_blocks notes that this node has refused a candidate whose log is behind its own. */
+void octo_raft_blocks(struct octo_raft *raft);
 bool octo_raft_disturbs(const struct octo_raft *raft, const struct octo_message *message);
 void octo_raft_learners_watch(struct octo_raft *raft, const struct octo_step *step);
 

@@ -160,10 +160,11 @@ struct octo_raft {
     uint32_t slot;                    /* this node's */
     uint64_t random;                  /* state of the election jitter (K6) */
 
-    const octo_index *applied;         /* the node's */
-    struct octo_members members;       /* by which everything is counted */
-    struct octo_members settled;       /* as of `applied` */
-    bool stands;                       /* this node votes by these, or by an entry between them */
+    const octo_index *applied;   /* the node's */
+    struct octo_members members; /* by which everything is counted */
+    struct octo_members settled; /* as of `applied` */
+    bool stands;                 /* this node votes by these, or by an entry between them */
+    uint8_t blocked; /* candidates that it has refused for their logs since it last had a leader */
     struct octo_position members_seen; /* the log was looked through for them up to here */
 
     enum octo_role role;

@@ -277,6 +277,22 @@ static bool has_voted(const struct octo_oracles *oracles, const struct oracle_no
     return (voters >> node->id & 1) != 0 || node->stray;
 }
 
+/* A learner that a candidate counts as a voter may be the only node that can win. */
+static void solicitation_follow(const struct oracle_step *step)
+{
+    const struct octo_event *const input = step->seen->input;
+    const uint8_t type =
+        input->kind == OCTO_EVENT_MESSAGE && input->message.size > ORACLE_MESSAGE_FIELDS
+            ? input->message.bytes[ORACLE_MESSAGE_TYPE]
+            : 0;
+
+    if (type == OCTO_MESSAGE_PRE_VOTE_REQUEST || type == OCTO_MESSAGE_VOTE_REQUEST)
+        step->node->solicited = true;
+    else if (type == OCTO_MESSAGE_APPEND_REQUEST && step->refused == 0 && step->view.leader != 0 &&
+             octo_get_u64(input->message.bytes + ORACLE_MESSAGE_TERM) == step->view.term)
+        step->node->solicited = false;
+}
+
 /* A leader that has applied the loss of its vote may try one transfer, which takes at most an
  * election timeout, and must then step down (thesis 4.2.2). A transfer to a node with older code
  * begins that time again. Only timer events count, because a node may defer work until one. */
@@ -312,8 +328,9 @@ void oracle_members_followed(struct octo_oracles *oracles, const struct oracle_s
     /* What this step has committed counts. */
     for (; changes->judged < changes->count && !oracles->stopped; changes->judged++)
         change_judge(oracles, step, &changes->items[changes->judged]);
+    solicitation_follow(step);
     if ((step->view.role == OCTO_ROLE_PRE_CANDIDATE || step->view.role == OCTO_ROLE_CANDIDATE) &&
-        !has_voted(oracles, step->node))
+        !has_voted(oracles, step->node) && !step->node->solicited)
         oracle_break(oracles, OCTO_PROPERTY_CONFIG_SAFETY,
                      ABOUT_ELECTION SAY_NODE
                      " stands for election, and nothing in its log has made it a voter",
