@@ -26,6 +26,7 @@
     C(OUTCOME_TIME, "outcome-time")   /* A request has an outcome within its timeout. */          \
     C(EARLY_TIMEOUT, "early-timeout") /* It does not time out before that. */                     \
     C(NO_TIMEOUT, "no-timeout")       /* It does not time out under a steady leader. */           \
+    C(OVERLOAD, "overload")           /* Too many clients get most of the peak throughput. */     \
     C(CONNECTION, "connection")       /* A server keeps the connection of a client. */            \
     C(REPLY, "reply")                 /* A reply is the one that the connection's model gives. */ \
     C(PEER, "peer")                   /* A server takes no peer for silent, and dials in time. */ \

@@ -1,6 +1,7 @@
 /* A link, a disk or a processor limits the cluster to some dozens of writes in a request timeout.
  * First a few clients, which suffice to saturate it, measure that peak. Then 50 times as many write
  * without a pause. The cluster must still acknowledge 80 % of the peak, and serve every client. */
+#include "sim/faults/exempt.h"
 #include "sim/octo/server/clients/state.h"
 
 #define FACTOR          50u
@@ -8,6 +9,7 @@
 #define VALUE_BYTES     400u
 #define WARM_UP         10u /* This many acknowledgements precede the measurement of the peak. */
 #define PEAK_WRITES     60u
+#define FLOOD_TIMEOUTS  2u /* One write of each client takes this many request timeouts. */
 #define PERCENT_MIN     80u
 #define ENTRY_EXTRA     100u           /* A message or a record adds about this to a value. */
 #define FAST_NS         (OCTO_MS / 10) /* Messages and disk operations take about this long. */
@@ -78,8 +80,8 @@ void overload_configure(struct octo_world *world)
         (uint8_t)(replicas->overload_bits / LIMITS % (brief ? AT_ALL : PLACEMENTS));
     if (!tuning_has(&world->options.tuning, OCTO_TUNE_CLIENTS))
         drawing->client_count = CLIENTS;
-    /* One write of each client takes two request timeouts. */
-    const uint64_t per_second = 1 + drawing->client_count * OCTO_SECOND / (2 * timeout_ns(world));
+    const uint64_t per_second =
+        1 + drawing->client_count * OCTO_SECOND / (FLOOD_TIMEOUTS * timeout_ns(world));
     drawing->sample = write_sample;
     drawing->calls_ppm = drawing->read_ppm = 0;
     drawing->burst_ns = drawing->burst_operations = 0;
@@ -208,8 +210,12 @@ void overload_ended(struct octo_world *world, uint32_t number, enum octo_fate ou
         return;
     overload->judged = true;
     /* A scenario may add faults, or have too few operations for a measurement. */
-    if (memchr(world->drawing.on, true, sizeof world->drawing.on) == NULL &&
-        world->options.tuning.step_count == 0 &&
-        world->now >= overload->flood.began + 2 * timeout_ns(world))
-        overload_judge(world);
+    if (memchr(world->drawing.on, true, sizeof world->drawing.on) != NULL ||
+        world->options.tuning.step_count != 0 ||
+        world->now < overload->flood.began + FLOOD_TIMEOUTS * timeout_ns(world)) {
+        case_not_judged(world, CHECK_OVERLOAD);
+        return;
+    }
+    case_judged(world, CHECK_OVERLOAD);
+    overload_judge(world);
 }

@@ -46,9 +46,10 @@ void crowds_create(struct octo_world *world)
                                  .detail = CONNECTION_CROWDS};
     uint64_t bits;
 
+    /* A crowd would distort the measurements of latency and of throughput. */
     if (!cluster_speaks_redis(world) || !churn_usual(&world->options) ||
         world->options.node_count < 3 || feature_on(world, FEATURE_LOW_LATENCY) ||
-        !world_chance(world, &key, CROWDS_PPM, false, &bits))
+        feature_on(world, FEATURE_OVERLOAD) || !world_chance(world, &key, CROWDS_PPM, false, &bits))
         return;
     clients->crowds = pool_take(&clients->pool, sizeof *clients->crowds);
     *clients->crowds = (struct crowds){.windows = 0};
