@@ -25,7 +25,7 @@ static uint64_t members_hash(const struct octo_members *members)
     return octo_hash(bytes, octo_members_encode(members, bytes), 0) | 1;
 }
 
-/* Only a node whose log has changed the members sends introductions. Until the kernel is ready,
+/* Only a log that has changed the members is introduced. Until the kernel is ready,
  * this node does not know whether its own log has. */
 static void decide(struct octo_server *server, struct server_dissenter *peer)
 {

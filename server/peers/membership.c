@@ -1,6 +1,7 @@
 #include "server/process/state.h"
 
-#define REMOVED_BYTES 5u
+#define REMOVED_BYTES  5u
+#define RELAY_TIMEOUTS 4u /* An election has usually ended after this many election timeouts. */
 
 void server_membership_init(struct octo_server *server)
 {
@@ -12,12 +13,33 @@ void server_membership_init(struct octo_server *server)
 void server_membership_connected(struct octo_server *server, octo_node_id node)
 {
     server->membership.to_introduce |= octo_members_bit(octo_slot(node));
+    server->membership.relay.due |= octo_members_bit(octo_slot(node));
 }
 
 bool server_introduction_decode(const uint8_t *bytes, uint32_t size, struct octo_members *members)
 {
     return size != 0 && bytes[0] == SERVER_FRAME_INTRODUCTION &&
            octo_members_decode(bytes + 1, size - 1, members) == OCTO_ERR_OK;
+}
+
+/* Returns true if `members` has a voter that `other` has yet to add or to promote. */
+static bool is_ahead(const struct octo_members *members, const struct octo_members *other)
+{
+    for (uint32_t set = octo_members_voting(members); set != 0; set &= set - 1) {
+        const octo_node_id id = members->items[__builtin_ctz(set) - 1].id;
+        const uint32_t bit = octo_members_find(other, id);
+        if (id > other->id_last || (bit & ~octo_members_voting(other)) != 0)
+            return true;
+    }
+    return false;
+}
+
+static void relay_keep(struct server_relay *relay, const struct octo_members *members)
+{
+    if (!is_ahead(members, &relay->members))
+        return;
+    relay->members = *members;
+    relay->due = UINT32_MAX;
 }
 
 bool server_membership_frame(struct octo_server *server, octo_node_id from, const uint8_t *bytes,
@@ -34,27 +56,57 @@ bool server_membership_frame(struct octo_server *server, octo_node_id from, cons
         return false;
     octo_roster_introduce(&server->membership.table, &members);
     server->membership.table_changed = true;
+    relay_keep(&server->membership.relay, &members);
     return true;
+}
+
+/* Sends an introduction to those of the slots that are up. Returns those whose queues are full. */
+static uint32_t introduction_send(struct octo_server *server, const struct octo_members *members,
+                                  uint32_t slots)
+{
+    uint8_t frame[1 + OCTO_MEMBERS_BYTES_MAX] = {SERVER_FRAME_INTRODUCTION};
+    const uint32_t size = 1 + octo_members_encode(members, frame + 1);
+    uint32_t full = 0;
+
+    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
+        const octo_node_id id = octo_server_peer(server, slot);
+        if ((slots & octo_members_bit(slot)) != 0 && server_peers_up(server, id) &&
+            octo_server_send(server, server->now, id, OCTO_LANE_REQUEST, frame, size) ==
+                OCTO_ERR_FULL)
+            full |= octo_members_bit(slot);
+    }
+    return full;
+}
+
+/* The only node that can win may need the vote of one that has never heard of it. If this node is
+ * all that the other one knows, and cannot vote itself, nobody else can make them acquainted. */
+static void relay(struct octo_server *server)
+{
+    struct server_relay *const kept = &server->membership.relay;
+    struct octo_members own;
+
+    if (server->kernel.view.leader != 0 || kept->at == 0)
+        kept->at = server->now + RELAY_TIMEOUTS * server->kernel.config.election_timeout_ns;
+    if (kept->due == 0 || server->kernel.view.leader != 0)
+        return;
+    octo_node_members(server->kernel.node, &own);
+    if (!is_ahead(&kept->members, &own))
+        kept->due = 0;
+    else if (server->now >= kept->at)
+        kept->due = introduction_send(server, &kept->members, kept->due);
+    else
+        server->membership.due = octo_min_u64(server->membership.due, kept->at);
 }
 
 static void introduce(struct octo_server *server)
 {
-    uint8_t frame[1 + OCTO_MEMBERS_BYTES_MAX] = {SERVER_FRAME_INTRODUCTION};
     struct octo_members members;
 
     octo_node_members(server->kernel.node, &members);
-    const uint32_t size = 1 + octo_members_encode(&members, frame + 1);
     /* A new node's log may still name its predecessor in the slot, for which it would pass. */
     const bool informed = members.index != 0 && members.id_last >= server->options.node_id;
-    const uint32_t due = informed ? server->membership.to_introduce : 0;
-    server->membership.to_introduce = 0;
-    for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
-        const octo_node_id id = octo_server_peer(server, slot);
-        if ((due & octo_members_bit(slot)) != 0 && server_peers_up(server, id) &&
-            octo_server_send(server, server->now, id, OCTO_LANE_REQUEST, frame, size) ==
-                OCTO_ERR_FULL)
-            server->membership.to_introduce |= octo_members_bit(slot);
-    }
+    server->membership.to_introduce =
+        informed ? introduction_send(server, &members, server->membership.to_introduce) : 0;
 }
 
 /* ---- Changes of the members ------------------------------------------------------------------ */
@@ -162,4 +214,6 @@ void server_membership_turn(struct octo_server *server)
     }
     if (server->peers.endpoint != NULL && membership->to_introduce != 0)
         introduce(server);
+    if (server->peers.endpoint != NULL)
+        relay(server);
 }

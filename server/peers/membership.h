@@ -13,12 +13,20 @@ struct server_farewell {
     octo_time_ns until;
 };
 
+/* A node passes on an introduction that is ahead of its log, if no leader brings it that log. */
+struct server_relay {
+    struct octo_members members; /* It has no voters if there is nothing to pass on. */
+    uint32_t due;                /* These slots have not been sent it. */
+    octo_time_ns at;             /* At this time, it will have had no leader for long enough. */
+};
+
 struct server_membership {
     struct server_farewell farewells[OCTO_NODES_MAX]; /* The index is slot - 1. */
-    octo_time_ns due;                                 /* The next farewell ends then. */
+    octo_time_ns due;                                 /* A farewell or a relay is due then. */
     octo_node_id removed_by; /* This peer has said that this node was removed. */
     struct octo_roster table;
     struct server_founders founders;
+    struct server_relay relay;
     bool log_changed;      /* The kernel may have another configuration. */
     bool changed_ever;     /* The log has had a membership change, so a peer may be removed. */
     bool table_changed;    /* The table may have changed. */

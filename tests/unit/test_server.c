@@ -425,6 +425,32 @@ Test(server, an_introduction_waits_for_space_in_the_queue_and_is_sent_once)
     }
 }
 
+Test(server, a_node_without_a_leader_passes_on_an_introduction_that_is_ahead_of_its_log)
+{
+    const octo_time_ns due = server->now + 4 * server->kernel.config.election_timeout_ns;
+    uint8_t frame[1 + OCTO_MEMBERS_BYTES_MAX] = {SERVER_FRAME_INTRODUCTION};
+    struct octo_members members;
+    const struct {
+        octo_time_ns now;
+        octo_node_id leader;
+        uint32_t sent;
+    } turns[] = {{server->now, 1, 0}, {due - 1, 0, 0}, {due, 0, BIT(1) | BIT(2)}, {due, 0, 0}};
+
+    for (uint32_t count = 4; count >= 3; count--) { /* An older one does not replace it. */
+        octo_members_first(&members, count);
+        cr_assert(server_membership_frame(server, 1, frame,
+                                          1 + octo_members_encode(&members, frame + 1)));
+    }
+    for (uint32_t i = 0; i < ROWS(turns); i++) {
+        server->now = turns[i].now;
+        server->kernel.view.leader = turns[i].leader;
+        sent = 0;
+        server_membership_turn(server);
+        cr_assert_eq(sent, turns[i].sent, "turn %u", i);
+        cr_assert_eq(server->membership.due, i == 1 ? due : OCTO_NEVER, "turn %u", i);
+    }
+}
+
 static void quic_tick(struct octo_quic_endpoint *endpoint, octo_time_ns now)
 {
     (void)endpoint, (void)now;
