@@ -169,13 +169,15 @@ static uint32_t spares(const struct wal_segments *segments)
     return segments->count - segments->live;
 }
 
-/* Whether the no-op of a leader is among the entries that wait to be written. */
+/* Whether the no-op of a leader is among the entries that wait to be written. Fetched entries do
+ * not count before they are proven: they may be dropped again. */
 static bool noop_waits(const struct octo_wal *wal)
 {
+    const octo_index last = octo_wal_last(wal);
     struct octo_entry entry;
 
-    for (octo_index i = wal->flush.submitted_index + 1; octo_log_entry(&wal->log, i, &entry); i++)
-        if (entry.kind == OCTO_ENTRY_NOOP)
+    for (octo_index i = wal->flush.submitted_index + 1; i <= last; i++)
+        if (octo_log_entry(&wal->log, i, &entry) && entry.kind == OCTO_ENTRY_NOOP)
             return true;
     return false;
 }
