@@ -15,6 +15,7 @@
 #include "kernel/wal/wal_state.h"
 
 #define IDLE_TIMES 4u /* of election_timeout_ns: so long nobody has wanted anything of it */
+#define TURN_PARTS 4u /* A reader makes way for another after this part of an election timeout. */
 
 /* ---- What is kept ---------------------------------------------------------------------------- */
 
@@ -254,6 +255,34 @@ bool octo_wal_past_entry(struct octo_wal *wal, octo_index index, struct octo_ent
     return false;
 }
 
+/* Returns when another reader may take over. A turn counts from its first entry, so that every
+ * reader advances however slow the disk is. The first to wait goes first, unless it asks no more.
+ */
+static octo_time_ns turn_end(const struct octo_wal *wal, bool first)
+{
+    const struct wal_past *past = &wal->past;
+    const octo_time_ns timeout = wal->config.election_timeout_ns;
+
+    if (past->waiter == 0 || past->served_at == 0)
+        return past->used_at + timeout;
+    return octo_min_u64(past->used_at + timeout,
+                        past->served_at + (first ? 1 : 2) * timeout / TURN_PARTS);
+}
+
+/* A reader goes on where it was, and does not search all segments again in each turn. */
+static void turn_pass(struct wal_past *past, octo_node_id reader)
+{
+    const struct wal_place parked = past->parked[octo_slot(reader) - 1];
+
+    past->parked[octo_slot(past->reader) - 1] = past->from;
+    past->served_at = 0;
+    past->waiter = 0;
+    if (parked.next == 0)
+        return;
+    past->from = past->later = parked;
+    place_set(past, parked);
+}
+
 bool octo_wal_past_seek(struct octo_wal *wal, octo_node_id reader, octo_index index,
                         octo_index settled, octo_time_ns now)
 {
@@ -261,9 +290,13 @@ bool octo_wal_past_seek(struct octo_wal *wal, octo_node_id reader, octo_index in
     struct octo_entry entry;
 
     octo_assert(octo_wal_past_has(wal, index));
-    if (past->reader != reader && past->reader != 0 &&
-        now - past->used_at < wal->config.election_timeout_ns)
-        return false;
+    if (past->reader != reader && past->reader != 0) {
+        if (past->waiter == 0)
+            past->waiter = reader;
+        if (now < turn_end(wal, reader == past->waiter))
+            return false;
+        turn_pass(past, reader);
+    }
     past->reader = reader;
     past->used_at = now;
     if (reading(wal))
@@ -273,6 +306,8 @@ bool octo_wal_past_seek(struct octo_wal *wal, octo_node_id reader, octo_index in
                   past->from.next != 0 && index >= past->from.next ? past->from : beginning(wal));
     if (!octo_wal_past_entry(wal, index, &entry))
         return false;
+    if (past->served_at == 0)
+        past->served_at = now;
     if (past->from.next == 0 || past->from.next > index)
         past->from = past->later = past->now;
     if (past->later.next <= settled) {
@@ -303,7 +338,7 @@ bool octo_wal_past_drive(struct octo_wal *wal, struct octo_step *step)
         octo_step_mark(step, OCTO_MARK_READ_BACK_FAILED);
     past->rescued = past->lost = false;
     past->over = ends(wal, step->now);
-    const octo_time_ns next_reader_at = past->used_at + wal->config.election_timeout_ns;
+    const octo_time_ns next_reader_at = turn_end(wal, step->now < turn_end(wal, true));
     if (past->reader != 0 && step->now < next_reader_at)
         octo_step_deadline(step, next_reader_at);
     for (uint32_t topic = 0; topic < WAL_TOPICS; topic++)

@@ -146,7 +146,7 @@ bool octo_wal_past_has(const struct octo_wal *wal, octo_index index);
 octo_term octo_wal_past_term(const struct octo_wal *wal, octo_index index);
 
 /* octo_wal_past_seek says whether the entry at index (octo_wal_past_has) was read; else it has it
- * read, and is to be asked again after a completion. One node is served at a time, `reader`, which
+ * read, and is to be asked again after a completion. Nodes are served in turns. `reader`
  * may want entries again from `settled` on, and hardly any before. octo_wal_past_entry then gives
  * that one and those that follow, as far as they were read. The command is there until the next
  * call of either. */

@@ -358,6 +358,8 @@ struct wal_past {
     octo_time_ns used_at;
     octo_time_ns needed_at; /* A follower that will need the entries last answered at this time. */
     octo_node_id reader;    /* who was served last; 0: nobody */
+    octo_time_ns served_at; /* It got the first entry of its turn at this time; 0: none yet. */
+    octo_node_id waiter;    /* This other reader was the first to ask during the turn; 0: none. */
     uint32_t topic;         /* that is read */
     bool missed;            /* the other one lacks the next entry */
     bool rescued;           /* an entry came from the other copy: for the coverage probe */
@@ -366,7 +368,8 @@ struct wal_past {
     struct wal_place sought; /* where looking for the next entry began */
     struct wal_place from;   /* what is before is there: reading begins anew here after a loss */
     struct wal_place later;  /* and here when all before this one is */
-    uint32_t window_segment; /* 0: there is no window */
+    struct wal_place parked[OCTO_NODES_MAX]; /* `from` of each slot, when its last turn ended */
+    uint32_t window_segment;                 /* 0: there is no window */
     uint64_t window_base;
     octo_index window_known; /* `known` when it was read */
     uint32_t run_count;

@@ -237,6 +237,29 @@ static octo_index read_all(struct world *world, const struct committed *committe
     return next - 1;
 }
 
+/* Each asks all the time, in the same order, and none of them ever gets to the end. */
+Test(wal_past, three_readers_take_turns)
+{
+    struct world *world = world_make();
+    static struct committed committed;
+    uint32_t served[3] = {0};
+
+    long_log(world, &committed);
+    for (uint32_t round = 0; round < 300; round++) {
+        world->now += world->config.election_timeout_ns / 50;
+        for (uint32_t i = 0; i < 3; i++)
+            served[i] += octo_wal_past_seek(world->wal, 2 + i, 1 + i, 1 + i, world->now);
+        struct octo_step step = world_step_begin(world);
+        world_step_end(world, &step);
+        if (world->pending_count > 0)
+            world_complete(world, 0);
+    }
+    for (uint32_t i = 0; i < 3; i++)
+        cr_assert_gt(4 * served[i], served[0] + served[1] + served[2],
+                     "reader %u was served %u times", i, served[i]);
+    free(world);
+}
+
 static const enum octo_disk_damage damages[] = {OCTO_DAMAGE_FLIP, OCTO_DAMAGE_GARBAGE,
                                                 OCTO_DAMAGE_ZERO, OCTO_DAMAGE_UNREADABLE};
 
