@@ -31,8 +31,8 @@
     C(REPLY, "reply")                 /* A reply is the one that the connection's model gives. */ \
     C(PEER, "peer")                   /* A server takes no peer for silent, and dials in time. */ \
     C(ADMIN_TIME, "admin-time")       /* A command of the operator is answered in time. */        \
-    C(ADMIN_RESULT, "admin-result")   /* A snapshot or a forwarded command does not fail. */      \
-    C(APPLY_RETRY, "apply-retry")     /* A snapshot precedes the retry of a crashing entry. */    \
+    C(ADMIN_RESULT, "admin-result")   /* Without a cause, it does not fail either. */             \
+    C(APPLY_RETRY, "apply-retry")     /* The state is saved before a crash may recur. */          \
     C(EXIT, "exit")                   /* A process does not exit for good. */                     \
     C(BACKUP, "backup")               /* A backup or a recovery succeeds. */                      \
     C(DIVERGENCE, "divergence")       /* A node whose state differs is stopped in time. */        \

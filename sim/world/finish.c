@@ -17,7 +17,7 @@
 /* A scenario may require several procedures in a row, and faults delay each of them. */
 #define REQUIRED_WINDOWS_MAX (4 * WINDOWS_MAX)
 
-/* A pre-vote and a vote take this many messages, and as many writes and syncs of votes. */
+/* An election takes this many messages, and as many writes and syncs. */
 #define ELECTION_STEPS 4u
 
 /* Returns true if the cluster is at rest. Otherwise it writes the reason to `why`. */
