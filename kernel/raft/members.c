@@ -147,8 +147,8 @@ bool octo_raft_succeeded(const struct octo_raft *raft, const struct octo_members
 }
 
 /* A candidate asks a learner only if its own log makes that a voter, perhaps by an entry that the
- * learner's log has replaced. It then needs a vote that it cannot get, and its longer log keeps the
- * other voters from winning. After this many refusals the learner stands itself, and hands over. */
+ * learner's log has replaced. That candidate cannot get the vote, and its own log keeps the other
+ * voters from winning. After this many refusals the learner stands itself, and hands over. */
 #define BLOCKED_MAX 4u
 
 void octo_raft_blocks(struct octo_raft *raft)

@@ -338,6 +338,7 @@ bool octo_wal_past_drive(struct octo_wal *wal, struct octo_step *step)
         octo_step_mark(step, OCTO_MARK_READ_BACK_FAILED);
     past->rescued = past->lost = false;
     past->over = ends(wal, step->now);
+    /* The first waiter's time comes first, and then that of the others. */
     const octo_time_ns next_reader_at = turn_end(wal, step->now < turn_end(wal, true));
     if (past->reader != 0 && step->now < next_reader_at)
         octo_step_deadline(step, next_reader_at);
