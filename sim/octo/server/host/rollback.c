@@ -14,9 +14,9 @@ bool rollback_active(const struct octo_world *world, octo_node_id machine)
     return rollback_of(world, machine)->active;
 }
 
-bool rollback_halted(const struct octo_world *world, octo_node_id machine)
+enum octo_err rollback_halt(const struct octo_world *world, octo_node_id machine)
 {
-    return rollback_of(world, machine)->halt != OCTO_ERR_OK;
+    return rollback_of(world, machine)->halt;
 }
 
 /* ---- The witness ----------------------------------------------------------------------------- */
@@ -103,7 +103,9 @@ bool rollback_begin(struct octo_world *world, octo_node_id machine, bool initial
 
 void rollback_abandon(struct octo_world *world, octo_node_id machine)
 {
-    text_request(world, machine, "operator", "wipes the directory, as no leader is a witness");
+    text_request(world, machine, "operator", "wipes the directory, as %s",
+                 rollback_halt(world, machine) != OCTO_ERR_OK ? "the node has halted"
+                                                              : "no leader is a witness");
     backups_erase(world, machine);
     world->hosts[machine].formatted = true;
 }

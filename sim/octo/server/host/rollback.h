@@ -27,10 +27,10 @@ bool rollback_copy(struct octo_world *world, octo_node_id machine, bool initiali
 bool rollback_begin(struct octo_world *world, octo_node_id machine, bool initialized);
 void rollback_cancel(struct octo_world *world);
 
-/* rollback_halted returns true once a process of the machine has halted and exited. Until then,
+/* rollback_halt returns the reason once a process of the machine has halted and exited. Until then,
  * rollback_witnessed says whether that is still due. If it is not, rollback_abandon wipes the disk
  * of the machine, which must be down. */
-bool rollback_halted(const struct octo_world *world, octo_node_id machine);
+enum octo_err rollback_halt(const struct octo_world *world, octo_node_id machine);
 bool rollback_witnessed(const struct octo_world *world, octo_node_id machine);
 void rollback_abandon(struct octo_world *world, octo_node_id machine);
 

@@ -324,18 +324,20 @@ static enum progress roll_back(struct octo_world *world, struct procedure *proce
     return PROGRESS_DONE;
 }
 
-/* The node has to halt again after a restart. If the witness is lost, the node is taken away. */
+/* The node has to halt again after a restart. It is taken away if the witness is lost, or if a
+ * fault has halted it first: it may then start again, and would hear nobody. */
 static enum progress halt_await(struct octo_world *world, struct procedure *procedure,
                                 octo_node_id machine)
 {
     const bool taken = (procedure->held >> machine & 1) != 0;
+    const enum octo_err halt = rollback_halt(world, machine);
 
-    if (!taken && rollback_halted(world, machine)) {
+    if (!taken && halt == OCTO_ERR_ROLLED_BACK) {
         if (procedure->tries++ == 0)
             cluster_start(world, machine);
         return procedure->tries > 1 ? PROGRESS_DONE : PROGRESS_WAITS;
     }
-    if ((!taken && rollback_witnessed(world, machine)) ||
+    if ((!taken && halt == OCTO_ERR_OK && rollback_witnessed(world, machine)) ||
         kill_machine(world, procedure, machine) == PROGRESS_WAITS)
         return PROGRESS_WAITS;
     rollback_abandon(world, machine);
