@@ -54,7 +54,7 @@ void user_survey(struct octo_world *world, struct octo_quorums *quorums)
     bool fits = quorum_add(&reported, user_raft_voters(world, host_leader(world)));
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if (user_of(world)->nodes[id].stopping)
-            health_node_fault(world, id, world->now);
+            harms_add(world, id, HARM_HINDERED, world->now);
         if (user_raft_voters(world, id) != 0)
             fits &= quorum_add(&reported, user_raft_voters(world, id));
     }

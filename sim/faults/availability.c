@@ -29,7 +29,7 @@ octo_time_ns availability_since(const struct octo_world *world, octo_node_id nod
 {
     const octo_time_ns since = node_since(world, node, 0);
 
-    return since < world->availability.health.looked ? since : OCTO_NEVER;
+    return since < world->harms->looked ? since : OCTO_NEVER;
 }
 
 /* ---- Waits ----------------------------------------------------------------------------------- */
@@ -38,11 +38,12 @@ octo_time_ns availability_since(const struct octo_world *world, octo_node_id nod
 static octo_time_ns endpoints_since(const struct octo_world *world,
                                     const struct octo_waiter *waiter)
 {
-    const struct octo_health *const health = &world->availability.health;
+    const struct harms *const harms = world->harms;
     const octo_node_id node = waiter->node;
+    const octo_time_ns detached = world->availability.health.detached_until[node];
 
-    return octo_max_u64(octo_max_u64(waiter->asked, health->node_until[node]),
-                        octo_max_u64(health->link_until[0][node], health->detached_until[node]));
+    return octo_max_u64(octo_max_u64(waiter->asked, harms->node_until[node]),
+                        octo_max_u64(harms->link_until[0][node], detached));
 }
 
 /* Returns the part of a wait, up to now, that was spent at nodes of a sound majority. Earlier
@@ -50,7 +51,7 @@ static octo_time_ns endpoints_since(const struct octo_world *world,
 static octo_time_ns sound_wait(const struct octo_world *world, const struct octo_waiter *waiter,
                                octo_time_ns *first)
 {
-    const octo_time_ns link = world->availability.health.link_until[0][waiter->node];
+    const octo_time_ns link = world->harms->link_until[0][waiter->node];
     const octo_time_ns since = octo_max_u64(octo_max_u64(waiter->asked, link),
                                             node_since(world, waiter->node, waiter->asked));
     const bool continues = waiter->waited != 0 && health_since(world, 0, *first) <= *first;
@@ -167,12 +168,12 @@ void availability_answered(struct octo_world *world, uint32_t number)
 
 static bool minority_faulty(const struct octo_world *world, octo_time_ns from)
 {
-    const struct octo_health *const health = &world->availability.health;
-    const uint32_t members = health->quorums.members;
+    const struct harms *const harms = world->harms;
+    const uint32_t members = world->availability.health.quorums.members;
 
     for (octo_node_id a = 1; a <= world->options.node_count; a++) {
         for (octo_node_id b = a; (members >> a & 1) != 0 && b <= world->options.node_count; b++) {
-            const octo_time_ns until = a == b ? health->node_until[a] : health->link_until[a][b];
+            const octo_time_ns until = a == b ? harms->node_until[a] : harms->link_until[a][b];
             if ((members >> b & 1) != 0 && until > from)
                 return true;
         }

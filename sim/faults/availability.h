@@ -1,10 +1,10 @@
 /* This checks the property `availability`, in every phase of every run. It is private to sim/.
  *
- * health.c records until when each node and each link was affected by a fault. A *sound majority*
- * is a set of nodes that contains a majority of every configuration that may be in force and a node
- * that can lead, and whose nodes and links are all free of faults. availability.c measures how long
- * each client waits beside such a majority, and compares that with the engine's bound. Both only
- * observe, so they do not change a run. docs/simulator.md has the definition for users.
+ * A *sound majority* is a set of nodes that contains a majority of every configuration that may be
+ * in force and a node that can lead, and whose nodes and links are all free of harm (exempt.h).
+ * health.c finds such sets. availability.c measures how long each client waits beside one, and
+ * compares that with the engine's bound. Both only observe, so they do not change a run.
+ * docs/simulator.md has the definition for users.
  */
 #ifndef OCTO_SIM_FAULTS_AVAILABILITY_H
 #define OCTO_SIM_FAULTS_AVAILABILITY_H
@@ -18,16 +18,11 @@ struct octo_quorums {
     uint16_t candidates;             /* These may lead. If none may, nothing is judged. */
 };
 
-/* The times are virtual, and may lie in the future. Endpoint 0 of a link stands for the clients. */
 struct octo_health {
-    octo_time_ns node_until[OCTO_SIM_NODES_MAX + 1];
-    octo_time_ns link_until[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
     /* The endpoint had a faulty link to a leader that others kept in office. */
     octo_time_ns detached_until[OCTO_SIM_NODES_MAX + 1];
     octo_time_ns quorums_since; /* Earlier configurations had no sound majority before this time. */
-    octo_time_ns looked;        /* Faults that last were recorded up to this time. */
     struct octo_quorums quorums;
-    uint32_t disks; /* These nodes have had a fault since the last look at their disks. */
 };
 
 /* Waiters are numbered. A client has its own number, and the operator has this one. */
@@ -49,18 +44,9 @@ struct octo_availability {
     struct octo_sim_availability counts;
 };
 
-/* ---- Faults (health.c) ----------------------------------------------------------------------- */
+/* ---- Majorities (health.c) ------------------------------------------------------------------- */
 
-/* record_fault calls health_fault, which covers every fault that is over at once. The other two
- * report that a node, or the link between two endpoints, is affected now and until the given time.
- * Nodes that are down, paused or halted, and links that are cut, need no report. */
-void health_fault(struct octo_world *world, enum octo_fault fault, octo_node_id a, octo_node_id b,
-                  uint64_t detail);
-void health_node_fault(struct octo_world *world, octo_node_id id, octo_time_ns until);
-void health_link_fault(struct octo_world *world, octo_node_id a, octo_node_id b,
-                       octo_time_ns until);
-
-/* health_look records the faults that last, and asks the engine for its membership. */
+/* health_look records which nodes are hindered, and asks the engine for its membership. */
 void health_look(struct octo_world *world);
 
 /* health_majority returns true if a set holds a majority of every configuration, sound or not. */

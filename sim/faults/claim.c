@@ -41,7 +41,7 @@ void claim_survey(struct octo_world *world, struct octo_quorums *quorums)
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if ((rotten >> id & 1) != 0 || is_down_by_fault(world, id))
-            health_node_fault(world, id, world->now);
+            harms_add(world, id, HARM_HINDERED, world->now);
     }
     quorums->members = (uint16_t)((2u << world->options.node_count) - 2);
     quorums->sets[0] = quorums->candidates = quorums->members;

@@ -6,16 +6,7 @@
 
 _Static_assert(COUNTED_CHECK_COUNT <= 64, "a set of checks is one word");
 
-struct harms {
-    octo_time_ns until[OCTO_SIM_NODES_MAX + 1][HARM_KINDS];
-    octo_time_ns next_look;
-    uint32_t stopped; /* These nodes have not started since a fault stopped them. */
-    uint32_t stopped_in[OCTO_SIM_NODES_MAX + 1]; /* They had these incarnations. */
-    uint32_t slowed; /* The disks of these nodes have been slow since the last look. */
-    struct case_counts cases;
-};
-
-/* The faults of links are in struct octo_health. */
+/* These are the harms to nodes. harms_fault knows the faults of links. */
 static const uint16_t HARMS[OCTO_FAULT_COUNT] = {
     [OCTO_FAULT_KILL] = HARM_STOP,
     [OCTO_FAULT_TERMINATE] = HARM_STOP,
@@ -66,12 +57,18 @@ uint32_t harms_of(enum octo_fault fault)
     return HARMS[fault];
 }
 
+/* The time 0 would mean no harm. */
+static void extend(octo_time_ns *end, octo_time_ns until)
+{
+    *end = octo_max_u64(*end, octo_max_u64(until, 1));
+}
+
 void harms_add(struct octo_world *world, octo_node_id id, uint32_t harms, octo_time_ns until)
 {
     octo_assert(id <= OCTO_SIM_NODES_MAX);
     for (uint32_t rest = harms; rest != 0; rest &= rest - 1) {
-        octo_time_ns *const end = &world->harms->until[id][__builtin_ctz(rest)];
-        *end = octo_max_u64(*end, octo_max_u64(until, 1));
+        extend(&world->harms->until[id][__builtin_ctz(rest)], until);
+        extend(&world->harms->node_until[id], until);
     }
     if ((harms & HARM_DISK_SLOW) != 0)
         world->harms->slowed |= 1u << id;
@@ -79,6 +76,17 @@ void harms_add(struct octo_world *world, octo_node_id id, uint32_t harms, octo_t
         world->harms->stopped |= 1u << id;
         world->harms->stopped_in[id] = world->hosts[id].incarnation;
     }
+}
+
+static octo_node_id endpoint(octo_node_id actor)
+{
+    return actor > OCTO_SIM_NODES_MAX ? 0 : actor;
+}
+
+void harms_link(struct octo_world *world, octo_node_id a, octo_node_id b, octo_time_ns until)
+{
+    extend(&world->harms->link_until[endpoint(a)][endpoint(b)], until);
+    extend(&world->harms->link_until[endpoint(b)][endpoint(a)], until);
 }
 
 /* Returns the harms that the world keeps doing to a node. */
@@ -100,14 +108,20 @@ static uint32_t lasting(const struct octo_world *world, octo_node_id id)
     return harms | (steps_ail(world, id, OCTO_SIM_FAIL) ? HARM_DISK_ERROR : 0);
 }
 
-void harms_fault(struct octo_world *world, enum octo_fault fault, octo_node_id id, uint64_t detail)
+/* A partition counts by the links that it cuts, and a duplicated message does no harm. The next
+ * look sees whether harm to a node lasts. */
+void harms_fault(struct octo_world *world, enum octo_fault fault, octo_node_id a, octo_node_id b,
+                 uint64_t detail)
 {
-    if (HARMS[fault] == 0 || id > OCTO_SIM_NODES_MAX)
-        return;
-    /* The next look sees whether the fault lasts. */
-    harms_add(world, id, HARMS[fault],
-              fault == OCTO_FAULT_PAUSE ? detail
-                                        : octo_max_u64(world->now, world->harms->next_look));
+    if (fault == OCTO_FAULT_MESSAGE_DELAYED)
+        harms_link(world, a, b, world->now + detail);
+    else if (fault == OCTO_FAULT_MESSAGE_LOST || fault == OCTO_FAULT_MESSAGE_CORRUPTED ||
+             fault == OCTO_FAULT_CONNECTION_RESET)
+        harms_link(world, a, b, world->now);
+    else if (fault == OCTO_FAULT_PAUSE)
+        harms_add(world, a, HARM_PAUSE, detail);
+    else if (endpoint(a) != 0)
+        harms_add(world, a, HARMS[fault], octo_max_u64(world->now, world->harms->next_look));
 }
 
 void harms_look(struct octo_world *world, octo_time_ns next)
@@ -126,25 +140,25 @@ void harms_look(struct octo_world *world, octo_time_ns next)
         if (stage_late(world, id) != 0) /* Its messages are still in flight when the fault ends. */
             harms_add(world, id, HARM_LINK, next + stage_late(world, id));
     }
+    for (octo_node_id from = 0; from <= world->options.node_count; from++) {
+        for (uint32_t set = network_cuts(world, from); set != 0; set &= set - 1)
+            harms_link(world, from, (octo_node_id)__builtin_ctz(set), world->now);
+    }
+    harms->looked = world->now;
     harms->next_look = next;
 }
 
-/* A link that is cut, or that the last look has found faulty, stays so until the next look. */
+/* A link that has been faulty at the last look or since then stays so until the next one. */
 static octo_time_ns links_until(const struct octo_world *world, octo_node_id id, uint32_t others)
 {
-    const struct octo_health *const health = &world->availability.health;
+    const struct harms *const harms = world->harms;
     octo_time_ns until = 0;
-    bool cut = false;
 
     for (octo_node_id other = 0; other <= world->options.node_count; other++) {
-        if ((others >> other & 1) == 0)
-            continue;
-        until = octo_max_u64(until, health->link_until[id][other]);
-        cut = cut || network_is_cut(world, id, other) || network_is_cut(world, other, id);
+        if ((others >> other & 1) != 0)
+            until = octo_max_u64(until, harms->link_until[id][other]);
     }
-    return cut || (health->looked != 0 && until >= health->looked)
-               ? octo_max_u64(until, world->harms->next_look)
-               : until;
+    return until != 0 && until >= harms->looked ? octo_max_u64(until, harms->next_look) : until;
 }
 
 octo_time_ns harmed_until(const struct octo_world *world, uint32_t nodes, uint32_t harms)

@@ -25,14 +25,30 @@ enum harm {
     HARM_DISK_LOST = 1u << 10, /* The disk is wiped, swapped or rolled back. */
     HARM_STATE = 1u << 11,     /* The state machine crashes or diverges. */
     HARM_DATA_LOST = 1u << 12, /* The damage or the lost disk may have hit the node's only copy. */
+    /* Earlier harm, or an order of the operator, still keeps the node from serving. It is down,
+     * reads a damaged disk, or lacks what it has lost. HARM_ANY leaves this out. */
+    HARM_HINDERED = 1u << 13,
 };
-#define HARM_KINDS       13u
+#define HARM_KINDS       14u
 /* A disk that is only slow does all that it is asked to. These harms go beyond that. */
 #define HARM_DISK_FAULTY (HARM_DISK_FULL | HARM_DISK_ERROR | HARM_DAMAGE | HARM_DISK_LOST)
-#define HARM_ANY         ((1u << HARM_KINDS) - 1)
+#define HARM_ANY         (HARM_HINDERED - 1u)
 #define EVERY_NODE       (~1u)
 
 /* ---- The record ------------------------------------------------------------------------------ */
+
+/* Only exempt.c writes this. The times are virtual, and may lie in the future. What reaches up to
+ * `looked` may still last. Endpoint 0 of a link stands for the clients. */
+struct harms {
+    octo_time_ns until[OCTO_SIM_NODES_MAX + 1][HARM_KINDS];
+    octo_time_ns node_until[OCTO_SIM_NODES_MAX + 1]; /* This is the latest over all kinds. */
+    octo_time_ns link_until[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
+    octo_time_ns looked, next_look;
+    uint32_t stopped; /* These nodes have not started since a fault stopped them. */
+    uint32_t stopped_in[OCTO_SIM_NODES_MAX + 1]; /* They had these incarnations. */
+    uint32_t slowed; /* The disks of these nodes have been slow since the last look. */
+    struct case_counts cases;
+};
 
 /* harms_create returns NULL if the arena is full. */
 struct harms *harms_create(struct octo_arena *arena) OCTO_MUST_USE;
@@ -40,10 +56,12 @@ struct harms *harms_create(struct octo_arena *arena) OCTO_MUST_USE;
 /* harms_of returns the harms that a kind of fault does to its node. */
 uint32_t harms_of(enum octo_fault fault);
 
-/* record_fault calls harms_fault. harms_add records harm that lasts until the given time, for a
- * fault whose subject or end record_fault cannot know. */
-void harms_fault(struct octo_world *world, enum octo_fault fault, octo_node_id id, uint64_t detail);
+/* record_fault calls harms_fault. The other two record harm to a node or a link that lasts until
+ * the given time, for a fault whose subject or end record_fault cannot know. */
+void harms_fault(struct octo_world *world, enum octo_fault fault, octo_node_id a, octo_node_id b,
+                 uint64_t detail);
 void harms_add(struct octo_world *world, octo_node_id id, uint32_t harms, octo_time_ns until);
+void harms_link(struct octo_world *world, octo_node_id a, octo_node_id b, octo_time_ns until);
 /* harms_look extends the harms that still last to the time of the next look. */
 void harms_look(struct octo_world *world, octo_time_ns next);
 

@@ -135,7 +135,7 @@ void simfs_fault(struct fs_volume *volume, enum octo_fault fault, const char *te
     struct octo_world *const world = volume->world;
 
     world->faults[fault]++;
-    harms_fault(world, fault, volume->host->id, 0);
+    harms_fault(world, fault, volume->host->id, 0, 0);
     world->hash = record_chain(world->hash, RECORD_FAULT | fault, volume->host->id);
     text_request(world, volume->host->id, "fault", "%s %s", octo_fault_text(fault), text);
 }

@@ -91,7 +91,7 @@ void replicas_stage_began(struct octo_world *world, uint32_t broken)
  * contact for that long. It then lacks nothing, whatever it reports. */
 static bool healed(struct octo_world *world, octo_node_id id, const struct octo_node_view *view)
 {
-    const struct octo_health *health = &world->availability.health;
+    const struct harms *const harms = world->harms;
     struct octo_replicas *const replicas = replicas_of(world);
     struct replica_contact *const contact = &replicas->nodes[id].contact;
     const octo_node_id leader = octo_oracles_node(replicas->oracles, view->leader);
@@ -105,8 +105,8 @@ static bool healed(struct octo_world *world, octo_node_id id, const struct octo_
         return true;
     const bool undisturbed =
         leader != 0 && view->term == contact->term && replica_look(world, leader, &leading) &&
-        replicas->outdated == 0 && health->node_until[leader] < contact->since &&
-        health->link_until[leader][id] < contact->since && !host_is_paused(world, id);
+        replicas->outdated == 0 && harms->node_until[leader] < contact->since &&
+        harms->link_until[leader][id] < contact->since && !host_is_paused(world, id);
     if (!undisturbed) {
         contact->term = view->term;
         contact->since = world->now;
@@ -136,7 +136,7 @@ static void lost_connections_survey(struct octo_world *world)
             continue;
         const octo_node_id other = connection->socket->other->machine;
         if (other != 0 && replica_look(world, other, &view) && view.commit < leading.base)
-            health_link_fault(world, leader, other, world->now);
+            harms_link(world, leader, other, world->now);
     }
 }
 
@@ -145,14 +145,14 @@ static void servers_survey(struct octo_world *world, struct octo_quorums *quorum
     lost_connections_survey(world);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if (cluster_stopping(world, id))
-            health_node_fault(world, id, world->now);
+            harms_add(world, id, HARM_HINDERED, world->now);
         if (cluster_settings(world, id)->options.never_leads)
             quorums->candidates &= (uint16_t) ~(1u << id);
         for (octo_node_id other = 1; other < id; other++) {
             const uint32_t pair = 1u << id | 1u << other;
             if (id > cluster_founders(world) && (quorums->members & pair) == pair &&
                 !operator_acquainted(world, id, other))
-                health_link_fault(world, id, other, world->now);
+                harms_link(world, id, other, world->now);
         }
     }
 }
@@ -170,7 +170,7 @@ void replicas_survey(struct octo_world *world, struct octo_quorums *quorums)
         struct octo_node_view view;
         if (harmed(world, 1u << id, HARM_DATA_LOST, 0) && replica_look(world, id, &view) &&
             view.floor_index != 0 && !healed(world, id, &view))
-            health_node_fault(world, id, world->now);
+            harms_add(world, id, HARM_HINDERED, world->now);
     }
     if (replicas_of(world)->server != NULL)
         servers_survey(world, quorums);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #define SECTOR_TRIES   33u /* A boot reads a sector this often before it gives it up. */
+#define SECTOR_PASSES  4u  /* It may come back to the sector, and the operator may restart it. */
 #define EXPECTED_READS 40u /* If this many are expected, the chance of none is one in 10^17. */
 
 /* ---- The verdict ----------------------------------------------------------------------------- */
@@ -155,18 +156,9 @@ static bool check_end(struct octo_world *world, bool rests)
            repairs_explained(world);
 }
 
-static uint64_t sectors_given_up(const struct octo_world *world)
-{
-    uint64_t counts[OCTO_MARK_COUNT];
-
-    marks(world, counts);
-    return counts[OCTO_MARK_SECTOR_UNREADABLE];
-}
-
 static void healing_began(struct octo_world *world)
 {
     replicas_of(world)->catch_up_to = 0;
-    replicas_of(world)->unreadable_before = sectors_given_up(world);
     if (replicas_of(world)->operator_state != NULL)
         operator_healing_began(world);
 }
@@ -187,15 +179,18 @@ static uint64_t progress(struct octo_world *world)
     return reached;
 }
 
-/* Boots spend time on unreadable sectors, of which a long run leaves hundreds. */
+/* Boots spend time on unreadable sectors, of which a long run leaves hundreds. Each read that the
+ * disk has failed counts, up to what the injected sectors explain. */
 static octo_time_ns grace_ns(const struct octo_world *world)
 {
     const struct octo_replicas *const replicas = replicas_of(world);
     const struct octo_drawing *drawing = &world->drawing;
+    const uint64_t sectors = world->faults[OCTO_FAULT_DISK_UNREADABLE];
     const octo_time_ns try_ns =
         replicas->config.disk_retry_ns + drawing->disk_latency_ns + drawing->disk_jitter_ns;
 
-    return (sectors_given_up(world) - replicas->unreadable_before) * SECTOR_TRIES * try_ns;
+    return try_ns *
+           octo_min_u64(world->catching_up.disk_errors, sectors * SECTOR_TRIES * SECTOR_PASSES);
 }
 
 /* ---- Coverage -------------------------------------------------------------------------------- */

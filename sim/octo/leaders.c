@@ -31,6 +31,12 @@ static bool disks_too_slow(const struct octo_world *world)
            BATCH_DISK_OPERATIONS * disk_ns >= election_least_ns(world);
 }
 
+static void election_allow(struct octo_world *world)
+{
+    replicas_of(world)->lead_asks++;
+    replicas_of(world)->lead_asked = world->now;
+}
+
 /* ---- Stepping down --------------------------------------------------------------------------- */
 
 /* A log that no snapshot trims in time fills up on any disk. Half of it leaves ample space for the
@@ -61,7 +67,7 @@ static void yield_judge(struct octo_world *world, octo_node_id id)
 
     if (!steady_lead_promised(world) || disks_too_slow(world) || log_half_full(world, id)) {
         case_not_judged(world, CHECK_STEADY_LEADER);
-        replicas_of(world)->lead_asks++; /* The sizes of the run explain another election. */
+        election_allow(world); /* The sizes of the run explain it. */
     } else if (!exempt(world, CHECK_STEADY_LEADER, 1u << id, harms,
                        world->now - octo_min_u64(span, world->now))) {
         world_break(world, OCTO_PROPERTY_STEADY_LEAD,
@@ -104,7 +110,7 @@ static void hand_over_judge(struct octo_world *world, octo_node_id id, octo_node
     if (now < replicas_of(world)->nodes[id].asked_until)
         return;
     if (hand_over_due(world, id, to)) {
-        replicas_of(world)->lead_asks++;
+        election_allow(world);
         return;
     }
     world_break(world, OCTO_PROPERTY_STEADY_LEAD,
@@ -126,7 +132,8 @@ static void request_note(struct octo_world *world, octo_node_id id, const struct
     if (event->kind != OCTO_EVENT_CAMPAIGN)
         *until = octo_max_u64(*until,
                               event->now + (event->kind == OCTO_EVENT_MEMBERS ? 2 : 1) * timeout);
-    replicas->lead_asks += replicas->server != NULL; /* sim/octo/kernel/ counts its own. */
+    if (replicas->server != NULL) /* sim/octo/kernel/ counts its own. */
+        election_allow(world);
 }
 
 void leaders_follow(struct octo_world *world, octo_node_id id, const struct octo_event *event,

@@ -193,12 +193,12 @@ struct octo_replicas {
     uint32_t outdated;               /* Bit n is set while node n runs the first release. */
     uint32_t transfers;              /* Bit n is set while node n has a `transfer`. */
     uint32_t lead_asks;              /* This counts the requests for a transfer or a campaign. */
+    octo_time_ns lead_asked;         /* A server's operator or settings last called for one then. */
     uint64_t marks[OCTO_MARK_COUNT]; /* These are the coverage probes of kernels that are gone. */
     octo_node_id unexplained_at;     /* This node has made the first repair that had no cause. */
     enum octo_mark unexplained;
-    uint64_t double_rot[4];     /* The latest double rot had this time, node, segment and sector. */
-    octo_index catch_up_to;     /* This was committed when the clients had finished, or it is 0. */
-    uint64_t unreadable_before; /* Boots had given up this many sectors when faults stopped. */
+    uint64_t double_rot[4]; /* The latest double rot had this time, node, segment and sector. */
+    octo_index catch_up_to; /* This was committed when the clients had finished, or it is 0. */
     struct client_locks locks;
     struct moments moments;
     struct latencies latencies;

@@ -371,8 +371,10 @@ void host_disk(struct octo_world *world, const struct octo_item *item)
                           into != NULL ? into : world->scratch, world->scratch_bytes, &event);
     world_share(world, share);
     /* An unreadable sector is injected once, but delays the node at every read. */
-    if (event.disk.result == OCTO_ERR_IO)
-        health_node_fault(world, id, world->now);
+    if (event.disk.result == OCTO_ERR_IO) {
+        harms_add(world, id, HARM_HINDERED, world->now);
+        world->catching_up.disk_errors++;
+    }
     world->engine->disk_done(host, &event);
 }
 

@@ -351,7 +351,6 @@ void host_busy(struct octo_world *world, octo_node_id id, octo_time_ns time)
 
     host->paused_until = (host_is_paused(world, id) ? host->paused_until : world->now) + time;
     host->paused = true;
-    health_node_fault(world, id, host->paused_until);
     harms_add(world, id, HARM_PAUSE, host->paused_until);
 }
 

@@ -3,6 +3,7 @@
  * A message in flight is a slot and a recycled buffer. Slots come in chunks and buffers in a few
  * sizes, all from the world's arena, so that a world holds no more than its busiest moment needed.
  */
+#include "sim/faults/exempt.h"
 #include "sim/world/network.h"
 
 #include "sim/world/socket.h"
@@ -83,7 +84,7 @@ void network_cut(struct octo_world *world, octo_node_id from, octo_node_id to, b
     if (network_is_cut(world, from, to) == cut)
         return;
     world->network->cuts[from] ^= (uint16_t)(1u << to);
-    health_link_fault(world, from, to, world->now);
+    harms_link(world, from, to, world->now);
     if (!cut)
         sockets_retry(world);
     if (world->engine->link_changed != NULL)

@@ -23,6 +23,7 @@
 /* This tracks the recovery of the cluster since faults stopped (finish.c). */
 struct octo_catching_up {
     octo_time_ns disks_until; /* The disk operations from before complete by this time. */
+    uint64_t disk_errors;     /* This many disk operations have failed since. */
     uint64_t reached;         /* This is the highest `progress` of the engine. */
     octo_time_ns at;          /* It was reached at this time. */
 };

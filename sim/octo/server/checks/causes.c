@@ -126,33 +126,50 @@ static bool sound_since(const struct octo_world *world, octo_node_id machine, oc
     return machine != 0 && availability_since(world, machine) <= since;
 }
 
+/* Returns true if the node has not applied what was committed when the request was sent. */
+static bool lags(struct octo_world *world, const struct sent *sent)
+{
+    octo_time_ns *const caught_up = &server_clients_of(world)->troubles[sent->machine].caught_up;
+    struct octo_node_view view;
+
+    if (!replica_look(world, sent->machine, &view) || view.applied < sent->committed)
+        return true;
+    *caught_up = octo_max_u64(*caught_up, sent->at);
+    return false;
+}
+
 /* The property `availability` lets a client try other nodes. This check is about one node: long
- * after its last fault, and under a steady leader, it neither sheds a request nor lets it time out.
- * A kernel that changes its role or refuses a request is no excuse, unless the leader was faulty or
- * had to reorganize. This function counts a case, and returns true if the case is judged. */
+ * after its last fault, it neither sheds a request nor lets it time out. An election, a refusal by
+ * a kernel or a node that lags is no excuse. Those only tell whose faults matter, and since when.
+ * This function counts a case, and returns true if the case is judged. */
 static bool service_owed(struct octo_world *world, const struct sent *sent)
 {
     const struct server_clients *clients = server_clients_of(world);
+    const struct octo_replicas *replicas = replicas_of(world);
     const octo_time_ns settling = RECONNECT_TIMEOUTS * election_ns(world);
-    struct octo_node_view view;
 
     if (sent->at < settling || !capacity_suffices(world, sent->machine)) {
         case_not_judged(world, CHECK_NO_TIMEOUT);
         return false;
     }
     const octo_time_ns since = sent->at - settling;
+    const octo_time_ns caught_up = clients->troubles[sent->machine].caught_up;
     const octo_node_id leader = replicas_leader(world);
+    const bool behind = lags(world, sent);
     const bool unsteady = sent->at < clients->unsteady + ATTEMPT_TIMEOUTS * election_ns(world);
-    /* A leader whose messages are late for good keeps its lead, and serves slowly. */
+    const bool elected = unsteady && replicas->elections.elected >= since;
+    /* A leader whose messages are late for good keeps its lead, and serves slowly. A fault at any
+     * node can cost a leader its majority. */
     if (!sound_since(world, sent->machine, since) ||
         stage_strikes(world, leader, OCTO_FAULT_NODE_LATE) ||
-        (unsteady && !sound_since(world, leader, since))) {
+        (unsteady && !sound_since(world, leader, since)) ||
+        (elected && harmed(world, EVERY_NODE, HARM_ANY, since)) ||
+        (behind && harmed(world, 1u << sent->machine, HARM_ANY | HARM_HINDERED, caught_up))) {
         case_exempted(world, CHECK_NO_TIMEOUT);
         return false;
     }
-    if ((unsteady &&
-         octo_max_u64(clients->reorganized, replicas_of(world)->elections.elected) >= since) ||
-        !replica_look(world, sent->machine, &view) || view.applied < sent->committed) {
+    if ((unsteady && octo_max_u64(clients->log_waited, replicas->lead_asked) >= since) ||
+        (elected && !leaders_judged(world))) {
         case_not_judged(world, CHECK_NO_TIMEOUT);
         return false;
     }
@@ -444,9 +461,9 @@ static void refusal_note(struct octo_world *world, octo_node_id machine, struct 
         clients->refusals.no_space = world->now;
     if (status == OCTO_ERR_FULL || status == OCTO_ERR_NOT_READY)
         clients->unsteady = world->now;
-    if (status == OCTO_ERR_FULL && snapshot_used > clients->reorganized &&
+    if (status == OCTO_ERR_FULL && snapshot_used > clients->log_waited &&
         replicas_of(world)->nodes[machine].node != NULL && log_half_full(world, machine))
-        clients->reorganized = snapshot_used;
+        clients->log_waited = snapshot_used;
     if (refusals == 0)
         return;
     library_refused(world, key, refusals);
@@ -496,9 +513,6 @@ static void kernel_stepped(struct octo_world *world, octo_node_id machine,
         troubles->readable_since = OCTO_NEVER;
     else if (troubles->readable_since == OCTO_NEVER)
         troubles->readable_since = world->now;
-    if (versions.withholds || event->kind == OCTO_EVENT_TRANSFER ||
-        event->kind == OCTO_EVENT_CAMPAIGN || event->kind == OCTO_EVENT_MEMBERS)
-        clients->reorganized = world->now;
     for (uint32_t i = 0; i < effects->count; i++)
         effect_note(world, machine, &effects->items[i], frees);
     watcher_stepped(world, machine, effects);

@@ -109,6 +109,7 @@ struct machine_troubles {
     octo_time_ns slow;      /* A command ended that had taken long enough to suggest overload. */
     octo_time_ns long_seen; /* A command or a result was long enough to fill an admission window. */
     octo_time_ns slow_answered;  /* One that had taken so long was answered. */
+    octo_time_ns caught_up;      /* The kernel has applied all that was committed by then. */
     octo_time_ns leader_since;   /* This is OCTO_NEVER while the library reports no leader. */
     octo_time_ns readable_since; /* This is OCTO_NEVER while the kernel cannot answer a query. */
 };
@@ -137,10 +138,9 @@ struct server_clients {
     struct octo_redis_setup setup;
     struct machine_troubles troubles[OCTO_SIM_NODES_MAX + 1];
     struct kernel_refusals refusals;
-    octo_time_ns unsteady; /* A role or the members changed, or a kernel was busy or not ready. */
-    /* A change of leader, members or version was asked for, or a full log waited for a snapshot. */
-    octo_time_ns reorganized;
-    uint64_t freeing_token; /* The latest session for a request that only frees space had this. */
+    octo_time_ns unsteady;   /* A role or the members changed, or a kernel was full or not ready. */
+    octo_time_ns log_waited; /* A log that is too small for the load waited for a snapshot. */
+    uint64_t freeing_token;  /* The latest session for a request that only frees space had this. */
     /* A server answers its calls just before it exits. This outcome is judged after the step. */
     struct unexplained {
         struct timer timer;

@@ -51,14 +51,15 @@ octo_time_ns apply_crash_stopwatch(void *context)
     return replica_stopwatch(machine->world);
 }
 
-/* Damage of any age may have cost the node its snapshot. sim/octo/repairs.c judges whether a
- * snapshot has failed for a cause. */
+/* Damage of any age may have cost the node its snapshot. A new one may also fail if a leader has
+ * sent a damaged one. */
 static bool snapshot_owed(struct machine *machine)
 {
-    if (!machine->crash.failed)
-        return !exempt(machine->world, CHECK_APPLY_RETRY, 1u << machine->id, HARM_DISK_FAULTY, 0);
-    case_exempted(machine->world, CHECK_APPLY_RETRY);
-    return false;
+    const bool passed_on =
+        machine->crash.failed && harmed(machine->world, EVERY_NODE, HARM_DATA_LOST, 0);
+
+    return !exempt(machine->world, CHECK_APPLY_RETRY, passed_on ? EVERY_NODE : 1u << machine->id,
+                   HARM_DISK_FAULTY | HARM_DATA_LOST, 0);
 }
 
 static void trace_judge(struct machine *machine, const struct octo_trace *trace, bool *announced)

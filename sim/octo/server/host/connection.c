@@ -295,12 +295,10 @@ static void look_up_begin(struct connection *connection, const struct octo_addre
         else
             servers_of(world)->name_server_lost = true;
         record_fault(world, OCTO_FAULT_LOOK_UP_FAILED, machine->id, 0, how);
-        health_node_fault(world, machine->id, due);
         harms_add(world, machine->id, HARM_LINK, due);
     }
     if (servers_of(world)->name_server_lost) {
         due += look_up_failover_ns(world);
-        health_node_fault(world, machine->id, due);
         harms_add(world, machine->id, HARM_LINK, due);
     }
     timer_set(world, &connection->timer, due);

@@ -51,7 +51,6 @@ static void identity_read_fail(struct machine *machine, struct octo_event *compl
     if (completion->disk.id != machine->process.identity_read || world_calm(machine->world))
         return;
     harms_add(machine->world, machine->id, HARM_DISK_ERROR, machine->world->now);
-    health_node_fault(machine->world, machine->id, machine->world->now);
     completion->disk.result = OCTO_ERR_IO;
     completion->disk.data = NULL;
     completion->disk.length = 0;

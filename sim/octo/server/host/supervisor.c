@@ -111,7 +111,7 @@ static void order(struct octo_world *world, octo_node_id id, enum order what)
     machine->failed = false;
     machine->host->held = what != ORDER_START;
     if (what != ORDER_START)
-        harms_fault(world, OCTO_FAULT_TERMINATE, id, 0);
+        harms_fault(world, OCTO_FAULT_TERMINATE, id, 0, 0);
     timer_set(world, &machine->ordered, world->now);
 }
 
@@ -133,7 +133,7 @@ void cluster_kill(struct octo_world *world, octo_node_id machine)
 void cluster_expect_stop(struct octo_world *world, octo_node_id machine)
 {
     machine_of(world, machine)->process.stop_requests++;
-    harms_fault(world, OCTO_FAULT_TERMINATE, machine, 0);
+    harms_fault(world, OCTO_FAULT_TERMINATE, machine, 0, 0);
 }
 
 uint32_t cluster_stop_requests(const struct octo_world *world, octo_node_id machine)
@@ -226,7 +226,7 @@ void supervisor_exited(struct machine *machine)
     if (world->over)
         return;
     /* An injected fault has explained the exit, and the node is down because of that. */
-    harms_fault(world, OCTO_FAULT_TERMINATE, machine->id, 0);
+    harms_fault(world, OCTO_FAULT_TERMINATE, machine->id, 0, 0);
     host_end(world, machine->id, false);
     if (pause != OCTO_NEVER)
         world_at(world, world->now + pause, OCTO_ITEM_START, machine->id, host->incarnation);
