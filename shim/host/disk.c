@@ -5,6 +5,7 @@
 #include "shim/system/clock.h"
 #include "shim/system/log.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #define PENDING_MAX     1024u
@@ -64,6 +65,10 @@ void octo_host_disk_open(struct octo_host *host, struct octo_server_event *opene
     if (err == OCTO_ERR_OK)
         err = octo_claim_check(directory, octo_shim_machine(&host->options), why,
                                OCTO_SHIM_WHY_BYTES);
+    if (err == OCTO_ERR_OK && (host->disk_poll = calloc(1, sizeof *host->disk_poll)) == NULL) {
+        (void)snprintf(why, OCTO_SHIM_WHY_BYTES, "no memory to open the data directory");
+        err = OCTO_ERR_FULL;
+    }
     opened->opened.status = err;
     opened->opened.why = why;
     if (err != OCTO_ERR_OK) {
@@ -79,8 +84,6 @@ void octo_host_disk_open(struct octo_host *host, struct octo_server_event *opene
         octo_log(OCTO_SHIM_WARNING, "not-recording",
                  "file=" OCTO_APPLY_FILE " why=\"it cannot be "
                  "written or mapped, so an entry that crashes this process will not be named\"");
-    host->disk_poll = calloc(1, sizeof *host->disk_poll);
-    octo_assert(host->disk_poll != NULL);
     const int error =
         uv_poll_init(&host->loop, host->disk_poll, octo_posixdisk_descriptor(host->disk));
     octo_assert(error == 0);
