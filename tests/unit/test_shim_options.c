@@ -94,6 +94,16 @@ Test(shim_options, a_count_without_nodes_is_an_error)
     cr_assert_eq(strncmp(why, "nodes: needed", 13), 0, "%s", why);
 }
 
+Test(shim_options, a_recovery_without_places_is_an_error)
+{
+    char why[OCTO_SHIM_WHY_BYTES] = "";
+    uint32_t best = 0;
+
+    cr_assert_eq(octo_shim_recover(NULL, 0, "unused", NULL, &best, why, sizeof why),
+                 OCTO_ERR_RANGE);
+    cr_assert_str_eq(why, "no directory or backup was given");
+}
+
 Test(shim_options, what_is_wrong_is_named)
 {
     static const struct {

@@ -32,6 +32,18 @@ Test(transport, every_node_reaches_every_other)
     rig_free(rig);
 }
 
+Test(transport, a_handshake_may_be_longer_than_any_message)
+{
+    struct rig *const rig = rig_cluster(3, 64);
+
+    rig_settle(rig);
+    rig_all_up(rig);
+    cr_assert_eq(rig_say(rig, 1, 2, 0), OCTO_ERR_OK);
+    rig_settle(rig);
+    cr_assert_eq(rig->received[2], 1);
+    rig_free(rig);
+}
+
 /* These are the bytes that node 1 has written to a slow connection, the first that it uses. */
 struct backlog {
     struct rig_wire *wire;
