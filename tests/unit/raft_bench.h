@@ -420,4 +420,44 @@ static inline void bench_lead(struct bench *bench)
     bench_settle(bench);
 }
 
+/* bench_next_term lets node 2 lead the next term, and append this entry without committing it. */
+static inline void bench_next_term(struct bench *bench, struct octo_entry entry)
+{
+    const struct octo_node_view view = bench_view(bench);
+    uint8_t bytes[256];
+    struct octo_entry last = {.term = 0};
+
+    (void)octo_node_entry(bench->node, view.last, &last);
+    entry.term = view.term + 1;
+    bench_tell(bench, (struct octo_message){
+                          .type = OCTO_MESSAGE_APPEND_REQUEST,
+                          .from = 2,
+                          .term = entry.term,
+                          .append_request = {view.last, last.term, .entry_count = 1},
+                          .entries = bytes,
+                          .entries_bytes = octo_entry_encode(&entry, bytes, sizeof bytes)});
+    bench_settle(bench);
+    octo_assert(bench_view(bench).last == view.last + 1);
+}
+
+static inline void bench_members(struct bench *bench, const struct octo_members *members)
+{
+    uint8_t bytes[OCTO_MEMBERS_BYTES_MAX];
+
+    bench_next_term(bench, (struct octo_entry){.kind = OCTO_ENTRY_MEMBERS,
+                                               .command = bytes,
+                                               .size = octo_members_encode(members, bytes)});
+}
+
+static inline void bench_formats(struct bench *bench, octo_node_id from, uint64_t round,
+                                 uint32_t formats)
+{
+    bench_tell(bench,
+               (struct octo_message){.type = OCTO_MESSAGE_CONFIRM_RESPONSE,
+                                     .from = from,
+                                     .term = bench_view(bench).term,
+                                     .confirm_response = {.round = round, .formats = formats}});
+}
+
+/* A member of an earlier release might campaign after losing the pile. */
 #endif

@@ -1,0 +1,153 @@
+/* A leader serves a follower whose next entry it no longer has in its log. */
+#include <criterion/criterion.h>
+
+#include "tests/unit/raft_bench.h"
+
+/* A leader whose log begins after 10. Node 3 has acknowledged nothing. */
+static struct bench *compacted(void)
+{
+    struct bench *bench = bench_new(1, 3);
+
+    bench->config.log_entries_max = 64;
+    bench->config.snapshot_entries = 10;
+    bench->config.log_keep_entries = 0;
+    bench_boot(bench);
+    bench_settle(bench);
+    bench_lead(bench);
+    for (uint64_t sequence = 1; sequence <= 15; sequence++) {
+        bench_request(bench, 1, sequence, 8);
+        bench_settle(bench);
+        bench_ack(bench, 2, 1, bench_view(bench).last);
+        bench_settle(bench);
+    }
+    cr_assert_eq(bench_view(bench).base, 10);
+    return bench;
+}
+
+/* Only what precedes the base is taken on trust: the term of the base itself is known. */
+Test(left_behind, the_consistency_check_reaches_back_to_the_base)
+{
+    for (octo_index prev = 9; prev <= 11; prev++) {
+        for (octo_term term = 1; term <= 2; term++) {
+            struct bench *bench = compacted();
+            bench_append(bench, &(struct bench_append){
+                                    .from = 2, .term = 2, .prev_index = prev, .prev_term = term});
+            bench_settle(bench);
+            cr_assert_eq(bench_mark(bench, OCTO_MARK_APPEND_REJECTED), prev >= 10 && term != 1,
+                         "index %lu, term %lu", prev, term);
+            bench_free(bench);
+        }
+    }
+}
+
+/* Node 3 answers `request`, and the result is the number of chunks that it is sent then. */
+static uint32_t chunks_after(struct bench *bench, struct octo_message *request, uint64_t offset,
+                             uint64_t ahead)
+{
+    bench_forget(bench);
+    bench_tell(bench,
+               (struct octo_message){.type = OCTO_MESSAGE_CHUNK_RESPONSE,
+                                     .from = 3,
+                                     .term = 1,
+                                     .chunk_response = {.index = request->chunk_request.index,
+                                                        .content = request->chunk_request.content,
+                                                        .offset = offset,
+                                                        .ahead = ahead,
+                                                        .room = 65536,
+                                                        .round = request->chunk_request.round}});
+    bench_settle(bench);
+    return bench_sent(bench, OCTO_MESSAGE_CHUNK_REQUEST, 3, request);
+}
+
+Test(left_behind, a_gap_in_a_snapshot_is_sent_again_at_once_and_then_once_a_round)
+{
+    struct bench *bench = compacted();
+    struct octo_message request;
+
+    bench_formats(bench, 3, 1, OCTO_FORMATS_VERSIONS);
+    bench_settle(bench);
+    cr_assert_gt(bench_sent(bench, OCTO_MESSAGE_CHUNK_REQUEST, 3, &request), 0);
+    cr_assert_eq(chunks_after(bench, &request, 0, 0), 1);
+    (void)chunks_after(bench, &request, 16, 16);
+    for (uint32_t round = 0; round < 2; round++) {
+        cr_assert_eq(chunks_after(bench, &request, 16, 48), 1);
+        cr_assert_eq(request.chunk_request.offset, 16);
+        cr_assert_eq(request.bytes_size, 32);
+        cr_assert_eq(chunks_after(bench, &request, 16, 48), 0);
+        while (bench_sent(bench, OCTO_MESSAGE_CHUNK_REQUEST, 3, &request) == 0)
+            bench_timer(bench);
+    }
+    bench_free(bench);
+}
+
+/* A new transfer would be of a newer snapshot, and the log after this one would be dropped. */
+Test(left_behind, an_old_installation_does_not_restart_a_transfer)
+{
+    struct bench *bench = compacted();
+
+    bench_formats(bench, 3, 1, 1);
+    bench_settle(bench);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_SNAPSHOT_REQUEST, 3), 1);
+    bench_forget(bench);
+    bench_tell(bench, (struct octo_message){.type = OCTO_MESSAGE_SNAPSHOT_RESPONSE,
+                                            .from = 3,
+                                            .term = 1,
+                                            .snapshot_response = {.index = 5, .installed = 1}});
+    bench_settle(bench);
+    cr_assert_eq(bench_count(bench, OCTO_MESSAGE_SNAPSHOT_REQUEST, 3), 0);
+    bench_free(bench);
+}
+
+/* Node 3 reports that it has the snapshot up to `offset`, as nodes of the first release do. */
+static void offset_report(struct bench *bench, uint64_t round, uint64_t offset)
+{
+    bench_tell(bench, (struct octo_message){
+                          .type = OCTO_MESSAGE_SNAPSHOT_RESPONSE,
+                          .from = 3,
+                          .term = 1,
+                          .snapshot_response = {.index = 10, .offset = offset, .round = round}});
+    bench_settle(bench);
+}
+
+/* Node 3 gets the whole file in one snapshot request, and reports it. */
+static struct bench *file_sent(struct octo_message *request)
+{
+    struct bench *bench = compacted();
+
+    bench_formats(bench, 3, 1, 1);
+    bench_settle(bench);
+    cr_assert_eq(bench_sent(bench, OCTO_MESSAGE_SNAPSHOT_REQUEST, 3, request), 1);
+    cr_assert(request->snapshot_request.last);
+    offset_report(bench, request->snapshot_request.round, request->bytes_size);
+    return bench;
+}
+
+Test(left_behind, only_a_later_round_shows_that_a_follower_has_rejected_the_file)
+{
+    for (uint64_t later = 0; later <= 1; later++) {
+        struct octo_message request;
+        struct bench *bench = file_sent(&request);
+
+        offset_report(bench, request.snapshot_request.round + later, 0);
+        offset_report(bench, request.snapshot_request.round + later, request.bytes_size);
+        cr_assert_eq(bench_mark(bench, OCTO_MARK_SNAPSHOT_DOUBTED), later);
+        bench_free(bench);
+    }
+}
+
+Test(left_behind, a_file_that_is_reported_in_both_protocols_was_received_once)
+{
+    struct octo_message request;
+
+    bench_free(file_sent(&request));
+    const uint64_t bytes = request.bytes_size;
+    struct bench *bench = compacted(); /* Node 3 has not reported its formats yet. */
+    offset_report(bench, request.snapshot_request.round, bytes);
+    bench_formats(bench, 3, 1, OCTO_FORMATS_VERSIONS);
+    bench_settle(bench);
+    cr_assert_gt(bench_sent(bench, OCTO_MESSAGE_CHUNK_REQUEST, 3, &request), 0);
+    (void)chunks_after(bench, &request, 0, 0);
+    (void)chunks_after(bench, &request, bytes, bytes);
+    cr_assert_eq(bench_mark(bench, OCTO_MARK_SNAPSHOT_DOUBTED), 0);
+    bench_free(bench);
+}
