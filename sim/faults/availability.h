@@ -19,7 +19,7 @@ struct octo_quorums {
 };
 
 struct octo_health {
-    /* The endpoint had a faulty link to a leader that others kept in office. */
+    /* A fault kept a leader from serving the endpoint, and others kept that leader in office. */
     octo_time_ns detached_until[OCTO_SIM_NODES_MAX + 1];
     octo_time_ns quorums_since; /* Earlier configurations had no sound majority before this time. */
     struct octo_quorums quorums;
@@ -48,6 +48,9 @@ struct octo_availability {
 
 /* health_look records which nodes are hindered, and asks the engine for its membership. */
 void health_look(struct octo_world *world);
+
+/* health_detach extends `detached_until` of an endpoint. */
+void health_detach(struct octo_world *world, octo_node_id id, octo_time_ns until);
 
 /* health_majority returns true if a set holds a majority of every configuration, sound or not. */
 bool health_majority(const struct octo_world *world, uint32_t nodes);

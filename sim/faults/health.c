@@ -90,11 +90,17 @@ static bool hindered(const struct octo_world *world, octo_node_id id)
     return !host->ready_seen && !promised && harmed(world, 1u << id, HARM_DISK_FAULTY, 0);
 }
 
+void health_detach(struct octo_world *world, octo_node_id id, octo_time_ns until)
+{
+    octo_time_ns *const end = &world->availability.health.detached_until[id];
+
+    *end = octo_max_u64(*end, until);
+}
+
 /* A leader stays in office while a majority hears it, even if it belongs to no sound majority. A
  * node or client with a faulty link to that leader cannot be served. */
 static void detached_look(struct octo_world *world)
 {
-    octo_time_ns *const until = world->availability.health.detached_until;
     const octo_node_id leader = host_leader(world);
 
     if (leader == 0)
@@ -105,7 +111,7 @@ static void detached_look(struct octo_world *world)
     if (!health_majority(world, ~cut))
         return;
     for (octo_node_id id = 0; id <= world->options.node_count; id++)
-        until[id] = octo_max_u64(until[id], world->harms->link_until[leader][id]);
+        health_detach(world, id, world->harms->link_until[leader][id]);
 }
 
 void health_look(struct octo_world *world)

@@ -3,6 +3,8 @@
 #include "sim/faults/exempt.h"
 #include "sim/octo/server/clients/remote.h"
 
+#define PPM 1000000
+
 /* A server looks at its deadlines every 10 ms, and its host may be slow to write the reply. */
 #define LIMIT_SLACK_NS     (100 * OCTO_MS)
 #define TURN_SLACK_NS      (20 * OCTO_MS) /* A reply is written this soon after it was made. */
@@ -446,6 +448,22 @@ static uint8_t refusals_of(enum octo_err status, bool may_use_reserve)
                                              : 0;
 }
 
+/* Sessions expire by the leader's clock. If that has run away, a short session may end before its
+ * first command, every time. Raft keeps such a leader while a majority answers it. */
+static void expiry_note(struct octo_world *world)
+{
+    const octo_node_id leader = replicas_leader(world);
+
+    if (leader == 0 || !harmed(world, 1u << leader, HARM_CLOCK, world->now))
+        return;
+    const struct octo_host_node *const host = &world->hosts[leader];
+    const octo_u128 speed = (octo_u128)(PPM + host->clock_drift_ppm + host->clock_away_ppm);
+    if (service_ns(world) * speed < (octo_u128)replicas_of(world)->config.session_idle_ns * PPM)
+        return;
+    for (octo_node_id id = 1; id <= world->options.node_count; id++)
+        health_detach(world, id, world->now);
+}
+
 /* A kernel's refusal explains only the outcomes of the call or connection that made the request.
  * FULL explains a delay only if the log is long, and a snapshot that trims it is under way. */
 static void refusal_note(struct octo_world *world, octo_node_id machine, struct request_key key,
@@ -457,6 +475,8 @@ static void refusal_note(struct octo_world *world, octo_node_id machine, struct 
 
     if (status == OCTO_ERR_SESSIONS_FULL)
         clients->refusals.sessions_full = world->now;
+    if (status == OCTO_ERR_SESSION_GONE)
+        expiry_note(world);
     if (status == OCTO_ERR_NO_SPACE)
         clients->refusals.no_space = world->now;
     if (status == OCTO_ERR_FULL || status == OCTO_ERR_NOT_READY)
