@@ -114,6 +114,7 @@ unit_tests = {
   'wal': [hook, vfs],
   'wal_boots': [hook, vfs],
   'wal_damage': [hook, vfs],
+  'wal_records': [hook, vfs],
   'wal_dark': [hook, vfs],
   'wal_misread': [hook, vfs],
   'wal_past': [hook, vfs],

@@ -140,8 +140,32 @@ static void entry_found(struct octo_wal *wal, const struct octo_record *record)
     scan->torn = false;
 }
 
+static void floor_raise(struct octo_position *floor, const struct octo_position *to)
+{
+    if (octo_wal_ahead(to, floor))
+        *floor = *to;
+}
+
+/* A tail is kept since its marker may be lost. Behind a loss it cannot be: so it is owed. */
+static void marked_owed(const struct wal_scan *scan, struct octo_position *floor)
+{
+    floor_raise(floor, &scan->marker.at);
+    if (scan->unreached.sequence > octo_max_u64(scan->accepted, scan->marker.sequence))
+        floor_raise(floor, &scan->unreached.at);
+}
+
+/* The log cannot go on from its base, so the node owes all that it has read up to here. */
+static void log_owed(const struct octo_wal *wal, struct octo_position *floor)
+{
+    const struct octo_position end = octo_log_position(&wal->log, wal->log.last);
+
+    floor_raise(floor, &end);
+    marked_owed(&wal->scan, floor);
+}
+
 /* One above the log's base says that the log went on from a snapshot which is not there any more;
- * one at the snapshot that counts, that it goes on from there after all. */
+ * one at the snapshot that counts, that it goes on from there after all. A boot that has lost a
+ * snapshot writes a lower base, and a crash may keep that without the marker that has the floor. */
 static void base_found(struct octo_wal *wal, const struct octo_record *record)
 {
     const struct octo_position base = {
@@ -150,6 +174,8 @@ static void base_found(struct octo_wal *wal, const struct octo_record *record)
 
     if (record->sequence <= wal->scan.accepted)
         return;
+    if (base.index < wal->log.base.index)
+        log_owed(wal, &wal->scan.floor);
     if (base.index == snapshot->index && base.chain == snapshot->chain)
         octo_log_reset(&wal->log, snapshot);
     else if (base.index > wal->log.base.index)
@@ -266,23 +292,13 @@ static void floor_find(struct octo_wal *wal, octo_index tail)
     if (!scan->marked && wal->boot.in_use)
         floor = (struct octo_position){.index = OCTO_FLOOR_UNKNOWN, .term = wal->votes.term};
     if (scan->unfounded) {
-        const struct octo_position end = octo_log_position(&wal->log, wal->log.last);
-        if (octo_wal_ahead(&end, &floor))
-            floor = end;
-        if (octo_wal_ahead(&scan->marker.at, &floor))
-            floor = scan->marker.at;
+        log_owed(wal, &floor);
         octo_log_reset(&wal->log, &scan->snapshot);
         scan->lost = true;
     } else if (scan->marked && !replaced && !marked_is_there(wal, tail)) {
-        if (octo_wal_ahead(&scan->marker.at, &floor))
-            floor = scan->marker.at;
+        marked_owed(scan, &floor);
         scan->lost = true;
     }
-    /* A tail is kept since its marker may be lost. Behind a loss it cannot be: so it is owed. */
-    if (scan->lost &&
-        scan->unreached.sequence > octo_max_u64(scan->accepted, scan->marker.sequence) &&
-        octo_wal_ahead(&scan->unreached.at, &floor))
-        floor = scan->unreached.at;
     /* A loss may uncover replaced entries of a later term. They must not win an election, because
      * what replaced them may be committed without an entry of a still later one (raft/noop.c). */
     const struct octo_position last = octo_log_position(&wal->log, wal->log.last);
