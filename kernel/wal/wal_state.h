@@ -333,7 +333,8 @@ struct wal_boot {
 
 /* ---- What memory has dropped (past.c) ------------------------------------------------------ */
 
-#define WAL_RUNS_MAX 16u
+/* The retained entries may be of this many terms. Leaders that keep crashing add dozens. */
+#define WAL_RUNS_MAX 256u
 
 /* Committed entries of one term, from `first` on. */
 struct wal_run {

@@ -237,6 +237,32 @@ static octo_index read_all(struct world *world, const struct committed *committe
     return next - 1;
 }
 
+Test(wal_past, entries_of_a_hundred_terms_are_read_back)
+{
+    struct world *world = world_make();
+    static struct committed committed;
+    const octo_index last = 100;
+
+    world_reset(world, 1);
+    world->config.segments_max = 256;
+    world_boot(world, true);
+    world_settle(world);
+    for (octo_index index = 1; index <= last; index++) {
+        struct octo_step step = world_step_begin(world);
+        world->term++;
+        cr_assert_eq(world_append(world, index, 20), OCTO_ERR_OK);
+        world_step_end(world, &step);
+        world_settle(world);
+    }
+    commit(&committed, world->wal, last);
+    octo_wal_retain(world->wal, 0, world->now);
+    struct octo_step step = world_step_begin(world);
+    world_compact(world, &step, last, last);
+    world_step_end(world, &step);
+    cr_assert_eq(read_all(world, &committed), last);
+    free(world);
+}
+
 /* Each asks all the time, in the same order, and none of them ever gets to the end. */
 Test(wal_past, three_readers_take_turns)
 {
