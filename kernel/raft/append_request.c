@@ -121,6 +121,8 @@ enum octo_err octo_raft_leader_hear(struct octo_raft *raft, struct octo_step *st
     octo_raft_election_reset(raft, step);
     raft->leader_heard = step->now;
     raft->yields = 0;
+    if (raft->declines_for > 0 && round > raft->round)
+        raft->declines_for--;
     raft->round = octo_max_u64(raft->round, round);
     octo_wal_fetched_drop(raft->wal); /* a leader's word comes first */
     return OCTO_ERR_OK;

@@ -185,7 +185,8 @@ struct octo_raft {
     uint32_t yields;           /* elections in a row that were left to nodes with better disks */
     uint32_t in_vain;          /* since a commit: campaigns, lost leads, pre-votes too soon */
     uint32_t handed_in_vain;   /* transfers to this node since it last committed as a leader */
-    octo_time_ns declines_to;  /* It declines further transfers until this time. */
+    octo_time_ns declines_to;  /* It declines further transfers until this time, */
+    uint64_t declines_for;     /* or until it has heard this many more heartbeats. */
     octo_term led;             /* the last term that it has led since its boot; 0: none */
     uint32_t awaited_by; /* These slots were refused a pre-vote during this election timeout. */
     uint32_t awaited_twice;

@@ -142,9 +142,11 @@ void octo_raft_transfer_follow(struct octo_raft *raft, struct octo_step *step)
 
 /* A node whose clock runs fast wins a transfer, and steps down before anybody can answer. Leaders
  * that must hand over to it, because it runs older code, would do so for ever. After a few such
- * transfers it therefore declines, for four times as long each time. */
+ * transfers it therefore declines, for four times as long each time. Its clock may be repaired
+ * meanwhile, so the heartbeats of the leaders limit that time. */
 #define HANDED_IN_VAIN_USUAL 3u
-#define DECLINE_DOUBLINGS    8u /* That is enough for a clock that runs 64 times too fast. */
+#define DECLINE_DOUBLINGS    8u  /* That is enough for a clock that runs 64 times too fast. */
+#define DECLINE_TIMEOUTS     32u /* It declines for at most this many timeouts of the leaders. */
 
 static void handed_count(struct octo_raft *raft, const struct octo_step *step)
 {
@@ -153,11 +155,13 @@ static void handed_count(struct octo_raft *raft, const struct octo_step *step)
     const uint64_t doublings =
         octo_min_u64(2ull * (raft->handed_in_vain - HANDED_IN_VAIN_USUAL), DECLINE_DOUBLINGS);
     raft->declines_to = step->now + (raft->config->election_timeout_ns << doublings);
+    raft->declines_for =
+        DECLINE_TIMEOUTS * raft->config->election_timeout_ns / raft->config->heartbeat_ns;
 }
 
 bool octo_raft_takes_over(const struct octo_raft *raft, const struct octo_step *step)
 {
-    return octo_raft_able(raft) && step->now >= raft->declines_to;
+    return octo_raft_able(raft) && (step->now >= raft->declines_to || raft->declines_for == 0);
 }
 
 enum octo_err octo_raft_timeout_now(struct octo_raft *raft, struct octo_step *step,

@@ -239,6 +239,28 @@ Test(transfer, declined_for_a_while_after_four_that_committed_nothing)
     bench_free(bench);
 }
 
+/* The eighth transfer makes it decline for 256 timeouts of a clock that may no longer be fast. */
+Test(transfer, declined_for_at_most_32_timeouts_of_the_leader)
+{
+    struct bench *bench = bench_open(1, 3);
+    const uint64_t rounds = 32 * bench->config.election_timeout_ns / bench->config.heartbeat_ns;
+
+    for (uint32_t i = 0; i < 8; i++) {
+        bench->now += 256 * bench->config.election_timeout_ns;
+        cr_assert(takes_over(bench));
+    }
+    for (uint64_t round = 1; round <= rounds; round++) {
+        cr_assert(round != rounds - 2 || !takes_over(bench));
+        bench_forget(bench);
+        bench_tell(bench, (struct octo_message){.type = OCTO_MESSAGE_APPEND_REQUEST,
+                                                .from = 3,
+                                                .term = bench_view(bench).term,
+                                                .append_request = {.round = round}});
+    }
+    cr_assert(takes_over(bench));
+    bench_free(bench);
+}
+
 Test(transfer, both_ways_to_ask_get_one_vote)
 {
     struct bench *bench = bench_open(1, 3);
