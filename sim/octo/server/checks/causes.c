@@ -16,6 +16,7 @@
 #define ATTEMPT_TIMEOUTS   2u /* A server repeats a request after this many election timeouts. */
 #define ENTRIES_PER_CLIENT 3u /* It may open a session, write and close a session. */
 #define ROUNDS_PER_REQUEST 8u /* Each of these is forwarded, and waits for the batch before it. */
+#define ROUNDS_PER_LONG    2u /* A long command is forwarded, and then replicated or confirmed. */
 #define ROUND_MESSAGES     2u /* A round trip consists of an append and its acknowledgement, */
 #define ROUND_DISK_OPS     4u /* and of a write and a sync for each log copy. */
 /* For admission control (server/gateway/window.c), a latency is slow from this part of its horizon
@@ -212,8 +213,26 @@ static bool may_shed(struct octo_world *world, const struct sent *sent)
 
 void cause_size_note(struct octo_world *world, octo_node_id machine, uint32_t size)
 {
-    if (size >= cluster_sizes(world)->kernel.command_bytes_max / LONG_SHARE)
-        server_clients_of(world)->troubles[machine].long_seen = world->now;
+    octo_time_ns *const seen = server_clients_of(world)->troubles[machine].long_seen;
+
+    if (size < cluster_sizes(world)->kernel.command_bytes_max / LONG_SHARE)
+        return;
+    memmove(seen + 1, seen, (LONG_SEEN_MAX - 1) * sizeof *seen);
+    seen[0] = world->now;
+}
+
+/* Each long command or result may have the admission window to itself. This returns true if those
+ * around a request are too many for its timeout. */
+static bool long_ones_outlast(struct octo_world *world, const struct sent *sent)
+{
+    const octo_time_ns *const seen = server_clients_of(world)->troubles[sent->machine].long_seen;
+    const octo_time_ns timeout = timeout_ns(world, sent->machine);
+    uint32_t count = 0;
+
+    while (count < LONG_SEEN_MAX && seen[count] != 0 && seen[count] + timeout >= sent->at)
+        count++;
+    return count == LONG_SEEN_MAX ||
+           service_ns(world) + count * ROUNDS_PER_LONG * round_ns(world) >= timeout;
 }
 
 /* A few long commands or results fill the admission window even in a healthy cluster. If commands
@@ -221,7 +240,7 @@ void cause_size_note(struct octo_world *world, octo_node_id machine, uint32_t si
 static bool window_filled(struct octo_world *world, const struct sent *sent)
 {
     const struct machine_troubles *troubles = &server_clients_of(world)->troubles[sent->machine];
-    const octo_time_ns both = octo_min_u64(troubles->long_seen, troubles->slow_answered);
+    const octo_time_ns both = octo_min_u64(troubles->long_seen[0], troubles->slow_answered);
 
     return both != 0 && both + cause_limit_ns(world, sent->machine) >= sent->at;
 }
@@ -327,7 +346,8 @@ void cause_judge(struct octo_world *world, const struct sent *sent, enum octo_fa
         clients->unexplained.sent = *sent;
         clients->unexplained.outcome = outcome;
         timer_set(world, &clients->unexplained.timer, world->now);
-    } else if (shed && (window_filled(world, sent) || !target_reachable(world, sent->machine))) {
+    } else if (shed ? window_filled(world, sent) || !target_reachable(world, sent->machine)
+                    : long_ones_outlast(world, sent)) {
         case_not_judged(world, CHECK_NO_TIMEOUT);
     } else if (service_owed(world, sent)) {
         world_break(world, OCTO_PROPERTY_AVAILABILITY,

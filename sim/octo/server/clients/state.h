@@ -100,15 +100,18 @@ struct server_client {
     struct library_call *call;
 };
 
+#define LONG_SEEN_MAX 32u
+
 /* These are the latest times at which something happened that can explain a refusal. */
 struct machine_troubles {
     octo_time_ns ended;
     octo_time_ns snapshot_used;  /* The kernel read or wrote a snapshot. */
     octo_time_ns calls_exceeded; /* More calls were pending than the server takes. */
     uint32_t calls;
-    octo_time_ns slow;      /* A command ended that had taken long enough to suggest overload. */
-    octo_time_ns long_seen; /* A command or a result was long enough to fill an admission window. */
-    octo_time_ns slow_answered;  /* One that had taken so long was answered. */
+    octo_time_ns slow; /* A command ended that had taken long enough to suggest overload. */
+    /* A command or a result was long enough to fill an admission window. The latest comes first. */
+    octo_time_ns long_seen[LONG_SEEN_MAX];
+    octo_time_ns slow_answered;  /* A command that had been slow was answered. */
     octo_time_ns caught_up;      /* The kernel has applied all that was committed by then. */
     octo_time_ns leader_since;   /* This is OCTO_NEVER while the library reports no leader. */
     octo_time_ns readable_since; /* This is OCTO_NEVER while the kernel cannot answer a query. */
