@@ -217,8 +217,9 @@ static void client_sweep(struct octo_server *server, struct redis_client *client
 {
     struct server_redis *redis = &server->redis;
     const octo_time_ns idle = server->options.idle_timeout_ms * OCTO_MS;
-    const bool silent = idle != 0 && !is_served(client) && !octo_resp_subscribed(client->resp) &&
-                        server->now - client->heard > idle;
+    /* If the process has been paused, a reply from before that may still wait for this turn. */
+    const bool silent = idle != 0 && !is_served(client) && !client->dirty &&
+                        !octo_resp_subscribed(client->resp) && server->now - client->heard > idle;
 
     if (silent || server->now > client->linger_until) {
         client_close(server, client);
