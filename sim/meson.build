@@ -118,6 +118,7 @@ sim_sources = files(
   'octo/server/checks/causes.c',
   'octo/server/checks/contract.c',
   'octo/server/checks/digests.c',
+  'octo/server/checks/drops.c',
   'octo/server/checks/monitor.c',
   'octo/server/checks/outcomes.c',
   'octo/server/clients/clients.c',

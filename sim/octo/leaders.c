@@ -11,6 +11,8 @@
 #define YIELD_ELECTIONS       4u
 /* A pre-vote and a vote take this many messages. */
 #define ELECTION_MESSAGES     4u
+/* After a fault, peers are connected again within this many election timeouts. */
+#define RECONNECT_ELECTIONS   20u
 
 static bool steady_lead_promised(const struct octo_world *world)
 {
@@ -33,15 +35,22 @@ static bool disks_too_slow(const struct octo_world *world)
 
 static void election_allow(struct octo_world *world)
 {
-    replicas_of(world)->lead_asks++;
-    replicas_of(world)->lead_asked = world->now;
+    replicas_of(world)->elections_asked++;
+    replicas_of(world)->change_asked_at = world->now;
+}
+
+octo_time_ns replicas_settled_from(const struct octo_world *world, octo_time_ns at)
+{
+    const octo_time_ns span = RECONNECT_ELECTIONS * replicas_of(world)->config.election_timeout_ns;
+
+    return at - octo_min_u64(span, at);
 }
 
 /* ---- Stepping down --------------------------------------------------------------------------- */
 
 /* A log that no snapshot trims in time fills up on any disk. Half of it leaves ample space for the
  * reserves that the kernel keeps. */
-bool log_half_full(const struct octo_world *world, octo_node_id id)
+static bool log_half_full(const struct octo_world *world, octo_node_id id)
 {
     const struct octo_config *const config = &replicas_of(world)->config;
     const struct replica *const replica = &replicas_of(world)->nodes[id];
@@ -57,6 +66,32 @@ bool log_half_full(const struct octo_world *world, octo_node_id id)
            2 * (view.last - view.base) >= config->log_entries_max;
 }
 
+/* Returns true if the settings and the workload can fill half of a log although nothing fails. A
+ * log holds up to two intervals of snapshots, the entries kept before them, and those in flight. */
+static bool log_small(const struct octo_world *world)
+{
+    const struct octo_replicas *const replicas = replicas_of(world);
+    const struct octo_config *const config = &replicas->config;
+    const uint64_t entries = 2 * (uint64_t)config->snapshot_entries + config->log_keep_entries +
+                             ENTRIES_PER_CLIENT * world->clients->count;
+
+    return config->snapshot_entries == 0 || config->snapshot_log_bytes != 0 ||
+           2 * entries >= config->log_entries_max ||
+           2 * (entries * replicas->longest_command + config->command_bytes_max) >=
+               config->log_bytes_max;
+}
+
+/* A fault at any node can stop commits, or make a leader keep its log for a follower. So can a new
+ * member. */
+bool log_may_be_full(const struct octo_world *world, octo_node_id id)
+{
+    const octo_time_ns since = replicas_settled_from(world, world->now);
+
+    return (log_small(world) || harmed(world, EVERY_NODE, HARM_ANY | HARM_HINDERED, since) ||
+            replicas_of(world)->change_asked_at >= since) &&
+           log_half_full(world, id);
+}
+
 static void yield_judge(struct octo_world *world, octo_node_id id)
 {
     const uint32_t harms =
@@ -65,7 +100,7 @@ static void yield_judge(struct octo_world *world, octo_node_id id)
         deadline_of(world, 0, 0, YIELD_ELECTIONS * replicas_of(world)->config.election_timeout_ns)
             .latest;
 
-    if (!steady_lead_promised(world) || disks_too_slow(world) || log_half_full(world, id)) {
+    if (!steady_lead_promised(world) || disks_too_slow(world) || log_may_be_full(world, id)) {
         case_not_judged(world, CHECK_STEADY_LEADER);
         election_allow(world); /* The sizes of the run explain it. */
     } else if (!exempt(world, CHECK_STEADY_LEADER, 1u << id, harms,
@@ -132,8 +167,8 @@ static void request_note(struct octo_world *world, octo_node_id id, const struct
     if (event->kind != OCTO_EVENT_CAMPAIGN)
         *until = octo_max_u64(*until,
                               event->now + (event->kind == OCTO_EVENT_MEMBERS ? 2 : 1) * timeout);
-    if (replicas->server != NULL) /* sim/octo/kernel/ counts its own. */
-        election_allow(world);
+    replicas->change_asked_at = world->now;
+    replicas->elections_asked += replicas->server != NULL; /* sim/octo/kernel/ counts its own. */
 }
 
 void leaders_follow(struct octo_world *world, octo_node_id id, const struct octo_event *event,
@@ -142,6 +177,9 @@ void leaders_follow(struct octo_world *world, octo_node_id id, const struct octo
     if (event->kind == OCTO_EVENT_TRANSFER || event->kind == OCTO_EVENT_CAMPAIGN ||
         event->kind == OCTO_EVENT_MEMBERS)
         request_note(world, id, event);
+    if (event->kind == OCTO_EVENT_REQUEST &&
+        event->request.size > replicas_of(world)->longest_command)
+        replicas_of(world)->longest_command = event->request.size;
     if (yields)
         yield_judge(world, id);
     for (uint32_t i = 0; i < effects->count; i++) {
@@ -177,7 +215,7 @@ bool leaders_steady(struct octo_world *world)
         return true;
     }
     if (exempt(world, CHECK_STEADY_LEADER, EVERY_NODE, harms, 0) ||
-        world->elections <= 1 + world->restarts + replicas_of(world)->lead_asks)
+        world->elections <= 1 + world->restarts + replicas_of(world)->elections_asked)
         return true;
     world_break(world, OCTO_PROPERTY_BOUNDED,
                 ABOUT_ELECTION

@@ -138,6 +138,8 @@ struct strict_phase {
     struct strict_clients *clients;
 };
 
+#define ENTRIES_PER_CLIENT 3u /* It may open a session, write and close a session. */
+
 enum { LEAD_TRANSFERS, LEAD_CAMPAIGNS }; /* These index lead_asked_ns. */
 
 /* In some worlds of servers, the state machine gets a new release (server/operator/rollout.c). Sets
@@ -192,8 +194,9 @@ struct octo_replicas {
 
     uint32_t outdated;               /* Bit n is set while node n runs the first release. */
     uint32_t transfers;              /* Bit n is set while node n has a `transfer`. */
-    uint32_t lead_asks;              /* This counts the requests for a transfer or a campaign. */
-    octo_time_ns lead_asked;         /* A server's operator or settings last called for one then. */
+    uint32_t elections_asked;        /* This counts the requests for a transfer or a campaign. */
+    octo_time_ns change_asked_at;    /* A request or setting last called for a leader or member. */
+    uint32_t longest_command;        /* No request that a kernel has got had more bytes. */
     uint64_t marks[OCTO_MARK_COUNT]; /* These are the coverage probes of kernels that are gone. */
     octo_node_id unexplained_at;     /* This node has made the first repair that had no cause. */
     enum octo_mark unexplained;
@@ -301,8 +304,11 @@ void replicas_running(const struct octo_world *world,
 octo_node_id replicas_leader(const struct octo_world *world);
 /* replica_stopwatch is the stopwatch of struct octo_effects, with the world as its context. */
 octo_time_ns replica_stopwatch(void *world);
-/* log_half_full returns true if a running node uses half of a limit of its log (leaders.c). */
-bool log_half_full(const struct octo_world *world, octo_node_id id);
+/* log_may_be_full returns true if a running node uses half of a limit of its log, and the sizes of
+ * the run or a recent fault explain that (leaders.c). */
+bool log_may_be_full(const struct octo_world *world, octo_node_id id);
+/* replicas_settled_from returns how early a fault or a request may lie that has effects at `at`. */
+octo_time_ns replicas_settled_from(const struct octo_world *world, octo_time_ns at);
 /* replicas_at_rest returns true if every member is ready and has applied the leader's whole log. */
 bool replicas_at_rest(const struct octo_world *world, char *why, size_t size);
 

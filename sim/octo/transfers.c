@@ -46,21 +46,47 @@ static bool disks_faulty(const struct octo_world *world, const struct transfer *
            harmed(world, 1u << follower, HARM_DATA_LOST, nodes[follower].intact_since);
 }
 
-/* A transfer is judged as long as both nodes run, and the follower keeps answering. */
-static bool transfer_lasts(const struct octo_world *world, const struct transfer *transfer,
-                           octo_node_id follower, octo_time_ns now)
+static bool deposed(const struct octo_world *world, const struct transfer *transfer)
 {
     struct octo_node_view view;
 
-    return replica_look(world, transfer->leader, &view) && view.role == OCTO_ROLE_LEADER &&
-           view.term == transfer->term &&
+    return replica_look(world, transfer->leader, &view) &&
+           (view.role != OCTO_ROLE_LEADER || view.term != transfer->term);
+}
+
+static bool pair_harmed(const struct octo_world *world, const struct transfer *transfer,
+                        octo_node_id follower)
+{
+    return harmed(world, 1u << follower | 1u << transfer->leader, HARM_ANY, transfer->began);
+}
+
+/* A leader may give up on a follower that is silent for an election timeout. That ends the case
+ * only if a fault, the delays of the run or the follower's removal explain the silence. */
+static bool silence_excused(const struct octo_world *world, const struct transfer *transfer,
+                            octo_node_id follower, octo_time_ns now)
+{
+    const struct octo_replicas *const replicas = replicas_of(world);
+    struct octo_members members;
+
+    if (now - transfer->heard_at < replicas->config.election_timeout_ns)
+        return false;
+    replica_members(world, transfer->leader, &members);
+    return pair_harmed(world, transfer, follower) || !leaders_judged(world) ||
+           octo_members_find(&members, replicas->ids[follower]) == 0;
+}
+
+static bool transfer_lasts(const struct octo_world *world, const struct transfer *transfer,
+                           octo_node_id follower, octo_time_ns now)
+{
+    return replicas_of(world)->nodes[transfer->leader].node != NULL && !deposed(world, transfer) &&
            world->hosts[follower].incarnation == transfer->incarnation &&
            !disks_faulty(world, transfer, follower) && leader_can_keep(world, transfer->leader) &&
-           now - transfer->heard_at < replicas_of(world)->config.election_timeout_ns;
+           !silence_excused(world, transfer, follower, now);
 }
 
 /* A leader replaces a file that a follower has received twice. A restart or a faulty disk can cause
- * that, so the same snapshot is not judged again after those. */
+ * that, so the same snapshot is not judged again after those. A fault at any node can cost a leader
+ * its majority. */
 static void transfer_end(struct octo_world *world, octo_node_id follower, bool done)
 {
     struct octo_replicas *const replicas = replicas_of(world);
@@ -68,14 +94,24 @@ static void transfer_end(struct octo_world *world, octo_node_id follower, bool d
     const bool faulty = disks_faulty(world, transfer, follower);
     const bool restarted = world->hosts[follower].incarnation != transfer->incarnation ||
                            replicas->nodes[follower].node == NULL;
+    const bool lost_lead = deposed(world, transfer);
+    const octo_time_ns since = replicas_settled_from(world, transfer->began);
 
-    if (done)
+    if (done) {
         case_judged(world, CHECK_CATCH_UP);
-    else if (faulty ||
-             harmed(world, 1u << follower | 1u << transfer->leader, HARM_ANY, transfer->began))
+    } else if (faulty || pair_harmed(world, transfer, follower) ||
+               (lost_lead && harmed(world, EVERY_NODE, HARM_ANY | HARM_HINDERED, since))) {
         case_exempted(world, CHECK_CATCH_UP);
-    else
+    } else if (!lost_lead || !leaders_judged(world) || replicas->change_asked_at >= since) {
         case_not_judged(world, CHECK_CATCH_UP);
+    } else {
+        case_judged(world, CHECK_CATCH_UP);
+        world_break(world, OCTO_PROPERTY_STEADY_LEAD,
+                    ABOUT_ELECTION SAY_NODE " loses its lead while it sends " SAY_NODE
+                                            " a snapshot, although nothing has failed",
+                    transfer->leader, follower);
+        world->over = true;
+    }
     *transfer = (struct transfer){.interrupted = faulty || restarted ? transfer->index : 0};
     replicas->transfers &= ~(1u << follower);
 }

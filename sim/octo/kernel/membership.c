@@ -105,7 +105,7 @@ static void change_ask(struct octo_world *world, octo_node_id leader, uint64_t t
         change = set_choose(world, &members, octo_members_all(&members) & ~wanted, bits);
     if (change.kind == OCTO_MEMBERS_SET &&
         (change.voters & slots_of(world, &members, 1u << leader)) == 0)
-        replicas_of(world)->lead_asks++;
+        replicas_of(world)->elections_asked++;
     /* A scenario's steps stop nodes for long, so a change must notice even a recent failure. */
     if (world->options.tuning.step_count != 0)
         change.check = OCTO_MEMBERS_CHECK_PROBE;

@@ -88,7 +88,7 @@ static octo_time_ns faults_linger_until(const struct octo_world *world)
     octo_time_ns until = harmed_until(world, UINT32_MAX, HARM_LINK | HARM_PAUSE | HARM_DISK_SLOW);
 
     until = octo_max_u64(until, world->quiet_since);
-    if (replicas->lead_asks != 0)
+    if (replicas->elections_asked != 0)
         until =
             deadline_of(world, 0, until, TRANSFER_TIMEOUTS * replicas->config.election_timeout_ns)
                 .latest;

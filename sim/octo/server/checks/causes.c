@@ -1,5 +1,5 @@
-/* A server that refuses a command, lets it time out or drops its connection must have a cause. This
- * file notes the possible causes as they happen, and judges by them. */
+/* A server that refuses a command or lets it time out must have a cause. This file notes the
+ * possible causes as they happen, and judges by them. */
 #include "sim/faults/exempt.h"
 #include "sim/octo/server/clients/remote.h"
 
@@ -7,14 +7,8 @@
 
 /* A server looks at its deadlines every 10 ms, and its host may be slow to write the reply. */
 #define LIMIT_SLACK_NS     (100 * OCTO_MS)
-#define TURN_SLACK_NS      (20 * OCTO_MS) /* A reply is written this soon after it was made. */
-#define ROUND_SLACK_NS     (5 * OCTO_MS)  /* The turns and writes of a round trip take this long. */
-#define LINGER_NS          (5 * OCTO_SECOND) /* A closing client has this long to read its replies. */
-#define MEMORY_AMPLE       (64u << 10)       /* The buffers for one client stay below this. */
-/* After a fault, peers are connected again within this many election timeouts. */
-#define RECONNECT_TIMEOUTS 20u
+#define ROUND_SLACK_NS     (5 * OCTO_MS) /* The turns and writes of a round trip take this long. */
 #define ATTEMPT_TIMEOUTS   2u /* A server repeats a request after this many election timeouts. */
-#define ENTRIES_PER_CLIENT 3u /* It may open a session, write and close a session. */
 #define ROUNDS_PER_REQUEST 8u /* Each of these is forwarded, and waits for the batch before it. */
 #define ROUNDS_PER_LONG    2u /* A long command is forwarded, and then replicated or confirmed. */
 #define ROUND_MESSAGES     2u /* A round trip consists of an append and its acknowledgement, */
@@ -129,7 +123,8 @@ static bool sound_since(const struct octo_world *world, octo_node_id machine, oc
     return machine != 0 && availability_since(world, machine) <= since;
 }
 
-/* Returns true if the node has not applied what was committed when the request was sent. */
+/* Returns true if the node has not applied what was committed when the request was sent.
+ * Otherwise it notes that the node had caught up by then. */
 static bool lags(struct octo_world *world, const struct sent *sent)
 {
     octo_time_ns *const caught_up = &server_clients_of(world)->troubles[sent->machine].caught_up;
@@ -149,13 +144,12 @@ static bool service_owed(struct octo_world *world, const struct sent *sent)
 {
     const struct server_clients *clients = server_clients_of(world);
     const struct octo_replicas *replicas = replicas_of(world);
-    const octo_time_ns settling = RECONNECT_TIMEOUTS * election_ns(world);
+    const octo_time_ns since = replicas_settled_from(world, sent->at);
 
-    if (sent->at < settling || !capacity_suffices(world, sent->machine)) {
+    if (since == 0 || !capacity_suffices(world, sent->machine)) {
         case_not_judged(world, CHECK_NO_TIMEOUT);
         return false;
     }
-    const octo_time_ns since = sent->at - settling;
     const octo_time_ns caught_up = clients->troubles[sent->machine].caught_up;
     const octo_node_id leader = replicas_leader(world);
     const bool behind = lags(world, sent);
@@ -171,7 +165,7 @@ static bool service_owed(struct octo_world *world, const struct sent *sent)
         case_exempted(world, CHECK_NO_TIMEOUT);
         return false;
     }
-    if ((unsteady && octo_max_u64(clients->log_waited, replicas->lead_asked) >= since) ||
+    if ((unsteady && octo_max_u64(clients->log_waited, replicas->change_asked_at) >= since) ||
         (elected && !leaders_judged(world))) {
         case_not_judged(world, CHECK_NO_TIMEOUT);
         return false;
@@ -245,8 +239,7 @@ static bool window_filled(struct octo_world *world, const struct sent *sent)
     return both != 0 && both + cause_limit_ns(world, sent->machine) >= sent->at;
 }
 
-/* If a server takes very few clients, the sessions that it is closing may leave no place. */
-static bool takes_few(struct octo_world *world, octo_node_id machine)
+bool cause_takes_few(struct octo_world *world, octo_node_id machine)
 {
     return cluster_settings(world, machine)->options.clients_max < world->clients->count;
 }
@@ -338,7 +331,8 @@ void cause_judge(struct octo_world *world, const struct sent *sent, enum octo_fa
     if (has_cause(world, sent, outcome))
         return;
     const bool early = outcome == OCTO_FATE_BUSY && !timed_out(world, sent);
-    const bool crowded = early && !cluster_speaks_redis(world) && takes_few(world, sent->machine);
+    const bool crowded =
+        early && !cluster_speaks_redis(world) && cause_takes_few(world, sent->machine);
     const bool shed = early && !crowded && may_shed(world, sent);
     if (shed && sent->client != NO_CLIENT)
         clients->clients[sent->client].shed = true;
@@ -354,105 +348,6 @@ void cause_judge(struct octo_world *world, const struct sent *sent, enum octo_fa
                     SAY_NODE " lets operation " SAY_OPERATION
                              " time out (%s), although it is healthy and the leader is steady",
                     sent->machine, sent->operation, octo_fate_word(outcome));
-    }
-}
-
-/* ---- Connections ----------------------------------------------------------------------------- */
-
-/* This counts a case, and returns true if the server may drop a connection for lack of memory or
- * because of another harm. With little memory, it does so without any fault. */
-static bool drop_exempt(struct octo_world *world, octo_node_id machine, uint32_t harms,
-                        octo_time_ns since)
-{
-    if (cluster_sizes(world)->client_memory_bytes >= (uint64_t)MEMORY_AMPLE * world->clients->count)
-        return exempt(world, CHECK_CONNECTION, 1u << machine, HARM_MEMORY | harms, since);
-    case_not_judged(world, CHECK_CONNECTION);
-    return true;
-}
-
-/* Returns the client's side of a connection of the process, or NULL. */
-static struct redis_connection *connection_at(struct octo_world *world, octo_node_id machine,
-                                              octo_connection number)
-{
-    return octo_connection_port(number) == OCTO_PORT_CLIENT
-               ? cluster_connection_context(world, machine, number)
-               : NULL;
-}
-
-static void refusal_judge(struct octo_world *world, octo_node_id machine)
-{
-    const struct machine *state = machine_of(world, machine);
-    const uint32_t limit = state->process.settings.options.clients_max;
-    uint32_t count = 0;
-
-    for (uint32_t i = OCTO_PORT_CLIENT; i < state->connection_capacity; i += OCTO_PORT_COUNT)
-        count += connection_at(world, machine, i) != NULL;
-    if (count > limit || takes_few(world, machine) || cluster_stopping(world, machine) ||
-        drop_exempt(world, machine, 0, world->now))
-        return;
-    world_break(world, OCTO_PROPERTY_OUTCOME,
-                SAY_NODE " refuses a client while it has %u of %u connections", machine, count - 1,
-                limit);
-    world->over = true;
-}
-
-static void written(struct octo_world *world, struct redis_connection *connection,
-                    const struct octo_server_effect *effect)
-{
-    connection->in_request = false;
-    connection->served_at = world->now;
-    if (effect->write.size != sizeof REDIS_CROWDED - 1 ||
-        memcmp(effect->write.bytes, REDIS_CROWDED, effect->write.size) != 0)
-        return;
-    connection->may_drop = true;
-    refusal_judge(world, connection->machine);
-}
-
-/* A connection is not idle while the server works for it. */
-static void closed(struct octo_world *world, struct redis_connection *connection,
-                   octo_connection number)
-{
-    const octo_node_id machine = connection->machine;
-    const octo_time_ns idle = cluster_settings(world, machine)->options.idle_timeout_ms * OCTO_MS;
-    const bool writing = machine_of(world, machine)->connections[number]->size > 0;
-    const bool idles = idle != 0 && (writing || !connection->in_request);
-    const octo_time_ns active =
-        connection->served_at - octo_min_u64(connection->served_at, TURN_SLACK_NS);
-
-    if (connection->may_drop || (idles && cause_elapsed(world, machine, active, idle)) ||
-        (writing && cause_elapsed(world, machine, connection->opened_at, LINGER_NS))) {
-        case_judged(world, CHECK_CONNECTION);
-        connection->may_drop = true;
-        return;
-    }
-    /* A pause delays the write of a reply, and the idle time counts from before that. */
-    const bool paused = idles && harmed(world, 1u << machine, HARM_PAUSE, connection->served_at);
-    connection->may_drop =
-        drop_exempt(world, machine, paused ? HARM_PAUSE : 0, connection->opened_at);
-}
-
-/* A shutdown waits for the requests in progress, until its timeout or a second signal. */
-static void exits(struct octo_world *world, octo_node_id machine,
-                  const struct octo_server_effect *effect)
-{
-    const struct machine *state = machine_of(world, machine);
-    struct unexplained *unexplained = &server_clients_of(world)->unexplained;
-    const bool patient = effect->exit.status == OCTO_EXIT_STOPPED &&
-                         state->process.stop_requests == 1 &&
-                         state->process.now < state->process.contract.stop_by;
-
-    if (!patient && unexplained->sent.machine == machine &&
-        unexplained->outcome == (unexplained->sent.reads ? OCTO_FATE_NOT_READY : OCTO_FATE_UNKNOWN))
-        timer_set(world, &unexplained->timer, OCTO_NEVER);
-    for (uint32_t i = OCTO_PORT_CLIENT; patient && i < state->connection_capacity;
-         i += OCTO_PORT_COUNT) {
-        const struct redis_connection *connection = connection_at(world, machine, i);
-        if (connection == NULL || !connection->in_request)
-            continue;
-        world_break(world, OCTO_PROPERTY_OUTCOME,
-                    SAY_NODE " stops without waiting for the request of connection %u", machine,
-                    connection->number);
-        world->over = true;
     }
 }
 
@@ -502,7 +397,7 @@ static void refusal_note(struct octo_world *world, octo_node_id machine, struct 
     if (status == OCTO_ERR_FULL || status == OCTO_ERR_NOT_READY)
         clients->unsteady = world->now;
     if (status == OCTO_ERR_FULL && snapshot_used > clients->log_waited &&
-        replicas_of(world)->nodes[machine].node != NULL && log_half_full(world, machine))
+        replicas_of(world)->nodes[machine].node != NULL && log_may_be_full(world, machine))
         clients->log_waited = snapshot_used;
     if (refusals == 0)
         return;
@@ -563,15 +458,8 @@ static void kernel_stepped(struct octo_world *world, octo_node_id machine,
 static void emitted(struct octo_world *world, octo_node_id machine,
                     const struct octo_server_effect *effect)
 {
-    struct redis_connection *connection = connection_at(world, machine, effect->connection);
-
-    if (effect->kind == OCTO_SERVER_WRITE && connection != NULL)
-        written(world, connection, effect);
-    else if (effect->kind == OCTO_SERVER_CLOSE && connection != NULL)
-        closed(world, connection, effect->connection);
-    else if (effect->kind == OCTO_SERVER_EXIT)
-        exits(world, machine, effect);
-    else if (effect->kind == OCTO_SERVER_LEADER)
+    drops_follow(world, machine, effect);
+    if (effect->kind == OCTO_SERVER_LEADER)
         server_clients_of(world)->troubles[machine].leader_since =
             effect->leader.node != 0 ? world->now : OCTO_NEVER;
 }

@@ -11,7 +11,8 @@
  *     redis_failover.c     a Sentinel's subscriber, and nodes that send their clients away
  *     remote.h             request IDs, AWAIT, and the Redis clients of a user's state machine
  *     checks/outcomes.c    what the oracles are told
- *     causes.c             whether a refusal, a timeout or a dropped connection has a cause
+ *     checks/causes.c      whether a refusal or a timeout has a cause
+ *     checks/drops.c       whether a dropped connection has a cause
  *
  * A client has one operation at a time, and sends a write again only with a request ID. Several
  * clients share a Redis connection, like the threads of a program, so that their commands form a
@@ -215,6 +216,17 @@ bool cause_elapsed(const struct octo_world *world, octo_node_id machine, octo_ti
  * or OCTO_NEVER if that may still be so. */
 octo_time_ns cause_limit_ns(struct octo_world *world, octo_node_id machine);
 octo_time_ns cause_undisturbed_since(const struct octo_world *world, octo_node_id machine);
+
+/* cause_takes_few returns true if a server takes so few clients that the sessions that it is
+ * closing may leave no place. */
+bool cause_takes_few(struct octo_world *world, octo_node_id machine);
+
+/* ---- drops.c --------------------------------------------------------------------------------- */
+
+/* drops_follow judges an effect of a server that refuses a client, closes its connection or exits.
+ */
+void drops_follow(struct octo_world *world, octo_node_id machine,
+                  const struct octo_server_effect *effect);
 
 /* ---- library_calls.c ------------------------------------------------------------------------- */
 

@@ -146,7 +146,7 @@ static bool election_due(const struct octo_world *world)
     const octo_time_ns started = harmed_until(world, EVERY_NODE, HARM_STOP);
 
     return !leaders_judged(world) ||
-           octo_max_u64(started, replicas->lead_asked) >= disturbed_from(world, world->now);
+           octo_max_u64(started, replicas->change_asked_at) >= disturbed_from(world, world->now);
 }
 
 uint64_t operator_disturbance(const struct octo_world *world, octo_node_id machine)
