@@ -8,7 +8,7 @@
 
 /* ---- The schedule (schedule.c) --------------------------------------------------------------- */
 
-/* These count the opportunities for faults that have a rate. They are set when faults stop. */
+/* These count the opportunities for faults that have a rate. */
 struct octo_chances {
     uint64_t messages, datagrams, reads, writes, syncs, sectors;
 };
@@ -21,7 +21,9 @@ struct octo_aimed {
 };
 
 struct octo_schedule {
-    struct octo_chances chances;
+    struct octo_chances chances;      /* The intervals with faults that have ended had these. */
+    struct octo_chances chances_from; /* The run had had these when `spared` last changed. */
+    bool spared;                      /* No fault could occur at the last look. */
     struct octo_aimed aimed;
     uint32_t window;                                 /* This numbers the current one, from 1. */
     uint64_t crash, partition, pause, damage;        /* These are the bits of its decisions. */

@@ -265,8 +265,6 @@ static void look_loud(struct octo_world *world)
     const bool quiet = quiet_due(world);
     if (!quiet && !stage_due(world))
         return;
-    if (!world->stage.begun)
-        vacuous_chances_count(world);
     if (quiet)
         schedule_end(world);
     else
@@ -295,6 +293,7 @@ void finish_look(struct octo_world *world)
         look_lull(world);
     else
         look_loud(world);
+    vacuous_chances_follow(world);
     if (!world->over)
         world_at(world, world->now + look_ns(world), OCTO_ITEM_FINISH, 0, 0);
 }

@@ -20,10 +20,11 @@ static struct octo_simdisk_stats disk_work(const struct octo_world *world)
     return sum;
 }
 
-void vacuous_chances_count(struct octo_world *world)
+static struct octo_chances chances_so_far(const struct octo_world *world)
 {
     const struct octo_simdisk_stats work = disk_work(world);
-    world->schedule.chances = (struct octo_chances){
+
+    return (struct octo_chances){
         .messages = world->deliveries,
         .datagrams = world->deliveries - world->streamed,
         .reads = work.reads,
@@ -33,6 +34,32 @@ void vacuous_chances_count(struct octo_world *world)
         .sectors =
             work.sectors_kept + work.sectors_torn + world->faults[OCTO_FAULT_DISK_SECTOR_LOST],
     };
+}
+
+/* A disk that has been replaced counts from 0 again. */
+static uint64_t added(uint64_t before, uint64_t now)
+{
+    return now - octo_min_u64(before, now);
+}
+
+void vacuous_chances_follow(struct octo_world *world)
+{
+    struct octo_schedule *const schedule = &world->schedule;
+    const bool spared = world_calm(world);
+
+    if (spared == schedule->spared)
+        return;
+    const struct octo_chances from = schedule->chances_from, now = chances_so_far(world);
+    schedule->spared = spared;
+    schedule->chances_from = now;
+    if (!spared)
+        return;
+    schedule->chances.messages += added(from.messages, now.messages);
+    schedule->chances.datagrams += added(from.datagrams, now.datagrams);
+    schedule->chances.reads += added(from.reads, now.reads);
+    schedule->chances.writes += added(from.writes, now.writes);
+    schedule->chances.syncs += added(from.syncs, now.syncs);
+    schedule->chances.sectors += added(from.sectors, now.sectors);
 }
 
 /* Returns a kind of fault that was expected many times and never injected, or OCTO_FAULT_COUNT. */

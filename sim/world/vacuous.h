@@ -4,8 +4,9 @@
 
 #include "sim/world/world.h"
 
-/* Faults stop now: notes how many chances those at a rate have had. */
-void vacuous_chances_count(struct octo_world *world);
+/* vacuous_chances_follow counts the opportunities for faults that have a rate. It is called at each
+ * look, and leaves out the intervals in which no fault can occur. */
+void vacuous_chances_follow(struct octo_world *world);
 
 /* Whether anything that the scenario requires has not come about yet. */
 bool vacuous_required_missing(const struct octo_world *world);

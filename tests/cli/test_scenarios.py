@@ -419,6 +419,11 @@ class Files(FolderCase):
         self.assertEqual(run["property"], "non-vacuous")
         self.assertIn("disk-swap", run["why"])
 
+    def test_messages_outside_the_faults_are_no_chance_of_a_loss(self):
+        run = self.run_file("mix: none\nfaults:\n  message-lost: 5%\nschedule:\n  from: 1ms\n  to: 2ms\n")
+        self.assertGreater(run["deliveries"], 800)  # At that rate, 40 of them would be lost.
+        self.assertEqual(run["verdict"], "ok", run["why"])
+
     def test_what_can_do_nothing_is_vacuous(self):
         for key in ("schedule:\n  crash-rate: 80%\n", "schedule:\n  crash-target: leader\n",
                     "schedule:\n  disk-target: leader\n", "schedule:\n  partition-target: same\n",
