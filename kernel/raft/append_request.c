@@ -152,6 +152,7 @@ enum octo_err octo_raft_append_request(struct octo_raft *raft, struct octo_step 
     raft->verified = octo_max_u64(raft->verified, index);
     /* Commit no further than this very message verified (B2, B3), and never back (B4). */
     octo_raft_commit_raise(raft, step, octo_min_u64(request->commit, index));
+    octo_wal_behind(raft->wal, request->commit > index);
     /* A heartbeat is answered at once, with what is durable by now (B30); entries when they are. */
     if (request->entry_count == 0 || index <= octo_wal_durable(raft->wal))
         raft->ack_due = true;

@@ -228,6 +228,7 @@ void octo_raft_lead(struct octo_raft *raft, struct octo_step *step)
     octo_raft_transfer_reset(raft, step);
     octo_raft_lease_reset(raft);
     octo_raft_rollback_lead(raft);
+    octo_wal_behind(raft->wal, false);
     raft->led = octo_raft_term(raft);
     raft->asked_by = 0;
     raft->active_before = raft->grants; /* who has voted was heard */

@@ -114,20 +114,21 @@ static bool may_begin(struct octo_wal *wal)
 
 /* Whether what there is to write is a marker that can wait for the next entry. It is put off for a
  * part of a heartbeat at most; if nothing was committed without it by then, somebody waits for it,
- * and the next ones go at once. */
+ * and the next ones go at once. So they do if no entry came although the leader has more. */
 static bool marker_put_off(struct octo_wal *wal, struct octo_step *step)
 {
     struct wal_flush *flush = &wal->flush;
     const octo_time_ns until = flush->due_at + wal->config.heartbeat_ns / 8;
 
-    if (!flush->unhurried || wal->stage != OCTO_WAL_READY || wal->floor.index != 0 ||
-        !octo_wal_fill_marker(wal))
+    if (!flush->unhurried || flush->starved || wal->stage != OCTO_WAL_READY ||
+        wal->floor.index != 0 || !octo_wal_fill_marker(wal))
         return false;
     if (step->now < until) {
         octo_step_deadline(step, until);
         return true;
     }
     flush->unhurried = flush->committed >= flush->due.at.index;
+    flush->starved = flush->behind;
     return false;
 }
 

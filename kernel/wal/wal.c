@@ -296,6 +296,12 @@ void octo_wal_committed(struct octo_wal *wal, octo_index index)
     wal->flush.committed = index;
 }
 
+void octo_wal_behind(struct octo_wal *wal, bool behind)
+{
+    wal->flush.behind = behind;
+    wal->flush.starved = wal->flush.starved && behind;
+}
+
 /* ---- Snapshots ------------------------------------------------------------------------------- */
 
 uint32_t octo_wal_reclaim(struct octo_wal *wal)

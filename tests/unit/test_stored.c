@@ -88,6 +88,42 @@ Test(stored, markers_hurry_where_somebody_waits_for_them)
     bench_free(bench);
 }
 
+/* A follower stores one entry. This returns true if it then writes the marker at once. */
+static bool marks_at_once(struct bench *bench, octo_index commit)
+{
+    const octo_index last = bench_view(bench).last;
+
+    bench_append(bench, &(struct bench_append){.from = 2,
+                                               .term = 1,
+                                               .prev_index = last,
+                                               .prev_term = last != 0,
+                                               .commit = commit,
+                                               .terms = "1"});
+    while (bench_disk(bench, OCTO_FILE_VOTE))
+        continue;
+    for (int operation = 0; operation < 2; operation++) {
+        bench_disk(bench, OCTO_FILE_MAIN);
+        bench_disk(bench, OCTO_FILE_RECOVERY);
+    }
+    const bool at_once = bench->disk->op_count > 0;
+    bench_settle(bench);
+    cr_assert_eq(bench_view(bench).durable, last + 1);
+    return at_once;
+}
+
+/* The leader's window holds one message, so the next entry waits for the acknowledgement. */
+Test(stored, markers_hurry_while_a_follower_catches_up)
+{
+    struct bench *bench = bench_open(1, 3);
+
+    (void)marks_at_once(bench, 1);
+    cr_assert_not(marks_at_once(bench, 6), "the next entry may be on its way");
+    for (octo_index index = 3; index < 6; index++)
+        cr_assert(marks_at_once(bench, 6));
+    cr_assert_not(marks_at_once(bench, 6), "it has caught up");
+    bench_free(bench);
+}
+
 /* What was stored and not marked is there after a power loss. */
 Test(stored, outlives_a_crash)
 {
