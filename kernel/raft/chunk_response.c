@@ -94,9 +94,15 @@ enum octo_err octo_raft_chunk_response(struct octo_raft *raft, struct octo_step 
     octo_raft_snapshot_had(raft, step, peer, offset);
     if (!snapshot->told && offset > 0)
         octo_step_mark(step, OCTO_MARK_SNAPSHOT_RESUMED);
+    if (snapshot->told && offset < snapshot->offset && snapshot->setbacks < UINT8_MAX)
+        snapshot->setbacks++;
     if (!snapshot->told || offset < snapshot->offset)
-        *snapshot = (struct octo_peer_snapshot){
-            .index = snapshot->index, .had = snapshot->had, .told = true};
+        *snapshot = (struct octo_peer_snapshot){.index = snapshot->index,
+                                                .had = snapshot->had,
+                                                .told = true,
+                                                .setbacks = snapshot->setbacks};
+    snapshot->refuses =
+        offset == 0 && (snapshot->refuses || (response->room == 0 && snapshot->room_end != 0));
     snapshot->told_round = response->round;
     snapshot->offset = offset;
     snapshot->next = octo_max_u64(snapshot->next, offset);

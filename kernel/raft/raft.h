@@ -30,6 +30,8 @@ struct octo_peer_snapshot {
 
     /* Of one that takes chunks in any order: chunk_request.c. */
     bool told;            /* it has said how far it is */
+    bool refuses;         /* it has withdrawn its room, and has stored nothing since */
+    uint8_t setbacks;     /* so often it has lost what it had stored; at most UINT8_MAX */
     uint64_t room_end;    /* it has room for what lies before */
     uint64_t next;        /* the first byte that was not sent yet */
     uint64_t sent_round;  /* in which the last chunk was sent */

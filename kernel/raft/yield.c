@@ -10,7 +10,8 @@
  */
 #include "kernel/raft/parts.h"
 
-#define YIELDS_MAX 4u /* elections that it leaves to the others, one after the other */
+#define YIELDS_MAX   4u /* elections that it leaves to the others, one after the other */
+#define SETBACKS_MAX 2u /* A restart or a damaged file may set a sound transfer back so often. */
 
 /* In election time-outs, since it last got on: */
 #define SILENT_FROM 2u
@@ -35,11 +36,14 @@ static uint64_t progress_of(const struct octo_raft *raft)
     return progress + raft->commit + raft->in_transit;
 }
 
-/* A snapshot on its way to somebody who answers may take any time. */
+/* A snapshot on its way to somebody who answers may take any time, unless that node cannot store
+ * it: on a full disk, it begins again for ever. */
 static bool snapshot_under_way(const struct octo_raft *raft)
 {
     for (uint32_t i = 0; i < octo_config_slots(raft->config); i++) {
-        if (raft->peers[i].mode == OCTO_PEER_SNAPSHOT && raft->peers[i].heard)
+        const struct octo_peer *peer = &raft->peers[i];
+        if (peer->mode == OCTO_PEER_SNAPSHOT && peer->heard && !peer->snapshot.refuses &&
+            peer->snapshot.setbacks <= SETBACKS_MAX)
             return true;
     }
     return false;

@@ -80,6 +80,56 @@ Test(left_behind, a_gap_in_a_snapshot_is_sent_again_at_once_and_then_once_a_roun
     bench_free(bench);
 }
 
+/* Node 2 is not heard, so nothing commits. Node 3 alternates between two reports. */
+Test(left_behind, a_transfer_that_keeps_failing_does_not_keep_a_stuck_leader_speaking)
+{
+    static const struct {
+        const char *what;
+        uint64_t offsets[2];
+        uint32_t rooms[2];
+        bool falls_silent;
+    } rows[] = {
+        {"it is slow", {16, 16}, {65536, 0}, false},
+        {"it is not ready yet", {0, 0}, {0, 0}, false},
+        {"it cannot create the file", {0, 0}, {65536, 0}, true},
+        {"it cannot complete the file", {0, 16}, {65536, 65536}, true},
+    };
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct bench *bench = compacted();
+        const octo_time_ns timeout = bench->config.election_timeout_ns, began = bench->now;
+        struct octo_message request;
+        octo_time_ns heard = began;
+        uint32_t answers = 0;
+
+        bench_formats(bench, 3, 1, OCTO_FORMATS_VERSIONS);
+        bench_request(bench, 1, 16, 8);
+        while (bench->now < began + 10 * timeout && bench->now < heard + timeout) {
+            bench_settle(bench);
+            const bool sent = bench_sent(bench, OCTO_MESSAGE_CHUNK_REQUEST, 3, &request) > 0;
+            bench_forget(bench);
+            if (sent) {
+                heard = bench->now;
+                bench_tell(bench, (struct octo_message){
+                                      .type = OCTO_MESSAGE_CHUNK_RESPONSE,
+                                      .from = 3,
+                                      .term = 1,
+                                      .chunk_response = {.index = request.chunk_request.index,
+                                                         .content = request.chunk_request.content,
+                                                         .offset = rows[i].offsets[answers % 2],
+                                                         .ahead = rows[i].offsets[answers % 2],
+                                                         .room = rows[i].rooms[answers % 2],
+                                                         .round = request.chunk_request.round}});
+                answers++;
+            }
+            bench_timer(bench);
+        }
+        cr_assert_gt(answers, 2, "%s", rows[i].what);
+        cr_assert_eq(bench->now >= heard + timeout, rows[i].falls_silent, "%s", rows[i].what);
+        bench_free(bench);
+    }
+}
+
 /* A new transfer would be of a newer snapshot, and the log after this one would be dropped. */
 Test(left_behind, an_old_installation_does_not_restart_a_transfer)
 {
