@@ -37,6 +37,7 @@ void octo_wal_retain(struct octo_wal *wal, octo_index after, octo_time_ns now)
     };
     if (after < log->last && octo_log_sequence(log, after + 1) != 0)
         past->first = octo_log_sequence(log, after + 1);
+    past->kept = past->first > wal->segments.reclaimed; /* Memory may outlast the segments. */
 }
 
 bool octo_wal_retains(const struct octo_wal *wal)

@@ -251,6 +251,9 @@ uint32_t octo_wal_segments_reclaim(struct octo_wal *wal, octo_sequence sequence)
 
     for (uint32_t i = 0; i < count; i++)
         old_add(wal, segments->items[i].number);
+    if (count > 0)
+        segments->reclaimed =
+            octo_max_u64(segments->reclaimed, segments->items[count - 1].sequence);
     segments->live -= count;
     segments->count -= count;
     if (count > 0)

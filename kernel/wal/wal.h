@@ -137,7 +137,8 @@ void octo_wal_install(struct octo_wal *wal, struct octo_step *step,
 
 /* octo_wal_retain keeps the segments of all entries after `after` (which the log has), for a
  * follower that is behind: until nobody has wanted any for a while, or space for the log runs out.
- * Nothing happens if some are kept already. Committed entries only. */
+ * Nothing happens if some are kept already, or the first one's segment is gone. Committed entries
+ * only. */
 void octo_wal_retain(struct octo_wal *wal, octo_index after, octo_time_ns now);
 bool octo_wal_retains(const struct octo_wal *wal);
 void octo_wal_past_touch(struct octo_wal *wal, octo_time_ns now); /* they are still wanted */

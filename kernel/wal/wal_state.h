@@ -104,6 +104,7 @@ struct wal_prepare {
 };
 
 struct wal_segments {
+    octo_sequence reclaimed; /* records up to this one may have gone with their segments */
     struct wal_segment
         *items; /* wal_files_max: live ones, rising; the last of them is written to */
     uint32_t live;

@@ -321,3 +321,27 @@ Test(wal_past, reading_ends_at_an_entry_that_both_copies_have_lost)
     }
     free(world);
 }
+
+Test(wal_past, entries_that_only_memory_has_are_not_retained)
+{
+    struct world *world = world_make();
+
+    world_reset(world, 1);
+    world->config.segments_max = 256;
+    world_boot(world, true);
+    world_settle(world);
+    for (octo_index index = 1; index <= LONG_ENTRIES; index++) {
+        struct octo_step step = world_step_begin(world);
+        cr_assert_eq(world_append(world, index, LONG_BYTES), OCTO_ERR_OK);
+        world_step_end(world, &step);
+        world_settle(world);
+    }
+    struct octo_step step = world_step_begin(world);
+    octo_wal_compact(world->wal, &step, LONG_ENTRIES, 0);
+    world_step_end(world, &step);
+    octo_wal_retain(world->wal, 0, world->now);
+    cr_assert_not(octo_wal_retains(world->wal));
+    octo_wal_retain(world->wal, LONG_ENTRIES, world->now);
+    cr_assert(octo_wal_retains(world->wal));
+    free(world);
+}
