@@ -121,21 +121,6 @@ class Named(unittest.TestCase):
 class ByName(Named):
     settings = f"request-timeout: 2s\nsession-timeout: 6s\nsessions-max: {SESSIONS}\n"
 
-    def test_stale_read(self) -> None:
-        """A leader that was deposed without noticing answers from what it knew."""
-        for number, kind in enumerate(("pause", "cut-off", "unheard", "deaf")):
-            leader = self.cluster.leader()
-            with self.subTest(kind), self.cluster.client(leader) as old, \
-                    self.cluster.client(leader % 3 + 1) as new:
-                old("SET", "stale", "old")
-                with self.fault(kind, leader):
-                    old.send("GET", "stale")  # asked before the new value, so either may be the answer...
-                    self.cluster.wait(lambda: new("SET", "stale", number) == b"OK", "a new value")
-                    old.send("GET", "stale")  # ...but not to who asks after it
-                    time.sleep(0.1)  # the length of the fault: time for a wrong answer, which must not come
-                self.assertIn(old.receive(), (b"old", b"%d" % number))
-                self.assertEqual(old.receive(), b"%d" % number)
-
     def test_aborted_read(self) -> None:
         """Somebody sees a write whose client was told that it had no effect."""
         with Crowd(self.rig, lambda client, number: client("SET", f"aborted:{number}", number),
@@ -234,6 +219,25 @@ class ByName(Named):
             self.cluster.start(node)
             self.serves(node)
 
+
+class Failover(Named):
+    """Requests must outlast a failover here, which can take longer than the timeout of ByName."""
+
+    def test_stale_read(self) -> None:
+        """A leader that was deposed without noticing answers from what it knew."""
+        for number, kind in enumerate(("pause", "cut-off", "unheard", "deaf")):
+            leader = self.cluster.leader()
+            with self.subTest(kind), self.cluster.client(leader) as old, \
+                    self.cluster.client(leader % 3 + 1) as new:
+                old("SET", "stale", "old")
+                with self.fault(kind, leader):
+                    old.send("GET", "stale")  # asked before the new value, so either may be the answer...
+                    self.cluster.wait(lambda: new("SET", "stale", number) == b"OK", "a new value")
+                    old.send("GET", "stale")  # ...but not to who asks after it
+                    time.sleep(0.1)  # the length of the fault: time for a wrong answer, which must not come
+                self.assertIn(old.receive(), (b"old", b"%d" % number))
+                self.assertEqual(old.receive(), b"%d" % number)
+
     def test_lock_lost_to_a_clock(self) -> None:
         """A key that expires is gone too early, or never, because one node's clock was set."""
         for wall_s in (86400, -86400):
@@ -295,4 +299,4 @@ def processor_seconds(process: int) -> float:
 
 
 if __name__ == "__main__":
-    unittest.main(defaultTest="ByName")
+    unittest.main(defaultTest=("ByName", "Failover"))
