@@ -4,6 +4,8 @@
 /* The manual does not say how much of a transaction's space a local command takes. The model does
  * not judge one unless the space would suffice if each took this much more than its words. */
 #define LOCAL_EXTRA_BYTES (16u + 4u * OCTO_REDIS_WORDS_MAX)
+/* ONCE ... EXEC may take this much beyond the limit of the transaction that it ends. */
+#define ONCE_EXTRA_BYTES  128u
 
 /* ---- Transactions ---------------------------------------------------------------------------- */
 
@@ -265,8 +267,9 @@ static void command_take(struct step *step, uint32_t position)
     for (uint32_t i = 1; i < step->count; i++)
         bytes += step->words[i].size;
     const uint64_t before = model->queueing ? model->request_bytes : OCTO_KV_CALLS_HEADER_BYTES;
-    const bool too_large =
-        before + octo_kv_call_bytes(step->count - 1, bytes) > step->setup->command_bytes_max;
+    const uint64_t extra = model->queueing && rule.run == once ? ONCE_EXTRA_BYTES : 0;
+    const bool too_large = before + octo_kv_call_bytes(step->count - 1, bytes) >
+                           step->setup->command_bytes_max + extra;
     const bool wrong_arity =
         rule.arity >= 0 ? step->count != (uint32_t)rule.arity : step->count < (uint32_t)-rule.arity;
 

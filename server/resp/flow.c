@@ -11,6 +11,8 @@
 /* A SCAN can take a millisecond for a short reply, and a request is executed in one step. */
 #define SCANS_MAX    64u
 #define SCAN_WORK    (32u * 1024u)
+/* ONCE ... EXEC adds nothing to a transaction, so it has space of its own after the longest one. */
+#define ONCE_BYTES   128u
 #define COMMAND_WORK 256u /* A command that needs no cluster costs this beside its bytes. */
 
 /* Counts work that needs no cluster, or returns false and defers it. */
@@ -247,17 +249,25 @@ static bool command_begin(struct octo_resp *client)
 
 static enum resp_parse command_parse(struct octo_resp *client, struct resp_piece *piece)
 {
-    octo_assert(client->parser.stranger == !client->known);
+    struct resp_parser *parser = &client->parser;
+
+    octo_assert(parser->stranger == !client->known);
     if (!command_begin(client))
         return RESP_PARSE_MEMORY;
     struct resp_target target = {
         .memory = &client->server->memory,
         .block = &client->command,
         .begin = client->gathered.to,
-        .bytes_max = client->limits.command_bytes_max,
+        .bytes_max =
+            (size_t)client->limits.command_bytes_max + (client->multi.queueing ? ONCE_BYTES : 0),
         .alone = !is_behind(client),
     };
-    return resp_parse(&client->parser, &target, piece);
+    const enum resp_parse parse = resp_parse(parser, &target, piece);
+
+    if (parse == RESP_PARSE_COMMAND && client->command.size > client->limits.command_bytes_max &&
+        !resp_word_is((struct octo_kv_argument){parser->name, parser->name_size}, "once"))
+        resp_parser_drop(parser, &target);
+    return parse;
 }
 
 static void protocol_error(struct octo_resp *client)

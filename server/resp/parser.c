@@ -157,8 +157,7 @@ static enum resp_parse length(struct resp_parser *parser, struct resp_target *ta
     return GO_ON;
 }
 
-/* Gives back what a command took that is not going to be kept. */
-static void drop(struct resp_parser *parser, struct resp_target *target)
+void resp_parser_drop(struct resp_parser *parser, struct resp_target *target)
 {
     parser->too_large = true;
     target->block->size = target->begin;
@@ -173,7 +172,7 @@ static enum resp_parse room(struct resp_parser *parser, struct resp_target *targ
     if (target->block->size + bytes > target->bytes_max) {
         if (!target->alone)
             return RESP_PARSE_WAIT;
-        drop(parser, target);
+        resp_parser_drop(parser, target);
         return GO_ON;
     }
     return resp_block_reserve(target->memory, target->block, (size_t)bytes) ? GO_ON
@@ -318,7 +317,7 @@ static enum resp_parse split(struct resp_parser *parser, struct resp_target *tar
             parser->arguments = 0;
             return RESP_PARSE_WAIT;
         }
-        drop(parser, target);
+        resp_parser_drop(parser, target);
     }
     resp_block_empty(target->memory, &parser->line);
     parser->stage = parser->named ? STAGE_COMPLETE : STAGE_BEGIN;

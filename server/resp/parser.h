@@ -55,6 +55,10 @@ struct resp_parser {
 enum resp_parse resp_parse(struct resp_parser *parser, struct resp_target *target,
                            struct resp_piece *piece);
 
+/* resp_parser_drop marks the present command as too large, and gives back the space that it took.
+ */
+void resp_parser_drop(struct resp_parser *parser, struct resp_target *target);
+
 /* resp_parser_next makes ready for the next command. */
 void resp_parser_next(struct resp_parser *parser);
 

@@ -3,6 +3,7 @@
 
 usage: test_remote.py OCTOD OCTOCTL QUEUE [unittest arguments]
 """
+import bisect
 import collections
 import json
 import signal
@@ -94,6 +95,25 @@ class Octod(Case):
                           increment(3, False)],
                          [([b"OK"], b"1"), ([b"OK"], b"11"), (None, b"21"), (None, b"21"), ([b"OK"], b"22")])
         self.assertEqual(client("AWAIT", 0, 0, "TYPE", "n")[1], b"string")
+
+    def test_the_longest_transaction_is_executed_once(self):
+        client = self.client(self.begin(1, "request-bytes-max: 4KiB\n"))
+        session = repeated(client, "SESSION")
+
+        def too_large(size):
+            client("MULTI")
+            try:
+                return client("SET", "k", "v" * size) != b"QUEUED"
+            except Failure as error:
+                self.assertRegex(str(error), "^TOOLARGE")
+                return True
+            finally:
+                client("DISCARD")
+
+        value = b"v" * (bisect.bisect(range(1 << 20), False, key=too_large) - 1)
+        self.assertEqual([client("MULTI"), client("SET", "k", value)], [b"OK", b"QUEUED"])
+        self.assertEqual(client("ONCE", session, 2**63 - 1, "EXEC"), [b"OK"])
+        self.assertEqual(client("STRLEN", "k"), len(value))
 
     def test_sessions_end(self):
         client = self.client(self.begin(1, "request-timeout: 2s\nsession-timeout: 2s\n"))
