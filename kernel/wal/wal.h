@@ -115,8 +115,8 @@ octo_index octo_wal_stored(const struct octo_wal *wal);
  * then, and mostly rides with the next. */
 void octo_wal_committed(struct octo_wal *wal, octo_index index);
 
-/* octo_wal_behind tells whether the leader has committed entries that it has not sent yet. It may
- * be waiting for an acknowledgement to send them, and that waits for the marker. */
+/* octo_wal_behind tells whether the leader's last message ended before its commit index. The leader
+ * may then be waiting for an acknowledgement to send more, and that waits for the marker. */
 void octo_wal_behind(struct octo_wal *wal, bool behind);
 
 /* ---- Snapshots ------------------------------------------------------------------------------- */
