@@ -25,7 +25,7 @@ complete -c octod -l session-timeout -x -d 'a session without a write expires af
 complete -c octod -l idle-timeout -x -d 'a client that says nothing is disconnected'
 complete -c octod -l election-timeout -x -d 'without a word from the leader another is elected'
 complete -c octod -l priority -x -d 'of nodes that can lead, the one with the highest is to'
-complete -c octod -l never-leads -d 'this node votes and keeps the data, and never leads'
+complete -c octod -l never-leads -d 'this node votes and keeps the data, and leads only if no other can'
 complete -c octod -l lease-drift -x -d 'the leader reads without asking: clocks gain or lose at most so many millionths'
 complete -c octod -l follower-reads -d 'reads are answered by this node, whoever leads'
 complete -c octod -l defer-upgrade -d 'keep the version of the data until octoctl upgrade'

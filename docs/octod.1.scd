@@ -177,8 +177,12 @@ follows as the next argument or after *=*.
 	leader chosen with *octoctl transfer*, so such a choice lasts only that long.
 
 *--never-leads*
-	This node votes and stores the data, but never becomes the leader. Other
-	nodes must remain eligible.
+	This node votes and stores the data, but leaves the lead to others, which
+	must remain eligible. It makes one exception, so that the cluster stays
+	available: if it is the only voter, or has refused four requests for its
+	vote because its own log is more recent, it stands itself. It then passes
+	on its log and hands over. Such a failover takes up to four election
+	rounds longer.
 
 *--lease-drift* _N_
 	Enable lease reads. The leader then serves reads without contacting a quorum

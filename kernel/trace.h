@@ -159,7 +159,7 @@ struct octo_trace {
     M(TRANSFER_MADE, "transfer-made")     /* the old leader knows that the target leads */         \
     M(TRANSFER_FAILED, "transfer-failed") /* the transfer was aborted; the leader continues */     \
     M(TRANSFER_REFUSED, "transfer-refused")                                                        \
-    M(TRANSFER_PREFERRED, "transfer-preferred")   /* the target has a higher priority */           \
+    M(TRANSFER_PREFERRED, "transfer-preferred")   /* the target is the better leader */            \
     M(CAMPAIGN_ASKED, "campaign-asked")           /* a requested election was started */           \
     M(MEMBERS_CHANGED, "members-changed")         /* a new membership took effect */               \
     M(NOT_A_MEMBER, "not-a-member")               /* a message from a non-member was dropped */    \

@@ -9,6 +9,7 @@ void octo_raft_commit_raise(struct octo_raft *raft, struct octo_step *step, octo
     octo_step_trace(step, OCTO_TRACE_COMMIT, raft->commit, commit, octo_raft_term(raft), 0);
     raft->commit = commit;
     raft->in_vain = 0;
+    raft->outranked = 0;
     if (raft->role == OCTO_ROLE_LEADER)
         raft->declines_to = raft->handed_in_vain = 0;
     raft->known_commit = octo_max_u64(raft->known_commit, commit);

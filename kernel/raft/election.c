@@ -73,7 +73,7 @@ static void election_timeout(struct octo_raft *raft, struct octo_step *step)
         octo_raft_fetch_ask(raft, step);
         return;
     }
-    if (raft->config->never_leads || !octo_raft_votes(raft)) {
+    if ((raft->config->never_leads && !octo_raft_must_lead(raft)) || !octo_raft_votes(raft)) {
         octo_raft_follow(raft, step, 0);
         octo_raft_election_reset(raft, step);
         return;

@@ -151,10 +151,21 @@ bool octo_raft_succeeded(const struct octo_raft *raft, const struct octo_members
  * voters from winning. After this many refusals the learner stands itself, and hands over. */
 #define BLOCKED_MAX 4u
 
-void octo_raft_blocks(struct octo_raft *raft)
+void octo_raft_blocks(struct octo_raft *raft, bool leader_alive)
 {
-    if (raft->blocked < BLOCKED_MAX)
+    if (raft->blocked < BLOCKED_MAX && !leader_alive)
         raft->blocked++;
+    if (raft->outranked < BLOCKED_MAX)
+        raft->outranked++;
+}
+
+/* A node that is set never to lead can block every candidate in the same way. A stuck leader falls
+ * silent only briefly, so this count goes on while a leader is heard, until something commits. A
+ * restore or a forced removal can also leave the node as the only voter. */
+bool octo_raft_must_lead(const struct octo_raft *raft)
+{
+    return raft->outranked == BLOCKED_MAX ||
+           octo_members_majority(&raft->members, octo_raft_bit(raft->slot));
 }
 
 /* Whom the newest entry removes may be the only one to have it: nobody with a shorter log gets its
@@ -239,7 +250,7 @@ uint32_t octo_raft_eligible(const struct octo_raft *raft)
 
     for (uint32_t slot = 1; slot <= octo_config_slots(raft->config); slot++)
         set |= raft->peers[slot - 1].unable ? 0 : octo_raft_bit(slot);
-    return set;
+    return raft->config->never_leads ? set & ~octo_raft_bit(raft->slot) : set;
 }
 
 /* ---- Learners ------------------------------------------------------------------------------ */

@@ -64,7 +64,9 @@ uint32_t octo_raft_others(const struct octo_raft *raft);
 bool octo_raft_members_fit(const struct octo_raft *raft, const struct octo_entry *entry);
 bool octo_raft_votes(const struct octo_raft *raft);
 /* octo_raft_blocks notes that this node has refused a candidate whose log is behind its own. */
-void octo_raft_blocks(struct octo_raft *raft);
+void octo_raft_blocks(struct octo_raft *raft, bool leader_alive);
+/* octo_raft_must_lead returns true if it seems that no other node can win an election. */
+bool octo_raft_must_lead(const struct octo_raft *raft);
 bool octo_raft_disturbs(const struct octo_raft *raft, const struct octo_message *message);
 void octo_raft_learners_watch(struct octo_raft *raft, const struct octo_step *step);
 

@@ -46,9 +46,8 @@ void octo_raft_pre_vote_request(struct octo_raft *raft, struct octo_step *step,
         octo_step_mark(step, OCTO_MARK_PRE_VOTE_REFUSED);
     if (!granted && !octo_raft_leader_alive(raft, step))
         octo_raft_election_awaited(raft, step, message->from);
-    if (!octo_raft_leader_alive(raft, step) &&
-        !octo_raft_candidate_current(raft, request->last_term, request->last_index))
-        octo_raft_blocks(raft);
+    if (!octo_raft_candidate_current(raft, request->last_term, request->last_index))
+        octo_raft_blocks(raft, octo_raft_leader_alive(raft, step));
     /* A refusal carries our own term: an asker behind it must learn of it, or never win (A21). */
     struct octo_message response = {
         .type = OCTO_MESSAGE_PRE_VOTE_RESPONSE,

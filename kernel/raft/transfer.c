@@ -195,15 +195,19 @@ enum octo_err octo_raft_timeout_now(struct octo_raft *raft, struct octo_step *st
 void octo_raft_prefer(struct octo_raft *raft, struct octo_step *step)
 {
     struct octo_preferred *preferred = &raft->preferred;
+    const bool interim = raft->config->never_leads;
+    /* An interim leader waits only after a failure, because each attempt holds up the writes. */
+    const bool at_once = interim && raft->transfer.to == 0 && raft->transfer.failed == OCTO_ERR_OK;
+    const octo_time_ns wait = at_once ? 0 : PREFERRED_FOR * raft->config->election_timeout_ns;
     octo_node_id id = best(raft, preferred->commit);
 
-    if (id != 0 && octo_raft_peer(raft, id)->priority <= raft->config->priority)
+    if (id != 0 && !interim && octo_raft_peer(raft, id)->priority <= raft->config->priority)
         id = 0;
     if (id != preferred->id)
         preferred->since = step->now;
     preferred->id = id;
     preferred->commit = raft->commit;
-    if (id == 0 || step->now - preferred->since < PREFERRED_FOR * raft->config->election_timeout_ns)
+    if (id == 0 || step->now - preferred->since < wait)
         return;
     preferred->since = step->now;
     if (octo_raft_transfer(raft, step, id) == OCTO_ERR_OK)

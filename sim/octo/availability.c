@@ -146,8 +146,6 @@ static void servers_survey(struct octo_world *world, struct octo_quorums *quorum
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if (cluster_stopping(world, id))
             harms_add(world, id, HARM_HINDERED, world->now);
-        if (cluster_settings(world, id)->options.never_leads)
-            quorums->candidates &= (uint16_t) ~(1u << id);
         for (octo_node_id other = 1; other < id; other++) {
             const uint32_t pair = 1u << id | 1u << other;
             if (id > cluster_founders(world) && (quorums->members & pair) == pair &&
@@ -160,7 +158,7 @@ static void servers_survey(struct octo_world *world, struct octo_quorums *quorum
 void replicas_survey(struct octo_world *world, struct octo_quorums *quorums)
 {
     quorums->members = (uint16_t)octo_oracles_quorums(replicas_of(world)->oracles, quorums->sets);
-    quorums->candidates = quorums->sets[0];
+    quorums->candidates = (uint16_t)(quorums->sets[0] & machines_may_lead(world));
     /* Without pre-vote or check-quorum, one faulty node can disrupt all others. */
     if ((replicas_unjudged(world) >> OCTO_PROPERTY_AVAILABILITY & 1) != 0)
         quorums->candidates = 0;

@@ -1,4 +1,5 @@
 /* These are the checks that the world asks of Octo's engines. Most of them call the oracles. */
+#include "sim/octo/server/cluster.h"
 #include "sim/octo/server/operator/operator.h"
 #include "sim/octo/strict/strict.h"
 #include "sim/workload/clients.h"
@@ -108,6 +109,26 @@ static bool replica_at_rest(const struct octo_world *world, octo_node_id id, oct
     return false;
 }
 
+/* A node that is set never to lead may have to pass on its log, but must then hand over. */
+static bool leader_at_rest(const struct octo_world *world, octo_node_id leader, char *why,
+                           size_t size)
+{
+    const uint32_t may_lead = machines_may_lead(world);
+    struct octo_members members;
+
+    if (leader == 0 || (may_lead >> leader & 1) != 0)
+        return true;
+    replica_members(world, leader, &members);
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (awaited(world, id) && (may_lead >> id & 1) != 0 &&
+            (members.voters & octo_members_find(&members, replicas_of(world)->ids[id])) != 0) {
+            (void)snprintf(why, size, SAY_NODE " leads, although it is set never to", leader);
+            return false;
+        }
+    }
+    return true;
+}
+
 bool replicas_at_rest(const struct octo_world *world, char *why, size_t size)
 {
     const octo_node_id leader = replicas_leader(world);
@@ -116,7 +137,7 @@ bool replicas_at_rest(const struct octo_world *world, char *why, size_t size)
         if (awaited(world, id) && !replica_at_rest(world, id, leader, why, size))
             return false;
     }
-    return true;
+    return leader_at_rest(world, leader, why, size);
 }
 
 static void marks(const struct octo_world *world, uint64_t counts[OCTO_MARK_COUNT])

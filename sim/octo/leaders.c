@@ -81,14 +81,18 @@ static bool log_small(const struct octo_world *world)
                config->log_bytes_max;
 }
 
+static bool fault_unsettled(const struct octo_world *world)
+{
+    return harmed(world, EVERY_NODE, HARM_ANY | HARM_HINDERED,
+                  replicas_settled_from(world, world->now));
+}
+
 /* A fault at any node can stop commits, or make a leader keep its log for a follower. So can a new
  * member. */
 bool log_may_be_full(const struct octo_world *world, octo_node_id id)
 {
-    const octo_time_ns since = replicas_settled_from(world, world->now);
-
-    return (log_small(world) || harmed(world, EVERY_NODE, HARM_ANY | HARM_HINDERED, since) ||
-            replicas_of(world)->change_asked_at >= since) &&
+    return (log_small(world) || fault_unsettled(world) ||
+            replicas_of(world)->change_asked_at >= replicas_settled_from(world, world->now)) &&
            log_half_full(world, id);
 }
 
@@ -99,10 +103,14 @@ static void yield_judge(struct octo_world *world, octo_node_id id)
     const octo_time_ns span =
         deadline_of(world, 0, 0, YIELD_ELECTIONS * replicas_of(world)->config.election_timeout_ns)
             .latest;
+    const bool by_settings = !steady_lead_promised(world) || disks_too_slow(world);
 
-    if (!steady_lead_promised(world) || disks_too_slow(world) || log_may_be_full(world, id)) {
-        case_not_judged(world, CHECK_STEADY_LEADER);
-        election_allow(world); /* The sizes of the run explain it. */
+    if (by_settings || log_may_be_full(world, id)) {
+        if (!by_settings && fault_unsettled(world))
+            case_exempted(world, CHECK_STEADY_LEADER);
+        else
+            case_not_judged(world, CHECK_STEADY_LEADER);
+        election_allow(world);
     } else if (!exempt(world, CHECK_STEADY_LEADER, 1u << id, harms,
                        world->now - octo_min_u64(span, world->now))) {
         world_break(world, OCTO_PROPERTY_STEADY_LEAD,
@@ -122,7 +130,8 @@ static uint32_t priority_of(struct octo_world *world, octo_node_id id)
                                               : capacity_config(world, id).priority;
 }
 
-/* A leader also hands over if it is no voter, has a lower priority, or runs newer code. */
+/* A leader also hands over if it is no voter, is set never to lead, has a lower priority, or runs
+ * newer code. */
 static bool hand_over_due(struct octo_world *world, octo_node_id id, octo_node_id to)
 {
     const struct octo_replicas *const replicas = replicas_of(world);
@@ -130,6 +139,7 @@ static bool hand_over_due(struct octo_world *world, octo_node_id id, octo_node_i
 
     replica_members(world, id, &members);
     return (members.voters & octo_members_find(&members, replicas->ids[id])) == 0 ||
+           (machines_may_lead(world) >> id & 1) == 0 ||
            (to != 0 && priority_of(world, to) > priority_of(world, id)) ||
            (replicas->rollout.on && (replicas->rollout.running >> id & 1) != 0);
 }

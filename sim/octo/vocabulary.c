@@ -104,6 +104,7 @@ static const char *server_detail(uint8_t purpose, uint8_t detail)
                                                         "due-by-size",
                                                         "full-store",
                                                         [27] = "listens",
+                                                        "never-leads",
                                                         [30] = "raises-version",
                                                         [31] = "upgrade"};
     static const char *const states[] = {"digests", "state-corrupted", "apply-crash"};

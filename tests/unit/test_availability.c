@@ -132,6 +132,44 @@ Test(availability, a_change_needs_a_node_that_may_lead)
     world_free(world);
 }
 
+/* The leader fails when only node 3 has its last entry, so the other node cannot win. */
+Test(availability, a_node_that_never_leads_passes_on_the_latest_log)
+{
+    struct world *world = world_new();
+
+    world->cluster.nodes[3].config.never_leads = true;
+    const octo_node_id leader = settle(world);
+    const octo_node_id other = 3 - leader;
+
+    world->cluster.nodes[other].away = true;
+    mset_submit(world, leader, 1);
+    pass(world, BEAT_NS);
+    world->cluster.nodes[leader].away = true;
+    world->cluster.nodes[other].away = false;
+    const octo_index last = view_of(world, 3).last;
+    cr_assert_lt(view_of(world, other).last, last);
+    pass(world, 12 * TIMEOUT_NS);
+    cr_assert_eq(leader_of(world), other);
+    cr_assert_gt(view_of(world, other).commit, last);
+    cr_assert_eq(mark_of(world, 3, OCTO_MARK_TRANSFER_PREFERRED), 1);
+    world_free(world);
+}
+
+Test(availability, a_node_that_never_leads_does_so_as_the_only_voter)
+{
+    struct world *world = world_new();
+
+    world->cluster.nodes[3].config.never_leads = true;
+    const octo_node_id leader = settle(world);
+
+    cr_assert_eq(change(world, OCTO_MEMBERS_REMOVE, 3 - leader, OCTO_MEMBERS_CHECK_NONE),
+                 OCTO_ERR_OK);
+    cr_assert_eq(change(world, OCTO_MEMBERS_DEMOTE, leader, OCTO_MEMBERS_CHECK_NONE), OCTO_ERR_OK);
+    pass(world, 4 * TIMEOUT_NS);
+    cr_assert_eq(leader_of(world), 3);
+    world_free(world);
+}
+
 Test(availability, a_dead_learner_is_not_caught_up)
 {
     struct world *world = world_new();

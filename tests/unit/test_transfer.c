@@ -315,6 +315,32 @@ Test(never_leads, votes_but_does_not_stand)
     bench_free(bench);
 }
 
+/* A stuck leader is heard between its silences, and must not make the node forget its refusals. */
+Test(never_leads, stands_after_four_refusals_unless_something_commits)
+{
+    static const struct {
+        uint32_t refusals;
+        octo_index commit;
+        bool stands;
+    } rows[] = {{3, 0, false}, {4, 0, true}, {4, 1, false}};
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct bench *bench = never_leads();
+
+        bench_append(bench, &(struct bench_append){.from = 2, .term = 1, .terms = "1"});
+        bench_settle(bench);
+        for (uint32_t n = 0; n < rows[i].refusals; n++)
+            bench_tell(bench, (struct octo_message){
+                                  .type = OCTO_MESSAGE_PRE_VOTE_REQUEST, .from = 3, .term = 2});
+        bench_append(bench, &(struct bench_append){2, 1, 1, 1, rows[i].commit, ""});
+        bench_settle(bench);
+        for (uint32_t n = 0; n < 10; n++)
+            bench_timer(bench);
+        cr_assert_eq(bench_view(bench).role != OCTO_ROLE_FOLLOWER, rows[i].stands, "row %zu", i);
+        bench_free(bench);
+    }
+}
+
 Test(campaign, on_request_when_no_leader_is_heard)
 {
     struct bench *bench = bench_open(1, 3);

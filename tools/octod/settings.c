@@ -69,7 +69,7 @@ const struct command_flag settings_flags[] = {
     ROW("priority", 0, "N", COMMAND_NUMBER, priority, 0, 1000,
         "of nodes that can lead, the one with the highest is to (default 0)"),
     ROW("never-leads", 0, "", COMMAND_SWITCH, never_leads, 0, 0,
-        "this node votes and keeps the data, and never leads"),
+        "this node votes and keeps the data, and leads only if no other can"),
     ROW("lease-drift", 0, "N", COMMAND_NUMBER, lease_drift_ppm, 0, OCTO_LEASE_DRIFT_MAX,
         "the leader reads without asking: clocks gain or lose at most N millionths (default 0: "
         "off)"),

@@ -67,6 +67,8 @@ struct machine_settings *cluster_settings(struct octo_world *world, octo_node_id
 
 /* cluster_defers_upgrade returns that option of a machine's settings. */
 bool cluster_defers_upgrade(const struct octo_world *world, octo_node_id machine);
+/* machines_may_lead returns the machines that are not set never to lead. All bare kernels may. */
+uint32_t machines_may_lead(const struct octo_world *world);
 
 /* cluster_node describes a node by the numbers (1 .. 255) of its addresses and its key pair. The
  * strings stay valid. */

@@ -71,6 +71,7 @@ enum unusual {
     UNUSUAL_DUE_BY_SIZE,
     UNUSUAL_FULL_STORE,
     UNUSUAL_LISTENS = 27,
+    UNUSUAL_NEVER_LEADS,
     UNUSUAL_RAISES = 30,
 };
 
@@ -439,6 +440,17 @@ static void priorities_draw(struct octo_world *world)
             (uint32_t)(levels != 0 ? (id - 1) % levels : octo_range(octo_mix(bits + id), 3));
 }
 
+/* One founder is set never to lead, if two others remain that may. */
+static void never_leads_draw(struct octo_world *world)
+{
+    const uint32_t founders = cluster_founders(world);
+    uint64_t bits = 0;
+
+    if (founders >= 3 && in_swarm(world, UNUSUAL_NEVER_LEADS, 8, &bits))
+        cluster_settings(world, 1 + (octo_node_id)octo_range(bits, founders))->options.never_leads =
+            true;
+}
+
 void settings_create(struct octo_world *world)
 {
     const uint32_t founders = cluster_founders(world);
@@ -458,11 +470,24 @@ void settings_create(struct octo_world *world)
         world->hosts[id].held = id > founders;
     }
     priorities_draw(world);
+    never_leads_draw(world);
 }
 
 struct machine_settings *cluster_settings(struct octo_world *world, octo_node_id machine)
 {
     return &machine_of(world, machine)->settings;
+}
+
+uint32_t machines_may_lead(const struct octo_world *world)
+{
+    uint32_t machines = 0;
+
+    for (octo_node_id id = 1; id <= world->options.node_count; id++) {
+        if (replicas_of(world)->server == NULL ||
+            !machine_of(world, id)->settings.options.never_leads)
+            machines |= 1u << id;
+    }
+    return machines;
 }
 
 bool cluster_defers_upgrade(const struct octo_world *world, octo_node_id machine)

@@ -14,6 +14,8 @@
  * refuse their pre-vote if they have heard the leader later than it has, or have a longer log. */
 #define WAIT_TIMEOUTS 2u
 #define WAITS         2u
+/* A node that is set never to lead stands after it has refused four candidates for their logs. */
+#define BLOCKED_WAITS 4u
 /* An election takes a pre-vote, a vote and a no-op. The client then hears of the leader, opens a
  * session and writes. Each of these is a round trip with two syncs in a row. */
 #define ROUND_TRIPS   7u
@@ -149,8 +151,9 @@ static uint32_t splits_count(const struct octo_world *world, struct strict_clien
 static octo_time_ns failover_due(const struct octo_world *world, struct strict_clients *state)
 {
     const uint32_t splits = splits_count(world, state);
+    const uint32_t blocked = (state->members & ~machines_may_lead(world)) != 0 ? BLOCKED_WAITS : 0;
     const octo_time_ns waits =
-        (WAITS + splits) * WAIT_TIMEOUTS * replicas_of(world)->config.election_timeout_ns;
+        (WAITS + blocked + splits) * WAIT_TIMEOUTS * replicas_of(world)->config.election_timeout_ns;
 
     return deadline_of(world, 0, state->killed_at, waits).latest +
            (ROUND_TRIPS + SPLIT_TRIPS * splits) * strict_round_trip_ns(world) + 2 * CLIENT_PAUSE_NS;

@@ -66,15 +66,6 @@ uint32_t machines_spare(const struct octo_world *world)
     return machines;
 }
 
-uint32_t machines_may_lead(struct octo_world *world)
-{
-    uint32_t machines = 0;
-
-    for (octo_node_id machine = 1; machine <= world->options.node_count; machine++)
-        machines |= (uint32_t)!cluster_settings(world, machine)->options.never_leads << machine;
-    return machines;
-}
-
 octo_node_id machines_pick(uint32_t machines, uint64_t bits)
 {
     if (machines == 0)

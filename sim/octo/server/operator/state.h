@@ -392,8 +392,6 @@ uint32_t machines_of(const struct octo_world *world, uint32_t slots);
 uint32_t machines_members(const struct octo_world *world);
 uint32_t machines_voters(const struct octo_world *world);
 uint32_t machines_spare(const struct octo_world *world);
-/* machines_may_lead returns the machines whose settings allow them to lead. */
-uint32_t machines_may_lead(struct octo_world *world);
 /* machines_pick returns one machine of a set, or 0 if the set is empty. */
 octo_node_id machines_pick(uint32_t machines, uint64_t bits);
 
