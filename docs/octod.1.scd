@@ -179,10 +179,10 @@ follows as the next argument or after *=*.
 *--never-leads*
 	This node votes and stores the data, but leaves the lead to others, which
 	must remain eligible. It makes one exception, so that the cluster stays
-	available: if it is the only voter, or has refused four requests for its
-	vote because its own log is more recent, it stands itself. It then passes
-	on its log and hands over. Such a failover takes up to four election
-	rounds longer.
+	available. It stands itself if it is the only voter, has refused four
+	requests for its vote because its own log is more recent, or has had no
+	leader for twelve election rounds. It then passes on its log and hands
+	over.
 
 *--lease-drift* _N_
 	Enable lease reads. The leader then serves reads without contacting a quorum

@@ -122,7 +122,7 @@ struct octo_config {
      * transfers leadership to a node with a higher priority once that node has been up to date for
      * ten election timeouts. */
     uint32_t priority;
-    /* The node votes and stores the log, but stands for election only if no other node can win,
+    /* The node votes and stores the log, but stands for election only if no other node wins,
      * and then hands over as soon as it can. This is not allowed in a single-node cluster. */
     bool never_leads;
 

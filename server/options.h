@@ -108,7 +108,7 @@ struct octo_shim_options {
 
     /* These two options control which node leads. Among the nodes that can lead, one with the
      * highest priority takes over once it has been up to date for ten election timeouts. A node
-     * with never_leads votes and stores the data. It leads only if no other node can win an
+     * with never_leads votes and stores the data. It leads only if no other node wins an
      * election, and then hands over as soon as it can. */
     uint32_t priority; /* The range is 0 .. 1000. */
     bool never_leads;

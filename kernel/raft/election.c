@@ -74,6 +74,8 @@ static void election_timeout(struct octo_raft *raft, struct octo_step *step)
         return;
     }
     if ((raft->config->never_leads && !octo_raft_must_lead(raft)) || !octo_raft_votes(raft)) {
+        if (raft->sat_out < UINT8_MAX)
+            raft->sat_out++;
         octo_raft_follow(raft, step, 0);
         octo_raft_election_reset(raft, step);
         return;

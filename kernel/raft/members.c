@@ -160,11 +160,14 @@ void octo_raft_blocks(struct octo_raft *raft, bool leader_alive)
 }
 
 /* A node that is set never to lead can block every candidate in the same way. A stuck leader falls
- * silent only briefly, so this count goes on while a leader is heard, until something commits. A
- * restore or a forced removal can also leave the node as the only voter. */
+ * silent only briefly, so that count goes on while a leader is heard, until something commits.
+ * There may also be no candidate: the other voters have lost entries or missed their promotion, or
+ * a restore or a forced removal has left none. */
+#define SAT_OUT_MAX 12u /* This many timeouts are more than any ordinary election takes. */
+
 bool octo_raft_must_lead(const struct octo_raft *raft)
 {
-    return raft->outranked == BLOCKED_MAX ||
+    return raft->outranked == BLOCKED_MAX || raft->sat_out >= SAT_OUT_MAX ||
            octo_members_majority(&raft->members, octo_raft_bit(raft->slot));
 }
 

@@ -92,7 +92,7 @@ void octo_raft_role_set(struct octo_raft *raft, struct octo_step *step, enum oct
         raft->asking.asked = 0;
     }
     if (leader != 0)
-        raft->blocked = 0;
+        raft->blocked = raft->sat_out = 0;
     raft->role = role;
     raft->leader = leader;
     if (from != role)

@@ -167,7 +167,8 @@ struct octo_raft {
     struct octo_members settled; /* as of `applied` */
     bool stands;                 /* this node votes by these, or by an entry between them */
     uint8_t blocked; /* candidates that it has refused for their logs since it last had a leader */
-    uint8_t outranked;                 /* the same, since its commit index last rose */
+    uint8_t outranked; /* the same, since its commit index last rose */
+    uint8_t sat_out;   /* timeouts at which it has not stood since it last had a leader */
     struct octo_position members_seen; /* the log was looked through for them up to here */
 
     enum octo_role role;

@@ -315,6 +315,25 @@ Test(never_leads, votes_but_does_not_stand)
     bench_free(bench);
 }
 
+/* The other voters may not know that they vote, and then nobody else stands. */
+Test(never_leads, stands_after_twelve_timeouts_without_a_leader)
+{
+    struct bench *bench = never_leads();
+
+    for (uint32_t round = 0; round < 2; round++) {
+        bench_append(bench, &(struct bench_append){.from = 2, .term = 1});
+        bench_settle(bench);
+        for (uint32_t i = 0; i < 12; i++) {
+            bench->now += 2 * bench->config.election_timeout_ns;
+            bench_timer(bench);
+            cr_assert_eq(bench_view(bench).role, OCTO_ROLE_FOLLOWER);
+        }
+    }
+    bench_timer(bench);
+    cr_assert_eq(bench_view(bench).role, OCTO_ROLE_PRE_CANDIDATE);
+    bench_free(bench);
+}
+
 /* A stuck leader is heard between its silences, and must not make the node forget its refusals. */
 Test(never_leads, stands_after_four_refusals_unless_something_commits)
 {
