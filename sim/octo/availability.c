@@ -120,7 +120,8 @@ static bool healed(struct octo_world *world, octo_node_id id, const struct octo_
 /* ---- The survey ------------------------------------------------------------------------------ */
 
 /* A connection that a fault has reset without notice stays faulty until the leader gives it up.
- * That takes longest for a connection of snapshots, which matters to a follower that needs one. */
+ * That takes longest for a connection of snapshots, which matters to a follower that needs one.
+ * A follower that has just installed one depends on the other connection in the same way. */
 static void lost_connections_survey(struct octo_world *world)
 {
     const octo_node_id leader = replicas_leader(world);
@@ -135,7 +136,8 @@ static void lost_connections_survey(struct octo_world *world)
         if (connection == NULL || connection->socket == NULL || !connection->socket->stream->lost)
             continue;
         const octo_node_id other = connection->socket->other->machine;
-        if (other != 0 && replica_look(world, other, &view) && view.commit < leading.base)
+        if (other != 0 && replica_look(world, other, &view) &&
+            (view.commit < leading.base || (replicas_of(world)->transfers >> other & 1) != 0))
             harms_link(world, leader, other, world->now);
     }
 }
