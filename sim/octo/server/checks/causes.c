@@ -333,15 +333,16 @@ void cause_judge(struct octo_world *world, const struct sent *sent, enum octo_fa
     const bool early = outcome == OCTO_FATE_BUSY && !timed_out(world, sent);
     const bool crowded =
         early && !cluster_speaks_redis(world) && cause_takes_few(world, sent->machine);
-    const bool shed = early && !crowded && may_shed(world, sent);
+    const bool slow = early && may_shed(world, sent); /* A crowded node may shed load as well. */
+    const bool shed = slow && !crowded;
     if (shed && sent->client != NO_CLIENT)
         clients->clients[sent->client].shed = true;
     if (!shed && !crowded && !expired(world, sent, outcome)) {
         clients->unexplained.sent = *sent;
         clients->unexplained.outcome = outcome;
         timer_set(world, &clients->unexplained.timer, world->now);
-    } else if (shed ? window_filled(world, sent) || !target_reachable(world, sent->machine)
-                    : long_ones_outlast(world, sent)) {
+    } else if ((slow && (window_filled(world, sent) || !target_reachable(world, sent->machine))) ||
+               (!shed && long_ones_outlast(world, sent))) {
         case_not_judged(world, CHECK_NO_TIMEOUT);
     } else if (service_owed(world, sent)) {
         world_break(world, OCTO_PROPERTY_AVAILABILITY,
