@@ -139,6 +139,7 @@ void octo_raft_timer(struct octo_raft *raft, struct octo_step *step)
     octo_raft_yield_consider(raft, step);
     if (raft->role != OCTO_ROLE_LEADER)
         return;
+    octo_raft_standings_age(raft);
     octo_raft_prefer(raft, step);
     octo_raft_heartbeat(raft, step);
     octo_raft_lease_ask(raft, step);

@@ -164,6 +164,8 @@ void octo_raft_read_index_response(struct octo_raft *raft, const struct octo_mes
 
 /* standing.c: octo_raft_standing_due tells the leader, if there is anything to tell. */
 void octo_raft_standing_due(struct octo_raft *raft, struct octo_step *step);
+/* A leader calls octo_raft_standings_age before each heartbeat. */
+void octo_raft_standings_age(struct octo_raft *raft);
 void octo_raft_standing(struct octo_raft *raft, const struct octo_message *message);
 
 /* vote_response.c */

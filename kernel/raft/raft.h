@@ -61,9 +61,10 @@ struct octo_peer {
     bool near;          /* the last round of `chased` took no longer than an election time-out */
     struct octo_confirm_response told; /* its answer to the latest confirm round that it answered in
                                           this term; formats 0: none yet */
-    octo_time_ns told_at; /* when that came; before: since when it is heard and has been asked */
-    bool unable;          /* it says that it cannot lead */
-    uint32_t priority;    /* of its configuration, as it says */
+    octo_time_ns told_at;  /* when that came; before: since when it is heard and has been asked */
+    bool unable;           /* it says that it cannot lead */
+    uint16_t standing_age; /* heartbeat rounds that it has answered since it said so */
+    uint32_t priority;     /* of its configuration, as it says */
     /* The log ended here when the peer no longer needed the snapshot that it was sent. */
     octo_index installed_last;
     /* Learners, in rounds (thesis 4.2.1): one is over when it has what the log held at its

@@ -2,6 +2,10 @@
  * usual: nodes that are configured alike say nothing. */
 #include "kernel/raft/parts.h"
 
+/* A follower that has become usual again says so only once, and not at all after a restart. A
+ * leader therefore forgets what a follower that answers has not repeated for this many timeouts. */
+#define STANDING_TIMEOUTS 4u
+
 static bool unusual(const struct octo_raft *raft)
 {
     return raft->config->priority != 0 || raft->config->never_leads || raft->told_unable ||
@@ -30,4 +34,22 @@ void octo_raft_standing(struct octo_raft *raft, const struct octo_message *messa
         return; /* it followed somebody before us */
     octo_raft_peer(raft, message->from)->priority = message->standing.priority;
     octo_raft_peer(raft, message->from)->unable = message->standing.able == 0;
+    octo_raft_peer(raft, message->from)->standing_age = 0;
+}
+
+void octo_raft_standings_age(struct octo_raft *raft)
+{
+    const struct octo_config *config = raft->config;
+
+    for (uint32_t i = 0; i < octo_config_slots(config); i++) {
+        struct octo_peer *peer = &raft->peers[i];
+        if (!peer->heard || (!peer->unable && peer->priority == 0))
+            continue;
+        if (++peer->standing_age == UINT16_MAX ||
+            peer->standing_age * config->heartbeat_ns >=
+                STANDING_TIMEOUTS * config->election_timeout_ns) {
+            peer->unable = false;
+            peer->priority = 0;
+        }
+    }
 }

@@ -379,12 +379,14 @@ Test(campaign, on_request_when_no_leader_is_heard)
 
 /* ---- Priorities ------------------------------------------------------------------------------ */
 
-/* Leads until then; n2 answers all, and has priority 1. When it hands over, if it does. */
-static octo_time_ns hands_over(struct bench *bench, octo_time_ns until)
+/* Leads until then; n2 answers all, and repeats its priority. When it hands over, if it does. */
+static octo_time_ns hands_over(struct bench *bench, uint32_t priority, octo_time_ns until)
 {
     bench_forget(bench);
     while (bench->now < until && bench_count(bench, OCTO_MESSAGE_TIMEOUT_NOW, 2) == 0) {
         bench_forget(bench);
+        if (priority != 0)
+            standing(bench, 2, priority, true);
         bench_ack(bench, 2, 1, bench_view(bench).last);
         bench_timer(bench);
         bench_settle(bench);
@@ -397,18 +399,37 @@ Test(priority, the_higher_one_leads_after_ten_time_outs_in_a_row)
     struct bench *bench = leader();
     const octo_time_ns timeout = bench->config.election_timeout_ns;
 
-    cr_assert(hands_over(bench, bench->now + 30 * timeout) != 0);
+    cr_assert(hands_over(bench, 0, bench->now + 30 * timeout) != 0);
     cr_assert_eq(bench_count(bench, OCTO_MESSAGE_TIMEOUT_NOW, 2), 0, "equals stay");
     standing(bench, 2, 1, true);
     octo_time_ns since = bench->now;
-    (void)hands_over(bench, since + 6 * timeout);
+    (void)hands_over(bench, 1, since + 6 * timeout);
     standing(bench, 2, 1, false); /* it cannot for a moment: the time begins anew */
     bench_timer(bench);
     standing(bench, 2, 1, true);
     since = bench->now;
-    const octo_time_ns then = hands_over(bench, since + 30 * timeout);
+    const octo_time_ns then = hands_over(bench, 1, since + 30 * timeout);
     cr_assert(then >= since + 10 * timeout, "after %u ms", (uint32_t)((then - since) / OCTO_MS));
     cr_assert(then <= since + 11 * timeout, "after %u ms", (uint32_t)((then - since) / OCTO_MS));
     cr_assert_eq(bench_mark(bench, OCTO_MARK_TRANSFER_PREFERRED), 1);
+    bench_free(bench);
+}
+
+/* Node 2 is restarted with the usual settings, and so has nothing to tell any more. */
+Test(priority, what_a_follower_no_longer_repeats_is_forgotten)
+{
+    struct bench *bench = leader();
+    const octo_time_ns timeout = bench->config.election_timeout_ns;
+
+    standing(bench, 2, 1, true);
+    (void)hands_over(bench, 0, bench->now + 30 * timeout);
+    cr_assert_eq(bench_mark(bench, OCTO_MARK_TRANSFER_PREFERRED), 0);
+    standing(bench, 2, 0, false);
+    (void)hands_over(bench, 0, bench->now + 3 * timeout);
+    lead_ask(bench, OCTO_EVENT_TRANSFER, 5, 2);
+    answer_is(bench, 5, OCTO_ERR_CANNOT_LEAD, 0);
+    (void)hands_over(bench, 0, bench->now + 2 * timeout);
+    lead_ask(bench, OCTO_EVENT_TRANSFER, 6, 2);
+    cr_assert_eq(bench_mark(bench, OCTO_MARK_TRANSFER_BEGUN), 1);
     bench_free(bench);
 }
