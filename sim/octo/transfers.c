@@ -112,7 +112,9 @@ static void transfer_end(struct octo_world *world, octo_node_id follower, bool d
                     transfer->leader, follower);
         world->over = true;
     }
-    *transfer = (struct transfer){.interrupted = faulty || restarted ? transfer->index : 0};
+    *transfer = (struct transfer){.index = done ? 0 : transfer->index,
+                                  .incarnation = transfer->incarnation,
+                                  .interrupted = faulty || restarted ? transfer->index : 0};
     replicas->transfers &= ~(1u << follower);
 }
 
@@ -122,6 +124,10 @@ static void chunk_sent(struct octo_world *world, octo_node_id leader, octo_time_
     struct octo_replicas *const replicas = replicas_of(world);
     struct transfer *const transfer = &replicas->nodes[effect->send.to].transfer;
 
+    /* The restart may have come only after the follower's silence had ended the case. */
+    if (transfer->leader == 0 && name->index == transfer->index &&
+        world->hosts[effect->send.to].incarnation != transfer->incarnation)
+        transfer->interrupted = name->index;
     if (transfer->leader == 0 && name->index == transfer->interrupted)
         return;
     if (transfer->leader == 0 && leader_has_kept(world, leader)) {
