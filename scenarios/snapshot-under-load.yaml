@@ -29,7 +29,7 @@ clients:
   duration: 2s
   burst: 0
 require:
-  frozen-applied: 1
+  frozen-applied: 2000 in 50 seeds
   frozen-expired: 1 in 50 seeds
   frozen-full: 1 in 50 seeds
   frozen-offered: 1 in 50 seeds
