@@ -175,6 +175,8 @@ follows as the next argument or after *=*.
 	leadership to a node with a higher priority once that node has been
 	continuously up to date for ten election timeouts. This also applies to a
 	leader chosen with *octoctl transfer*, so such a choice lasts only that long.
+	A leader forgets a priority, or a refusal to lead, that a responding follower
+	has not repeated for four election timeouts.
 
 *--never-leads*
 	This node votes and stores the data, but leaves the lead to others, which

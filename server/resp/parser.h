@@ -55,8 +55,7 @@ struct resp_parser {
 enum resp_parse resp_parse(struct resp_parser *parser, struct resp_target *target,
                            struct resp_piece *piece);
 
-/* resp_parser_drop marks the present command as too large, and gives back the space that it took.
- */
+/* resp_parser_drop marks the present command as too large, and frees its space. */
 void resp_parser_drop(struct resp_parser *parser, struct resp_target *target);
 
 /* resp_parser_next makes ready for the next command. */

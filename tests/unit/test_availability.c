@@ -170,6 +170,21 @@ Test(availability, a_node_that_never_leads_does_so_as_the_only_voter)
     world_free(world);
 }
 
+Test(availability, a_leader_of_last_resort_is_no_candidate_for_a_change)
+{
+    struct world *world = world_new();
+
+    world->cluster.nodes[2].config.never_leads = world->cluster.nodes[3].config.never_leads = true;
+    cr_assert_eq(settle(world), 1);
+    cr_assert_eq(change(world, OCTO_MEMBERS_REMOVE, 1, OCTO_MEMBERS_CHECK_NONE), OCTO_ERR_OK);
+    pass(world, 30 * TIMEOUT_NS);
+    const octo_node_id leader = leader_of(world);
+    cr_assert_geq(leader, 2);
+    cr_assert_eq(change(world, OCTO_MEMBERS_REMOVE, 5 - leader, OCTO_MEMBERS_CHECK_PROBE),
+                 OCTO_ERR_NO_CANDIDATE);
+    world_free(world);
+}
+
 Test(availability, a_dead_learner_is_not_caught_up)
 {
     struct world *world = world_new();

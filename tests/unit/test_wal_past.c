@@ -179,12 +179,10 @@ Test(wal_past, schedules)
 #define LONG_BYTES   1500u /* the sector after an entry's header holds nothing but its payload */
 #define VICTIM       7u
 
-/* Commits long entries and drops them from memory, so that only the segments have them. */
-static void long_log(struct world *world, struct committed *committed)
+static void long_entries_append(struct world *world)
 {
     world_reset(world, 1);
     world->config.segments_max = 256;
-    *committed = (struct committed){.last = 0};
     world_boot(world, true);
     world_settle(world);
     for (octo_index index = 1; index <= LONG_ENTRIES; index++) {
@@ -193,6 +191,13 @@ static void long_log(struct world *world, struct committed *committed)
         world_step_end(world, &step);
         world_settle(world);
     }
+}
+
+/* Commits long entries and drops them from memory, so that only the segments have them. */
+static void long_log(struct world *world, struct committed *committed)
+{
+    *committed = (struct committed){.last = 0};
+    long_entries_append(world);
     commit(committed, world->wal, LONG_ENTRIES);
     octo_wal_retain(world->wal, 0, world->now);
     struct octo_step step = world_step_begin(world);
@@ -326,16 +331,7 @@ Test(wal_past, entries_that_only_memory_has_are_not_retained)
 {
     struct world *world = world_make();
 
-    world_reset(world, 1);
-    world->config.segments_max = 256;
-    world_boot(world, true);
-    world_settle(world);
-    for (octo_index index = 1; index <= LONG_ENTRIES; index++) {
-        struct octo_step step = world_step_begin(world);
-        cr_assert_eq(world_append(world, index, LONG_BYTES), OCTO_ERR_OK);
-        world_step_end(world, &step);
-        world_settle(world);
-    }
+    long_entries_append(world);
     struct octo_step step = world_step_begin(world);
     octo_wal_compact(world->wal, &step, LONG_ENTRIES, 0);
     world_step_end(world, &step);
