@@ -222,20 +222,15 @@ void octo_raft_members_leave(struct octo_raft *raft, struct octo_step *step)
 
 /* ---- Responsiveness ------------------------------------------------------------------------ */
 
-static bool recent(const struct octo_raft *raft, octo_time_ns time, octo_time_ns now)
-{
-    return time != 0 && now - time <= raft->config->election_timeout_ns;
-}
-
 static bool responds(const struct octo_raft *raft, const struct octo_peer *peer, octo_time_ns now,
                      uint64_t round)
 {
     const bool bad_disk =
         peer->told.disk == OCTO_DISK_STATE_FULL || peer->told.disk == OCTO_DISK_STATE_FAILED;
 
-    if (bad_disk && recent(raft, peer->told_at, now))
+    if (bad_disk && octo_raft_recent(raft, peer->told_at, now))
         return false;
-    return recent(raft, peer->heard_at, now) && peer->told.round >= round;
+    return octo_raft_recent(raft, peer->heard_at, now) && peer->told.round >= round;
 }
 
 uint32_t octo_raft_responsive(const struct octo_raft *raft, octo_time_ns now, uint64_t round)
@@ -280,7 +275,7 @@ bool octo_raft_caught_up(const struct octo_raft *raft, uint32_t slot, octo_time_
     const struct octo_peer *peer = &raft->peers[slot - 1];
 
     /* In an idle cluster, a dead learner has the whole log and completes every round. */
-    if (!recent(raft, peer->heard_at, now))
+    if (!octo_raft_recent(raft, peer->heard_at, now))
         return false;
     return peer->near && now - peer->chased_at <= raft->config->election_timeout_ns;
 }

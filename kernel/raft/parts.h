@@ -37,6 +37,13 @@ static inline uint32_t octo_raft_slot(const struct octo_raft *raft, const struct
     return (uint32_t)(peer - raft->peers) + 1;
 }
 
+/* octo_raft_recent tells whether `time` is at most an election timeout ago. 0 means never. */
+static inline bool octo_raft_recent(const struct octo_raft *raft, octo_time_ns time,
+                                    octo_time_ns now)
+{
+    return time != 0 && now - time <= raft->config->election_timeout_ns;
+}
+
 /* octo_raft_peer_heard records at a leader that a peer has responded. */
 static inline void octo_raft_peer_heard(struct octo_raft *raft, const struct octo_step *step,
                                         octo_node_id id)

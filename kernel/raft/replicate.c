@@ -164,12 +164,14 @@ static void window_free(const struct octo_raft *raft, struct octo_peer *peer)
     }
 }
 
-/* Whether the entry at next is here: in memory, or read back from a segment. */
+/* Whether the entry at next is here: in memory, or read back from a segment. Followers take turns
+ * at reading back, so one that does not answer would only hold up the others. */
 static bool next_ready(struct octo_raft *raft, struct octo_step *step, const struct octo_peer *peer)
 {
     if (next_in_memory(raft, peer))
         return true;
     if (!octo_wal_past_has(raft->wal, peer->next) ||
+        !octo_raft_recent(raft, peer->heard_at, step->now) ||
         !octo_wal_past_seek(raft->wal, peer->id, peer->next, peer->match + 1, step->now))
         return false;
     octo_step_mark(step, OCTO_MARK_ENTRIES_READ_BACK);

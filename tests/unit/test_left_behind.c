@@ -201,3 +201,35 @@ Test(left_behind, a_file_that_is_reported_in_both_protocols_was_received_once)
     cr_assert_eq(bench_mark(bench, OCTO_MARK_SNAPSHOT_DOUBTED), 0);
     bench_free(bench);
 }
+
+/* Node 3 installs a snapshot whose successors are only in segments by then, and falls silent. */
+Test(left_behind, entries_are_read_back_only_for_a_follower_that_answers)
+{
+    struct octo_message request;
+    struct bench *bench = file_sent(&request);
+
+    for (uint64_t sequence = 16; sequence <= 55; sequence++) {
+        bench_request(bench, 1, sequence, 8);
+        bench_settle(bench);
+        bench_ack(bench, 2, 1, bench_view(bench).last);
+        bench_settle(bench);
+    }
+    cr_assert_gt(bench_view(bench).base, 11);
+    bench_tell(bench, (struct octo_message){.type = OCTO_MESSAGE_SNAPSHOT_RESPONSE,
+                                            .from = 3,
+                                            .term = 1,
+                                            .snapshot_response = {.index = 10, .installed = 1}});
+    bench->now += bench->config.election_timeout_ns + 1;
+    bench_ack(bench, 2, 1, bench_view(bench).last);
+    bench_settle(bench);
+    cr_assert_eq(bench_view(bench).role, OCTO_ROLE_LEADER);
+    cr_assert_eq(bench_mark(bench, OCTO_MARK_ENTRIES_READ_BACK), 0);
+
+    bench_forget(bench);
+    bench_ack(bench, 3, 1, 10);
+    bench_settle(bench);
+    cr_assert_gt(bench_mark(bench, OCTO_MARK_ENTRIES_READ_BACK), 0);
+    cr_assert_gt(bench_sent(bench, OCTO_MESSAGE_APPEND_REQUEST, 3, &request), 0);
+    cr_assert_gt(request.append_request.entry_count, 0);
+    bench_free(bench);
+}
