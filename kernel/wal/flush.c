@@ -114,13 +114,13 @@ static bool may_begin(struct octo_wal *wal)
 
 /* Whether what there is to write is a marker that can wait for the next entry. It is put off for a
  * part of a heartbeat at most; if nothing was committed without it by then, somebody waits for it,
- * and the next ones go at once. So they do if no entry came although the leader has more. */
+ * and the next ones go at once. So they do while the leader has more committed entries. */
 static bool marker_put_off(struct octo_wal *wal, struct octo_step *step)
 {
     struct wal_flush *flush = &wal->flush;
     const octo_time_ns until = flush->due_at + wal->config.heartbeat_ns / 8;
 
-    if (!flush->unhurried || flush->starved || wal->stage != OCTO_WAL_READY ||
+    if (!flush->unhurried || flush->behind || wal->stage != OCTO_WAL_READY ||
         wal->floor.index != 0 || !octo_wal_fill_marker(wal))
         return false;
     if (step->now < until) {
@@ -128,7 +128,6 @@ static bool marker_put_off(struct octo_wal *wal, struct octo_step *step)
         return true;
     }
     flush->unhurried = flush->committed >= flush->due.at.index;
-    flush->starved = flush->behind;
     return false;
 }
 

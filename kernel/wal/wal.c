@@ -299,7 +299,6 @@ void octo_wal_committed(struct octo_wal *wal, octo_index index)
 void octo_wal_behind(struct octo_wal *wal, bool behind)
 {
     wal->flush.behind = behind;
-    wal->flush.starved = wal->flush.starved && behind;
 }
 
 /* ---- Snapshots ------------------------------------------------------------------------------- */

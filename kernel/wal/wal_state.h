@@ -251,7 +251,6 @@ struct wal_flush {
     octo_index committed;         /* as far as octo_wal_committed was told */
     bool unhurried;               /* and that was before this node had marked it */
     bool behind;                  /* as octo_wal_behind was told */
-    bool starved;                 /* a marker has waited in vain since then */
     octo_index replaced;          /* entries that were put into batches were truncated from here on,
                                      which is not durable yet; 0: none */
     octo_sequence replaced_first; /* the lowest sequence of those */

@@ -117,11 +117,30 @@ Test(stored, markers_hurry_while_a_follower_catches_up)
     struct bench *bench = bench_open(1, 3);
 
     (void)marks_at_once(bench, 1);
-    cr_assert_not(marks_at_once(bench, 6), "the next entry may be on its way");
+    cr_assert_not(marks_at_once(bench, 2), "the leader has no more committed entries");
     for (octo_index index = 3; index < 6; index++)
         cr_assert(marks_at_once(bench, 6));
     cr_assert_not(marks_at_once(bench, 6), "it has caught up");
     bench_free(bench);
+}
+
+/* A read at the follower may wait for the entries that the leader's full window holds back. */
+Test(stored, a_heartbeat_that_shows_more_committed_entries_ends_the_delay)
+{
+    for (octo_index commit = 2; commit <= 3; commit++) {
+        struct bench *bench = bench_open(1, 3);
+
+        (void)marks_at_once(bench, 1);
+        bench_append(bench, &(struct bench_append){2, 1, 1, 1, 2, "1"});
+        for (int operation = 0; operation < 2; operation++) {
+            bench_disk(bench, OCTO_FILE_MAIN);
+            bench_disk(bench, OCTO_FILE_RECOVERY);
+        }
+        cr_assert_eq(bench->disk->op_count, 0);
+        bench_append(bench, &(struct bench_append){2, 1, 2, 1, commit, ""});
+        cr_assert_eq(bench->disk->op_count > 0, commit == 3);
+        bench_free(bench);
+    }
 }
 
 /* What was stored and not marked is there after a power loss. */
