@@ -119,21 +119,30 @@ static bool healed(struct octo_world *world, octo_node_id id, const struct octo_
 
 /* ---- The survey ------------------------------------------------------------------------------ */
 
-/* A connection that a fault has reset without notice stays faulty until the leader gives it up.
+/* A firewall may forget a connection. A host that loses its power forgets all, which matters to
+ * the end that has dialed: in a handshake, it only waits, and so provokes no reset. */
+static bool ended_without_notice(const struct socket *socket)
+{
+    return socket->stream->lost || (socket == &socket->stream->ends[0] && socket->other->vanished);
+}
+
+/* A connection that a fault has ended without notice stays faulty until the leader gives it up.
  * That takes longest for a connection of snapshots, which matters to a follower that needs one.
  * A follower that has just installed one depends on the other connection in the same way. */
 static void lost_connections_survey(struct octo_world *world)
 {
     const octo_node_id leader = replicas_leader(world);
     struct octo_node_view leading, view;
+    const bool possible =
+        world->faults[OCTO_FAULT_CONNECTION_RESET] != 0 || harmed(world, EVERY_NODE, HARM_POWER, 0);
 
-    if (world->faults[OCTO_FAULT_CONNECTION_RESET] == 0 || leader == 0 ||
-        !replica_look(world, leader, &leading))
+    if (!possible || leader == 0 || !replica_look(world, leader, &leading))
         return;
     const struct machine *const machine = machine_of(world, leader);
     for (uint32_t i = OCTO_PORT_PEER; i < machine->connection_capacity; i += OCTO_PORT_COUNT) {
         const struct connection *const connection = machine->connections[i];
-        if (connection == NULL || connection->socket == NULL || !connection->socket->stream->lost)
+        if (connection == NULL || connection->socket == NULL ||
+            !ended_without_notice(connection->socket))
             continue;
         const octo_node_id other = connection->socket->other->machine;
         if (other != 0 && replica_look(world, other, &view) &&

@@ -278,6 +278,7 @@ void socket_close(struct octo_world *world, struct socket *socket, enum socket_e
     socket->handler = NULL;
     socket->writable = NULL;
     socket->paused = false;
+    socket->vanished = ending == SOCKET_VANISH;
     if (socket->other->handler == NULL) {
         stream_release(world, socket->stream);
         return;

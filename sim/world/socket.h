@@ -31,9 +31,10 @@ struct socket {
     octo_node_id machine; /* This is 0 for a client. */
     uint8_t actor;
     bool paused;
-    bool shut;    /* It has sent the end of the stream, or a reset. */
-    bool ended;   /* It has received the end of the stream. */
-    bool stalled; /* The first packet waits until a link or a host is back. */
+    bool shut;     /* It has sent the end of the stream, or a reset. */
+    bool ended;    /* It has received the end of the stream. */
+    bool stalled;  /* The first packet waits until a link or a host is back. */
+    bool vanished; /* It was closed with SOCKET_VANISH. */
     struct packet *first, *last;
     uint32_t queued_count, queued_bytes;
     uint64_t writes;
