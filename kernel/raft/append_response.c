@@ -61,6 +61,9 @@ enum octo_err octo_raft_append_response(struct octo_raft *raft, struct octo_step
     /* An answer to an older term's leader speaks of another log (B14). */
     if (message->term < octo_raft_term(raft) || raft->role != OCTO_ROLE_LEADER)
         return OCTO_ERR_OK;
+    /* A refusal has the follower's term, so it may answer a request of our earlier leadership. */
+    if (response->granted == 0 && response->index > last)
+        return OCTO_ERR_OK;
     /* It answers a message of ours, and our log only grows while we lead. */
     if (response->index > last || response->hint_index > last ||
         (response->granted != 0 && response->hint_term > last))

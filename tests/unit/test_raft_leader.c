@@ -242,6 +242,22 @@ Test(raft_leader, an_answer_of_an_older_term_speaks_of_another_log)
     bench_free(bench);
 }
 
+/* Node 2 refuses a request from when this node led before, and had a longer log. */
+Test(raft_leader, a_refusal_beyond_the_log_is_stale_and_such_a_grant_is_invalid)
+{
+    for (uint8_t granted = 0; granted <= 1; granted++) {
+        struct bench *bench = bench_open(1, 3);
+
+        bench_lead(bench);
+        bench_forget(bench);
+        bench_answer(bench, 2, 1, (struct octo_append_response){.granted = granted, .index = 9});
+        cr_assert_eq(bench_traced(bench, OCTO_TRACE_REFUSE), granted);
+        cr_assert_eq(bench_count(bench, OCTO_MESSAGE_APPEND_REQUEST, 2), 0);
+        cr_assert_eq(bench_view(bench).commit, 0);
+        bench_free(bench);
+    }
+}
+
 Test(raft_leader, acknowledgements_open_the_window_again)
 {
     struct bench *bench = bench_open(1, 3);
