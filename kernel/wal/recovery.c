@@ -282,6 +282,29 @@ static bool marked_is_there(const struct octo_wal *wal, octo_index tail)
     return octo_log_chain(log, at->index) == at->chain;
 }
 
+/* A loss uncovers the entries that the lost records had replaced. They must not be acknowledged,
+ * because those records may become readable again. Nor may they win an election, because what
+ * replaced them may be committed without an entry of a still later term (raft/noop.c).
+ *
+ * An entry record extends the log by one at most. So n lost records have replaced nothing that lies
+ * n or more before the marker's index, and an entry of the marker's term is in the marker's log. */
+static void uncovered_drop(struct octo_wal *wal)
+{
+    const struct wal_mark *marker = &wal->scan.marker;
+    struct octo_log *log = &wal->log;
+
+    if (wal->scan.accepted >= marker->sequence)
+        return;
+    const uint64_t lost = marker->sequence - wal->scan.accepted;
+    octo_index last = octo_min_u64(log->last, marker->at.index);
+    for (; last > log->base.index; last--) {
+        const octo_term term = octo_log_term(log, last);
+        if (term == marker->at.term || (term < marker->at.term && marker->at.index - last >= lost))
+            break;
+    }
+    octo_log_truncate(log, last + 1);
+}
+
 /* What was acknowledged and is lost. */
 static void floor_find(struct octo_wal *wal, octo_index tail)
 {
@@ -297,14 +320,9 @@ static void floor_find(struct octo_wal *wal, octo_index tail)
         scan->lost = true;
     } else if (scan->marked && !replaced && !marked_is_there(wal, tail)) {
         marked_owed(scan, &floor);
+        uncovered_drop(wal);
         scan->lost = true;
     }
-    /* A loss may uncover replaced entries of a later term. They must not win an election, because
-     * what replaced them may be committed without an entry of a still later one (raft/noop.c). */
-    const struct octo_position last = octo_log_position(&wal->log, wal->log.last);
-    if (scan->lost && last.index > wal->log.base.index && last.index < tail &&
-        octo_wal_ahead(&last, &floor))
-        floor = (struct octo_position){.index = last.index + 1, .term = last.term};
     /* Without markers between records and acknowledgement a torn tail may have been acknowledged.
      * So may what stood in sectors that neither topic gives, if a marker had room behind it. One
      * such sector may have been the marker of records that are there; if the log does not reach

@@ -547,40 +547,56 @@ Test(wal_damage, lost_snapshot_that_the_log_never_saw)
     free(world);
 }
 
-/* An entry of term 1 has replaced one of term 2, and is lost. The replaced one comes to light, and
- * would win an election against the logs that hold the other. */
-Test(wal_damage, replaced_entry_of_a_later_term)
+/* Each write is a batch of its own, and the last one is lost, but not its marker. */
+Test(wal_damage, a_loss_does_not_bring_replaced_entries_back)
 {
     static const struct {
-        octo_index index;
-        octo_term term;
-    } entries[] = {{1, 1}, {2, 2}, {2, 1}};
+        const char *what;
+        uint64_t writes[4][3]; /* These are index, term, and the chain if it is a snapshot. */
+        octo_index last;
+    } rows[] = {
+        {"a later term", {{1, 1, 0}, {2, 2, 0}, {3, 2, 0}, {2, 1, 0}}, 1},
+        {"an earlier term", {{1, 1, 0}, {2, 1, 0}, {3, 1, 0}, {2, 2, 0}}, 1},
+        {"a later term, by a snapshot", {{1, 1, 0}, {2, 1, 0}, {3, 3, 0}, {9, 2, 7}}, 2},
+        {"nothing", {{1, 1, 0}, {2, 1, 0}, {3, 1, 0}, {4, 2, 0}}, 3},
+    };
     struct world *world = world_make();
-    struct place place = {.number = 1, .damage = OCTO_DAMAGE_GARBAGE};
 
-    world_reset(world, 1);
-    world->config.segment_bytes = 1u << 14;
-    world_boot(world, true);
-    world_settle(world);
-    for (size_t i = 0; i < sizeof entries / sizeof entries[0]; i++) {
-        struct octo_step step = world_step_begin(world);
-        while (octo_simdisk_durable_sector(world->disk, topic_file(0, 1), place.sector) != NULL)
-            place.sector++;
-        world->term = entries[i].term;
-        world->model.promised = (struct octo_position){0}; /* The model's terms never fall. */
-        cr_assert(world_append(world, entries[i].index, 10) == OCTO_ERR_OK);
-        world_step_end(world, &step);
+    for (size_t row = 0; row < sizeof rows / sizeof rows[0]; row++) {
+        struct place place = {.number = 1, .damage = OCTO_DAMAGE_GARBAGE};
+
+        world_reset(world, 1);
+        world->config.segment_bytes = 1u << 14;
+        world_boot(world, true);
         world_settle(world);
-    }
-    world->model.lossy = true;
-    for (uint32_t boots = 0; boots < 2; boots++) {
-        world_power_loss(world, LOSE_ALL);
-        for (uint32_t topic = 0; topic < 2; topic++)
-            (void)strike(world, topic, &place);
-        world_boot(world, false);
-        world_settle(world);
-        cr_assert_eq(octo_log_term(octo_wal_log(world->wal), 2), 2);
-        cr_assert(recovering(world));
+        for (size_t i = 0; i < 4; i++) {
+            const uint64_t *write = rows[row].writes[i];
+            const struct octo_position at = {
+                .index = write[0], .term = write[1], .chain = write[2]};
+            struct octo_step step = world_step_begin(world);
+            while (octo_simdisk_durable_sector(world->disk, topic_file(0, 1), place.sector) != NULL)
+                place.sector++;
+            world->term = at.term;
+            world->model.promised = (struct octo_position){0}; /* The model's terms never fall. */
+            if (at.chain != 0)
+                world_install(world, &step, &at, true);
+            else
+                cr_assert(world_append(world, at.index, 10) == OCTO_ERR_OK);
+            world_step_end(world, &step);
+            world_settle(world);
+        }
+        world->model.lossy = true;
+        world->model.snapshot = (struct octo_position){0};
+        for (uint32_t boots = 0; boots < 2; boots++) {
+            world_power_loss(world, LOSE_ALL);
+            for (uint32_t topic = 0; topic < 2; topic++)
+                (void)strike(world, topic, &place);
+            world_boot(world, false);
+            world_settle(world);
+            cr_assert_eq(octo_wal_last(world->wal), rows[row].last, "it replaced %s",
+                         rows[row].what);
+            cr_assert(recovering(world), "it replaced %s", rows[row].what);
+        }
     }
     free(world);
 }
