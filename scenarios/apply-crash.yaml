@@ -8,6 +8,8 @@ operations: 300
 mix: none
 faults:
   apply-crash: on
+storage:
+  sessions: 1024 # Each crash leaves its sessions behind, and they never expire in a run without wall clocks.
 workload:
   reads: 0%
 require:
