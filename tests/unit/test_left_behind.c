@@ -233,3 +233,29 @@ Test(left_behind, entries_are_read_back_only_for_a_follower_that_answers)
     cr_assert_gt(request.append_request.entry_count, 0);
     bench_free(bench);
 }
+
+/* An append response overtakes the response to the snapshot. Node 3 then answers, but is slow. */
+Test(left_behind, the_log_after_a_snapshot_is_kept_whichever_response_comes_first)
+{
+    struct octo_message request;
+    struct bench *bench = file_sent(&request);
+    const octo_time_ns until = bench->now + 10 * bench->config.election_timeout_ns;
+
+    while (bench->now < until) {
+        bench_forget(bench);
+        bench_ack(bench, 3, 1, 10);
+        bench_ack(bench, 2, 1, bench_view(bench).last);
+        bench_timer(bench);
+    }
+    for (uint64_t sequence = 16; sequence <= 55; sequence++) {
+        bench_forget(bench);
+        bench_ack(bench, 3, 1, 10);
+        bench_request(bench, 1, sequence, 8);
+        bench_settle(bench);
+        bench_ack(bench, 2, 1, bench_view(bench).last);
+        bench_settle(bench);
+        cr_assert_eq(bench_count(bench, OCTO_MESSAGE_SNAPSHOT_REQUEST, 3), 0);
+    }
+    cr_assert_gt(bench_view(bench).base, 40);
+    bench_free(bench);
+}
