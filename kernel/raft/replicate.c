@@ -209,6 +209,19 @@ static void probe_send(struct octo_raft *raft, struct octo_step *step, struct oc
     peer->probe_last = peer->next - 1 + count;
 }
 
+/* A late grant can end a transfer whose chunks are all on their way. The follower may then have
+ * installed the kept snapshot without having said so yet, and needs no newer one. */
+static void snapshot_begin(const struct octo_raft *raft, const struct octo_step *step,
+                           struct octo_peer *peer)
+{
+    const octo_index kept = octo_snapshots_kept(raft->snapshots);
+
+    octo_raft_peer_mode_set(peer, OCTO_PEER_SNAPSHOT);
+    if (peer->next <= kept && kept <= peer->installed_last &&
+        octo_raft_recent(raft, peer->heard_at, step->now))
+        peer->snapshot.index = kept;
+}
+
 void octo_raft_peers_send(struct octo_raft *raft, struct octo_step *step)
 {
     const octo_index last = octo_raft_log(raft)->last;
@@ -223,7 +236,7 @@ void octo_raft_peers_send(struct octo_raft *raft, struct octo_step *step)
         }
         if (!next_in_memory(raft, peer) && !octo_wal_past_has(raft->wal, peer->next)) {
             if (peer->mode != OCTO_PEER_SNAPSHOT)
-                octo_raft_peer_mode_set(peer, OCTO_PEER_SNAPSHOT);
+                snapshot_begin(raft, step, peer);
             octo_raft_snapshot_send(raft, step, peer);
             continue;
         }
