@@ -36,6 +36,7 @@ void octo_wal_recovery_start(struct octo_wal *wal)
     scan->lost = false;
     scan->stranded = 0;
     scan->unreached = (struct wal_mark){0};
+    scan->passed = 0;
     scan->other_last = 0;
     scan->rescan = false;
 }
@@ -100,10 +101,25 @@ static bool other_was_marked(const struct wal_scan *scan)
            at->chain == scan->other[at->index % WAL_OTHER_MAX];
 }
 
+/* The log ended at `index` after the record `sequence`, which is not accepted. An entry record
+ * extends the log by one at most, so n records have replaced nothing that lies n before that. */
+static void records_pass(struct wal_scan *scan, octo_sequence sequence, octo_index index)
+{
+    if (scan->passed <= scan->accepted) {
+        scan->passed = scan->accepted;
+        scan->spared = index;
+    }
+    if (sequence <= scan->passed)
+        return;
+    scan->spared = octo_min_u64(scan->spared, index - octo_min_u64(index, sequence - scan->passed));
+    scan->passed = sequence;
+}
+
 static void unreached_found(struct wal_scan *scan, const struct octo_record *record)
 {
     const struct octo_entry entry = octo_record_entry(record);
 
+    records_pass(scan, record->sequence, record->index);
     if (record->sequence > scan->unreached.sequence)
         scan->unreached = (struct wal_mark){record->sequence,
                                             {.index = entry.index,
@@ -284,10 +300,8 @@ static bool marked_is_there(const struct octo_wal *wal, octo_index tail)
 
 /* A loss uncovers the entries that the lost records had replaced. They must not be acknowledged,
  * because those records may become readable again. Nor may they win an election, because what
- * replaced them may be committed without an entry of a still later term (raft/noop.c).
- *
- * An entry record extends the log by one at most. So n lost records have replaced nothing that lies
- * n or more before the marker's index, and an entry of the marker's term is in the marker's log. */
+ * replaced them may be committed without an entry of a still later term (raft/noop.c). An entry of
+ * the marker's term is in the marker's log, and one of a later term is not. */
 static void uncovered_drop(struct octo_wal *wal)
 {
     const struct wal_mark *marker = &wal->scan.marker;
@@ -295,11 +309,11 @@ static void uncovered_drop(struct octo_wal *wal)
 
     if (wal->scan.accepted >= marker->sequence)
         return;
-    const uint64_t lost = marker->sequence - wal->scan.accepted;
+    records_pass(&wal->scan, marker->sequence, marker->at.index);
     octo_index last = octo_min_u64(log->last, marker->at.index);
     for (; last > log->base.index; last--) {
         const octo_term term = octo_log_term(log, last);
-        if (term == marker->at.term || (term < marker->at.term && marker->at.index - last >= lost))
+        if (term == marker->at.term || (term < marker->at.term && last <= wal->scan.spared))
             break;
     }
     octo_log_truncate(log, last + 1);

@@ -181,6 +181,8 @@ struct wal_scan {
     bool lost;                     /* what the marker covers is not all there */
     octo_sequence stranded;        /* the highest one of an entry that the log does not reach */
     struct wal_mark unreached;     /* the newest entry that did not connect to the log */
+    octo_sequence passed;          /* If this is above `accepted`, the records up to it, */
+    octo_index spared;             /* lost or not, have replaced no entry up to this index. */
     bool torn;                     /* damage after the last accepted record */
     bool rescan;                   /* a cut contradicts what was accepted: read on, then again */
     struct wal_cut cuts[WAL_CUTS_MAX];

@@ -259,6 +259,16 @@ class Verify(Directory):
         self.kernel(summary, f"save {self.path}")
         self.agree(self.look(1)[2])  # recovering until it has fetched
 
+    def test_rot_in_a_record_that_has_replaced_entries(self):
+        self.made(SMALL + " append 3 20 vote 3 2 rewrite 2 append 1 20")
+        for record in objects(run("dump", self.path, "--json")):
+            if (record.get("type"), record.get("term")) == ("entry", 4):
+                for topic in ("main", "recovery"):
+                    self.damage(f"{topic}-{record['segment']:010}", record["offset"], 8, 0)
+        summary = self.look(1)[2]
+        self.assertEqual((summary["last"], summary["floor_index"]), (1, 3))
+        self.agree(summary)
+
     def test_torn_tail(self):
         self.made(RICH + " tail 2 50")
         self.look(0)

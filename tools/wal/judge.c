@@ -189,8 +189,11 @@ static void boot_foresee(struct survey *survey)
         survey->base = end = log->snapshot;
         survey->last = end.index;
         survey->tail = end.index + 1;
-    } else if (lost && ahead(&log->marker.at, &floor)) {
-        floor = log->marker.at;
+    } else if (lost) {
+        if (ahead(&log->marker.at, &floor))
+            floor = log->marker.at;
+        survey->last = log_left_by_loss(log);
+        end = log_position(log, survey->last);
     }
     if (lost && log->unreached_sequence > octo_max_u64(log->accepted, log->marker.sequence) &&
         ahead(&log->unreached, &floor))

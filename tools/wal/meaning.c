@@ -62,6 +62,7 @@ void log_begin(struct log *log, const struct position *snapshot)
     log->base_sequence = 0;
     log->other_last = 0;
     log->unreached_sequence = 0;
+    log->passed = 0;
     log->marked = false;
     for (uint32_t i = 0; i < log->marker_count; i++) {
         const struct marker *marker = &log->markers[i];
@@ -172,6 +173,34 @@ bool log_replaced(const struct log *log)
            at->chain == log->other[at->index - log->snapshot.index];
 }
 
+/* Returns the index up to which nothing was replaced, if the log ended at `index` after the record
+ * `sequence`. Each record that was not accepted has extended the log by one entry at most. */
+static uint64_t spared_by(const struct log *log, uint64_t sequence, uint64_t index)
+{
+    const uint64_t passed = octo_max_u64(log->passed, log->accepted);
+    const uint64_t before = log->passed > log->accepted ? log->spared : index;
+
+    if (sequence <= passed)
+        return before;
+    return octo_min_u64(before, index - octo_min_u64(index, sequence - passed));
+}
+
+uint64_t log_left_by_loss(const struct log *log)
+{
+    const struct position *at = &log->marker.at;
+    const uint64_t spared = spared_by(log, log->marker.sequence, at->index);
+
+    if (log->accepted >= log->marker.sequence)
+        return log->last;
+    uint64_t last = octo_min_u64(log->last, at->index);
+    for (; last > log->base.index; last--) {
+        const uint64_t term = log_position(log, last).term;
+        if (term == at->term || (term < at->term && last <= spared))
+            break;
+    }
+    return last;
+}
+
 static enum meaning entry_take(struct log *log, const struct record *record)
 {
     if (record->index <= log->base.index) {
@@ -182,6 +211,8 @@ static enum meaning entry_take(struct log *log, const struct record *record)
     const bool beyond = record->index > log->last + 1;
     if (beyond || record->chain != log_position(log, record->index - 1).chain) {
         other_take(log, record);
+        log->spared = spared_by(log, record->sequence, record->index);
+        log->passed = octo_max_u64(log->passed, record->sequence);
         if (record->sequence > log->unreached_sequence) {
             log->unreached = (struct position){record->index, record->term, 0};
             log->unreached_sequence = record->sequence;

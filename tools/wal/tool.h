@@ -344,6 +344,9 @@ struct log {
     uint64_t base_sequence;    /* of the record that last emptied the log */
     struct position unreached; /* the newest entry that did not connect; without its chain */
     uint64_t unreached_sequence;
+    /* If `passed` is above `accepted`, the records up to it have replaced nothing up to `spared`.
+     */
+    uint64_t passed, spared;
     /* Another log than the one that counts, from the snapshot's index on: a snapshot that a leader
      * sent replaced it, and a crash came before a record could say so. */
     uint64_t *other;     /* chains at snapshot.index .. other_last */
@@ -375,6 +378,10 @@ static inline bool log_unfounded(const struct log *log)
 
 /* log_replaced: whether the marker that counts speaks of that other log. */
 bool log_replaced(const struct log *log);
+
+/* log_left_by_loss returns the last entry that no lost record can have replaced. It is for a log
+ * that has its snapshot, but does not reach its marker. */
+uint64_t log_left_by_loss(const struct log *log);
 
 /* log_tail: the first index whose entry no marker covers; last + 1 if there is none. */
 uint64_t log_tail(const struct log *log);
