@@ -3,6 +3,15 @@
 
 #include "tests/unit/raft_bench.h"
 
+/* The leader commits a command with node 2 alone. */
+static void command_commit(struct bench *bench, uint64_t sequence)
+{
+    bench_request(bench, 1, sequence, 8);
+    bench_settle(bench);
+    bench_ack(bench, 2, 1, bench_view(bench).last);
+    bench_settle(bench);
+}
+
 /* A leader whose log begins after 10. Node 3 has acknowledged nothing. */
 static struct bench *compacted(void)
 {
@@ -14,12 +23,8 @@ static struct bench *compacted(void)
     bench_boot(bench);
     bench_settle(bench);
     bench_lead(bench);
-    for (uint64_t sequence = 1; sequence <= 15; sequence++) {
-        bench_request(bench, 1, sequence, 8);
-        bench_settle(bench);
-        bench_ack(bench, 2, 1, bench_view(bench).last);
-        bench_settle(bench);
-    }
+    for (uint64_t sequence = 1; sequence <= 15; sequence++)
+        command_commit(bench, sequence);
     cr_assert_eq(bench_view(bench).base, 10);
     return bench;
 }
@@ -208,12 +213,8 @@ Test(left_behind, entries_are_read_back_only_for_a_follower_that_answers)
     struct octo_message request;
     struct bench *bench = file_sent(&request);
 
-    for (uint64_t sequence = 16; sequence <= 55; sequence++) {
-        bench_request(bench, 1, sequence, 8);
-        bench_settle(bench);
-        bench_ack(bench, 2, 1, bench_view(bench).last);
-        bench_settle(bench);
-    }
+    for (uint64_t sequence = 16; sequence <= 55; sequence++)
+        command_commit(bench, sequence);
     cr_assert_gt(bench_view(bench).base, 11);
     bench_tell(bench, (struct octo_message){.type = OCTO_MESSAGE_SNAPSHOT_RESPONSE,
                                             .from = 3,
@@ -250,10 +251,7 @@ Test(left_behind, the_log_after_a_snapshot_is_kept_whichever_response_comes_firs
     for (uint64_t sequence = 16; sequence <= 55; sequence++) {
         bench_forget(bench);
         bench_ack(bench, 3, 1, 10);
-        bench_request(bench, 1, sequence, 8);
-        bench_settle(bench);
-        bench_ack(bench, 2, 1, bench_view(bench).last);
-        bench_settle(bench);
+        command_commit(bench, sequence);
         cr_assert_eq(bench_count(bench, OCTO_MESSAGE_SNAPSHOT_REQUEST, 3), 0);
     }
     cr_assert_gt(bench_view(bench).base, 40);
