@@ -344,8 +344,7 @@ struct log {
     uint64_t base_sequence;    /* of the record that last emptied the log */
     struct position unreached; /* the newest entry that did not connect; without its chain */
     uint64_t unreached_sequence;
-    /* If `passed` is above `accepted`, the records up to it have replaced nothing up to `spared`.
-     */
+    /* If `passed` is above `accepted`, no record up to it replaced an entry up to `spared`. */
     uint64_t passed, spared;
     /* Another log than the one that counts, from the snapshot's index on: a snapshot that a leader
      * sent replaced it, and a crash came before a record could say so. */
