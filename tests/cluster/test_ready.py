@@ -60,6 +60,11 @@ class Ready(FolderCase):
         self.agrees(3)
         self.assertIn("too few to form a majority", octoctl("can-stop", self.place(1), "--wait", "1h").stderr)
 
+    def remove_spare_of_node_3(self):
+        spare = self.place(3) / "snapshot-0000000000"
+        spare.unlink(missing_ok=True)
+        return spare
+
     def node_3_needs_a_snapshot(self):
         """Returns its spare file for snapshots, which is removed."""
         cluster = self.begin()
@@ -70,9 +75,7 @@ class Ready(FolderCase):
         cluster.end(1, signal.SIGTERM)  # Its log then begins at the snapshot.
         cluster.start(1)
         self.write()
-        spare = self.place(3) / "snapshot-0000000000"
-        spare.unlink(missing_ok=True)
-        return spare
+        return self.remove_spare_of_node_3()
 
     def test_a_node_without_space_for_a_snapshot_says_so(self):
         self.node_3_needs_a_snapshot()
@@ -96,7 +99,12 @@ class Ready(FolderCase):
 
     def test_a_node_whose_log_has_no_space_is_not_ready(self):
         cluster = self.begin()
+        # A snapshot in the spare file would free segments, and the node could then write again for a while.
+        cluster.end(3, signal.SIGTERM)
+        self.remove_spare_of_node_3()
         self.rig.machines[3].set(full=1)
+        cluster.start(3, flags=["--never-leads"])
+        self.agrees(2)
         # A node that is only behind for a moment gives the same reason, so this asks for the state of its log.
         cluster.wait(lambda: self.write("v" * 1000000) or cluster.status(3).get("disk") == "full", "no space",
                      2 * WAIT_SECONDS)
