@@ -267,6 +267,7 @@ class Verify(Directory):
                     self.damage(f"{topic}-{record['segment']:010}", record["offset"], 8, 0)
         summary = self.look(1)[2]
         self.assertEqual((summary["last"], summary["floor_index"]), (1, 3))
+        self.assertRegex(self.look(1, "explain")[0], r"By kind: 1 [a-z-]+\.")
         self.agree(summary)
 
     def test_torn_tail(self):

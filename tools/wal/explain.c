@@ -98,7 +98,7 @@ static void tell_entries(const struct survey *survey, FILE *out)
     uint64_t time = survey->snapshot != NULL ? survey->snapshot->time : 0;
     const char *kinds = "";
 
-    for (uint64_t i = 0; i < log->last - log->base.index; i++) {
+    for (uint64_t i = 0; i < survey->last - survey->base.index; i++) {
         counts[log->slots[i].kind]++;
         time = octo_max_u64(time, log->slots[i].time);
     }
