@@ -10,7 +10,8 @@
 #
 # Exit status: 0 the hashes are equal; 77 a package is missing; anything else is a failure.
 set -eu
-libraries="liblz4-dev libsodium-dev libxxhash-dev libyaml-dev libsqlite3-dev libuv1-dev libjansson-dev"
+libraries="liblz4-dev libsodium-dev libxxhash-dev libyaml-dev libsqlite3-dev libuv1-dev libjansson-dev
+    libgnutls28-dev libngtcp2-dev libngtcp2-crypto-gnutls-dev"
 
 die() {
     echo "aarch64-hashes: $2" >&2
@@ -22,6 +23,7 @@ source=$(cd "$(dirname "$0")/.." && pwd)
 build=$(realpath "$1")
 native=$build/tools/octo-sim
 work=$build/aarch64
+library_path=$work/root/usr/lib/aarch64-linux-gnu
 [ -x "$native" ] || die 2 "$native does not exist: build it first"
 for needed in /usr/bin/aarch64-linux-gnu-gcc /usr/aarch64-linux-gnu/include/stdio.h /usr/bin/qemu-aarch64; do
     [ -e "$needed" ] || die 77 "$needed is missing; install gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user"
@@ -33,17 +35,18 @@ private_apt() {
 }
 
 unpack_libraries() {
-    rm -rf "$work/apt"
-    mkdir -p "$work/apt/lists/partial" "$work/apt/root"
+    rm -rf "$work"
+    mkdir -p "$work/apt/lists/partial" "$work/apt/archives/partial" "$work/root"
     : >"$work/apt/status"
     # A third-party source without arm64 may fail here. The download shows whether that matters.
     private_apt update || true
     # shellcheck disable=SC2086  # a list of words
-    (cd "$work/apt" && private_apt download $libraries) || die 77 "cannot download for arm64: $libraries"
-    for package in "$work"/apt/*.deb; do dpkg-deb --extract "$package" "$work/apt/root"; done
-    find "$work/apt/root" -name '*.so' -delete # link the static archives
-    mv "$work/apt/root" "$work/root"
+    private_apt install --download-only --no-install-recommends $libraries ||
+        die 77 "cannot download for arm64: $libraries"
+    rm -f "$work"/apt/archives/libc6*.deb # The cross compiler has its own C library.
+    for package in "$work"/apt/archives/*.deb; do dpkg-deb --extract "$package" "$work/root"; done
     rm -rf "$work/apt"
+    echo "$libraries" >"$work/unpacked"
 }
 
 configure() {
@@ -55,10 +58,10 @@ strip = 'aarch64-linux-gnu-strip'
 pkgconfig = 'pkg-config'
 [properties]
 sys_root = '$work/root'
-pkg_config_libdir = '$work/root/usr/lib/aarch64-linux-gnu/pkgconfig'
+pkg_config_libdir = '$library_path/pkgconfig'
 [built-in options]
 c_args = ['-O1', '-isystem', '$work/root/usr/include']
-c_link_args = ['-L$work/root/usr/lib/aarch64-linux-gnu']
+c_link_args = ['-L$library_path', '-Wl,-rpath-link,$library_path']
 [host_machine]
 system = 'linux'
 cpu_family = 'aarch64'
@@ -66,7 +69,7 @@ cpu = 'aarch64'
 endian = 'little'
 CROSS
     meson setup "$work/build" "$source" --cross-file "$work/cross.ini" --buildtype=plain -Dtests=false \
-        >"$work/setup.log" || die 1 "meson setup failed; see $work/setup.log"
+        -Dquic=enabled >"$work/setup.log" || die 1 "meson setup failed; see $work/setup.log"
 }
 
 # hashes COMMAND...: prints "SCENARIO SEED HASH" for each run. A run without a hash is an error.
@@ -79,7 +82,7 @@ hashes() {
     done <"$work/runs"
 }
 
-[ -d "$work/root" ] || unpack_libraries
+[ "$(cat "$work/unpacked" 2>/dev/null)" = "$libraries" ] || unpack_libraries
 [ -f "$work/build/build.ninja" ] || configure
 ninja -C "$work/build" -j "$(nproc)" tools/octo-sim >"$work/build.log" ||
     die 1 "the cross build failed; see $work/build.log"
@@ -88,6 +91,7 @@ ninja -C "$work/build" -j "$(nproc)" tools/octo-sim >"$work/build.log" ||
 [ -s "$work/runs" ] || die 1 "$native lists no scenarios"
 seq -f 'swarm %g' 2 20 >>"$work/runs"
 hashes "$native" >"$work/native.hashes"
-hashes qemu-aarch64 -L /usr/aarch64-linux-gnu "$work/build/tools/octo-sim" >"$work/aarch64.hashes"
+hashes qemu-aarch64 -L /usr/aarch64-linux-gnu -E LD_LIBRARY_PATH="$library_path" "$work/build/tools/octo-sim" \
+    >"$work/aarch64.hashes"
 diff "$work/native.hashes" "$work/aarch64.hashes" || die 1 "the trace hashes differ (<: native, >: aarch64)"
 echo "$(wc -l <"$work/runs") runs have the same trace hashes on $(uname -m) and aarch64"
