@@ -325,7 +325,7 @@ void workload_answered(struct octo_world *world, uint32_t number, const uint8_t 
     if (client->given != NULL && plan_line_has(&client->given->line, VALUE_RESULT)) {
         const struct plan_bytes said =
             plan_line_bytes(world->plan->data, &client->given->line, VALUE_RESULT);
-        if (size != said.size || memcmp(result, said.bytes, size) != 0)
+        if (size != said.size || (size > 0 && memcmp(result, said.bytes, size) != 0))
             plan_stale(world, client->given, "the result is now %s",
                        plan_quote((struct plan_bytes){result, size}, quoted));
     }
