@@ -84,6 +84,7 @@ static bool round_run(struct reseed *reseed, uint32_t round)
     struct min_replay replay;
     bool any = false;
 
+    octo_assert(round < RESEED_ROUNDS);
     reseed->from = round == 0 ? 0 : round_tries[round - 1];
     reseed->end = round_tries[round];
     for (;; any = true) {

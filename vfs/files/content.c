@@ -119,6 +119,7 @@ static void page_free(struct block_pool *pool, struct fs_content *content, uint6
     for (uint32_t level = content->height; level-- > 0;)
         links[level] = (void **)*links[level + 1] + (number >> FAN_BITS * level & (FAN - 1));
     struct fs_page *const page = *links[0];
+    octo_assert(page != NULL);
     simfs_page_fail(content, page, false);
     pool_give(pool, page->bytes[0], 2 * FS_BLOCK);
     pool_give(pool, page, sizeof *page);

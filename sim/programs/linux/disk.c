@@ -118,6 +118,7 @@ static struct fs_descriptor *descriptor_lend(struct disk *disk, const struct ino
 {
     struct fs_descriptor *const descriptor = &disk->volume.fs.open[DESCRIPTOR - 1];
 
+    octo_assert(inode->on_disk != NULL);
     *descriptor = (struct fs_descriptor){inode->on_disk, 0, inode->on_disk->errors_reported};
     return descriptor;
 }

@@ -467,6 +467,7 @@ const char *procedure_step_text(const struct procedure *procedure)
     static const char *const texts[] = {OPERATOR_STEPS(STEP_TEXT)};
 #undef STEP_TEXT
 
+    octo_assert(procedure->steps[procedure->step].kind < STEP_COUNT);
     return texts[procedure->steps[procedure->step].kind];
 }
 
