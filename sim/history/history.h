@@ -3,6 +3,7 @@
 #define OCTO_SIM_HISTORY_HISTORY_H
 
 #include "sim/history/explain.h"
+#include "sim/history/finding.h"
 #include "sim/history/judge.h"
 #include "sim/history/read.h"
 #include "sim/history/write.h"

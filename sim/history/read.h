@@ -11,8 +11,9 @@
 enum history_format {
     HISTORY_FORMAT_SEEN = 0, /* from the content */
     HISTORY_FORMAT_OCTO = 1,
-    HISTORY_FORMAT_EDN = 2, /* maps, in one vector or one after the other */
-    HISTORY_FORMAT_LOG = 3, /* process, type, function, value: one event a line */
+    HISTORY_FORMAT_EDN = 2,  /* maps, in one vector or one after the other */
+    HISTORY_FORMAT_LOG = 3,  /* process, type, function, value: one event a line */
+    HISTORY_FORMAT_JSON = 4, /* objects, in one array or one after the other */
 };
 
 enum history_model {
@@ -20,6 +21,11 @@ enum history_model {
     HISTORY_MODEL_REGISTER = 1,
     HISTORY_MODEL_CAS_REGISTER = 2,
     HISTORY_MODEL_KV = 3,
+    HISTORY_MODEL_SET = 4, /* From here on, a history has `ops`, which finding.h judges. */
+    HISTORY_MODEL_LIST_APPEND = 5,
+    HISTORY_MODEL_LOG = 6,
+    HISTORY_MODEL_QUEUE = 7,
+    HISTORY_MODEL_LOCK = 8,
 };
 
 /* What a CAS that failed says. */
@@ -91,6 +97,11 @@ struct history {
     struct history_failure *failures; /* nothing depends on them; they may explain a violation */
     uint32_t failure_count;
     struct history_initial initial; /* what every key holds at the beginning */
+
+    /* The models from HISTORY_MODEL_SET on have these instead of `operations` and `failures`, and
+     * `sources` and `count` describe them. They are sorted by key, and then by invocation. */
+    struct octo_op *ops;
+    struct history_store *store; /* what they point to */
 
     uint32_t error_line; /* from 1; 0: of the whole file */
     char error[HISTORY_ERROR_BYTES];

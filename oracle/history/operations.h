@@ -1,0 +1,109 @@
+/* Histories of transactions, sets, logs, queues and locks, and what a checker finds in one.
+ * docs/histories.md defines the anomalies. Registers have their own form (linearizable.h).
+ *
+ * A checker is a pure function of a history. It takes its memory from `scratch`, and the arrays of
+ * a finding stay valid as long as that memory does. If `scratch` runs out, the verdict is
+ * undecided. */
+#ifndef OCTO_ORACLE_HISTORY_OPERATIONS_H
+#define OCTO_ORACLE_HISTORY_OPERATIONS_H
+
+#include "kernel/kernel.h"
+
+enum octo_op_function {
+    OCTO_OP_TXN = 1,
+    OCTO_OP_ADD,
+    OCTO_OP_READ, /* of a set */
+    OCTO_OP_SEND,
+    OCTO_OP_POLL,
+    OCTO_OP_ENQUEUE,
+    OCTO_OP_DEQUEUE,
+    OCTO_OP_ACQUIRE,
+    OCTO_OP_RELEASE,
+};
+
+enum octo_op_outcome {
+    OCTO_OP_OK = 1,
+    OCTO_OP_FAIL, /* It certainly had no effect. */
+    OCTO_OP_INFO, /* It may take effect at any time after its invocation, or never. */
+};
+
+#define OCTO_OP_NIL   INT64_MIN  /* no value */
+#define OCTO_OP_NEVER UINT32_MAX /* no completion; no operation */
+
+/* Keys and elements are only compared for equality. A reader numbers those that are not integers
+ * from here on, and replaces these numbers in the texts of a finding. */
+#define OCTO_OP_NAMED INT64_C(9000000000000000000)
+
+/* One part of a transaction. Only the reads of a transaction that is OK have a list. */
+struct octo_micro_op {
+    bool appends;
+    int64_t key;
+    int64_t value;       /* the appended value */
+    const int64_t *list; /* what a read returned */
+    uint32_t count;
+};
+
+struct octo_op {
+    enum octo_op_function function;
+    enum octo_op_outcome outcome;
+    bool final; /* A final read must contain all that was acknowledged before its invocation. */
+    uint32_t process;            /* Processes are numbered from 0, without gaps. */
+    uint32_t invoked, completed; /* distinct positions, in real-time order; INFO never completes */
+    int64_t value;  /* the element that is added, sent or enqueued; the offset of a poll */
+    int64_t result; /* a send's offset, a dequeued element, a fencing token, a poll's `first` */
+    const struct octo_micro_op *micro_ops; /* of a transaction */
+    const int64_t *list; /* the elements of a set; the offsets and values of a poll, alternating */
+    uint32_t count;      /* of micro-operations, elements or records */
+};
+
+/* The operations are sorted by `invoked`. */
+struct octo_ops {
+    const struct octo_op *ops;
+    uint32_t count;
+};
+
+enum octo_isolation {
+    OCTO_READ_COMMITTED = 1,
+    OCTO_SNAPSHOT_ISOLATION,
+    OCTO_SERIALIZABLE,
+    OCTO_STRICT_SERIALIZABLE,
+};
+
+struct octo_ops_options {
+    enum octo_isolation isolation; /* list-append */
+    bool linearizable;             /* set: a stale read before the final ones is a violation */
+    bool duplicates;               /* log, queue: at-least-once delivery is allowed */
+};
+
+enum octo_ops_verdict { OCTO_OPS_VALID = 1, OCTO_OPS_VIOLATED, OCTO_OPS_UNDECIDED };
+
+#define OCTO_CITATION_BYTES 320u
+
+/* An operation that shows the anomaly. `text` is its role ("acknowledges 7"), or, in a cycle, the
+ * reason for the edge to the next one, whose kind is `edge`: "ww", "wr", "rw" or "rt". Texts call
+ * the cited transactions T1, T2 and so on. */
+struct octo_citation {
+    uint32_t op;
+    const char *edge; /* NULL outside a cycle */
+    char text[OCTO_CITATION_BYTES];
+};
+
+struct octo_ops_finding {
+    enum octo_ops_verdict verdict;
+    const char *anomaly;           /* a constant such as "G2-item" or "lost", or NULL if valid */
+    char why[OCTO_CITATION_BYTES]; /* one sentence; also says why a verdict is undecided */
+    const struct octo_citation *citations;
+    uint32_t citation_count;
+    bool cycle;           /* The last citation has an edge to the first. */
+    uint32_t checked;     /* This many operations were evidence. 0: the verdict shows nothing. */
+    uint32_t stale_reads; /* of a set, which are counted even where they are allowed */
+};
+
+typedef void octo_ops_checker(const struct octo_ops *history,
+                              const struct octo_ops_options *options, struct octo_arena scratch,
+                              struct octo_ops_finding *finding);
+
+octo_ops_checker octo_check_list_append, octo_check_set, octo_check_log, octo_check_queue,
+    octo_check_lock;
+
+#endif

@@ -1,0 +1,40 @@
+/* Verdicts on histories of sets, transactions, logs, queues and locks. */
+#ifndef OCTO_SIM_HISTORY_FINDING_H
+#define OCTO_SIM_HISTORY_FINDING_H
+
+#include "sim/history/read.h"
+
+#include <stdio.h>
+
+/* The names of enum history_model and enum octo_isolation, as flags and scenarios spell them.
+ * Entry 0 is empty, and NULL follows the last one. */
+extern const char *const history_model_names[];
+extern const char *const history_isolation_names[];
+
+/* history_has_ops says whether a parsed history is for history_find, and not for history_judge. */
+static inline bool history_has_ops(const struct history *history)
+{
+    return history->model >= HISTORY_MODEL_SET;
+}
+
+/* history_find runs the checker of the history's model. An isolation of 0 means strict
+ * serializability. It takes up to `memory_bytes` from the heap while it runs; if that is not
+ * enough, the verdict is undecided. The `op` of a citation is an index into history->ops and
+ * history->sources. history_finding_free frees the citations. */
+void history_find(const struct history *history, const struct octo_ops_options *options,
+                  size_t memory_bytes, struct octo_ops_finding *finding);
+void history_finding_free(struct octo_ops_finding *finding);
+
+/* A history_locator writes where an operation happened, such as "c2 at 4512 ms". */
+#define HISTORY_LOCATION_BYTES 96u
+typedef void history_locator(const void *context, const struct history_source *source,
+                             char text[HISTORY_LOCATION_BYTES]);
+
+/* history_finding_print writes the cited operations, each with its role or with the edge to the
+ * next one, in lines that are indented by `indent` spaces. It does not write finding->why. If
+ * `locate` is NULL, a location is a line number and a process. */
+void history_finding_print(FILE *out, const struct history *history,
+                           const struct octo_ops_finding *finding, int indent,
+                           history_locator *locate, const void *context);
+
+#endif
