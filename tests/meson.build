@@ -37,7 +37,7 @@ unit_tests = {
   'calls_history': [hook, oracle],
   'config': [hook, kernel],
   'decision': sim,
-  'drawing': sim,
+  'swarm': sim,
   'engine': sim,
   'farm_schedule': farm,
   'files': sim,

@@ -17,11 +17,11 @@ static octo_time_ns claimed_ns(const struct octo_world *world)
  * still wait for an earlier attempt, time out at each faulty node, and be refused by the others. */
 octo_time_ns user_answer_bound(const struct octo_world *world)
 {
-    const struct octo_drawing *const drawing = &world->drawing;
+    const struct octo_swarm *const swarm = &world->swarm;
     const uint32_t nodes = world->options.node_count;
-    const octo_time_ns silence = drawing->timeout_ns + drawing->timeout_ns / PAUSE_STEPS;
+    const octo_time_ns silence = swarm->timeout_ns + swarm->timeout_ns / PAUSE_STEPS;
     const octo_time_ns refusal = user_of(world)->table->timeout_ns / PAUSE_STEPS +
-                                 2 * (drawing->latency_base_ns + drawing->latency_jitter_ns);
+                                 2 * (swarm->latency_base_ns + swarm->latency_jitter_ns);
 
     return deadline_of(world, 0, 0, claimed_ns(world)).latest + (1 + (nodes - 1) / 2) * silence +
            nodes * refusal;

@@ -179,7 +179,7 @@ void user_message_receive(struct octo_host_node *host, octo_node_id from, uint8_
 {
     struct octo_at *const at = &user_of(host->world)->nodes[host->id];
 
-    if (at->stopping || (host->world->drawing.ordered && channel != (uint8_t)host->incarnation))
+    if (at->stopping || (host->world->swarm.ordered && channel != (uint8_t)host->incarnation))
         return;
     octo_at_event(at, OCTO_ITEM_MESSAGE, (uint64_t)from << 32 | size);
     if (text_watched(host->world))
@@ -231,15 +231,15 @@ void octo_role(struct octo_at *at, uint64_t epoch, bool leads)
                                  .actor = (uint8_t)at->id,
                                  .incarnation = at->host->incarnation,
                                  .identity = {epoch}};
-    crash_soon(world, &key, world->drawing.crash_elected_ppm, 4 * world->drawing.latency_base_ns);
+    crash_soon(world, &key, world->swarm.crash_elected_ppm, 4 * world->swarm.latency_base_ns);
 }
 
 /* The rate falls with each repetition, so that a frequent moment does not stop all progress. */
 void octo_moment(struct octo_at *at, const char *name)
 {
     octo_at_check(at, __func__);
-    const struct octo_drawing *const drawing = &at->world->drawing;
+    const struct octo_swarm *const swarm = &at->world->swarm;
     const struct octo_key key = named_key(at, OCTO_DECIDE_CRASH, OCTO_CRASH_MOMENT, name);
-    crash_soon(at->world, &key, drawing->crash_truncated_ppm / (1 + key.attempt),
-               2 * drawing->disk_latency_ns);
+    crash_soon(at->world, &key, swarm->crash_truncated_ppm / (1 + key.attempt),
+               2 * swarm->disk_latency_ns);
 }

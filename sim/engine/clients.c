@@ -119,7 +119,7 @@ static void attempt_send(struct octo_world *world, uint32_t number)
     if (client_duplicates(world, number, &late))
         world_at(world, late + packet_arrival(world, operation, client->target, OCTO_PACKET_COPY),
                  ITEM_REQUEST, index, token);
-    client_timer(world, number, CLIENT_WAITING, world->now + world->drawing.timeout_ns);
+    client_timer(world, number, CLIENT_WAITING, world->now + world->swarm.timeout_ns);
 }
 
 /* ---- Operations ------------------------------------------------------------------------------ */
@@ -145,7 +145,7 @@ static void operation_send(struct octo_world *world, uint32_t number, struct oct
                            .audits = audits};
     history->count++;
     client->attempt = 0;
-    client->give_up_at = world->now + world->drawing.give_up_ns;
+    client->give_up_at = world->now + world->swarm.give_up_ns;
     attempt_send(world, number);
 }
 
@@ -207,7 +207,7 @@ static void operation_end(struct octo_world *world, uint32_t number, bool done)
     if (done)
         user_requests_audit(world);
     else /* An engine that abandons everything must not be asked without a pause. */
-        client_timer(world, 0, CLIENT_IDLE, world->now + world->drawing.timeout_ns / PAUSE_STEPS);
+        client_timer(world, 0, CLIENT_IDLE, world->now + world->swarm.timeout_ns / PAUSE_STEPS);
 }
 
 static void operation_repeat(struct octo_world *world, uint32_t number)
@@ -235,7 +235,7 @@ static void outcome_unknown(struct octo_world *world, uint32_t number)
     const bool persists = (world->stage.begun && !world->quiet) ||
                           (claim_made(world) && current_of(world, number)->audits);
 
-    if (world->drawing.on[OCTO_FAULT_CLIENT_DUPLICATE] &&
+    if (world->swarm.on[OCTO_FAULT_CLIENT_DUPLICATE] &&
         (persists || world->now < client->give_up_at)) {
         user_of(world)->causes |= OCTO_SURVIVES_RETRIES;
     } else if (persists && history_of(world)->repeats < REPEATS_MAX) {
@@ -244,8 +244,7 @@ static void outcome_unknown(struct octo_world *world, uint32_t number)
         operation_end(world, number, false);
         return;
     }
-    client_timer(world, number, CLIENT_PAUSING,
-                 world->now + world->drawing.timeout_ns / PAUSE_STEPS);
+    client_timer(world, number, CLIENT_PAUSING, world->now + world->swarm.timeout_ns / PAUSE_STEPS);
 }
 
 /* A reply counts although the client has moved on, because the claim may exceed its patience. */

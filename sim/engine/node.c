@@ -412,7 +412,7 @@ void user_nodes_start(struct octo_world *world, octo_node_id id)
     user_settings_trace(world);
     octo_at_event(at, OCTO_ITEM_START, at->host->incarnation);
     text_request(world, id, "boot", "incarnation=%u", at->host->incarnation);
-    node_queue(at, ITEM_BOOTED, world->now + BOOT_LATENCIES * world->drawing.disk_latency_ns, 0);
+    node_queue(at, ITEM_BOOTED, world->now + BOOT_LATENCIES * world->swarm.disk_latency_ns, 0);
     octo_at_step(at, "'start'", start_body, NULL);
 }
 

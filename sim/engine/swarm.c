@@ -76,32 +76,32 @@ static void settings_draw(struct octo_world *world)
     if (setting_given(world, SETTING_REORDERING, &value) ||
         (value = world->options.faults == OCTO_SIM_FAULTS_ALL) != 0)
         ppm = value != 0 ? 1000000 : 0;
-    world->drawing.ordered =
+    world->swarm.ordered =
         user_setting(SETTING_REORDERING) == NULL || !world_chance(world, &key, ppm, false, &value);
-    user->causes = world->drawing.ordered ? 0 : OCTO_SURVIVES_REORDERING;
+    user->causes = world->swarm.ordered ? 0 : OCTO_SURVIVES_REORDERING;
 }
 
 /* What a scenario has set is not scaled. */
 static void times_scale(struct octo_world *world)
 {
-    struct octo_drawing *const drawing = &world->drawing;
+    struct octo_swarm *const swarm = &world->swarm;
     const struct {
         enum octo_tune tune;
         octo_time_ns *time;
         uint64_t percent;
     } times[] = {
-        {OCTO_TUNE_WINDOW, &drawing->window_ns, 50},
-        {OCTO_TUNE_DOWN, &drawing->down_ns, 100},
-        {OCTO_TUNE_CUT, &drawing->cut_ns, 100},
-        {OCTO_TUNE_PAUSE, &drawing->pause_ns, 150},
-        {OCTO_TUNE_DAMAGE, &drawing->damage_ns, 100},
-        {OCTO_TUNE_LATENCY, &drawing->latency_base_ns, 100},
-        {OCTO_TUNE_JITTER, &drawing->latency_jitter_ns, 100},
-        {OCTO_TUNE_DELAY, &drawing->delay_ns, 25},
-        {OCTO_TUNE_DISK_LATENCY, &drawing->disk_latency_ns, 300},
-        {OCTO_TUNE_DISK_JITTER, &drawing->disk_jitter_ns, 300},
-        {OCTO_TUNE_STALL, &drawing->disk_stall_ns, 200},
-        {OCTO_TUNE_GIVE_UP, &drawing->give_up_ns, 50},
+        {OCTO_TUNE_WINDOW, &swarm->window_ns, 50},
+        {OCTO_TUNE_DOWN, &swarm->down_ns, 100},
+        {OCTO_TUNE_CUT, &swarm->cut_ns, 100},
+        {OCTO_TUNE_PAUSE, &swarm->pause_ns, 150},
+        {OCTO_TUNE_DAMAGE, &swarm->damage_ns, 100},
+        {OCTO_TUNE_LATENCY, &swarm->latency_base_ns, 100},
+        {OCTO_TUNE_JITTER, &swarm->latency_jitter_ns, 100},
+        {OCTO_TUNE_DELAY, &swarm->delay_ns, 25},
+        {OCTO_TUNE_DISK_LATENCY, &swarm->disk_latency_ns, 300},
+        {OCTO_TUNE_DISK_JITTER, &swarm->disk_jitter_ns, 300},
+        {OCTO_TUNE_STALL, &swarm->disk_stall_ns, 200},
+        {OCTO_TUNE_GIVE_UP, &swarm->give_up_ns, 50},
     };
     const uint64_t timeout_us = user_of(world)->table->timeout_ns / 1000;
 
@@ -111,54 +111,54 @@ static void times_scale(struct octo_world *world)
                                      (WORLD_TIMEOUT_NS / 1000);
     }
     if (world->options.tuning.rates_ppm[OCTO_FAULT_DISK_STALL] == 0)
-        drawing->disk_stall_ppm *= 10;
+        swarm->disk_stall_ppm *= 10;
 }
 
 static void pace_draw(struct octo_world *world)
 {
-    struct octo_drawing *const drawing = &world->drawing;
+    struct octo_swarm *const swarm = &world->swarm;
     const struct octo_sim_tuning *const tuning = &world->options.tuning;
     const octo_time_ns timeout = user_of(world)->table->timeout_ns;
     const uint64_t operations = world->options.operations;
     octo_time_ns duration = operations * swarm_between(world, ITEM_PACE, timeout / 10, timeout / 4);
 
-    drawing->client_count = (uint32_t)swarm_scaled(world, ITEM_CLIENTS, 2, 12);
-    drawing->burst_operations = (uint32_t)swarm_between(world, ITEM_BURST, 0, 2);
-    drawing->timeout_ns = swarm_between(world, ITEM_PATIENCE, timeout, 3 * timeout) +
-                          8 * (drawing->latency_base_ns + drawing->disk_latency_ns);
+    swarm->client_count = (uint32_t)swarm_scaled(world, ITEM_CLIENTS, 2, 12);
+    swarm->burst_operations = (uint32_t)swarm_between(world, ITEM_BURST, 0, 2);
+    swarm->timeout_ns = swarm_between(world, ITEM_PATIENCE, timeout, 3 * timeout) +
+                        8 * (swarm->latency_base_ns + swarm->disk_latency_ns);
     duration = octo_max_u64(duration, steps_end_ns(tuning) + (tuning->step_count > 0) * timeout);
-    tune_small(tuning, OCTO_TUNE_CLIENTS, &drawing->client_count);
-    tune_small(tuning, OCTO_TUNE_BURST, &drawing->burst_operations);
-    tune_wide(tuning, OCTO_TUNE_TIMEOUT, &drawing->timeout_ns);
+    tune_small(tuning, OCTO_TUNE_CLIENTS, &swarm->client_count);
+    tune_small(tuning, OCTO_TUNE_BURST, &swarm->burst_operations);
+    tune_wide(tuning, OCTO_TUNE_TIMEOUT, &swarm->timeout_ns);
     tune_wide(tuning, OCTO_TUNE_DURATION, &duration);
-    drawing->think_ns = 1 + duration * drawing->client_count / operations;
-    drawing->burst_ns = drawing->think_ns * drawing->burst_operations;
-    drawing->faults_end_ns = duration + duration / 2 + 5 * timeout;
-    drawing->heal_ns = HEAL_TIMEOUTS * timeout +
-                       100 * (drawing->latency_base_ns + drawing->disk_latency_ns) +
-                       4 * (drawing->timeout_ns + drawing->delay_ns + drawing->disk_stall_ns) +
-                       2 * (drawing->think_ns + drawing->burst_ns);
+    swarm->think_ns = 1 + duration * swarm->client_count / operations;
+    swarm->burst_ns = swarm->think_ns * swarm->burst_operations;
+    swarm->faults_end_ns = duration + duration / 2 + 5 * timeout;
+    swarm->heal_ns = HEAL_TIMEOUTS * timeout +
+                     100 * (swarm->latency_base_ns + swarm->disk_latency_ns) +
+                     4 * (swarm->timeout_ns + swarm->delay_ns + swarm->disk_stall_ns) +
+                     2 * (swarm->think_ns + swarm->burst_ns);
 }
 
 /* Most bugs of a store show only if the power fails between two of its calls. So nearly every run
  * with faults has that one, and at a higher rate than Octo's own nodes, which write far more. */
 static void crashes_at_io_draw(struct octo_world *world)
 {
-    struct octo_drawing *const drawing = &world->drawing;
+    struct octo_swarm *const swarm = &world->swarm;
     bool faulty = false;
 
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++)
-        faulty |= drawing->on[fault];
+        faulty |= swarm->on[fault];
     if (faulty && world->options.faults != OCTO_SIM_FAULTS_NONE &&
         world->options.tuning.kinds[OCTO_FAULT_CRASH_AT_IO] == OCTO_SIM_KIND_DRAWN &&
         user_survives(OCTO_FAULT_CRASH_AT_IO) && swarm_chance(world, ITEM_CRASH_AT_IO_ON, 800000))
-        drawing->on[OCTO_FAULT_CRASH_AT_IO] = true;
-    drawing->crash_at_io_ppm = (uint32_t)swarm_scaled(world, ITEM_CRASH_AT_IO_RATE, 1000, 16000);
+        swarm->on[OCTO_FAULT_CRASH_AT_IO] = true;
+    swarm->crash_at_io_ppm = (uint32_t)swarm_scaled(world, ITEM_CRASH_AT_IO_RATE, 1000, 16000);
 }
 
 bool user_configure(struct octo_world *world)
 {
-    struct octo_drawing *const drawing = &world->drawing;
+    struct octo_swarm *const swarm = &world->swarm;
     struct user_engine *const user = octo_arena_alloc(&world->arena, sizeof *user);
 
     if (user == NULL)
@@ -168,21 +168,21 @@ bool user_configure(struct octo_world *world)
     user_table_choose(world, false);
     swarm_draw_faults(world);
     /* The world gives these two a power loss as their means, which the engine may not survive. */
-    if (!drawing->on[OCTO_FAULT_POWER_LOSS] && !drawing->on[OCTO_FAULT_KILL]) {
-        drawing->on[OCTO_FAULT_CRASH_IN_RECOVERY] = false;
-        drawing->on[OCTO_FAULT_MAJORITY_CRASH] = false;
+    if (!swarm->on[OCTO_FAULT_POWER_LOSS] && !swarm->on[OCTO_FAULT_KILL]) {
+        swarm->on[OCTO_FAULT_CRASH_IN_RECOVERY] = false;
+        swarm->on[OCTO_FAULT_MAJORITY_CRASH] = false;
     }
     crashes_at_io_draw(world);
-    drawing->terminate_ppm = (uint32_t)swarm_scaled(world, ITEM_TERMINATE, 3000, 50000);
-    drawing->allocation_ppm = (uint32_t)swarm_scaled(world, ITEM_ALLOCATION, 100, 20000);
+    swarm->terminate_ppm = (uint32_t)swarm_scaled(world, ITEM_TERMINATE, 3000, 50000);
+    swarm->allocation_ppm = (uint32_t)swarm_scaled(world, ITEM_ALLOCATION, 100, 20000);
     swarm_draw_load(world);
     times_scale(world);
     pace_draw(world);
     settings_draw(world);
-    drawing->election_ns = user->table->timeout_ns;
-    drawing->calls_ppm = 0;
-    drawing->clockless = false;
-    drawing->whole_pauses = true;
+    swarm->election_ns = user->table->timeout_ns;
+    swarm->calls_ppm = 0;
+    swarm->clockless = false;
+    swarm->whole_pauses = true;
     if (claim_made(world))
         stage_draw(world);
     else if (user_claim()->made)
@@ -257,7 +257,7 @@ static void tick_inject(struct octo_world *world, uint64_t tick)
     if (!user_survives(OCTO_FAULT_TERMINATE))
         return;
     struct octo_at *const at =
-        tick_strikes(world, ENGINE_RESTART, tick, world->drawing.terminate_ppm, &bits);
+        tick_strikes(world, ENGINE_RESTART, tick, world->swarm.terminate_ppm, &bits);
     if (at != NULL && octo_at_may_crash(world, at->id)) {
         record_fault(world, OCTO_FAULT_TERMINATE, at->id, 0, at->host->incarnation);
         octo_at_stop(at, crash_down(world, octo_mix(bits + 2)));

@@ -28,7 +28,7 @@ static enum aim aim_pick(const struct octo_world *world, uint64_t bits)
     uint32_t count = 0;
 
     for (enum aim aim = POWER_LOSS; aim < AIM_COUNT; aim++) {
-        if (world->drawing.on[AIMS[aim].fault])
+        if (world->swarm.on[AIMS[aim].fault])
             possible[count++] = aim;
     }
     return count == 0 ? AIM_COUNT : possible[octo_range(bits, count)];
@@ -48,7 +48,7 @@ static octo_node_id target_pick(const struct octo_world *world, octo_node_id id,
 
 bool aimed_decide(struct octo_world *world, const struct octo_key *key)
 {
-    const struct octo_drawing *drawing = &world->drawing;
+    const struct octo_swarm *swarm = &world->swarm;
     struct octo_aimed *const aimed = &world->schedule.aimed;
     uint64_t bits;
 
@@ -57,7 +57,7 @@ bool aimed_decide(struct octo_world *world, const struct octo_key *key)
         return false;
     const uint64_t offset = schedule_part(bits, PART_OFFSET);
     const uint64_t length = schedule_part(bits, PART_LENGTH);
-    const octo_time_ns round_ns = 4 * (drawing->latency_base_ns + drawing->disk_latency_ns);
+    const octo_time_ns round_ns = 4 * (swarm->latency_base_ns + swarm->disk_latency_ns);
     aimed->source = key->actor;
     aimed->how =
         (uint8_t)world_value(world, VALUE_HOW, aim_pick(world, schedule_part(bits, PART_KIND)));
@@ -67,8 +67,7 @@ bool aimed_decide(struct octo_world *world, const struct octo_key *key)
     const octo_time_ns after_ns =
         world_value(world, VALUE_AFTER, 1 + octo_range(offset, (round_ns >> offset % 4 * 2) + 1));
     /* A quarter are over before any timeout or lease has ended. */
-    const octo_time_ns most_ns =
-        length % 4 == 0 ? drawing->election_ns / 8 : 5 * drawing->election_ns;
+    const octo_time_ns most_ns = length % 4 == 0 ? swarm->election_ns / 8 : 5 * swarm->election_ns;
     aimed->length_ns = world_value(world, VALUE_FOR, 1 + octo_range(length, most_ns));
     world_at(world, world->now + after_ns, OCTO_ITEM_SCHEDULE, 0, WHAT_AIMED);
     return true;
@@ -98,8 +97,8 @@ void aimed_strike(struct octo_world *world)
     struct octo_plan_line line = plan_timed_line(family, fault, aimed.target);
 
     world->schedule.aimed.target = 0;
-    if (world_calm(world) || !world->drawing.on[fault] || !host->up ||
-        (!host->ready_seen && !world->drawing.on[OCTO_FAULT_CRASH_IN_RECOVERY]))
+    if (world_calm(world) || !world->swarm.on[fault] || !host->up ||
+        (!host->ready_seen && !world->swarm.on[OCTO_FAULT_CRASH_IN_RECOVERY]))
         return;
     plan_line_set(&line, family == OCTO_DECIDE_CRASH ? VALUE_DOWN : VALUE_FOR, aimed.length_ns);
     if (family == OCTO_DECIDE_PARTITION)

@@ -13,9 +13,9 @@ static uint64_t ledger_bits(struct octo_world *world, uint8_t detail, uint64_t i
 /* Nodes that may lose both copies of something, or all they have: never a majority. */
 void ledger_draw(struct octo_world *world)
 {
-    const bool *const on = world->drawing.on;
+    const bool *const on = world->swarm.on;
     const uint32_t nodes = world->options.node_count;
-    const uint32_t most = (world->drawing.founders - 1) / 2;
+    const uint32_t most = (world->swarm.founders - 1) / 2;
 
     world->ledger = (struct octo_ledger){0};
     if (world->options.unbounded) {

@@ -8,7 +8,7 @@
 
 static bool power_chosen(const struct octo_world *world, uint64_t bits)
 {
-    const bool *const on = world->drawing.on;
+    const bool *const on = world->swarm.on;
 
     if (!on[OCTO_FAULT_KILL])
         return true;
@@ -19,13 +19,13 @@ static bool power_chosen(const struct octo_world *world, uint64_t bits)
 static bool may_crash(const struct octo_world *world, octo_node_id id)
 {
     const struct octo_host_node *host = &world->hosts[id];
-    return host->up && (host->ready_seen || world->drawing.on[OCTO_FAULT_CRASH_IN_RECOVERY]) &&
+    return host->up && (host->ready_seen || world->swarm.on[OCTO_FAULT_CRASH_IN_RECOVERY]) &&
            host_may_crash(world, id);
 }
 
 octo_time_ns crash_down(const struct octo_world *world, uint64_t bits)
 {
-    return 1 + octo_range(bits, world->drawing.down_ns);
+    return 1 + octo_range(bits, world->swarm.down_ns);
 }
 
 void schedule_crash(struct octo_world *world, octo_node_id id, bool power_loss, octo_time_ns down)
@@ -207,7 +207,7 @@ static void crash_majority(struct octo_world *world, uint64_t bits)
 static octo_time_ns again_delay(const struct octo_world *world, uint64_t bits)
 {
     const uint64_t again = schedule_part(bits, PART_AGAIN);
-    const octo_time_ns latency = world->drawing.disk_latency_ns;
+    const octo_time_ns latency = world->swarm.disk_latency_ns;
     const octo_time_ns most = octo_strikes(again, 500000) ? latency / 2 : 30 * latency;
 
     return 1 + octo_range(octo_mix(again), most);
@@ -226,10 +226,10 @@ static void crash_outlast(struct octo_world *world, octo_node_id id, uint64_t ep
                       world->options.crash_cycles > 0;
     uint64_t bits;
 
-    if (told || !world_chance(world, &key, world->drawing.outlast_ppm, false, &bits))
+    if (told || !world_chance(world, &key, world->swarm.outlast_ppm, false, &bits))
         return;
     world->hosts[id].outlasts = epoch;
-    world->hosts[id].outlasts_to = world->now + OUTLAST_ELECTIONS * world->drawing.election_ns;
+    world->hosts[id].outlasts_to = world->now + OUTLAST_ELECTIONS * world->swarm.election_ns;
 }
 
 bool crash_outlasts(struct octo_world *world, const struct octo_item *item)
@@ -282,7 +282,7 @@ void crash_strike(struct octo_world *world)
         crash_majority(world, bits);
         return;
     }
-    for (uint32_t i = 0; i < world->drawing.crash_count; i++, bits = octo_mix(bits))
+    for (uint32_t i = 0; i < world->swarm.crash_count; i++, bits = octo_mix(bits))
         crash_one(world, kind, bits);
 }
 
@@ -316,7 +316,7 @@ void crash_again(struct octo_world *world, uint32_t window, uint64_t token)
  * the nodes format. */
 void crash_format_begin(struct octo_world *world)
 {
-    if (!world->drawing.on[OCTO_FAULT_DISK_ENTRY_LOST])
+    if (!world->swarm.on[OCTO_FAULT_DISK_ENTRY_LOST])
         return;
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const struct octo_key key = {
@@ -324,7 +324,7 @@ void crash_format_begin(struct octo_world *world)
         uint64_t bits;
         if (!world_chance(world, &key, FORMAT_CRASH_PPM, false, &bits))
             continue;
-        const octo_time_ns most = FORMAT_OPERATIONS * world->drawing.disk_latency_ns;
+        const octo_time_ns most = FORMAT_OPERATIONS * world->swarm.disk_latency_ns;
         const octo_time_ns after =
             world_value(world, VALUE_AFTER, 1 + octo_range(schedule_part(bits, PART_OFFSET), most));
         world->schedule.format[id] = world_value(
@@ -353,7 +353,7 @@ void crash_soon(struct octo_world *world, const struct octo_key *key, uint32_t p
         world->now + world_value(world, VALUE_AFTER, 1 + octo_range(when, within));
     const octo_time_ns back =
         at +
-        world_value(world, VALUE_DOWN, 1 + octo_range(octo_mix(when), world->drawing.down_ns + 1));
+        world_value(world, VALUE_DOWN, 1 + octo_range(octo_mix(when), world->swarm.down_ns + 1));
     world_at(world, at, OCTO_ITEM_CRASH, key->actor, key->incarnation);
     world_at(world, back, OCTO_ITEM_START, key->actor, key->incarnation);
 }

@@ -86,7 +86,7 @@ static uint32_t impaired_left(const struct octo_world *world)
 
 static bool still_to_come(const struct octo_world *world, enum octo_fault fault)
 {
-    return world->drawing.on[fault] && world->faults[fault] == 0;
+    return world->swarm.on[fault] && world->faults[fault] == 0;
 }
 
 /* With its spare nodes out for good a cluster stands still whenever another one fails: so that it
@@ -95,10 +95,11 @@ static bool too_early(const struct octo_world *world)
 {
     const uint32_t operations = clients_allowed(world);
     return clients_ended(world) < operations - operations / 5 &&
-           world->now < world->drawing.faults_end_ns;
+           world->now < world->swarm.faults_end_ns;
 }
 
-/* Who loses its disk is out for good: what else the drawing has for the impaired nodes comes first.
+/* Who loses its disk is out for good: what else the swarm configuration has for the impaired nodes
+ * comes first.
  */
 static void wipe_strike(struct octo_world *world, uint64_t bits)
 {
@@ -139,7 +140,7 @@ static void window_inject(struct octo_world *world, const struct octo_plan_line 
 
     plan_injected(world, line);
     record_fault(world, (enum octo_fault)line->fault, id, 0, length);
-    if (world->drawing.nearly_full && world->now >= world->ledger.full_until[id])
+    if (world->swarm.nearly_full && world->now >= world->ledger.full_until[id])
         world->ledger.capacity[id] = octo_simdisk_used(world->hosts[id].disk) / 8 * 9;
     if (line->fault == OCTO_FAULT_DISK_FULL)
         world->ledger.full_until[id] = world->now + length;
@@ -150,12 +151,12 @@ static void window_inject(struct octo_world *world, const struct octo_plan_line 
 static void window_strike(struct octo_world *world, enum octo_fault kind, uint64_t bits)
 {
     struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_DAMAGE, kind, wanted(world, bits));
-    const octo_time_ns most_ns = kind == OCTO_FAULT_DISK_FULL && world->drawing.nearly_full
-                                     ? world->drawing.faults_end_ns / 2
-                                     : world->drawing.damage_ns;
+    const octo_time_ns most_ns = kind == OCTO_FAULT_DISK_FULL && world->swarm.nearly_full
+                                     ? world->swarm.faults_end_ns / 2
+                                     : world->swarm.damage_ns;
 
     plan_line_set(&line, VALUE_FOR, 1 + octo_range(damage_part(bits, PART_LENGTH), most_ns));
-    if (kind == OCTO_FAULT_DISK_FULL && world->drawing.fill_together &&
+    if (kind == OCTO_FAULT_DISK_FULL && world->swarm.fill_together &&
         world->options.tuning.disk_target == OCTO_SIM_TARGET_DRAWN) {
         for (line.key.actor = 1; line.key.actor <= world->options.node_count; line.key.actor++)
             window_inject(world, &line);

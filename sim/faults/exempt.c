@@ -233,7 +233,7 @@ struct deadline deadline_of(const struct octo_world *world, octo_node_id id, oct
                             octo_time_ns span)
 {
     const uint32_t drift =
-        world->drawing.on[OCTO_FAULT_CLOCK_DRIFT] ? world->drawing.clock_drift_ppm : 0;
+        world->swarm.on[OCTO_FAULT_CLOCK_DRIFT] ? world->swarm.clock_drift_ppm : 0;
     const uint32_t node = id != 0 ? 1u << id : 0;
     const octo_time_ns begins =
         octo_max_u64(since, harmed_until(world, node, HARM_CLOCK | HARM_PAUSE));

@@ -46,7 +46,7 @@ bool lull_due(const struct octo_world *world)
 {
     return lull_ahead(world) && !world->lull.on && world->steps.left == 0 &&
            (clients_ended(world) >= world->lull.operations ||
-            world->now >= world->drawing.faults_end_ns / 2);
+            world->now >= world->swarm.faults_end_ns / 2);
 }
 
 void lull_begin(struct octo_world *world)

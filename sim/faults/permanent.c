@@ -99,7 +99,7 @@ static enum octo_fault fault_pick(const struct octo_world *world, uint64_t bits)
 
     for (uint32_t i = 0; i < FAULTS; i++) {
         const uint8_t fault = stage_faults[i];
-        if (world->drawing.on[fault] &&
+        if (world->swarm.on[fault] &&
             (!wanted || world->options.tuning.kinds[fault] == OCTO_SIM_KIND_ON))
             found[count++] = fault;
     }
@@ -115,7 +115,7 @@ void stage_draw(struct octo_world *world)
     uint8_t fault = OCTO_FAULT_COUNT;
 
     *stage = (struct octo_stage){.drawn = false};
-    if (world->options.unbounded || world->drawing.founders < 3 || world->drawing.members_change ||
+    if (world->options.unbounded || world->swarm.founders < 3 || world->swarm.members_change ||
         world->engine->checks->stage_began == NULL)
         return;
     const enum plan_answer answer = world_planned(world, &key, &stage->bits, &fault);
@@ -133,7 +133,7 @@ void stage_draw(struct octo_world *world)
         kept = operations * tuning->values[OCTO_TUNE_STAGE_OPERATIONS] / 1000000;
     stage->drawn = true;
     stage->fault = (enum octo_fault)fault;
-    if (world->drawing.timed_clients)
+    if (world->swarm.timed_clients)
         return;
     stage->kept = (uint32_t)world_value_in(world, VALUE_OPERATIONS, (int64_t)octo_max_u64(kept, 1),
                                            1, operations);
@@ -300,7 +300,7 @@ void stage_begin(struct octo_world *world)
 
 static octo_time_ns scaled(const struct octo_world *world, octo_time_ns time)
 {
-    const octo_time_ns timeout = world->drawing.election_ns;
+    const octo_time_ns timeout = world->swarm.election_ns;
 
     return claim_made(world) && timeout != 0 ? time / OCTO_MS * timeout / USUAL_TIMEOUT_MS : time;
 }
@@ -332,7 +332,7 @@ bool stage_overdue(const struct octo_world *world)
                         world->availability.health.quorums.candidates == 0;
     const octo_time_ns asked = world->engine->clients_waiting(world);
 
-    if (world->drawing.timed_clients)
+    if (world->swarm.timed_clients)
         return world->now >= stage_timed_end(world);
     /* Clients that were never answered may keep their last operations for the quiet tail. */
     if (asked == OCTO_NEVER && world->clients->acked == 0)

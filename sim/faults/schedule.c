@@ -53,7 +53,7 @@ static const struct family families[] = {
 /* In the end what had nobody to strike is not missed. */
 static bool kind_missing(const struct octo_world *world, uint8_t kind)
 {
-    return world->drawing.on[kind] &&
+    return world->swarm.on[kind] &&
            world->faults[kind] < world_required(world, (enum octo_fault)kind) &&
            !(world->quiet && !damage_possible(world, (enum octo_fault)kind));
 }
@@ -97,7 +97,7 @@ octo_node_id schedule_whom(const struct octo_world *world, enum octo_sim_target 
             id = id % nodes + 1;
         break;
     case OCTO_SIM_TARGET_SAME:
-        id = world->drawing.victim;
+        id = world->swarm.victim;
         break;
     case OCTO_SIM_TARGET_TURN:
         id = 1 + world->schedule.window % nodes;
@@ -132,7 +132,7 @@ static uint8_t kind_pick(const struct octo_world *world, const struct family *fa
     for (uint32_t k = 0; k < family->kind_count; k++) {
         const uint8_t kind = family->kinds[k];
         const uint64_t required = world_required(world, (enum octo_fault)kind);
-        if (world->drawing.on[kind] && (!missing || world->faults[kind] < required))
+        if (world->swarm.on[kind] && (!missing || world->faults[kind] < required))
             found[count++] = kind;
     }
     return count == 0 ? OCTO_FAULT_COUNT : found[octo_range(schedule_part(bits, PART_KIND), count)];
@@ -141,17 +141,17 @@ static uint8_t kind_pick(const struct octo_world *world, const struct family *fa
 static uint32_t family_ppm(const struct octo_world *world, const struct family *family)
 {
     if (family->purpose == OCTO_DECIDE_CRASH)
-        return world->drawing.crash_ppm;
+        return world->swarm.crash_ppm;
     if (family->purpose == OCTO_DECIDE_DAMAGE)
-        return world->drawing.damage_ppm;
-    return family->purpose == OCTO_DECIDE_PARTITION ? world->drawing.partition_ppm
-                                                    : world->drawing.pause_ppm;
+        return world->swarm.damage_ppm;
+    return family->purpose == OCTO_DECIDE_PARTITION ? world->swarm.partition_ppm
+                                                    : world->swarm.pause_ppm;
 }
 
 /* No other one begins before the time when faults end. */
 static bool window_is_last(const struct octo_world *world)
 {
-    return world->drawing.faults_to_ns - world->now <= world->drawing.window_ns;
+    return world->swarm.faults_to_ns - world->now <= world->swarm.window_ns;
 }
 
 /* Decides for one family; true if it strikes in this window. */
@@ -206,14 +206,14 @@ static void window_begin(struct octo_world *world)
         if (world_calm(world) || !family_decide(world, &families[i], bits[i], kinds[i]))
             continue;
         const uint64_t part_bits = schedule_part(*bits[i], PART_OFFSET);
-        const octo_time_ns left = world->drawing.faults_to_ns - world->now;
-        octo_time_ns offset = octo_range(part_bits, world->drawing.window_ns);
+        const octo_time_ns left = world->swarm.faults_to_ns - world->now;
+        octo_time_ns offset = octo_range(part_bits, world->swarm.window_ns);
         if (offset >= left) /* it would come too late to strike */
             offset = octo_range(octo_mix(part_bits), left);
         world_at(world, world->now + offset, OCTO_ITEM_SCHEDULE, schedule->window,
                  families[i].what);
     }
-    world_at(world, world->now + world->drawing.window_ns, OCTO_ITEM_SCHEDULE, schedule->window + 1,
+    world_at(world, world->now + world->swarm.window_ns, OCTO_ITEM_SCHEDULE, schedule->window + 1,
              WHAT_WINDOW);
 }
 
@@ -275,7 +275,7 @@ static void strike_partition(struct octo_world *world)
     const struct octo_schedule *schedule = &world->schedule;
     const uint64_t bits = schedule->partition;
     const enum octo_fault shape = (enum octo_fault)schedule->partition_kind;
-    const octo_time_ns most = world->drawing.cut_ns;
+    const octo_time_ns most = world->swarm.cut_ns;
     const octo_time_ns length = most / 4 + 1 + octo_range(schedule_part(bits, PART_LENGTH), most);
     const octo_node_id leader = schedule_leader(world);
     const enum octo_sim_target target = world->options.tuning.partition_target;
@@ -325,7 +325,7 @@ static void strike_pause(struct octo_world *world)
     const uint64_t target = schedule_part(bits, PART_TARGET);
     const octo_node_id leader = schedule_leader(world);
     const octo_time_ns length =
-        1 + octo_range(schedule_part(bits, PART_LENGTH), world->drawing.pause_ns);
+        1 + octo_range(schedule_part(bits, PART_LENGTH), world->swarm.pause_ns);
     octo_node_id id = 1 + (octo_node_id)octo_range(octo_mix(target), nodes);
 
     if (leader != 0 && octo_strikes(target, 500000))
@@ -346,13 +346,13 @@ static void strike_pause(struct octo_world *world)
 /* Windows begin half a window from the start; but one has to begin between `from` and `to`. */
 static octo_time_ns first_window(const struct octo_world *world)
 {
-    const struct octo_drawing *drawing = &world->drawing;
-    octo_time_ns first = drawing->window_ns / 2;
+    const struct octo_swarm *swarm = &world->swarm;
+    octo_time_ns first = swarm->window_ns / 2;
 
-    if (first < drawing->faults_from_ns)
-        first += (drawing->faults_from_ns - first + drawing->window_ns - 1) / drawing->window_ns *
-                 drawing->window_ns;
-    return first < drawing->faults_to_ns ? drawing->window_ns / 2 : drawing->faults_from_ns;
+    if (first < swarm->faults_from_ns)
+        first += (swarm->faults_from_ns - first + swarm->window_ns - 1) / swarm->window_ns *
+                 swarm->window_ns;
+    return first < swarm->faults_to_ns ? swarm->window_ns / 2 : swarm->faults_from_ns;
 }
 
 /* Queues the next timed line. Its item equals that of a drawn fault, because the order of items at
@@ -366,7 +366,7 @@ static void timed_queue(struct octo_world *world)
     const struct octo_plan_line *line = &plan->faults[plan->faults_done].line;
     const octo_time_ns first = first_window(world);
     const uint64_t window =
-        line->at_ns < first ? 0 : 1 + (line->at_ns - first) / world->drawing.window_ns;
+        line->at_ns < first ? 0 : 1 + (line->at_ns - first) / world->swarm.window_ns;
     for (uint32_t i = 0; i < FAMILIES; i++) {
         if (families[i].purpose == line->key.purpose)
             world_at(world, line->at_ns, OCTO_ITEM_SCHEDULE, (uint32_t)window, families[i].what);

@@ -260,7 +260,7 @@ static bool possible(const struct octo_world *world, uint8_t action, uint32_t wh
     if (action == OCTO_SIM_ERASE_LOG)
         return world->engine->storage->erase_log != NULL &&
                (world->options.unbounded ||
-                2 * host_count(world->ledger.impaired | whom) < world->drawing.founders);
+                2 * host_count(world->ledger.impaired | whom) < world->swarm.founders);
     return action != OCTO_SIM_UPGRADE || world->engine->can_upgrade == NULL ||
            world->engine->can_upgrade(world, whom);
 }

@@ -18,7 +18,7 @@
 
 /* What a DRAWING decision is about: its detail. The numbers are part of every plan. Those
  * that are missing belong to the engines. */
-enum drawing_item {
+enum swarm_item {
     ITEM_FAULTLESS = 1,
     ITEM_KIND = 2, /* identity: enum octo_fault */
     ITEM_SLOW = 3,
@@ -151,7 +151,7 @@ static uint32_t nodes_for(const struct octo_world *world, enum octo_fault fault)
     const bool impairs = fault == OCTO_FAULT_DISK_ROT_DOUBLE || fault == OCTO_FAULT_DISK_WIPE ||
                          fault == OCTO_FAULT_DISK_SWAP;
 
-    return impairs ? world->drawing.founders : world->options.node_count;
+    return impairs ? world->swarm.founders : world->options.node_count;
 }
 
 /* A majority crash and a crash in recovery need a way to crash; sectors and directory entries are
@@ -196,7 +196,7 @@ static bool kind_drawn(struct octo_world *world, uint32_t fault)
 
 static void kinds_draw(struct octo_world *world)
 {
-    bool *const on = world->drawing.on;
+    bool *const on = world->swarm.on;
     const enum octo_sim_faults faults = world->options.faults;
 
     if (faults == OCTO_SIM_FAULTS_NONE)
@@ -216,17 +216,16 @@ static void kinds_tune(struct octo_world *world)
     for (uint32_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
         const uint8_t kind = world->options.tuning.kinds[fault];
         if (kind == OCTO_SIM_KIND_ON)
-            world->drawing.on[fault] =
-                kind_possible(fault, nodes_for(world, (enum octo_fault)fault));
+            world->swarm.on[fault] = kind_possible(fault, nodes_for(world, (enum octo_fault)fault));
         else if (kind == OCTO_SIM_KIND_OFF)
-            world->drawing.on[fault] = false;
+            world->swarm.on[fault] = false;
     }
 }
 
 /* What was asked for by name is on whatever the mix. */
 static void draw_kinds(struct octo_world *world)
 {
-    bool *const on = world->drawing.on;
+    bool *const on = world->swarm.on;
 
     kinds_draw(world);
     kinds_tune(world);
@@ -238,7 +237,7 @@ static void draw_kinds(struct octo_world *world)
     }
     if (world->options.crash_cycles > 0)
         on[OCTO_FAULT_POWER_LOSS] = true;
-    kinds_complete(on, world->drawing.founders);
+    kinds_complete(on, world->swarm.founders);
     kinds_tune(world);
     for (uint32_t fault = 0; fault < OCTO_FAULT_COUNT && world->engine->survives != NULL; fault++)
         on[fault] = on[fault] && world->engine->survives(world, (enum octo_fault)fault);
@@ -249,139 +248,138 @@ static void draw_kinds(struct octo_world *world)
 
 static void draw_network(struct octo_world *world)
 {
-    struct octo_drawing *drawing = &world->drawing;
+    struct octo_swarm *swarm = &world->swarm;
 
-    drawing->latency_base_ns =
-        swarm_scaled(world, ITEM_LATENCY_BASE, 100 * US, SWARM_LATENCY_MAX_NS);
-    drawing->latency_jitter_ns = swarm_scaled(world, ITEM_LATENCY_JITTER, 10 * US, 8 * OCTO_MS);
-    drawing->loss_ppm = (uint32_t)swarm_scaled(world, ITEM_LOSS, 1000, 100000);
-    drawing->duplicate_ppm = (uint32_t)swarm_scaled(world, ITEM_DUPLICATE, 1000, 100000);
-    drawing->delay_ppm = (uint32_t)swarm_scaled(world, ITEM_DELAY_RATE, 1000, 50000);
-    drawing->delay_ns = swarm_scaled(world, ITEM_DELAY, 10 * OCTO_MS, DELAY_MOST_NS);
-    drawing->corrupt_ppm = (uint32_t)swarm_scaled(world, ITEM_CORRUPT, 1000, 50000);
+    swarm->latency_base_ns = swarm_scaled(world, ITEM_LATENCY_BASE, 100 * US, SWARM_LATENCY_MAX_NS);
+    swarm->latency_jitter_ns = swarm_scaled(world, ITEM_LATENCY_JITTER, 10 * US, 8 * OCTO_MS);
+    swarm->loss_ppm = (uint32_t)swarm_scaled(world, ITEM_LOSS, 1000, 100000);
+    swarm->duplicate_ppm = (uint32_t)swarm_scaled(world, ITEM_DUPLICATE, 1000, 100000);
+    swarm->delay_ppm = (uint32_t)swarm_scaled(world, ITEM_DELAY_RATE, 1000, 50000);
+    swarm->delay_ns = swarm_scaled(world, ITEM_DELAY, 10 * OCTO_MS, DELAY_MOST_NS);
+    swarm->corrupt_ppm = (uint32_t)swarm_scaled(world, ITEM_CORRUPT, 1000, 50000);
 }
 
 static void draw_disk(struct octo_world *world)
 {
-    struct octo_drawing *drawing = &world->drawing;
+    struct octo_swarm *swarm = &world->swarm;
 
-    drawing->disk_latency_ns = swarm_scaled(world, ITEM_DISK_LATENCY, 20 * US, 3 * OCTO_MS);
-    drawing->disk_jitter_ns = swarm_scaled(world, ITEM_DISK_JITTER, 10 * US, 2 * OCTO_MS);
-    drawing->disk_ppm[OCTO_CHANCE_READ_ERROR] =
+    swarm->disk_latency_ns = swarm_scaled(world, ITEM_DISK_LATENCY, 20 * US, 3 * OCTO_MS);
+    swarm->disk_jitter_ns = swarm_scaled(world, ITEM_DISK_JITTER, 10 * US, 2 * OCTO_MS);
+    swarm->disk_ppm[OCTO_CHANCE_READ_ERROR] =
         (uint32_t)swarm_scaled(world, ITEM_READ_ERROR, 2000, 200000);
-    drawing->disk_ppm[OCTO_CHANCE_WRITE_ERROR] =
+    swarm->disk_ppm[OCTO_CHANCE_WRITE_ERROR] =
         (uint32_t)swarm_scaled(world, ITEM_WRITE_ERROR, 100, 50000);
-    drawing->disk_ppm[OCTO_CHANCE_SYNC_ERROR] =
+    swarm->disk_ppm[OCTO_CHANCE_SYNC_ERROR] =
         (uint32_t)swarm_scaled(world, ITEM_SYNC_ERROR, 100, 50000);
-    drawing->disk_stall_ppm = (uint32_t)swarm_scaled(world, ITEM_STALL_RATE, 100, 5000);
-    drawing->disk_stall_ns = swarm_scaled(world, ITEM_STALL, 10 * OCTO_MS, 500 * OCTO_MS);
-    drawing->crash_at_io_ppm = (uint32_t)swarm_scaled(world, ITEM_CRASH_AT_IO, 100, 3000);
-    drawing->disk_ppm[OCTO_CHANCE_SHORT_READ] =
+    swarm->disk_stall_ppm = (uint32_t)swarm_scaled(world, ITEM_STALL_RATE, 100, 5000);
+    swarm->disk_stall_ns = swarm_scaled(world, ITEM_STALL, 10 * OCTO_MS, 500 * OCTO_MS);
+    swarm->crash_at_io_ppm = (uint32_t)swarm_scaled(world, ITEM_CRASH_AT_IO, 100, 3000);
+    swarm->disk_ppm[OCTO_CHANCE_SHORT_READ] =
         (uint32_t)swarm_scaled(world, ITEM_SHORT_READ, 10000, 300000);
-    drawing->disk_ppm[OCTO_CHANCE_LOST_WRITE] =
+    swarm->disk_ppm[OCTO_CHANCE_LOST_WRITE] =
         (uint32_t)swarm_scaled(world, ITEM_LOST_WRITE, 200, 20000);
-    drawing->disk_ppm[OCTO_CHANCE_MISDIRECTED_WRITE] =
+    swarm->disk_ppm[OCTO_CHANCE_MISDIRECTED_WRITE] =
         (uint32_t)swarm_scaled(world, ITEM_MISDIRECTED_WRITE, 200, 20000);
-    drawing->disk_ppm[OCTO_CHANCE_MISDIRECTED_READ] =
+    swarm->disk_ppm[OCTO_CHANCE_MISDIRECTED_READ] =
         (uint32_t)swarm_scaled(world, ITEM_MISDIRECTED_READ, 2000, 50000);
 }
 
 static void draw_windows(struct octo_world *world)
 {
-    struct octo_drawing *drawing = &world->drawing;
+    struct octo_swarm *swarm = &world->swarm;
 
-    drawing->window_ns = swarm_scaled(world, ITEM_WINDOW, 100 * OCTO_MS, 500 * OCTO_MS);
-    drawing->crash_ppm = (uint32_t)swarm_scaled(world, ITEM_CRASH, 50000, 600000);
-    drawing->partition_ppm = (uint32_t)swarm_scaled(world, ITEM_PARTITION, 50000, 600000);
-    drawing->pause_ppm = (uint32_t)swarm_scaled(world, ITEM_PAUSE_RATE, 50000, 400000);
-    drawing->down_ns = swarm_scaled(world, ITEM_DOWN, 5 * OCTO_MS, 1000 * OCTO_MS);
-    drawing->outlast_ppm = OUTLAST_PPM;
-    drawing->cut_ns = swarm_scaled(world, ITEM_CUT, 50 * OCTO_MS, 1000 * OCTO_MS);
-    drawing->pause_ns = swarm_scaled(world, ITEM_PAUSE, 10 * OCTO_MS, 600 * OCTO_MS);
-    if (drawing->on[OCTO_FAULT_POWER_LOSS] && swarm_chance(world, ITEM_CRASH_ELECTED, 400000))
-        drawing->crash_elected_ppm =
+    swarm->window_ns = swarm_scaled(world, ITEM_WINDOW, 100 * OCTO_MS, 500 * OCTO_MS);
+    swarm->crash_ppm = (uint32_t)swarm_scaled(world, ITEM_CRASH, 50000, 600000);
+    swarm->partition_ppm = (uint32_t)swarm_scaled(world, ITEM_PARTITION, 50000, 600000);
+    swarm->pause_ppm = (uint32_t)swarm_scaled(world, ITEM_PAUSE_RATE, 50000, 400000);
+    swarm->down_ns = swarm_scaled(world, ITEM_DOWN, 5 * OCTO_MS, 1000 * OCTO_MS);
+    swarm->outlast_ppm = OUTLAST_PPM;
+    swarm->cut_ns = swarm_scaled(world, ITEM_CUT, 50 * OCTO_MS, 1000 * OCTO_MS);
+    swarm->pause_ns = swarm_scaled(world, ITEM_PAUSE, 10 * OCTO_MS, 600 * OCTO_MS);
+    if (swarm->on[OCTO_FAULT_POWER_LOSS] && swarm_chance(world, ITEM_CRASH_ELECTED, 400000))
+        swarm->crash_elected_ppm =
             (uint32_t)swarm_scaled(world, ITEM_CRASH_ELECTED_RATE, 100000, 700000);
-    if (drawing->on[OCTO_FAULT_POWER_LOSS] && swarm_chance(world, ITEM_CRASH_TRUNCATED, 400000))
-        drawing->crash_truncated_ppm = 300000;
-    drawing->damage_ppm = (uint32_t)swarm_scaled(world, ITEM_DAMAGE, 50000, 600000);
-    drawing->damage_ns = swarm_scaled(world, ITEM_DAMAGE_LENGTH, 50 * OCTO_MS, 2000 * OCTO_MS);
-    drawing->clock_offset_ns = swarm_scaled(world, ITEM_CLOCK_OFFSET, OCTO_MS, 100 * OCTO_SECOND);
-    drawing->clock_drift_ppm = (uint32_t)swarm_scaled(world, ITEM_CLOCK_DRIFT, 100, 50000);
-    drawing->clockless = swarm_chance(world, ITEM_CLOCKLESS, 60000);
+    if (swarm->on[OCTO_FAULT_POWER_LOSS] && swarm_chance(world, ITEM_CRASH_TRUNCATED, 400000))
+        swarm->crash_truncated_ppm = 300000;
+    swarm->damage_ppm = (uint32_t)swarm_scaled(world, ITEM_DAMAGE, 50000, 600000);
+    swarm->damage_ns = swarm_scaled(world, ITEM_DAMAGE_LENGTH, 50 * OCTO_MS, 2000 * OCTO_MS);
+    swarm->clock_offset_ns = swarm_scaled(world, ITEM_CLOCK_OFFSET, OCTO_MS, 100 * OCTO_SECOND);
+    swarm->clock_drift_ppm = (uint32_t)swarm_scaled(world, ITEM_CLOCK_DRIFT, 100, 50000);
+    swarm->clockless = swarm_chance(world, ITEM_CLOCKLESS, 60000);
 }
 
 static void draw_clients(struct octo_world *world)
 {
-    struct octo_drawing *drawing = &world->drawing;
+    struct octo_swarm *swarm = &world->swarm;
 
     /* Few clients make small groups, and so many disk operations: an eighth of the seeds suffices.
      */
-    drawing->client_count = swarm_chance(world, ITEM_FEW_CLIENTS, 125000)
-                                ? (uint32_t)swarm_between(world, ITEM_CLIENTS, 2, 8)
-                                : (uint32_t)swarm_between(world, ITEM_CLIENTS, 10, 24);
-    drawing->timeout_ns = swarm_scaled(world, ITEM_TIMEOUT, 120 * OCTO_MS, 600 * OCTO_MS);
-    drawing->give_up_ns = swarm_scaled(world, ITEM_GIVE_UP, 1000 * OCTO_MS, 10 * OCTO_SECOND);
-    drawing->client_crash_ppm = (uint32_t)swarm_scaled(world, ITEM_CLIENT_CRASH, 2000, 50000);
-    drawing->client_duplicate_ppm =
+    swarm->client_count = swarm_chance(world, ITEM_FEW_CLIENTS, 125000)
+                              ? (uint32_t)swarm_between(world, ITEM_CLIENTS, 2, 8)
+                              : (uint32_t)swarm_between(world, ITEM_CLIENTS, 10, 24);
+    swarm->timeout_ns = swarm_scaled(world, ITEM_TIMEOUT, 120 * OCTO_MS, 600 * OCTO_MS);
+    swarm->give_up_ns = swarm_scaled(world, ITEM_GIVE_UP, 1000 * OCTO_MS, 10 * OCTO_SECOND);
+    swarm->client_crash_ppm = (uint32_t)swarm_scaled(world, ITEM_CLIENT_CRASH, 2000, 50000);
+    swarm->client_duplicate_ppm =
         (uint32_t)swarm_scaled(world, ITEM_CLIENT_DUPLICATE, 2000, 200000);
-    drawing->burst_operations = swarm_chance(world, ITEM_BURST, 750000)
-                                    ? (uint32_t)swarm_between(world, ITEM_BURST_OPERATIONS, 2, 8)
-                                    : 0;
-    drawing->read_ppm = swarm_chance(world, ITEM_READS, 875000)
-                            ? (uint32_t)swarm_between(world, ITEM_READS_RATE, 200000, 1000000)
-                            : 0;
-    drawing->calls_ppm = swarm_chance(world, ITEM_CALLS, 750000)
-                             ? (uint32_t)swarm_between(world, ITEM_CALLS_RATE, 200000, 1000000)
-                             : 0;
+    swarm->burst_operations = swarm_chance(world, ITEM_BURST, 750000)
+                                  ? (uint32_t)swarm_between(world, ITEM_BURST_OPERATIONS, 2, 8)
+                                  : 0;
+    swarm->read_ppm = swarm_chance(world, ITEM_READS, 875000)
+                          ? (uint32_t)swarm_between(world, ITEM_READS_RATE, 200000, 1000000)
+                          : 0;
+    swarm->calls_ppm = swarm_chance(world, ITEM_CALLS, 750000)
+                           ? (uint32_t)swarm_between(world, ITEM_CALLS_RATE, 200000, 1000000)
+                           : 0;
 }
 
 /* The reference run: every kind at a moderate rate, a usual network and disk, a busy cluster. */
-static void reference_rates(struct octo_drawing *drawing)
+static void reference_rates(struct octo_swarm *swarm)
 {
-    drawing->latency_base_ns = 500 * US;
-    drawing->latency_jitter_ns = 500 * US;
-    drawing->loss_ppm = 10000;
-    drawing->duplicate_ppm = 10000;
-    drawing->delay_ppm = 5000;
-    drawing->delay_ns = 100 * OCTO_MS;
-    drawing->corrupt_ppm = 5000;
-    drawing->disk_latency_ns = 500 * US;
-    drawing->disk_jitter_ns = 500 * US;
-    drawing->disk_ppm[OCTO_CHANCE_READ_ERROR] = 30000;
-    drawing->disk_ppm[OCTO_CHANCE_WRITE_ERROR] = 2000;
-    drawing->disk_ppm[OCTO_CHANCE_SYNC_ERROR] = 2000;
-    drawing->disk_stall_ppm = 500;
-    drawing->disk_stall_ns = 100 * OCTO_MS;
-    drawing->crash_at_io_ppm = 500;
-    drawing->disk_ppm[OCTO_CHANCE_SHORT_READ] = 20000;
-    drawing->disk_ppm[OCTO_CHANCE_LOST_WRITE] = 1000;
-    drawing->disk_ppm[OCTO_CHANCE_MISDIRECTED_WRITE] = 500;
-    drawing->disk_ppm[OCTO_CHANCE_MISDIRECTED_READ] = 5000;
-    drawing->damage_ppm = 250000;
-    drawing->damage_ns = 200 * OCTO_MS;
-    drawing->window_ns = 200 * OCTO_MS;
-    drawing->crash_ppm = 250000;
-    drawing->partition_ppm = 250000;
-    drawing->pause_ppm = 100000;
-    drawing->down_ns = 200 * OCTO_MS;
-    drawing->cut_ns = 400 * OCTO_MS;
-    drawing->pause_ns = 200 * OCTO_MS;
-    drawing->clock_offset_ns = OCTO_SECOND;
-    drawing->clock_drift_ppm = 5000;
-    drawing->client_count = 24;
-    drawing->timeout_ns = 250 * OCTO_MS;
-    drawing->give_up_ns = 4 * OCTO_SECOND;
-    drawing->client_crash_ppm = 10000;
-    drawing->client_duplicate_ppm = 30000;
-    drawing->burst_operations = 4;
-    drawing->read_ppm = 500000;
-    drawing->calls_ppm = 500000;
+    swarm->latency_base_ns = 500 * US;
+    swarm->latency_jitter_ns = 500 * US;
+    swarm->loss_ppm = 10000;
+    swarm->duplicate_ppm = 10000;
+    swarm->delay_ppm = 5000;
+    swarm->delay_ns = 100 * OCTO_MS;
+    swarm->corrupt_ppm = 5000;
+    swarm->disk_latency_ns = 500 * US;
+    swarm->disk_jitter_ns = 500 * US;
+    swarm->disk_ppm[OCTO_CHANCE_READ_ERROR] = 30000;
+    swarm->disk_ppm[OCTO_CHANCE_WRITE_ERROR] = 2000;
+    swarm->disk_ppm[OCTO_CHANCE_SYNC_ERROR] = 2000;
+    swarm->disk_stall_ppm = 500;
+    swarm->disk_stall_ns = 100 * OCTO_MS;
+    swarm->crash_at_io_ppm = 500;
+    swarm->disk_ppm[OCTO_CHANCE_SHORT_READ] = 20000;
+    swarm->disk_ppm[OCTO_CHANCE_LOST_WRITE] = 1000;
+    swarm->disk_ppm[OCTO_CHANCE_MISDIRECTED_WRITE] = 500;
+    swarm->disk_ppm[OCTO_CHANCE_MISDIRECTED_READ] = 5000;
+    swarm->damage_ppm = 250000;
+    swarm->damage_ns = 200 * OCTO_MS;
+    swarm->window_ns = 200 * OCTO_MS;
+    swarm->crash_ppm = 250000;
+    swarm->partition_ppm = 250000;
+    swarm->pause_ppm = 100000;
+    swarm->down_ns = 200 * OCTO_MS;
+    swarm->cut_ns = 400 * OCTO_MS;
+    swarm->pause_ns = 200 * OCTO_MS;
+    swarm->clock_offset_ns = OCTO_SECOND;
+    swarm->clock_drift_ppm = 5000;
+    swarm->client_count = 24;
+    swarm->timeout_ns = 250 * OCTO_MS;
+    swarm->give_up_ns = 4 * OCTO_SECOND;
+    swarm->client_crash_ppm = 10000;
+    swarm->client_duplicate_ppm = 30000;
+    swarm->burst_operations = 4;
+    swarm->read_ppm = 500000;
+    swarm->calls_ppm = 500000;
 }
 
 /* How long the run should take, and so how long clients sleep. A quarter of the seeds is slow. */
 static void draw_pace(struct octo_world *world)
 {
-    struct octo_drawing *drawing = &world->drawing;
+    struct octo_swarm *swarm = &world->swarm;
     const struct octo_sim_tuning *tuning = &world->options.tuning;
     const uint64_t operations = world->options.operations;
     octo_time_ns duration_ns = 3 * OCTO_SECOND;
@@ -391,37 +389,36 @@ static void draw_pace(struct octo_world *world)
         duration_ns = slow ? swarm_between(world, ITEM_DURATION, 10 * OCTO_SECOND, 30 * OCTO_SECOND)
                            : swarm_between(world, ITEM_DURATION, 2 * OCTO_SECOND, 6 * OCTO_SECOND);
         if (slow && !tuning_has(tuning, OCTO_TUNE_WINDOW))
-            drawing->window_ns *= 4;
+            swarm->window_ns *= 4;
     }
     duration_ns = octo_max_u64(duration_ns * operations / 1000, OCTO_SECOND);
     if (tuning->step_count > 0)
         duration_ns = octo_max_u64(duration_ns, steps_end_ns(tuning) + STEPS_AFTER_NS);
     if (tuning_has(tuning, OCTO_TUNE_DURATION))
         duration_ns = tuning->values[OCTO_TUNE_DURATION];
-    drawing->think_ns =
-        octo_min_u64(1 + duration_ns * drawing->client_count / operations, THINK_MAX_NS);
-    drawing->burst_ns = octo_min_u64(drawing->think_ns * drawing->burst_operations, BURST_MAX_NS);
-    drawing->faults_end_ns = 2 * duration_ns + 4 * OCTO_SECOND;
+    swarm->think_ns =
+        octo_min_u64(1 + duration_ns * swarm->client_count / operations, THINK_MAX_NS);
+    swarm->burst_ns = octo_min_u64(swarm->think_ns * swarm->burst_operations, BURST_MAX_NS);
+    swarm->faults_end_ns = 2 * duration_ns + 4 * OCTO_SECOND;
     /* The tail is measured from the last progress: elections, recoveries and a client's retries. */
-    drawing->heal_ns = 10 * OCTO_SECOND +
-                       100 * (drawing->latency_base_ns + drawing->disk_latency_ns) +
-                       10 * (drawing->timeout_ns + drawing->delay_ns + drawing->disk_stall_ns) +
-                       2 * (drawing->think_ns + drawing->burst_ns);
+    swarm->heal_ns = 10 * OCTO_SECOND + 100 * (swarm->latency_base_ns + swarm->disk_latency_ns) +
+                     10 * (swarm->timeout_ns + swarm->delay_ns + swarm->disk_stall_ns) +
+                     2 * (swarm->think_ns + swarm->burst_ns);
     if (tuning_has(tuning, OCTO_TUNE_ELECTION_TIMEOUT))
-        drawing->heal_ns += 50 * tuning->values[OCTO_TUNE_ELECTION_TIMEOUT];
+        swarm->heal_ns += 50 * tuning->values[OCTO_TUNE_ELECTION_TIMEOUT];
 }
 
 void swarm_draw_faults(struct octo_world *world)
 {
-    struct octo_drawing *drawing = &world->drawing;
+    struct octo_swarm *swarm = &world->swarm;
 
-    drawing->faults_to_ns = OCTO_NEVER;
-    drawing->crash_count = 1;
-    if (drawing->founders == 0)
-        drawing->founders = world->options.node_count;
+    swarm->faults_to_ns = OCTO_NEVER;
+    swarm->crash_count = 1;
+    if (swarm->founders == 0)
+        swarm->founders = world->options.node_count;
     draw_kinds(world);
     if (world->options.faults == OCTO_SIM_FAULTS_ALL) {
-        reference_rates(drawing);
+        reference_rates(swarm);
     } else {
         draw_network(world);
         draw_disk(world);
@@ -436,14 +433,14 @@ void swarm_draw_load(struct octo_world *world)
     }
     tuning_apply(world);
     if (tuning_targets(&world->options.tuning, OCTO_SIM_TARGET_SAME))
-        world->drawing.victim =
+        world->swarm.victim =
             (octo_node_id)swarm_between(world, ITEM_VICTIM, 1, world->options.node_count);
     if (world->options.io_error_ppm > 0) {
-        world->drawing.disk_ppm[OCTO_CHANCE_READ_ERROR] = world->options.io_error_ppm;
-        world->drawing.disk_ppm[OCTO_CHANCE_WRITE_ERROR] = world->options.io_error_ppm;
-        world->drawing.disk_ppm[OCTO_CHANCE_SYNC_ERROR] = world->options.io_error_ppm;
+        world->swarm.disk_ppm[OCTO_CHANCE_READ_ERROR] = world->options.io_error_ppm;
+        world->swarm.disk_ppm[OCTO_CHANCE_WRITE_ERROR] = world->options.io_error_ppm;
+        world->swarm.disk_ppm[OCTO_CHANCE_SYNC_ERROR] = world->options.io_error_ppm;
     }
-    drawing_rates_off(&world->drawing);
+    swarm_rates_off(&world->swarm);
     draw_pace(world);
 }
 

@@ -8,7 +8,7 @@
 #define SWARM_LATENCY_MAX_NS (12 * OCTO_MS) /* No seed selects a higher base latency. */
 
 /* Rates are in parts per million. The struct is filled once, when the world is created. */
-struct octo_drawing {
+struct octo_swarm {
     bool on[OCTO_FAULT_COUNT];
 
     octo_time_ns latency_base_ns, latency_jitter_ns; /* The jitter is uniform from 0 to this. */
@@ -102,10 +102,10 @@ void tuning_apply(struct octo_world *world);
 void tune_small(const struct octo_sim_tuning *tuning, enum octo_tune tune, uint32_t *value);
 void tune_wide(const struct octo_sim_tuning *tuning, enum octo_tune tune, uint64_t *value);
 
-/* drawing_has_rate returns true if the kind has a rate of its own, which a scenario may set.
- * drawing_rates_off zeroes the rates of the kinds that are off. */
-bool drawing_has_rate(enum octo_fault fault);
-void drawing_rates_off(struct octo_drawing *drawing);
+/* swarm_has_rate returns true if the kind has a rate of its own, which a scenario may set.
+ * swarm_rates_off zeroes the rates of the kinds that are off. */
+bool swarm_has_rate(enum octo_fault fault);
+void swarm_rates_off(struct octo_swarm *swarm);
 
 /* world_required returns how often a kind that is on has to occur. */
 uint64_t world_required(const struct octo_world *world, enum octo_fault fault);

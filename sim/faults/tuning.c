@@ -137,42 +137,42 @@ struct rate {
 };
 
 /* The rates of kinds that have one of their own; returns how many. */
-static uint32_t rates_of(struct octo_drawing *drawing, struct rate rates[OCTO_FAULT_COUNT])
+static uint32_t rates_of(struct octo_swarm *swarm, struct rate rates[OCTO_FAULT_COUNT])
 {
     const struct rate all[] = {
-        {OCTO_FAULT_MESSAGE_LOST, &drawing->loss_ppm},
-        {OCTO_FAULT_MESSAGE_DUPLICATED, &drawing->duplicate_ppm},
-        {OCTO_FAULT_MESSAGE_DELAYED, &drawing->delay_ppm},
-        {OCTO_FAULT_MESSAGE_CORRUPTED, &drawing->corrupt_ppm},
-        {OCTO_FAULT_DISK_READ_ERROR, &drawing->disk_ppm[OCTO_CHANCE_READ_ERROR]},
-        {OCTO_FAULT_DISK_WRITE_ERROR, &drawing->disk_ppm[OCTO_CHANCE_WRITE_ERROR]},
-        {OCTO_FAULT_DISK_SYNC_ERROR, &drawing->disk_ppm[OCTO_CHANCE_SYNC_ERROR]},
-        {OCTO_FAULT_DISK_STALL, &drawing->disk_stall_ppm},
-        {OCTO_FAULT_DISK_SHORT_READ, &drawing->disk_ppm[OCTO_CHANCE_SHORT_READ]},
-        {OCTO_FAULT_DISK_LOST_WRITE, &drawing->disk_ppm[OCTO_CHANCE_LOST_WRITE]},
-        {OCTO_FAULT_DISK_MISDIRECTED_WRITE, &drawing->disk_ppm[OCTO_CHANCE_MISDIRECTED_WRITE]},
-        {OCTO_FAULT_DISK_MISDIRECTED_READ, &drawing->disk_ppm[OCTO_CHANCE_MISDIRECTED_READ]},
-        {OCTO_FAULT_CRASH_AT_IO, &drawing->crash_at_io_ppm},
-        {OCTO_FAULT_PAUSE, &drawing->pause_ppm},
-        {OCTO_FAULT_CLOCK_DRIFT, &drawing->clock_drift_ppm},
-        {OCTO_FAULT_CLIENT_CRASH, &drawing->client_crash_ppm},
-        {OCTO_FAULT_CLIENT_DUPLICATE, &drawing->client_duplicate_ppm},
-        {OCTO_FAULT_CONNECTION_RESET, &drawing->reset_ppm},
-        {OCTO_FAULT_ALLOCATION_FAILED, &drawing->allocation_ppm},
-        {OCTO_FAULT_LOOK_UP_FAILED, &drawing->look_up_ppm},
-        {OCTO_FAULT_OPEN_FAILED, &drawing->open_ppm},
-        {OCTO_FAULT_TERMINATE, &drawing->terminate_ppm},
+        {OCTO_FAULT_MESSAGE_LOST, &swarm->loss_ppm},
+        {OCTO_FAULT_MESSAGE_DUPLICATED, &swarm->duplicate_ppm},
+        {OCTO_FAULT_MESSAGE_DELAYED, &swarm->delay_ppm},
+        {OCTO_FAULT_MESSAGE_CORRUPTED, &swarm->corrupt_ppm},
+        {OCTO_FAULT_DISK_READ_ERROR, &swarm->disk_ppm[OCTO_CHANCE_READ_ERROR]},
+        {OCTO_FAULT_DISK_WRITE_ERROR, &swarm->disk_ppm[OCTO_CHANCE_WRITE_ERROR]},
+        {OCTO_FAULT_DISK_SYNC_ERROR, &swarm->disk_ppm[OCTO_CHANCE_SYNC_ERROR]},
+        {OCTO_FAULT_DISK_STALL, &swarm->disk_stall_ppm},
+        {OCTO_FAULT_DISK_SHORT_READ, &swarm->disk_ppm[OCTO_CHANCE_SHORT_READ]},
+        {OCTO_FAULT_DISK_LOST_WRITE, &swarm->disk_ppm[OCTO_CHANCE_LOST_WRITE]},
+        {OCTO_FAULT_DISK_MISDIRECTED_WRITE, &swarm->disk_ppm[OCTO_CHANCE_MISDIRECTED_WRITE]},
+        {OCTO_FAULT_DISK_MISDIRECTED_READ, &swarm->disk_ppm[OCTO_CHANCE_MISDIRECTED_READ]},
+        {OCTO_FAULT_CRASH_AT_IO, &swarm->crash_at_io_ppm},
+        {OCTO_FAULT_PAUSE, &swarm->pause_ppm},
+        {OCTO_FAULT_CLOCK_DRIFT, &swarm->clock_drift_ppm},
+        {OCTO_FAULT_CLIENT_CRASH, &swarm->client_crash_ppm},
+        {OCTO_FAULT_CLIENT_DUPLICATE, &swarm->client_duplicate_ppm},
+        {OCTO_FAULT_CONNECTION_RESET, &swarm->reset_ppm},
+        {OCTO_FAULT_ALLOCATION_FAILED, &swarm->allocation_ppm},
+        {OCTO_FAULT_LOOK_UP_FAILED, &swarm->look_up_ppm},
+        {OCTO_FAULT_OPEN_FAILED, &swarm->open_ppm},
+        {OCTO_FAULT_TERMINATE, &swarm->terminate_ppm},
     };
 
     memcpy(rates, all, sizeof all);
     return sizeof all / sizeof all[0];
 }
 
-bool drawing_has_rate(enum octo_fault fault)
+bool swarm_has_rate(enum octo_fault fault)
 {
-    struct octo_drawing drawing = {0};
+    struct octo_swarm swarm = {0};
     struct rate rates[OCTO_FAULT_COUNT];
-    const uint32_t count = rates_of(&drawing, rates);
+    const uint32_t count = rates_of(&swarm, rates);
 
     for (uint32_t i = 0; i < count; i++) {
         if (rates[i].fault == fault)
@@ -181,17 +181,17 @@ bool drawing_has_rate(enum octo_fault fault)
     return false;
 }
 
-void drawing_rates_off(struct octo_drawing *drawing)
+void swarm_rates_off(struct octo_swarm *swarm)
 {
     struct rate rates[OCTO_FAULT_COUNT];
-    const uint32_t count = rates_of(drawing, rates);
+    const uint32_t count = rates_of(swarm, rates);
 
     for (uint32_t i = 0; i < count; i++) {
-        if (!drawing->on[rates[i].fault])
+        if (!swarm->on[rates[i].fault])
             *rates[i].ppm = 0;
     }
-    if (!drawing->on[OCTO_FAULT_CLOCK_OFFSET])
-        drawing->clock_offset_ns = 0;
+    if (!swarm->on[OCTO_FAULT_CLOCK_OFFSET])
+        swarm->clock_offset_ns = 0;
 }
 
 /* ---- What is set goes over what was drawn ------------------------------------------------------
@@ -209,45 +209,45 @@ void tune_wide(const struct octo_sim_tuning *tuning, enum octo_tune tune, uint64
         *value = tuning->values[tune];
 }
 
-static void tune_rates(struct octo_drawing *drawing, const struct octo_sim_tuning *tuning)
+static void tune_rates(struct octo_swarm *swarm, const struct octo_sim_tuning *tuning)
 {
     struct rate rates[OCTO_FAULT_COUNT];
-    const uint32_t count = rates_of(drawing, rates);
+    const uint32_t count = rates_of(swarm, rates);
 
     for (uint32_t i = 0; i < count; i++) {
         if (tuning->rates_ppm[rates[i].fault] != 0)
             *rates[i].ppm = tuning->rates_ppm[rates[i].fault];
     }
-    tune_small(tuning, OCTO_TUNE_CRASH_RATE, &drawing->crash_ppm);
-    tune_small(tuning, OCTO_TUNE_CRASH_COUNT, &drawing->crash_count);
-    tune_small(tuning, OCTO_TUNE_CRASH_ELECTED_RATE, &drawing->crash_elected_ppm);
-    tune_small(tuning, OCTO_TUNE_CRASH_TRUNCATING_RATE, &drawing->crash_truncated_ppm);
-    tune_small(tuning, OCTO_TUNE_PARTITION_RATE, &drawing->partition_ppm);
-    tune_small(tuning, OCTO_TUNE_DAMAGE_RATE, &drawing->damage_ppm);
+    tune_small(tuning, OCTO_TUNE_CRASH_RATE, &swarm->crash_ppm);
+    tune_small(tuning, OCTO_TUNE_CRASH_COUNT, &swarm->crash_count);
+    tune_small(tuning, OCTO_TUNE_CRASH_ELECTED_RATE, &swarm->crash_elected_ppm);
+    tune_small(tuning, OCTO_TUNE_CRASH_TRUNCATING_RATE, &swarm->crash_truncated_ppm);
+    tune_small(tuning, OCTO_TUNE_PARTITION_RATE, &swarm->partition_ppm);
+    tune_small(tuning, OCTO_TUNE_DAMAGE_RATE, &swarm->damage_ppm);
 }
 
-static void tune_times(struct octo_drawing *drawing, const struct octo_sim_tuning *tuning)
+static void tune_times(struct octo_swarm *swarm, const struct octo_sim_tuning *tuning)
 {
-    tune_wide(tuning, OCTO_TUNE_WINDOW, &drawing->window_ns);
-    tune_wide(tuning, OCTO_TUNE_FAULTS_FROM, &drawing->faults_from_ns);
-    tune_wide(tuning, OCTO_TUNE_FAULTS_TO, &drawing->faults_to_ns);
-    tune_wide(tuning, OCTO_TUNE_DOWN, &drawing->down_ns);
-    tune_wide(tuning, OCTO_TUNE_CUT, &drawing->cut_ns);
-    tune_wide(tuning, OCTO_TUNE_PAUSE, &drawing->pause_ns);
-    tune_wide(tuning, OCTO_TUNE_DAMAGE, &drawing->damage_ns);
-    tune_wide(tuning, OCTO_TUNE_LATENCY, &drawing->latency_base_ns);
-    tune_wide(tuning, OCTO_TUNE_JITTER, &drawing->latency_jitter_ns);
-    tune_wide(tuning, OCTO_TUNE_DELAY, &drawing->delay_ns);
-    tune_wide(tuning, OCTO_TUNE_BANDWIDTH, &drawing->bandwidth_bytes);
-    tune_wide(tuning, OCTO_TUNE_DISK_LATENCY, &drawing->disk_latency_ns);
-    tune_wide(tuning, OCTO_TUNE_DISK_JITTER, &drawing->disk_jitter_ns);
-    tune_wide(tuning, OCTO_TUNE_STALL, &drawing->disk_stall_ns);
-    tune_wide(tuning, OCTO_TUNE_CLOCK_OFFSET, &drawing->clock_offset_ns);
-    tune_wide(tuning, OCTO_TUNE_TIMEOUT, &drawing->timeout_ns);
-    tune_wide(tuning, OCTO_TUNE_GIVE_UP, &drawing->give_up_ns);
-    tune_small(tuning, OCTO_TUNE_CLIENTS, &drawing->client_count);
-    tune_small(tuning, OCTO_TUNE_BURST, &drawing->burst_operations);
-    tune_small(tuning, OCTO_TUNE_REDIS, &drawing->calls_ppm);
+    tune_wide(tuning, OCTO_TUNE_WINDOW, &swarm->window_ns);
+    tune_wide(tuning, OCTO_TUNE_FAULTS_FROM, &swarm->faults_from_ns);
+    tune_wide(tuning, OCTO_TUNE_FAULTS_TO, &swarm->faults_to_ns);
+    tune_wide(tuning, OCTO_TUNE_DOWN, &swarm->down_ns);
+    tune_wide(tuning, OCTO_TUNE_CUT, &swarm->cut_ns);
+    tune_wide(tuning, OCTO_TUNE_PAUSE, &swarm->pause_ns);
+    tune_wide(tuning, OCTO_TUNE_DAMAGE, &swarm->damage_ns);
+    tune_wide(tuning, OCTO_TUNE_LATENCY, &swarm->latency_base_ns);
+    tune_wide(tuning, OCTO_TUNE_JITTER, &swarm->latency_jitter_ns);
+    tune_wide(tuning, OCTO_TUNE_DELAY, &swarm->delay_ns);
+    tune_wide(tuning, OCTO_TUNE_BANDWIDTH, &swarm->bandwidth_bytes);
+    tune_wide(tuning, OCTO_TUNE_DISK_LATENCY, &swarm->disk_latency_ns);
+    tune_wide(tuning, OCTO_TUNE_DISK_JITTER, &swarm->disk_jitter_ns);
+    tune_wide(tuning, OCTO_TUNE_STALL, &swarm->disk_stall_ns);
+    tune_wide(tuning, OCTO_TUNE_CLOCK_OFFSET, &swarm->clock_offset_ns);
+    tune_wide(tuning, OCTO_TUNE_TIMEOUT, &swarm->timeout_ns);
+    tune_wide(tuning, OCTO_TUNE_GIVE_UP, &swarm->give_up_ns);
+    tune_small(tuning, OCTO_TUNE_CLIENTS, &swarm->client_count);
+    tune_small(tuning, OCTO_TUNE_BURST, &swarm->burst_operations);
+    tune_small(tuning, OCTO_TUNE_REDIS, &swarm->calls_ppm);
 }
 
 static void tune_workload(struct octo_workload *workload, const struct octo_sim_tuning *tuning)
@@ -262,11 +262,11 @@ void tuning_apply(struct octo_world *world)
 {
     const struct octo_sim_tuning *tuning = &world->options.tuning;
 
-    tune_rates(&world->drawing, tuning);
-    tune_times(&world->drawing, tuning);
-    tune_workload(&world->drawing.workload, tuning);
+    tune_rates(&world->swarm, tuning);
+    tune_times(&world->swarm, tuning);
+    tune_workload(&world->swarm.workload, tuning);
     for (uint32_t i = 0; i < tuning->step_count; i++) { /* there is a wall clock to be set */
         if (tuning->steps[i].action == OCTO_SIM_CLOCK)
-            world->drawing.clockless = false;
+            world->swarm.clockless = false;
     }
 }

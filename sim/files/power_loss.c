@@ -33,7 +33,7 @@ static uint32_t crash_ppm(struct fs_volume *volume, uint32_t detail)
 {
     const struct octo_world *const world = volume->world;
     const uint32_t ppm =
-        world->drawing.crash_at_io_ppm * (detail == OCTO_DISK_WRITE ? 1 : RARE_WEIGHT);
+        world->swarm.crash_at_io_ppm * (detail == OCTO_DISK_WRITE ? 1 : RARE_WEIGHT);
     const uint64_t halvings = octo_min_u64(volume->streak / 2, 31);
 
     if (world->options.tuning.rates_ppm[OCTO_FAULT_CRASH_AT_IO] != 0)
@@ -53,7 +53,7 @@ bool simfs_crashes(struct fs_volume *volume, uint32_t detail, const char *path,
     struct octo_world *const world = volume->world;
     uint64_t bits;
 
-    if (world->drawing.crash_at_io_ppm == 0 || world_calm(world) ||
+    if (world->swarm.crash_at_io_ppm == 0 || world_calm(world) ||
         !host_may_crash(world, volume->host->id))
         return false;
     const struct octo_key key = simfs_key(volume, OCTO_DECIDE_CRASH_AT_IO, detail, path);
@@ -62,7 +62,7 @@ bool simfs_crashes(struct fs_volume *volume, uint32_t detail, const char *path,
         return false;
     crash->after = detail == FS_DETAIL_ACK || world_value(world, VALUE_HOW, bits & 1) != 0;
     crash->down =
-        world_value(world, VALUE_DOWN, 1 + octo_range(octo_mix(bits), world->drawing.down_ns + 1));
+        world_value(world, VALUE_DOWN, 1 + octo_range(octo_mix(bits), world->swarm.down_ns + 1));
     volume->streak++;
     return true;
 }

@@ -45,8 +45,8 @@ static bool may_rot(const struct fs_volume *volume)
 
 bool simfs_has_data(const struct octo_world *world, octo_node_id id, fs_volume_of *volume_of)
 {
-    return (!world->drawing.on[OCTO_FAULT_DISK_ROT] &&
-            !world->drawing.on[OCTO_FAULT_DISK_UNREADABLE]) ||
+    return (!world->swarm.on[OCTO_FAULT_DISK_ROT] &&
+            !world->swarm.on[OCTO_FAULT_DISK_UNREADABLE]) ||
            may_rot(volume_of(world, id));
 }
 

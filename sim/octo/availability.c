@@ -14,22 +14,22 @@ octo_time_ns replicas_message_ns(const struct octo_world *world)
         for (octo_node_id b = a + 1; b <= world->options.node_count; b++)
             slowest = octo_max_u64(slowest, world->options.tuning.links[a][b].latency_ns);
     }
-    return world->drawing.latency_base_ns + world->drawing.latency_jitter_ns + slowest;
+    return world->swarm.latency_base_ns + world->swarm.latency_jitter_ns + slowest;
 }
 
 /* The bound has a term only once a fault that can call for it has been injected. */
 static struct octo_service service_of(const struct octo_world *world)
 {
-    const struct octo_drawing *drawing = &world->drawing;
+    const struct octo_swarm *swarm = &world->swarm;
     const struct octo_replicas *replicas = replicas_of(world);
     struct octo_service service = {
         .node_count = world->options.node_count,
         .election_ns = deadline_of(world, 0, 0, replicas->config.election_timeout_ns).latest,
         .message_ns = replicas_message_ns(world),
-        .disk_ns = drawing->disk_latency_ns + drawing->disk_jitter_ns,
+        .disk_ns = swarm->disk_latency_ns + swarm->disk_jitter_ns,
         .retry_ns =
             harmed(world, EVERY_NODE, HARM_DISK_FAULTY, 0) ? replicas->config.disk_retry_ns : 0,
-        .timeout_ns = drawing->timeout_ns,
+        .timeout_ns = swarm->timeout_ns,
     };
 
     if (replicas->server == NULL)

@@ -205,10 +205,10 @@ static uint64_t progress(struct octo_world *world)
 static octo_time_ns grace_ns(const struct octo_world *world)
 {
     const struct octo_replicas *const replicas = replicas_of(world);
-    const struct octo_drawing *drawing = &world->drawing;
+    const struct octo_swarm *swarm = &world->swarm;
     const uint64_t sectors = world->faults[OCTO_FAULT_DISK_UNREADABLE];
     const octo_time_ns try_ns =
-        replicas->config.disk_retry_ns + drawing->disk_latency_ns + drawing->disk_jitter_ns;
+        replicas->config.disk_retry_ns + swarm->disk_latency_ns + swarm->disk_jitter_ns;
 
     return try_ns *
            octo_min_u64(world->catching_up.disk_errors, sectors * SECTOR_TRIES * SECTOR_PASSES);
@@ -224,9 +224,9 @@ void replicas_rely(struct octo_world *world)
 
     check_relied_on(world, CHECK_HALT);
     check_relied_on(world, CHECK_REPAIR);
-    if (world->drawing.founders > 1)
+    if (world->swarm.founders > 1)
         check_relied_on(world, CHECK_REFUSAL);
-    if (usual && world->drawing.founders > 2 &&
+    if (usual && world->swarm.founders > 2 &&
         world->options.operations > 2 * replicas_of(world)->config.snapshot_entries)
         check_relied_on(world, CHECK_CATCH_UP);
     if (usual && leaders_judged(world))
@@ -236,7 +236,7 @@ void replicas_rely(struct octo_world *world)
 static bool check_coverage(struct octo_world *world)
 {
     const struct octo_clients *clients = world->clients;
-    uint64_t reads = (uint64_t)clients->reads_possible * world->drawing.read_ppm / 1000000;
+    uint64_t reads = (uint64_t)clients->reads_possible * world->swarm.read_ppm / 1000000;
 
     /* A server's client does not repeat a read that has failed. The cause of that is judged. */
     if (replicas_of(world)->server != NULL && clients->begun != 0)

@@ -249,7 +249,7 @@ static enum octo_fault read_back_kind(const struct octo_world *world, octo_node_
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
-        if (world->drawing.on[kinds[i]] &&
+        if (world->swarm.on[kinds[i]] &&
             (kinds[i] != OCTO_FAULT_DISK_ROT_DOUBLE || ledger_impaired(world, id)))
             found[count++] = kinds[i];
     }

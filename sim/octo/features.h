@@ -26,14 +26,14 @@
     F(SMALL_APPENDS, "small-appends", replicas->config.append_entries_max <= 4)                \
     F(SHORT_PIPELINE, "short-pipeline", replicas->config.inflight_max <= 3)                    \
     F(SLOW_APPLY, "slow-apply", replicas->apply_ns != 0)                                       \
-    F(SLOW_LINKS, "limited-bandwidth", world->drawing.bandwidth_bytes != 0)                    \
-    F(BURSTS, "client-bursts", world->drawing.burst_ns != 0)                                   \
-    F(CLOCKLESS, "no-wall-clock", world->drawing.clockless)                                    \
+    F(SLOW_LINKS, "limited-bandwidth", world->swarm.bandwidth_bytes != 0)                      \
+    F(BURSTS, "client-bursts", world->swarm.burst_ns != 0)                                     \
+    F(CLOCKLESS, "no-wall-clock", world->swarm.clockless)                                      \
     F(AIMED, "aimed-faults", feature_on(world, FEATURE_AIMED))                                 \
     F(ALL_COMMANDS, "all-commands", feature_on(world, FEATURE_ALL_COMMANDS))                   \
     F(READ_ONLY, "read-only", feature_on(world, FEATURE_READ_ONLY))                            \
     F(SLOW_INSTALLS, "slow-installs", replicas->load_stall_ns != 0)                            \
-    F(NEARLY_FULL, "nearly-full", world->drawing.nearly_full)                                  \
+    F(NEARLY_FULL, "nearly-full", world->swarm.nearly_full)                                    \
     F(SHIPMENTS, "shipments", replicas->shipments != 0)                                        \
     F(NODE_REQUESTS, "node-requests", replicas->node_requests != 0)
 

@@ -15,13 +15,13 @@
 
 void latency_prepare(struct octo_world *world, uint64_t bits)
 {
-    struct octo_drawing *const drawing = &world->drawing;
+    struct octo_swarm *const swarm = &world->swarm;
 
-    drawing->latency_base_ns = drawing->latency_jitter_ns = LOW_LATENCY_NS;
-    drawing->disk_latency_ns = drawing->disk_jitter_ns = LOW_LATENCY_NS;
-    drawing->client_count = 1 + (uint32_t)(bits % CLIENTS_MAX);
-    drawing->think_ns = 1 + octo_range(bits, 4 * OCTO_MS);
-    drawing->burst_ns = drawing->burst_operations = 0;
+    swarm->latency_base_ns = swarm->latency_jitter_ns = LOW_LATENCY_NS;
+    swarm->disk_latency_ns = swarm->disk_jitter_ns = LOW_LATENCY_NS;
+    swarm->client_count = 1 + (uint32_t)(bits % CLIENTS_MAX);
+    swarm->think_ns = 1 + octo_range(bits, 4 * OCTO_MS);
+    swarm->burst_ns = swarm->burst_operations = 0;
     replicas_of(world)->turn_ns = octo_min_u64(replicas_of(world)->turn_ns, LOW_LATENCY_NS);
 }
 
@@ -35,7 +35,7 @@ void latency_answered(struct octo_world *world, uint32_t number)
     if (latencies->first_at == 0)
         latencies->first_at = world->now;
     latencies->settled_reads +=
-        reads && world->now > latencies->first_at + LEASE_TIMEOUTS * world->drawing.election_ns;
+        reads && world->now > latencies->first_at + LEASE_TIMEOUTS * world->swarm.election_ns;
     latencies->late[reads] += asked != 0 && world->now - asked > LATE_NS;
 }
 

@@ -27,7 +27,7 @@ static octo_time_ns election_least_ns(const struct octo_world *world)
 /* A disk may seem to hang although it has no fault. */
 static bool disks_too_slow(const struct octo_world *world)
 {
-    const octo_time_ns disk_ns = world->drawing.disk_latency_ns + world->drawing.disk_jitter_ns;
+    const octo_time_ns disk_ns = world->swarm.disk_latency_ns + world->swarm.disk_jitter_ns;
 
     return replicas_of(world)->disk_bandwidth != 0 ||
            BATCH_DISK_OPERATIONS * disk_ns >= election_least_ns(world);

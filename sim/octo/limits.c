@@ -31,7 +31,7 @@ static void draw_sessions(struct octo_world *world)
 
 void room_draw(struct octo_world *world)
 {
-    struct octo_drawing *drawing = &world->drawing;
+    struct octo_swarm *swarm = &world->swarm;
     const struct octo_key key = {.purpose = OCTO_DECIDE_ROOM};
     uint64_t bits;
 
@@ -52,7 +52,7 @@ void room_draw(struct octo_world *world)
         return; /* Nodes restart to get more capacity, which would cause an election. */
     if (!world_chance(world, &key, ROOM_PPM, false, &bits))
         return;
-    const int64_t sessions = 4 + (int64_t)octo_range(bits, drawing->client_count + 12);
+    const int64_t sessions = 4 + (int64_t)octo_range(bits, swarm->client_count + 12);
     const int64_t full = replicas_of(world)->limits.result_bytes_max;
     const int64_t result = full - (int64_t)octo_range(octo_mix(bits), 2048);
     replicas_of(world)->limits.sessions_max = (uint32_t)world_value_in(

@@ -55,7 +55,7 @@ void locks_told(struct octo_world *world, const struct octo_buffer *command, oct
                 const uint8_t *result, uint32_t size)
 {
     struct client_locks *locks = &replicas_of(world)->locks;
-    const struct octo_drawing *drawing = &world->drawing;
+    const struct octo_swarm *swarm = &world->swarm;
     struct client_lock taken = {.asked = asked, .told = world->now};
     struct octo_kv_replies replies;
 
@@ -63,7 +63,7 @@ void locks_told(struct octo_world *world, const struct octo_buffer *command, oct
         octo_kv_replies_read(result, size, &replies) != OCTO_ERR_OK || replies.size == 0 ||
         replies.bytes[0] != '+')
         return;
-    if (locks->flushed || drawing->clockless) {
+    if (locks->flushed || swarm->clockless) {
         case_not_judged(world, CHECK_LOCK);
         return;
     }

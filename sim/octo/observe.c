@@ -68,7 +68,7 @@ static void crash_elected(struct octo_world *world, octo_node_id id, octo_term t
         .incarnation = world->hosts[id].incarnation,
         .identity = {term, 0},
     };
-    crash_soon(world, &key, world->drawing.crash_elected_ppm, ELECTED_CRASH_NS);
+    crash_soon(world, &key, world->swarm.crash_elected_ppm, ELECTED_CRASH_NS);
 }
 
 /* A follower loses power while it writes entries in place of others: of those that replace and
@@ -82,7 +82,7 @@ static void crash_truncated(struct octo_world *world, octo_node_id id, octo_inde
         .incarnation = world->hosts[id].incarnation,
         .identity = {from, 0},
     };
-    crash_soon(world, &key, world->drawing.crash_truncated_ppm, TRUNCATED_CRASH_NS);
+    crash_soon(world, &key, world->swarm.crash_truncated_ppm, TRUNCATED_CRASH_NS);
 }
 
 /* Judges the corruption that reads could see when the node began to start, and can see still. After

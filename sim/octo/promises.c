@@ -47,7 +47,7 @@ struct look {
 void promises_create(struct octo_world *world)
 {
     const struct octo_config *const config = &replicas_of(world)->config;
-    const bool *const on = world->drawing.on;
+    const bool *const on = world->swarm.on;
 
     if (world->options.operations >=
         OPERATIONS_PER_SECTOR * (config->segment_bytes / config->sector_bytes))

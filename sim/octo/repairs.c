@@ -43,7 +43,7 @@ void repairs_spare_disks(struct octo_world *world)
     for (uint32_t fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
         if (fault != OCTO_FAULT_OPEN_FAILED && fault != OCTO_FAULT_OPERATOR_ROLLBACK &&
             (harms_of((enum octo_fault)fault) & (HARM_DISK_ERROR | DAMAGED)) != 0)
-            world->drawing.on[fault] = false;
+            world->swarm.on[fault] = false;
     }
 }
 

@@ -102,7 +102,7 @@ static bool oracles_make(struct octo_world *world)
     replicas->oracles = octo_oracles_create(&world->arena, &oracles);
     if (replicas->oracles == NULL)
         return false;
-    octo_oracles_drift(replicas->oracles, world->drawing.clock_drift_ppm);
+    octo_oracles_drift(replicas->oracles, world->swarm.clock_drift_ppm);
     octo_oracles_lease_drift(replicas->oracles, replicas->config.lease_drift_ppm);
     octo_oracles_limits(replicas->oracles, &replicas->limits);
     octo_oracles_members(replicas->oracles, churn_voters(world));
@@ -130,7 +130,7 @@ bool replicas_create(struct octo_world *world)
     struct octo_replicas *const replicas = replicas_of(world);
     const struct octo_config *const config = &replicas->config;
 
-    world->drawing.election_ns = config->election_timeout_ns;
+    world->swarm.election_ns = config->election_timeout_ns;
     replicas->images = replicas_images(world);
     replicas_rely(world);
     promises_create(world);

@@ -335,7 +335,7 @@ bool churn_usual(const struct octo_sim_options *options);
 void locks_told(struct octo_world *world, const struct octo_buffer *command, octo_time_ns asked,
                 const uint8_t *result, uint32_t size);
 
-/* kv_workload_sample is `sample` of struct octo_drawing. */
+/* kv_workload_sample is `sample` of struct octo_swarm. */
 bool kv_workload_sample(const struct octo_world *world, uint64_t random, struct octo_buffer *out);
 
 /* locks_confirmed follows the log time of a leader for which a round was just confirmed. */

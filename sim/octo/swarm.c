@@ -59,7 +59,8 @@ static void draw_storage(struct octo_world *world)
         (uint32_t)swarm_scaled(world, ITEM_SEGMENT, 32, 256) * config->sector_bytes;
     config->snapshot_entries = (uint32_t)swarm_scaled(world, ITEM_SNAPSHOT, 20, 400);
     config->log_keep_entries = (uint32_t)swarm_between(world, ITEM_KEEP, 0, 64);
-    /* A strike, and no part of the drawing: a plan over the calm base has small sectors. */
+    /* A strike, and no part of the swarm configuration: a plan over the calm base has small
+     * sectors. */
     const struct octo_key key = {.purpose = OCTO_DECIDE_SECTOR};
     uint64_t bits;
     if (!runs_servers(world) && world_chance(world, &key, 125000, false, &bits))
@@ -157,10 +158,10 @@ static void draw_limits(struct octo_world *world)
  * would be twelve a second: sessions expire before their turn comes, and a run does not end. */
 static void limits_grow(struct octo_world *world)
 {
-    const uint64_t least = world->drawing.latency_base_ns / SWARM_LATENCY_MAX_NS + 1;
+    const uint64_t least = world->swarm.latency_base_ns / SWARM_LATENCY_MAX_NS + 1;
     uint32_t *const most = &replicas_of(world)->config.append_entries_max;
 
-    if (world->drawing.latency_base_ns > SWARM_LATENCY_MAX_NS)
+    if (world->swarm.latency_base_ns > SWARM_LATENCY_MAX_NS)
         *most = (uint32_t)octo_max_u64(*most, least);
 }
 
@@ -182,7 +183,7 @@ static bool strikes(struct octo_world *world, enum octo_decision purpose, enum o
 static void draw_leadership(struct octo_world *world)
 {
     const uint64_t *values = world->options.tuning.values;
-    struct octo_drawing *drawing = &world->drawing;
+    struct octo_swarm *swarm = &world->swarm;
     uint64_t bits;
 
     replicas_of(world)->lead_asked_ns[LEAD_TRANSFERS] = values[OCTO_TUNE_TRANSFER_EACH];
@@ -198,7 +199,7 @@ static void draw_leadership(struct octo_world *world)
     }
     if (strikes(world, OCTO_DECIDE_LEASES, OCTO_TUNE_LEASE_DRIFT, &bits))
         replicas_of(world)->config.lease_drift_ppm =
-            (uint32_t)octo_max_u64(drawing->clock_drift_ppm, DRIFT_LEAST_PPM);
+            (uint32_t)octo_max_u64(swarm->clock_drift_ppm, DRIFT_LEAST_PPM);
     if (strikes(world, OCTO_DECIDE_NEAR_READS, OCTO_TUNE_FOLLOWER_READS, &bits))
         replicas_of(world)->near_reads_ppm = NEAR_READS_PPM;
 }
@@ -224,16 +225,16 @@ static void draw_own_workloads(struct octo_world *world)
     uint64_t bits;
 
     if (feature_drawn(world, FEATURE_ALL_COMMANDS, 3, &bits)) {
-        world->drawing.sample = kv_workload_sample;
+        world->swarm.sample = kv_workload_sample;
         replicas->kv_keys = 4u << bits % 8;
         replicas->kv_value_bytes = 32u << octo_range(bits, 6);
     }
     if (feature_drawn(world, FEATURE_READ_ONLY, 4, &bits)) {
-        world->drawing.reads_from = (uint32_t)octo_range(bits, 2 * third + 1);
-        world->drawing.reads_to = world->drawing.reads_from + third;
+        world->swarm.reads_from = (uint32_t)octo_range(bits, 2 * third + 1);
+        world->swarm.reads_to = world->swarm.reads_from + third;
     }
-    if (memchr(world->drawing.on, true, sizeof world->drawing.on) == NULL &&
-        !world->drawing.members_change && feature_drawn(world, FEATURE_LOW_LATENCY, 3, &bits))
+    if (memchr(world->swarm.on, true, sizeof world->swarm.on) == NULL &&
+        !world->swarm.members_change && feature_drawn(world, FEATURE_LOW_LATENCY, 3, &bits))
         latency_prepare(world, bits);
     if (runs_servers(world)) {
         (void)feature_drawn(world, FEATURE_DIALOGS, 3, &bits);
@@ -260,9 +261,9 @@ static bool overload_drawn(struct octo_world *world)
         replicas->overload_bits = swarm_bits(world, ITEM_OVERLOAD, 0);
         return true;
     }
-    return memchr(world->drawing.on, true, sizeof world->drawing.on) == NULL &&
+    return memchr(world->swarm.on, true, sizeof world->swarm.on) == NULL &&
            replicas->config.segment_bytes >= 32 * replicas->config.sector_bytes &&
-           !world->stage.drawn && !world->lull.drawn && world->drawing.founders >= 3 &&
+           !world->stage.drawn && !world->lull.drawn && world->swarm.founders >= 3 &&
            world->options.operations >= OVERLOAD_OPERATIONS &&
            feature_drawn(world, FEATURE_OVERLOAD, 3, &replicas->overload_bits);
 }
@@ -274,14 +275,14 @@ static void draw_features(struct octo_world *world)
     (void)feature_drawn(world, FEATURE_STRICT, 1, &replicas_of(world)->strict.bits);
     if (overload_drawn(world))
         return;
-    if (world->drawing.on[OCTO_FAULT_DISK_STALL] &&
+    if (world->swarm.on[OCTO_FAULT_DISK_STALL] &&
         feature_drawn(world, FEATURE_SLOW_INSTALLS, 2, &bits))
         replicas_of(world)->load_stall_ns =
             USUAL_ELECTION_NS + octo_range(bits, 5 * USUAL_ELECTION_NS);
     if (feature_drawn(world, FEATURE_AIMED, 2, &bits))
         moments_draw(world, bits);
-    world->drawing.nearly_full = world->drawing.on[OCTO_FAULT_DISK_FULL] &&
-                                 feature_drawn(world, FEATURE_NEARLY_FULL, 3, &bits);
+    world->swarm.nearly_full = world->swarm.on[OCTO_FAULT_DISK_FULL] &&
+                               feature_drawn(world, FEATURE_NEARLY_FULL, 3, &bits);
     if (world->machine == &octo_machine_kv && octo_machine_tests() == NULL)
         draw_own_workloads(world);
 }
@@ -392,12 +393,12 @@ static void tune_replicas(struct octo_replicas *replicas, const struct octo_sim_
 void replicas_draw(struct octo_world *world)
 {
     struct octo_replicas *replicas = replicas_of(world);
-    struct octo_drawing *drawing = &world->drawing;
+    struct octo_swarm *swarm = &world->swarm;
     const struct octo_config usual = replicas->config;
 
     churn_draw(world);
-    drawing->founders = churn_voters(world);
-    drawing->members_change = churn_on(world) && !runs_servers(world);
+    swarm->founders = churn_voters(world);
+    swarm->members_change = churn_on(world) && !runs_servers(world);
     swarm_draw_faults(world);
     uint64_t bits;
     if (feature_drawn(world, FEATURE_INTACT_DISKS, 4, &bits))
@@ -415,12 +416,12 @@ void replicas_draw(struct octo_world *world)
     tune_replicas(replicas, &world->options.tuning);
     sizes_plan(world, &usual);
     log_fit(&replicas->config);
-    tune_small(&world->options.tuning, OCTO_TUNE_READ_INDEX, &drawing->read_ppm);
+    tune_small(&world->options.tuning, OCTO_TUNE_READ_INDEX, &swarm->read_ppm);
     limits_grow(world);
     /* A client that crashes comes back with another session, which the table would not hold. */
-    if (drawing->client_count >= replicas->config.sessions_max) {
-        drawing->on[OCTO_FAULT_CLIENT_CRASH] = false;
-        drawing->client_crash_ppm = 0;
+    if (swarm->client_count >= replicas->config.sessions_max) {
+        swarm->on[OCTO_FAULT_CLIENT_CRASH] = false;
+        swarm->client_crash_ppm = 0;
     }
     if (!runs_servers(world))
         room_draw(world);

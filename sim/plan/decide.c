@@ -86,7 +86,7 @@ static bool base_is_calm(const struct octo_world *world, const struct octo_key *
     return world->plan->base == OCTO_BASE_CALM || !octo_key_strikes(key);
 }
 
-/* What the seed says. Its drawing stays whatever the luck is. */
+/* What the seed says. Its swarm configuration stays whatever the luck is. */
 static uint64_t seeded_bits(const struct octo_world *world, const struct octo_key *key)
 {
     const bool other = world->plan != NULL && key->purpose != OCTO_DECIDE_DRAWING;
@@ -147,18 +147,18 @@ __attribute__((noinline)) static uint64_t decide_planned(struct octo_world *worl
                                                          const struct octo_key *key)
 {
     const struct plan_slot *line = plan_asked(world, key);
-    const bool drawing = key->purpose == OCTO_DECIDE_DRAWING;
+    const bool swarm = key->purpose == OCTO_DECIDE_DRAWING;
     uint64_t bits;
 
     if (line != NULL)
         bits = line->bits;
-    else if (!drawing && base_is_calm(world, key))
+    else if (!swarm && base_is_calm(world, key))
         bits = calm_bits(key);
     else
         bits = seeded_bits(world, key);
-    /* A drawing is the seed's, but for the lines about it. */
+    /* A swarm configuration is the seed's, but for the lines about it. */
     if (recorder != NULL &&
-        (drawing ? line != NULL : current.entry != NULL || bits != calm_bits(key)))
+        (swarm ? line != NULL : current.entry != NULL || bits != calm_bits(key)))
         record(world, key, bits, 0);
     return bits;
 }

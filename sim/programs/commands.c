@@ -74,7 +74,7 @@ static void work_begin_maybe(struct octo_world *world)
             return;
     }
     phase_begin(world, PHASE_WORK);
-    world->drawing.faults_from_ns = run->faults_from_ns;
+    world->swarm.faults_from_ns = run->faults_from_ns;
     for (uint32_t i = 0; i < run->clients && has(world, PROGRAMS_CLIENT) && !world->over; i++)
         command_start(world, FIRST_CLIENT + i, PROGRAMS_CLIENT);
 }
@@ -84,7 +84,7 @@ static bool directory_prepare(struct octo_world *world, octo_node_id id)
 {
     struct programs_run *const run = run_of(world);
 
-    world->drawing.faults_from_ns = world->drawing.faults_to_ns;
+    world->swarm.faults_from_ns = world->swarm.faults_to_ns;
     linux_wipe(run->model, id); /* A step may have interrupted an earlier attempt. */
     if (has(world, PROGRAMS_SETUP_ONCE) && !setup_load(world, id))
         return false;
@@ -156,16 +156,16 @@ static void node_stopped(struct octo_world *world, octo_node_id id, const char *
 /* A restart that the scenario turns on is forced in the second half of the faults. */
 static void terminate_maybe(struct octo_world *world, uint64_t tick)
 {
-    const struct octo_drawing *const drawing = &world->drawing;
+    const struct octo_swarm *const swarm = &world->swarm;
     const struct octo_key key = {
         .purpose = OCTO_DECIDE_ENGINE, .detail = ENGINE_RESTART, .identity = {tick}};
     const bool due =
         world->options.tuning.kinds[OCTO_FAULT_TERMINATE] == OCTO_SIM_KIND_ON &&
         world->faults[OCTO_FAULT_TERMINATE] < world_required(world, OCTO_FAULT_TERMINATE) &&
-        2 * world->now >= drawing->faults_from_ns + drawing->faults_to_ns;
+        2 * world->now >= swarm->faults_from_ns + swarm->faults_to_ns;
     uint64_t bits;
 
-    if (world_calm(world) || !world_chance(world, &key, drawing->terminate_ppm, due, &bits))
+    if (world_calm(world) || !world_chance(world, &key, swarm->terminate_ppm, due, &bits))
         return;
     const uint64_t target = octo_mix(bits + 1);
     const octo_node_id leader = host_leader(world);
@@ -456,7 +456,7 @@ static void phase_look(struct octo_world *world)
 
 void commands_begin(struct octo_world *world)
 {
-    run_of(world)->faults_from_ns = world->drawing.faults_from_ns;
+    run_of(world)->faults_from_ns = world->swarm.faults_from_ns;
     world_at(world, LOOK_NS, ITEM_LOOK, 0, 1);
 }
 

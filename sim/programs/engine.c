@@ -80,9 +80,9 @@ static void healing_began(struct octo_world *world)
 
     for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
         if (world->faults[fault] == 0 && tuning->kinds[fault] != OCTO_SIM_KIND_ON)
-            world->drawing.on[fault] = false;
+            world->swarm.on[fault] = false;
     }
-    world->drawing.duplicate_ppm = 0; /* The programs may send no datagrams. */
+    world->swarm.duplicate_ppm = 0; /* The programs may send no datagrams. */
 }
 
 static void result(const struct octo_world *world, struct octo_sim_result *out)

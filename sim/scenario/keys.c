@@ -13,7 +13,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "sim/world/world.h" /* drawing_has_rate, tuning_has */
+#include "sim/world/world.h" /* swarm_has_rate, tuning_has */
 
 #define NAME_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789-"
 
@@ -260,7 +260,7 @@ static bool set_fault(const struct apply *apply, enum octo_fault fault)
     uint64_t ppm = 0;
     bool on = false;
 
-    if (command_switch(value, &on) || !drawing_has_rate(fault))
+    if (command_switch(value, &on) || !swarm_has_rate(fault))
         return set_kind(apply, &tuning->kinds[fault]);
     const uint32_t most = fault == OCTO_FAULT_CLOCK_DRIFT ? OCTO_SIM_DRIFT_MAX_PPM : 1000000;
     if (!value_percent(value, &ppm) || ppm > most) {

@@ -8,8 +8,7 @@
 
 bool clients_create(struct octo_world *world, uint32_t command_bytes, uint32_t result_bytes)
 {
-    const uint32_t count =
-        (uint32_t)octo_max_u64(world->drawing.client_count, script_clients(world));
+    const uint32_t count = (uint32_t)octo_max_u64(world->swarm.client_count, script_clients(world));
     struct octo_clients *clients = octo_arena_alloc(&world->arena, sizeof *clients);
     if (clients == NULL)
         return false;
@@ -42,7 +41,7 @@ octo_time_ns client_first_start(struct octo_world *world, uint32_t number)
 {
     const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_THINK);
     const octo_time_ns bound =
-        world->drawing.burst_ns != 0 ? BURST_SPREAD_NS : 2 * world->drawing.think_ns;
+        world->swarm.burst_ns != 0 ? BURST_SPREAD_NS : 2 * world->swarm.think_ns;
 
     if (world->clients->script != NULL)
         return script_start(world, number);
@@ -51,20 +50,20 @@ octo_time_ns client_first_start(struct octo_world *world, uint32_t number)
 
 octo_time_ns client_next_start(struct octo_world *world, uint32_t number)
 {
-    const struct octo_drawing *drawing = &world->drawing;
+    const struct octo_swarm *swarm = &world->swarm;
     struct client *client = &world->clients->clients[number];
     const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_THINK);
     octo_time_ns wake = world->now + 1;
-    octo_time_ns bound = 2 * drawing->think_ns;
+    octo_time_ns bound = 2 * swarm->think_ns;
 
     if (world->clients->script != NULL)
         return script_start(world, number);
     client->in_burst++;
-    if (world->quiet || client->in_burst < drawing->burst_operations) {
+    if (world->quiet || client->in_burst < swarm->burst_operations) {
         bound = QUIET_THINK_NS;
-    } else if (drawing->burst_ns != 0) {
+    } else if (swarm->burst_ns != 0) {
         client->in_burst = 0;
-        wake = (world->now / drawing->burst_ns + 1) * drawing->burst_ns;
+        wake = (world->now / swarm->burst_ns + 1) * swarm->burst_ns;
         bound = BURST_SPREAD_NS;
     }
     return wake + client_delay(world, &key, bound);
@@ -134,7 +133,7 @@ void client_operation_begin(struct octo_world *world, uint32_t number)
     client->operation = clients->begun++;
     client->sequence++;
     client->attempt = client->redirects = 0;
-    client->give_up_at = world->now + world->drawing.give_up_ns;
+    client->give_up_at = world->now + world->swarm.give_up_ns;
     if (!world_calm(world))
         clients->begun_loud = clients->begun;
 }
@@ -143,7 +142,7 @@ void client_operation_end(struct octo_world *world, uint32_t number, uint32_t *c
 {
     struct octo_clients *const clients = world->clients;
     struct client *const client = &clients->clients[number];
-    const octo_time_ns asked = client->give_up_at - world->drawing.give_up_ns;
+    const octo_time_ns asked = client->give_up_at - world->swarm.give_up_ns;
 
     (*count)++;
     client->crash_at = OCTO_NEVER;
@@ -180,7 +179,7 @@ void client_back_off(struct octo_world *world, uint32_t number)
 static bool client_strikes(struct octo_world *world, uint32_t number, enum octo_fault fault,
                            const struct octo_key *key, uint32_t ppm, uint64_t *bits)
 {
-    if (world_calm(world) || !world->drawing.on[fault])
+    if (world_calm(world) || !world->swarm.on[fault])
         return false;
     const uint32_t operation = world->clients->clients[number].operation;
     const bool due = operation >= clients_force_from(world) && world->faults[fault] == 0;
@@ -190,7 +189,7 @@ static bool client_strikes(struct octo_world *world, uint32_t number, enum octo_
 octo_time_ns client_crash_time(struct octo_world *world, uint32_t number)
 {
     const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_CRASH);
-    const uint32_t ppm = world->drawing.client_crash_ppm;
+    const uint32_t ppm = world->swarm.client_crash_ppm;
     uint64_t bits;
 
     if (!client_strikes(world, number, OCTO_FAULT_CLIENT_CRASH, &key, ppm, &bits))
@@ -199,7 +198,7 @@ octo_time_ns client_crash_time(struct octo_world *world, uint32_t number)
     octo_time_ns after = 0;
     /* Half of the crashes happen at once, and so does a forced one. */
     if (octo_strikes(delay, 500000) && octo_strikes(bits, ppm))
-        after = octo_range(octo_mix(delay), 4 * world->drawing.latency_base_ns);
+        after = octo_range(octo_mix(delay), 4 * world->swarm.latency_base_ns);
     return world->now + world_value(world, VALUE_AFTER, after);
 }
 
@@ -220,10 +219,10 @@ bool client_duplicates(struct octo_world *world, uint32_t number, octo_time_ns *
 
     key.attempt = client->attempt;
     if (!client_strikes(world, number, OCTO_FAULT_CLIENT_DUPLICATE, &key,
-                        world->drawing.client_duplicate_ppm, &bits))
+                        world->swarm.client_duplicate_ppm, &bits))
         return false;
     *late =
-        world_value(world, VALUE_DELAY, octo_range(octo_mix(bits), 2 * world->drawing.timeout_ns));
+        world_value(world, VALUE_DELAY, octo_range(octo_mix(bits), 2 * world->swarm.timeout_ns));
     record_fault(world, OCTO_FAULT_CLIENT_DUPLICATE, 0, client->target, client->operation);
     return true;
 }
@@ -251,7 +250,7 @@ octo_time_ns clients_waiting(const struct octo_world *world)
     for (uint32_t number = 0; number < world->clients->count; number++) {
         const struct client *client = &world->clients->clients[number];
         if (client->state == CLIENT_WAITING || client->state == CLIENT_PAUSING)
-            asked = octo_min_u64(asked, client->give_up_at - world->drawing.give_up_ns);
+            asked = octo_min_u64(asked, client->give_up_at - world->swarm.give_up_ns);
     }
     return asked;
 }

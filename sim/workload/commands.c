@@ -33,10 +33,10 @@ static struct octo_buffer command_make(const struct octo_world *world, uint32_t 
         memmove(command.bytes, kept->bytes, kept->size); /* gcc 12: memcpy would be `rep movs` */
         return command;
     }
-    struct octo_workload workload = world->drawing.workload;
+    struct octo_workload workload = world->swarm.workload;
     workload.calls = choice != plan_usual_choice(random); /* a Redis command has the complement */
     command.size = 0;
-    if (world->drawing.sample == NULL || !world->drawing.sample(world, random, &command))
+    if (world->swarm.sample == NULL || !world->swarm.sample(world, random, &command))
         guard_machine(world)->sample(&workload, random, choice, &command);
     octo_assert(command.size <= command.capacity);
     /* A user's workload is called every time, so that a nondeterministic one is noticed. */
@@ -62,17 +62,17 @@ static bool calls_decide(struct octo_world *world, uint32_t number)
 {
     struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_COMMAND);
 
-    if (world->drawing.calls_ppm == 0)
+    if (world->swarm.calls_ppm == 0)
         return false;
     key.detail = OCTO_COMMAND_REDIS;
     const uint64_t bits = world_decide(world, &key);
-    return bits != 0 && octo_strikes(bits, world->drawing.calls_ppm);
+    return bits != 0 && octo_strikes(bits, world->swarm.calls_ppm);
 }
 
 static bool only_reads(const struct octo_world *world, const struct client *client)
 {
-    return client->operation >= world->drawing.reads_from &&
-           client->operation < world->drawing.reads_to;
+    return client->operation >= world->swarm.reads_from &&
+           client->operation < world->swarm.reads_to;
 }
 
 /* Draws commands until one is a read. */
@@ -107,7 +107,7 @@ static bool read_decide(struct octo_world *world, uint32_t number,
                              VALUE_READ);
     world->clients->reads_possible++;
     const struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_READ);
-    return world_chance(world, &key, world->drawing.read_ppm,
+    return world_chance(world, &key, world->swarm.read_ppm,
                         only_reads(world, &world->clients->clients[number]), &bits);
 }
 

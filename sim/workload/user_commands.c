@@ -35,9 +35,9 @@ static bool asker_create(struct octo_world *world, struct asker *asker, uint32_t
     if (asker->answer == NULL || asker->state == NULL)
         return false;
     memset(asker->state, 0, bytes);
-    if (world->drawing.on[OCTO_FAULT_CLOCK_OFFSET])
+    if (world->swarm.on[OCTO_FAULT_CLOCK_OFFSET])
         asker->clock_ns = octo_range(octo_mix(world->options.seed ^ octo_mix(number + 1)),
-                                     world->drawing.clock_offset_ns + 1);
+                                     world->swarm.clock_offset_ns + 1);
     return true;
 }
 
@@ -101,7 +101,7 @@ void asking_begins(struct octo_world *world, uint32_t number)
         .command_size = asked ? last->size : 0,
         .answer = answered ? asker->answer : NULL,
         .answer_size = answered ? asker->answer_size : 0,
-        .workload = &world->drawing.workload,
+        .workload = &world->swarm.workload,
     };
     struct octo_buffer command = clients->command;
     command.size = 0;

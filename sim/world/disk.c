@@ -15,7 +15,7 @@ static uint64_t file_word(struct octo_file file)
 /* Whether the operation stalls whose latency these bits draw. */
 static inline bool stalls(const struct octo_world *world, octo_node_id id, uint64_t bits)
 {
-    const uint32_t ppm = world->drawing.disk_stall_ppm;
+    const uint32_t ppm = world->swarm.disk_stall_ppm;
 
     return ppm > 0 && !world_calm(world) && octo_strikes(octo_mix(bits), ppm) &&
            !schedule_disk_spared(world, id);
@@ -23,7 +23,7 @@ static inline bool stalls(const struct octo_world *world, octo_node_id id, uint6
 
 static inline octo_time_ns takes_of(const struct octo_world *world, uint64_t bits)
 {
-    return world->drawing.disk_latency_ns + octo_range(bits, world->drawing.disk_jitter_ns + 1);
+    return world->swarm.disk_latency_ns + octo_range(bits, world->swarm.disk_jitter_ns + 1);
 }
 
 /* The latency of an operation that would take `latency` on a disk that is not slow. */
@@ -45,7 +45,7 @@ static uint64_t answer_latency(struct octo_world *world, octo_node_id id, uint64
     octo_time_ns stall_ns = VALUE_ABSENT;
 
     if (stalls(world, id, bits))
-        stall_ns = octo_range(octo_mix(octo_mix(bits)), world->drawing.disk_stall_ns + 1);
+        stall_ns = octo_range(octo_mix(octo_mix(bits)), world->swarm.disk_stall_ns + 1);
     stall_ns = world_value(world, VALUE_STALL, stall_ns);
     if (stall_ns != VALUE_ABSENT) {
         latency += stall_ns;
@@ -71,7 +71,7 @@ enum sector_outcome { SECTOR_LOST, SECTOR_KEPT, SECTOR_TORN, SECTOR_GARBAGE };
  * kept. */
 static enum sector_outcome sector_draw(const struct octo_world *world, uint64_t bits)
 {
-    const bool *const on = world->drawing.on;
+    const bool *const on = world->swarm.on;
     const uint64_t share = octo_range(bits, 8);
 
     if (share < 4 && on[OCTO_FAULT_DISK_SECTOR_LOST])
@@ -110,7 +110,7 @@ static uint64_t answer_sector(struct octo_world *world, octo_node_id id, uint64_
 static uint64_t answer_size(struct octo_world *world, octo_node_id id, uint64_t bits,
                             const struct octo_disk_question *question)
 {
-    const bool on = world->drawing.on[OCTO_FAULT_DISK_SIZE_WRONG];
+    const bool on = world->swarm.on[OCTO_FAULT_DISK_SIZE_WRONG];
     const uint64_t answer = world_value(world, VALUE_HOW, on ? octo_range(bits, 3) : 0);
     if (answer == 0)
         return 0;
@@ -144,7 +144,7 @@ static uint64_t answer_space(struct octo_world *world, octo_node_id id,
     if (!stage_strikes(world, id, OCTO_FAULT_DISK_STAYS_FULL) &&
         !steps_ail(world, id, OCTO_SIM_FILL) &&
         (world_healed(world) || world->now >= world->ledger.full_until[id] ||
-         (world->drawing.nearly_full &&
+         (world->swarm.nearly_full &&
           octo_simdisk_used(world->hosts[id].disk) < world->ledger.capacity[id])))
         return 0;
     record_fault(world, OCTO_FAULT_DISK_NO_SPACE, id, 0, file_word(question->file));
@@ -154,7 +154,7 @@ static uint64_t answer_space(struct octo_world *world, octo_node_id id,
 static uint64_t answer_entry(struct octo_world *world, octo_node_id id, uint64_t bits,
                              const struct octo_disk_question *question)
 {
-    const bool kept = octo_range(bits, 2) != 0 || !world->drawing.on[OCTO_FAULT_DISK_ENTRY_LOST];
+    const bool kept = octo_range(bits, 2) != 0 || !world->swarm.on[OCTO_FAULT_DISK_ENTRY_LOST];
     if (world_value(world, VALUE_HOW, kept) != 0)
         return 1;
     record_fault(world, OCTO_FAULT_DISK_ENTRY_LOST, id, 0, file_word(question->file));
@@ -204,7 +204,7 @@ static uint64_t answer_rate(struct octo_world *world, octo_node_id id,
          kind == OCTO_CHANCE_SYNC_ERROR) &&
         dead(world, id))
         return 1;
-    const uint32_t ppm = world->drawing.disk_ppm[kind];
+    const uint32_t ppm = world->swarm.disk_ppm[kind];
     if (ppm == 0 || world_calm(world) || schedule_disk_spared(world, id))
         return 0; /* before a key is made */
     const struct octo_key key = question_key(world, id, question);
@@ -246,12 +246,12 @@ __attribute__((noinline)) static uint64_t disk_ask(void *context,
 }
 
 /* Whether the seed has any of these kinds strike the operation. */
-static inline bool any_strikes(const struct octo_drawing *drawing, const struct octo_key_stem *stem,
+static inline bool any_strikes(const struct octo_swarm *swarm, const struct octo_key_stem *stem,
                                uint32_t kinds)
 {
     for (; kinds != 0; kinds &= kinds - 1) {
         const uint8_t kind = (uint8_t)__builtin_ctz(kinds);
-        const uint32_t ppm = drawing->disk_ppm[kind];
+        const uint32_t ppm = swarm->disk_ppm[kind];
         if (ppm != 0 && octo_strikes(octo_stem_seeded(stem, OCTO_DECIDE_DISK, kind), ppm))
             return true;
     }
@@ -269,7 +269,7 @@ __attribute__((always_inline)) static inline uint64_t disk_usual(
         return 0;
     const struct octo_key key = question_key(world, host->id, latency);
     const struct octo_key_stem stem = octo_stem_of(world->options.seed, &key);
-    if (!world_calm(world) && any_strikes(&world->drawing, &stem, kinds))
+    if (!world_calm(world) && any_strikes(&world->swarm, &stem, kinds))
         return 0;
     const uint64_t bits = octo_stem_seeded(&stem, OCTO_DECIDE_DISK, OCTO_CHANCE_LATENCY);
     return stalls(world, host->id, bits) ? 0
@@ -313,7 +313,7 @@ __attribute__((noinline)) static void crash_at_io_strike(struct octo_host_node *
     struct octo_world *const world = host->world;
     const bool after = world_value(world, VALUE_HOW, bits & 1) != 0;
     const octo_time_ns down =
-        world_value(world, VALUE_DOWN, 1 + octo_range(octo_mix(bits), world->drawing.down_ns + 1));
+        world_value(world, VALUE_DOWN, 1 + octo_range(octo_mix(bits), world->swarm.down_ns + 1));
 
     if (after)
         host_disk_submit(host, op);
@@ -326,7 +326,7 @@ __attribute__((noinline)) static void crash_at_io_strike(struct octo_host_node *
 bool host_crash_at_io(struct octo_host_node *host, const struct octo_disk_op *op, uint32_t weight)
 {
     struct octo_world *const world = host->world;
-    if (world->drawing.crash_at_io_ppm == 0 || world_calm(world))
+    if (world->swarm.crash_at_io_ppm == 0 || world_calm(world))
         return false;
     struct octo_key key = {
         .purpose = OCTO_DECIDE_CRASH_AT_IO,
@@ -337,7 +337,7 @@ bool host_crash_at_io(struct octo_host_node *host, const struct octo_disk_op *op
     };
     key.attempt = world_attempt_often(world, &key);
     uint64_t bits;
-    if (!world_chance(world, &key, world->drawing.crash_at_io_ppm * weight, false, &bits))
+    if (!world_chance(world, &key, world->swarm.crash_at_io_ppm * weight, false, &bits))
         return false;
     crash_at_io_strike(host, op, octo_mix(bits));
     return true;

@@ -25,7 +25,7 @@ static bool at_rest(const struct octo_world *world, char *why, size_t size)
 {
     const octo_node_id leader = host_leader(world);
 
-    if (world->drawing.timed_clients)
+    if (world->swarm.timed_clients)
         return world->engine->at_rest(world, why, size);
     if (leader == 0 && world->engine->leader != NULL) {
         (void)snprintf(why, size, "there is no leader");
@@ -68,15 +68,15 @@ static void judge_restless(struct octo_world *world)
  * time for them, that is why the cluster does not come to rest. */
 const char *finish_too_slow(const struct octo_world *world)
 {
-    const struct octo_drawing *drawing = &world->drawing;
-    const octo_time_ns message_ns = drawing->latency_base_ns + drawing->latency_jitter_ns;
-    const octo_time_ns disk_ns = drawing->disk_latency_ns + drawing->disk_jitter_ns;
+    const struct octo_swarm *swarm = &world->swarm;
+    const octo_time_ns message_ns = swarm->latency_base_ns + swarm->latency_jitter_ns;
+    const octo_time_ns disk_ns = swarm->disk_latency_ns + swarm->disk_jitter_ns;
 
-    if (drawing->election_ns == 0)
+    if (swarm->election_ns == 0)
         return NULL;
-    if (ELECTION_STEPS * message_ns >= drawing->election_ns)
+    if (ELECTION_STEPS * message_ns >= swarm->election_ns)
         return " (messages take too long for 'election-timeout': raise that)";
-    return ELECTION_STEPS * disk_ns >= drawing->election_ns
+    return ELECTION_STEPS * disk_ns >= swarm->election_ns
                ? " (disks are too slow for 'election-timeout': raise that)"
                : NULL;
 }
@@ -94,7 +94,7 @@ void finish_endless(struct octo_world *world)
 {
     const bool clients_storm = 4 * world->clients->packets_sent > world->items;
 
-    if (!clients_storm || world->now > clients_progress(world) + world->drawing.heal_ns) {
+    if (!clients_storm || world->now > clients_progress(world) + world->swarm.heal_ns) {
         char why[OCTO_WHY_BYTES];
         stall_endless(world, why, sizeof why);
         finish_stuck(world, why);
@@ -146,7 +146,7 @@ static bool comes_to_rest(struct octo_world *world, octo_time_ns calm_since)
     const octo_time_ns progress = octo_max_u64(clients_progress(world), caught_up_at(world));
     const octo_time_ns late = octo_max_u64(host_late(world), world->catching_up.disks_until);
     const octo_time_ns since = octo_max_u64(octo_max_u64(calm_since, late), progress);
-    const octo_time_ns due = since + world->drawing.heal_ns;
+    const octo_time_ns due = since + world->swarm.heal_ns;
     char why[OCTO_WHY_BYTES / 2];
 
     if (at_rest(world, why, sizeof why))
@@ -216,20 +216,20 @@ static void look_lull(struct octo_world *world)
  * procedures do. */
 static bool faults_over(const struct octo_world *world)
 {
-    const octo_time_ns end = world->drawing.faults_end_ns;
+    const octo_time_ns end = world->swarm.faults_end_ns;
     const octo_time_ns waits_from = octo_max_u64(end, world->lull.ended);
 
-    if (world->drawing.timed_clients)
+    if (world->swarm.timed_clients)
         return world->now >= end;
     if (world->steps.left > 0 ||
         (clients_ended(world) < clients_allowed(world) && world->now < end))
         return false;
-    if (world->now >= world->drawing.faults_to_ns)
+    if (world->now >= world->swarm.faults_to_ns)
         return true;
     if (!schedule_cycles_over(world)) /* half of what a run may take is for its end */
         return world->items > world->items_max / 2;
-    if (world->now >= waits_from + WINDOWS_MAX * world->drawing.window_ns)
-        return world->now >= waits_from + REQUIRED_WINDOWS_MAX * world->drawing.window_ns ||
+    if (world->now >= waits_from + WINDOWS_MAX * world->swarm.window_ns)
+        return world->now >= waits_from + REQUIRED_WINDOWS_MAX * world->swarm.window_ns ||
                world->items > world->items_max / 2 || world->stage.drawn ||
                !vacuous_required_missing(world);
     if (schedule_missing(world) != OCTO_FAULT_COUNT)
@@ -245,7 +245,7 @@ static bool quiet_due(const struct octo_world *world)
     if (plan_calm(world))
         return world->now >= plan_quiet_ns(world);
     if (world->stage.begun)
-        return (!world->drawing.timed_clients && clients_done(world)) || stage_overdue(world);
+        return (!world->swarm.timed_clients && clients_done(world)) || stage_overdue(world);
     return !world->stage.drawn && faults_over(world);
 }
 
@@ -274,9 +274,9 @@ static void look_loud(struct octo_world *world)
 /* Only the check of availability needs to look often. */
 static octo_time_ns look_ns(const struct octo_world *world)
 {
-    return world->engine->checks->survey != NULL || world->drawing.election_ns == 0
+    return world->engine->checks->survey != NULL || world->swarm.election_ns == 0
                ? LOOK_NS
-               : world->drawing.election_ns / 4;
+               : world->swarm.election_ns / 4;
 }
 
 void finish_look(struct octo_world *world)

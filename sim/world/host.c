@@ -89,14 +89,14 @@ void host_clock_away(struct octo_world *world, octo_node_id id, int64_t ppm)
 __attribute__((noinline)) static void wall_step(struct octo_world *world, octo_node_id id)
 {
     struct octo_host_node *const host = &world->hosts[id];
-    const struct octo_drawing *const drawing = &world->drawing;
+    const struct octo_swarm *const swarm = &world->swarm;
 
-    if (!drawing->on[OCTO_FAULT_CLOCK_OFFSET]) {
+    if (!swarm->on[OCTO_FAULT_CLOCK_OFFSET]) {
         host->clock_window_end = OCTO_NEVER;
         return;
     }
-    const uint64_t window = 1 + world->now / drawing->window_ns;
-    host->clock_window_end = window * drawing->window_ns;
+    const uint64_t window = 1 + world->now / swarm->window_ns;
+    host->clock_window_end = window * swarm->window_ns;
     if (world_calm(world))
         return;
     const struct octo_key key = {.purpose = OCTO_DECIDE_CLOCK,
@@ -106,7 +106,7 @@ __attribute__((noinline)) static void wall_step(struct octo_world *world, octo_n
                                  .identity = {window}};
     const uint64_t drawn = octo_range(world_decide(world, &key), PPM);
     const uint64_t half = STEPS_PPM / 2;
-    const octo_time_ns unit = drawing->clock_offset_ns / half + 1;
+    const octo_time_ns unit = swarm->clock_offset_ns / half + 1;
     int64_t step = 0;
     if (drawn < half)
         step = -(int64_t)((half - drawn) * unit);
@@ -123,7 +123,7 @@ __attribute__((noinline)) static void wall_step(struct octo_world *world, octo_n
 octo_time_ns host_wall(struct octo_world *world, const struct octo_host_node *host,
                        octo_time_ns clock)
 {
-    if (world->drawing.clockless)
+    if (world->swarm.clockless)
         return 0;
     if (world->now >= host->clock_window_end)
         wall_step(world, host->id);
@@ -166,7 +166,7 @@ octo_time_ns host_clock_reaches(struct octo_world *world, octo_node_id id, octo_
 static void clock_draw(struct octo_world *world, octo_node_id id)
 {
     struct octo_host_node *const host = &world->hosts[id];
-    const struct octo_drawing *const drawing = &world->drawing;
+    const struct octo_swarm *const swarm = &world->swarm;
     struct octo_key key = {
         .purpose = OCTO_DECIDE_CLOCK, .actor = (uint8_t)id, .incarnation = host->incarnation};
 
@@ -174,17 +174,17 @@ static void clock_draw(struct octo_world *world, octo_node_id id)
     host->clock_drift_ppm = 0;
     if (world_rests(world))
         return;
-    if (drawing->on[OCTO_FAULT_CLOCK_OFFSET]) {
+    if (swarm->on[OCTO_FAULT_CLOCK_OFFSET]) {
         key.detail = CLOCK_OFFSET;
-        const uint64_t drawn = octo_range(world_decide(world, &key), drawing->clock_offset_ns + 1);
+        const uint64_t drawn = octo_range(world_decide(world, &key), swarm->clock_offset_ns + 1);
         host->clock_offset_ns = (octo_time_ns)world_value_in(world, VALUE_OFFSET, (int64_t)drawn, 0,
-                                                             (int64_t)drawing->clock_offset_ns);
+                                                             (int64_t)swarm->clock_offset_ns);
         record_fault(world, OCTO_FAULT_CLOCK_OFFSET, id, 0, host->clock_offset_ns);
     }
-    if (drawing->on[OCTO_FAULT_CLOCK_DRIFT]) {
+    if (swarm->on[OCTO_FAULT_CLOCK_DRIFT]) {
         key.detail = CLOCK_DRIFT;
-        const uint64_t width = 2ull * drawing->clock_drift_ppm + 1;
-        const int64_t most = drawing->clock_drift_ppm;
+        const uint64_t width = 2ull * swarm->clock_drift_ppm + 1;
+        const int64_t most = swarm->clock_drift_ppm;
         const int64_t drawn = (int64_t)octo_range(world_decide(world, &key), width) - most;
         host->clock_drift_ppm = (int32_t)world_value_in(world, VALUE_DRIFT, drawn, -most, most);
         octo_assert(host->clock_drift_ppm > -PPM);
@@ -367,7 +367,7 @@ octo_time_ns host_late(const struct octo_world *world)
  */
 void host_resume(struct octo_world *world, octo_node_id id)
 {
-    if (!world->drawing.whole_pauses || !host_is_paused(world, id))
+    if (!world->swarm.whole_pauses || !host_is_paused(world, id))
         world->hosts[id].paused = false;
 }
 

@@ -38,7 +38,7 @@ struct octo_network {
     /* When the link from a to b has sent all that was given to it; only with a limited bandwidth.
      */
     octo_time_ns busy_until[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
-    /* With drawing.ordered, the last datagram from a to b arrives at this time. */
+    /* With swarm.ordered, the last datagram from a to b arrives at this time. */
     octo_time_ns last_arrival[OCTO_SIM_NODES_MAX + 1][OCTO_SIM_NODES_MAX + 1];
     uint16_t cuts[OCTO_SIM_NODES_MAX + 1]; /* bit b of cuts[a]: nothing passes from a to b */
     struct network_name sending, arriving; /* for the trace's text alone */
@@ -203,9 +203,9 @@ const struct octo_sim_link *network_link(const struct octo_world *world, const s
 octo_time_ns network_latency_of(const struct octo_world *world, const struct octo_key *key,
                                 uint64_t bits)
 {
-    const struct octo_drawing *const drawing = &world->drawing;
-    return drawing->latency_base_ns + network_link(world, key)->latency_ns +
-           octo_range(bits, drawing->latency_jitter_ns + 1);
+    const struct octo_swarm *const swarm = &world->swarm;
+    return swarm->latency_base_ns + network_link(world, key)->latency_ns +
+           octo_range(bits, swarm->latency_jitter_ns + 1);
 }
 
 octo_time_ns network_latency(struct octo_world *world, const struct octo_key *key)
@@ -225,7 +225,7 @@ bool network_strikes(struct octo_world *world, struct octo_key *key, enum octo_d
 
 uint32_t network_loss(const struct octo_world *world, const struct octo_key *key)
 {
-    const uint64_t ppm = (uint64_t)world->drawing.loss_ppm + network_link(world, key)->loss_ppm;
+    const uint64_t ppm = (uint64_t)world->swarm.loss_ppm + network_link(world, key)->loss_ppm;
     return (uint32_t)octo_min_u64(ppm, 1000000);
 }
 
@@ -247,14 +247,14 @@ void network_corrupt(struct octo_world *world, octo_node_id from, octo_node_id t
 static octo_time_ns bandwidth_wait(struct octo_world *world, const struct octo_key *key,
                                    uint32_t size)
 {
-    const struct octo_drawing *const drawing = &world->drawing;
-    if (drawing->bandwidth_bytes == 0 || world_calm(world) || endpoint(key->actor) == 0 ||
+    const struct octo_swarm *const swarm = &world->swarm;
+    if (swarm->bandwidth_bytes == 0 || world_calm(world) || endpoint(key->actor) == 0 ||
         endpoint(key->target) == 0)
         return 0;
     octo_time_ns *const busy = &world->network->busy_until[key->actor][key->target];
-    *busy = octo_max_u64(*busy, world->now) + size * OCTO_SECOND / drawing->bandwidth_bytes;
+    *busy = octo_max_u64(*busy, world->now) + size * OCTO_SECOND / swarm->bandwidth_bytes;
     const octo_time_ns wait = *busy - world->now;
-    if (wait > drawing->latency_base_ns + drawing->latency_jitter_ns)
+    if (wait > swarm->latency_base_ns + swarm->latency_jitter_ns)
         record_fault(world, OCTO_FAULT_MESSAGE_DELAYED, key->actor, key->target, wait);
     return wait;
 }
@@ -267,13 +267,13 @@ octo_time_ns network_busy_until(const struct octo_world *world, octo_node_id fro
 octo_time_ns network_late(struct octo_world *world, struct octo_key *key, uint32_t size)
 {
     uint64_t bits = 0;
-    const struct octo_drawing *const drawing = &world->drawing;
+    const struct octo_swarm *const swarm = &world->swarm;
     const octo_time_ns wait =
         bandwidth_wait(world, key, size) + stage_late(world, endpoint(key->actor));
-    if (!network_strikes(world, key, OCTO_DECIDE_MESSAGE_DELAYED, drawing->delay_ppm, &bits))
+    if (!network_strikes(world, key, OCTO_DECIDE_MESSAGE_DELAYED, swarm->delay_ppm, &bits))
         return wait;
     const octo_time_ns delay =
-        world_value(world, VALUE_DELAY, 1 + octo_range(octo_mix(bits), drawing->delay_ns + 1));
+        world_value(world, VALUE_DELAY, 1 + octo_range(octo_mix(bits), swarm->delay_ns + 1));
     record_fault(world, OCTO_FAULT_MESSAGE_DELAYED, key->actor, key->target, delay);
     return wait + delay;
 }
@@ -298,7 +298,7 @@ static inline uint32_t stow(struct octo_world *world, uint8_t channel, const str
 static inline void arrival_queue(struct octo_world *world, const struct octo_key *key,
                                  octo_time_ns when, uint32_t slot)
 {
-    if (world->drawing.ordered) {
+    if (world->swarm.ordered) {
         octo_time_ns *const last = &world->network->last_arrival[key->actor][key->target];
         when = *last = octo_max_u64(when, *last + 1);
     }
@@ -310,12 +310,12 @@ static void launch(struct octo_world *world, uint8_t channel, struct octo_key *k
                    const uint8_t *bytes, uint32_t size)
 {
     uint64_t bits = 0;
-    const struct octo_drawing *const drawing = &world->drawing;
+    const struct octo_swarm *const swarm = &world->swarm;
     const octo_time_ns late = network_late(world, key, size);
     const uint32_t number = stow(world, channel, key, bytes, size);
     if (number == SLOT_NONE)
         return;
-    if (network_strikes(world, key, OCTO_DECIDE_MESSAGE_CORRUPTED, drawing->corrupt_ppm, &bits))
+    if (network_strikes(world, key, OCTO_DECIDE_MESSAGE_CORRUPTED, swarm->corrupt_ppm, &bits))
         network_corrupt(world, key->actor, key->target, slot_at(world->network, number)->bytes,
                         size, bits);
 
@@ -334,17 +334,17 @@ static inline bool seed_strikes(const struct octo_key_stem *stem, enum octo_deci
  * would have it, by decisions that share most of their hash. 0: they have to be asked for. */
 static octo_time_ns usual_of(const struct octo_world *world, const struct octo_key *key)
 {
-    const struct octo_drawing *const drawing = &world->drawing;
+    const struct octo_swarm *const swarm = &world->swarm;
     const struct octo_key_stem stem = octo_stem_of(world->options.seed, key);
     const uint8_t type = key->detail;
 
-    if (!world->seeded || drawing->bandwidth_bytes != 0)
+    if (!world->seeded || swarm->bandwidth_bytes != 0)
         return 0;
     if (!world_calm(world) &&
         (seed_strikes(&stem, OCTO_DECIDE_MESSAGE_LOST, type, network_loss(world, key)) ||
-         seed_strikes(&stem, OCTO_DECIDE_MESSAGE_DELAYED, type, drawing->delay_ppm) ||
-         seed_strikes(&stem, OCTO_DECIDE_MESSAGE_DUPLICATED, type, drawing->duplicate_ppm) ||
-         seed_strikes(&stem, OCTO_DECIDE_MESSAGE_CORRUPTED, type, drawing->corrupt_ppm)))
+         seed_strikes(&stem, OCTO_DECIDE_MESSAGE_DELAYED, type, swarm->delay_ppm) ||
+         seed_strikes(&stem, OCTO_DECIDE_MESSAGE_DUPLICATED, type, swarm->duplicate_ppm) ||
+         seed_strikes(&stem, OCTO_DECIDE_MESSAGE_CORRUPTED, type, swarm->corrupt_ppm)))
         return 0;
     return stage_late(world, endpoint(key->actor)) +
            network_latency_of(world, key,
@@ -363,7 +363,7 @@ __attribute__((noinline)) static void carry_asking(struct octo_world *world, uin
         return;
     }
     const bool twice = network_strikes(world, &key, OCTO_DECIDE_MESSAGE_DUPLICATED,
-                                       world->drawing.duplicate_ppm, &bits);
+                                       world->swarm.duplicate_ppm, &bits);
     launch(world, channel, &key, bytes, size);
     if (!twice)
         return;

@@ -138,7 +138,7 @@ static bool reset_strikes(struct octo_world *world, struct socket *from, const u
                           uint32_t size)
 {
     struct octo_key key = socket_key(from, OCTO_DECIDE_CONNECTION_RESET);
-    const uint32_t ppm = is_local(from) ? 0 : world->drawing.reset_ppm;
+    const uint32_t ppm = is_local(from) ? 0 : world->swarm.reset_ppm;
     uint64_t bits;
 
     if (!network_strikes(world, &key, OCTO_DECIDE_CONNECTION_RESET, ppm, &bits))
@@ -163,7 +163,7 @@ static bool reset_strikes(struct octo_world *world, struct socket *from, const u
 static uint32_t trickle(struct octo_world *world, struct socket *from, const uint8_t *bytes,
                         uint32_t size, octo_time_ns arrives)
 {
-    const uint64_t bandwidth = world->drawing.bandwidth_bytes;
+    const uint64_t bandwidth = world->swarm.bandwidth_bytes;
     const uint64_t piece = bandwidth * TRICKLE_NS / OCTO_SECOND;
     uint32_t sent = 0;
 
@@ -424,7 +424,7 @@ void sockets_retry(struct octo_world *world)
     if (world->sockets == NULL)
         return;
     struct timer *const timer = &world->sockets->retry;
-    timer_set(world, timer, octo_min_u64(timer->due, world->now + world->drawing.latency_base_ns));
+    timer_set(world, timer, octo_min_u64(timer->due, world->now + world->swarm.latency_base_ns));
 }
 
 bool sockets_create(struct octo_world *world, struct socket_rules rules)

@@ -65,7 +65,7 @@ void vacuous_chances_follow(struct octo_world *world)
 /* Returns a kind of fault that was expected many times and never injected, or OCTO_FAULT_COUNT. */
 static enum octo_fault rate_missing(const struct octo_world *world)
 {
-    const struct octo_drawing *drawing = &world->drawing;
+    const struct octo_swarm *swarm = &world->swarm;
     const struct octo_chances *chances = &world->schedule.chances;
     const uint64_t operations = chances->reads + chances->writes + chances->syncs;
     const struct {
@@ -73,22 +73,22 @@ static enum octo_fault rate_missing(const struct octo_world *world)
         uint64_t chances;
         uint32_t ppm;
     } rates[] = {
-        {OCTO_FAULT_MESSAGE_LOST, chances->messages, drawing->loss_ppm},
-        {OCTO_FAULT_MESSAGE_DUPLICATED, chances->datagrams, drawing->duplicate_ppm},
-        {OCTO_FAULT_MESSAGE_DELAYED, chances->messages, drawing->delay_ppm},
-        {OCTO_FAULT_MESSAGE_CORRUPTED, chances->datagrams, drawing->corrupt_ppm},
-        {OCTO_FAULT_DISK_READ_ERROR, chances->reads, drawing->disk_ppm[OCTO_CHANCE_READ_ERROR]},
-        {OCTO_FAULT_DISK_WRITE_ERROR, chances->writes, drawing->disk_ppm[OCTO_CHANCE_WRITE_ERROR]},
-        {OCTO_FAULT_DISK_SYNC_ERROR, chances->syncs, drawing->disk_ppm[OCTO_CHANCE_SYNC_ERROR]},
-        {OCTO_FAULT_DISK_STALL, operations, drawing->disk_stall_ppm},
-        {OCTO_FAULT_CRASH_AT_IO, operations, drawing->crash_at_io_ppm},
+        {OCTO_FAULT_MESSAGE_LOST, chances->messages, swarm->loss_ppm},
+        {OCTO_FAULT_MESSAGE_DUPLICATED, chances->datagrams, swarm->duplicate_ppm},
+        {OCTO_FAULT_MESSAGE_DELAYED, chances->messages, swarm->delay_ppm},
+        {OCTO_FAULT_MESSAGE_CORRUPTED, chances->datagrams, swarm->corrupt_ppm},
+        {OCTO_FAULT_DISK_READ_ERROR, chances->reads, swarm->disk_ppm[OCTO_CHANCE_READ_ERROR]},
+        {OCTO_FAULT_DISK_WRITE_ERROR, chances->writes, swarm->disk_ppm[OCTO_CHANCE_WRITE_ERROR]},
+        {OCTO_FAULT_DISK_SYNC_ERROR, chances->syncs, swarm->disk_ppm[OCTO_CHANCE_SYNC_ERROR]},
+        {OCTO_FAULT_DISK_STALL, operations, swarm->disk_stall_ppm},
+        {OCTO_FAULT_CRASH_AT_IO, operations, swarm->crash_at_io_ppm},
         {OCTO_FAULT_DISK_SECTOR_LOST, chances->sectors, 500000},
         {OCTO_FAULT_DISK_SECTOR_TORN, chances->sectors, 250000},
     };
 
     for (uint32_t i = 0; i < sizeof rates / sizeof rates[0]; i++) {
         const enum octo_fault fault = rates[i].fault;
-        if (drawing->on[fault] && world->faults[fault] == 0 &&
+        if (swarm->on[fault] && world->faults[fault] == 0 &&
             rates[i].chances * rates[i].ppm >= EXPECTED_AT_LEAST * 1000000ull)
             return fault;
     }
@@ -104,11 +104,11 @@ static enum octo_fault certain_missing(const struct octo_world *world)
     const bool half_way = world->clients->begun_loud > clients_force_from(world);
 
     for (uint32_t i = 0; i < sizeof clocks; i++) {
-        if (world->drawing.on[clocks[i]] && world->faults[clocks[i]] == 0)
+        if (world->swarm.on[clocks[i]] && world->faults[clocks[i]] == 0)
             return (enum octo_fault)clocks[i];
     }
     for (uint32_t i = 0; i < sizeof clients && half_way; i++) {
-        if (world->drawing.on[clients[i]] && world->faults[clients[i]] == 0)
+        if (world->swarm.on[clients[i]] && world->faults[clients[i]] == 0)
             return (enum octo_fault)clients[i];
     }
     return schedule_missing(world);
@@ -169,7 +169,7 @@ static bool required_judge(const struct octo_world *world, bool exceeded, struct
 static enum octo_fault tuned_impossible(const struct octo_world *world)
 {
     for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++) {
-        if (world->options.tuning.kinds[i] == OCTO_SIM_KIND_ON && !world->drawing.on[i])
+        if (world->options.tuning.kinds[i] == OCTO_SIM_KIND_ON && !world->swarm.on[i])
             return (enum octo_fault)i;
     }
     return OCTO_FAULT_COUNT;
@@ -185,7 +185,7 @@ bool vacuous_required_missing(const struct octo_world *world)
 bool vacuous_judge_asked(struct octo_world *world)
 {
     const enum octo_fault impossible = tuned_impossible(world);
-    const char *idle = tuning_idle(&world->options, world->drawing.on);
+    const char *idle = tuning_idle(&world->options, world->swarm.on);
     const char *unmet = world->engine->unmet != NULL ? world->engine->unmet(world) : NULL;
     struct shortfall missing;
 

@@ -39,7 +39,7 @@ struct stall_tally {
 struct octo_world {
     struct octo_arena arena; /* This covers the whole block, including this struct. */
     struct octo_sim_options options;
-    struct octo_drawing drawing;
+    struct octo_swarm swarm;
     const struct world_engine *engine;
     void *engine_state;
     const struct octo_machine *machine;
@@ -53,7 +53,7 @@ struct octo_world {
     bool quiet;  /* The healing phase began at quiet_since. */
     bool strict; /* The healing phase is over, and the engine's strict phase has begun. */
     octo_time_ns quiet_since;
-    octo_time_ns strikes_to; /* This is drawing.faults_to_ns, or 0 while world_healed is true. */
+    octo_time_ns strikes_to; /* This is swarm.faults_to_ns, or 0 while world_healed is true. */
 
     struct octo_host_node hosts[OCTO_SIM_NODES_MAX + 1]; /* Index 0 is unused. */
     uint8_t *scratch;                                    /* Disk reads return their data here. */
@@ -122,13 +122,13 @@ static inline bool world_healed(const struct octo_world *world)
 /* world_calm_follow must be called whenever the result of world_healed changes. */
 static inline void world_calm_follow(struct octo_world *world)
 {
-    world->strikes_to = world_healed(world) ? 0 : world->drawing.faults_to_ns;
+    world->strikes_to = world_healed(world) ? 0 : world->swarm.faults_to_ns;
 }
 
 /* world_calm returns true if no new fault may be injected now. Earlier ones may still last. */
 static inline bool world_calm(const struct octo_world *world)
 {
-    return world->now >= world->strikes_to || world->now < world->drawing.faults_from_ns;
+    return world->now >= world->strikes_to || world->now < world->swarm.faults_from_ns;
 }
 
 /* lull_ahead returns true if operations are held back until the fault-free interval is over. */

@@ -76,7 +76,7 @@ Test(lull, a_cluster_that_does_not_come_to_rest_is_broken_there)
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct octo_world *const world = world_make(seed, 0);
         cr_assert(run_to_lull(world));
-        world->drawing.heal_ns = 0;
+        world->swarm.heal_ns = 0;
         while (world->lull.on && octo_world_step(world)) {
         }
         if (world->lull.over)

@@ -1,4 +1,5 @@
-/* Scenarios: the built-in ones load, names are unambiguous, and a drawing does what a tuning says.
+/* Scenarios: the built-in ones load, names are unambiguous, and a swarm configuration does what a
+ * tuning says.
  */
 #include <assert.h>
 
@@ -19,8 +20,8 @@ static void configure(void)
     cr_assert(world.engine->configure(&world));
 }
 
-static const struct octo_drawing *draw(uint64_t seed, const struct octo_sim_tuning *tuning,
-                                       enum octo_sim_faults faults)
+static const struct octo_swarm *draw(uint64_t seed, const struct octo_sim_tuning *tuning,
+                                     enum octo_sim_faults faults)
 {
     memset(&world, 0, sizeof world);
     world.options = octo_sim_options_default();
@@ -28,7 +29,7 @@ static const struct octo_drawing *draw(uint64_t seed, const struct octo_sim_tuni
     world.options.faults = faults;
     world.options.tuning = *tuning;
     configure();
-    return &world.drawing;
+    return &world.swarm;
 }
 
 Test(scenario, every_built_in_one_loads_by_number_and_by_name)
@@ -100,10 +101,10 @@ Test(scenario, kinds_and_rates_go_over_every_mix)
     tuning.kinds[OCTO_FAULT_MESSAGE_LOST] = OCTO_SIM_KIND_ON;
     tuning.rates_ppm[OCTO_FAULT_MESSAGE_LOST] = 123456;
     for (uint64_t seed = 1; seed <= 400; seed++) {
-        const struct octo_drawing *drawing = draw(seed, &tuning, (enum octo_sim_faults)(seed % 4));
-        cr_assert(not(drawing->on[OCTO_FAULT_KILL]));
-        cr_assert(drawing->on[OCTO_FAULT_DISK_FULL]);
-        cr_assert(eq(u32, drawing->loss_ppm, 123456));
+        const struct octo_swarm *swarm = draw(seed, &tuning, (enum octo_sim_faults)(seed % 4));
+        cr_assert(not(swarm->on[OCTO_FAULT_KILL]));
+        cr_assert(swarm->on[OCTO_FAULT_DISK_FULL]);
+        cr_assert(eq(u32, swarm->loss_ppm, 123456));
     }
 }
 
@@ -121,13 +122,13 @@ Test(scenario, numbers_go_over_what_is_drawn)
     tuning.values[OCTO_TUNE_SNAPSHOT_ENTRIES] = 33;
     tuning.values[OCTO_TUNE_DURATION] = 7 * OCTO_SECOND;
     for (uint64_t seed = 1; seed <= 400; seed++) {
-        const struct octo_drawing *drawing = draw(seed, &tuning, (enum octo_sim_faults)(seed % 4));
-        cr_assert(eq(u64, drawing->window_ns, 777 * OCTO_MS));
-        cr_assert(eq(u32, drawing->client_count, 13));
-        cr_assert(eq(u64, drawing->latency_jitter_ns, 0));
-        cr_assert(eq(u64, drawing->faults_end_ns, 18 * OCTO_SECOND));
+        const struct octo_swarm *swarm = draw(seed, &tuning, (enum octo_sim_faults)(seed % 4));
+        cr_assert(eq(u64, swarm->window_ns, 777 * OCTO_MS));
+        cr_assert(eq(u32, swarm->client_count, 13));
+        cr_assert(eq(u64, swarm->latency_jitter_ns, 0));
+        cr_assert(eq(u64, swarm->faults_end_ns, 18 * OCTO_SECOND));
         cr_assert(eq(u32, replicas_of(&world)->config.snapshot_entries, 33));
-        victims |= 1u << drawing->victim;
+        victims |= 1u << swarm->victim;
     }
     cr_assert(eq(u32, victims, 0x3e), "every node is some seed's victim");
 }

@@ -134,7 +134,7 @@ static void attempt_send(struct octo_world *world, uint32_t number)
     read_aside(world, number);
     if (client_duplicates(world, number, &late))
         packets_request(world, number, true, late);
-    client_timer(world, number, world->now + world->drawing.timeout_ns);
+    client_timer(world, number, world->now + world->swarm.timeout_ns);
 }
 
 /* Asks for a session: like an operation, but that nothing is lost with it. */
@@ -145,7 +145,7 @@ static void opening_begin(struct octo_world *world, uint32_t number)
     client->opening = true;
     client->attempt = 0;
     client->redirects = 0;
-    client->give_up_at = world->now + world->drawing.give_up_ns;
+    client->give_up_at = world->now + world->swarm.give_up_ns;
     attempt_send(world, number);
 }
 
@@ -283,7 +283,7 @@ static void hears_result(struct octo_world *world, uint32_t number,
         workload_answered(world, number, packet->result, packet->size);
     const struct octo_buffer command =
         clients_command(world, client->operation, client->random, client->choice);
-    locks_told(world, &command, client->give_up_at - world->drawing.give_up_ns, packet->result,
+    locks_told(world, &command, client->give_up_at - world->swarm.give_up_ns, packet->result,
                packet->size);
     operation_end(world, number, &clients->acked);
 }
@@ -304,12 +304,12 @@ static void answer_overheard(struct octo_world *world, const struct client_packe
  * run end with nothing done, its last operation waits until they have expired. */
 static bool waits_for_place(const struct octo_world *world, const struct client *client)
 {
-    const octo_time_ns began = client->give_up_at - world->drawing.give_up_ns;
+    const octo_time_ns began = client->give_up_at - world->swarm.give_up_ns;
 
     return world->clients->acked == 0 && client->operation + 1 == world->options.operations &&
            !world->stage.begun &&
            world->now <
-               began + replicas_of(world)->config.session_idle_ns + 2 * world->drawing.timeout_ns;
+               began + replicas_of(world)->config.session_idle_ns + 2 * world->swarm.timeout_ns;
 }
 
 /* No other node would say anything else. So it counts of an earlier attempt, too: a client whose
@@ -354,7 +354,7 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
         return;
     }
 
-    const bool only = client->attempt == 1 && !world->drawing.on[OCTO_FAULT_CLIENT_DUPLICATE];
+    const bool only = client->attempt == 1 && !world->swarm.on[OCTO_FAULT_CLIENT_DUPLICATE];
     switch ((int)packet->status) {
     case OCTO_ERR_NOT_LEADER:
         hears_not_leader(world, number, packet->leader);
@@ -391,7 +391,7 @@ void client_hears(struct octo_world *world, uint32_t number, const struct client
         clients_probe_met(world, PROBE_REFUSED, octo_err_text(packet->status));
         /* An overloaded leader that serves others may refuse one client again and again. */
         if (packet->status == OCTO_ERR_FULL &&
-            world->now < world->clients->acked_at + world->drawing.timeout_ns)
+            world->now < world->clients->acked_at + world->swarm.timeout_ns)
             availability_answered(world, number);
         client->hint = 0;
         client_back_off(world, number);

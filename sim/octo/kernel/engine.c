@@ -121,7 +121,7 @@ __attribute__((noinline)) OCTO_FLAT static void message_send(const struct octo_h
     } else {
         network_name_next(world);
         network_carry(world, OCTO_LANE_KERNEL, message_key(from, to, bytes, size), bytes, size);
-        if (world->drawing.bandwidth_bytes != 0)
+        if (world->swarm.bandwidth_bytes != 0)
             receiving_schedule(world, from->id, to);
     }
     world_share(world, share);

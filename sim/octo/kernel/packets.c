@@ -132,16 +132,16 @@ static inline bool packet_lost(struct octo_world *world, const struct way *way)
 __attribute__((always_inline)) static inline octo_time_ns packet_travel(struct octo_world *world,
                                                                         const struct way *way)
 {
-    const struct octo_drawing *drawing = &world->drawing;
+    const struct octo_swarm *swarm = &world->swarm;
     struct octo_key *key = way->key;
     octo_time_ns late = stage_late(world, way->from);
     uint64_t bits;
 
-    if (drawing->delay_ppm != 0 && !world_calm(world)) {
+    if (swarm->delay_ppm != 0 && !world_calm(world)) {
         key->purpose = OCTO_DECIDE_MESSAGE_DELAYED;
-        if (world_chance_stem(world, key, &way->stem, drawing->delay_ppm, &bits)) {
+        if (world_chance_stem(world, key, &way->stem, swarm->delay_ppm, &bits)) {
             const octo_time_ns delay =
-                world_value(world, VALUE_DELAY, 1 + octo_range(octo_mix(bits), drawing->delay_ns));
+                world_value(world, VALUE_DELAY, 1 + octo_range(octo_mix(bits), swarm->delay_ns));
             record_fault(world, OCTO_FAULT_MESSAGE_DELAYED, way->from, way->to, delay);
             late += delay;
         }

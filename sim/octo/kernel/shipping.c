@@ -158,8 +158,7 @@ static void job_begin(struct octo_world *world, octo_node_id id,
 {
     const uint64_t late = octo_mix(event->offset + event->job) % 4;
 
-    world_at(world, world->now + (1 + late) * world->drawing.disk_latency_ns, OCTO_ITEM_SHIP_JOB,
-             id,
+    world_at(world, world->now + (1 + late) * world->swarm.disk_latency_ns, OCTO_ITEM_SHIP_JOB, id,
              (uint64_t)world->hosts[id].incarnation << 40 | (uint64_t)event->job << 8 |
                  octo_ship_place(event->shipment));
 }

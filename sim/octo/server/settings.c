@@ -114,31 +114,30 @@ static uint32_t rate(struct octo_world *world, enum octo_fault fault, uint8_t it
 {
     const uint32_t given = world->options.tuning.rates_ppm[fault];
 
-    if (!world->drawing.on[fault])
+    if (!world->swarm.on[fault])
         return 0;
     return given != 0 ? given : (uint32_t)swarm_scaled(world, item, low, high);
 }
 
 static void rates_draw(struct octo_world *world)
 {
-    struct octo_drawing *const drawing = &world->drawing;
+    struct octo_swarm *const swarm = &world->swarm;
     const uint32_t *const given = world->options.tuning.rates_ppm;
 
-    drawing->reset_ppm = rate(world, OCTO_FAULT_CONNECTION_RESET, ITEM_RESET, 200, 10000);
-    drawing->allocation_ppm =
-        rate(world, OCTO_FAULT_ALLOCATION_FAILED, ITEM_ALLOCATION, 500, 30000);
-    drawing->look_up_ppm = rate(world, OCTO_FAULT_LOOK_UP_FAILED, ITEM_LOOK_UP, 20000, 300000);
-    drawing->open_ppm = rate(world, OCTO_FAULT_OPEN_FAILED, ITEM_OPEN, 30000, 300000);
-    drawing->terminate_ppm = rate(world, OCTO_FAULT_TERMINATE, ITEM_TERMINATE, 100000, 600000);
+    swarm->reset_ppm = rate(world, OCTO_FAULT_CONNECTION_RESET, ITEM_RESET, 200, 10000);
+    swarm->allocation_ppm = rate(world, OCTO_FAULT_ALLOCATION_FAILED, ITEM_ALLOCATION, 500, 30000);
+    swarm->look_up_ppm = rate(world, OCTO_FAULT_LOOK_UP_FAILED, ITEM_LOOK_UP, 20000, 300000);
+    swarm->open_ppm = rate(world, OCTO_FAULT_OPEN_FAILED, ITEM_OPEN, 30000, 300000);
+    swarm->terminate_ppm = rate(world, OCTO_FAULT_TERMINATE, ITEM_TERMINATE, 100000, 600000);
     /* A leader with a full disk makes way, so clients are refused only if most disks are full. */
     uint64_t bits;
-    drawing->fill_together =
-        drawing->on[OCTO_FAULT_DISK_FULL] && in_swarm(world, UNUSUAL_FULL_TOGETHER, 2, &bits);
+    swarm->fill_together =
+        swarm->on[OCTO_FAULT_DISK_FULL] && in_swarm(world, UNUSUAL_FULL_TOGETHER, 2, &bits);
     /* A late segment holds up all that follow it, which a late datagram does not. */
     if (given[OCTO_FAULT_MESSAGE_DELAYED] == 0)
-        drawing->delay_ppm /= 8;
+        swarm->delay_ppm /= 8;
     if (given[OCTO_FAULT_MESSAGE_LOST] == 0)
-        drawing->loss_ppm /= 2;
+        swarm->loss_ppm /= 2;
 }
 
 static void connections_draw(struct octo_world *world)
@@ -154,7 +153,7 @@ static void connections_draw(struct octo_world *world)
     if (selected(world, UNUSUAL_BATCHING, BATCHING_PPM, &bits))
         servers->turn_ns = 1 + octo_range(bits, replicas_of(world)->config.election_timeout_ns /
                                                     TURNS_PER_ELECTION);
-    servers->names = world->drawing.look_up_ppm > 0 || unusual(world, UNUSUAL_NAMES, 8, &bits);
+    servers->names = world->swarm.look_up_ppm > 0 || unusual(world, UNUSUAL_NAMES, 8, &bits);
     servers->obsolete_addresses =
         servers->names && in_swarm(world, UNUSUAL_OBSOLETE_ADDRESSES, 6, &bits);
     if (!servers->redis && unusual(world, UNUSUAL_LANES, 4, &bits))
@@ -180,9 +179,9 @@ static void slowness_draw(struct octo_world *world)
     const octo_time_ns election_ns = replicas->config.election_timeout_ns;
     uint64_t bits;
 
-    if (world->drawing.bandwidth_bytes == 0 && in_swarm(world, UNUSUAL_SLOW_LINKS, 16, &bits))
-        world->drawing.bandwidth_bytes = (REQUEST_BYTES * OCTO_SECOND / election_ns)
-                                         << octo_range(bits, 5);
+    if (world->swarm.bandwidth_bytes == 0 && in_swarm(world, UNUSUAL_SLOW_LINKS, 16, &bits))
+        world->swarm.bandwidth_bytes = (REQUEST_BYTES * OCTO_SECOND / election_ns)
+                                       << octo_range(bits, 5);
     if (replicas->apply_ns == 0 && in_swarm(world, UNUSUAL_SLOW_APPLY, 16, &bits))
         replicas->apply_ns = election_ns / 16 >> octo_range(bits, 4);
 }
@@ -194,7 +193,7 @@ static void options_draw(struct octo_world *world, struct octo_shim_options *opt
     const struct octo_replicas *const replicas = replicas_of(world);
     const struct octo_config *const config = &replicas->config;
     const uint32_t election_ms = (uint32_t)(config->election_timeout_ns / OCTO_MS);
-    const uint32_t clients = world->drawing.client_count;
+    const uint32_t clients = world->swarm.client_count;
     uint64_t bits;
 
     octo_shim_defaults(options);
@@ -230,7 +229,7 @@ static void options_draw(struct octo_world *world, struct octo_shim_options *opt
         options->clients_max = 2 + (uint32_t)octo_range(bits, clients);
     /* Without wall clocks no session expires, so crashes would fill a small table for good. */
     if (!tuning_has(&world->options.tuning, OCTO_TUNE_SESSIONS) && swarms(world) &&
-        selected(world, UNUSUAL_FEW_SESSIONS, world->drawing.clockless ? 0 : 1000000 / 8, &bits))
+        selected(world, UNUSUAL_FEW_SESSIONS, world->swarm.clockless ? 0 : 1000000 / 8, &bits))
         options->sessions_max = 4 + (uint32_t)octo_range(bits, clients + 12);
 }
 
@@ -259,7 +258,7 @@ static void snapshots_draw(struct octo_world *world, struct octo_config *sizes)
     if (unusual(world, UNUSUAL_SLOW_SNAPSHOTS, 2, &bits))
         sizes->snapshot_pause_ns *= 2 + octo_range(bits, 30);
     /* A full disk is survived only if the whole snapshot was reserved before. */
-    if (!world->drawing.on[OCTO_FAULT_DISK_FULL] && !world->stage.drawn &&
+    if (!world->swarm.on[OCTO_FAULT_DISK_FULL] && !world->stage.drawn &&
         in_swarm(world, UNUSUAL_SMALL_SPARE, 8, &bits))
         sizes->snapshot_reserve_bytes = 4 * KIB;
     if (in_swarm(world, UNUSUAL_DUE_BY_SIZE, 6, &bits))
@@ -280,7 +279,7 @@ static struct octo_config kernel_sizes(struct octo_world *world, const struct oc
             : 0;
     sizes.apply_bytes_max = (uint32_t)swarm_scaled(world, ITEM_APPLY_BYTES, 256, 64 * KIB);
     sizes.apply_keys_max = (uint32_t)swarm_scaled(world, ITEM_APPLY_KEYS, 4, 1024);
-    if (world->drawing.fill_together) /* The segments that exist must run out in time. */
+    if (world->swarm.fill_together) /* The segments that exist must run out in time. */
         sizes.segment_bytes = (uint32_t)octo_min_u64(sizes.segment_bytes, 32 * KIB);
     /* With sectors this large, a boot would spend most of its time reading empty ones. */
     if (!tuning_has(&world->options.tuning, OCTO_TUNE_SEGMENT_BYTES) &&
@@ -305,7 +304,7 @@ static void sizes_draw(struct octo_world *world, struct octo_shim_options *optio
 
     *sizes = octo_server_sizes(options);
     sizes->kernel = kernel_sizes(world, &sizes->kernel);
-    sizes->forwarded_max = 4 * world->drawing.client_count + 64;
+    sizes->forwarded_max = 4 * world->swarm.client_count + 64;
     sizes->admin_timeout_least_ns = 0;
     sizes->client_memory_bytes = 64 * options->output_bytes_max;
     sizes->spare_session_ns = swarm_scaled(world, ITEM_SPARE_SESSION, 20 * OCTO_MS, OCTO_SECOND);
@@ -318,7 +317,7 @@ static void sizes_draw(struct octo_world *world, struct octo_shim_options *optio
     sizes->redial_ns = 2 * election_ns;
     sizes->unproven_max = 4 * world->options.node_count + 2;
     if (in_swarm(world, UNUSUAL_FEW_FORWARDS, 8, &bits)) {
-        sizes->forwarded_max = 2 + (uint32_t)octo_range(bits, world->drawing.client_count);
+        sizes->forwarded_max = 2 + (uint32_t)octo_range(bits, world->swarm.client_count);
         sizes->forwarded_bytes_max = 4ull * sizes->kernel.command_bytes_max;
     }
     if (in_swarm(world, UNUSUAL_LITTLE_MEMORY, 8, &bits)) {
@@ -366,9 +365,9 @@ void settings_draw(struct octo_world *world)
     options->node_count = world->options.node_count;
     octo_server_config(options, &servers->sizes, &replicas->config);
     replicas->limits = octo_limits_first(&replicas->config);
-    world->drawing.heal_ns += 3ull * options->request_timeout_ms * OCTO_MS;
-    if (world->drawing.look_up_ppm > 0) /* A node resolves its own name, and then its peers'. */
-        world->drawing.heal_ns += 2 * look_up_failover_ns(world);
+    world->swarm.heal_ns += 3ull * options->request_timeout_ms * OCTO_MS;
+    if (world->swarm.look_up_ppm > 0) /* A node resolves its own name, and then its peers'. */
+        world->swarm.heal_ns += 2 * look_up_failover_ns(world);
 }
 
 /* ---- Addresses and keys ---------------------------------------------------------------------- */

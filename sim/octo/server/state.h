@@ -255,8 +255,8 @@ static inline bool machine_defers(const struct machine *machine, struct timer *t
  * user's state machine therefore meets them only in a scenario that turns them on. */
 static inline bool machine_fault_on(const struct octo_world *world, enum octo_fault fault)
 {
-    return world->drawing.on[fault] && (world->machine == &octo_machine_kv ||
-                                        world->options.tuning.kinds[fault] == OCTO_SIM_KIND_ON);
+    return world->swarm.on[fault] && (world->machine == &octo_machine_kv ||
+                                      world->options.tuning.kinds[fault] == OCTO_SIM_KIND_ON);
 }
 
 /* ---- settings.c ------------------------------------------------------------------------------ */

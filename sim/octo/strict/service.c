@@ -66,7 +66,7 @@ static void request_send(struct octo_world *world, struct strict_clients *state,
  * time. */
 static bool sessions_expire(const struct octo_world *world)
 {
-    return replicas_of(world)->server != NULL && !world->drawing.clockless;
+    return replicas_of(world)->server != NULL && !world->swarm.clockless;
 }
 
 /* Returns true until the pause after a documented limit is over. */

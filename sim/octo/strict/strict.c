@@ -61,17 +61,17 @@ octo_node_id strict_pick(const struct octo_world *world, uint32_t hosts)
 
 octo_time_ns strict_round_trip_ns(const struct octo_world *world)
 {
-    const struct octo_drawing *const drawing = &world->drawing;
+    const struct octo_swarm *const swarm = &world->swarm;
     const struct octo_replicas *const replicas = replicas_of(world);
     const octo_time_ns turn_ns =
         replicas->server != NULL ? replicas->server->turn_ns : replicas->turn_ns;
-    const octo_time_ns sending_ns =
-        drawing->bandwidth_bytes != 0 ? SMALL_MESSAGE_BYTES * OCTO_SECOND / drawing->bandwidth_bytes
-                                      : 0;
+    const octo_time_ns sending_ns = swarm->bandwidth_bytes != 0
+                                        ? SMALL_MESSAGE_BYTES * OCTO_SECOND / swarm->bandwidth_bytes
+                                        : 0;
 
     /* Each sync follows a write, and each of these steps ends in a turn. */
-    return 2 * (drawing->latency_base_ns + drawing->latency_jitter_ns + turn_ns) +
-           ROUND_TRIP_DISK_OPS * (drawing->disk_latency_ns + drawing->disk_jitter_ns + turn_ns) +
+    return 2 * (swarm->latency_base_ns + swarm->latency_jitter_ns + turn_ns) +
+           ROUND_TRIP_DISK_OPS * (swarm->disk_latency_ns + swarm->disk_jitter_ns + turn_ns) +
            sending_ns + replicas->apply_ns;
 }
 
@@ -116,7 +116,7 @@ static bool step_over(struct octo_world *world, char *why, size_t size)
     phase->begun = true;
     const enum strict_result result =
         take != NULL ? take(world, first, why, size) : STRICT_NOT_JUDGED;
-    if (take != NULL && world->drawing.founders >= VOTERS_LEAST &&
+    if (take != NULL && world->swarm.founders >= VOTERS_LEAST &&
         (!step->own_machine || world->machine == &octo_machine_kv))
         check_relied_on(world, step->check);
     if (result != STRICT_WAITS)
@@ -142,7 +142,7 @@ bool strict_look(struct octo_world *world)
         phase->begun = false;
         strict_progress(world);
     }
-    if (!world->over && world->now > phase->progress + world->drawing.heal_ns) {
+    if (!world->over && world->now > phase->progress + world->swarm.heal_ns) {
         world_break(world, OCTO_PROPERTY_LIVENESS, "in the strict phase, %s", why);
         world->over = true;
     }

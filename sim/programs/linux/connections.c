@@ -107,7 +107,7 @@ static bool reset_strikes(struct connection_end *from, const uint8_t *bytes, siz
     uint64_t bits;
 
     if (!network_strikes(model->world, &key, OCTO_DECIDE_CONNECTION_RESET,
-                         model->world->drawing.reset_ppm, &bits))
+                         model->world->swarm.reset_ppm, &bits))
         return false;
     record_fault(model->world, OCTO_FAULT_CONNECTION_RESET, key.actor, key.target,
                  from->connection->number);

@@ -81,7 +81,7 @@ static void datagram_carry(const struct datagram *like, const struct transfer *t
         return;
     }
     const bool twice = network_strikes(world, &key, OCTO_DECIDE_MESSAGE_DUPLICATED,
-                                       world->drawing.duplicate_ppm, &bits);
+                                       world->swarm.duplicate_ppm, &bits);
     if (twice)
         record_fault(world, OCTO_FAULT_MESSAGE_DUPLICATED, key.actor, key.target, transfer->size);
     for (key.attempt = 0; key.attempt <= twice; key.attempt++) {

@@ -327,7 +327,7 @@ uint64_t disk_latency(const struct thread *thread)
         node != 0 && ((!world_healed(world) && world->now < world->ledger.slow_until[node]) ||
                       steps_ail(world, node, OCTO_SIM_SLOW));
 
-    return (world->drawing.disk_latency_ns + octo_range(bits, world->drawing.disk_jitter_ns + 1)) *
+    return (world->swarm.disk_latency_ns + octo_range(bits, world->swarm.disk_jitter_ns + 1)) *
                (slow ? SLOW_TIMES : 1) +
            stage_crawl(world, node, bits) + hung_ns(world, node);
 }

@@ -343,7 +343,7 @@ static octo_time_ns on_wall(void *context)
 {
     const struct octo_world *world = ((const struct backups *)context)->world;
 
-    return world->drawing.clockless ? 0 : WALL_START_NS + world->now;
+    return world->swarm.clockless ? 0 : WALL_START_NS + world->now;
 }
 
 static uint64_t on_random(void *context)

@@ -383,7 +383,7 @@ void backups_while_down(struct octo_world *world, octo_node_id machine)
     char path[PATH_BYTES];
     uint64_t bits;
 
-    if (!world->drawing.on[OCTO_FAULT_OPERATOR_BACKUP] || world->machine != &octo_machine_kv ||
+    if (!world->swarm.on[OCTO_FAULT_OPERATOR_BACKUP] || world->machine != &octo_machine_kv ||
         !operator_on_duty(world) || (world->ledger.out >> machine & 1) != 0 ||
         backups_of(world)->down_takes == DOWN_TAKES_MAX || backups_of(world)->copied ||
         !world_chance(world, &key, DOWN_PPM, false, &bits))

@@ -68,15 +68,15 @@ static bool timed_out(struct octo_world *world, const struct sent *sent)
 /* This bounds the time from an append message to its acknowledgement in a healthy cluster. */
 static octo_time_ns round_ns(const struct octo_world *world)
 {
-    const struct octo_drawing *drawing = &world->drawing;
+    const struct octo_swarm *swarm = &world->swarm;
 
-    return ROUND_MESSAGES * (drawing->latency_base_ns + drawing->latency_jitter_ns) +
-           ROUND_DISK_OPS * (drawing->disk_latency_ns + drawing->disk_jitter_ns) + ROUND_SLACK_NS;
+    return ROUND_MESSAGES * (swarm->latency_base_ns + swarm->latency_jitter_ns) +
+           ROUND_DISK_OPS * (swarm->disk_latency_ns + swarm->disk_jitter_ns) + ROUND_SLACK_NS;
 }
 
 uint32_t server_clients_window(const struct octo_world *world, octo_time_ns within_ns)
 {
-    const uint32_t entries = ENTRIES_PER_CLIENT * world->drawing.client_count;
+    const uint32_t entries = ENTRIES_PER_CLIENT * world->swarm.client_count;
     const uint64_t rounds = octo_max_u64(within_ns / round_ns(world), 1);
 
     return (uint32_t)((entries + rounds - 1) / rounds);
@@ -113,7 +113,7 @@ static bool capacity_suffices(struct octo_world *world, octo_node_id machine)
 {
     const struct octo_config *config = &replicas_of(world)->config;
 
-    return world->drawing.bandwidth_bytes == 0 && !feature_on(world, FEATURE_OVERLOAD) &&
+    return world->swarm.bandwidth_bytes == 0 && !feature_on(world, FEATURE_OVERLOAD) &&
            !server_clients_crowd_leader(world) &&
            service_ns(world) < octo_min_u64(timeout_ns(world, machine), config->session_idle_ns);
 }

@@ -143,7 +143,7 @@ static void rounds_judge(struct machine *machine, const struct octo_node *node)
     struct corruption *const corruption = &servers_of(world)->corruption;
     const uint32_t witnesses = witnesses_find(machine);
 
-    if (!hosts_are_majority(world, node, witnesses) || world->drawing.bandwidth_bytes != 0 ||
+    if (!hosts_are_majority(world, node, witnesses) || world->swarm.bandwidth_bytes != 0 ||
         !stops_if_outvoted(machine)) {
         case_not_judged(world, CHECK_DIVERGENCE);
         corruption->outvoted = 0;

@@ -227,7 +227,7 @@ static uint32_t machines_in_slot(struct octo_world *world, uint32_t slot)
 
 static bool links_too_slow(const struct octo_world *world, octo_node_id machine, uint32_t peers)
 {
-    const octo_time_ns usual = world->drawing.latency_base_ns + world->drawing.latency_jitter_ns;
+    const octo_time_ns usual = world->swarm.latency_base_ns + world->swarm.latency_jitter_ns;
     octo_time_ns more = 0;
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {

@@ -63,7 +63,7 @@ static void operation_answered(struct octo_world *world, uint32_t number, const 
                                uint32_t size)
 {
     const struct client *client = client_of(world, number);
-    const octo_time_ns asked = client->give_up_at - world->drawing.give_up_ns;
+    const octo_time_ns asked = client->give_up_at - world->swarm.give_up_ns;
 
     world->clients->reads_answered += client->reads;
     if (!cluster_speaks_redis(world)) {

@@ -204,17 +204,17 @@ static void on_window(struct octo_world *world, void *context)
 
     if (world->quiet)
         return;
-    timer_set(world, &intruder->timer, world->now + world->drawing.window_ns);
+    timer_set(world, &intruder->timer, world->now + world->swarm.window_ns);
     if (!world_calm(world) && world_chance(world, &key, VISIT_PPM, false, &bits))
         visit(world, intruder, bits);
 }
 
 void intruder_create(struct octo_world *world)
 {
-    if (!world->drawing.on[OCTO_FAULT_INTRUDER])
+    if (!world->swarm.on[OCTO_FAULT_INTRUDER])
         return;
     struct intruder *const intruder = pool_take(&servers_of(world)->pool, sizeof *intruder);
     memset(intruder, 0, sizeof *intruder);
     timer_init(&intruder->timer, on_window, intruder, 0x600);
-    timer_set(world, &intruder->timer, world->drawing.window_ns);
+    timer_set(world, &intruder->timer, world->swarm.window_ns);
 }

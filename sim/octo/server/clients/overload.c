@@ -68,7 +68,7 @@ static void sizes_restore(struct octo_config *config)
 void overload_configure(struct octo_world *world)
 {
     struct octo_replicas *const replicas = replicas_of(world);
-    struct octo_drawing *const drawing = &world->drawing;
+    struct octo_swarm *const swarm = &world->swarm;
     struct overload *const overload = overload_of(world);
 
     /* A default seed has operations for only some 200 writes, each of which takes a tenth of an
@@ -79,20 +79,20 @@ void overload_configure(struct octo_world *world)
     overload->placement =
         (uint8_t)(replicas->overload_bits / LIMITS % (brief ? AT_ALL : PLACEMENTS));
     if (!tuning_has(&world->options.tuning, OCTO_TUNE_CLIENTS))
-        drawing->client_count = CLIENTS;
+        swarm->client_count = CLIENTS;
     const uint64_t per_second =
-        1 + drawing->client_count * OCTO_SECOND / (FLOOD_TIMEOUTS * timeout_ns(world));
-    drawing->sample = write_sample;
-    drawing->calls_ppm = drawing->read_ppm = 0;
-    drawing->burst_ns = drawing->burst_operations = 0;
-    drawing->think_ns = OCTO_MS;
-    drawing->latency_base_ns = drawing->latency_jitter_ns = FAST_NS;
-    drawing->disk_latency_ns = drawing->disk_jitter_ns = FAST_NS;
-    drawing->faults_end_ns += world->options.operations * OCTO_SECOND / per_second;
+        1 + swarm->client_count * OCTO_SECOND / (FLOOD_TIMEOUTS * timeout_ns(world));
+    swarm->sample = write_sample;
+    swarm->calls_ppm = swarm->read_ppm = 0;
+    swarm->burst_ns = swarm->burst_operations = 0;
+    swarm->think_ns = OCTO_MS;
+    swarm->latency_base_ns = swarm->latency_jitter_ns = FAST_NS;
+    swarm->disk_latency_ns = swarm->disk_jitter_ns = FAST_NS;
+    swarm->faults_end_ns += world->options.operations * OCTO_SECOND / per_second;
     memset(replicas->lead_asked_ns, 0, sizeof replicas->lead_asked_ns);
     sizes_restore(&replicas->config);
     if (overload->limit == LIMIT_LINK)
-        drawing->bandwidth_bytes = per_second * (VALUE_BYTES + ENTRY_EXTRA);
+        swarm->bandwidth_bytes = per_second * (VALUE_BYTES + ENTRY_EXTRA);
     else if (overload->limit == LIMIT_DISK) /* The log has two copies. */
         replicas->disk_bandwidth = 2 * per_second * (VALUE_BYTES + ENTRY_EXTRA);
     else
@@ -210,7 +210,7 @@ void overload_ended(struct octo_world *world, uint32_t number, enum octo_fate ou
         return;
     overload->judged = true;
     /* A scenario may add faults, or have too few operations for a measurement. */
-    if (memchr(world->drawing.on, true, sizeof world->drawing.on) != NULL ||
+    if (memchr(world->swarm.on, true, sizeof world->swarm.on) != NULL ||
         world->options.tuning.step_count != 0 ||
         world->now < overload->flood.began + FLOOD_TIMEOUTS * timeout_ns(world)) {
         case_not_judged(world, CHECK_OVERLOAD);

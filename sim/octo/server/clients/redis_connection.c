@@ -414,7 +414,7 @@ static struct redis_connection *connection_open(struct octo_world *world, uint32
 {
     static const struct socket_handler handler = {on_connected, on_received, on_closed};
     struct server_clients *clients = server_clients_of(world);
-    const struct octo_drawing *drawing = &world->drawing;
+    const struct octo_swarm *swarm = &world->swarm;
     struct redis_connection *connection = pool_take(&clients->pool, sizeof *connection);
 
     *connection = (struct redis_connection){
@@ -435,7 +435,7 @@ static struct redis_connection *connection_open(struct octo_world *world, uint32
                         OCTO_PORT_CLIENT, &handler, connection);
     timer_init(&connection->timer, on_timer, connection, ~(uint64_t)number);
     timer_set(world, &connection->timer,
-              world->now + drawing->timeout_ns + 4 * drawing->latency_base_ns);
+              world->now + swarm->timeout_ns + 4 * swarm->latency_base_ns);
     return connection;
 }
 

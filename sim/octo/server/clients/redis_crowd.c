@@ -27,7 +27,7 @@ static void on_window(struct octo_world *world, void *context)
 
     if (world->quiet)
         return;
-    timer_set(world, &crowds->timer, world->now + world->drawing.window_ns);
+    timer_set(world, &crowds->timer, world->now + world->swarm.window_ns);
     if (world_calm(world) || world->stage.begun || leader == 0 || !redis_has_space(world, leader) ||
         !world_chance(world, &key, CROWD_PPM, false, &bits))
         return;
@@ -54,7 +54,7 @@ void crowds_create(struct octo_world *world)
     clients->crowds = pool_take(&clients->pool, sizeof *clients->crowds);
     *clients->crowds = (struct crowds){.windows = 0};
     timer_init(&clients->crowds->timer, on_window, clients->crowds, 0x700);
-    timer_set(world, &clients->crowds->timer, world->drawing.window_ns);
+    timer_set(world, &clients->crowds->timer, world->swarm.window_ns);
 }
 
 bool crowds_hold_up(struct octo_world *world, struct socket *socket)

@@ -43,7 +43,7 @@ static void on_window(struct octo_world *world, void *context)
 
     if (world->quiet)
         return;
-    timer_set(world, &failover->timer, world->now + world->drawing.window_ns);
+    timer_set(world, &failover->timer, world->now + world->swarm.window_ns);
     if (failover->subscriber != NULL && failover->subscriber->socket != NULL)
         return;
     failover->bits = octo_mix(failover->bits + 1);
@@ -104,7 +104,7 @@ void failover_create(struct octo_world *world)
     timer_init(&failover->timer, on_window, failover, 0x701);
     if (cluster_speaks_redis(world) && churn_usual(&world->options) &&
         world_chance(world, &key, SUBSCRIBER_PPM, false, &failover->bits))
-        timer_set(world, &failover->timer, world->drawing.window_ns);
+        timer_set(world, &failover->timer, world->swarm.window_ns);
 }
 
 /* ---- Nodes without a leader ------------------------------------------------------------------ */

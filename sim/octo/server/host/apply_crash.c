@@ -104,7 +104,7 @@ void apply_crash_stepped(struct machine *machine, const struct octo_node *node,
     bool announced = false;
     struct octo_node_view view;
 
-    if (!world->drawing.on[OCTO_FAULT_APPLY_CRASH])
+    if (!world->swarm.on[OCTO_FAULT_APPLY_CRASH])
         return;
     if (crash->owner != owner) /* The machine is another node now. */
         crash->index = 0;

@@ -272,7 +272,7 @@ static void look_up_begin(struct connection *connection, const struct octo_addre
 {
     struct machine *const machine = connection->machine;
     struct octo_world *const world = machine->world;
-    const uint32_t ppm = world->drawing.look_up_ppm;
+    const uint32_t ppm = world->swarm.look_up_ppm;
     struct octo_key key = {.purpose = OCTO_DECIDE_LOOK_UP,
                            .actor = (uint8_t)machine->id,
                            .incarnation = machine->host->incarnation,

@@ -38,7 +38,7 @@ void heaps_check(const struct octo_world *world)
 static bool allocation_fails(struct heap *heap, size_t size)
 {
     struct octo_world *const world = heap->host->world;
-    const uint32_t ppm = world->drawing.allocation_ppm;
+    const uint32_t ppm = world->swarm.allocation_ppm;
     const struct octo_key key = {.purpose = OCTO_DECIDE_ALLOCATION,
                                  .actor = (uint8_t)heap->host->id,
                                  .incarnation = heap->host->incarnation,

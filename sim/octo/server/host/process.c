@@ -26,7 +26,7 @@ static void open_begin(struct machine *machine)
 {
     struct octo_world *const world = machine->world;
     struct process *const process = &machine->process;
-    uint32_t ppm = world->drawing.open_ppm;
+    uint32_t ppm = world->swarm.open_ppm;
     uint64_t bits;
 
     if (ppm > 0 && process->contract.halt != OCTO_ERR_OK)

@@ -61,12 +61,12 @@ static void terminate_draw(struct machine *machine)
                                  .detail = OCTO_CRASH_TERMINATED,
                                  .actor = (uint8_t)machine->id,
                                  .incarnation = machine->host->incarnation};
-    const uint32_t ppm = world->drawing.terminate_ppm;
+    const uint32_t ppm = world->swarm.terminate_ppm;
     uint64_t bits;
 
     if (ppm == 0 || world->quiet || !world_chance(world, &key, ppm, false, &bits))
         return;
-    const octo_time_ns life = octo_range(octo_mix(bits), LIFE_WINDOWS * world->drawing.window_ns);
+    const octo_time_ns life = octo_range(octo_mix(bits), LIFE_WINDOWS * world->swarm.window_ns);
     timer_set(world, &machine->terminated, world->now + world_value(world, VALUE_AFTER, life));
     machine->impatient =
         world_value(world, VALUE_HOW, octo_strikes(octo_mix(bits + 1), 250000)) != 0;
@@ -170,7 +170,7 @@ static void log_erase_draw(const struct machine *machine)
     uint64_t bits;
 
     if (world->options.faults == OCTO_SIM_FAULTS_SWARM && !world_calm(world) &&
-        world->drawing.on[OCTO_FAULT_DISK_ROT_DOUBLE] && machine->host->formatted &&
+        world->swarm.on[OCTO_FAULT_DISK_ROT_DOUBLE] && machine->host->formatted &&
         !machine->rollback.active && (world->ledger.out & 1u << machine->id) == 0 &&
         budget_allows_double(world, machine->id) &&
         world_chance(world, &key, LOG_ERASED_PPM, false, &bits))

@@ -389,7 +389,7 @@ static void request_deadline_judge(struct octo_world *world, const struct reques
     /* A node that is the only voter may be waiting for the look-up of its name, to open its port.
      */
     const bool resolves = request->command.verb == VERB_ADD && request->executor == 0 &&
-                          request->answer_bytes == 0 && world->drawing.look_up_ppm > 0;
+                          request->answer_bytes == 0 && world->swarm.look_up_ppm > 0;
     const octo_time_ns owed =
         octo_max_u64(request->owed, resolves ? harmed_until(world, 1u << machine, HARM_LINK) : 0);
     if (machine_overdue(world, machine, owed, time_allowed(world, request))) {

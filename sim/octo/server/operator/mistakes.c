@@ -124,7 +124,7 @@ void mistake_decide(struct octo_world *world, uint64_t window, uint64_t number,
     const uint32_t members = machines_members(world);
     uint64_t bits;
 
-    if (!world->drawing.on[OCTO_FAULT_OPERATOR_MISTAKE] || !operator_on_duty(world))
+    if (!world->swarm.on[OCTO_FAULT_OPERATOR_MISTAKE] || !operator_on_duty(world))
         return;
     const bool cut_off = command == NULL && leader_cut_off(world);
     if (!world_chance(world, &key, cut_off ? 3 * MISTAKE_PPM : MISTAKE_PPM, false, &bits))

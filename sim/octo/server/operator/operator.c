@@ -44,7 +44,7 @@ static bool is_operator(uint32_t kind)
 static bool faults_on(const struct octo_world *world)
 {
     for (uint32_t kind = 0; kind < OCTO_FAULT_COUNT; kind++) {
-        if (world->drawing.on[kind] && !is_operator(kind))
+        if (world->swarm.on[kind] && !is_operator(kind))
             return true;
     }
     return false;
@@ -55,7 +55,7 @@ void operator_configure(struct octo_world *world)
 {
     const struct octo_key key = {.purpose = OCTO_DECIDE_OPERATOR, .detail = DECIDE_FAULTLESS};
     const bool usual = churn_usual(&world->options);
-    bool *on = world->drawing.on;
+    bool *on = world->swarm.on;
     uint64_t bits;
     const bool faultless =
         usual && !faults_on(world) && world_chance(world, &key, FAULTLESS_PPM, false, &bits);
@@ -82,8 +82,8 @@ void operator_configure(struct octo_world *world)
 
 bool operator_on_duty(const struct octo_world *world)
 {
-    return !world_rests(world) && world->now >= world->drawing.faults_from_ns &&
-           world->now < world->drawing.faults_to_ns;
+    return !world_rests(world) && world->now >= world->swarm.faults_from_ns &&
+           world->now < world->swarm.faults_to_ns;
 }
 
 /* A permanent fault needs the healthy nodes, and is bound to one history of the cluster. */
@@ -184,7 +184,7 @@ static uint32_t weight_of(const struct octo_world *world, uint32_t number)
 {
     const enum octo_fault kind = procedures[number].kind;
 
-    if (!world->drawing.on[kind] || !allowed(world, kind))
+    if (!world->swarm.on[kind] || !allowed(world, kind))
         return 0;
     if (kind == OCTO_FAULT_OPERATOR_SHRINK && shrink_waits(world))
         return 0;
@@ -197,7 +197,7 @@ static uint32_t weight_of(const struct octo_world *world, uint32_t number)
  * other faults are. Returns PROCEDURE_COUNT if there is none. */
 static uint32_t procedure_overdue(const struct octo_world *world)
 {
-    for (uint32_t i = 0; world->now >= world->drawing.faults_end_ns && i < PROCEDURE_COUNT; i++) {
+    for (uint32_t i = 0; world->now >= world->swarm.faults_end_ns && i < PROCEDURE_COUNT; i++) {
         const enum octo_fault kind = procedures[i].kind;
         const uint64_t required = world_required(world, kind);
         if (weight_of(world, i) > 0 && required > 1 && world->faults[kind] < required)
@@ -234,8 +234,8 @@ static void query_decide(struct octo_world *world, uint64_t window)
 {
     const struct octo_key key = {
         .purpose = OCTO_DECIDE_OPERATOR, .detail = DECIDE_QUERY, .identity = {window}};
-    const bool statuses = world->drawing.on[OCTO_FAULT_OPERATOR_STATUS];
-    const bool snapshots = world->drawing.on[OCTO_FAULT_OPERATOR_SNAPSHOT];
+    const bool statuses = world->swarm.on[OCTO_FAULT_OPERATOR_STATUS];
+    const bool snapshots = world->swarm.on[OCTO_FAULT_OPERATOR_SNAPSHOT];
     uint64_t bits;
 
     if ((!statuses && !snapshots) || !world_chance(world, &key, QUERY_PPM, false, &bits))
@@ -254,7 +254,7 @@ static void query_decide(struct octo_world *world, uint64_t window)
  * keep step with the clients' bursts and with the faults. */
 static void window_schedule(struct octo_world *world, uint64_t window)
 {
-    const octo_time_ns length = world->drawing.window_ns;
+    const octo_time_ns length = world->swarm.window_ns;
 
     timer_set(world, &operator_of(world)->window_timer,
               window * length + octo_range(operator_bits(window, CHOICE_DELAY), length));
@@ -263,7 +263,7 @@ static void window_schedule(struct octo_world *world, uint64_t window)
 static void on_window(struct octo_world *world, void *context)
 {
     struct operator_state *state = context;
-    const uint64_t window = world->now / world->drawing.window_ns;
+    const uint64_t window = world->now / world->swarm.window_ns;
 
     if (operator_on_duty(world)) {
         state->inspected = 0;
@@ -301,7 +301,7 @@ static uint32_t uninspected(const struct octo_world *world)
 
     for (octo_node_id machine = 1; machine <= world->options.node_count; machine++)
         machines &= ~((uint32_t)host_excused(world, machine) << machine);
-    return operator_members(world)->index != 0 || world->drawing.on[OCTO_FAULT_OPERATOR_STATUS]
+    return operator_members(world)->index != 0 || world->swarm.on[OCTO_FAULT_OPERATOR_STATUS]
                ? machines
                : 0;
 }
@@ -399,7 +399,7 @@ bool operator_create(struct octo_world *world)
         octo_oracles_id(replicas->oracles, machine, replicas->ids[machine]);
     }
     for (uint32_t kind = KIND_FIRST; kind <= KIND_LAST; kind++)
-        state->active = state->active || world->drawing.on[kind];
+        state->active = state->active || world->swarm.on[kind];
     if (cluster_founders(world) == 1) /* The settings of a single node have no public key. */
         memset(cluster_settings(world, 1)->nodes[0].public_key, 0, OCTO_SHIM_KEY_BYTES);
     replicas->successors = state->active; /* The ID of an absent member is no machine's number. */
@@ -413,7 +413,7 @@ bool operator_create(struct octo_world *world)
         check_relied_on(world, CHECK_ADMIN_TIME);
     if (feature_on(world, FEATURE_STRICT) && world->machine == &octo_machine_kv)
         check_relied_on(world, CHECK_BACKUP);
-    if (world->drawing.on[OCTO_FAULT_TERMINATE])
+    if (world->swarm.on[OCTO_FAULT_TERMINATE])
         check_relied_on(world, CHECK_EXIT);
     return true;
 }

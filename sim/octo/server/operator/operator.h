@@ -8,7 +8,7 @@
 
 #include "sim/world/world.h"
 
-/* operator_configure adjusts the operator's kinds in world->drawing.on, after the swarm
+/* operator_configure adjusts the operator's kinds in world->swarm.on, after the swarm
  * configuration has been drawn. */
 void operator_configure(struct octo_world *world);
 

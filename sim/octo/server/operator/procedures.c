@@ -125,8 +125,8 @@ static void shrink_plan(struct octo_world *world, struct procedure *procedure)
     if (!machines_survive(world, 1u << machine, 0, 0) ||
         (octo_members_count(voters) <= 3 && votes && !one_in(procedure, CHOICE_SPARE, 3)))
         return;
-    if (votes && octo_members_count(voters) == 3 &&
-        world->drawing.on[OCTO_FAULT_OPERATOR_MISTAKE] && one_in(procedure, CHOICE_AWAY, 2)) {
+    if (votes && octo_members_count(voters) == 3 && world->swarm.on[OCTO_FAULT_OPERATOR_MISTAKE] &&
+        one_in(procedure, CHOICE_AWAY, 2)) {
         step(procedure, STEP_STOP, other);
         step(procedure, STEP_REMOVE_UNSAFELY, machine);
         step(procedure, STEP_START, other);

@@ -34,7 +34,7 @@ void rollout_configure(struct octo_world *world)
     const struct octo_machine_tests *tests = octo_machine_tests();
     const bool own = world->machine == &octo_machine_kv && tests == NULL;
     struct rollout *rollout = rollout_of(world);
-    bool *on = world->drawing.on;
+    bool *on = world->swarm.on;
 
     if ((!own && (tests == NULL || tests->previous == NULL)) || !churn_usual(&world->options) ||
         !world_chance(world, &key, own ? OWN_PPM : USER_PPM, false, &rollout->bits))

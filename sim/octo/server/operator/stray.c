@@ -14,7 +14,7 @@ void stray_decide(struct octo_world *world, octo_node_id machine, uint64_t bits)
     struct machine_settings *settings = cluster_settings(world, machine);
     const octo_node_id id = settings->options.node_id;
 
-    if (!world->drawing.on[OCTO_FAULT_OPERATOR_MISTAKE] || world->strict ||
+    if (!world->swarm.on[OCTO_FAULT_OPERATOR_MISTAKE] || world->strict ||
         ledger_impaired(world, machine) || id > OCTO_NODES_MAX ||
         octo_range(bits, STRAY_ONE_IN) != 0)
         return;

@@ -1,4 +1,5 @@
-/* The drawing of a seed: which faults, how much; and what it promises to the rest of the simulator.
+/* The swarm configuration of a seed: which faults, how much; and what it promises to the rest of
+ * the simulator.
  */
 #include <criterion/criterion.h>
 #include <criterion/new/assert.h>
@@ -28,22 +29,22 @@ static void draw_prepare(uint64_t seed, uint32_t nodes, enum octo_sim_faults fau
     world.options.faults = faults;
 }
 
-static const struct octo_drawing *draw(uint64_t seed, uint32_t nodes, enum octo_sim_faults faults)
+static const struct octo_swarm *draw(uint64_t seed, uint32_t nodes, enum octo_sim_faults faults)
 {
     draw_prepare(seed, nodes, faults);
     configure();
-    return &world.drawing;
+    return &world.swarm;
 }
 
-static uint32_t kinds_on(const struct octo_drawing *drawing)
+static uint32_t kinds_on(const struct octo_swarm *swarm)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++)
-        count += drawing->on[i];
+        count += swarm->on[i];
     return count;
 }
 
-Test(drawing, a_fifth_of_the_seeds_has_no_faults)
+Test(swarm, a_fifth_of_the_seeds_has_no_faults)
 {
     uint32_t faultless = 0;
     for (uint64_t seed = 1; seed <= SEEDS; seed++)
@@ -52,13 +53,13 @@ Test(drawing, a_fifth_of_the_seeds_has_no_faults)
     cr_assert(lt(u32, faultless, SEEDS * 23 / 100));
 }
 
-Test(drawing, every_kind_is_on_in_some_seeds_and_off_in_others)
+Test(swarm, every_kind_is_on_in_some_seeds_and_off_in_others)
 {
     uint32_t on[OCTO_FAULT_COUNT] = {0};
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        const struct octo_drawing *drawing = draw(seed, 7, OCTO_SIM_FAULTS_SWARM);
+        const struct octo_swarm *swarm = draw(seed, 7, OCTO_SIM_FAULTS_SWARM);
         for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++)
-            on[i] += drawing->on[i];
+            on[i] += swarm->on[i];
     }
     for (uint32_t i = 0; i < KERNEL_FAULTS; i++) {
         cr_assert(lt(u32, SEEDS / 4, on[i]), "%s", octo_fault_text((enum octo_fault)i));
@@ -66,11 +67,11 @@ Test(drawing, every_kind_is_on_in_some_seeds_and_off_in_others)
     }
 }
 
-Test(drawing, equal_seeds_draw_alike_and_others_do_not)
+Test(swarm, equal_seeds_draw_alike_and_others_do_not)
 {
-    const struct octo_drawing first = *draw(7, 5, OCTO_SIM_FAULTS_SWARM);
-    const struct octo_drawing other = *draw(8, 5, OCTO_SIM_FAULTS_SWARM);
-    const struct octo_drawing *again = draw(7, 5, OCTO_SIM_FAULTS_SWARM);
+    const struct octo_swarm first = *draw(7, 5, OCTO_SIM_FAULTS_SWARM);
+    const struct octo_swarm other = *draw(8, 5, OCTO_SIM_FAULTS_SWARM);
+    const struct octo_swarm *again = draw(7, 5, OCTO_SIM_FAULTS_SWARM);
 
     cr_assert(eq(u64, first.latency_base_ns, again->latency_base_ns));
     cr_assert(eq(u64, first.heal_ns, again->heal_ns));
@@ -79,63 +80,63 @@ Test(drawing, equal_seeds_draw_alike_and_others_do_not)
     cr_assert(ne(u64, first.latency_base_ns, other.latency_base_ns));
 }
 
-Test(drawing, none_turns_nothing_on_and_all_turns_everything_on)
+Test(swarm, none_turns_nothing_on_and_all_turns_everything_on)
 {
     cr_assert(zero(u32, kinds_on(draw(3, 5, OCTO_SIM_FAULTS_NONE))));
     cr_assert(eq(u32, kinds_on(draw(3, 7, OCTO_SIM_FAULTS_ALL)), KERNEL_FAULTS));
 }
 
 /* Options that name a fault are heeded in seeds that draw none, too. */
-Test(drawing, what_is_asked_for_is_on_in_every_mix)
+Test(swarm, what_is_asked_for_is_on_in_every_mix)
 {
     static const enum octo_sim_faults mixes[] = {OCTO_SIM_FAULTS_NONE, OCTO_SIM_FAULTS_SWARM,
                                                  OCTO_SIM_FAULTS_DISK, OCTO_SIM_FAULTS_ALL};
 
     for (uint64_t seed = 1; seed <= 100; seed++) {
-        const struct octo_drawing *drawing = &world.drawing;
+        const struct octo_swarm *swarm = &world.swarm;
         draw_prepare(seed, 3, mixes[seed % 4]);
         world.options.io_error_ppm = 50000;
         world.options.crash_cycles = 2;
         configure();
-        cr_assert(drawing->on[OCTO_FAULT_POWER_LOSS]);
-        cr_assert(drawing->on[OCTO_FAULT_DISK_SECTOR_TORN]);
-        cr_assert(eq(u32, drawing->disk_ppm[OCTO_CHANCE_READ_ERROR], 50000));
-        cr_assert(eq(u32, drawing->disk_ppm[OCTO_CHANCE_WRITE_ERROR], 50000));
-        cr_assert(eq(u32, drawing->disk_ppm[OCTO_CHANCE_SYNC_ERROR], 50000));
+        cr_assert(swarm->on[OCTO_FAULT_POWER_LOSS]);
+        cr_assert(swarm->on[OCTO_FAULT_DISK_SECTOR_TORN]);
+        cr_assert(eq(u32, swarm->disk_ppm[OCTO_CHANCE_READ_ERROR], 50000));
+        cr_assert(eq(u32, swarm->disk_ppm[OCTO_CHANCE_WRITE_ERROR], 50000));
+        cr_assert(eq(u32, swarm->disk_ppm[OCTO_CHANCE_SYNC_ERROR], 50000));
     }
 }
 
-Test(drawing, disk_faults_are_those_of_disks_and_crashes)
+Test(swarm, disk_faults_are_those_of_disks_and_crashes)
 {
     for (uint64_t seed = 1; seed <= 200; seed++) {
-        const struct octo_drawing *drawing = draw(seed, 5, OCTO_SIM_FAULTS_DISK);
+        const struct octo_swarm *swarm = draw(seed, 5, OCTO_SIM_FAULTS_DISK);
         for (uint32_t i = 0; i <= OCTO_FAULT_PARTITION_CLIENTS; i++)
-            cr_assert(not(drawing->on[i]), "%s", octo_fault_text((enum octo_fault)i));
-        cr_assert(not(drawing->on[OCTO_FAULT_PAUSE]));
-        cr_assert(not(drawing->on[OCTO_FAULT_CLOCK_DRIFT]));
-        cr_assert(not(drawing->on[OCTO_FAULT_CLIENT_DUPLICATE]));
+            cr_assert(not(swarm->on[i]), "%s", octo_fault_text((enum octo_fault)i));
+        cr_assert(not(swarm->on[OCTO_FAULT_PAUSE]));
+        cr_assert(not(swarm->on[OCTO_FAULT_CLOCK_DRIFT]));
+        cr_assert(not(swarm->on[OCTO_FAULT_CLIENT_DUPLICATE]));
     }
 }
 
-Test(drawing, a_kind_that_is_off_has_no_rate)
+Test(swarm, a_kind_that_is_off_has_no_rate)
 {
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        const struct octo_drawing *drawing = draw(seed, 3, OCTO_SIM_FAULTS_SWARM);
-        cr_assert(eq(int, drawing->loss_ppm != 0, drawing->on[OCTO_FAULT_MESSAGE_LOST]));
-        cr_assert(eq(int, drawing->disk_ppm[OCTO_CHANCE_SYNC_ERROR] != 0,
-                     drawing->on[OCTO_FAULT_DISK_SYNC_ERROR]));
-        cr_assert(eq(int, drawing->crash_at_io_ppm != 0, drawing->on[OCTO_FAULT_CRASH_AT_IO]));
-        cr_assert(eq(int, drawing->client_crash_ppm != 0, drawing->on[OCTO_FAULT_CLIENT_CRASH]));
+        const struct octo_swarm *swarm = draw(seed, 3, OCTO_SIM_FAULTS_SWARM);
+        cr_assert(eq(int, swarm->loss_ppm != 0, swarm->on[OCTO_FAULT_MESSAGE_LOST]));
+        cr_assert(eq(int, swarm->disk_ppm[OCTO_CHANCE_SYNC_ERROR] != 0,
+                     swarm->on[OCTO_FAULT_DISK_SYNC_ERROR]));
+        cr_assert(eq(int, swarm->crash_at_io_ppm != 0, swarm->on[OCTO_FAULT_CRASH_AT_IO]));
+        cr_assert(eq(int, swarm->client_crash_ppm != 0, swarm->on[OCTO_FAULT_CLIENT_CRASH]));
     }
 }
 
-Test(drawing, small_clusters_suffer_only_what_is_possible)
+Test(swarm, small_clusters_suffer_only_what_is_possible)
 {
     for (uint64_t seed = 1; seed <= 200; seed++) {
-        const struct octo_drawing *one = draw(seed, 1, OCTO_SIM_FAULTS_SWARM);
+        const struct octo_swarm *one = draw(seed, 1, OCTO_SIM_FAULTS_SWARM);
         cr_assert(not(one->on[OCTO_FAULT_PARTITION_SYMMETRIC]));
         cr_assert(not(one->on[OCTO_FAULT_MESSAGE_CORRUPTED]));
-        const struct octo_drawing *two = draw(seed, 2, OCTO_SIM_FAULTS_SWARM);
+        const struct octo_swarm *two = draw(seed, 2, OCTO_SIM_FAULTS_SWARM);
         cr_assert(not(two->on[OCTO_FAULT_MAJORITY_CRASH]));
         cr_assert(not(two->on[OCTO_FAULT_PARTITION_BRIDGE]));
     }
