@@ -46,7 +46,7 @@ uint32_t user_cause_of(enum octo_fault fault)
 
     if (fault >= OCTO_FAULT_PARTITION_SYMMETRIC && fault <= OCTO_FAULT_PARTITION_CLIENTS)
         return OCTO_SURVIVES_PARTITIONS;
-    return stage_has(fault) ? 1u << CAUSE_PERMANENT : causes[fault];
+    return fault_is_permanent(fault) ? 1u << CAUSE_PERMANENT : causes[fault];
 }
 
 bool user_survives(enum octo_fault fault)
@@ -55,7 +55,7 @@ bool user_survives(enum octo_fault fault)
     const bool crashes =
         (engine->survives & (OCTO_SURVIVES_KILLS | OCTO_SURVIVES_POWER_LOSSES)) != 0;
 
-    if (stage_has(fault))
+    if (fault_is_permanent(fault))
         return (user_claim()->faults >> (fault - OCTO_FAULT_NODE_DEAF) & 1) != 0;
     if (fault == OCTO_FAULT_CRASH_IN_RECOVERY)
         return crashes;
@@ -196,8 +196,8 @@ bool user_options_fit(const struct octo_sim_options *options, char error[OCTO_SC
         if (is_wanted(options, fault) && !user_survives(fault))
             return refuse(error, "the engine '%s' does not claim to survive %s%s", engine->name,
                           octo_fault_text(fault),
-                          stage_has(fault) ? "; see octo_engine_availability" : "");
-        if (is_wanted(options, fault) && stage_has(fault) && claim_lacks_nodes(options))
+                          fault_is_permanent(fault) ? "; see octo_engine_availability" : "");
+        if (is_wanted(options, fault) && fault_is_permanent(fault) && claim_lacks_nodes(options))
             return refuse(error, "%s needs at least three nodes", octo_fault_text(fault));
     }
     return true;

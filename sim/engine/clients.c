@@ -232,7 +232,7 @@ static void operation_repeat(struct octo_world *world, uint32_t number)
 static void outcome_unknown(struct octo_world *world, uint32_t number)
 {
     const struct client *const client = &world->clients->clients[number];
-    const bool persists = (world->stage.begun && !world->quiet) ||
+    const bool persists = (world->permanent.begun && !world->quiet) ||
                           (claim_made(world) && current_of(world, number)->audits);
 
     if (world->swarm.on[OCTO_FAULT_CLIENT_DUPLICATE] &&

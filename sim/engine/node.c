@@ -289,7 +289,7 @@ struct alarm {
 
 static bool has_alarms(const struct octo_world *world)
 {
-    return world->stage.drawn && world->stage.fault == OCTO_FAULT_CLOCK_RUNS_AWAY;
+    return world->permanent.drawn && world->permanent.fault == OCTO_FAULT_CLOCK_RUNS_AWAY;
 }
 
 static uint64_t alarm_make(struct octo_at *at, octo_time_ns deadline, uint64_t token)

@@ -184,7 +184,7 @@ bool user_configure(struct octo_world *world)
     swarm->clockless = false;
     swarm->whole_pauses = true;
     if (claim_made(world))
-        stage_draw(world);
+        permanent_draw(world);
     else if (user_claim()->made)
         case_not_judged(world, CHECK_AVAILABILITY);
     if (tuning_has(&world->options.tuning, OCTO_TUNE_LULL))

@@ -166,7 +166,7 @@ static void dump(const struct octo_world *world, octo_node_id id, const struct o
 static const struct octo_engine_checks checks = {USER_CHECKS};
 static const struct octo_engine_checks claim_checks = {
     USER_CHECKS, .survey = user_survey, .answer_bound = user_answer_bound,
-    .check_waited = user_check_waited, .stage_began = claim_stage_began};
+    .check_waited = user_check_waited, .permanent_phase_began = claim_permanent_phase_began};
 static const struct octo_engine_text text = {.label = label, .dump = dump};
 
 /* Nodes have many timers and disks of their own, so `timer` and `disk_done` are never called. */

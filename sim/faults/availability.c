@@ -75,7 +75,7 @@ static bool judged(const struct octo_world *world)
 
     if (!checked(world) || (unjudged >> OCTO_PROPERTY_AVAILABILITY & 1) != 0)
         return false;
-    return (world->stage.begun && !world->quiet) ||
+    return (world->permanent.begun && !world->quiet) ||
            ((unjudged >> OCTO_PROPERTY_LIVENESS & 1) == 0 && finish_too_slow(world) == NULL);
 }
 

@@ -13,7 +13,7 @@ bool claim_lacks_nodes(const struct octo_sim_options *options)
 
 bool claim_made(const struct octo_world *world)
 {
-    return world->engine->checks->stage_began == claim_stage_began;
+    return world->engine->checks->permanent_phase_began == claim_permanent_phase_began;
 }
 
 /* The simulator cannot see whether a node has repaired a sector that rotted. */
@@ -47,7 +47,7 @@ void claim_survey(struct octo_world *world, struct octo_quorums *quorums)
     quorums->sets[0] = quorums->candidates = quorums->members;
 }
 
-void claim_stage_began(struct octo_world *world, uint32_t broken)
+void claim_permanent_phase_began(struct octo_world *world, uint32_t broken)
 {
     if (!health_majority(world, ~(broken | damaged(world))))
         case_not_judged(world, CHECK_AVAILABILITY);
@@ -80,36 +80,36 @@ static const char *fault_words(enum octo_fault fault)
 }
 
 /* Writes "; from 700 ms on, n1 and n2 can reach nobody". */
-static void stage_say(const struct octo_world *world, char *text, size_t size)
+static void permanent_trace(const struct octo_world *world, char *text, size_t size)
 {
-    const struct octo_stage *const stage = &world->stage;
-    const bool ragged = stage->ragged && stage->fault != OCTO_FAULT_PARTITION_STAYS;
+    const struct octo_permanent_phase *const permanent = &world->permanent;
+    const bool ragged = permanent->ragged && permanent->fault != OCTO_FAULT_PARTITION_STAYS;
     size_t used = (size_t)snprintf(text, size, "; from %" PRIu64 " ms on, ",
-                                   (uint64_t)(stage->began / OCTO_MS));
+                                   (uint64_t)(permanent->began / OCTO_MS));
 
-    for (uint32_t set = stage->struck; set != 0; set &= set - 1)
+    for (uint32_t set = permanent->struck; set != 0; set &= set - 1)
         used += (size_t)snprintf(text + used, size - used, "%s" SAY_NODE,
-                                 set == stage->struck     ? ""
+                                 set == permanent->struck ? ""
                                  : (set & (set - 1)) == 0 ? " and "
                                                           : ", ",
                                  (unsigned)__builtin_ctz(set));
-    (void)snprintf(text + used, size - used, " %s%s", fault_words(stage->fault),
+    (void)snprintf(text + used, size - used, " %s%s", fault_words(permanent->fault),
                    ragged ? ", and some links are cut" : "");
 }
 
 void claim_broken(struct octo_world *world, octo_time_ns waited, octo_time_ns within)
 {
-    const bool lasts = world->stage.struck != 0 && !world->quiet;
+    const bool lasts = world->permanent.struck != 0 && !world->quiet;
     char fault[OCTO_WHY_BYTES / 2] = "", nodes[OCTO_WHY_BYTES / 2] = "";
 
     if (lasts)
-        stage_say(world, fault, sizeof fault);
+        permanent_trace(world, fault, sizeof fault);
     if (world->engine->checks->describe != NULL)
         world->engine->checks->describe(world, nodes, sizeof nodes);
     world_break(world, OCTO_PROPERTY_AVAILABILITY,
                 ABOUT_STALL "a client gets no answer in time although a majority of the nodes is "
                             "sound%s%s; it has waited for %" PRIu64 " ms, and the claim is %" PRIu64
                             " ms%s%s",
-                lasts ? ", beside " : "", lasts ? octo_fault_text(world->stage.fault) : "",
+                lasts ? ", beside " : "", lasts ? octo_fault_text(world->permanent.fault) : "",
                 (uint64_t)(waited / OCTO_MS), (uint64_t)(within / OCTO_MS), fault, nodes);
 }

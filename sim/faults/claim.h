@@ -17,9 +17,9 @@
 /* claim_lacks_nodes returns true if a run with these options may have too few nodes. */
 bool claim_lacks_nodes(const struct octo_sim_options *options);
 
-/* claim_made returns true if the world's engine has claim_stage_began in its checks. */
+/* claim_made returns true if the world's engine has claim_permanent_phase_began in its checks. */
 bool claim_made(const struct octo_world *world);
-void claim_stage_began(struct octo_world *world, uint32_t broken);
+void claim_permanent_phase_began(struct octo_world *world, uint32_t broken);
 
 /* claim_survey reports the faults that both engines have, and a majority of all nodes. */
 void claim_survey(struct octo_world *world, struct octo_quorums *quorums);
@@ -30,7 +30,8 @@ void claim_broken(struct octo_world *world, octo_time_ns waited, octo_time_ns wi
 /* claim_was_judged returns true if a request was answered beside a sound majority. */
 bool claim_was_judged(const struct octo_world *world);
 
-/* stage_timed_end returns when the permanent-fault phase of timed clients ends (permanent.c). */
-octo_time_ns stage_timed_end(const struct octo_world *world);
+/* permanent_timed_end returns when the permanent-fault phase of timed clients ends
+ * (permanent.c). */
+octo_time_ns permanent_timed_end(const struct octo_world *world);
 
 #endif

@@ -98,8 +98,8 @@ static uint32_t lasting(const struct octo_world *world, octo_node_id id)
 
     if ((world->harms->stopped >> id & 1) != 0)
         harms |= HARM_STOP;
-    if (stage_strikes(world, id, world->stage.fault))
-        harms |= HARMS[world->stage.fault];
+    if (permanent_fault_on(world, id, world->permanent.fault))
+        harms |= HARMS[world->permanent.fault];
     if ((transient && world->now < ledger->full_until[id]) || steps_ail(world, id, OCTO_SIM_FILL))
         harms |= HARM_DISK_FULL;
     if ((transient && world->now < ledger->slow_until[id]) || steps_ail(world, id, OCTO_SIM_SLOW) ||
@@ -137,8 +137,9 @@ void harms_look(struct octo_world *world, octo_time_ns next)
             harms_add(world, id, HARM_DISK_SLOW, host->disk_until + 1);
         harms->slowed &= ~(1u << id);
         harms_add(world, id, lasting(world, id), next);
-        if (stage_late(world, id) != 0) /* Its messages are still in flight when the fault ends. */
-            harms_add(world, id, HARM_LINK, next + stage_late(world, id));
+        if (permanent_message_delay(world, id) !=
+            0) /* Its messages are still in flight when the fault ends. */
+            harms_add(world, id, HARM_LINK, next + permanent_message_delay(world, id));
     }
     for (octo_node_id from = 0; from <= world->options.node_count; from++) {
         for (uint32_t set = network_cuts(world, from); set != 0; set &= set - 1)

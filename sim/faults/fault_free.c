@@ -26,7 +26,7 @@ void lull_draw(struct octo_world *world)
     const struct octo_key key = {.purpose = OCTO_DECIDE_LULL};
     const struct octo_sim_tuning *tuning = &world->options.tuning;
     const bool wanted = tuning_has(tuning, OCTO_TUNE_LULL);
-    const uint64_t before = world->options.operations - world->stage.kept;
+    const uint64_t before = world->options.operations - world->permanent.kept;
     uint64_t bits;
 
     world->lull = (struct octo_lull){.drawn = false};

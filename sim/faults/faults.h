@@ -105,11 +105,11 @@ void damage_inject(struct octo_world *world, const struct octo_plan_line *line);
 /* damage_possible returns false if too few suitable nodes held data long enough for this kind. */
 bool damage_possible(const struct octo_world *world, enum octo_fault kind);
 
-/* ---- The permanent-fault phase, or stage (permanent.c) --------------------------------------- */
+/* ---- The permanent-fault phase (permanent.c) ------------------------------------------------- */
 
-#define STAGE_DRIFT_MAX_PPM 64000000u /* A runaway clock is at most 65 times too fast. */
+#define PERMANENT_DRIFT_MAX_PPM 64000000u /* A runaway clock is at most 65 times too fast. */
 
-struct octo_stage {
+struct octo_permanent_phase {
     bool drawn, begun;
     bool ragged; /* Some links of the failed nodes are cut as well. */
     enum octo_fault fault;
@@ -121,18 +121,19 @@ struct octo_stage {
     octo_time_ns sound_since; /* The core has been free of faults since then. */
 };
 
-void stage_draw(struct octo_world *world);
-void stage_begin(struct octo_world *world);
-/* stage_late and stage_crawl return the extra delay of a node's messages and disk operations. */
-octo_time_ns stage_late(const struct octo_world *world, octo_node_id id);
-octo_time_ns stage_crawl(const struct octo_world *world, octo_node_id id, uint64_t bits);
-/* stage_overdue returns true if an operation takes too long without a violation, so that the phase
- * has to end. */
-bool stage_overdue(const struct octo_world *world);
-/* stage_has returns true if the kind is a permanent fault. */
-bool stage_has(enum octo_fault fault);
-/* stage_vacuous returns true if the run was to have the phase, and no operation ended in it. */
-bool stage_vacuous(const struct octo_world *world);
+void permanent_draw(struct octo_world *world);
+void permanent_begin(struct octo_world *world);
+/* permanent_message_delay and permanent_disk_delay return the extra delay of a node's messages and
+ * disk operations. */
+octo_time_ns permanent_message_delay(const struct octo_world *world, octo_node_id id);
+octo_time_ns permanent_disk_delay(const struct octo_world *world, octo_node_id id, uint64_t bits);
+/* permanent_overdue returns true if an operation takes too long without a violation, so that the
+ * phase has to end. */
+bool permanent_overdue(const struct octo_world *world);
+/* fault_is_permanent returns true if the kind is a permanent fault. */
+bool fault_is_permanent(enum octo_fault fault);
+/* permanent_vacuous returns true if the run was to have the phase, and no operation ended in it. */
+bool permanent_vacuous(const struct octo_world *world);
 
 /* ---- The fault-free interval, or lull (fault_free.c) ----------------------------------------- */
 
@@ -142,8 +143,8 @@ struct octo_lull {
     octo_time_ns began, ended;
 };
 
-/* lull_draw follows stage_draw. lull_begin is called once lull_due returns true, and lull_end when
- * the cluster has come to rest. */
+/* lull_draw follows permanent_draw. lull_begin is called once lull_due returns true, and lull_end
+ * when the cluster has come to rest. */
 void lull_draw(struct octo_world *world);
 bool lull_due(const struct octo_world *world);
 void lull_begin(struct octo_world *world);

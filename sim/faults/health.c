@@ -79,8 +79,8 @@ octo_time_ns health_since(const struct octo_world *world, uint32_t endpoints, oc
 static bool hindered(const struct octo_world *world, octo_node_id id)
 {
     const struct octo_host_node *const host = &world->hosts[id];
-    const bool promised = world->stage.begun && (world->stage.core >> id & 1) != 0;
-    uint32_t affected = world->quiet ? 0 : world->stage.struck;
+    const bool promised = world->permanent.begun && (world->permanent.core >> id & 1) != 0;
+    uint32_t affected = world->quiet ? 0 : world->permanent.struck;
 
     for (uint32_t action = 0; action < OCTO_SIM_ACTION_COUNT; action++)
         affected |= world->steps.ailing[action];

@@ -1,6 +1,7 @@
-/* The stage: one thing breaks for good, beside a majority of nodes that nothing ails.
+/* The permanent-fault phase: one thing breaks for good, beside a majority of nodes that nothing
+ * ails.
  *
- *     faults come and go ──> the stage ──────────────────────> the quiet tail
+ *     faults come and go ──> the permanent fault ────────────> the quiet tail
  *                            its core is restarted and healed;  all is healed
  *                            outside of it something breaks
  *
@@ -12,14 +13,14 @@
 #include "sim/workload/clients.h"
 #include "sim/world/network.h"
 
-#define STAGE_PPM  200000u /* of the seeds that nobody has told anything */
-#define CLAIM_PPM  500000u /* of the runs of a user's system that have such a kind on */
-#define LEADER_PPM 800000u
-#define ALL_PPM    500000u /* all outside the core break, not one of them */
-#define RAGGED_PPM 400000u /* and some of their links to the core are cut as well */
+#define PERMANENT_PPM 200000u /* of the seeds that nobody has told anything */
+#define CLAIM_PPM     500000u /* of the runs of a user's system that have such a kind on */
+#define LEADER_PPM    800000u
+#define ALL_PPM       500000u /* all outside the core break, not one of them */
+#define RAGGED_PPM    400000u /* and some of their links to the core are cut as well */
 
-/* A stage in which clients wait ends after this many bounds of availability, so that a wait which
- * is judged only in part can still reach the bound. */
+/* A permanent-fault phase in which clients wait ends after this many bounds of availability, so
+ * that a wait which is judged only in part can still reach the bound. */
 #define STALL_BOUNDS 3u
 
 #define LATE_LEAST_NS    (50 * OCTO_MS)
@@ -44,24 +45,24 @@ enum {
     PART_LINKS = 100
 };
 
-static const uint8_t stage_faults[] = {
+static const uint8_t permanent_faults[] = {
     OCTO_FAULT_NODE_DEAF,       OCTO_FAULT_NODE_MUTE,       OCTO_FAULT_NODE_ALONE,
     OCTO_FAULT_NODE_CUT_OFF,    OCTO_FAULT_DISK_HUNG,       OCTO_FAULT_DISK_DEAD,
     OCTO_FAULT_DISK_STAYS_FULL, OCTO_FAULT_DISK_CRAWLS,     OCTO_FAULT_NODE_LATE,
     OCTO_FAULT_PARTITION_STAYS, OCTO_FAULT_CLOCK_RUNS_AWAY,
 };
 
-#define FAULTS (sizeof stage_faults / sizeof stage_faults[0])
+#define FAULTS (sizeof permanent_faults / sizeof permanent_faults[0])
 
 static uint64_t part(uint64_t bits, uint32_t number)
 {
     return octo_mix(bits ^ octo_mix(number + 2000));
 }
 
-bool stage_has(enum octo_fault fault)
+bool fault_is_permanent(enum octo_fault fault)
 {
     for (uint32_t i = 0; i < FAULTS; i++) {
-        if (stage_faults[i] == fault)
+        if (permanent_faults[i] == fault)
             return true;
     }
     return false;
@@ -71,17 +72,17 @@ bool stage_has(enum octo_fault fault)
  */
 
 /* A scenario has turned one of its faults on. */
-static bool stage_wanted(const struct octo_world *world)
+static bool permanent_wanted(const struct octo_world *world)
 {
     for (uint32_t i = 0; i < FAULTS; i++) {
-        if (world->options.tuning.kinds[stage_faults[i]] == OCTO_SIM_KIND_ON)
+        if (world->options.tuning.kinds[permanent_faults[i]] == OCTO_SIM_KIND_ON)
             return true;
     }
     return false;
 }
 
 /* Runs that were asked for by their seed alone. */
-static bool stage_usual(const struct octo_world *world)
+static bool permanent_usual(const struct octo_world *world)
 {
     const struct octo_sim_options *options = &world->options;
 
@@ -93,12 +94,12 @@ static bool stage_usual(const struct octo_world *world)
 /* One of the faults that are on, those first that a scenario wants; COUNT: none is. */
 static enum octo_fault fault_pick(const struct octo_world *world, uint64_t bits)
 {
-    const bool wanted = stage_wanted(world);
+    const bool wanted = permanent_wanted(world);
     uint8_t found[FAULTS];
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < FAULTS; i++) {
-        const uint8_t fault = stage_faults[i];
+        const uint8_t fault = permanent_faults[i];
         if (world->swarm.on[fault] &&
             (!wanted || world->options.tuning.kinds[fault] == OCTO_SIM_KIND_ON))
             found[count++] = fault;
@@ -107,36 +108,36 @@ static enum octo_fault fault_pick(const struct octo_world *world, uint64_t bits)
                       : (enum octo_fault)found[octo_range(part(bits, PART_FAULT), count)];
 }
 
-void stage_draw(struct octo_world *world)
+void permanent_draw(struct octo_world *world)
 {
     const struct octo_sim_tuning *tuning = &world->options.tuning;
-    struct octo_stage *stage = &world->stage;
+    struct octo_permanent_phase *permanent = &world->permanent;
     const struct octo_key key = {.purpose = OCTO_DECIDE_STAGE};
     uint8_t fault = OCTO_FAULT_COUNT;
 
-    *stage = (struct octo_stage){.drawn = false};
+    *permanent = (struct octo_permanent_phase){.drawn = false};
     if (world->options.unbounded || world->swarm.founders < 3 || world->swarm.members_change ||
-        world->engine->checks->stage_began == NULL)
+        world->engine->checks->permanent_phase_began == NULL)
         return;
-    const enum plan_answer answer = world_planned(world, &key, &stage->bits, &fault);
+    const enum plan_answer answer = world_planned(world, &key, &permanent->bits, &fault);
     if (answer == PLAN_NOTHING)
         return;
-    const uint32_t ppm = claim_made(world) ? CLAIM_PPM : stage_usual(world) ? STAGE_PPM : 0;
-    if (answer == PLAN_SILENT && (stage_wanted(world) || octo_strikes(stage->bits, ppm)))
-        fault = (uint8_t)fault_pick(world, stage->bits);
+    const uint32_t ppm = claim_made(world) ? CLAIM_PPM : permanent_usual(world) ? PERMANENT_PPM : 0;
+    if (answer == PLAN_SILENT && (permanent_wanted(world) || octo_strikes(permanent->bits, ppm)))
+        fault = (uint8_t)fault_pick(world, permanent->bits);
     if (fault == OCTO_FAULT_COUNT)
         return;
-    world_planned_record(world, &key, stage->bits, fault);
+    world_planned_record(world, &key, permanent->bits, fault);
     const uint32_t operations = world->options.operations;
-    uint64_t kept = operations >> (1 + octo_range(part(stage->bits, PART_KEPT), 3));
+    uint64_t kept = operations >> (1 + octo_range(part(permanent->bits, PART_KEPT), 3));
     if (tuning_has(tuning, OCTO_TUNE_STAGE_OPERATIONS))
         kept = operations * tuning->values[OCTO_TUNE_STAGE_OPERATIONS] / 1000000;
-    stage->drawn = true;
-    stage->fault = (enum octo_fault)fault;
+    permanent->drawn = true;
+    permanent->fault = (enum octo_fault)fault;
     if (world->swarm.timed_clients)
         return;
-    stage->kept = (uint32_t)world_value_in(world, VALUE_OPERATIONS, (int64_t)octo_max_u64(kept, 1),
-                                           1, operations);
+    permanent->kept = (uint32_t)world_value_in(world, VALUE_OPERATIONS,
+                                               (int64_t)octo_max_u64(kept, 1), 1, operations);
 }
 
 /* ---- It begins ---------------------------------------------------------------------------------
@@ -146,7 +147,7 @@ void stage_draw(struct octo_world *world)
 static uint32_t outside_draw(const struct octo_world *world, octo_node_id leader)
 {
     const uint32_t nodes = world->options.node_count;
-    const uint64_t bits = world->stage.bits;
+    const uint64_t bits = world->permanent.bits;
     uint32_t outside = world->ledger.impaired;
     octo_assert(host_count(outside) <= (nodes - 1) / 2);
 
@@ -187,7 +188,7 @@ static uint32_t broken_decide(struct octo_world *world, octo_node_id leader, uin
 
     while (first == 0 || (outside & 1u << first) == 0)
         first = first % world->options.node_count + 1;
-    const bool all = octo_strikes(part(world->stage.bits, PART_ALL), ALL_PPM);
+    const bool all = octo_strikes(part(world->permanent.bits, PART_ALL), ALL_PPM);
     const uint32_t drawn = all ? outside : 1u << first;
     const uint32_t broken = (uint32_t)world_value(world, VALUE_NODES, drawn);
     return (broken & ~outside) == 0 ? broken
@@ -211,8 +212,8 @@ static void cut(struct octo_world *world, octo_node_id id, bool hears, bool hear
 static void cut_ragged(struct octo_world *world, octo_node_id id)
 {
     for (octo_node_id other = 1; other <= world->options.node_count; other++) {
-        const uint64_t links = part(world->stage.bits, PART_LINKS + 16 * id + other);
-        if ((world->stage.core & 1u << other) == 0 || (links & 1) != 0)
+        const uint64_t links = part(world->permanent.bits, PART_LINKS + 16 * id + other);
+        if ((world->permanent.core & 1u << other) == 0 || (links & 1) != 0)
             continue;
         if ((links & 12) != 4)
             network_cut(world, id, other, true);
@@ -223,22 +224,23 @@ static void cut_ragged(struct octo_world *world, octo_node_id id)
 
 static void clock_away(struct octo_world *world, octo_node_id id)
 {
-    const uint64_t bits = part(world->stage.bits, PART_AWAY);
+    const uint64_t bits = part(world->permanent.bits, PART_AWAY);
     const int64_t slow = -(1000000 + world->hosts[id].clock_drift_ppm) / 10 * 9;
     const bool fast = (bits & 3) != 0;
 
-    host_clock_away(world, id, fast ? (int64_t)(STAGE_DRIFT_MAX_PPM >> octo_range(bits, 7)) : slow);
+    host_clock_away(world, id,
+                    fast ? (int64_t)(PERMANENT_DRIFT_MAX_PPM >> octo_range(bits, 7)) : slow);
 }
 
 static void strike(struct octo_world *world, octo_node_id id)
 {
-    const enum octo_fault fault = world->stage.fault;
+    const enum octo_fault fault = world->permanent.fault;
 
-    world->stage.struck |= 1u << id;
-    record_fault(world, fault, id, 0, world->stage.core);
-    if (fault != OCTO_FAULT_PARTITION_STAYS && world->stage.ragged)
-        record_fault(world, OCTO_FAULT_PARTITION_STAYS, id, 0, world->stage.core);
-    if (fault == OCTO_FAULT_PARTITION_STAYS || world->stage.ragged)
+    world->permanent.struck |= 1u << id;
+    record_fault(world, fault, id, 0, world->permanent.core);
+    if (fault != OCTO_FAULT_PARTITION_STAYS && world->permanent.ragged)
+        record_fault(world, OCTO_FAULT_PARTITION_STAYS, id, 0, world->permanent.core);
+    if (fault == OCTO_FAULT_PARTITION_STAYS || world->permanent.ragged)
         cut_ragged(world, id);
     if (fault == OCTO_FAULT_CLOCK_RUNS_AWAY)
         clock_away(world, id);
@@ -259,34 +261,34 @@ static octo_time_ns sound_since(const struct octo_world *world)
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const struct octo_host_node *host = &world->hosts[id];
-        if ((world->stage.core & 1u << id) != 0)
+        if ((world->permanent.core & 1u << id) != 0)
             since = octo_max_u64(since, octo_max_u64(host->paused_until, host->disk_until));
     }
     return since;
 }
 
-void stage_begin(struct octo_world *world)
+void permanent_begin(struct octo_world *world)
 {
-    struct octo_stage *stage = &world->stage;
+    struct octo_permanent_phase *permanent = &world->permanent;
     const octo_node_id leader = host_leader(world);
 
     plan_resume(world, &(struct octo_key){.purpose = OCTO_DECIDE_STAGE});
     const uint32_t outside = outside_decide(world, leader);
     const uint32_t broken = broken_decide(world, leader, outside);
 
-    octo_assert(stage->drawn);
-    octo_assert(!stage->begun);
-    stage->begun = true;
+    octo_assert(permanent->drawn);
+    octo_assert(!permanent->begun);
+    permanent->begun = true;
     world_calm_follow(world);
-    stage->began = world->now;
-    stage->ended_before = clients_ended(world);
-    stage->core = ((2u << world->options.node_count) - 2) & ~outside;
-    schedule_heal(world, stage->core);
-    stage->sound_since = sound_since(world);
-    world->engine->checks->stage_began(world, broken);
+    permanent->began = world->now;
+    permanent->ended_before = clients_ended(world);
+    permanent->core = ((2u << world->options.node_count) - 2) & ~outside;
+    schedule_heal(world, permanent->core);
+    permanent->sound_since = sound_since(world);
+    world->engine->checks->permanent_phase_began(world, broken);
 
-    stage->ragged =
-        octo_strikes(part(stage->bits, PART_RAGGED), RAGGED_PPM) &&
+    permanent->ragged =
+        octo_strikes(part(permanent->bits, PART_RAGGED), RAGGED_PPM) &&
         (!claim_made(world) || world->engine->survives(world, OCTO_FAULT_PARTITION_STAYS));
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if ((broken & 1u << id) != 0)
@@ -305,45 +307,46 @@ static octo_time_ns scaled(const struct octo_world *world, octo_time_ns time)
     return claim_made(world) && timeout != 0 ? time / OCTO_MS * timeout / USUAL_TIMEOUT_MS : time;
 }
 
-octo_time_ns stage_late(const struct octo_world *world, octo_node_id id)
+octo_time_ns permanent_message_delay(const struct octo_world *world, octo_node_id id)
 {
-    if (!stage_strikes(world, id, OCTO_FAULT_NODE_LATE))
+    if (!permanent_fault_on(world, id, OCTO_FAULT_NODE_LATE))
         return 0;
     return scaled(world, LATE_LEAST_NS)
-           << octo_range(part(world->stage.bits, PART_LATE), LATE_DOUBLINGS);
+           << octo_range(part(world->permanent.bits, PART_LATE), LATE_DOUBLINGS);
 }
 
-octo_time_ns stage_crawl(const struct octo_world *world, octo_node_id id, uint64_t bits)
+octo_time_ns permanent_disk_delay(const struct octo_world *world, octo_node_id id, uint64_t bits)
 {
-    if (!stage_strikes(world, id, OCTO_FAULT_DISK_CRAWLS))
+    if (!permanent_fault_on(world, id, OCTO_FAULT_DISK_CRAWLS))
         return 0;
     return scaled(world, CRAWL_NS) * (1 + (octo_mix(~bits) & 7));
 }
 
-octo_time_ns stage_timed_end(const struct octo_world *world)
+octo_time_ns permanent_timed_end(const struct octo_world *world)
 {
-    return world->stage.sound_since + TIMED_BOUNDS * availability_bound(world);
+    return world->permanent.sound_since + TIMED_BOUNDS * availability_bound(world);
 }
 
 /* Where availability is judged, its verdict comes first, although only part of a wait may count. */
-bool stage_overdue(const struct octo_world *world)
+bool permanent_overdue(const struct octo_world *world)
 {
     const bool exempt = (world->options.tuning.unjudged >> OCTO_PROPERTY_AVAILABILITY & 1) != 0 ||
                         world->availability.health.quorums.candidates == 0;
     const octo_time_ns asked = world->engine->clients_waiting(world);
 
     if (world->swarm.timed_clients)
-        return world->now >= stage_timed_end(world);
+        return world->now >= permanent_timed_end(world);
     /* Clients that were never answered may keep their last operations for the quiet tail. */
     if (asked == OCTO_NEVER && world->clients->acked == 0)
-        return world->now > world->stage.sound_since + STALL_BOUNDS * availability_bound(world);
+        return world->now > world->permanent.sound_since + STALL_BOUNDS * availability_bound(world);
     return asked != OCTO_NEVER &&
-           world->now > octo_max_u64(asked, world->stage.sound_since) +
+           world->now > octo_max_u64(asked, world->permanent.sound_since) +
                             (exempt ? 1 : STALL_BOUNDS) * availability_bound(world);
 }
 
-bool stage_vacuous(const struct octo_world *world)
+bool permanent_vacuous(const struct octo_world *world)
 {
-    const struct octo_stage *stage = &world->stage;
-    return stage->drawn && (!stage->begun || clients_ended(world) == stage->ended_before);
+    const struct octo_permanent_phase *permanent = &world->permanent;
+    return permanent->drawn &&
+           (!permanent->begun || clients_ended(world) == permanent->ended_before);
 }

@@ -173,7 +173,7 @@ static void due(struct octo_at *at, uint64_t number)
         return;
     }
     if (steps_ail(world, at->id, OCTO_SIM_HANG) ||
-        stage_strikes(world, at->id, OCTO_FAULT_DISK_HUNG)) {
+        permanent_fault_on(world, at->id, OCTO_FAULT_DISK_HUNG)) {
         octo_at_part_at(at, PART_DISK, world->now + HUNG_NS, number);
         return;
     }

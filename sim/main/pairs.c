@@ -38,7 +38,7 @@ static struct sim_traits lasting_faults(const struct octo_world *world)
     const bool faulty = !world_healed(world);
 
     fault_add(&traits, world, world->schedule.partition_shape, world->schedule.partition_active);
-    fault_add(&traits, world, world->stage.fault, world->stage.begun && !world->quiet);
+    fault_add(&traits, world, world->permanent.fault, world->permanent.begun && !world->quiet);
     fault_add(&traits, world, OCTO_FAULT_CLOCK_OFFSET, true);
     fault_add(&traits, world, OCTO_FAULT_CLOCK_DRIFT, true);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {

@@ -113,7 +113,7 @@ static void time_shorten(struct min_search *search)
 }
 
 /* The permanent-fault phase keeps its length. */
-static bool stage_at(const struct change *change, struct octo_plan *plan)
+static bool permanent_at(const struct change *change, struct octo_plan *plan)
 {
     const octo_time_ns length = plan->quiet_ns - plan->stage_ns;
 
@@ -125,14 +125,15 @@ static bool stage_at(const struct change *change, struct octo_plan *plan)
     return true;
 }
 
-static void stage_sooner(struct min_search *search)
+static void permanent_sooner(struct min_search *search)
 {
-    bool has_stage = false;
+    bool has_permanent_phase = false;
 
     for (uint32_t i = 0; i < search->best.count; i++)
-        has_stage |= search->best.lines[i].key.purpose == OCTO_DECIDE_STAGE;
-    for (octo_time_ns at = FIRST_FAULT_NS; has_stage && at < search->best.stage_ns; at *= 2)
-        (void)try(search, (struct change){.apply = stage_at, .value = at}, "shortening");
+        has_permanent_phase |= search->best.lines[i].key.purpose == OCTO_DECIDE_STAGE;
+    for (octo_time_ns at = FIRST_FAULT_NS; has_permanent_phase && at < search->best.stage_ns;
+         at *= 2)
+        (void)try(search, (struct change){.apply = permanent_at, .value = at}, "shortening");
 }
 
 static bool faults_sooner(const struct change *change, struct octo_plan *plan)
@@ -166,7 +167,7 @@ void min_programs(struct min_search *search)
     if (!min_make_readable(search))
         return;
     (void)try(search, (struct change){.apply = without_purpose}, "deleting kinds");
-    stage_sooner(search);
+    permanent_sooner(search);
     time_shorten(search);
     faults_remove(search);
     (void)try(search,

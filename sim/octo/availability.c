@@ -67,17 +67,17 @@ bool replicas_check_waited(struct octo_world *world, octo_time_ns waited)
                                replicas_answer_bound(world), nodes);
 }
 
-void replicas_stage_began(struct octo_world *world, uint32_t broken)
+void replicas_permanent_phase_began(struct octo_world *world, uint32_t broken)
 {
     struct octo_service service = service_of(world);
 
-    if (world->stage.fault == OCTO_FAULT_CLOCK_RUNS_AWAY)
+    if (world->permanent.fault == OCTO_FAULT_CLOCK_RUNS_AWAY)
         service.clocks_away = host_count(broken);
     /* This also limits the number of leaders, which an operator changes at will. */
     if (replicas_of(world)->server == NULL)
-        octo_oracles_sound(replicas_of(world)->oracles, &service, world->stage.sound_since);
+        octo_oracles_sound(replicas_of(world)->oracles, &service, world->permanent.sound_since);
     if (service.clocks_away != 0) {
-        octo_oracles_drift(replicas_of(world)->oracles, STAGE_DRIFT_MAX_PPM);
+        octo_oracles_drift(replicas_of(world)->oracles, PERMANENT_DRIFT_MAX_PPM);
         case_exempted(world, CHECK_LOG_TIME);
     }
 }

@@ -273,5 +273,5 @@ const struct octo_engine_checks replicas_checks = {
     .survey = replicas_survey,
     .answer_bound = replicas_answer_bound,
     .check_waited = replicas_check_waited,
-    .stage_began = replicas_stage_began,
+    .permanent_phase_began = replicas_permanent_phase_began,
 };

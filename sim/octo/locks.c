@@ -16,7 +16,7 @@
 /* Log time never goes back, so a clock that has run away affects it for the rest of the run. */
 static bool clocks_exempt(struct octo_world *world, enum counted_check check)
 {
-    if (churn_usual(&world->options) && !world->stage.drawn)
+    if (churn_usual(&world->options) && !world->permanent.drawn)
         check_relied_on(world, check);
     return exempt(world, check, EVERY_NODE, HARM_CLOCK, 0);
 }

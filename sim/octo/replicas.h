@@ -318,7 +318,7 @@ octo_time_ns replicas_message_ns(const struct octo_world *world);
 void replicas_survey(struct octo_world *world, struct octo_quorums *quorums);
 octo_time_ns replicas_answer_bound(const struct octo_world *world);
 bool replicas_check_waited(struct octo_world *world, octo_time_ns waited);
-void replicas_stage_began(struct octo_world *world, uint32_t broken);
+void replicas_permanent_phase_began(struct octo_world *world, uint32_t broken);
 
 /* churn_on returns true if the membership changes in this run. churn_voters returns how many nodes
  * vote at first. churn_outside returns true if the leader does not count the node as a member. */

@@ -109,12 +109,12 @@ static void draw_turn(struct octo_world *world)
 }
 
 /* Some hosts run without what spares a cluster its needless elections. Nothing may be lost by that;
- * but a leader may be deposed at any time, and one that is cut off stays, so that a stage, which is
- * about being served, goes without this. Strikes for the same reason. */
+ * but a leader may be deposed at any time, and one that is cut off stays, so that a permanent-fault
+ * phase, which is about being served, goes without this. Strikes for the same reason. */
 static void draw_guards(struct octo_world *world)
 {
     const struct octo_sim_tuning *tuning = &world->options.tuning;
-    const bool drawn = world->options.faults == OCTO_SIM_FAULTS_SWARM && !world->stage.drawn;
+    const bool drawn = world->options.faults == OCTO_SIM_FAULTS_SWARM && !world->permanent.drawn;
     const struct {
         enum octo_decision purpose;
         uint8_t wanted;
@@ -172,8 +172,8 @@ static bool strikes(struct octo_world *world, enum octo_decision purpose, enum o
 {
     const struct octo_key key = {.purpose = (uint8_t)purpose};
     const bool allowed =
-        !world->stage.drawn || ((runs_servers(world) || purpose != OCTO_DECIDE_TRANSFERS) &&
-                                world->stage.fault != OCTO_FAULT_CLOCK_RUNS_AWAY);
+        !world->permanent.drawn || ((runs_servers(world) || purpose != OCTO_DECIDE_TRANSFERS) &&
+                                    world->permanent.fault != OCTO_FAULT_CLOCK_RUNS_AWAY);
 
     return world->options.faults == OCTO_SIM_FAULTS_SWARM && allowed &&
            !tuning_has(&world->options.tuning, tune) &&
@@ -263,7 +263,7 @@ static bool overload_drawn(struct octo_world *world)
     }
     return memchr(world->swarm.on, true, sizeof world->swarm.on) == NULL &&
            replicas->config.segment_bytes >= 32 * replicas->config.sector_bytes &&
-           !world->stage.drawn && !world->lull.drawn && world->swarm.founders >= 3 &&
+           !world->permanent.drawn && !world->lull.drawn && world->swarm.founders >= 3 &&
            world->options.operations >= OVERLOAD_OPERATIONS &&
            feature_drawn(world, FEATURE_OVERLOAD, 3, &replicas->overload_bits);
 }

@@ -353,8 +353,8 @@ void octo_plan_record_end(struct octo_plan *plan, const struct octo_world *world
             branches_record(plan, world);
     }
     plan->quiet_ns = world->quiet ? world->quiet_since : world->now + AFTER_BREAK_NS;
-    /* A stage that had not begun never does. */
-    plan->stage_ns = world->stage.begun ? world->stage.began : plan->quiet_ns;
+    /* A permanent-fault phase that had not begun never does. */
+    plan->stage_ns = world->permanent.begun ? world->permanent.began : plan->quiet_ns;
     if (verdict.property == OCTO_PROPERTY_NON_VACUOUS)
         plan->expect[0] = '\0'; /* that a run shows too little is no failure of a plan */
     else

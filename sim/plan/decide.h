@@ -44,10 +44,10 @@ void plan_injected(struct octo_world *world, const struct octo_plan_line *line);
 void plan_struck(const struct octo_world *world, octo_node_id id);
 
 /* plan_calm returns true if nothing happens except what the plan says. plan_quiet_ns and
- * plan_stage_ns then return when the healing phase and the permanent-fault phase begin. */
+ * plan_permanent_ns then return when the healing phase and the permanent-fault phase begin. */
 bool plan_calm(const struct octo_world *world);
 octo_time_ns plan_quiet_ns(const struct octo_world *world);
-octo_time_ns plan_stage_ns(const struct octo_world *world);
+octo_time_ns plan_permanent_ns(const struct octo_world *world);
 /* This starts the sentence of each verdict that is ABOUT_PLAN. */
 #define PLAN_STALE "the plan is stale: "
 

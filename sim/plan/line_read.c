@@ -180,7 +180,8 @@ static bool field_parse(char *word, struct octo_plan_line *line, struct fields *
     return true;
 }
 
-/* The strikes of windows, and the stage, say which fault it is, and the other decisions do not. */
+/* The strikes of windows, and the permanent-fault phase, say which fault it is, and the other
+ * decisions do not. */
 static bool fault_fits(const struct octo_plan_line *line)
 {
     const bool window = plan_key_is_window(&line->key);
@@ -199,7 +200,7 @@ static bool fault_fits(const struct octo_plan_line *line)
                (line->fault >= OCTO_FAULT_DISK_FULL && line->fault <= OCTO_FAULT_DISK_SWAP &&
                 line->fault != OCTO_FAULT_DISK_NO_SPACE);
     case OCTO_DECIDE_STAGE:
-        return line->none || stage_has((enum octo_fault)line->fault);
+        return line->none || fault_is_permanent((enum octo_fault)line->fault);
     default:
         return line->fault == 0;
     }

@@ -147,7 +147,7 @@ octo_time_ns plan_quiet_ns(const struct octo_world *world)
     return world->plan->quiet_ns;
 }
 
-octo_time_ns plan_stage_ns(const struct octo_world *world)
+octo_time_ns plan_permanent_ns(const struct octo_world *world)
 {
     return world->plan->stage_ns;
 }

@@ -72,7 +72,7 @@ static void lines_write(const struct octo_plan *plan, FILE *file)
     }
 }
 
-static bool stage_there(const struct octo_plan *plan)
+static bool has_permanent_phase(const struct octo_plan *plan)
 {
     for (uint32_t i = 0; i < plan->count; i++) {
         if (plan->lines[i].key.purpose == OCTO_DECIDE_STAGE)
@@ -143,7 +143,7 @@ bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build
         fprintf(file, "luck %" PRIu64 "\n", plan->luck);
     if (plan->base == OCTO_BASE_CALM)
         fprintf(file, "quiet-ns %" PRIu64 "\n", plan->quiet_ns);
-    if (plan->base == OCTO_BASE_CALM && stage_there(plan))
+    if (plan->base == OCTO_BASE_CALM && has_permanent_phase(plan))
         fprintf(file, "stage-ns %" PRIu64 "\n", plan->stage_ns);
     if (plan_no_return(plan) != OCTO_NEVER)
         fprintf(file, "no-return-ns %" PRIu64 "\n", plan_no_return(plan));

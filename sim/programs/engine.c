@@ -304,7 +304,7 @@ static bool digest(const struct programs *programs, const char *path, uint64_t *
 static const struct octo_engine_checks checks = {CHECKS_MEMBERS};
 static const struct octo_engine_checks claim_checks = {
     CHECKS_MEMBERS, .survey = programs_survey, .answer_bound = programs_answer_bound,
-    .check_waited = programs_check_waited, .stage_began = claim_stage_began};
+    .check_waited = programs_check_waited, .permanent_phase_began = claim_permanent_phase_began};
 static const struct octo_engine_storage storage = {
     .rot = rot, .rot_inject = rot_inject, .has_data = has_data};
 static const struct octo_engine_text text = {.label = label, .dump = dump};

@@ -131,6 +131,6 @@ bool programs_configure(struct octo_world *world)
     swarm->whole_pauses = true;
     swarm->timed_clients = true;
     if (claim_made(world))
-        stage_draw(world);
+        permanent_draw(world);
     return true;
 }

@@ -131,7 +131,7 @@ static bool survives_read(const struct apply *apply, const char *text, struct pr
         while (fault < OCTO_FAULT_COUNT && (strncmp(octo_fault_text(fault), text, size) != 0 ||
                                             octo_fault_text(fault)[size] != '\0'))
             fault++;
-        if (!is_error(fault) && !stage_has(fault))
+        if (!is_error(fault) && !fault_is_permanent(fault))
             return value_refuse(
                 apply, "some of disk-write-error, disk-sync-error, disk-full, "
                        "disk-rot and disk-unreadable, or permanent faults such as node-deaf");
@@ -225,7 +225,7 @@ bool programs_survive(const struct octo_sim_options *options, enum octo_fault fa
     if (options->io_error_ppm > 0 &&
         (fault == OCTO_FAULT_DISK_WRITE_ERROR || fault == OCTO_FAULT_DISK_SYNC_ERROR))
         return true;
-    if (is_error(fault) || stage_has(fault))
+    if (is_error(fault) || fault_is_permanent(fault))
         return is_asked(&options->tuning, fault) || programs_of(options)->survives[fault];
     if (is_of_power(fault))
         return programs_have_disks(options);
@@ -289,7 +289,7 @@ static const char *claim_flaw(const struct octo_sim_options *options)
 {
     if (options->tuning.engine_values[PROGRAMS_AVAILABILITY] == 0) {
         for (enum octo_fault fault = 0; fault < OCTO_FAULT_COUNT; fault++) {
-            if (stage_has(fault) && programs_survive(options, fault))
+            if (fault_is_permanent(fault) && programs_survive(options, fault))
                 return "a permanent fault needs 'availability' in the section 'programs': the time "
                        "within which a client must get an answer";
         }

@@ -1,6 +1,7 @@
 /* Faults that last, as bands: partitions with the links that they cut, pauses, disks that are full,
- * slow or do not answer, and what a stage breaks for good. A trace says when they begin and mostly
- * how long they last; that a link is open again shows when something comes through. */
+ * slow or do not answer, and what a permanent-fault phase breaks for good. A trace says when they
+ * begin and mostly how long they last; that a link is open again shows when something comes
+ * through. */
 #include "sim/view/model.h"
 
 #include <string.h>
@@ -122,7 +123,7 @@ static bool partition(struct view *view, struct text kind, const struct parts *p
     return true;
 }
 
-/* A stage cuts a node off from the others, one way or both. */
+/* A permanent-fault phase cuts a node off from the others, one way or both. */
 static bool stays(struct view *view, struct text kind, const struct parts *parts, uint32_t line)
 {
     const uint32_t self = 1u << parts->node, nodes = ((1u << VIEW_NODES) - 2) & ~self;

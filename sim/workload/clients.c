@@ -237,8 +237,8 @@ uint32_t clients_ended(const struct octo_world *world)
 
 uint32_t clients_allowed(const struct octo_world *world)
 {
-    const bool kept = world->stage.drawn && !world->stage.begun && !world->quiet;
-    const uint32_t allowed = world->options.operations - (kept ? world->stage.kept : 0);
+    const bool kept = world->permanent.drawn && !world->permanent.begun && !world->quiet;
+    const uint32_t allowed = world->options.operations - (kept ? world->permanent.kept : 0);
 
     return lull_ahead(world) ? world->lull.operations : allowed + world->clients->probe.count;
 }

@@ -33,8 +33,8 @@ static inline uint64_t latency_of(const struct octo_world *world, octo_node_id i
     if ((world->now < world->ledger.slow_until[id] && !world_healed(world)) ||
         steps_ail(world, id, OCTO_SIM_SLOW))
         latency *= SLOW_TIMES;
-    if (stage_strikes(world, id, OCTO_FAULT_DISK_CRAWLS))
-        latency += world_value(world, VALUE_DELAY, stage_crawl(world, id, bits));
+    if (permanent_fault_on(world, id, OCTO_FAULT_DISK_CRAWLS))
+        latency += world_value(world, VALUE_DELAY, permanent_disk_delay(world, id, bits));
     return octo_max_u64(latency, 1);
 }
 
@@ -141,7 +141,7 @@ static uint64_t answer_lie(struct octo_world *world, octo_node_id id, uint64_t b
 static uint64_t answer_space(struct octo_world *world, octo_node_id id,
                              const struct octo_disk_question *question)
 {
-    if (!stage_strikes(world, id, OCTO_FAULT_DISK_STAYS_FULL) &&
+    if (!permanent_fault_on(world, id, OCTO_FAULT_DISK_STAYS_FULL) &&
         !steps_ail(world, id, OCTO_SIM_FILL) &&
         (world_healed(world) || world->now >= world->ledger.full_until[id] ||
          (world->swarm.nearly_full &&
@@ -164,7 +164,8 @@ static uint64_t answer_entry(struct octo_world *world, octo_node_id id, uint64_t
 /* Every operation fails, and nothing of it is left. */
 static bool dead(const struct octo_world *world, octo_node_id id)
 {
-    return stage_strikes(world, id, OCTO_FAULT_DISK_DEAD) || steps_ail(world, id, OCTO_SIM_FAIL);
+    return permanent_fault_on(world, id, OCTO_FAULT_DISK_DEAD) ||
+           steps_ail(world, id, OCTO_SIM_FAIL);
 }
 
 static struct octo_key question_key(const struct octo_world *world, octo_node_id id,
@@ -357,7 +358,8 @@ void host_disk(struct octo_world *world, const struct octo_item *item)
     struct octo_host_node *const host = &world->hosts[id];
     if (!host->up || item->token >> 32 != host->incarnation)
         return; /* the process that asked is gone, and the operation with it */
-    if (stage_strikes(world, id, OCTO_FAULT_DISK_HUNG) || steps_ail(world, id, OCTO_SIM_HANG)) {
+    if (permanent_fault_on(world, id, OCTO_FAULT_DISK_HUNG) ||
+        steps_ail(world, id, OCTO_SIM_HANG)) {
         harms_add(world, id, HARM_DISK_SLOW, world->now + HUNG_NS);
         world_put_off(world, world->now + HUNG_NS, item);
         return;

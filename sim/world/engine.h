@@ -78,12 +78,12 @@ struct octo_engine_checks {
     /* Without the next four, availability is not checked and runs have no permanent-fault phase.
      * survey fills a zeroed *quorums, and reports the faults that only the engine sees to
      * sim/faults/availability.h. answer_bound returns how long a client may wait beside a sound
-     * majority, and check_waited judges such a wait. stage_began reports that the nodes in the set
-     * `broken` are about to fail permanently. */
+     * majority, and check_waited judges such a wait. permanent_phase_began reports that the nodes
+     * in the set `broken` are about to fail permanently. */
     void (*survey)(struct octo_world *world, struct octo_quorums *quorums);
     octo_time_ns (*answer_bound)(const struct octo_world *world);
     bool (*check_waited)(struct octo_world *world, octo_time_ns waited);
-    void (*stage_began)(struct octo_world *world, uint32_t broken);
+    void (*permanent_phase_began)(struct octo_world *world, uint32_t broken);
 };
 
 /* This describes what the engine keeps on its disks. Every member is optional. */

@@ -230,11 +230,11 @@ static bool faults_over(const struct octo_world *world)
         return world->items > world->items_max / 2;
     if (world->now >= waits_from + WINDOWS_MAX * world->swarm.window_ns)
         return world->now >= waits_from + REQUIRED_WINDOWS_MAX * world->swarm.window_ns ||
-               world->items > world->items_max / 2 || world->stage.drawn ||
+               world->items > world->items_max / 2 || world->permanent.drawn ||
                !vacuous_required_missing(world);
     if (schedule_missing(world) != OCTO_FAULT_COUNT)
         return false;
-    if (world->stage.drawn) /* What is missing may come in the permanent-fault phase. */
+    if (world->permanent.drawn) /* What is missing may come in the permanent-fault phase. */
         return true;
     return !vacuous_required_missing(world) &&
            (world->engine->unmet == NULL || world->engine->unmet(world) == NULL);
@@ -244,16 +244,16 @@ static bool quiet_due(const struct octo_world *world)
 {
     if (plan_calm(world))
         return world->now >= plan_quiet_ns(world);
-    if (world->stage.begun)
-        return (!world->swarm.timed_clients && clients_done(world)) || stage_overdue(world);
-    return !world->stage.drawn && faults_over(world);
+    if (world->permanent.begun)
+        return (!world->swarm.timed_clients && clients_done(world)) || permanent_overdue(world);
+    return !world->permanent.drawn && faults_over(world);
 }
 
-static bool stage_due(const struct octo_world *world)
+static bool permanent_due(const struct octo_world *world)
 {
-    if (!world->stage.drawn || world->stage.begun)
+    if (!world->permanent.drawn || world->permanent.begun)
         return false;
-    return plan_calm(world) ? world->now >= plan_stage_ns(world) : faults_over(world);
+    return plan_calm(world) ? world->now >= plan_permanent_ns(world) : faults_over(world);
 }
 
 static void look_loud(struct octo_world *world)
@@ -263,12 +263,12 @@ static void look_loud(struct octo_world *world)
         return;
     }
     const bool quiet = quiet_due(world);
-    if (!quiet && !stage_due(world))
+    if (!quiet && !permanent_due(world))
         return;
     if (quiet)
         schedule_end(world);
     else
-        stage_begin(world);
+        permanent_begin(world);
 }
 
 /* Only the check of availability needs to look often. */

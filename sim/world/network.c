@@ -269,7 +269,7 @@ octo_time_ns network_late(struct octo_world *world, struct octo_key *key, uint32
     uint64_t bits = 0;
     const struct octo_swarm *const swarm = &world->swarm;
     const octo_time_ns wait =
-        bandwidth_wait(world, key, size) + stage_late(world, endpoint(key->actor));
+        bandwidth_wait(world, key, size) + permanent_message_delay(world, endpoint(key->actor));
     if (!network_strikes(world, key, OCTO_DECIDE_MESSAGE_DELAYED, swarm->delay_ppm, &bits))
         return wait;
     const octo_time_ns delay =
@@ -346,7 +346,7 @@ static octo_time_ns usual_of(const struct octo_world *world, const struct octo_k
          seed_strikes(&stem, OCTO_DECIDE_MESSAGE_DUPLICATED, type, swarm->duplicate_ppm) ||
          seed_strikes(&stem, OCTO_DECIDE_MESSAGE_CORRUPTED, type, swarm->corrupt_ppm)))
         return 0;
-    return stage_late(world, endpoint(key->actor)) +
+    return permanent_message_delay(world, endpoint(key->actor)) +
            network_latency_of(world, key,
                               octo_stem_seeded(&stem, OCTO_DECIDE_MESSAGE_LATENCY, type));
 }

@@ -255,11 +255,11 @@ static bool did_something(struct octo_world *world)
                     "the fault %s is " SAY_REWORDED("enabled in this run, but was never injected",
                                                     "on in this drawing, but never struck"),
                     octo_fault_text(missing));
-    else if (stage_vacuous(world))
+    else if (permanent_vacuous(world))
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
                     "no operation has ended between %s and the " SAY_REWORDED("healing phase",
                                                                               "quiet tail"),
-                    octo_fault_text(world->stage.fault));
+                    octo_fault_text(world->permanent.fault));
     else
         return vacuous_judge_asked(world);
     return false;

@@ -65,7 +65,7 @@ struct octo_world {
     struct harms *harms; /* See sim/faults/exempt.h. */
     struct octo_schedule schedule;
     struct octo_ledger ledger;
-    struct octo_stage stage;
+    struct octo_permanent_phase permanent;
     struct octo_lull lull;
     struct octo_catching_up catching_up;
     struct octo_steps steps;
@@ -116,7 +116,7 @@ static inline bool world_rests(const struct octo_world *world)
 /* world_healed returns true if the transient faults that were injected have been ended. */
 static inline bool world_healed(const struct octo_world *world)
 {
-    return world_rests(world) || world->stage.begun;
+    return world_rests(world) || world->permanent.begun;
 }
 
 /* world_calm_follow must be called whenever the result of world_healed changes. */
@@ -134,14 +134,15 @@ static inline bool world_calm(const struct octo_world *world)
 /* lull_ahead returns true if operations are held back until the fault-free interval is over. */
 static inline bool lull_ahead(const struct octo_world *world)
 {
-    return world->lull.drawn && !world->lull.over && !world->quiet && !world->stage.begun;
+    return world->lull.drawn && !world->lull.over && !world->quiet && !world->permanent.begun;
 }
 
-/* stage_strikes returns true if the node has this permanent fault now. */
-static inline bool stage_strikes(const struct octo_world *world, octo_node_id id,
-                                 enum octo_fault fault)
+/* permanent_fault_on returns true if the node has this permanent fault now. */
+static inline bool permanent_fault_on(const struct octo_world *world, octo_node_id id,
+                                      enum octo_fault fault)
 {
-    return world->stage.fault == fault && (world->stage.struck & 1u << id) != 0 && !world->quiet;
+    return world->permanent.fault == fault && (world->permanent.struck & 1u << id) != 0 &&
+           !world->quiet;
 }
 
 /* steps_ail returns true if a scenario step with this action affects the node now. */

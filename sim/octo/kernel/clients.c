@@ -92,7 +92,7 @@ static octo_node_id target_choose(struct octo_world *world, uint32_t number)
         return 1 + number % nodes;
     if (client->hint != 0)
         return client->hint;
-    if (world->stage.begun && client->target != 0) /* the bound counts each node once */
+    if (world->permanent.begun && client->target != 0) /* the bound counts each node once */
         return 1 + client->target % nodes;
     struct octo_key key = client_key(world, number, OCTO_DECIDE_CLIENT_TARGET);
     key.attempt = client->attempt;
@@ -307,7 +307,7 @@ static bool waits_for_place(const struct octo_world *world, const struct client 
     const octo_time_ns began = client->give_up_at - world->swarm.give_up_ns;
 
     return world->clients->acked == 0 && client->operation + 1 == world->options.operations &&
-           !world->stage.begun &&
+           !world->permanent.begun &&
            world->now <
                began + replicas_of(world)->config.session_idle_ns + 2 * world->swarm.timeout_ns;
 }

@@ -134,7 +134,7 @@ __attribute__((always_inline)) static inline octo_time_ns packet_travel(struct o
 {
     const struct octo_swarm *swarm = &world->swarm;
     struct octo_key *key = way->key;
-    octo_time_ns late = stage_late(world, way->from);
+    octo_time_ns late = permanent_message_delay(world, way->from);
     uint64_t bits;
 
     if (swarm->delay_ppm != 0 && !world_calm(world)) {

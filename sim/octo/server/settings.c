@@ -258,7 +258,7 @@ static void snapshots_draw(struct octo_world *world, struct octo_config *sizes)
     if (unusual(world, UNUSUAL_SLOW_SNAPSHOTS, 2, &bits))
         sizes->snapshot_pause_ns *= 2 + octo_range(bits, 30);
     /* A full disk is survived only if the whole snapshot was reserved before. */
-    if (!world->swarm.on[OCTO_FAULT_DISK_FULL] && !world->stage.drawn &&
+    if (!world->swarm.on[OCTO_FAULT_DISK_FULL] && !world->permanent.drawn &&
         in_swarm(world, UNUSUAL_SMALL_SPARE, 8, &bits))
         sizes->snapshot_reserve_bytes = 4 * KIB;
     if (in_swarm(world, UNUSUAL_DUE_BY_SIZE, 6, &bits))

@@ -311,9 +311,9 @@ int disk_link(struct computer *computer, const struct place *from, const struct 
 /* A sync on a disk that hangs lasts until the permanent-fault phase is due to end. */
 static uint64_t hung_ns(const struct octo_world *world, octo_node_id node)
 {
-    if (!stage_strikes(world, node, OCTO_FAULT_DISK_HUNG))
+    if (!permanent_fault_on(world, node, OCTO_FAULT_DISK_HUNG))
         return 0;
-    const octo_time_ns end = stage_timed_end(world);
+    const octo_time_ns end = permanent_timed_end(world);
     return end > world->now ? end - world->now : availability_bound(world);
 }
 
@@ -329,7 +329,7 @@ uint64_t disk_latency(const struct thread *thread)
 
     return (world->swarm.disk_latency_ns + octo_range(bits, world->swarm.disk_jitter_ns + 1)) *
                (slow ? SLOW_TIMES : 1) +
-           stage_crawl(world, node, bits) + hung_ns(world, node);
+           permanent_disk_delay(world, node, bits) + hung_ns(world, node);
 }
 
 static void all_sync(struct fs *fs, uint64_t horizon)

@@ -158,7 +158,7 @@ static bool service_owed(struct octo_world *world, const struct sent *sent)
     /* A leader whose messages are late for good keeps its lead, and serves slowly. A fault at any
      * node can cost a leader its majority. */
     if (!sound_since(world, sent->machine, since) ||
-        stage_strikes(world, leader, OCTO_FAULT_NODE_LATE) ||
+        permanent_fault_on(world, leader, OCTO_FAULT_NODE_LATE) ||
         (unsteady && !sound_since(world, leader, since)) ||
         (elected && harmed(world, EVERY_NODE, HARM_ANY, since)) ||
         (behind && harmed(world, 1u << sent->machine, HARM_ANY | HARM_HINDERED, caught_up))) {
@@ -495,7 +495,7 @@ void causes_create(struct octo_world *world)
     check_relied_on(world, CHECK_OUTCOME_TIME);
     if (world->options.node_count > 1)
         check_relied_on(world, CHECK_EARLY_TIMEOUT);
-    if (capacity_suffices(world, 1) && world->stage.drawn)
+    if (capacity_suffices(world, 1) && world->permanent.drawn)
         check_relied_on(world, CHECK_NO_TIMEOUT);
     if (cluster_listens(world))
         check_relied_on(world, CHECK_CONNECTION);

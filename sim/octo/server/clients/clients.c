@@ -284,7 +284,7 @@ static bool operations_held_back(const struct octo_world *world)
 
     if (clients->acked > 0 || clients->script != NULL || world->strict ||
         clients->begun + (operations + HELD_PARTS - 1) / HELD_PARTS < operations ||
-        (world->stage.begun && stage_vacuous(world)))
+        (world->permanent.begun && permanent_vacuous(world)))
         return false;
     return (operations > 1 && !world_rests(world)) || !cluster_ready(world);
 }

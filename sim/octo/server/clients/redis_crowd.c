@@ -28,8 +28,8 @@ static void on_window(struct octo_world *world, void *context)
     if (world->quiet)
         return;
     timer_set(world, &crowds->timer, world->now + world->swarm.window_ns);
-    if (world_calm(world) || world->stage.begun || leader == 0 || !redis_has_space(world, leader) ||
-        !world_chance(world, &key, CROWD_PPM, false, &bits))
+    if (world_calm(world) || world->permanent.begun || leader == 0 ||
+        !redis_has_space(world, leader) || !world_chance(world, &key, CROWD_PPM, false, &bits))
         return;
     for (uint32_t i = 0; i < CROWD_SIZE; i++) {
         struct redis_connection *const connection = redis_visit(world, leader);

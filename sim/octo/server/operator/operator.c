@@ -90,11 +90,11 @@ bool operator_on_duty(const struct octo_world *world)
 static bool allowed(const struct octo_world *world, enum octo_fault kind)
 {
     if (kind == OCTO_FAULT_OPERATOR_RESTART)
-        return !world->stage.begun;
+        return !world->permanent.begun;
     if (kind == OCTO_FAULT_OPERATOR_ROLLBACK)
-        return !world->stage.drawn;
+        return !world->permanent.drawn;
     return (kind != OCTO_FAULT_OPERATOR_RESTORE && kind != OCTO_FAULT_OPERATOR_RECOVER) ||
-           (!world->stage.drawn && world->machine == &octo_machine_kv);
+           (!world->permanent.drawn && world->machine == &octo_machine_kv);
 }
 
 /* ---- Exemptions ------------------------------------------------------------------------------ */

@@ -69,7 +69,7 @@ static enum progress ask(struct octo_world *world, struct procedure *procedure,
 {
     /* Beside a permanent fault, the majority may need the members that the procedure has stopped.
      */
-    if (world->stage.begun && !world->quiet && !command.unsafe)
+    if (world->permanent.begun && !world->quiet && !command.unsafe)
         start(world, procedure, procedure->held & machines_members(world));
     if (command.machine == 0) {
         command.machine = via(world, procedure, &command);
@@ -151,7 +151,7 @@ static enum progress change(struct octo_world *world, struct procedure *procedur
     const struct command command = {.verb = verb,
                                     .id = id_of(world, machine),
                                     .force = octo_range(bits, FORCE_ONE_IN) == 0 && !promotes &&
-                                             !world->stage.drawn && !world->strict};
+                                             !world->permanent.drawn && !world->strict};
 
     if (members->outgoing != 0)
         return PROGRESS_WAITS;
