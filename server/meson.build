@@ -29,7 +29,7 @@ server_sources = files(
   'clients/waits.c',
   'gateway/admission.c',
   'gateway/callers.c',
-  'gateway/desk.c',
+  'gateway/inbound.c',
   'gateway/frames.c',
   'gateway/gateway.c',
   'gateway/lists.c',

@@ -121,7 +121,7 @@ static void attempt(struct octo_gateway *gateway, octo_time_ns now, struct calle
     caller->node = to;
     caller->again = now + gateway->options.attempt_ns;
     if (to == gateway->options.node_id)
-        desk_ask(gateway, now, to, &ask); /* may refuse it at once */
+        inbound_request(gateway, now, to, &ask); /* may refuse it at once */
     else if (!ask_send(gateway, to, &ask))
         pause(caller, now);
 }
@@ -181,12 +181,12 @@ static void waiting_send(struct octo_gateway *gateway, octo_time_ns now)
 
 /* ---- Ends ------------------------------------------------------------------------------------ */
 
-/* Drops what the own desk may still have of the present phase: the command's bytes go. */
-static void desk_clear(struct octo_gateway *gateway, const struct caller *caller)
+/* Drops what the own server side may still have of the present phase: the command's bytes go. */
+static void inbound_clear(struct octo_gateway *gateway, const struct caller *caller)
 {
     const struct ask ask = ask_of(gateway, caller, 0);
 
-    desk_forget(gateway, &ask);
+    inbound_forget(gateway, &ask);
 }
 
 static void caller_free(struct octo_gateway *gateway, struct caller *caller)
@@ -204,7 +204,7 @@ static void finish(struct octo_gateway *gateway, struct caller *caller, enum oct
     void *connection = caller->connection;
 
     admission_leave(gateway, 0, caller, ENDING_OTHER, 0);
-    desk_clear(gateway, caller);
+    inbound_clear(gateway, caller);
     if (connection == NULL) { /* nobody waits: a session was to be closed */
         caller_free(gateway, caller);
         return;
@@ -267,7 +267,7 @@ static void session_gone(struct octo_gateway *gateway, octo_time_ns now, struct 
         fail(gateway, caller, OCTO_GATEWAY_SESSION_GONE);
         return;
     }
-    desk_clear(gateway, caller);
+    inbound_clear(gateway, caller);
     caller->session = 0;
     if (caller->doubt)
         finish(gateway, caller, OCTO_FATE_UNKNOWN, NULL);
@@ -337,7 +337,7 @@ void callers_answer(struct octo_gateway *gateway, octo_time_ns now, const struct
         return;
     }
     if (answer->status == OCTO_ERR_OK && caller->phase == PHASE_OPENING && answer->session == 0)
-        gateway->counts.frames_refused++; /* no desk says so */
+        gateway->counts.frames_refused++; /* no server side says so */
     else if (answer->status == OCTO_ERR_OK && !answer->doubt)
         answered(gateway, now, caller, answer); /* to whichever attempt */
     else if (caller->asked && caller->attempt == answer->attempt)
@@ -386,14 +386,14 @@ void octo_gateway_detach(struct octo_gateway *gateway, octo_caller number, octo_
     octo_assert(gateway->counts.busy <= gateway->counts.callers);
     if (is_foreign(caller)) {
         if (caller->phase != PHASE_NONE)
-            desk_clear(gateway, caller);
+            inbound_clear(gateway, caller);
         caller->phase = PHASE_NONE;
         caller->request = (struct octo_gateway_request){.command = NULL};
     }
     if (caller->phase == PHASE_OPENING && list == CALLERS_BUSY)
         return; /* closed as soon as it is open */
     if (caller->phase == PHASE_ASKING)
-        desk_clear(gateway, caller);
+        inbound_clear(gateway, caller);
     caller->phase = PHASE_NONE;
     caller->request.command = NULL;
     if (caller->session == 0) {

@@ -23,7 +23,7 @@ static bool tables_make(struct octo_gateway *gateway)
 
     gateway->callers = octo_allocate_raw(heap, callers * sizeof(struct caller));
     gateway->callers_in.links = octo_allocate_raw(heap, callers * sizeof(struct link));
-    gateway->asks = octo_allocate_raw(heap, asks * sizeof(struct desk_ask));
+    gateway->asks = octo_allocate_raw(heap, asks * sizeof(struct inbound_request));
     gateway->asks_in.links = octo_allocate_raw(heap, asks * sizeof(struct link));
     gateway->buckets = octo_allocate(heap, ((size_t)gateway->buckets_mask + 1) * sizeof(uint32_t));
     gateway->frame = octo_allocate_raw(heap, gateway->frame_bytes);
@@ -71,7 +71,7 @@ void octo_gateway_free(struct octo_gateway *gateway)
     octo_deallocate(&heap, gateway->given, gateway->given_bytes);
     octo_deallocate(&heap, gateway->callers, callers * sizeof(struct caller));
     octo_deallocate(&heap, gateway->callers_in.links, callers * sizeof(struct link));
-    octo_deallocate(&heap, gateway->asks, asks * sizeof(struct desk_ask));
+    octo_deallocate(&heap, gateway->asks, asks * sizeof(struct inbound_request));
     octo_deallocate(&heap, gateway->asks_in.links, asks * sizeof(struct link));
     octo_deallocate(&heap, gateway->buckets,
                     ((size_t)gateway->buckets_mask + 1) * sizeof(uint32_t));
@@ -87,7 +87,7 @@ void octo_gateway_received(struct octo_gateway *gateway, octo_time_ns now, octo_
 
     switch (frame_decode(bytes, size, &ask, &answer)) {
     case 1:
-        desk_ask(gateway, now, from, &ask);
+        inbound_request(gateway, now, from, &ask);
         break;
     case 2:
         callers_answer(gateway, now, &answer);
@@ -116,13 +116,13 @@ void octo_gateway_applied(struct octo_gateway *gateway, octo_index applied)
 void octo_gateway_lost(struct octo_gateway *gateway, octo_time_ns now, octo_node_id node)
 {
     callers_lost(gateway, now, node);
-    desk_lost(gateway, node);
+    inbound_lost(gateway, node);
 }
 
 void octo_gateway_tick(struct octo_gateway *gateway, octo_time_ns now)
 {
     callers_tick(gateway, now);
-    desk_tick(gateway, now);
+    inbound_tick(gateway, now);
 }
 
 octo_time_ns octo_gateway_deadline(const struct octo_gateway *gateway, octo_time_ns now)

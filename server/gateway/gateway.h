@@ -3,8 +3,8 @@
  * A gateway has two halves. Its *callers* are the connections of this node's clients: each has a
  * session that the cluster opened, and one request at a time, which is carried to the leader and
  * repeated there, with the same sequence, until its fate is known: it takes effect once, whoever
- * leads meanwhile. Its *desk* serves what comes to this node, from its own callers and from other
- * nodes': while it leads, requests go to the kernel, and the kernel's answers back.
+ * leads meanwhile. Its *server side* serves what comes to this node, from its own callers and from
+ * other nodes': while it leads, requests go to the kernel, and the kernel's answers back.
  *
  * A gateway sends only as many requests as the cluster can answer in time. Under overload its
  * callers take turns, and the other requests end as BUSY (admission.c).
@@ -73,12 +73,12 @@ struct octo_gateway_options {
 
 struct octo_gateway_counts {
     uint64_t requests, attempts, fates_unknown;
-    uint64_t asks, asks_refused, asks_expired; /* at the desk */
+    uint64_t asks, asks_refused, asks_expired; /* at the server side */
     uint64_t frames_refused;                   /* that made no sense */
     uint64_t sessions_opened, sessions_reused, sessions_closed;
     uint32_t callers; /* attached now */
     uint32_t busy;    /* of them, with a request on its way */
-    uint32_t waiting; /* asks at the desk now */
+    uint32_t waiting; /* asks at the server side now */
 };
 
 /* octo_gateway_create makes a gateway; host is copied. NULL: no memory. */

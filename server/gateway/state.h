@@ -53,16 +53,16 @@ struct caller {
     enum octo_fate refusal; /* why it was refused last */
 };
 
-enum desk_list {
-    DESK_READY = 1,     /* for the kernel */
-    DESK_KERNEL = 2,    /* it has them */
-    DESK_GATHERED = 3,  /* reads, for the next round */
-    DESK_CONFIRMED = 4, /* reads whose round is over, and for which there was no time yet */
-    DESK_ROUNDS = 5,    /* reads of a round: one list each */
+enum inbound_list {
+    INBOUND_READY = 1,     /* for the kernel */
+    INBOUND_KERNEL = 2,    /* it has them */
+    INBOUND_GATHERED = 3,  /* reads, for the next round */
+    INBOUND_CONFIRMED = 4, /* reads whose round is over, and for which there was no time yet */
+    INBOUND_ROUNDS = 5,    /* reads of a round: one list each */
 };
 #define ROUNDS_MAX 8u
 
-struct desk_ask {
+struct inbound_request {
     struct ask ask;
     octo_node_id from;
     octo_time_ns expires;
@@ -83,7 +83,7 @@ struct octo_gateway {
     struct lists callers_in;
     struct window windows[GATES];
 
-    struct desk_ask *asks;
+    struct inbound_request *asks;
     struct lists asks_in;
     uint32_t *buckets;
     uint32_t buckets_mask;
@@ -93,7 +93,7 @@ struct octo_gateway {
     uint64_t rounds[ROUNDS_MAX]; /* ids of READ events; 0: none under way */
     uint64_t last_round;
     octo_index applied;
-    octo_index confirmed;  /* A state with this entry may answer the reads in DESK_CONFIRMED. */
+    octo_index confirmed;  /* A state with this entry may answer the reads in INBOUND_CONFIRMED. */
     octo_time_ns query_at; /* Queries have taken `query_ns` in the iteration that has this time. */
     octo_time_ns query_ns;
     struct {
@@ -106,13 +106,13 @@ struct octo_gateway {
         octo_index awaited; /* Commands are held back until this is applied. 0: they are not. */
         octo_time_ns until; /* They are held back no longer than this. */
     } gather;
-    octo_time_ns swept; /* when the desk was last looked through for what expired */
+    octo_time_ns swept; /* when the server side was last looked through for what expired */
 
     uint8_t *frame; /* scratch: a header, and the longest command or result */
     uint32_t frame_bytes;
 };
 
-/* callers_answer takes what a desk answered, this node's or another's. */
+/* callers_answer takes what a server side answered, this node's or another's. */
 void callers_answer(struct octo_gateway *gateway, octo_time_ns now, const struct answer *answer);
 void callers_tick(struct octo_gateway *gateway, octo_time_ns now);
 void callers_lost(struct octo_gateway *gateway, octo_time_ns now, octo_node_id node);
@@ -133,12 +133,12 @@ void admission_tick(struct octo_gateway *gateway, octo_time_ns now);
 bool admission_queued(const struct octo_gateway *gateway, octo_time_ns now,
                       const struct caller *caller);
 
-/* desk_ask takes an ask from a caller of node `from`. The command of one of this node's is not
- * copied: desk_forget drops it when it may go. */
-void desk_ask(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
-              const struct ask *ask);
-void desk_forget(struct octo_gateway *gateway, const struct ask *ask);
-void desk_tick(struct octo_gateway *gateway, octo_time_ns now);
-void desk_lost(struct octo_gateway *gateway, octo_node_id node);
+/* inbound_request takes an ask from a caller of node `from`. The command of one of this node's is
+ * not copied: inbound_forget drops it when it may go. */
+void inbound_request(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
+                     const struct ask *ask);
+void inbound_forget(struct octo_gateway *gateway, const struct ask *ask);
+void inbound_tick(struct octo_gateway *gateway, octo_time_ns now);
+void inbound_lost(struct octo_gateway *gateway, octo_node_id node);
 
 #endif

@@ -57,57 +57,58 @@ struct post *post_make(const struct post *like, const uint8_t *bytes, uint32_t s
 
 /* ---- From any thread ------------------------------------------------------------------------- */
 
-static struct octo_rpc_desk *desk_of(const struct octo_service *service)
+static struct octo_rpc_endpoint *endpoint_of(const struct octo_service *service)
 {
     return octo_service_tenant(service, OCTO_LANE_RPC);
 }
 
 /* Under the lock: whether another one may wait. */
-static enum octo_err post_allowed(const struct octo_rpc_desk *desk, enum post_kind kind)
+static enum octo_err post_allowed(const struct octo_rpc_endpoint *endpoint, enum post_kind kind)
 {
-    if (desk->ended || (desk->stopped && kind != POST_ANSWER))
+    if (endpoint->ended || (endpoint->stopped && kind != POST_ANSWER))
         return OCTO_ERR_NOT_READY;
     if (kind == POST_ASK)
-        return desk->requests < desk->options.requests_max ? OCTO_ERR_OK : OCTO_ERR_FULL;
+        return endpoint->requests < endpoint->options.requests_max ? OCTO_ERR_OK : OCTO_ERR_FULL;
     /* Each task is answered once, so that answers are never too many if requests are not. */
-    return desk->waiting.count < 2 * (desk->options.requests_max + desk->options.tasks_max)
+    return endpoint->waiting.count <
+                   2 * (endpoint->options.requests_max + endpoint->options.tasks_max)
                ? OCTO_ERR_OK
                : OCTO_ERR_FULL;
 }
 
-static enum octo_err post_send(struct octo_rpc_desk *desk, const struct post *like,
+static enum octo_err post_send(struct octo_rpc_endpoint *endpoint, const struct post *like,
                                const uint8_t *bytes, uint32_t size)
 {
     struct post *post = post_make(like, bytes, size);
 
     if (post == NULL)
         return OCTO_ERR_FULL;
-    pthread_mutex_lock(&desk->lock);
-    const enum octo_err err = post_allowed(desk, like->kind);
+    pthread_mutex_lock(&endpoint->lock);
+    const enum octo_err err = post_allowed(endpoint, like->kind);
     if (err == OCTO_ERR_OK) {
-        post_add(&desk->waiting, post);
-        desk->requests += like->kind == POST_ASK;
+        post_add(&endpoint->waiting, post);
+        endpoint->requests += like->kind == POST_ASK;
     }
-    pthread_mutex_unlock(&desk->lock);
+    pthread_mutex_unlock(&endpoint->lock);
     if (err == OCTO_ERR_OK)
-        octo_service_wake(desk->service);
+        octo_service_wake(endpoint->service);
     else
         post_free(post);
     return err;
 }
 
-static bool can_be(const struct octo_rpc_desk *desk, octo_node_id to, uint32_t handler,
+static bool can_be(const struct octo_rpc_endpoint *endpoint, octo_node_id to, uint32_t handler,
                    uint32_t size)
 {
-    return octo_host_knows(desk->host, to) && handler < OCTO_RPC_HANDLERS_MAX &&
-           size <= desk->host->options.request_bytes_max;
+    return octo_host_knows(endpoint->host, to) && handler < OCTO_RPC_HANDLERS_MAX &&
+           size <= endpoint->host->options.request_bytes_max;
 }
 
 enum octo_err octo_service_ask_node(struct octo_service *service, octo_node_id to, uint32_t handler,
                                     const uint8_t *bytes, uint32_t size, uint32_t timeout_ms,
                                     octo_rpc_done *done, void *context)
 {
-    struct octo_rpc_desk *desk = desk_of(service);
+    struct octo_rpc_endpoint *endpoint = endpoint_of(service);
     const struct post post = {.kind = POST_ASK,
                               .to = to,
                               .handler = handler,
@@ -115,58 +116,60 @@ enum octo_err octo_service_ask_node(struct octo_service *service, octo_node_id t
                               .done = done,
                               .context = context};
 
-    if (desk == NULL)
+    if (endpoint == NULL)
         return OCTO_ERR_NOT_READY;
-    if (!can_be(desk, to, handler, size) || timeout_ms < 1 || timeout_ms > TIMEOUT_MS_MAX)
+    if (!can_be(endpoint, to, handler, size) || timeout_ms < 1 || timeout_ms > TIMEOUT_MS_MAX)
         return OCTO_ERR_RANGE;
-    return post_send(desk, &post, bytes, size);
+    return post_send(endpoint, &post, bytes, size);
 }
 
 enum octo_err octo_service_tell_node(struct octo_service *service, octo_node_id to,
                                      uint32_t handler, const uint8_t *bytes, uint32_t size)
 {
-    struct octo_rpc_desk *desk = desk_of(service);
+    struct octo_rpc_endpoint *endpoint = endpoint_of(service);
     const struct post post = {.kind = POST_TELL, .to = to, .handler = handler};
 
-    if (desk == NULL)
+    if (endpoint == NULL)
         return OCTO_ERR_NOT_READY;
-    return can_be(desk, to, handler, size) ? post_send(desk, &post, bytes, size) : OCTO_ERR_RANGE;
+    return can_be(endpoint, to, handler, size) ? post_send(endpoint, &post, bytes, size)
+                                               : OCTO_ERR_RANGE;
 }
 
 enum octo_err octo_service_answer_node(struct octo_service *service, uint64_t task,
                                        const uint8_t *bytes, uint32_t size)
 {
-    struct octo_rpc_desk *desk = desk_of(service);
+    struct octo_rpc_endpoint *endpoint = endpoint_of(service);
     const struct post post = {.kind = POST_ANSWER, .task = task};
 
-    if (desk == NULL)
+    if (endpoint == NULL)
         return OCTO_ERR_NOT_READY;
-    return size <= desk->host->options.request_bytes_max ? post_send(desk, &post, bytes, size)
-                                                         : OCTO_ERR_RANGE;
+    return size <= endpoint->host->options.request_bytes_max
+               ? post_send(endpoint, &post, bytes, size)
+               : OCTO_ERR_RANGE;
 }
 
 bool octo_service_reaches(struct octo_service *service, octo_node_id node)
 {
-    struct octo_rpc_desk *desk = desk_of(service);
+    struct octo_rpc_endpoint *endpoint = endpoint_of(service);
 
-    if (desk == NULL || !octo_host_knows(desk->host, node))
+    if (endpoint == NULL || !octo_host_knows(endpoint->host, node))
         return false;
-    pthread_mutex_lock(&desk->lock);
-    const bool reached = (desk->reached >> octo_slot(node) & 1) != 0;
-    pthread_mutex_unlock(&desk->lock);
+    pthread_mutex_lock(&endpoint->lock);
+    const bool reached = (endpoint->reached >> octo_slot(node) & 1) != 0;
+    pthread_mutex_unlock(&endpoint->lock);
     return reached;
 }
 
 void octo_service_rpc_counts(struct octo_service *service, struct octo_rpc_counts *counts)
 {
-    struct octo_rpc_desk *desk = desk_of(service);
+    struct octo_rpc_endpoint *endpoint = endpoint_of(service);
 
     *counts = (struct octo_rpc_counts){.waiting = 0};
-    if (desk == NULL)
+    if (endpoint == NULL)
         return;
-    pthread_mutex_lock(&desk->lock);
-    *counts = desk->counts;
-    pthread_mutex_unlock(&desk->lock);
+    pthread_mutex_lock(&endpoint->lock);
+    *counts = endpoint->counts;
+    pthread_mutex_unlock(&endpoint->lock);
 }
 
 /* ---- Waiting for the end --------------------------------------------------------------------- */

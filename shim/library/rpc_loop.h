@@ -39,7 +39,7 @@ struct posts {
     uint32_t count;
 };
 
-struct octo_rpc_desk {
+struct octo_rpc_endpoint {
     struct octo_service *service;
     struct octo_host *host;
     struct octo_rpc_options options;
@@ -69,11 +69,11 @@ void post_free(struct post *post);
 void post_add(struct posts *posts, struct post *post);
 struct post *post_take(struct posts *posts); /* NULL: there is none */
 
-/* octo_rpc_desk_open adds a desk to a host that is not open yet. RANGE, FULL: `why` says what is
- * wrong. octo_rpc_desk_tenant is what it does for the host. */
-enum octo_err octo_rpc_desk_open(struct octo_service *service, struct octo_host *host,
-                                 const struct octo_rpc_options *options, char *why,
-                                 size_t why_bytes) OCTO_MUST_USE;
-struct octo_tenant octo_rpc_desk_tenant(struct octo_rpc_desk *desk);
+/* octo_rpc_endpoint_open adds an endpoint to a host that is not open yet. RANGE, FULL: `why` says
+ * what is wrong. octo_rpc_endpoint_tenant is what it does for the host. */
+enum octo_err octo_rpc_endpoint_open(struct octo_service *service, struct octo_host *host,
+                                     const struct octo_rpc_options *options, char *why,
+                                     size_t why_bytes) OCTO_MUST_USE;
+struct octo_tenant octo_rpc_endpoint_tenant(struct octo_rpc_endpoint *endpoint);
 
 #endif

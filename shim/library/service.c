@@ -474,7 +474,7 @@ static enum octo_err start(struct octo_service *service, char *why, size_t why_b
     (void)uv_timer_start(&service->idle, on_idle, IDLE_TURN_MS, IDLE_TURN_MS);
     enum octo_err err = OCTO_ERR_OK;
     if (service->options.rpc != NULL)
-        err = octo_rpc_desk_open(service, host, service->options.rpc, why, why_bytes);
+        err = octo_rpc_endpoint_open(service, host, service->options.rpc, why, why_bytes);
     if (err == OCTO_ERR_OK && service->options.ships != NULL)
         err = octo_ships_open(service, host, service->options.ships, why, why_bytes);
     uint32_t clients_max = 0;

@@ -40,7 +40,7 @@ static uint32_t find(const struct octo_gateway *gateway, struct key key)
     return at;
 }
 
-static void command_free(struct octo_gateway *gateway, struct desk_ask *ask)
+static void command_free(struct octo_gateway *gateway, struct inbound_request *ask)
 {
     octo_assert(ask->owned == NULL || gateway->owned_bytes >= ask->ask.size);
     if (ask->owned != NULL)
@@ -52,7 +52,7 @@ static void command_free(struct octo_gateway *gateway, struct desk_ask *ask)
 
 static void forget(struct octo_gateway *gateway, uint32_t number)
 {
-    struct desk_ask *ask = &gateway->asks[number];
+    struct inbound_request *ask = &gateway->asks[number];
     uint32_t *link = bucket_of(gateway, key_of(&ask->ask, ask->from));
 
     octo_assert(lists_in(&gateway->asks_in, number) != LIST_FREE);
@@ -112,7 +112,7 @@ static void refuse(struct octo_gateway *gateway, octo_time_ns now, octo_node_id 
 /* ---- Asks ------------------------------------------------------------------------------------ */
 
 /* Keeps the command of another node's ask; false: there is no room. */
-static bool command_keep(struct octo_gateway *gateway, struct desk_ask *kept)
+static bool command_keep(struct octo_gateway *gateway, struct inbound_request *kept)
 {
     const uint32_t size = kept->ask.size;
 
@@ -129,15 +129,15 @@ static bool command_keep(struct octo_gateway *gateway, struct desk_ask *kept)
     return true;
 }
 
-void desk_ask(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
-              const struct ask *ask)
+void inbound_request(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
+                     const struct ask *ask)
 {
     const struct key key = key_of(ask, from);
     const uint32_t former = find(gateway, key);
 
     gateway->counts.asks++;
     if (former != 0 && (ask->kind == ASK_OPEN || ask->kind == ASK_CLOSE) &&
-        lists_in(&gateway->asks_in, former) == DESK_KERNEL) {
+        lists_in(&gateway->asks_in, former) == INBOUND_KERNEL) {
         octo_assert(gateway->asks[former].owned == NULL);
         gateway->asks[former].ask = *ask;
         gateway->asks[former].from = from;
@@ -152,14 +152,14 @@ void desk_ask(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
     else if (former != 0)
         forget(gateway, former);
     const uint32_t number =
-        lists_take(&gateway->asks_in, ask->kind == ASK_READ ? DESK_GATHERED : DESK_READY);
+        lists_take(&gateway->asks_in, ask->kind == ASK_READ ? INBOUND_GATHERED : INBOUND_READY);
     if (number == 0) {
         refuse(gateway, now, from, ask);
         return;
     }
-    struct desk_ask *kept = &gateway->asks[number];
-    *kept =
-        (struct desk_ask){.ask = *ask, .from = from, .expires = now + ask->patience_ms * OCTO_MS};
+    struct inbound_request *kept = &gateway->asks[number];
+    *kept = (struct inbound_request){
+        .ask = *ask, .from = from, .expires = now + ask->patience_ms * OCTO_MS};
     if (from != gateway->options.node_id && !command_keep(gateway, kept)) {
         lists_move(&gateway->asks_in, number, LIST_FREE);
         refuse(gateway, now, from, ask);
@@ -173,7 +173,7 @@ void desk_ask(struct octo_gateway *gateway, octo_time_ns now, octo_node_id from,
                 gateway->asks_in.touched - gateway->asks_in.heads[LIST_FREE].count);
 }
 
-void desk_forget(struct octo_gateway *gateway, const struct ask *ask)
+void inbound_forget(struct octo_gateway *gateway, const struct ask *ask)
 {
     const uint32_t number = find(gateway, key_of(ask, gateway->options.node_id));
 
@@ -187,10 +187,10 @@ static uint32_t forget_if(struct octo_gateway *gateway, octo_node_id from, octo_
 {
     uint32_t forgotten = 0;
 
-    for (uint32_t list = DESK_READY; list < DESK_ROUNDS + ROUNDS_MAX; list++) {
+    for (uint32_t list = INBOUND_READY; list < INBOUND_ROUNDS + ROUNDS_MAX; list++) {
         uint32_t next = 0;
         for (uint32_t at = gateway->asks_in.heads[list].first; at != 0; at = next) {
-            const struct desk_ask *ask = &gateway->asks[at];
+            const struct inbound_request *ask = &gateway->asks[at];
             next = gateway->asks_in.links[at].next;
             if (from == 0 ? ask->expires > now : ask->from != from)
                 continue;
@@ -201,7 +201,7 @@ static uint32_t forget_if(struct octo_gateway *gateway, octo_node_id from, octo_
     return forgotten;
 }
 
-void desk_tick(struct octo_gateway *gateway, octo_time_ns now)
+void inbound_tick(struct octo_gateway *gateway, octo_time_ns now)
 {
     if (now < gateway->swept + SWEEP_NS)
         return;
@@ -209,7 +209,7 @@ void desk_tick(struct octo_gateway *gateway, octo_time_ns now)
     gateway->counts.asks_expired += forget_if(gateway, 0, now);
 }
 
-void desk_lost(struct octo_gateway *gateway, octo_node_id node)
+void inbound_lost(struct octo_gateway *gateway, octo_node_id node)
 {
     (void)forget_if(gateway, node, 0);
 }
@@ -222,13 +222,13 @@ static bool round_begin(struct octo_gateway *gateway, struct octo_event *event)
     const uint64_t round = gateway->last_round + 1;
     const uint32_t at = (uint32_t)(round % ROUNDS_MAX);
 
-    if (gateway->asks_in.heads[DESK_GATHERED].count == 0 || gateway->rounds[at] != 0)
+    if (gateway->asks_in.heads[INBOUND_GATHERED].count == 0 || gateway->rounds[at] != 0)
         return false;
     /* A read must not share a round that began before it arrived. */
-    octo_assert(gateway->asks_in.heads[DESK_ROUNDS + at].count == 0);
-    while (gateway->asks_in.heads[DESK_GATHERED].first != 0)
-        lists_move(&gateway->asks_in, gateway->asks_in.heads[DESK_GATHERED].first,
-                   DESK_ROUNDS + at);
+    octo_assert(gateway->asks_in.heads[INBOUND_ROUNDS + at].count == 0);
+    while (gateway->asks_in.heads[INBOUND_GATHERED].first != 0)
+        lists_move(&gateway->asks_in, gateway->asks_in.heads[INBOUND_GATHERED].first,
+                   INBOUND_ROUNDS + at);
     gateway->last_round = round;
     gateway->rounds[at] = round;
     *event = (struct octo_event){.kind = OCTO_EVENT_READ,
@@ -242,9 +242,9 @@ static void held_release(struct octo_gateway *gateway, octo_time_ns now)
     uint32_t previous;
 
     gateway->counts.asks_expired += forget_if(gateway, 0, now);
-    for (uint32_t at = gateway->asks_in.heads[DESK_READY].last; at != 0; at = previous) {
+    for (uint32_t at = gateway->asks_in.heads[INBOUND_READY].last; at != 0; at = previous) {
         previous = gateway->asks_in.links[at].previous;
-        lists_move(&gateway->asks_in, at, DESK_READY);
+        lists_move(&gateway->asks_in, at, INBOUND_READY);
     }
 }
 
@@ -266,7 +266,7 @@ static void gather_follow(struct octo_gateway *gateway, octo_time_ns now, octo_i
 
 octo_time_ns octo_gateway_gathers_until(const struct octo_gateway *gateway)
 {
-    return gateway->gather.awaited != 0 && gateway->asks_in.heads[DESK_READY].first != 0
+    return gateway->gather.awaited != 0 && gateway->asks_in.heads[INBOUND_READY].first != 0
                ? gateway->gather.until
                : OCTO_NEVER;
 }
@@ -290,7 +290,7 @@ void octo_gateway_backlog(struct octo_gateway *gateway, octo_time_ns now, octo_i
 }
 
 /* The kernel copies a command: its bytes go with the next event, not with the answer. */
-static void command_give(struct octo_gateway *gateway, struct desk_ask *ask)
+static void command_give(struct octo_gateway *gateway, struct inbound_request *ask)
 {
     octo_assert(gateway->given == NULL);
     octo_assert((ask->owned != NULL) ==
@@ -306,7 +306,7 @@ static void command_give(struct octo_gateway *gateway, struct desk_ask *ask)
 
 bool octo_gateway_event(struct octo_gateway *gateway, struct octo_event *event)
 {
-    const uint32_t number = gateway->asks_in.heads[DESK_READY].first;
+    const uint32_t number = gateway->asks_in.heads[INBOUND_READY].first;
 
     octo_deallocate(&gateway->host.heap, gateway->given, gateway->given_bytes);
     gateway->given = NULL;
@@ -314,7 +314,7 @@ bool octo_gateway_event(struct octo_gateway *gateway, struct octo_event *event)
         return round_begin(gateway, event);
     const struct ask *ask = &gateway->asks[number].ask;
     octo_assert(ask->kind != ASK_READ);
-    lists_move(&gateway->asks_in, number, DESK_KERNEL);
+    lists_move(&gateway->asks_in, number, INBOUND_KERNEL);
     if (ask->kind == ASK_COMMAND)
         *event = (struct octo_event){.kind = OCTO_EVENT_REQUEST,
                                      .request = {.client = ask->session,
@@ -340,7 +340,7 @@ static bool reply(struct octo_gateway *gateway, octo_time_ns now, struct key key
 {
     const uint32_t number = find(gateway, key);
 
-    if (number == 0 || lists_in(&gateway->asks_in, number) != DESK_KERNEL)
+    if (number == 0 || lists_in(&gateway->asks_in, number) != INBOUND_KERNEL)
         return false;
     settle(gateway, now, number, *answer);
     return true;
@@ -359,7 +359,7 @@ static void session_reply(struct octo_gateway *gateway, octo_time_ns now,
         return;
     const struct ask close = {
         .kind = ASK_CLOSE, .session = answer.session, .patience_ms = CLOSE_PATIENCE_MS};
-    desk_ask(gateway, now, gateway->options.node_id, &close);
+    inbound_request(gateway, now, gateway->options.node_id, &close);
 }
 
 static octo_time_ns stopwatch_read(const struct octo_gateway *gateway)
@@ -376,7 +376,7 @@ static bool read_answer(struct octo_gateway *gateway, octo_time_ns now, uint32_t
     struct octo_buffer result = {.bytes = gateway->frame + ANSWER_HEADER_BYTES,
                                  .capacity = gateway->options.result_bytes_max};
 
-    octo_assert(lists_in(&gateway->asks_in, number) >= DESK_CONFIRMED);
+    octo_assert(lists_in(&gateway->asks_in, number) >= INBOUND_CONFIRMED);
     octo_assert(ask->kind == ASK_READ);
     if (now != gateway->query_at)
         gateway->query_ns = 0;
@@ -392,7 +392,7 @@ static bool read_answer(struct octo_gateway *gateway, octo_time_ns now, uint32_t
 
 bool octo_gateway_reads_wait(const struct octo_gateway *gateway)
 {
-    return gateway->asks_in.heads[DESK_CONFIRMED].count != 0;
+    return gateway->asks_in.heads[INBOUND_CONFIRMED].count != 0;
 }
 
 /* Any later state may answer a confirmed read. After a restart, the kernel's may be an earlier one.
@@ -400,9 +400,9 @@ bool octo_gateway_reads_wait(const struct octo_gateway *gateway)
 void octo_gateway_reads(struct octo_gateway *gateway, octo_time_ns now, bool readable)
 {
     while (octo_gateway_reads_wait(gateway)) {
-        const uint32_t number = gateway->asks_in.heads[DESK_CONFIRMED].first;
+        const uint32_t number = gateway->asks_in.heads[INBOUND_CONFIRMED].first;
         if (!readable || gateway->applied < gateway->confirmed)
-            lists_move(&gateway->asks_in, number, DESK_GATHERED);
+            lists_move(&gateway->asks_in, number, INBOUND_GATHERED);
         else if (!read_answer(gateway, now, number))
             return;
     }
@@ -413,7 +413,7 @@ static void round_end(struct octo_gateway *gateway, octo_time_ns now,
                       const struct octo_effect *effect)
 {
     const uint32_t at = (uint32_t)(effect->read.id % ROUNDS_MAX);
-    const uint32_t list = DESK_ROUNDS + at;
+    const uint32_t list = INBOUND_ROUNDS + at;
 
     if (gateway->rounds[at] != effect->read.id)
         return;
@@ -423,7 +423,7 @@ static void round_end(struct octo_gateway *gateway, octo_time_ns now,
             settle(gateway, now, number,
                    (struct answer){.status = effect->read.status, .leader = effect->read.leader});
         } else if (octo_gateway_reads_wait(gateway) || !read_answer(gateway, now, number)) {
-            lists_move(&gateway->asks_in, number, DESK_CONFIRMED);
+            lists_move(&gateway->asks_in, number, INBOUND_CONFIRMED);
             gateway->confirmed = octo_max_u64(gateway->confirmed, gateway->applied);
         }
     }
@@ -436,8 +436,8 @@ static void abandoned(struct octo_gateway *gateway, octo_time_ns now)
     const struct answer answer = {
         .status = OCTO_ERR_NOT_LEADER, .doubt = true, .leader = gateway->leader};
 
-    while (gateway->asks_in.heads[DESK_KERNEL].first != 0)
-        settle(gateway, now, gateway->asks_in.heads[DESK_KERNEL].first, answer);
+    while (gateway->asks_in.heads[INBOUND_KERNEL].first != 0)
+        settle(gateway, now, gateway->asks_in.heads[INBOUND_KERNEL].first, answer);
 }
 
 void octo_gateway_effect(struct octo_gateway *gateway, octo_time_ns now,
