@@ -10,7 +10,7 @@ enum { EXIT_HELD = 0, EXIT_BROKEN = 1, EXIT_USAGE = 2, EXIT_HARNESS = 3 };
 
 static const struct {
     const struct sweep_scenario *scenario;
-    octo_node_id struck;
+    octo_node_id affected;
 } worlds[] = {{&sweep_one, 1}, {&sweep_three, 1}, {&sweep_three, 2}, {&sweep_three, 3}};
 
 #define WORLDS (sizeof worlds / sizeof worlds[0])
@@ -152,7 +152,7 @@ static void print_table(const struct sweep_row *rows, uint32_t count, bool quick
         const struct sweep_row *row = &rows[i];
         printf("%-7s %-10s %-13s %4u %9llu %9llu %9llu %6llu %6llu %8llu %6llu %8.1f\n",
                sweep_name(row->sweep), sweep_config_name(row->config), row->scenario->name,
-               row->struck, (unsigned long long)row->points, (unsigned long long)row->runs,
+               row->affected, (unsigned long long)row->points, (unsigned long long)row->runs,
                (unsigned long long)row->same, (unsigned long long)row->out,
                (unsigned long long)row->lost, (unsigned long long)row->diverged,
                (unsigned long long)row->broken, row->seconds);
@@ -182,7 +182,7 @@ static void print_json_row(struct octo_json *list, const struct sweep_row *row)
     octo_json_text(&object, "sweep", sweep_name(row->sweep));
     octo_json_text(&object, "config", sweep_config_name(row->config));
     octo_json_text(&object, "workload", row->scenario->name);
-    octo_json_number(&object, "node", row->struck);
+    octo_json_number(&object, "node", row->affected);
     octo_json_number(&object, "points", row->points);
     octo_json_number(&object, "run", row->runs);
     octo_json_number(&object, "same", row->same);
@@ -223,7 +223,7 @@ static void print_json(const struct sweep_row *rows, uint32_t count, bool exhaus
 
 static bool row_wanted(const struct sweep_row *row, const struct sweep_options *options)
 {
-    const uint32_t turn = row->sweep + row->struck + (row->scenario->nodes > 1);
+    const uint32_t turn = row->sweep + row->affected + (row->scenario->nodes > 1);
 
     if (options->nodes != 0 && options->nodes != row->scenario->nodes)
         return false;
@@ -249,7 +249,7 @@ static int run_all(const struct arguments *arguments)
             *row = (struct sweep_row){.sweep = (enum sweep_kind)sweep,
                                       .config = (enum sweep_config)(world / WORLDS),
                                       .scenario = worlds[world % WORLDS].scenario,
-                                      .struck = worlds[world % WORLDS].struck};
+                                      .affected = worlds[world % WORLDS].affected};
             if (!row_wanted(row, &arguments->options))
                 continue;
             count++;

@@ -46,7 +46,7 @@ struct submission {
     struct simdisk_pending *pending;
     uint8_t kind; /* the operation's */
     uint64_t occurrence;
-    octo_time_ns usual_ns; /* its latency, if the host has said that nothing strikes it; else 0 */
+    octo_time_ns usual_ns; /* its latency, if the host has said that nothing affects it; else 0 */
 };
 
 static inline uint64_t ask(const struct submission *at, enum octo_disk_chance_kind kind)
@@ -56,7 +56,7 @@ static inline uint64_t ask(const struct submission *at, enum octo_disk_chance_ki
     return simdisk_ask(at->host, kind, at->op->file, at->kind, at->occurrence);
 }
 
-void simdisk_struck(struct octo_simdisk *disk, enum octo_disk_chance_kind kind)
+void simdisk_fault_occurs(struct octo_simdisk *disk, enum octo_disk_chance_kind kind)
 {
     disk->stats.faults[kind]++;
 }
@@ -165,7 +165,7 @@ void simdisk_pending_drop(struct octo_simdisk *disk)
 
 /* ---- Submit ---------------------------------------------------------------------------------- */
 
-/* The error that an operation of this kind may be struck by. */
+/* The error that an operation of this kind may be affected by. */
 static enum octo_disk_chance_kind chance_of(uint8_t op)
 {
     static const uint8_t errors[SIMDISK_COUNTED] = {
@@ -183,7 +183,7 @@ static enum octo_disk_chance_kind chance_of(uint8_t op)
     return (enum octo_disk_chance_kind)errors[op];
 }
 
-/* The latency of an operation that nothing strikes; 0 if the host has to be asked one by one. */
+/* The latency of an operation that no fault affects; 0 if the host has to be asked one by one. */
 static octo_time_ns ask_usual(octo_disk_usual *usual, void *context, const struct octo_disk_op *op,
                               uint8_t kind, uint64_t occurrence)
 {
@@ -249,12 +249,12 @@ static inline bool no_space(const struct submission *at)
             : simdisk_cache_has_space(disk, at->pending->file, at->op->offset, at->op->length);
     if (has || ask(at, OCTO_CHANCE_NO_SPACE) == 0)
         return false;
-    simdisk_struck(disk, OCTO_CHANCE_NO_SPACE);
+    simdisk_fault_occurs(disk, OCTO_CHANCE_NO_SPACE);
     at->pending->result = OCTO_ERR_NO_SPACE;
     return true;
 }
 
-/* A write that nothing else struck may go astray once it is in the page cache. */
+/* A write that nothing else affected may go astray once it is in the page cache. */
 static void write_astray(const struct submission *at)
 {
     struct octo_simdisk *disk = at->disk;
@@ -267,7 +267,7 @@ static void write_astray(const struct submission *at)
     }
     if (astray == 0 || !simdisk_lie_room(disk, pending->sector_count, 0))
         return;
-    simdisk_struck(disk, kind);
+    simdisk_fault_occurs(disk, kind);
     simdisk_lie_astray(disk, pending->file, pending->sector_first, pending->sector_count, astray);
 }
 
@@ -280,7 +280,7 @@ static void submit_write(const struct submission *at, uint64_t fault)
         return;
     const uint32_t part = write_part(op->length, fault);
     if (fault != 0)
-        simdisk_struck(disk, OCTO_CHANCE_WRITE_ERROR);
+        simdisk_fault_occurs(disk, OCTO_CHANCE_WRITE_ERROR);
     if (fault == 1 || fault == 2)
         pending->result = OCTO_ERR_IO;
     else
@@ -299,7 +299,7 @@ static void submit_allocate(const struct submission *at, uint64_t fault)
 {
     struct simdisk_pending *pending = at->pending;
     if (fault != 0) {
-        simdisk_struck(at->disk, OCTO_CHANCE_WRITE_ERROR);
+        simdisk_fault_occurs(at->disk, OCTO_CHANCE_WRITE_ERROR);
         pending->result = OCTO_ERR_IO;
         return;
     }
@@ -315,7 +315,7 @@ static void submit_change(const struct submission *at, uint64_t fault)
 {
     struct simdisk_pending *pending = at->pending;
     if (fault != 0) {
-        simdisk_struck(at->disk, OCTO_CHANCE_WRITE_ERROR);
+        simdisk_fault_occurs(at->disk, OCTO_CHANCE_WRITE_ERROR);
         pending->result = OCTO_ERR_IO;
     } else if (at->kind != OCTO_DISK_CREATE || !no_space(at)) {
         pending->result = simdisk_directory_change(at->disk, at->op, &pending->change);
@@ -441,7 +441,7 @@ static void complete_read(struct octo_simdisk *disk, const struct simdisk_pendin
                           uint8_t *scratch, uint32_t scratch_bytes, struct octo_event *event)
 {
     if (pending->fault != 0) {
-        simdisk_struck(disk, OCTO_CHANCE_READ_ERROR);
+        simdisk_fault_occurs(disk, OCTO_CHANCE_READ_ERROR);
         event->disk.result = OCTO_ERR_IO;
         return;
     }
@@ -450,7 +450,7 @@ static void complete_read(struct octo_simdisk *disk, const struct simdisk_pendin
     uint64_t offset = pending->offset;
     uint64_t length = offset >= size ? 0 : octo_min_u64(pending->length, size - offset);
     if (pending->halved && length > 1) {
-        simdisk_struck(disk, OCTO_CHANCE_SHORT_READ);
+        simdisk_fault_occurs(disk, OCTO_CHANCE_SHORT_READ);
         length /= 2;
     }
     if (pending->again) {
@@ -467,7 +467,7 @@ static void complete_read(struct octo_simdisk *disk, const struct simdisk_pendin
     const uint64_t further = (uint64_t)pending->shift * SIMDISK_SLOT_BYTES;
     const bool astray = further > 0 && length > 0 && further < size - offset;
     if (astray) {
-        simdisk_struck(disk, OCTO_CHANCE_MISDIRECTED_READ);
+        simdisk_fault_occurs(disk, OCTO_CHANCE_MISDIRECTED_READ);
         offset += further;
     }
     event->disk.length = (uint32_t)length;
@@ -485,7 +485,7 @@ static void complete_list(struct octo_simdisk *disk, const struct simdisk_pendin
                           uint8_t *scratch, uint32_t scratch_bytes, struct octo_event *event)
 {
     if (pending->fault != 0) {
-        simdisk_struck(disk, OCTO_CHANCE_READ_ERROR);
+        simdisk_fault_occurs(disk, OCTO_CHANCE_READ_ERROR);
         event->disk.result = OCTO_ERR_IO;
         return;
     }
@@ -523,7 +523,7 @@ static void complete_sync(struct octo_simdisk *disk, const struct simdisk_pendin
                           const struct octo_disk_host *host, struct octo_event *event)
 {
     if (pending->fault != 0) {
-        simdisk_struck(disk, OCTO_CHANCE_SYNC_ERROR);
+        simdisk_fault_occurs(disk, OCTO_CHANCE_SYNC_ERROR);
         event->disk.result = OCTO_ERR_IO;
     }
     if (pending->kind == OCTO_DISK_SYNC) {

@@ -63,7 +63,7 @@
 #define SIMDISK_SECTOR_NONE UINT32_MAX /* ends a list; no sector has this number */
 #define SIMDISK_SLOT_NONE   0u
 
-/* ---- Pool: 512-byte slots ------------------------------------------------------------------- */
+/* ---- Pool: 512-byte slots -------------------------------------------------------------------- */
 
 #define SIMDISK_SLOT_BYTES  OCTO_SIMDISK_SECTOR_BYTES
 #define SIMDISK_SLOT_UNIT   64u /* a slot's name is its offset in the arena in these units */
@@ -211,7 +211,7 @@ struct simdisk_file {
     uint32_t users;      /* operations in flight */
     uint32_t changes;    /* unsynced directory changes that name this file */
     /* The hull of what was allocated: writes inside it need no space. What lies between two ranges
-     * counts as allocated too, which only means that it is never struck. */
+     * counts as allocated too, which only means that it is never affected. */
     struct simdisk_extent allocated;
     struct simdisk_extent allocated_done; /* of it, completed: the next SYNC covers it */
     struct simdisk_extent allocated_durable;
@@ -401,8 +401,8 @@ struct octo_simdisk {
 uint64_t simdisk_ask(const struct octo_disk_host *host, enum octo_disk_chance_kind kind,
                      struct octo_file file, uint8_t op, uint64_t occurrence);
 
-/* simdisk_struck counts a fault. */
-void simdisk_struck(struct octo_simdisk *disk, enum octo_disk_chance_kind kind);
+/* simdisk_fault_occurs counts a fault. */
+void simdisk_fault_occurs(struct octo_simdisk *disk, enum octo_disk_chance_kind kind);
 
 /* simdisk_pending_drop ends every operation in flight without a completion: writes and directory
  * changes count as completed, syncs as never submitted. */

@@ -29,7 +29,7 @@ static void resolve_directory(struct octo_simdisk *disk, const struct octo_disk_
         const struct simdisk_change *change = &disk->changes[i];
         if (simdisk_ask(host, OCTO_CHANCE_CRASH_ENTRY, simdisk_file_of(change->name),
                         OCTO_DISK_NONE, change_ordinal(disk, i)) != 0) {
-            simdisk_struck(disk, OCTO_CHANCE_CRASH_ENTRY);
+            simdisk_fault_occurs(disk, OCTO_CHANCE_CRASH_ENTRY);
             simdisk_directory_apply(disk, change, host);
         } else {
             disk->stats.entries_lost++;
@@ -72,7 +72,7 @@ static bool resolve_sector(struct octo_simdisk *disk, uint32_t index, uint32_t n
         simdisk_cache_revert(disk, index, number, sector);
         return false;
     }
-    simdisk_struck(disk, OCTO_CHANCE_CRASH_SECTOR);
+    simdisk_fault_occurs(disk, OCTO_CHANCE_CRASH_SECTOR);
     if (answer > TORN_MAX)
         simdisk_garbage(content, answer);
     simdisk_cut(content, number, disk->files[index].size);
@@ -103,7 +103,7 @@ static uint64_t resolve_size(struct octo_simdisk *disk, uint32_t index, bool *gr
                     OCTO_DISK_NONE, 0);
     if (answer == 0)
         return file->size;
-    simdisk_struck(disk, OCTO_CHANCE_CRASH_SIZE);
+    simdisk_fault_occurs(disk, OCTO_CHANCE_CRASH_SIZE);
     disk->stats.sizes_wrong++;
     *grown = answer == 1;
     return *grown ? file->size : file->durable_size;

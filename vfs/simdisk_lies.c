@@ -111,7 +111,7 @@ static void lie_tell(struct octo_simdisk *disk, struct simdisk_lie *lie,
 
 /* What the disk really holds of a sector is now in slot; reads see it if `show`, or if they saw the
  * lie before. There is room. */
-static void sector_strike(struct octo_simdisk *disk, uint32_t index, uint32_t number,
+static void sector_damage(struct octo_simdisk *disk, uint32_t index, uint32_t number,
                           struct simdisk_sector *sector, uint32_t slot, bool show)
 {
     struct simdisk_lie *lie = lie_make(disk, index, number, sector);
@@ -173,7 +173,7 @@ static void land(struct octo_simdisk *disk, uint32_t index, uint32_t number, uin
     const uint32_t slot = simdisk_pool_take(&disk->pool);
     simdisk_slot_copy(simdisk_slot(&disk->pool, slot), simdisk_content(&disk->pool, content));
     simdisk_cut(simdisk_slot(&disk->pool, slot), number, disk->files[index].durable_size);
-    sector_strike(disk, index, number, sector, slot, false);
+    sector_damage(disk, index, number, sector, slot, false);
 }
 
 static void former_keep(struct octo_simdisk *disk, uint32_t index, uint32_t number, uint32_t slot)
@@ -453,7 +453,7 @@ static bool damage_sector(struct octo_simdisk *disk, uint32_t index, uint32_t nu
         simdisk_pool_give(&disk->pool, slot);
         return false;
     }
-    sector_strike(disk, index, number, sector, slot, true);
+    sector_damage(disk, index, number, sector, slot, true);
     if (damage == OCTO_DAMAGE_UNREADABLE)
         simdisk_lie_find(disk, index, number, sector)->unreadable = true;
     return true;

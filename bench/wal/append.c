@@ -1,5 +1,5 @@
 /* Appends: the log on an idle disk, the log with batches outstanding, and the floor, in turns, so
- * that whatever else goes on on the machine strikes all of them. */
+ * that whatever else goes on on the machine affects all of them. */
 #include "bench/wal/wal.h"
 
 static uint32_t room_of(const struct series *series)

@@ -222,8 +222,8 @@ static void action_body(struct octo_at *at, void *context)
 }
 
 /* Decides whether something happens in this tick, and returns the node that it happens to. */
-static struct octo_at *tick_strikes(struct octo_world *world, uint8_t detail, uint64_t tick,
-                                    uint32_t ppm, uint64_t *bits)
+static struct octo_at *tick_fault_occurs(struct octo_world *world, uint8_t detail, uint64_t tick,
+                                         uint32_t ppm, uint64_t *bits)
 {
     const struct octo_key key = {
         .purpose = OCTO_DECIDE_ENGINE, .detail = detail, .identity = {tick}};
@@ -245,8 +245,8 @@ static void tick_inject(struct octo_world *world, uint64_t tick)
     uint64_t bits;
 
     for (uint32_t i = 0; i < OCTO_ENGINE_ACTIONS_MAX && user->table->actions[i] != NULL; i++) {
-        struct octo_at *const at =
-            tick_strikes(world, (uint8_t)(ENGINE_ACTION + i), tick, user->action_ppm[i], &bits);
+        struct octo_at *const at = tick_fault_occurs(world, (uint8_t)(ENGINE_ACTION + i), tick,
+                                                     user->action_ppm[i], &bits);
         if (at == NULL)
             continue;
         user->causes |= 1u << (CAUSE_ACTIONS + i);
@@ -257,7 +257,7 @@ static void tick_inject(struct octo_world *world, uint64_t tick)
     if (!user_survives(OCTO_FAULT_TERMINATE))
         return;
     struct octo_at *const at =
-        tick_strikes(world, ENGINE_RESTART, tick, world->swarm.terminate_ppm, &bits);
+        tick_fault_occurs(world, ENGINE_RESTART, tick, world->swarm.terminate_ppm, &bits);
     if (at != NULL && octo_at_may_crash(world, at->id)) {
         record_fault(world, OCTO_FAULT_TERMINATE, at->id, 0, at->host->incarnation);
         octo_at_stop(at, crash_down(world, octo_mix(bits + 2)));

@@ -88,7 +88,7 @@ static void links_set(const struct octo_world *world, const struct octo_aimed *a
     plan_line_set_links(line, links);
 }
 
-void aimed_strike(struct octo_world *world)
+void aimed_inject(struct octo_world *world)
 {
     const struct octo_aimed aimed = world->schedule.aimed;
     const enum octo_decision family = AIMS[aimed.how].family;

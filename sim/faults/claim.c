@@ -87,11 +87,11 @@ static void permanent_trace(const struct octo_world *world, char *text, size_t s
     size_t used = (size_t)snprintf(text, size, "; from %" PRIu64 " ms on, ",
                                    (uint64_t)(permanent->began / OCTO_MS));
 
-    for (uint32_t set = permanent->struck; set != 0; set &= set - 1)
+    for (uint32_t set = permanent->affected; set != 0; set &= set - 1)
         used += (size_t)snprintf(text + used, size - used, "%s" SAY_NODE,
-                                 set == permanent->struck ? ""
-                                 : (set & (set - 1)) == 0 ? " and "
-                                                          : ", ",
+                                 set == permanent->affected ? ""
+                                 : (set & (set - 1)) == 0   ? " and "
+                                                            : ", ",
                                  (unsigned)__builtin_ctz(set));
     (void)snprintf(text + used, size - used, " %s%s", fault_words(permanent->fault),
                    ragged ? ", and some links are cut" : "");
@@ -99,7 +99,7 @@ static void permanent_trace(const struct octo_world *world, char *text, size_t s
 
 void claim_broken(struct octo_world *world, octo_time_ns waited, octo_time_ns within)
 {
-    const bool lasts = world->permanent.struck != 0 && !world->quiet;
+    const bool lasts = world->permanent.affected != 0 && !world->quiet;
     char fault[OCTO_WHY_BYTES / 2] = "", nodes[OCTO_WHY_BYTES / 2] = "";
 
     if (lasts)

@@ -273,7 +273,7 @@ static void crash_one(struct octo_world *world, enum octo_fault kind, uint64_t b
     crash_inject(world, &line);
 }
 
-void crash_strike(struct octo_world *world)
+void crash_inject_drawn(struct octo_world *world)
 {
     uint64_t bits = world->schedule.crash;
     const enum octo_fault kind = (enum octo_fault)world->schedule.crash_kind;
@@ -333,7 +333,7 @@ void crash_format_begin(struct octo_world *world)
     }
 }
 
-void crash_format_strike(struct octo_world *world, uint64_t token)
+void crash_format_inject(struct octo_world *world, uint64_t token)
 {
     const octo_node_id id = (octo_node_id)(token >> 8 & 0xff);
     if (world->hosts[id].up && !world->hosts[id].formatted)

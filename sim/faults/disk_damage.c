@@ -101,7 +101,7 @@ static bool too_early(const struct octo_world *world)
 /* Who loses its disk is out for good: what else the swarm configuration has for the impaired nodes
  * comes first.
  */
-static void wipe_strike(struct octo_world *world, uint64_t bits)
+static void wipe_inject(struct octo_world *world, uint64_t bits)
 {
     const octo_node_id id = damage_target(world, bits, true);
 
@@ -113,7 +113,7 @@ static void wipe_strike(struct octo_world *world, uint64_t bits)
     loss_inject(world, &line);
 }
 
-static void swap_strike(struct octo_world *world, uint64_t bits)
+static void swap_inject(struct octo_world *world, uint64_t bits)
 {
     const octo_node_id a = damage_target(world, bits, true);
 
@@ -148,7 +148,7 @@ static void window_inject(struct octo_world *world, const struct octo_plan_line 
         world->ledger.slow_until[id] = world->now + length;
 }
 
-static void window_strike(struct octo_world *world, enum octo_fault kind, uint64_t bits)
+static void window_inject_drawn(struct octo_world *world, enum octo_fault kind, uint64_t bits)
 {
     struct octo_plan_line line = plan_timed_line(OCTO_DECIDE_DAMAGE, kind, wanted(world, bits));
     const octo_time_ns most_ns = kind == OCTO_FAULT_DISK_FULL && world->swarm.nearly_full
@@ -203,14 +203,14 @@ bool damage_possible(const struct octo_world *world, enum octo_fault kind)
     return true;
 }
 
-void damage_strike(struct octo_world *world, enum octo_fault kind, uint64_t bits)
+void damage_inject_drawn(struct octo_world *world, enum octo_fault kind, uint64_t bits)
 {
     if (kind == OCTO_FAULT_DISK_FULL || kind == OCTO_FAULT_DISK_SLOW)
-        window_strike(world, kind, bits);
+        window_inject_drawn(world, kind, bits);
     else if (kind == OCTO_FAULT_DISK_WIPE)
-        wipe_strike(world, bits);
+        wipe_inject(world, bits);
     else if (kind == OCTO_FAULT_DISK_SWAP)
-        swap_strike(world, bits);
+        swap_inject(world, bits);
     else
         world->engine->storage->rot(world, kind, bits);
 }

@@ -28,9 +28,9 @@ struct octo_schedule {
     uint32_t window;                                 /* This numbers the current one, from 1. */
     uint64_t crash, partition, pause, damage;        /* These are the bits of its decisions. */
     uint8_t crash_kind, partition_kind, damage_kind; /* These are the faults that they chose. */
-    uint8_t striking; /* This is the enum octo_decision of the fault being injected, or NONE. */
-    bool timed;       /* That fault comes from timed lines of the plan. */
-    bool injected;    /* It has had an effect. */
+    uint8_t injecting; /* This is the enum octo_decision of the fault being injected, or NONE. */
+    bool timed;        /* That fault comes from timed lines of the plan. */
+    bool injected;     /* It has had an effect. */
 
     uint64_t format[OCTO_SIM_NODES_MAX + 1]; /* This is the downtime after a crash in formatting. */
     uint32_t lived[OCTO_SIM_NODES_MAX + 1];  /* The node had data in this many windows. */
@@ -98,9 +98,9 @@ struct octo_ledger {
 void ledger_draw(struct octo_world *world);
 bool ledger_impaired(const struct octo_world *world, octo_node_id id);
 
-/* damage_strike injects a scheduled disk fault. damage_inject injects that of a timed line, if the
- * fault budget allows it. */
-void damage_strike(struct octo_world *world, enum octo_fault kind, uint64_t bits);
+/* damage_inject_drawn injects a scheduled disk fault. damage_inject injects that of a timed line,
+ * if the fault budget allows it. */
+void damage_inject_drawn(struct octo_world *world, enum octo_fault kind, uint64_t bits);
 void damage_inject(struct octo_world *world, const struct octo_plan_line *line);
 /* damage_possible returns false if too few suitable nodes held data long enough for this kind. */
 bool damage_possible(const struct octo_world *world, enum octo_fault kind);
@@ -113,10 +113,10 @@ struct octo_permanent_phase {
     bool drawn, begun;
     bool ragged; /* Some links of the failed nodes are cut as well. */
     enum octo_fault fault;
-    uint64_t bits;         /* These select the nodes and the number of operations. */
-    uint32_t kept;         /* This many operations are held back for the phase. */
-    uint32_t ended_before; /* This many had ended when it began. */
-    uint32_t core, struck; /* These are the healthy majority and the failed nodes. */
+    uint64_t bits;           /* These select the nodes and the number of operations. */
+    uint32_t kept;           /* This many operations are held back for the phase. */
+    uint32_t ended_before;   /* This many had ended when it began. */
+    uint32_t core, affected; /* These are the healthy majority and the failed nodes. */
     octo_time_ns began;
     octo_time_ns sound_since; /* The core has been free of faults since then. */
 };

@@ -80,7 +80,7 @@ static bool hindered(const struct octo_world *world, octo_node_id id)
 {
     const struct octo_host_node *const host = &world->hosts[id];
     const bool promised = world->permanent.begun && (world->permanent.core >> id & 1) != 0;
-    uint32_t affected = world->quiet ? 0 : world->permanent.struck;
+    uint32_t affected = world->quiet ? 0 : world->permanent.affected;
 
     for (uint32_t action = 0; action < OCTO_SIM_ACTION_COUNT; action++)
         affected |= world->steps.ailing[action];

@@ -232,11 +232,11 @@ static void clock_away(struct octo_world *world, octo_node_id id)
                     fast ? (int64_t)(PERMANENT_DRIFT_MAX_PPM >> octo_range(bits, 7)) : slow);
 }
 
-static void strike(struct octo_world *world, octo_node_id id)
+static void inject(struct octo_world *world, octo_node_id id)
 {
     const enum octo_fault fault = world->permanent.fault;
 
-    world->permanent.struck |= 1u << id;
+    world->permanent.affected |= 1u << id;
     record_fault(world, fault, id, 0, world->permanent.core);
     if (fault != OCTO_FAULT_PARTITION_STAYS && world->permanent.ragged)
         record_fault(world, OCTO_FAULT_PARTITION_STAYS, id, 0, world->permanent.core);
@@ -292,7 +292,7 @@ void permanent_begin(struct octo_world *world)
         (!claim_made(world) || world->engine->survives(world, OCTO_FAULT_PARTITION_STAYS));
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if ((broken & 1u << id) != 0)
-            strike(world, id);
+            inject(world, id);
     }
     world->engine->clients_continue(world);
 }

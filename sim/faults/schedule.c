@@ -1,9 +1,9 @@
 /* The schedule of crashes (crashes.c), partitions and pauses.
  *
  * Virtual time is cut into windows. At the start of each, one decision per family (crash,
- * partition, pause) says whether it strikes, whom, how, when in the window and for how long; a
- * crash and its restart, a cut and its heal are one decision. A kind that is on and has not struck
- * yet is forced, in every second window or in each, so that no run ends before each has struck
+ * partition, pause) says whether it occurs, whom, how, when in the window and for how long; a crash
+ * and its restart, a cut and its heal are one decision. A kind that is on and has not occurred yet
+ * is forced, in every second window or in each, so that no run ends before each has occurred
  * (finish.c waits for it).
  *
  * A drawn fault is first described as a timed line of a plan, and then injected from that line. The
@@ -154,7 +154,7 @@ static bool window_is_last(const struct octo_world *world)
     return world->swarm.faults_to_ns - world->now <= world->swarm.window_ns;
 }
 
-/* Decides for one family; true if it strikes in this window. */
+/* Decides for one family; true if it occurs in this window. */
 static bool family_decide(struct octo_world *world, const struct family *family, uint64_t *bits,
                           uint8_t *kind)
 {
@@ -166,7 +166,7 @@ static bool family_decide(struct octo_world *world, const struct family *family,
     const enum plan_answer answer = world_planned(world, &key, bits, kind);
     if (answer == PLAN_NOTHING)
         return false;
-    if (answer == PLAN_STRIKES) {
+    if (answer == PLAN_INJECTS) {
         world_planned_record(world, &key, *bits, *kind);
         return true;
     }
@@ -270,7 +270,7 @@ static void partition_inject(struct octo_world *world, const struct octo_plan_li
         flap_later(world, schedule->window);
 }
 
-static void strike_partition(struct octo_world *world)
+static void inject_partition(struct octo_world *world)
 {
     const struct octo_schedule *schedule = &world->schedule;
     const uint64_t bits = schedule->partition;
@@ -318,7 +318,7 @@ static void pause_inject(struct octo_world *world, const struct octo_plan_line *
     host_pause(world, id, world->now + plan_line_value(line, VALUE_FOR));
 }
 
-static void strike_pause(struct octo_world *world)
+static void inject_pause(struct octo_world *world)
 {
     const uint32_t nodes = world->options.node_count;
     const uint64_t bits = world->schedule.pause;
@@ -425,7 +425,7 @@ static bool timed_inject(struct octo_world *world, const struct plan_entry *entr
 }
 
 /* Injects all lines of this instant, in their order. */
-static void timed_strike(struct octo_world *world)
+static void timed_inject_due(struct octo_world *world)
 {
     bool majority = false;
 
@@ -457,8 +457,8 @@ void schedule_begin(struct octo_world *world)
     }
 }
 
-/* The family whose strike in a window this is; NONE: it is something else. */
-static enum octo_decision strike_family(enum schedule_what what)
+/* The family whose fault in a window this is; NONE: it is something else. */
+static enum octo_decision inject_family(enum schedule_what what)
 {
     for (uint32_t i = 0; i < FAMILIES; i++) {
         if (families[i].what == what)
@@ -470,23 +470,23 @@ static enum octo_decision strike_family(enum schedule_what what)
 static void drawn_item(struct octo_world *world, uint32_t window, uint64_t token)
 {
     const enum schedule_what what = (enum schedule_what)(token & 0xff);
-    const bool strikes =
+    const bool injects =
         what != WHAT_WINDOW && what != WHAT_FLAP && what != WHAT_HEAL && what != WHAT_AIMED;
 
-    if (world->quiet || (strikes && world_calm(world)))
+    if (world->quiet || (injects && world_calm(world)))
         return;
     switch (what) {
     case WHAT_WINDOW:
         window_begin(world);
         break;
     case WHAT_CRASH:
-        crash_strike(world);
+        crash_inject_drawn(world);
         break;
     case WHAT_AGAIN:
         crash_again(world, window, token);
         break;
     case WHAT_PARTITION:
-        strike_partition(world);
+        inject_partition(world);
         break;
     case WHAT_FLAP:
         partition_flap(world, window);
@@ -497,28 +497,29 @@ static void drawn_item(struct octo_world *world, uint32_t window, uint64_t token
             partition_end(world);
         break;
     case WHAT_PAUSE:
-        strike_pause(world);
+        inject_pause(world);
         break;
     case WHAT_FORMAT:
-        crash_format_strike(world, token);
+        crash_format_inject(world, token);
         break;
     case WHAT_AIMED:
-        aimed_strike(world);
+        aimed_inject(world);
         break;
     case WHAT_DAMAGE:
-        damage_strike(world, (enum octo_fault)world->schedule.damage_kind, world->schedule.damage);
+        damage_inject_drawn(world, (enum octo_fault)world->schedule.damage_kind,
+                            world->schedule.damage);
         break;
     }
 }
 
 void schedule_item(struct octo_world *world, uint32_t window, uint64_t token)
 {
-    const enum octo_decision family = strike_family((enum schedule_what)(token & 0xff));
+    const enum octo_decision family = inject_family((enum schedule_what)(token & 0xff));
 
-    world->schedule.striking = (uint8_t)family;
+    world->schedule.injecting = (uint8_t)family;
     world->schedule.injected = false;
     if (family != OCTO_DECIDE_NONE && timed_due(world) != NULL) {
-        timed_strike(world);
+        timed_inject_due(world);
     } else {
         drawn_item(world, window, token);
         /* A fault without an effect is recorded too: the length of a run is limited in items. */
@@ -528,7 +529,7 @@ void schedule_item(struct octo_world *world, uint32_t window, uint64_t token)
                                                           .timed = true,
                                                           .readable = true});
     }
-    world->schedule.striking = OCTO_DECIDE_NONE;
+    world->schedule.injecting = OCTO_DECIDE_NONE;
 }
 
 void schedule_heal(struct octo_world *world, uint32_t nodes)

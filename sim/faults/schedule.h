@@ -42,16 +42,16 @@ enum {
 /* schedule_leader is the leader; while there is none, the last one; 0 if there never was one. */
 octo_node_id schedule_leader(struct octo_world *world);
 
-/* schedule_inject injects the fault of a timed line now. aimed_strike handles WHAT_AIMED. */
+/* schedule_inject injects the fault of a timed line now. aimed_inject handles WHAT_AIMED. */
 void schedule_inject(struct octo_world *world, const struct octo_plan_line *line);
-void aimed_strike(struct octo_world *world);
+void aimed_inject(struct octo_world *world);
 
 /* crashes.c: what becomes of WHAT_CRASH, WHAT_AGAIN and WHAT_FORMAT. crash_format_begin draws which
  * nodes lose power while they format. */
-void crash_strike(struct octo_world *world);
+void crash_inject_drawn(struct octo_world *world);
 void crash_again(struct octo_world *world, uint32_t window, uint64_t token);
 void crash_format_begin(struct octo_world *world);
-void crash_format_strike(struct octo_world *world, uint64_t token);
+void crash_format_inject(struct octo_world *world, uint64_t token);
 
 /* crash_inject injects the crash of a timed line, if its node is up. crash_majority_count follows
  * the crashes of a majority, and counts the fault if a majority is down or recovering. */

@@ -194,7 +194,7 @@ void steps_heal(struct octo_world *world, uint32_t nodes)
  */
 
 /* To one node; what it comes to lasts until the step ends, or is over at once. */
-static void strike(struct octo_world *world, const struct octo_sim_step *step, octo_node_id id)
+static void inject(struct octo_world *world, const struct octo_sim_step *step, octo_node_id id)
 {
     struct octo_host_node *host = &world->hosts[id];
 
@@ -281,7 +281,7 @@ static void step_begin(struct octo_world *world, uint32_t number, uint16_t whom,
     look(world);
     for (octo_node_id id = 1; id <= world->options.node_count && !world->over; id++) {
         if ((whom >> id & 1) != 0)
-            strike(world, step, id);
+            inject(world, step, id);
     }
     if (step->until == 0)
         steps->left--;

@@ -136,7 +136,7 @@ void simfs_rot_inject(struct fs_volume *volume, const struct octo_plan_line *lin
         return;
     struct fs_page *const page = simfs_page(&inode->content, sector / SECTORS);
     plan_injected(volume->world, line);
-    plan_struck(volume->world, volume->host->id);
+    plan_note_affected(volume->world, volume->host->id);
     if (line->fault == OCTO_FAULT_DISK_UNREADABLE || volume->fs.rules.copy_on_write) {
         page->unreadable[FS_CACHED] |= (uint8_t)(1u << sector % SECTORS);
         page->unreadable[FS_DURABLE] |= (uint8_t)(1u << sector % SECTORS);

@@ -15,7 +15,7 @@ struct fs_volume {
     bool rots;        /* The fault budget allows its sectors to rot. */
     bool aims;        /* Power losses favour the moments at which bugs are likeliest. */
     uint32_t aimed;   /* Power losses are more likely at this many further operations. */
-    uint32_t streak;  /* This many have struck at operations since the last acknowledgement. */
+    uint32_t streak;  /* This many have occurred at operations since the last acknowledgement. */
 };
 
 /* ---- Operations (volume.c) ------------------------------------------------------------------- */

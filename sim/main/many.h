@@ -10,7 +10,7 @@ struct sim_sums {
     uint64_t runs, ok, broken, undecided, different;
     uint64_t known;                       /* of the broken ones: --known lists them */
     uint32_t engine_checks;               /* that any run used */
-    uint64_t calm;                        /* runs in which no fault struck */
+    uint64_t calm;                        /* runs in which no fault occurred */
     uint64_t last;                        /* seed of the last run made */
     uint64_t events, virtual_ns, wall_ns; /* wall: from the first run's begin to the last's end */
     uint64_t acked, failed, unknown, elections, crashes, restarts;

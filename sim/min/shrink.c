@@ -45,7 +45,7 @@ static void lines_remove(struct octo_plan *plan, uint32_t from, uint32_t to)
     plan->count -= to - from;
 }
 
-/* Without the lines of one purpose; number 0: of all that are no strikes. */
+/* Without the lines of one purpose; number 0: of all that are no faults. */
 static bool without_purpose(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct octo_plan *best = &((struct list *)context)->search->best;
@@ -223,7 +223,7 @@ static bool sooner_quiet(void *context, uint32_t number, struct octo_plan *plan)
 
 /* ---- Simpler numbers ------------------------------------------------------------------------- */
 
-/* Every window's strike comes as much earlier as makes the first one come in window `number` + 1.
+/* Every window's fault comes as much earlier as makes the first one come in window `number` + 1.
  */
 static bool sooner_windows(void *context, uint32_t number, struct octo_plan *plan)
 {
@@ -243,7 +243,7 @@ static bool sooner_windows(void *context, uint32_t number, struct octo_plan *pla
     return true;
 }
 
-/* One window's strike comes in window `number` + 1. */
+/* One window's fault comes in window `number` + 1. */
 static bool sooner_window(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct list *list = context;
@@ -306,7 +306,7 @@ static bool simplify_lines(struct min_search *search)
     return any;
 }
 
-/* Another place, moment or length of a strike, for which fewer messages have to pass. */
+/* Another place, moment or length of a fault, for which fewer messages have to pass. */
 static bool other_bits(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct list *list = context;
@@ -318,7 +318,7 @@ static bool other_bits(void *context, uint32_t number, struct octo_plan *plan)
     return true;
 }
 
-static bool sooner_strikes(struct min_search *search)
+static bool sooner_injections(struct min_search *search)
 {
     bool any = false;
     struct list list = {0};
@@ -357,7 +357,7 @@ static void rounds_run(struct min_search *search)
         any = try_list(search, sooner_faults, &list) || any;
         any = try_list(search, sooner_quiet, &list) || any;
         any = simplify_lines(search) || any;
-        any = sooner_strikes(search) || any;
+        any = sooner_injections(search) || any;
         min_progress(search, "round over");
         if (!any || min_stop)
             break;

@@ -197,7 +197,7 @@ static bool rot(struct octo_world *world, octo_node_id id, uint64_t bits, enum o
                       fault, both);
 }
 
-void rot_strike(struct octo_world *world, enum octo_fault fault, uint64_t bits)
+void rot_inject_drawn(struct octo_world *world, enum octo_fault fault, uint64_t bits)
 {
     bool both = fault == OCTO_FAULT_DISK_ROT_DOUBLE;
     octo_node_id id = damage_target(world, bits, both);

@@ -54,7 +54,7 @@ static uint32_t joining_draw(const struct octo_sim_options *options, bool server
     return 1 + (uint32_t)octo_range(bits, options->node_count - 1);
 }
 
-/* A strike, and no part of the swarm configuration: in a plan over the calm base members stay. */
+/* A fault, and no part of the swarm configuration: in a plan over the calm base members stay. */
 void churn_draw(struct octo_world *world)
 {
     const struct octo_sim_options *options = &world->options;

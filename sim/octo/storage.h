@@ -17,7 +17,7 @@ void budget_spend(struct octo_world *world, octo_node_id id, struct octo_file fi
 bool budget_unspent(const struct octo_world *world, octo_node_id id);
 
 /* These are `rot` and `rot_inject` of struct octo_engine_storage. */
-void rot_strike(struct octo_world *world, enum octo_fault fault, uint64_t bits);
+void rot_inject_drawn(struct octo_world *world, enum octo_fault fault, uint64_t bits);
 void rot_inject(struct octo_world *world, const struct octo_plan_line *line);
 
 /* rot_read_back may corrupt a sector that a ready node is about to read. */

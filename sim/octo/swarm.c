@@ -59,7 +59,7 @@ static void draw_storage(struct octo_world *world)
         (uint32_t)swarm_scaled(world, ITEM_SEGMENT, 32, 256) * config->sector_bytes;
     config->snapshot_entries = (uint32_t)swarm_scaled(world, ITEM_SNAPSHOT, 20, 400);
     config->log_keep_entries = (uint32_t)swarm_between(world, ITEM_KEEP, 0, 64);
-    /* A strike, and no part of the swarm configuration: a plan over the calm base has small
+    /* A fault, and no part of the swarm configuration: a plan over the calm base has small
      * sectors. */
     const struct octo_key key = {.purpose = OCTO_DECIDE_SECTOR};
     uint64_t bits;
@@ -75,7 +75,7 @@ static void draw_storage(struct octo_world *world)
 #define SMALL_LOG_SECTORS 28u /* of a segment, on top of the 4 that it has at least */
 
 /* Small segments: batches are longer than one, some failures in a row leave one empty, nearly every
- * batch begins another, and memory (log_fit) and disk run full. A strike for the same reason. */
+ * batch begins another, and memory (log_fit) and disk run full. A fault for the same reason. */
 static void draw_small_log(struct octo_world *world)
 {
     const struct octo_key key = {.purpose = OCTO_DECIDE_SMALL_LOG};
@@ -92,7 +92,7 @@ static void draw_small_log(struct octo_world *world)
 #define SNAPSHOT_WRITE_BYTES 32768u
 
 /* Hosts that bring all that has come before their nodes send and write, as octod does, and whose
- * nodes write snapshots by the megabyte. A strike for the same reason. */
+ * nodes write snapshots by the megabyte. A fault for the same reason. */
 static void draw_turn(struct octo_world *world)
 {
     const struct octo_key key = {.purpose = OCTO_DECIDE_TURN};
@@ -110,7 +110,7 @@ static void draw_turn(struct octo_world *world)
 
 /* Some hosts run without what spares a cluster its needless elections. Nothing may be lost by that;
  * but a leader may be deposed at any time, and one that is cut off stays, so that a permanent-fault
- * phase, which is about being served, goes without this. Strikes for the same reason. */
+ * phase, which is about being served, goes without this. Faults for the same reason. */
 static void draw_guards(struct octo_world *world)
 {
     const struct octo_sim_tuning *tuning = &world->options.tuning;
@@ -167,7 +167,7 @@ static void limits_grow(struct octo_world *world)
 
 /* The seed decides, unless the scenario does. A runaway clock breaks any lease.
  * The permanent-fault phase of bare kernels also counts how often the leader changes. */
-static bool strikes(struct octo_world *world, enum octo_decision purpose, enum octo_tune tune,
+static bool injects(struct octo_world *world, enum octo_decision purpose, enum octo_tune tune,
                     uint64_t *bits)
 {
     const struct octo_key key = {.purpose = (uint8_t)purpose};
@@ -189,7 +189,7 @@ static void draw_leadership(struct octo_world *world)
     replicas_of(world)->lead_asked_ns[LEAD_TRANSFERS] = values[OCTO_TUNE_TRANSFER_EACH];
     replicas_of(world)->lead_asked_ns[LEAD_CAMPAIGNS] = values[OCTO_TUNE_CAMPAIGN_EACH];
     replicas_of(world)->near_reads_ppm = (uint32_t)values[OCTO_TUNE_FOLLOWER_READS];
-    if (strikes(world, OCTO_DECIDE_TRANSFERS, OCTO_TUNE_TRANSFER_EACH, &bits)) {
+    if (injects(world, OCTO_DECIDE_TRANSFERS, OCTO_TUNE_TRANSFER_EACH, &bits)) {
         for (uint32_t what = LEAD_TRANSFERS; what <= LEAD_CAMPAIGNS; what++) {
             bits = octo_mix(bits);
             replicas_of(world)->lead_asked_ns[what] =
@@ -197,10 +197,10 @@ static void draw_leadership(struct octo_world *world)
                             EACH_LEAST_NS + octo_range(bits, EACH_MOST_NS - EACH_LEAST_NS));
         }
     }
-    if (strikes(world, OCTO_DECIDE_LEASES, OCTO_TUNE_LEASE_DRIFT, &bits))
+    if (injects(world, OCTO_DECIDE_LEASES, OCTO_TUNE_LEASE_DRIFT, &bits))
         replicas_of(world)->config.lease_drift_ppm =
             (uint32_t)octo_max_u64(swarm->clock_drift_ppm, DRIFT_LEAST_PPM);
-    if (strikes(world, OCTO_DECIDE_NEAR_READS, OCTO_TUNE_FOLLOWER_READS, &bits))
+    if (injects(world, OCTO_DECIDE_NEAR_READS, OCTO_TUNE_FOLLOWER_READS, &bits))
         replicas_of(world)->near_reads_ppm = NEAR_READS_PPM;
 }
 

@@ -40,7 +40,7 @@ static const struct plan_slot *plan_asked(struct octo_world *world, const struct
 
 /* ---- The calm base --------------------------------------------------------------------------- */
 
-/* What is usual, of decisions that are no strikes: the first of a choice, the shortest delay, and
+/* What is usual, of decisions that are no faults: the first of a choice, the shortest delay, and
  * for what has to differ from node to node or from operation to operation, a constant of its key.
  */
 static uint64_t calm_bits(const struct octo_key *key)
@@ -134,7 +134,7 @@ static void record(const struct octo_world *world, const struct octo_key *key, u
         line = current.entry->line;
     }
     if (fault == 0)
-        line.at_ns = world->now; /* what a window has in store comes later: plan_struck */
+        line.at_ns = world->now; /* what a window has in store comes later: plan_note_affected */
     current.recorded = plan_record_line(&line);
 }
 
@@ -178,18 +178,18 @@ __attribute__((noinline)) bool world_chance_planned(struct octo_world *world,
                                                     bool forced, uint64_t *bits)
 {
     const struct plan_slot *line = plan_asked(world, key);
-    bool strikes = false;
+    bool injects = false;
 
     if (line != NULL) {
         *bits = line->bits;
-        strikes = !line->none;
+        injects = !line->none;
     } else if (!needs_line(world, key)) {
         *bits = seeded_bits(world, key);
-        strikes = (forced && !plan_calm(world)) || octo_strikes(*bits, ppm);
+        injects = (forced && !plan_calm(world)) || octo_strikes(*bits, ppm);
     }
-    if (strikes && recorder != NULL)
+    if (injects && recorder != NULL)
         record(world, key, *bits, 0);
-    return strikes;
+    return injects;
 }
 
 enum plan_answer world_planned(struct octo_world *world, const struct octo_key *key, uint64_t *bits,
@@ -200,7 +200,7 @@ enum plan_answer world_planned(struct octo_world *world, const struct octo_key *
     if (line != NULL) {
         *bits = line->bits;
         *fault = line->fault;
-        return line->none ? PLAN_NOTHING : PLAN_STRIKES;
+        return line->none ? PLAN_NOTHING : PLAN_INJECTS;
     }
     if (needs_line(world, key))
         return PLAN_NOTHING;
@@ -215,16 +215,16 @@ void world_planned_record(const struct octo_world *world, const struct octo_key 
         record(world, key, bits, fault);
 }
 
-void plan_struck(const struct octo_world *world, octo_node_id id)
+void plan_note_affected(const struct octo_world *world, octo_node_id id)
 {
-    const uint8_t striking = world->schedule.striking;
+    const uint8_t injecting = world->schedule.injecting;
 
-    if (recorder == NULL || recorder->form == OCTO_PLAN_READABLE || striking == OCTO_DECIDE_NONE ||
+    if (recorder == NULL || recorder->form == OCTO_PLAN_READABLE || injecting == OCTO_DECIDE_NONE ||
         world->schedule.timed)
         return;
     for (uint32_t i = recorder->count; i-- > 0;) {
         struct octo_plan_line *line = &recorder->lines[i];
-        if (line->fault == 0 || line->timed || line->key.purpose != striking)
+        if (line->fault == 0 || line->timed || line->key.purpose != injecting)
             continue;
         line->at_ns = world->now;
         line->struck |= (uint16_t)(1u << id);
@@ -279,7 +279,7 @@ uint64_t plan_value_refused(struct octo_world *world, enum plan_value name, uint
 
 void plan_injected(struct octo_world *world, const struct octo_plan_line *line)
 {
-    if (world->schedule.striking == OCTO_DECIDE_NONE)
+    if (world->schedule.injecting == OCTO_DECIDE_NONE)
         return; /* The fault belongs to a decision that has a line of its own. */
     world->schedule.injected = true;
     if (recorder == NULL || (recorder->form != OCTO_PLAN_READABLE && !world->schedule.timed))

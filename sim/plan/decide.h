@@ -21,7 +21,7 @@ bool world_chance_planned(struct octo_world *world, const struct octo_key *key, 
 enum plan_answer {
     PLAN_SILENT,  /* The seed decides. */
     PLAN_NOTHING, /* No fault occurs. */
-    PLAN_STRIKES, /* The fault in *fault occurs. */
+    PLAN_INJECTS, /* The fault in *fault occurs. */
 };
 
 /* world_planned returns what the plan says about a decision that selects a kind of fault. The
@@ -39,9 +39,9 @@ uint64_t plan_value_refused(struct octo_world *world, enum plan_value name, uint
 void plan_resume(struct octo_world *world, const struct octo_key *key);
 
 /* plan_injected is called just before the schedule injects a fault, with its timed line.
- * plan_struck names a node that the fault hits, for the comments of a recording. */
+ * plan_note_affected names a node that the fault hits, for the comments of a recording. */
 void plan_injected(struct octo_world *world, const struct octo_plan_line *line);
-void plan_struck(const struct octo_world *world, octo_node_id id);
+void plan_note_affected(const struct octo_world *world, octo_node_id id);
 
 /* plan_calm returns true if nothing happens except what the plan says. plan_quiet_ns and
  * plan_permanent_ns then return when the healing phase and the permanent-fault phase begin. */

@@ -180,7 +180,7 @@ static bool field_parse(char *word, struct octo_plan_line *line, struct fields *
     return true;
 }
 
-/* The strikes of windows, and the permanent-fault phase, say which fault it is, and the other
+/* The faults of windows, and the permanent-fault phase, say which fault it is, and the other
  * decisions do not. */
 static bool fault_fits(const struct octo_plan_line *line)
 {

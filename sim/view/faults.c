@@ -105,7 +105,7 @@ static void watch(struct view *view, uint32_t band)
     view->cutting[view->cutting_count++] = band;
 }
 
-/* ---- What strikes ---------------------------------------------------------------------------- */
+/* ---- What occurs ----------------------------------------------------------------------------- */
 
 static bool partition(struct view *view, struct text kind, const struct parts *parts, uint32_t line)
 {
@@ -151,7 +151,7 @@ static bool is_one_of(struct text word, const char *const *names)
     return false;
 }
 
-bool faults_struck(struct view *view, const struct parts *parts, uint32_t line)
+bool faults_affected(struct view *view, const struct parts *parts, uint32_t line)
 {
     static const char *const lasting[] = {"disk-full", "disk-slow", NULL};
     static const char *const staying[] = {"node-deaf",       "node-mute",       "node-alone",
@@ -172,7 +172,7 @@ bool faults_struck(struct view *view, const struct parts *parts, uint32_t line)
         return true;
     }
     if (kind.size > 8 && memcmp(kind.at, "message-", 8) == 0)
-        return messages_struck(view, parts, line);
+        return messages_affected(view, parts, line);
     if (is_one_of(kind, staying))
         return stays(view, kind, parts, line);
     if (kind.size > 10 && memcmp(kind.at, "partition-", 10) == 0)

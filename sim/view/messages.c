@@ -190,8 +190,8 @@ bool messages_arrived(struct view *view, const struct parts *parts, uint32_t lin
 
 /* ---- Faults ---------------------------------------------------------------------------------- */
 
-/* The first message of the last event to that node that nothing has struck yet. */
-static uint32_t find_struck(const struct view *view, uint8_t from, uint8_t to)
+/* The first message of the last event to that node that nothing has occurred yet. */
+static uint32_t find_affected(const struct view *view, uint8_t from, uint8_t to)
 {
     for (uint32_t row = view->send_line; row < view->messages.count; row++) {
         const struct message_row *const message = message_at(view, row);
@@ -201,7 +201,7 @@ static uint32_t find_struck(const struct view *view, uint8_t from, uint8_t to)
     return VIEW_NONE;
 }
 
-bool messages_struck(struct view *view, const struct parts *parts, uint32_t line)
+bool messages_affected(struct view *view, const struct parts *parts, uint32_t line)
 {
     struct text words = parts->detail;
     uint64_t event;
@@ -209,7 +209,7 @@ bool messages_struck(struct view *view, const struct parts *parts, uint32_t line
     const struct text fault = text_word(&words);
     const uint8_t to = text_node(text_word(&words));
     const uint32_t row = name_of(words, &event, &number) ? find_by_name(view, event, number)
-                                                         : find_struck(view, parts->node, to);
+                                                         : find_affected(view, parts->node, to);
     if (parts->node == 0 || to == 0 || row == VIEW_NONE)
         return true;
     struct message_row *const message = message_at(view, row);

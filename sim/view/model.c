@@ -291,7 +291,7 @@ static bool deal(struct view *view, const struct parts *parts, uint32_t line)
     case WHAT_HALT:
         return mark_add(view, "halt", parts->node, parts->time, line);
     case WHAT_FAULT:
-        return faults_struck(view, parts, line) && crashed(view, parts, line);
+        return faults_affected(view, parts, line) && crashed(view, parts, line);
     case WHAT_NOTE:
         return mark_add(view, "note", 0, parts->time, line);
     case WHAT_CALM:

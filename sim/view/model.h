@@ -294,10 +294,10 @@ struct line_row *view_line_at(const struct view *view, uint32_t line);
 /* Each takes what its name says from a line; false: no memory. */
 bool messages_sent(struct view *view, const struct parts *parts, uint32_t line);
 bool messages_arrived(struct view *view, const struct parts *parts, uint32_t line);
-bool messages_struck(struct view *view, const struct parts *parts, uint32_t line);
+bool messages_affected(struct view *view, const struct parts *parts, uint32_t line);
 bool messages_end(struct view *view);
 
-bool faults_struck(struct view *view, const struct parts *parts, uint32_t line);
+bool faults_affected(struct view *view, const struct parts *parts, uint32_t line);
 void faults_heard(struct view *view, uint8_t from, uint8_t to, double sent); /* the link is open */
 bool faults_disk(struct view *view, const struct parts *parts, uint32_t line);
 bool faults_down(struct view *view, uint8_t node, double time);

@@ -176,8 +176,8 @@ void client_back_off(struct octo_world *world, uint32_t number)
 
 /* ---- Faults ---------------------------------------------------------------------------------- */
 
-static bool client_strikes(struct octo_world *world, uint32_t number, enum octo_fault fault,
-                           const struct octo_key *key, uint32_t ppm, uint64_t *bits)
+static bool client_fault_occurs(struct octo_world *world, uint32_t number, enum octo_fault fault,
+                                const struct octo_key *key, uint32_t ppm, uint64_t *bits)
 {
     if (world_calm(world) || !world->swarm.on[fault])
         return false;
@@ -192,7 +192,7 @@ octo_time_ns client_crash_time(struct octo_world *world, uint32_t number)
     const uint32_t ppm = world->swarm.client_crash_ppm;
     uint64_t bits;
 
-    if (!client_strikes(world, number, OCTO_FAULT_CLIENT_CRASH, &key, ppm, &bits))
+    if (!client_fault_occurs(world, number, OCTO_FAULT_CLIENT_CRASH, &key, ppm, &bits))
         return OCTO_NEVER;
     const uint64_t delay = octo_mix(bits);
     octo_time_ns after = 0;
@@ -218,8 +218,8 @@ bool client_duplicates(struct octo_world *world, uint32_t number, octo_time_ns *
     uint64_t bits;
 
     key.attempt = client->attempt;
-    if (!client_strikes(world, number, OCTO_FAULT_CLIENT_DUPLICATE, &key,
-                        world->swarm.client_duplicate_ppm, &bits))
+    if (!client_fault_occurs(world, number, OCTO_FAULT_CLIENT_DUPLICATE, &key,
+                             world->swarm.client_duplicate_ppm, &bits))
         return false;
     *late =
         world_value(world, VALUE_DELAY, octo_range(octo_mix(bits), 2 * world->swarm.timeout_ns));

@@ -181,9 +181,9 @@ static struct octo_key question_key(const struct octo_world *world, octo_node_id
     };
 }
 
-/* What struck, and how. */
-static uint64_t answer_struck(struct octo_world *world, octo_node_id id, uint64_t bits,
-                              const struct octo_disk_question *question)
+/* What occurred, and how. */
+static uint64_t answer_faulted(struct octo_world *world, octo_node_id id, uint64_t bits,
+                               const struct octo_disk_question *question)
 {
     if (question->kind == OCTO_CHANCE_READ_ERROR)
         return answer_error(world, id, bits, 1, OCTO_FAULT_DISK_READ_ERROR, question);
@@ -196,7 +196,7 @@ static uint64_t answer_struck(struct octo_world *world, octo_node_id id, uint64_
     return answer_lie(world, id, bits, question);
 }
 
-/* A fault that strikes with a rate: most questions, and nearly always the answer is no. */
+/* A fault that occurs with a rate: most questions, and nearly always the answer is no. */
 static uint64_t answer_rate(struct octo_world *world, octo_node_id id,
                             const struct octo_disk_question *question)
 {
@@ -212,7 +212,7 @@ static uint64_t answer_rate(struct octo_world *world, octo_node_id id,
     uint64_t bits;
     if (!world_chance(world, &key, ppm, false, &bits))
         return 0;
-    return answer_struck(world, id, bits, question);
+    return answer_faulted(world, id, bits, question);
 }
 
 static uint64_t disk_answer(struct octo_world *world, octo_node_id id,
@@ -247,8 +247,8 @@ __attribute__((noinline)) static uint64_t disk_ask(void *context,
 }
 
 /* Whether the seed has any of these kinds strike the operation. */
-static inline bool any_strikes(const struct octo_swarm *swarm, const struct octo_key_stem *stem,
-                               uint32_t kinds)
+static inline bool any_fault_occurs(const struct octo_swarm *swarm,
+                                    const struct octo_key_stem *stem, uint32_t kinds)
 {
     for (; kinds != 0; kinds &= kinds - 1) {
         const uint8_t kind = (uint8_t)__builtin_ctz(kinds);
@@ -270,7 +270,7 @@ __attribute__((always_inline)) static inline uint64_t disk_usual(
         return 0;
     const struct octo_key key = question_key(world, host->id, latency);
     const struct octo_key_stem stem = octo_stem_of(world->options.seed, &key);
-    if (!world_calm(world) && any_strikes(&world->swarm, &stem, kinds))
+    if (!world_calm(world) && any_fault_occurs(&world->swarm, &stem, kinds))
         return 0;
     const uint64_t bits = octo_stem_seeded(&stem, OCTO_DECIDE_DISK, OCTO_CHANCE_LATENCY);
     return stalls(world, host->id, bits) ? 0
@@ -307,7 +307,7 @@ __attribute__((noinline)) OCTO_FLAT void host_disk_submit(struct octo_host_node 
     world_at_named(world, due, OCTO_ITEM_DISK, host->id, incarnation | slot, op->id + incarnation);
 }
 
-__attribute__((noinline)) static void crash_at_io_strike(struct octo_host_node *host,
+__attribute__((noinline)) static void crash_at_io_inject(struct octo_host_node *host,
                                                          const struct octo_disk_op *op,
                                                          uint64_t bits)
 {
@@ -340,7 +340,7 @@ bool host_crash_at_io(struct octo_host_node *host, const struct octo_disk_op *op
     uint64_t bits;
     if (!world_chance(world, &key, world->swarm.crash_at_io_ppm * weight, false, &bits))
         return false;
-    crash_at_io_strike(host, op, octo_mix(bits));
+    crash_at_io_inject(host, op, octo_mix(bits));
     return true;
 }
 

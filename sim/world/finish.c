@@ -1,6 +1,6 @@
 /* The end of a run: when faults stop, and whether the cluster recovers.
  *
- * Faults stop when every operation has ended and every scheduled kind has struck, or at the
+ * Faults stop when every operation has ended and every scheduled kind has occurred, or at the
  * configured end. Then everything is healed and the cluster has to come to rest: it has a leader,
  * no operation is pending, and the engine has nothing left to do. Liveness is violated if heal_ns
  * pass in which no operation ends and no node catches up. That time starts when earlier pauses and
@@ -211,7 +211,7 @@ static void look_lull(struct octo_world *world)
         world->over = true;
 }
 
-/* A kind that still has not struck is waited for, but not for ever; likewise what a scenario
+/* A kind that still has not occurred is waited for, but not for ever; likewise what a scenario
  * requires. The wait begins after the fault-free interval, which lasts as long as the operator's
  * procedures do. */
 static bool faults_over(const struct octo_world *world)

@@ -214,8 +214,8 @@ octo_time_ns network_latency(struct octo_world *world, const struct octo_key *ke
                        network_latency_of(world, key, world_decide(world, key)));
 }
 
-bool network_strikes(struct octo_world *world, struct octo_key *key, enum octo_decision purpose,
-                     uint32_t ppm, uint64_t *bits)
+bool network_fault_occurs(struct octo_world *world, struct octo_key *key,
+                          enum octo_decision purpose, uint32_t ppm, uint64_t *bits)
 {
     if (ppm == 0 || world_calm(world))
         return false;
@@ -270,7 +270,7 @@ octo_time_ns network_late(struct octo_world *world, struct octo_key *key, uint32
     const struct octo_swarm *const swarm = &world->swarm;
     const octo_time_ns wait =
         bandwidth_wait(world, key, size) + permanent_message_delay(world, endpoint(key->actor));
-    if (!network_strikes(world, key, OCTO_DECIDE_MESSAGE_DELAYED, swarm->delay_ppm, &bits))
+    if (!network_fault_occurs(world, key, OCTO_DECIDE_MESSAGE_DELAYED, swarm->delay_ppm, &bits))
         return wait;
     const octo_time_ns delay =
         world_value(world, VALUE_DELAY, 1 + octo_range(octo_mix(bits), swarm->delay_ns + 1));
@@ -315,7 +315,7 @@ static void launch(struct octo_world *world, uint8_t channel, struct octo_key *k
     const uint32_t number = stow(world, channel, key, bytes, size);
     if (number == SLOT_NONE)
         return;
-    if (network_strikes(world, key, OCTO_DECIDE_MESSAGE_CORRUPTED, swarm->corrupt_ppm, &bits))
+    if (network_fault_occurs(world, key, OCTO_DECIDE_MESSAGE_CORRUPTED, swarm->corrupt_ppm, &bits))
         network_corrupt(world, key->actor, key->target, slot_at(world->network, number)->bytes,
                         size, bits);
 
@@ -324,13 +324,13 @@ static void launch(struct octo_world *world, uint8_t channel, struct octo_key *k
     arrival_queue(world, key, when, number);
 }
 
-static inline bool seed_strikes(const struct octo_key_stem *stem, enum octo_decision purpose,
+static inline bool seed_injects(const struct octo_key_stem *stem, enum octo_decision purpose,
                                 uint8_t detail, uint32_t ppm)
 {
     return ppm != 0 && octo_strikes(octo_stem_seeded(stem, (uint8_t)purpose, detail), ppm);
 }
 
-/* Nearly always the seed decides, and nothing strikes: how long the message then takes, as launch
+/* Nearly always the seed decides, and no fault affects: how long the message then takes, as launch
  * would have it, by decisions that share most of their hash. 0: they have to be asked for. */
 static octo_time_ns usual_of(const struct octo_world *world, const struct octo_key *key)
 {
@@ -341,10 +341,10 @@ static octo_time_ns usual_of(const struct octo_world *world, const struct octo_k
     if (!world->seeded || swarm->bandwidth_bytes != 0)
         return 0;
     if (!world_calm(world) &&
-        (seed_strikes(&stem, OCTO_DECIDE_MESSAGE_LOST, type, network_loss(world, key)) ||
-         seed_strikes(&stem, OCTO_DECIDE_MESSAGE_DELAYED, type, swarm->delay_ppm) ||
-         seed_strikes(&stem, OCTO_DECIDE_MESSAGE_DUPLICATED, type, swarm->duplicate_ppm) ||
-         seed_strikes(&stem, OCTO_DECIDE_MESSAGE_CORRUPTED, type, swarm->corrupt_ppm)))
+        (seed_injects(&stem, OCTO_DECIDE_MESSAGE_LOST, type, network_loss(world, key)) ||
+         seed_injects(&stem, OCTO_DECIDE_MESSAGE_DELAYED, type, swarm->delay_ppm) ||
+         seed_injects(&stem, OCTO_DECIDE_MESSAGE_DUPLICATED, type, swarm->duplicate_ppm) ||
+         seed_injects(&stem, OCTO_DECIDE_MESSAGE_CORRUPTED, type, swarm->corrupt_ppm)))
         return 0;
     return permanent_message_delay(world, endpoint(key->actor)) +
            network_latency_of(world, key,
@@ -358,12 +358,13 @@ __attribute__((noinline)) static void carry_asking(struct octo_world *world, uin
 {
     uint64_t bits = 0;
 
-    if (network_strikes(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key), &bits)) {
+    if (network_fault_occurs(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key),
+                             &bits)) {
         record_fault(world, OCTO_FAULT_MESSAGE_LOST, key.actor, key.target, octo_key_hash(0, &key));
         return;
     }
-    const bool twice = network_strikes(world, &key, OCTO_DECIDE_MESSAGE_DUPLICATED,
-                                       world->swarm.duplicate_ppm, &bits);
+    const bool twice = network_fault_occurs(world, &key, OCTO_DECIDE_MESSAGE_DUPLICATED,
+                                            world->swarm.duplicate_ppm, &bits);
     launch(world, channel, &key, bytes, size);
     if (!twice)
         return;

@@ -44,11 +44,11 @@ octo_time_ns network_latency_of(const struct octo_world *world, const struct oct
                                 uint64_t bits);
 octo_time_ns network_latency(struct octo_world *world, const struct octo_key *key);
 
-/* network_strikes asks about one kind of fault of the message under key: false at once when it is
- * off. network_late: how much longer than usual it takes. network_corrupt flips one to three bits,
- * drawn from what the decision left over. */
-bool network_strikes(struct octo_world *world, struct octo_key *key, enum octo_decision purpose,
-                     uint32_t ppm, uint64_t *bits);
+/* network_fault_occurs asks about one kind of fault of the message under key: false at once when it
+ * is off. network_late: how much longer than usual it takes. network_corrupt flips one to three
+ * bits, drawn from what the decision left over. */
+bool network_fault_occurs(struct octo_world *world, struct octo_key *key,
+                          enum octo_decision purpose, uint32_t ppm, uint64_t *bits);
 octo_time_ns network_late(struct octo_world *world, struct octo_key *key, uint32_t size);
 void network_corrupt(struct octo_world *world, octo_node_id from, octo_node_id to, uint8_t *bytes,
                      uint32_t size, uint64_t bits);

@@ -117,7 +117,8 @@ octo_time_ns socket_transit_ns(struct octo_world *world, struct octo_key key, ui
     octo_time_ns late = network_late(world, &key, size);
     uint64_t bits;
 
-    if (network_strikes(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key), &bits)) {
+    if (network_fault_occurs(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key),
+                             &bits)) {
         record_fault(world, OCTO_FAULT_MESSAGE_LOST, key.actor, key.target, size);
         late += resend_ns;
     }
@@ -134,14 +135,14 @@ uint8_t *socket_packet_send(struct octo_world *world, struct socket *from, octo_
 
 /* Something on the path resets both ends, and a prefix of the bytes may still arrive. Between peers
  * it may instead forget the connection, as a firewall does. */
-static bool reset_strikes(struct octo_world *world, struct socket *from, const uint8_t *bytes,
-                          uint32_t size)
+static bool reset_occurs(struct octo_world *world, struct socket *from, const uint8_t *bytes,
+                         uint32_t size)
 {
     struct octo_key key = socket_key(from, OCTO_DECIDE_CONNECTION_RESET);
     const uint32_t ppm = is_local(from) ? 0 : world->swarm.reset_ppm;
     uint64_t bits;
 
-    if (!network_strikes(world, &key, OCTO_DECIDE_CONNECTION_RESET, ppm, &bits))
+    if (!network_fault_occurs(world, &key, OCTO_DECIDE_CONNECTION_RESET, ppm, &bits))
         return false;
     record_fault(world, OCTO_FAULT_CONNECTION_RESET, key.actor, key.target, from->stream->number);
     if (from->stream->path == STREAM_PEER && octo_strikes(octo_mix(~bits), FORGETS_PPM)) {
@@ -182,7 +183,7 @@ void socket_write(struct octo_world *world, struct socket *socket, const void *d
     uint64_t bits;
 
     octo_assert(socket->handler != NULL);
-    if (size == 0 || socket->shut || reset_strikes(world, socket, bytes, size))
+    if (size == 0 || socket->shut || reset_occurs(world, socket, bytes, size))
         return;
     const struct octo_key key = socket_key(socket, OCTO_DECIDE_STREAM);
     const octo_time_ns resend_ns = 2 * network_latency_of(world, &key, 0) + RETRANSMIT_NS;

@@ -12,7 +12,7 @@ __attribute__((noinline)) void record_fault(struct octo_world *world, enum octo_
     octo_assert((uint32_t)fault < OCTO_FAULT_COUNT);
     world->faults[fault]++;
     harms_fault(world, fault, a, b, detail);
-    plan_struck(world, a);
+    plan_note_affected(world, a);
     const uint64_t who = (uint64_t)a << 16 | (uint64_t)b << 24;
     world->hash = record_chain(world->hash, RECORD_FAULT | who | (uint64_t)fault, detail);
     world->hash = record_chain(world->hash, world->now, world->events);

@@ -53,7 +53,7 @@ struct octo_world {
     bool quiet;  /* The healing phase began at quiet_since. */
     bool strict; /* The healing phase is over, and the engine's strict phase has begun. */
     octo_time_ns quiet_since;
-    octo_time_ns strikes_to; /* This is swarm.faults_to_ns, or 0 while world_healed is true. */
+    octo_time_ns faults_until; /* This is swarm.faults_to_ns, or 0 while world_healed is true. */
 
     struct octo_host_node hosts[OCTO_SIM_NODES_MAX + 1]; /* Index 0 is unused. */
     uint8_t *scratch;                                    /* Disk reads return their data here. */
@@ -122,13 +122,13 @@ static inline bool world_healed(const struct octo_world *world)
 /* world_calm_follow must be called whenever the result of world_healed changes. */
 static inline void world_calm_follow(struct octo_world *world)
 {
-    world->strikes_to = world_healed(world) ? 0 : world->swarm.faults_to_ns;
+    world->faults_until = world_healed(world) ? 0 : world->swarm.faults_to_ns;
 }
 
 /* world_calm returns true if no new fault may be injected now. Earlier ones may still last. */
 static inline bool world_calm(const struct octo_world *world)
 {
-    return world->now >= world->strikes_to || world->now < world->swarm.faults_from_ns;
+    return world->now >= world->faults_until || world->now < world->swarm.faults_from_ns;
 }
 
 /* lull_ahead returns true if operations are held back until the fault-free interval is over. */
@@ -141,7 +141,7 @@ static inline bool lull_ahead(const struct octo_world *world)
 static inline bool permanent_fault_on(const struct octo_world *world, octo_node_id id,
                                       enum octo_fault fault)
 {
-    return world->permanent.fault == fault && (world->permanent.struck & 1u << id) != 0 &&
+    return world->permanent.fault == fault && (world->permanent.affected & 1u << id) != 0 &&
            !world->quiet;
 }
 

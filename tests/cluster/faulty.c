@@ -34,7 +34,7 @@ struct faults {
     _Atomic int64_t hangs;       /* writes and syncs do not return */
     _Atomic int64_t system;      /* the type of the file system; 0: the real one */
     _Atomic int64_t calls;       /* counted here: writes and syncs */
-    _Atomic int64_t struck;      /* and those of them that were not let through as they were */
+    _Atomic int64_t affected;    /* and those of them that were not let through as they were */
     _Atomic int64_t bad_reads;   /* and reads that met a range */
     _Atomic int64_t range_count;
     struct range ranges[RANGES_MAX];
@@ -71,11 +71,11 @@ __attribute__((constructor)) static void begin(void)
     (void)close(file);
 }
 
-static bool strikes(int64_t one_in, int64_t call)
+static bool injects(int64_t one_in, int64_t call)
 {
     if (one_in == 0 || call % one_in != 0)
         return false;
-    atomic_fetch_add(&faults->struck, 1);
+    atomic_fetch_add(&faults->affected, 1);
     return true;
 }
 
@@ -152,13 +152,13 @@ ssize_t pwrite64(int file, const void *bytes, size_t size, off_t offset)
     REAL(pwrite64);
     const int64_t call = call_begin();
 
-    if (faults->full != 0 && grows(file, offset + (off_t)size) && strikes(1, call))
+    if (faults->full != 0 && grows(file, offset + (off_t)size) && injects(1, call))
         return fail(ENOSPC);
-    if (strikes(faults->fail_one_in, call)) {
+    if (injects(faults->fail_one_in, call)) {
         (void)real(file, bytes, half(file, size), offset);
         return fail(EIO);
     }
-    return real(file, bytes, strikes(faults->cut_one_in, call) ? half(file, size) : size, offset);
+    return real(file, bytes, injects(faults->cut_one_in, call) ? half(file, size) : size, offset);
 }
 
 int fdatasync(int file)
@@ -170,16 +170,16 @@ int fdatasync(int file)
         const struct timespec pause = {.tv_sec = faults->stall_us / 1000000,
                                        .tv_nsec = faults->stall_us % 1000000 * 1000};
         (void)nanosleep(&pause, NULL);
-        (void)strikes(1, call);
+        (void)injects(1, call);
     }
-    return strikes(faults->fail_one_in, call) ? fail(EIO) : real(file);
+    return injects(faults->fail_one_in, call) ? fail(EIO) : real(file);
 }
 
 int fallocate64(int file, int mode, off_t offset, off_t size)
 {
     REAL(fallocate64);
 
-    if (faults->full != 0 && grows(file, offset + size) && strikes(1, 1))
+    if (faults->full != 0 && grows(file, offset + size) && injects(1, 1))
         return fail(ENOSPC);
     return real(file, mode, offset, size);
 }

@@ -123,15 +123,15 @@ static bool model_damage_sector(struct inode *inode, uint32_t i, enum octo_disk_
 static uint32_t model_damage(uint32_t name, uint64_t offset, uint64_t length,
                              enum octo_disk_damage damage, uint64_t bits)
 {
-    uint32_t struck = 0;
+    uint32_t affected = 0;
     if (m->durable_names[name] == NOBODY || length == 0)
         return 0;
     struct inode *inode = &m->inodes[m->durable_names[name]];
     for (uint32_t i = 0; i < SECTORS; i++) {
         if ((i + 1) * SECTOR > offset && i * SECTOR < offset + length)
-            struck += model_damage_sector(inode, i, damage, bits);
+            affected += model_damage_sector(inode, i, damage, bits);
     }
-    return struck;
+    return affected;
 }
 
 static void model_heal(void)

@@ -57,17 +57,17 @@ Test(decision, rates_are_as_asked)
 {
     static const uint32_t rates[] = {0, 100, 10000, 250000, 999999, 1000000};
     for (size_t i = 0; i < sizeof rates / sizeof rates[0]; i++) {
-        uint64_t struck = 0;
+        uint64_t affected = 0;
         const uint64_t count = 1000000;
         for (uint64_t n = 0; n < count; n++) {
             struct octo_key key = plain;
             key.identity[1] = n;
-            struck += octo_strikes(octo_base_seeded(17, &key), rates[i]);
+            affected += octo_strikes(octo_base_seeded(17, &key), rates[i]);
         }
         const double expected = rates[i];
         const double width = 6 * __builtin_sqrt(expected * (1 - expected / 1e6)) + 0.5;
-        cr_assert(__builtin_fabs((double)struck - expected) <= width, "%u: %llu", rates[i],
-                  (unsigned long long)struck);
+        cr_assert(__builtin_fabs((double)affected - expected) <= width, "%u: %llu", rates[i],
+                  (unsigned long long)affected);
     }
 }
 

@@ -42,7 +42,7 @@ static bool run_to_lull(struct octo_world *world)
     return world->lull.on;
 }
 
-Test(lull, nothing_strikes_or_begins_in_it_and_all_goes_on_behind_it)
+Test(lull, no_fault_or_operation_begins_in_it_and_the_run_resumes_after_it)
 {
     uint64_t later = 0;
 

@@ -160,7 +160,7 @@ Test(plan, one_line_is_one_fault_and_others_are_reported)
     octo_plan_free(&plan);
 }
 
-Test(plan, line_that_says_none_takes_a_strike_out_of_a_seeded_run)
+Test(plan, line_that_says_none_removes_a_fault_from_a_seeded_run)
 {
     char error[OCTO_PLAN_ERROR_BYTES];
     struct octo_plan plan = {.options = octo_sim_options_default()};

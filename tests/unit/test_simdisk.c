@@ -32,7 +32,7 @@ Test(simdisk, a_file_that_is_absent_is_not_found)
     rig_free(rig);
 }
 
-/* Nothing strikes the first write. */
+/* Nothing affects the first write. */
 static uint64_t first_is_usual(void *context, const struct octo_disk_question *latency,
                                uint32_t kinds)
 {

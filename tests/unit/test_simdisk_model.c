@@ -193,10 +193,10 @@ static void damage(void)
     const uint64_t offset = draw_below(&m->random, BYTES + SECTOR);
     const uint64_t length = draw_below(&m->random, BYTES);
     const enum octo_disk_damage kind = 1 + draw_below(&m->random, 3);
-    const uint32_t struck = model_damage(name, offset, length, kind, m->step);
-    check(octo_simdisk_damage(m->disk, file_of(name), offset, length, kind, m->step) == struck,
+    const uint32_t affected = model_damage(name, offset, length, kind, m->step);
+    check(octo_simdisk_damage(m->disk, file_of(name), offset, length, kind, m->step) == affected,
           "sectors damaged");
-    total_damaged += struck;
+    total_damaged += affected;
 }
 
 /* ---- The run --------------------------------------------------------------------------------- */

@@ -216,29 +216,29 @@ Test(transport, a_new_key_after_many_records)
 
 /* ---- What befalls bytes ---------------------------------------------------------------------- */
 
-struct strike {
+struct injection {
     const struct rig_wire *wire; /* the next one that node 1 dials, once there is one */
     int side;                    /* whose bytes */
     uint64_t at;                 /* position in what the side sends */
     uint8_t flip;                /* 0: cut the wire there instead */
-    bool struck;
+    bool affected;
 };
 
-static bool strike_byte(struct rig *rig, struct rig_wire *wire, int side, uint8_t *bytes,
-                        uint32_t *size)
+static bool corrupt_byte(struct rig *rig, struct rig_wire *wire, int side, uint8_t *bytes,
+                         uint32_t *size)
 {
-    struct strike *const strike = rig->context;
-    if (strike->wire == NULL && wire->ends[0].node == 1)
-        strike->wire = wire;
-    if (strike->struck || wire != strike->wire || side != strike->side ||
-        strike->at < wire->moved[side] || strike->at >= wire->moved[side] + *size)
+    struct injection *const injection = rig->context;
+    if (injection->wire == NULL && wire->ends[0].node == 1)
+        injection->wire = wire;
+    if (injection->affected || wire != injection->wire || side != injection->side ||
+        injection->at < wire->moved[side] || injection->at >= wire->moved[side] + *size)
         return true;
-    strike->struck = true;
-    if (strike->flip != 0) {
-        bytes[strike->at - wire->moved[side]] ^= strike->flip;
+    injection->affected = true;
+    if (injection->flip != 0) {
+        bytes[injection->at - wire->moved[side]] ^= injection->flip;
         return true;
     }
-    *size = (uint32_t)(strike->at - wire->moved[side]);
+    *size = (uint32_t)(injection->at - wire->moved[side]);
     return false;
 }
 
@@ -254,12 +254,12 @@ static void dial_again(struct rig *rig)
 
 /* One byte is changed, or the connection cut, at one place of a connection's life. Returns false if
  * it ended before. */
-static bool struck(struct rig *rig, int side, uint64_t at, uint8_t flip)
+static bool affected(struct rig *rig, int side, uint64_t at, uint8_t flip)
 {
-    struct strike strike = {.side = side, .at = at, .flip = flip};
+    struct injection injection = {.side = side, .at = at, .flip = flip};
     const uint64_t refusals = rig_refusals(rig, 1) + rig_refusals(rig, 2);
-    rig->meddle = strike_byte;
-    rig->context = &strike;
+    rig->meddle = corrupt_byte;
+    rig->context = &injection;
     dial_again(rig);
     for (uint64_t i = 0; i < 3; i++) {
         (void)rig_say(rig, 1, 2, i);
@@ -268,13 +268,13 @@ static bool struck(struct rig *rig, int side, uint64_t at, uint8_t flip)
     rig->meddle = NULL;
     rig_pass(rig, 10 * OCTO_SECOND);
     rig_all_up(rig);
-    if (strike.struck && flip != 0)
+    if (injection.affected && flip != 0)
         cr_assert_gt(rig_refusals(rig, 1) + rig_refusals(rig, 2), refusals);
     const uint32_t before = rig->received[2];
     cr_assert_eq(rig_say(rig, 1, 2, 9), OCTO_ERR_OK);
     rig_settle(rig);
     cr_assert_eq(rig->received[2], before + 1);
-    return strike.struck;
+    return injection.affected;
 }
 
 /* Only what node 1 said. */
@@ -298,7 +298,7 @@ Test(transport, every_byte_altered_or_cut)
     for (uint32_t i = 0; i < sizeof flips; i++) {
         for (int side = 0; side < 2; side++) {
             uint64_t at = 0;
-            while (struck(rig, side, at, flips[i]))
+            while (affected(rig, side, at, flips[i]))
                 at++;
             cr_assert_eq(at, side == 0 ? 42 + 90 + 3 * 60 : 98 + 43, "%llu",
                          (unsigned long long)at);

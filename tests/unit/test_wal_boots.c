@@ -183,10 +183,10 @@ static uint64_t boot_after_copies(struct world *world, uint32_t times)
     world_power_loss(world, LOSE_ALL); /* before the log says so */
     world_boot(world, false);
     const uint32_t before = world->marks[OCTO_MARK_FLUSH_FAILED];
-    world->strike = (struct world_strike){.operation = world->operations + 1,
-                                          .more = UINT32_MAX,
-                                          .kind = OCTO_CHANCE_SYNC_ERROR,
-                                          .answer = 2};
+    world->injection = (struct world_injection){.operation = world->operations + 1,
+                                                .more = UINT32_MAX,
+                                                .kind = OCTO_CHANCE_SYNC_ERROR,
+                                                .answer = 2};
     for (uint32_t i = 0; world->marks[OCTO_MARK_FLUSH_FAILED] - before < times; i++)
         cr_assert(i < 50000 && world_event(world, 0));
     world_kill(world);

@@ -48,12 +48,12 @@ static uint32_t each_place(struct world *world, struct world *saved,
 /* Nothing is lost, and the topic has its records back: the other one may be damaged next. */
 static void one_topic(struct world *world, uint32_t topic, const struct place *place)
 {
-    if (strike(world, topic, place) == 0)
+    if (inject(world, topic, place) == 0)
         return;
     boot(world);
     world_rule(world, !recovering(world), "recovering");
     world_power_loss(world, LOSE_ALL);
-    (void)strike(world, topic ^ 1u, place);
+    (void)inject(world, topic ^ 1u, place);
     boot(world);
     world_rule(world, !recovering(world), "recovering, the second time");
     if (world->model.complaint == NULL)
@@ -97,19 +97,19 @@ static void astray(struct world *world, uint32_t topic, const struct place *plac
 {
     static struct world *damaged;
 
-    if (place->damage != OCTO_DAMAGE_GARBAGE || strike(world, topic, place) == 0)
+    if (place->damage != OCTO_DAMAGE_GARBAGE || inject(world, topic, place) == 0)
         return;
     if (damaged == NULL)
         damaged = world_make();
     world_copy(damaged, world);
     for (uint32_t i = 0; i < 60 && world->model.complaint == NULL; i++) {
         world_copy(world, damaged);
-        world->strike = (struct world_strike){.operation = world->operations + 1 + i / 2,
-                                              .kind = OCTO_CHANCE_MISDIRECTED_READ,
-                                              .answer = 1 + i % 2};
+        world->injection = (struct world_injection){.operation = world->operations + 1 + i / 2,
+                                                    .kind = OCTO_CHANCE_MISDIRECTED_READ,
+                                                    .answer = 1 + i % 2};
         boot(world);
         world_rule(world, !recovering(world), "recovering");
-        astray_count += world->strike.asked;
+        astray_count += world->injection.asked;
     }
 }
 
@@ -262,9 +262,9 @@ static uint32_t lost_count, unknown_count, fetched_count;
 
 static bool damaged_boot(struct world *world, const struct place *place)
 {
-    if (strike(world, 0, place) == 0)
+    if (inject(world, 0, place) == 0)
         return false;
-    (void)strike(world, 1, place);
+    (void)inject(world, 1, place);
     before = world->model;
     world->model.lossy = true;
     boot(world);
@@ -590,7 +590,7 @@ Test(wal_damage, a_loss_does_not_bring_replaced_entries_back)
         for (uint32_t boots = 0; boots < 2; boots++) {
             world_power_loss(world, LOSE_ALL);
             for (uint32_t topic = 0; topic < 2; topic++)
-                (void)strike(world, topic, &place);
+                (void)inject(world, topic, &place);
             world_boot(world, false);
             world_settle(world);
             cr_assert_eq(octo_wal_last(world->wal), rows[row].last, "it replaced %s",

@@ -88,10 +88,10 @@ static void dark_boot(struct world *world, const struct place *place)
     struct found found;
 
     find(world, place, &found);
-    if (!any_left(world, &found, place) || strike(world, 0, place) == 0)
+    if (!any_left(world, &found, place) || inject(world, 0, place) == 0)
         return;
-    (void)strike(world, 1, place);
-    cr_assert(strike(world, 0, &found.newest) == 1 && strike(world, 1, &found.newest) == 1);
+    (void)inject(world, 1, place);
+    cr_assert(inject(world, 0, &found.newest) == 1 && inject(world, 1, &found.newest) == 1);
     world->model.lossy = true;
     boot(world);
     cr_assert(world->model.complaint == NULL, "%s: segment %u sector %u damage %d",
@@ -147,8 +147,8 @@ Test(wal_dark, rotted_marker_and_a_sector_before_it)
         find(world, &first, &found);
         found.newest.damage = damages[d];
         for (uint32_t topic = 0; topic < 2; topic++)
-            cr_assert(strike(world, topic, &first) == 1 &&
-                      strike(world, topic, &found.newest) == 1);
+            cr_assert(inject(world, topic, &first) == 1 &&
+                      inject(world, topic, &found.newest) == 1);
         world->model.lossy = true;
         for (uint32_t boots = 0; boots < 2; boots++) {
             boot(world);

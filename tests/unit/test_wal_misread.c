@@ -18,10 +18,10 @@ static uint32_t each_pair(struct world *world, const struct world *saved, uint64
     cr_assert_lt(world->operations - saved->operations, BOOT_OPERATIONS);
     for (uint32_t first = 3; first < BOOT_OPERATIONS; first++) { /* behind identity and vote */
         world_copy(world, saved);
-        world->strike = (struct world_strike){.operation = world->operations + first,
-                                              .more = 1,
-                                              .kind = OCTO_CHANCE_MISDIRECTED_READ,
-                                              .answer = sectors};
+        world->injection = (struct world_injection){.operation = world->operations + first,
+                                                    .more = 1,
+                                                    .kind = OCTO_CHANCE_MISDIRECTED_READ,
+                                                    .answer = sectors};
         world->model.lossy = true;
         boot(world);
         const struct octo_position now = octo_wal_vote_position(world->wal);
@@ -63,10 +63,10 @@ Test(wal_misread, the_whole_log)
     world_copy(saved, world);
     for (uint32_t first = 3; first < BOOT_OPERATIONS; first++) {
         world_copy(world, saved);
-        world->strike = (struct world_strike){.operation = world->operations + first,
-                                              .more = 1,
-                                              .kind = OCTO_CHANCE_MISDIRECTED_READ,
-                                              .answer = 3};
+        world->injection = (struct world_injection){.operation = world->operations + first,
+                                                    .more = 1,
+                                                    .kind = OCTO_CHANCE_MISDIRECTED_READ,
+                                                    .answer = 3};
         boot(world);
         cr_assert(world->model.complaint == NULL, "%s: %u", world->model.complaint, first);
         cr_assert(!octo_wal_floor(world->wal, &floor));
@@ -100,7 +100,7 @@ Test(wal_misread, a_window_in_doubt)
                 newest.sector = sector;
             }
         }
-        cr_assert_eq(strike(world, age % 2, &newest), 1);
+        cr_assert_eq(inject(world, age % 2, &newest), 1);
         world_copy(saved, world);
         for (uint64_t sectors = 1; sectors <= 3; sectors++)
             (void)each_pair(world, saved, sectors);
@@ -121,7 +121,7 @@ Test(wal_misread, one_topic_is_read_again_and_not_repaired)
     world_copy(saved, world);
     for (uint32_t at = 3; at < BOOT_OPERATIONS; at++) {
         world_copy(world, saved);
-        world->strike = (struct world_strike){
+        world->injection = (struct world_injection){
             .operation = world->operations + at, .kind = OCTO_CHANCE_MISDIRECTED_READ, .answer = 1};
         boot(world);
         cr_assert(world->model.complaint == NULL, "%s: %u", world->model.complaint, at);
@@ -141,7 +141,7 @@ Test(wal_misread, a_second_reading_does_not_insist_on_an_unreadable_sector)
 
     for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
         lived(world, 1);
-        cr_assert_eq(strike(world, topic, &(struct place){1, 0, OCTO_DAMAGE_UNREADABLE}), 1);
+        cr_assert_eq(inject(world, topic, &(struct place){1, 0, OCTO_DAMAGE_UNREADABLE}), 1);
         memset(world->marks, 0, sizeof world->marks);
         boot(world);
         cr_assert(world->model.complaint == NULL, "%s", world->model.complaint);

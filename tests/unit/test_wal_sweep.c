@@ -56,16 +56,16 @@ Test(wal_sweep, failure_of_every_operation)
             bool reached = true;
             for (uint64_t at = 1; reached; at++) {
                 begin(world, at, batches);
-                world->strike = (struct world_strike){
+                world->injection = (struct world_injection){
                     .operation = at, .kind = faults[i].kind, .answer = faults[i].answer};
                 world_boot(world, true);
                 life(world);
                 reached = world->operations >= at;
-                points += world->strike.asked;
+                points += world->injection.asked;
                 cr_assert(world->model.complaint == NULL, "%s: %s %llu at %llu, %u batches",
                           world->model.complaint, octo_disk_chance_text(faults[i].kind),
                           (unsigned long long)faults[i].answer, (unsigned long long)at, batches);
-                if (!world->strike.asked)
+                if (!world->injection.asked)
                     continue;
                 life_finish(world);
                 cr_assert(world->model.complaint == NULL, "%s: %s %llu at %llu, %u batches, end",

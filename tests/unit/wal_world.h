@@ -19,7 +19,7 @@
 enum world_loss { LOSE_ALL = 0, LOSE_ANY = 1, LOSE_NONE = 2, LOSE_COUNT = 3 };
 
 /* One fault at one operation, or at some in a row. */
-struct world_strike {
+struct world_injection {
     uint64_t operation; /* the how manieth, from 1; 0: none */
     enum octo_disk_chance_kind kind;
     uint64_t answer;
@@ -56,7 +56,7 @@ struct world {
     uint64_t ticks;      /* operations submitted and completed */
     uint64_t stop_at;    /* the tick before which the power goes */
     bool stopped;
-    struct world_strike strike;
+    struct world_injection injection;
     uint32_t rates[OCTO_CHANCE_COUNT]; /* per million */
     uint8_t liar;                      /* kind of file that lies; 0: none */
     uint32_t unreadable;               /* bit k: files of kind k cannot be read */
@@ -118,7 +118,7 @@ static inline uint64_t world_draw_answer(struct world *world, enum octo_disk_cha
 static inline uint64_t world_ask(void *context, const struct octo_disk_question *question)
 {
     struct world *world = context;
-    struct world_strike *strike = &world->strike;
+    struct world_injection *injection = &world->injection;
     const enum octo_disk_chance_kind kind = question->kind;
     const bool lie = kind == OCTO_CHANCE_LOST_WRITE || kind == OCTO_CHANCE_MISDIRECTED_WRITE ||
                      kind == OCTO_CHANCE_MISDIRECTED_READ;
@@ -132,10 +132,10 @@ static inline uint64_t world_ask(void *context, const struct octo_disk_question 
     if ((kind == OCTO_CHANCE_LOST_WRITE || kind == OCTO_CHANCE_MISDIRECTED_WRITE) &&
         question->file.kind != OCTO_FILE_MAIN && question->file.kind != OCTO_FILE_RECOVERY)
         return 0;
-    if (strike->operation != 0 && world->operations - strike->operation <= strike->more &&
-        strike->kind == kind) {
-        strike->asked = true;
-        return strike->answer;
+    if (injection->operation != 0 && world->operations - injection->operation <= injection->more &&
+        injection->kind == kind) {
+        injection->asked = true;
+        return injection->answer;
     }
     if (kind == OCTO_CHANCE_READ_ERROR && question->op == OCTO_DISK_READ &&
         (world->unreadable >> question->file.kind & 1) != 0)
@@ -407,7 +407,7 @@ static inline void world_install(struct world *world, struct octo_step *step,
 static inline void world_faultless(struct world *world)
 {
     memset(world->rates, 0, sizeof world->rates);
-    world->strike = (struct world_strike){0};
+    world->injection = (struct world_injection){0};
     world->stop_at = WORLD_NEVER;
 }
 

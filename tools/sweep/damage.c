@@ -51,12 +51,12 @@ static bool sector_damage(struct sweep_host *host, struct octo_file file,
                                damage->how == OCTO_DAMAGE_FLIP ? 1 : bytes, damage->how, BITS) != 0;
 }
 
-/* Kills the struck node and damages a sector. Returns whether there was anything to damage. */
-static bool strike(struct sweep_run *run, struct octo_file file, const struct damage *damage)
+/* Kills the affected node and damages a sector. Returns whether there was anything to damage. */
+static bool inject(struct sweep_run *run, struct octo_file file, const struct damage *damage)
 {
     static const struct sweep_crash kill = {.text = "cleanly"};
     struct sweep_world *world = run->world;
-    struct sweep_host *host = &world->hosts[run->row->struck - 1];
+    struct sweep_host *host = &world->hosts[run->row->affected - 1];
 
     sweep_host_crash(world, host, &kill);
     world->over = false;
@@ -77,13 +77,13 @@ static void damage_judge(struct sweep_run *run)
     struct sweep_world *world = run->world;
     const uint64_t before = recoverings(world);
 
-    (void)strike(run, damage->file, damage);
+    (void)inject(run, damage->file, damage);
     if (damage->twin.kind != OCTO_FILE_NONE) {
         sweep_world_calm(world);
         sweep_world_run(world);
         if (world->judge.verdict != SWEEP_HELD)
             return;
-        (void)strike(run, damage->twin, damage);
+        (void)inject(run, damage->twin, damage);
     }
     world->over = false;
     world->act = 0;
@@ -91,7 +91,7 @@ static void damage_judge(struct sweep_run *run)
     sweep_world_run(world);
     if (!damage->may_recover && recoverings(world) != before)
         sweep_judge_break(world, SWEEP_BROKEN, "n%u came up recovering, and a copy was whole",
-                          run->row->struck);
+                          run->row->affected);
 }
 
 /* The power fails while the node repairs it. */
@@ -102,14 +102,14 @@ static void mend_judge(struct sweep_run *run)
     sweep_world_run(run->world);
     if (recoverings(run->world) != *before)
         sweep_judge_break(run->world, SWEEP_BROKEN, "n%u came up recovering, and a copy was whole",
-                          run->row->struck);
+                          run->row->affected);
 }
 
 static void mend_sector(struct sweep_run *run, const struct damage *damage, const char *what)
 {
     const uint64_t before = recoverings(run->world);
 
-    if (!strike(run, damage->file, damage))
+    if (!inject(run, damage->file, damage))
         return;
     run->world->act = 0;
     sweep_world_shorten(run->world);
@@ -128,7 +128,7 @@ static void damage_sector(struct sweep_run *run, struct damage damage)
     for (uint32_t i = 0; i < sizeof hows / sizeof hows[0]; i++) {
         damage.how = hows[i];
         sweep_world_restore(run->world, run->copies[SWEEP_COPY_BEFORE]);
-        if (!sector_damage(&run->world->hosts[run->row->struck - 1], damage.file, &damage))
+        if (!sector_damage(&run->world->hosts[run->row->affected - 1], damage.file, &damage))
             continue; /* a hole, or it is that already */
         sweep_world_restore(run->world, run->copies[SWEEP_COPY_BEFORE]);
         (void)snprintf(what, sizeof what, "%s-%u, sector %llu: %s",
@@ -148,7 +148,7 @@ static void damage_sector(struct sweep_run *run, struct damage damage)
 
 static void damage_file(struct sweep_run *run, struct damage damage)
 {
-    const struct sweep_host *host = &run->world->hosts[run->row->struck - 1];
+    const struct sweep_host *host = &run->world->hosts[run->row->affected - 1];
     uint64_t size = 0;
 
     if (!octo_simdisk_durable_size(host->disk, damage.file, &size))
@@ -160,7 +160,7 @@ static void damage_file(struct sweep_run *run, struct damage damage)
 
 static void damage_kind(struct sweep_run *run, uint8_t kind, const struct damage *like)
 {
-    const struct sweep_host *host = &run->world->hosts[run->row->struck - 1];
+    const struct sweep_host *host = &run->world->hosts[run->row->affected - 1];
     uint32_t numbers[FILES];
     const uint32_t count = octo_simdisk_files(host->disk, kind, numbers, FILES);
 

@@ -1,4 +1,4 @@
-/* Hosts: nodes, what they ask for, and what strikes their disks. */
+/* Hosts: nodes, what they ask for, and what affects their disks. */
 #include "tools/sweep/sweep.h"
 
 #include <stdarg.h>
@@ -242,13 +242,13 @@ void sweep_host_boot(struct sweep_world *world, struct sweep_host *host)
 
 /* ---- Executing effects ----------------------------------------------------------------------- */
 
-static const struct sweep_strike *strike_due(const struct sweep_world *world,
-                                             const struct sweep_host *host)
+static const struct sweep_injection *injection_due(const struct sweep_world *world,
+                                                   const struct sweep_host *host)
 {
-    if (world->strike_next >= world->strike_count)
+    if (world->injection_next >= world->injection_count)
         return NULL;
-    const struct sweep_strike *strike = &world->strikes[world->strike_next];
-    return strike->node == host->id && strike->op == host->ops ? strike : NULL;
+    const struct sweep_injection *injection = &world->injections[world->injection_next];
+    return injection->node == host->id && injection->op == host->ops ? injection : NULL;
 }
 
 static void op_record(const struct sweep_host *host, const struct octo_disk_op *op, uint32_t asked)
@@ -285,22 +285,22 @@ static bool execute_disk(struct sweep_world *world, struct sweep_host *host,
                          const struct octo_disk_op *op)
 {
     host->ops++;
-    const struct sweep_strike *strike = strike_due(world, host);
-    if (strike != NULL) {
+    const struct sweep_injection *injection = injection_due(world, host);
+    if (injection != NULL) {
         sweep_say(world, host->id, "---- strikes at operation %llu ----",
                   (unsigned long long)host->ops);
-        world->strike_next++;
+        world->injection_next++;
     }
-    if (strike != NULL && strike->kind == SWEEP_STRIKE_BEFORE) {
-        sweep_host_crash(world, host, strike->crash);
+    if (injection != NULL && injection->kind == SWEEP_INJECTION_BEFORE) {
+        sweep_host_crash(world, host, injection->crash);
         return false;
     }
-    if (strike != NULL && strike->kind == SWEEP_STRIKE_WINDOW) {
-        world->window = *strike;
+    if (injection != NULL && injection->kind == SWEEP_INJECTION_WINDOW) {
+        world->window = *injection;
         world->window_end = world->now + WINDOW_NS;
     }
-    if (strike != NULL && strike->kind == SWEEP_STRIKE_FAULT)
-        world->armed = strike;
+    if (injection != NULL && injection->kind == SWEEP_INJECTION_FAULT)
+        world->armed = injection;
     else if (world->now < world->window_end && world->window.node == host->id)
         world->armed = &world->window;
     if (sweep_trace != NULL)
@@ -308,8 +308,8 @@ static bool execute_disk(struct sweep_world *world, struct sweep_host *host,
                   world->armed != NULL ? " (armed)" : "");
     op_submit(world, host, op);
     world->armed = NULL;
-    if (strike != NULL && strike->kind == SWEEP_STRIKE_AFTER) {
-        sweep_host_crash(world, host, strike->crash);
+    if (injection != NULL && injection->kind == SWEEP_INJECTION_AFTER) {
+        sweep_host_crash(world, host, injection->crash);
         return false;
     }
     return true;

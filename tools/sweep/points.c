@@ -1,11 +1,11 @@
-/* The points: each is found by the base run, struck, run to its end, and judged. */
+/* The points: each is found by the base run, affected, run to its end, and judged. */
 #include "tools/sweep/points.h"
 
 #include <stdlib.h>
 #include <time.h>
 #include <unistd.h>
 
-#define BOUND_NS (60 * OCTO_SECOND) /* of virtual time, from a strike to the end of the run */
+#define BOUND_NS (60 * OCTO_SECOND) /* of virtual time, from a fault to the end of the run */
 
 double sweep_clock(void)
 {
@@ -60,7 +60,7 @@ static void sums_of(const struct sweep_world *world, struct sweep_sums *sums)
     sweep_world_marks(world, sums->marks);
 }
 
-/* What happened in this run, from the strike on. */
+/* What happened in this run, from the fault on. */
 static void count_up(struct sweep_row *row, const struct sweep_sums *from,
                      const struct sweep_world *world)
 {
@@ -80,7 +80,7 @@ static void progress(const struct sweep_run *run)
 {
     if (run->options->progress && run->row->runs % 256 == 0)
         fprintf(stderr, "\r%s, %s, node %u: %llu points\033[K", sweep_name(run->row->sweep),
-                run->row->scenario->name, run->row->struck, (unsigned long long)run->row->points);
+                run->row->scenario->name, run->row->affected, (unsigned long long)run->row->points);
 }
 
 bool sweep_point_wanted(struct sweep_run *run)
@@ -109,15 +109,15 @@ static void tell_failure(struct sweep_run *run, const char *what)
         fprintf(run->out, " --config %s", sweep_config_name(run->options->config));
     fprintf(run->out, " --point %llu\n    %s, %s, node %u: %s\n    %s%s%s\n",
             (unsigned long long)*run->point, sweep_config_name(run->row->config),
-            run->row->scenario->name, run->row->struck, what, verdicts[judge->verdict],
+            run->row->scenario->name, run->row->affected, what, verdicts[judge->verdict],
             judge->why[0] != '\0' ? ": " : "", judge->why);
 }
 
 static bool power_lost(const struct sweep_world *world)
 {
-    const struct sweep_strike *last = &world->strikes[world->strike_count - 1];
+    const struct sweep_injection *last = &world->injections[world->injection_count - 1];
 
-    return world->strike_count > 0 && world->strike_next == world->strike_count &&
+    return world->injection_count > 0 && world->injection_next == world->injection_count &&
            last->crash != NULL && last->crash->power;
 }
 
@@ -127,14 +127,15 @@ static bool same_as_before(struct sweep_run *run)
 {
     bool seen = false;
 
-    if (run->options->every || run->options->point != 0 || run->world->strike_count == 0 ||
-        run->world->strikes[run->world->strike_count - 1].crash == NULL)
+    if (run->options->every || run->options->point != 0 || run->world->injection_count == 0 ||
+        run->world->injections[run->world->injection_count - 1].crash == NULL)
         return false;
-    while (run->world->strike_next < run->world->strike_count && sweep_step_guarded(run->world))
+    while (run->world->injection_next < run->world->injection_count &&
+           sweep_step_guarded(run->world))
         ;
     if (!power_lost(run->world))
         return false;
-    const uint64_t key = sweep_same_key(run->world, run->row->struck);
+    const uint64_t key = sweep_same_key(run->world, run->row->affected);
     (void)sweep_same_at(&run->runs, octo_mix(key + run->salt), &seen);
     return seen;
 }
@@ -237,14 +238,14 @@ static void fail_op(struct sweep_run *run, const struct sweep_op *op)
         (void)snprintf(what, sizeof what, "operation %llu, %s: %s", (unsigned long long)op->number,
                        sweep_op_text(&op->op), ways[i].text);
         sweep_world_restore(run->world, run->copies[SWEEP_COPY_BEFORE]);
-        run->world->strikes[0] = (struct sweep_strike){
-            .kind = ways[i].window ? SWEEP_STRIKE_WINDOW : SWEEP_STRIKE_FAULT,
+        run->world->injections[0] = (struct sweep_injection){
+            .kind = ways[i].window ? SWEEP_INJECTION_WINDOW : SWEEP_INJECTION_FAULT,
             .node = op->node,
             .op = op->number,
             .chance = ways[i].chance,
             .answer = ways[i].answer,
         };
-        run->world->strike_count = 1;
+        run->world->injection_count = 1;
         sweep_point_run(run, what);
     }
 }
@@ -272,10 +273,11 @@ static const struct sweep_crash crashes[] = {
 #define CRASHES       (sizeof crashes / sizeof crashes[0])
 #define CRASHES_TWICE 3u /* of them: from 1 on, for the sweep that goes two deep */
 
-static struct sweep_strike crash_strike(const struct sweep_op *op, bool after, uint32_t crash)
+static struct sweep_injection crash_inject_drawn(const struct sweep_op *op, bool after,
+                                                 uint32_t crash)
 {
-    return (struct sweep_strike){
-        .kind = after ? SWEEP_STRIKE_AFTER : SWEEP_STRIKE_BEFORE,
+    return (struct sweep_injection){
+        .kind = after ? SWEEP_INJECTION_AFTER : SWEEP_INJECTION_BEFORE,
         .node = op->node,
         .op = op->number,
         .crash = &crashes[crash],
@@ -301,8 +303,8 @@ static void crash_op(struct sweep_run *run, const struct sweep_op *op)
                        after ? "after" : "before", (unsigned long long)op->number,
                        sweep_op_text(&op->op), crashes[crash].text);
         sweep_world_restore(run->world, run->copies[SWEEP_COPY_BEFORE]);
-        run->world->strikes[0] = crash_strike(op, after, crash);
-        run->world->strike_count = 1;
+        run->world->injections[0] = crash_inject_drawn(op, after, crash);
+        run->world->injection_count = 1;
         sweep_point_run(run, what);
     }
 }
@@ -335,10 +337,10 @@ void sweep_base_end(struct sweep_run *run)
     tell_failure(run, "the run that nothing strikes");
 }
 
-/* Calls strike for each operation of the struck node, the world being as it was before the event
+/* Calls strike for each operation of the affected node, the world being as it was before the event
  * that submits it in copies[SWEEP_COPY_BEFORE]. */
 static void base_run(struct sweep_run *run,
-                     void (*strike)(struct sweep_run *run, const struct sweep_op *op))
+                     void (*injection)(struct sweep_run *run, const struct sweep_op *op))
 {
     bool goes_on = true;
 
@@ -354,8 +356,8 @@ static void base_run(struct sweep_run *run,
         memcpy(ops, sweep_ops, count * sizeof ops[0]);
         sweep_world_save(run->world, run->copies[SWEEP_COPY_AFTER]);
         for (uint32_t i = 0; i < count; i++) {
-            if (ops[i].node == run->row->struck)
-                strike(run, &ops[i]);
+            if (ops[i].node == run->row->affected)
+                injection(run, &ops[i]);
         }
         sweep_world_restore(run->world, run->copies[SWEEP_COPY_AFTER]);
     }
@@ -377,7 +379,8 @@ static void again_op(struct sweep_run *run, const char *first, const struct swee
                        after ? "after" : "before", (unsigned long long)op->number,
                        sweep_op_text(&op->op), crashes[crash].text);
         sweep_world_restore(run->world, run->copies[SWEEP_COPY_AGAIN]);
-        run->world->strikes[run->world->strike_count++] = crash_strike(op, after, crash);
+        run->world->injections[run->world->injection_count++] =
+            crash_inject_drawn(op, after, crash);
         sweep_world_shorten(run->world);
         sweep_point_run(run, what);
     }
@@ -386,7 +389,7 @@ static void again_op(struct sweep_run *run, const char *first, const struct swee
 /* The node has crashed. Every operation of its recovery, until it is ready and idle. */
 void sweep_recovery_run(struct sweep_run *run, const char *first)
 {
-    const struct sweep_host *host = &run->world->hosts[run->row->struck - 1];
+    const struct sweep_host *host = &run->world->hosts[run->row->affected - 1];
     bool goes_on = true;
     bool begun = false;
 
@@ -402,7 +405,7 @@ void sweep_recovery_run(struct sweep_run *run, const char *first)
         memcpy(ops, sweep_ops, count * sizeof ops[0]);
         sweep_world_save(run->world, run->copies[SWEEP_COPY_LATER]);
         for (uint32_t i = 0; i < count; i++) {
-            if (ops[i].node == run->row->struck)
+            if (ops[i].node == run->row->affected)
                 again_op(run, first, &ops[i]);
         }
         sweep_world_restore(run->world, run->copies[SWEEP_COPY_LATER]);
@@ -412,7 +415,7 @@ void sweep_recovery_run(struct sweep_run *run, const char *first)
 /* Two crashes that leave the same have the same recovery, and the same points. */
 static void recovery_once(struct sweep_run *run, const char *first)
 {
-    const uint64_t key = sweep_same_key(run->world, run->row->struck);
+    const uint64_t key = sweep_same_key(run->world, run->row->affected);
     const uint64_t before = *run->point;
     const uint64_t count = *sweep_same_at(&run->recoveries, key, NULL);
     const bool inside = run->options->point > before && run->options->point <= before + count;
@@ -440,9 +443,9 @@ static void twice_op(struct sweep_run *run, const struct sweep_op *op)
                        after ? "after" : "before", (unsigned long long)op->number,
                        sweep_op_text(&op->op), crashes[crash].text);
         sweep_world_restore(run->world, run->copies[SWEEP_COPY_BEFORE]);
-        run->world->strikes[0] = crash_strike(op, after, crash);
-        run->world->strike_count = 1;
-        while (run->world->strike_next == 0 && sweep_step_guarded(run->world))
+        run->world->injections[0] = crash_inject_drawn(op, after, crash);
+        run->world->injection_count = 1;
+        while (run->world->injection_next == 0 && sweep_step_guarded(run->world))
             ;
         recovery_once(run, first);
     }

@@ -51,27 +51,27 @@ void sweep_run_close(struct sweep_run *run);
 /* sweep_point_wanted counts a point and says whether it is to be run. */
 bool sweep_point_wanted(struct sweep_run *run);
 
-/* sweep_point_run runs the world, which is struck or will be, and takes down what came of it. */
+/* sweep_point_run runs the world, which is affected or will be, and takes down what came of it. */
 void sweep_point_run(struct sweep_run *run, const char *what);
 
 /* sweep_step_guarded is sweep_world_step; a failed assert is a verdict. */
 bool sweep_step_guarded(struct sweep_world *world);
 
-/* sweep_base_end judges the run that nothing strikes. */
+/* sweep_base_end judges the run that no fault affects. */
 void sweep_base_end(struct sweep_run *run);
 
-/* sweep_same_key: after a power loss of the struck node, all that the run goes on from, but for the
- * time, the messages in flight and the draws for election timeouts: the bytes on its disk, the
+/* sweep_same_key: after a power loss of the affected node, all that the run goes on from, but for
+ * the time, the messages in flight and the draws for election timeouts: the bytes on its disk, the
  * roles, terms and logs of the others, what the clients have asked for, what is committed. */
-uint64_t sweep_same_key(const struct sweep_world *world, octo_node_id struck);
+uint64_t sweep_same_key(const struct sweep_world *world, octo_node_id affected);
 
 /* sweep_same_at returns the value of a key, 0 if it is new, valid until the next call; *seen (may
  * be NULL): whether it is not. */
 uint64_t *sweep_same_at(struct sweep_same *same, uint64_t key, bool *seen);
 void sweep_same_free(struct sweep_same *same);
 
-/* sweep_recovery_run takes a world whose struck node is down through its recovery, and has every
- * operation of it struck by a power loss; `first` says what came before. */
+/* sweep_recovery_run takes a world whose affected node is down through its recovery, and has every
+ * operation of it affected by a power loss; `first` says what came before. */
 void sweep_recovery_run(struct sweep_run *run, const char *first);
 
 /* sweep_damage is the whole sweep `damage` or `mend` of a row. */

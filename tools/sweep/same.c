@@ -65,10 +65,10 @@ static uint64_t host_hash(const struct sweep_host *host, uint64_t hash)
     return octo_hash(words, sizeof words, hash);
 }
 
-uint64_t sweep_same_key(const struct sweep_world *world, octo_node_id struck)
+uint64_t sweep_same_key(const struct sweep_world *world, octo_node_id affected)
 {
     const struct sweep_judge *judge = &world->judge;
-    uint64_t hash = disk_hash(world->hosts[struck - 1].disk, 0);
+    uint64_t hash = disk_hash(world->hosts[affected - 1].disk, 0);
 
     for (uint32_t i = 0; i < world->scenario->nodes; i++)
         hash = host_hash(&world->hosts[i], hash);

@@ -27,7 +27,7 @@
 #define SWEEP_TERMS_MAX     256u
 #define SWEEP_TEXT_BYTES    256u
 
-/* ---- Strikes: what happens to a disk, and when ------------------------------------------------
+/* ---- Faults: what happens to a disk, and when ------------------------------------------------
  */
 
 /* What becomes of the sectors that are not synced when the power goes. */
@@ -48,15 +48,15 @@ struct sweep_crash {
     uint8_t size;    /* CRASH_SIZE */
 };
 
-enum sweep_strike_kind {
-    SWEEP_STRIKE_FAULT = 1, /* one answer of chance */
-    SWEEP_STRIKE_WINDOW,    /* the same answer for a while, from this operation on */
-    SWEEP_STRIKE_BEFORE,    /* a crash just before the operation is submitted */
-    SWEEP_STRIKE_AFTER,     /* and just after */
+enum sweep_injection_kind {
+    SWEEP_INJECTION_FAULT = 1, /* one answer of chance */
+    SWEEP_INJECTION_WINDOW,    /* the same answer for a while, from this operation on */
+    SWEEP_INJECTION_BEFORE,    /* a crash just before the operation is submitted */
+    SWEEP_INJECTION_AFTER,     /* and just after */
 };
 
-struct sweep_strike {
-    enum sweep_strike_kind kind;
+struct sweep_injection {
+    enum sweep_injection_kind kind;
     octo_node_id node;
     uint64_t op; /* the how manieth of that node, from 1 */
     enum octo_disk_chance_kind chance;
@@ -220,12 +220,12 @@ struct sweep_world {
     uint32_t to_send, send_next;
     enum sweep_shape send_shape;
     octo_node_id pinned;
-    struct sweep_strike strikes[2];
-    uint32_t strike_count, strike_next;
+    struct sweep_injection injections[2];
+    uint32_t injection_count, injection_next;
     octo_time_ns window_end;
-    struct sweep_strike window;
-    const struct sweep_strike *armed; /* while the operation that it strikes is submitted */
-    const struct sweep_crash *crash;  /* while a power loss is resolved */
+    struct sweep_injection window;
+    const struct sweep_injection *armed; /* while the operation that it strikes is submitted */
+    const struct sweep_crash *crash;     /* while a power loss is resolved */
     uint32_t asked;
     uint64_t crashes, kills, restarts, halts;
     struct sweep_client clients[SWEEP_CLIENTS];
@@ -338,12 +338,12 @@ struct sweep_row {
     enum sweep_kind sweep;
     const struct sweep_scenario *scenario;
     enum sweep_config config;
-    octo_node_id struck;
+    octo_node_id affected;
     uint64_t points; /* that exist */
     uint64_t runs;   /* that were run */
     uint64_t same;   /* power losses that left what another one had left; not run again */
     uint64_t out, lost, diverged, broken;
-    uint64_t faults[OCTO_CHANCE_COUNT]; /* that struck, by kind, the script's own included */
+    uint64_t faults[OCTO_CHANCE_COUNT]; /* that occurred, by kind, the script's own included */
     uint64_t power_losses, kills, halts, damaged;
     uint64_t marks[OCTO_MARK_COUNT];
     double seconds;

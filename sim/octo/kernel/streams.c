@@ -155,14 +155,15 @@ static void launch(struct octo_world *world, struct end *end, const uint8_t *byt
     uint64_t bits;
 
     end->offset += size;
-    if (network_strikes(world, &key, OCTO_DECIDE_MESSAGE_DUPLICATED, world->swarm.duplicate_ppm,
-                        &bits)) /* The receiving system drops the copy. */
+    if (network_fault_occurs(world, &key, OCTO_DECIDE_MESSAGE_DUPLICATED,
+                             world->swarm.duplicate_ppm,
+                             &bits)) /* The receiving system drops the copy. */
         record_fault(world, OCTO_FAULT_MESSAGE_DUPLICATED, key.actor, key.target, size);
     for (; size > PACKET_BYTES; bytes += PACKET_BYTES, size -= PACKET_BYTES)
         (void)socket_packet_send(world, end->socket, arrives, bytes, PACKET_BYTES);
     uint8_t *const last = socket_packet_send(world, end->socket, arrives, bytes, size);
-    if (network_strikes(world, &key, OCTO_DECIDE_MESSAGE_CORRUPTED, world->swarm.corrupt_ppm,
-                        &bits))
+    if (network_fault_occurs(world, &key, OCTO_DECIDE_MESSAGE_CORRUPTED, world->swarm.corrupt_ppm,
+                             &bits))
         network_corrupt(world, key.actor, key.target, last, size, bits);
 }
 

@@ -100,14 +100,14 @@ static void control_send(struct connection_end *from, enum segment_kind kind)
 
 /* Something on the path resets both ends. The bytes arrive before that, or a prefix of them does.
  */
-static bool reset_strikes(struct connection_end *from, const uint8_t *bytes, size_t size)
+static bool reset_occurs(struct connection_end *from, const uint8_t *bytes, size_t size)
 {
     struct linux_model *const model = from->computer->model;
     struct octo_key key = end_key(from, OCTO_DECIDE_CONNECTION_RESET);
     uint64_t bits;
 
-    if (!network_strikes(model->world, &key, OCTO_DECIDE_CONNECTION_RESET,
-                         model->world->swarm.reset_ppm, &bits))
+    if (!network_fault_occurs(model->world, &key, OCTO_DECIDE_CONNECTION_RESET,
+                              model->world->swarm.reset_ppm, &bits))
         return false;
     record_fault(model->world, OCTO_FAULT_CONNECTION_RESET, key.actor, key.target,
                  from->connection->number);
@@ -128,7 +128,8 @@ static octo_time_ns data_takes(const struct connection_end *from, size_t size)
     const octo_time_ns late = network_late(world, &key, (uint32_t)size);
     uint64_t bits;
 
-    if (!network_strikes(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key), &bits))
+    if (!network_fault_occurs(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key),
+                              &bits))
         return usual + late;
     record_fault(world, OCTO_FAULT_MESSAGE_LOST, key.actor, key.target, size);
     return 3 * usual + late + RETRANSMIT_NS;
@@ -141,7 +142,7 @@ void connection_send(struct endpoint *socket, struct transfer *transfer, size_t 
     struct linux_model *const model = from->computer->model;
     const bool remote = from->other->computer != from->computer;
 
-    if (from->connection->reset || (remote && reset_strikes(from, bytes, size)))
+    if (from->connection->reset || (remote && reset_occurs(from, bytes, size)))
         return;
     const struct octo_key key = end_key(from, OCTO_DECIDE_STREAM);
     const uint64_t bits = model_draw(from->computer, DRAW_SPLIT, octo_key_hash(0, &key), 0);

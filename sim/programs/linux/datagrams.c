@@ -76,12 +76,13 @@ static void datagram_carry(const struct datagram *like, const struct transfer *t
     uint64_t bits;
 
     traffic_trace(like->sender, like->receiver, false, "datagram", transfer->size);
-    if (network_strikes(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key), &bits)) {
+    if (network_fault_occurs(world, &key, OCTO_DECIDE_MESSAGE_LOST, network_loss(world, &key),
+                             &bits)) {
         record_fault(world, OCTO_FAULT_MESSAGE_LOST, key.actor, key.target, transfer->size);
         return;
     }
-    const bool twice = network_strikes(world, &key, OCTO_DECIDE_MESSAGE_DUPLICATED,
-                                       world->swarm.duplicate_ppm, &bits);
+    const bool twice = network_fault_occurs(world, &key, OCTO_DECIDE_MESSAGE_DUPLICATED,
+                                            world->swarm.duplicate_ppm, &bits);
     if (twice)
         record_fault(world, OCTO_FAULT_MESSAGE_DUPLICATED, key.actor, key.target, transfer->size);
     for (key.attempt = 0; key.attempt <= twice; key.attempt++) {
