@@ -73,7 +73,7 @@ static void store_due(struct octo_at *at, uint64_t unused)
     struct write *const write = store->oldest;
     char what[64] = "";
 
-    if (steps_ail(at->world, at->id, OCTO_SIM_HANG) ||
+    if (steps_affect(at->world, at->id, OCTO_SIM_HANG) ||
         permanent_fault_on(at->world, at->id, OCTO_FAULT_DISK_HUNG)) {
         octo_at_part_at(at, PART_RAFT_STORE, at->world->now + at->world->swarm.window_ns, unused);
         return;

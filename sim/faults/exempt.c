@@ -100,12 +100,13 @@ static uint32_t lasting(const struct octo_world *world, octo_node_id id)
         harms |= HARM_STOP;
     if (permanent_fault_on(world, id, world->permanent.fault))
         harms |= HARMS[world->permanent.fault];
-    if ((transient && world->now < ledger->full_until[id]) || steps_ail(world, id, OCTO_SIM_FILL))
+    if ((transient && world->now < ledger->full_until[id]) ||
+        steps_affect(world, id, OCTO_SIM_FILL))
         harms |= HARM_DISK_FULL;
-    if ((transient && world->now < ledger->slow_until[id]) || steps_ail(world, id, OCTO_SIM_SLOW) ||
-        steps_ail(world, id, OCTO_SIM_HANG))
+    if ((transient && world->now < ledger->slow_until[id]) ||
+        steps_affect(world, id, OCTO_SIM_SLOW) || steps_affect(world, id, OCTO_SIM_HANG))
         harms |= HARM_DISK_SLOW;
-    return harms | (steps_ail(world, id, OCTO_SIM_FAIL) ? HARM_DISK_ERROR : 0);
+    return harms | (steps_affect(world, id, OCTO_SIM_FAIL) ? HARM_DISK_ERROR : 0);
 }
 
 /* A partition counts by the links that it cuts, and a duplicated message does no harm. The next

@@ -156,8 +156,8 @@ struct octo_steps {
     uint32_t left;       /* This many have not begun, or have not ended. */
     octo_time_ns missed; /* A step that was due at this time found no node. */
     uint16_t whom[OCTO_SIM_STEPS_MAX], from[OCTO_SIM_STEPS_MAX]; /* These are 0 once it ends. */
-    uint16_t ailing[OCTO_SIM_ACTION_COUNT]; /* Each action affects these nodes now. */
-    uint16_t cuts[OCTO_SIM_NODES_MAX + 1];  /* cuts[a] is the set that does not hear a. */
+    uint16_t affected[OCTO_SIM_ACTION_COUNT]; /* Each action affects these nodes now. */
+    uint16_t cuts[OCTO_SIM_NODES_MAX + 1];    /* cuts[a] is the set that does not hear a. */
 };
 
 bool steps_ok(const struct octo_sim_tuning *tuning);

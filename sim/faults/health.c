@@ -83,7 +83,7 @@ static bool hindered(const struct octo_world *world, octo_node_id id)
     uint32_t affected = world->quiet ? 0 : world->permanent.affected;
 
     for (uint32_t action = 0; action < OCTO_SIM_ACTION_COUNT; action++)
-        affected |= world->steps.ailing[action];
+        affected |= world->steps.affected[action];
     if ((!host->up && !claim_made(world)) || host->halted || (affected >> id & 1) != 0)
         return true;
     /* A boot may spend any time on the damage that earlier faults have left. */

@@ -141,14 +141,15 @@ static void look(struct octo_world *world)
     struct octo_steps *steps = &world->steps;
     const struct octo_steps before = *steps;
 
-    memset(steps->ailing, 0, sizeof steps->ailing);
+    memset(steps->affected, 0, sizeof steps->affected);
     memset(steps->cuts, 0, sizeof steps->cuts);
     for (uint32_t i = 0; i < world->options.tuning.step_count; i++) {
         const uint8_t action = world->options.tuning.steps[i].action;
         if (action == OCTO_SIM_CUT || action == OCTO_SIM_MUTE)
             links_add(steps, i, action == OCTO_SIM_CUT);
         else
-            steps->ailing[action == OCTO_SIM_POWER_LOSS ? OCTO_SIM_STOP : action] |= steps->whom[i];
+            steps->affected[action == OCTO_SIM_POWER_LOSS ? OCTO_SIM_STOP : action] |=
+                steps->whom[i];
     }
     for (octo_node_id from = 0; from <= world->options.node_count; from++) {
         const uint32_t opened = before.cuts[from] & ~(uint32_t)steps->cuts[from];
@@ -298,7 +299,7 @@ static void step_end(struct octo_world *world, uint32_t number)
     look(world);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if ((whom >> id & 1) != 0 && stops(world->options.tuning.steps[number].action) &&
-            !steps_ail(world, id, OCTO_SIM_STOP))
+            !steps_affect(world, id, OCTO_SIM_STOP))
             host_start(world, id);
     }
 }

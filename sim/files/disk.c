@@ -172,7 +172,7 @@ static void due(struct octo_at *at, uint64_t number)
         (void)octo_at_call(at, "a power loss", crash_body, disk);
         return;
     }
-    if (steps_ail(world, at->id, OCTO_SIM_HANG) ||
+    if (steps_affect(world, at->id, OCTO_SIM_HANG) ||
         permanent_fault_on(world, at->id, OCTO_FAULT_DISK_HUNG)) {
         octo_at_part_at(at, PART_DISK, world->now + HUNG_NS, number);
         return;

@@ -276,7 +276,7 @@ struct view {
     uint32_t send_line;  /* the first send of the event, as a row of messages */
     uint32_t partition;  /* the last one's band; VIEW_NONE: none */
     uint32_t cutting[CUTTING_MAX], cutting_count;
-    double usual; /* how long messages take that nothing ails */
+    double usual; /* how long messages take that no fault affects */
     uint64_t verdict_event;
     uint32_t verdict_line;         /* VIEW_NONE: the trace has none */
     uint32_t broke_line;           /* where the property broke; VIEW_NONE: nowhere */

@@ -31,7 +31,7 @@ static inline uint64_t latency_of(const struct octo_world *world, octo_node_id i
                                   octo_time_ns latency)
 {
     if ((world->now < world->ledger.slow_until[id] && !world_healed(world)) ||
-        steps_ail(world, id, OCTO_SIM_SLOW))
+        steps_affect(world, id, OCTO_SIM_SLOW))
         latency *= SLOW_TIMES;
     if (permanent_fault_on(world, id, OCTO_FAULT_DISK_CRAWLS))
         latency += world_value(world, VALUE_DELAY, permanent_disk_delay(world, id, bits));
@@ -142,7 +142,7 @@ static uint64_t answer_space(struct octo_world *world, octo_node_id id,
                              const struct octo_disk_question *question)
 {
     if (!permanent_fault_on(world, id, OCTO_FAULT_DISK_STAYS_FULL) &&
-        !steps_ail(world, id, OCTO_SIM_FILL) &&
+        !steps_affect(world, id, OCTO_SIM_FILL) &&
         (world_healed(world) || world->now >= world->ledger.full_until[id] ||
          (world->swarm.nearly_full &&
           octo_simdisk_used(world->hosts[id].disk) < world->ledger.capacity[id])))
@@ -165,7 +165,7 @@ static uint64_t answer_entry(struct octo_world *world, octo_node_id id, uint64_t
 static bool dead(const struct octo_world *world, octo_node_id id)
 {
     return permanent_fault_on(world, id, OCTO_FAULT_DISK_DEAD) ||
-           steps_ail(world, id, OCTO_SIM_FAIL);
+           steps_affect(world, id, OCTO_SIM_FAIL);
 }
 
 static struct octo_key question_key(const struct octo_world *world, octo_node_id id,
@@ -359,7 +359,7 @@ void host_disk(struct octo_world *world, const struct octo_item *item)
     if (!host->up || item->token >> 32 != host->incarnation)
         return; /* the process that asked is gone, and the operation with it */
     if (permanent_fault_on(world, id, OCTO_FAULT_DISK_HUNG) ||
-        steps_ail(world, id, OCTO_SIM_HANG)) {
+        steps_affect(world, id, OCTO_SIM_HANG)) {
         harms_add(world, id, HARM_DISK_SLOW, world->now + HUNG_NS);
         world_put_off(world, world->now + HUNG_NS, item);
         return;

@@ -139,7 +139,8 @@ static octo_time_ns grace_ns(const struct octo_world *world)
     return world->engine->checks->grace_ns != NULL ? world->engine->checks->grace_ns(world) : 0;
 }
 
-/* Whether the cluster has come to rest, now that nothing ails it. What takes too long ends the run.
+/* Whether the cluster has come to rest, now that no fault affects it. What takes too long ends the
+ * run.
  */
 static bool comes_to_rest(struct octo_world *world, octo_time_ns calm_since)
 {

@@ -143,7 +143,7 @@ static void life_dispatch(struct octo_world *world, const struct octo_item *item
     const bool meant = host->incarnation == item->token;
 
     if (item->kind == OCTO_ITEM_START) {
-        if (!host->up && meant && !steps_ail(world, id, OCTO_SIM_STOP) &&
+        if (!host->up && meant && !steps_affect(world, id, OCTO_SIM_STOP) &&
             !crash_outlasts(world, item))
             host_start(world, id);
     } else if (item->kind == OCTO_ITEM_RESUME) {

@@ -145,11 +145,11 @@ static inline bool permanent_fault_on(const struct octo_world *world, octo_node_
            !world->quiet;
 }
 
-/* steps_ail returns true if a scenario step with this action affects the node now. */
-static inline bool steps_ail(const struct octo_world *world, octo_node_id id,
-                             enum octo_sim_action action)
+/* steps_affect returns true if a scenario step with this action affects the node now. */
+static inline bool steps_affect(const struct octo_world *world, octo_node_id id,
+                                enum octo_sim_action action)
 {
-    return (world->steps.ailing[action] >> id & 1) != 0;
+    return (world->steps.affected[action] >> id & 1) != 0;
 }
 
 /* ---- Decisions ------------------------------------------------------------------------------- */

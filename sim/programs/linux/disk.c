@@ -325,7 +325,7 @@ uint64_t disk_latency(const struct thread *thread)
         model_draw(thread->computer, DRAW_SYNC, (uint64_t)thread->id, thread->steps);
     const bool slow =
         node != 0 && ((!world_healed(world) && world->now < world->ledger.slow_until[node]) ||
-                      steps_ail(world, node, OCTO_SIM_SLOW));
+                      steps_affect(world, node, OCTO_SIM_SLOW));
 
     return (world->swarm.disk_latency_ns + octo_range(bits, world->swarm.disk_jitter_ns + 1)) *
                (slow ? SLOW_TIMES : 1) +

@@ -92,7 +92,7 @@ static void on_ordered(struct octo_world *world, void *context)
     struct machine *const machine = context;
 
     if (machine->order == ORDER_START) {
-        if (!steps_ail(world, machine->id, OCTO_SIM_STOP))
+        if (!steps_affect(world, machine->id, OCTO_SIM_STOP))
             host_start(world, machine->id);
     } else if (!machine->host->up) {
         return;
