@@ -1,9 +1,9 @@
 /* The fault budget: which nodes may lose data. They are never a majority. */
 #include "sim/world/world.h"
 
-#define LEDGER_COUNT 1u /* This is a detail of DAMAGE decisions. */
+#define BUDGET_COUNT 1u /* This is a detail of DAMAGE decisions. */
 
-static uint64_t ledger_bits(struct octo_world *world, uint8_t detail, uint64_t identity)
+static uint64_t budget_bits(struct octo_world *world, uint8_t detail, uint64_t identity)
 {
     const struct octo_key key = {
         .purpose = OCTO_DECIDE_DAMAGE, .detail = detail, .identity = {identity, 0}};
@@ -11,15 +11,15 @@ static uint64_t ledger_bits(struct octo_world *world, uint8_t detail, uint64_t i
 }
 
 /* Nodes that may lose both copies of something, or all they have: never a majority. */
-void ledger_draw(struct octo_world *world)
+void budget_draw(struct octo_world *world)
 {
     const bool *const on = world->swarm.on;
     const uint32_t nodes = world->options.node_count;
     const uint32_t most = (world->swarm.founders - 1) / 2;
 
-    world->ledger = (struct octo_ledger){0};
+    world->budget = (struct octo_fault_budget){0};
     if (world->options.unbounded) {
-        world->ledger.impaired = (2u << nodes) - 2;
+        world->budget.impaired = (2u << nodes) - 2;
         return;
     }
     if (most == 0 ||
@@ -27,16 +27,16 @@ void ledger_draw(struct octo_world *world)
         return;
     uint32_t left = most;
     if (!on[OCTO_FAULT_DISK_SWAP])
-        left = 1 + (uint32_t)octo_range(ledger_bits(world, LEDGER_COUNT, 0), most);
+        left = 1 + (uint32_t)octo_range(budget_bits(world, BUDGET_COUNT, 0), most);
     for (octo_node_id id = 1; id <= nodes && left > 0; id++) {
-        if (octo_range(ledger_bits(world, LEDGER_COUNT, id), nodes - id + 1) >= left)
+        if (octo_range(budget_bits(world, BUDGET_COUNT, id), nodes - id + 1) >= left)
             continue;
-        world->ledger.impaired |= 1u << id;
+        world->budget.impaired |= 1u << id;
         left--;
     }
 }
 
-bool ledger_impaired(const struct octo_world *world, octo_node_id id)
+bool budget_allows_loss(const struct octo_world *world, octo_node_id id)
 {
-    return (world->ledger.impaired & 1u << id) != 0;
+    return (world->budget.impaired & 1u << id) != 0;
 }

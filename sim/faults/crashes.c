@@ -83,7 +83,7 @@ static octo_node_id crash_due(const struct octo_world *world)
 bool schedule_cycles_over(const struct octo_world *world)
 {
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        const bool out = (world->ledger.out & 1u << id) != 0 || world->hosts[id].held;
+        const bool out = (world->budget.out & 1u << id) != 0 || world->hosts[id].held;
         if (!out && world->hosts[id].crashes < world->options.crash_cycles)
             return false;
     }

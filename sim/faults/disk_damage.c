@@ -25,8 +25,8 @@ octo_node_id damage_target(const struct octo_world *world, uint64_t bits, bool i
     octo_node_id id = wanted(world, bits);
 
     for (uint32_t i = 0; i < nodes && id != 0; i++) {
-        const bool out = (world->ledger.out & 1u << id) != 0;
-        if (!out && world->hosts[id].formatted && (!impaired || ledger_impaired(world, id)))
+        const bool out = (world->budget.out & 1u << id) != 0;
+        if (!out && world->hosts[id].formatted && (!impaired || budget_allows_loss(world, id)))
             return id;
         id = id % nodes + 1;
     }
@@ -43,15 +43,15 @@ static void disk_lost(struct octo_world *world, octo_node_id id, enum octo_fault
     if (world->hosts[id].up)
         schedule_crash(world, id, true, down);
     record_fault(world, kind, id, 0, world->hosts[id].incarnation);
-    world->ledger.out |= 1u << id;
+    world->budget.out |= 1u << id;
     if (world->engine->storage->lost != NULL)
         world->engine->storage->lost(world, id);
 }
 
 static bool may_lose_disk(const struct octo_world *world, octo_node_id id)
 {
-    return id >= 1 && id <= world->options.node_count && ledger_impaired(world, id) &&
-           (world->ledger.out & 1u << id) == 0 && world->hosts[id].formatted;
+    return id >= 1 && id <= world->options.node_count && budget_allows_loss(world, id) &&
+           (world->budget.out & 1u << id) == 0 && world->hosts[id].formatted;
 }
 
 /* A wipe, or a swap with the line's target. */
@@ -79,7 +79,7 @@ static void loss_inject(struct octo_world *world, const struct octo_plan_line *l
 static uint32_t impaired_left(const struct octo_world *world)
 {
     uint32_t count = 0;
-    for (uint32_t set = world->ledger.impaired & ~world->ledger.out; set != 0; set &= set - 1)
+    for (uint32_t set = world->budget.impaired & ~world->budget.out; set != 0; set &= set - 1)
         count++;
     return count;
 }
@@ -140,12 +140,12 @@ static void window_inject(struct octo_world *world, const struct octo_plan_line 
 
     plan_injected(world, line);
     record_fault(world, (enum octo_fault)line->fault, id, 0, length);
-    if (world->swarm.nearly_full && world->now >= world->ledger.full_until[id])
-        world->ledger.capacity[id] = octo_simdisk_used(world->hosts[id].disk) / 8 * 9;
+    if (world->swarm.nearly_full && world->now >= world->budget.full_until[id])
+        world->budget.capacity[id] = octo_simdisk_used(world->hosts[id].disk) / 8 * 9;
     if (line->fault == OCTO_FAULT_DISK_FULL)
-        world->ledger.full_until[id] = world->now + length;
+        world->budget.full_until[id] = world->now + length;
     else
-        world->ledger.slow_until[id] = world->now + length;
+        world->budget.slow_until[id] = world->now + length;
 }
 
 static void window_inject_drawn(struct octo_world *world, enum octo_fault kind, uint64_t bits)
@@ -186,9 +186,10 @@ bool damage_possible(const struct octo_world *world, enum octo_fault kind)
         if (world->schedule.lived[id] < WINDOWS_ENOUGH || world->hosts[id].held)
             continue;
         any++;
-        if (kind == OCTO_FAULT_DISK_WIPE && (world->ledger.out >> id & 1) != 0)
+        if (kind == OCTO_FAULT_DISK_WIPE && (world->budget.out >> id & 1) != 0)
             continue; /* A swap has taken its disk already. */
-        impaired += ledger_impaired(world, id) && world->faults[OCTO_FAULT_OPERATOR_ROLLBACK] == 0;
+        impaired +=
+            budget_allows_loss(world, id) && world->faults[OCTO_FAULT_OPERATOR_ROLLBACK] == 0;
     }
     if (kind == OCTO_FAULT_DISK_ROT || kind == OCTO_FAULT_DISK_UNREADABLE)
         return any >= 1;

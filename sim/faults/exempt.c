@@ -92,18 +92,18 @@ void harms_link(struct octo_world *world, octo_node_id a, octo_node_id b, octo_t
 /* Returns the harms that the world keeps doing to a node. */
 static uint32_t lasting(const struct octo_world *world, octo_node_id id)
 {
-    const struct octo_ledger *const ledger = &world->ledger;
+    const struct octo_fault_budget *const budget = &world->budget;
     const bool transient = !world_healed(world);
-    uint32_t harms = (ledger->out >> id & 1) != 0 ? HARM_DISK_LOST | HARM_DATA_LOST : 0;
+    uint32_t harms = (budget->out >> id & 1) != 0 ? HARM_DISK_LOST | HARM_DATA_LOST : 0;
 
     if ((world->harms->stopped >> id & 1) != 0)
         harms |= HARM_STOP;
     if (permanent_fault_on(world, id, world->permanent.fault))
         harms |= HARMS[world->permanent.fault];
-    if ((transient && world->now < ledger->full_until[id]) ||
+    if ((transient && world->now < budget->full_until[id]) ||
         steps_affect(world, id, OCTO_SIM_FILL))
         harms |= HARM_DISK_FULL;
-    if ((transient && world->now < ledger->slow_until[id]) ||
+    if ((transient && world->now < budget->slow_until[id]) ||
         steps_affect(world, id, OCTO_SIM_SLOW) || steps_affect(world, id, OCTO_SIM_HANG))
         harms |= HARM_DISK_SLOW;
     return harms | (steps_affect(world, id, OCTO_SIM_FAIL) ? HARM_DISK_ERROR : 0);

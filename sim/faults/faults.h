@@ -86,7 +86,7 @@ void shape_links(const struct octo_world *world, enum octo_fault shape, uint64_t
 
 /* ---- The fault budget (budget.c) and disk damage (disk_damage.c) ----------------------------- */
 
-struct octo_ledger {
+struct octo_fault_budget {
     uint64_t capacity[OCTO_SIM_NODES_MAX + 1]; /* A nearly full disk holds this many bytes. */
     uint32_t impaired;                         /* This minority of nodes may lose data. */
     uint32_t out;                              /* The disks of these nodes were wiped or swapped. */
@@ -95,8 +95,8 @@ struct octo_ledger {
     octo_time_ns slow_until[OCTO_SIM_NODES_MAX + 1];
 };
 
-void ledger_draw(struct octo_world *world);
-bool ledger_impaired(const struct octo_world *world, octo_node_id id);
+void budget_draw(struct octo_world *world);
+bool budget_allows_loss(const struct octo_world *world, octo_node_id id);
 
 /* damage_inject_drawn injects a scheduled disk fault. damage_inject injects that of a timed line,
  * if the fault budget allows it. */

@@ -148,7 +148,7 @@ static uint32_t outside_draw(const struct octo_world *world, octo_node_id leader
 {
     const uint32_t nodes = world->options.node_count;
     const uint64_t bits = world->permanent.bits;
-    uint32_t outside = world->ledger.impaired;
+    uint32_t outside = world->budget.impaired;
     octo_assert(host_count(outside) <= (nodes - 1) / 2);
 
     /* An operator may have changed the members. If fewer than three remain, one fails anyway. */
@@ -176,7 +176,7 @@ static uint32_t outside_decide(struct octo_world *world, octo_node_id leader)
     const uint32_t outside = (uint32_t)world_value(world, VALUE_OUTSIDE, drawn);
 
     if (outside < 2u << nodes && host_count(outside) <= (nodes - 1) / 2 &&
-        (world->ledger.impaired & ~outside) == 0)
+        (world->budget.impaired & ~outside) == 0)
         return outside;
     return (uint32_t)plan_value_refused(world, VALUE_OUTSIDE, drawn);
 }

@@ -209,7 +209,7 @@ static void inject(struct octo_world *world, const struct octo_sim_step *step, o
     case OCTO_SIM_ERASE_LOG:
         host_stop(world, id, step->action == OCTO_SIM_ERASE_LOG);
         if (step->action == OCTO_SIM_ERASE_LOG) {
-            world->ledger.impaired |= 1u << id;
+            world->budget.impaired |= 1u << id;
             world->engine->storage->erase_log(world, id);
         }
         world_at(world, world->now + RESTART_NS, OCTO_ITEM_START, id, host->incarnation);
@@ -261,7 +261,7 @@ static bool possible(const struct octo_world *world, uint8_t action, uint32_t wh
     if (action == OCTO_SIM_ERASE_LOG)
         return world->engine->storage->erase_log != NULL &&
                (world->options.unbounded ||
-                2 * host_count(world->ledger.impaired | whom) < world->swarm.founders);
+                2 * host_count(world->budget.impaired | whom) < world->swarm.founders);
     return action != OCTO_SIM_UPGRADE || world->engine->can_upgrade == NULL ||
            world->engine->can_upgrade(world, whom);
 }

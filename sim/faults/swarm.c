@@ -446,7 +446,7 @@ void swarm_draw_load(struct octo_world *world)
 
 void swarm_draw_phases(struct octo_world *world)
 {
-    ledger_draw(world);
+    budget_draw(world);
     permanent_draw(world);
     lull_draw(world);
 }

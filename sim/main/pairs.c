@@ -44,9 +44,9 @@ static struct sim_traits lasting_faults(const struct octo_world *world)
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         fault_add(&traits, world, OCTO_FAULT_PAUSE, world->hosts[id].paused);
         fault_add(&traits, world, OCTO_FAULT_DISK_FULL,
-                  faulty && world->now < world->ledger.full_until[id]);
+                  faulty && world->now < world->budget.full_until[id]);
         fault_add(&traits, world, OCTO_FAULT_DISK_SLOW,
-                  faulty && world->now < world->ledger.slow_until[id]);
+                  faulty && world->now < world->budget.slow_until[id]);
     }
     for (uint32_t step = 0; step < world->options.tuning.step_count; step++) {
         for (size_t i = 0; i < sizeof scripted / sizeof scripted[0]; i++)

@@ -174,7 +174,7 @@ void replicas_survey(struct octo_world *world, struct octo_quorums *quorums)
     if ((replicas_unjudged(world) >> OCTO_PROPERTY_AVAILABILITY & 1) != 0)
         quorums->candidates = 0;
     /* Only a node that has lost data can be recovering. */
-    for (uint32_t set = world->ledger.impaired; set != 0; set &= set - 1) {
+    for (uint32_t set = world->budget.impaired; set != 0; set &= set - 1) {
         const octo_node_id id = (octo_node_id)__builtin_ctz(set);
         struct octo_node_view view;
         if (harmed(world, 1u << id, HARM_DATA_LOST, 0) && replica_look(world, id, &view) &&

@@ -45,9 +45,9 @@ bool budget_allows(const struct octo_world *world, octo_node_id id, struct octo_
     /* Not even the spare: what is written to it may be a lie that its own page cache hides when it
      * is verified, and it is the one that counts from then on. */
     case OCTO_FILE_SNAPSHOT:
-        return ledger_impaired(world, id);
+        return budget_allows_loss(world, id);
     case OCTO_FILE_VOTE: /* were both copies of a generation lost, the one before would look well */
-        return ledger_impaired(world, id) && !lies_in(world, id, OCTO_FILE_VOTE);
+        return budget_allows_loss(world, id) && !lies_in(world, id, OCTO_FILE_VOTE);
     case OCTO_FILE_NONE:
     case OCTO_FILE_IDENTITY:
     case OCTO_FILE_COMMIT:
@@ -62,7 +62,7 @@ bool budget_allows_double(const struct octo_world *world, octo_node_id id)
 {
     if (world->options.unbounded)
         return true;
-    return ledger_impaired(world, id) &&
+    return budget_allows_loss(world, id) &&
            !(lies_in(world, id, OCTO_FILE_MAIN) && lies_in(world, id, OCTO_FILE_RECOVERY));
 }
 
@@ -117,7 +117,7 @@ bool budget_allows_read(struct octo_world *world, octo_node_id id, struct octo_f
     if (world->options.unbounded)
         return twin_honest(world, id, file) && misread_allowed(world, id, file);
     if (file.kind == OCTO_FILE_SNAPSHOT || file.kind == OCTO_FILE_VOTE)
-        return ledger_impaired(world, id);
+        return budget_allows_loss(world, id);
     if (file.kind != topic || !budget_allows(world, id, file))
         return false;
     if (replica->astray_incarnation == incarnation && replica->astray == file.number + 1)

@@ -250,7 +250,7 @@ static enum octo_fault read_back_kind(const struct octo_world *world, octo_node_
 
     for (uint32_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         if (world->swarm.on[kinds[i]] &&
-            (kinds[i] != OCTO_FAULT_DISK_ROT_DOUBLE || ledger_impaired(world, id)))
+            (kinds[i] != OCTO_FAULT_DISK_ROT_DOUBLE || budget_allows_loss(world, id)))
             found[count++] = kinds[i];
     }
     return count == 0 ? OCTO_FAULT_COUNT : found[octo_range(bits, count)];
@@ -297,7 +297,7 @@ void rot_read_back(struct octo_world *world, octo_node_id id, const struct octo_
         return;
     const enum octo_fault fault = read_back_kind(world, id, damage_part(bits, PART_KIND));
     const bool both = fault == OCTO_FAULT_DISK_ROT_DOUBLE ||
-                      (fault == OCTO_FAULT_DISK_UNREADABLE && ledger_impaired(world, id) &&
+                      (fault == OCTO_FAULT_DISK_UNREADABLE && budget_allows_loss(world, id) &&
                        octo_strikes(damage_part(bits, PART_BOTH), BOTH_PPM));
     (void)rot_log(world, id, op->file, sector, bits, fault, both);
 }
@@ -311,7 +311,7 @@ static bool rot_allowed(struct octo_world *world, const struct octo_plan_line *l
     const bool log = file.kind == OCTO_FILE_MAIN || file.kind == OCTO_FILE_RECOVERY;
     const uint64_t place[] = {world->now, id, file.number, line->key.identity[1]};
 
-    if ((world->ledger.out & 1u << id) != 0 || !world->hosts[id].formatted)
+    if ((world->budget.out & 1u << id) != 0 || !world->hosts[id].formatted)
         return false;
     if (!log || line->fault == OCTO_FAULT_DISK_ROT)
         return budget_allows(world, id, file);

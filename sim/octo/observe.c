@@ -125,7 +125,7 @@ static void rollback_judge(struct octo_world *world, octo_node_id id,
         octo_oracles_node(replicas_of(world)->oracles, (octo_node_id)trace->words[0]);
 
     if (world->options.unbounded ||
-        (trace->kind == OCTO_TRACE_ROLLED_BACK && (world->ledger.out >> node & 1) != 0))
+        (trace->kind == OCTO_TRACE_ROLLED_BACK && (world->budget.out >> node & 1) != 0))
         return;
     world_break(world, OCTO_PROPERTY_LIVENESS, SAY_NODE " accuses " SAY_NODE " wrongly: %s", id,
                 node, octo_trace_text((enum octo_trace_kind)trace->kind));

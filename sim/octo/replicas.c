@@ -109,7 +109,7 @@ static bool oracles_make(struct octo_world *world)
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         octo_oracles_id(replicas->oracles, id, replicas->ids[id]);
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        octo_oracles_impaired(replicas->oracles, id, ledger_impaired(world, id));
+        octo_oracles_impaired(replicas->oracles, id, budget_allows_loss(world, id));
     return true;
 }
 
@@ -148,9 +148,9 @@ void replica_replace(struct octo_world *world, octo_node_id host, octo_node_id i
     octo_assert(!computer->up);
     octo_simdisk_wipe(computer->disk, &computer->disk_host);
     computer->formatted = computer->ready_seen = computer->halted = false;
-    world->ledger.impaired &= others;
-    world->ledger.out &= others;
-    world->ledger.rolled_back &= others;
+    world->budget.impaired &= others;
+    world->budget.out &= others;
+    world->budget.rolled_back &= others;
     world->schedule.lived[host] = 0;
     replicas->nodes[host].transfer = (struct transfer){0};
     replicas->transfers &= others;

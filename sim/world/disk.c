@@ -30,7 +30,7 @@ static inline octo_time_ns takes_of(const struct octo_world *world, uint64_t bit
 static inline uint64_t latency_of(const struct octo_world *world, octo_node_id id, uint64_t bits,
                                   octo_time_ns latency)
 {
-    if ((world->now < world->ledger.slow_until[id] && !world_healed(world)) ||
+    if ((world->now < world->budget.slow_until[id] && !world_healed(world)) ||
         steps_affect(world, id, OCTO_SIM_SLOW))
         latency *= SLOW_TIMES;
     if (permanent_fault_on(world, id, OCTO_FAULT_DISK_CRAWLS))
@@ -143,9 +143,9 @@ static uint64_t answer_space(struct octo_world *world, octo_node_id id,
 {
     if (!permanent_fault_on(world, id, OCTO_FAULT_DISK_STAYS_FULL) &&
         !steps_affect(world, id, OCTO_SIM_FILL) &&
-        (world_healed(world) || world->now >= world->ledger.full_until[id] ||
+        (world_healed(world) || world->now >= world->budget.full_until[id] ||
          (world->swarm.nearly_full &&
-          octo_simdisk_used(world->hosts[id].disk) < world->ledger.capacity[id])))
+          octo_simdisk_used(world->hosts[id].disk) < world->budget.capacity[id])))
         return 0;
     record_fault(world, OCTO_FAULT_DISK_NO_SPACE, id, 0, file_word(question->file));
     return 1;

@@ -315,7 +315,7 @@ bool host_may_crash(const struct octo_world *world, octo_node_id id)
 
 bool host_excused(const struct octo_world *world, octo_node_id id)
 {
-    return world->hosts[id].halted && ledger_impaired(world, id) &&
+    return world->hosts[id].halted && budget_allows_loss(world, id) &&
            harmed(world, 1u << id, HARM_DATA_LOST, 0);
 }
 

@@ -41,7 +41,7 @@ void octo_world_result(const struct octo_world *world, struct octo_sim_result *r
     };
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const struct octo_simdisk_stats *stats = octo_simdisk_stats(world->hosts[id].disk);
-        result->impaired += ledger_impaired(world, id);
+        result->impaired += budget_allows_loss(world, id);
         result->lies_told += stats->lies_told;
         result->lies_ended += stats->lies_ended;
     }

@@ -64,7 +64,7 @@ struct octo_world {
     struct octo_clients *clients;
     struct harms *harms; /* See sim/faults/exempt.h. */
     struct octo_schedule schedule;
-    struct octo_ledger ledger;
+    struct octo_fault_budget budget;
     struct octo_permanent_phase permanent;
     struct octo_lull lull;
     struct octo_catching_up catching_up;

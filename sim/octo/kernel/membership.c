@@ -53,7 +53,7 @@ static struct octo_members_change set_choose(const struct octo_world *world,
                                              const struct octo_members *members, uint32_t left,
                                              uint64_t bits)
 {
-    const uint32_t impaired = slots_of(world, members, world->ledger.impaired);
+    const uint32_t impaired = slots_of(world, members, world->budget.impaired);
 
     if (octo_members_count(left) > churn_voters(world) &&
         octo_strikes(part(bits, PART_GOES), 200000)) {

@@ -14,7 +14,7 @@
 
 void repair_begin(struct octo_world *world)
 {
-    if (feature_on(world, FEATURE_STRICT) && world->ledger.impaired != 0)
+    if (feature_on(world, FEATURE_STRICT) && world->budget.impaired != 0)
         replicas_of(world)->config.members_max = world->options.node_count;
 }
 

@@ -324,7 +324,7 @@ uint64_t disk_latency(const struct thread *thread)
     const uint64_t bits =
         model_draw(thread->computer, DRAW_SYNC, (uint64_t)thread->id, thread->steps);
     const bool slow =
-        node != 0 && ((!world_healed(world) && world->now < world->ledger.slow_until[node]) ||
+        node != 0 && ((!world_healed(world) && world->now < world->budget.slow_until[node]) ||
                       steps_affect(world, node, OCTO_SIM_SLOW));
 
     return (world->swarm.disk_latency_ns + octo_range(bits, world->swarm.disk_jitter_ns + 1)) *

@@ -47,7 +47,7 @@ static octo_node_id machine_of_member(struct octo_world *world, const struct oct
 /* This returns some of the machines, of which fewer than half may lose data. */
 static uint32_t voters_choose(const struct octo_world *world, uint32_t machines, uint64_t bits)
 {
-    const uint32_t reliable = machines & ~world->ledger.impaired;
+    const uint32_t reliable = machines & ~world->budget.impaired;
     uint32_t chosen = reliable & (uint32_t)(bits | bits >> 16);
 
     chosen = chosen != 0 ? chosen : reliable;
@@ -136,7 +136,7 @@ static bool want_kept(struct octo_world *world, struct wanted *wanted)
     const uint32_t voters = machines_wanted(world, wanted, members->voters);
     return host_count(voters) == host_count(members->voters) &&
            machines_distinct(world, all) == all &&
-           2 * host_count(voters & world->ledger.impaired) < host_count(voters);
+           2 * host_count(voters & world->budget.impaired) < host_count(voters);
 }
 
 /* Some of the kept machines are named as the founders. */
@@ -166,7 +166,7 @@ static bool want_source(struct backups *backups, struct wanted *wanted)
     const uint32_t source =
         octo_members_find(members, octo_get_u32(backups->latest.bytes + HEADER_AT_NODE));
 
-    if ((machines_wanted(world, wanted, source) & ~world->ledger.impaired) == 0)
+    if ((machines_wanted(world, wanted, source) & ~world->budget.impaired) == 0)
         return false;
     members->outgoing = source != members->voters ? source : 0;
     return true;
@@ -531,13 +531,13 @@ static void history_begin(struct backups *backups, const struct wanted *wanted, 
     const bool clients_restarted = server_clients_restart(world);
     octo_assert(clients_restarted);
     for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
-        octo_oracles_impaired(replicas->oracles, machine, ledger_impaired(world, machine));
+        octo_oracles_impaired(replicas->oracles, machine, budget_allows_loss(world, machine));
         files_report(world, machine);
     }
     replicas->config.cluster_id = cluster;
     replicas->catch_up_to = 0;
     replicas->locks.count = 0; /* A lock that was granted after the backup is lost. */
-    world->ledger.out = 0;
+    world->budget.out = 0;
     text_request(world, 0, "operator", "has restored entry %" PRIu64 " on %u machines",
                  backups->latest.index, host_count(machines));
 }
@@ -555,8 +555,8 @@ bool backups_restore(struct octo_world *world, uint64_t bits)
     }
     /* A rollback fits the fault budget of the members at its time, but may exceed that of the
      * backup's members. The restore replaces every directory, so it ends that impairment. */
-    world->ledger.impaired &= ~world->ledger.rolled_back;
-    world->ledger.rolled_back = 0;
+    world->budget.impaired &= ~world->budget.rolled_back;
+    world->budget.rolled_back = 0;
     if (!cluster_choose(backups, &wanted, bits))
         return false;
     const uint64_t cluster = machines_restore(backups, &wanted, bits);

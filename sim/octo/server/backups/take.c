@@ -122,7 +122,7 @@ static bool disk_exempt(const struct backups *backups, octo_node_id machine, enu
     if ((read & ~logs) != 0 || read == logs || (read != 0 && err == OCTO_ERR_IO))
         return exempt(world, CHECK_BACKUP, 1u << machine, HARM_DAMAGE, 0);
     /* A node takes a sector for lost if reads of it fail again and again. */
-    const bool given_up = err == OCTO_ERR_DAMAGED && ledger_impaired(world, machine);
+    const bool given_up = err == OCTO_ERR_DAMAGED && budget_allows_loss(world, machine);
     if (backups->snapshot == 0 && !world->strict)
         return exempt(world, CHECK_BACKUP, 1u << machine,
                       HARM_DATA_LOST | (given_up ? HARM_DISK_ERROR : 0),
@@ -211,7 +211,7 @@ bool backups_take(struct octo_world *world, octo_node_id machine, octo_index lea
     backups->snapshot = least;
     backups->latest.index = 0;
     backups->origin = replicas_of(world)->oracles;
-    if ((world->ledger.out >> machine & 1) != 0) { /* A fault has taken its disk away. */
+    if ((world->budget.out >> machine & 1) != 0) { /* A fault has taken its disk away. */
         case_exempted(world, CHECK_BACKUP);
         return false;
     }
@@ -310,7 +310,7 @@ bool backups_recover(struct octo_world *world, uint32_t survivors, uint64_t bits
     for (uint32_t i = 0; i < count; i++) {
         const octo_node_id machine =
             1 + (uint32_t)(backups_bits(bits, CHOICE_ORDER) % 64 + i) % count;
-        if ((survivors & ~world->ledger.out) >> machine & 1)
+        if ((survivors & ~world->budget.out) >> machine & 1)
             place_add(backups, &recovering, machine, octo_mix(bits + machine));
     }
     if (recovering.count == 0 || world->over)
@@ -384,7 +384,7 @@ void backups_while_down(struct octo_world *world, octo_node_id machine)
     uint64_t bits;
 
     if (!world->swarm.on[OCTO_FAULT_OPERATOR_BACKUP] || world->machine != &octo_machine_kv ||
-        !operator_on_duty(world) || (world->ledger.out >> machine & 1) != 0 ||
+        !operator_on_duty(world) || (world->budget.out >> machine & 1) != 0 ||
         backups_of(world)->down_takes == DOWN_TAKES_MAX || backups_of(world)->copied ||
         !world_chance(world, &key, DOWN_PPM, false, &bits))
         return;

@@ -190,7 +190,7 @@ static uint32_t stoppable_find(const struct octo_world *world)
         /* Newer code outvotes nobody. */
         if (version_of(machine) != version_of(machine_of(world, replicas_leader(world))))
             return 0;
-        if (stops_if_outvoted(machine) && !ledger_impaired(world, machine->id) &&
+        if (stops_if_outvoted(machine) && !budget_allows_loss(world, machine->id) &&
             hosts_are_majority(world, octo_server_kernel(machine->process.server),
                                strict_members(world) & ~(1u << machine->id)))
             found |= set & -set;
@@ -267,7 +267,7 @@ static bool must_halt(struct machine *machine)
         &servers_of(machine->world)->corruption.machines[machine->id];
 
     return compared->stops > 0 && compared->halt_key == halt_key(machine) &&
-           (machine->world->ledger.out >> machine->id & 1) == 0 &&
+           (machine->world->budget.out >> machine->id & 1) == 0 &&
            machine->process.settings.options.digest_check != OCTO_DIGEST_ALARM &&
            !exempt(machine->world, CHECK_DIVERGENCE, 1u << machine->id, HARM_DISK_FAULTY, 0);
 }

@@ -83,9 +83,9 @@ bool rollback_begin(struct octo_world *world, octo_node_id machine, bool initial
         return false;
     text_request(world, machine, "operator", "%s",
                  initialized ? "initializes the node again" : "puts the older directory back");
-    world->ledger.rolled_back |= 1u << machine & ~world->ledger.impaired;
-    world->ledger.impaired |= 1u << machine;
-    world->ledger.out |= 1u << machine;
+    world->budget.rolled_back |= 1u << machine & ~world->budget.impaired;
+    world->budget.impaired |= 1u << machine;
+    world->budget.out |= 1u << machine;
     octo_oracles_impaired(replicas_of(world)->oracles, machine, true);
     octo_oracles_wiped(replicas_of(world)->oracles, machine);
     const struct rollback begun = {.active = true,

@@ -171,7 +171,7 @@ static void log_erase_draw(const struct machine *machine)
 
     if (world->options.faults == OCTO_SIM_FAULTS_SWARM && !world_calm(world) &&
         world->swarm.on[OCTO_FAULT_DISK_ROT_DOUBLE] && machine->host->formatted &&
-        !machine->rollback.active && (world->ledger.out & 1u << machine->id) == 0 &&
+        !machine->rollback.active && (world->budget.out & 1u << machine->id) == 0 &&
         budget_allows_double(world, machine->id) &&
         world_chance(world, &key, LOG_ERASED_PPM, false, &bits))
         world->engine->storage->erase_log(world, machine->id);

@@ -26,7 +26,7 @@ static bool loss_explained(const struct machine *machine, enum octo_err reason)
         case_not_judged(world, CHECK_EXIT);
         return true;
     }
-    return exempt(world, CHECK_EXIT, world->ledger.impaired & 1u << machine->id, causes_of(reason),
+    return exempt(world, CHECK_EXIT, world->budget.impaired & 1u << machine->id, causes_of(reason),
                   machine->disk_since);
 }
 

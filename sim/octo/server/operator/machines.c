@@ -81,7 +81,7 @@ bool machines_survive(struct octo_world *world, uint32_t leaving, uint32_t joini
     const struct operator_state *state = operator_of(world);
     const struct octo_members *members = operator_members(world);
     const uint32_t unreliable =
-        world->ledger.impaired | state->procedure.held | down |
+        world->budget.impaired | state->procedure.held | down |
         (world->permanent.begun && !world->quiet ? ~world->permanent.core : 0);
     const uint32_t staying =
         members->outgoing == 0 ? members->voters : members->voters & members->outgoing;

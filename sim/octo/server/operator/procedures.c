@@ -53,7 +53,7 @@ static octo_node_id pick_or_leader(struct octo_world *world, const struct proced
 
 static uint32_t reliable(const struct octo_world *world, uint32_t machines)
 {
-    return machines & ~world->ledger.impaired;
+    return machines & ~world->budget.impaired;
 }
 
 /* ---- Membership ------------------------------------------------------------------------------ */
@@ -83,7 +83,7 @@ static void join_plan(struct octo_world *world, struct procedure *procedure, oct
         step(procedure, STEP_PAUSE, 0);
     }
     step(procedure, STEP_PROMOTE, spare);
-    if (!ledger_impaired(world, spare) && (away != 0 || one_in(procedure, CHOICE_TAKES_OVER, 3)))
+    if (!budget_allows_loss(world, spare) && (away != 0 || one_in(procedure, CHOICE_TAKES_OVER, 3)))
         step(procedure, STEP_TRANSFER, spare);
 }
 
@@ -353,8 +353,8 @@ static void recover_plan(struct octo_world *world, struct procedure *procedure)
 static void rollback_plan(struct octo_world *world, struct procedure *procedure)
 {
     const uint32_t followers =
-        machines_members(world) & ~world->ledger.out & ~(1u << replicas_leader(world));
-    const uint32_t impaired = followers & world->ledger.impaired;
+        machines_members(world) & ~world->budget.out & ~(1u << replicas_leader(world));
+    const uint32_t impaired = followers & world->budget.impaired;
     const octo_node_id old = pick(procedure, CHOICE_MACHINE, impaired != 0 ? impaired : followers);
     const octo_node_id spare = pick(procedure, CHOICE_SPARE, machines_spare(world));
 

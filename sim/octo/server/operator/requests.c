@@ -143,7 +143,7 @@ bool request_send(struct octo_world *world, const struct command *command)
                            .command = *command,
                            .owed = waits_for_others(world, command) ? OCTO_NEVER : world->now,
                            .sent = world->now,
-                           .disk_full_until = world->ledger.full_until[machine],
+                           .disk_full_until = world->budget.full_until[machine],
                            .disturbance = operator_disturbance(world, machine),
                            .answer.committed = octo_oracles_committed(operator_oracles(world))};
     const char *prefix = command->forward ? "forward " : "";

@@ -56,7 +56,7 @@ static octo_node_id via(const struct octo_world *world, const struct procedure *
 {
     const uint64_t bits = operator_bits(procedure->bits + procedure->step, CHOICE_VIA);
     const bool reversible = command->verb == VERB_PROMOTE || command->verb == VERB_DEMOTE;
-    const uint32_t running = machines_members(world) & ~procedure->held & ~world->ledger.impaired;
+    const uint32_t running = machines_members(world) & ~procedure->held & ~world->budget.impaired;
 
     if (bits % 3 != 0 || command->unsafe || (reversible && operator_of(world)->faults_on))
         return 0;
@@ -189,7 +189,7 @@ static enum progress transfer(struct octo_world *world, struct procedure *proced
                               octo_node_id machine)
 {
     const uint32_t able = machines_voters(world) & machines_may_lead(world) &
-                          ~world->ledger.impaired & ~procedure->held;
+                          ~world->budget.impaired & ~procedure->held;
     const octo_node_id leader = replicas_leader(world);
 
     if (succeeded(procedure) || (machine != 0 && machine == leader))
@@ -315,7 +315,7 @@ static bool initializes(const struct procedure *procedure)
 static enum progress roll_back(struct octo_world *world, struct procedure *procedure,
                                octo_node_id machine)
 {
-    if ((world->ledger.out >> machine & 1) != 0 || !machines_survive(world, 0, 0, 1u << machine) ||
+    if ((world->budget.out >> machine & 1) != 0 || !machines_survive(world, 0, 0, 1u << machine) ||
         !rollback_begin(world, machine, initializes(procedure))) {
         rollback_cancel(world);
         return PROGRESS_ABANDONED;

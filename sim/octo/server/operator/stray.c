@@ -15,7 +15,7 @@ void stray_decide(struct octo_world *world, octo_node_id machine, uint64_t bits)
     const octo_node_id id = settings->options.node_id;
 
     if (!world->swarm.on[OCTO_FAULT_OPERATOR_MISTAKE] || world->strict ||
-        ledger_impaired(world, machine) || id > OCTO_NODES_MAX ||
+        budget_allows_loss(world, machine) || id > OCTO_NODES_MAX ||
         octo_range(bits, STRAY_ONE_IN) != 0)
         return;
     for (octo_node_id other = 1; other <= id; other++) {

@@ -18,7 +18,7 @@ static enum strict_result procedure_awaited(struct octo_world *world, char *why,
 /* Returns the machines whose node cannot return by itself. */
 static uint32_t machines_failed(const struct octo_world *world)
 {
-    uint32_t machines = world->ledger.out;
+    uint32_t machines = world->budget.out;
 
     for (octo_node_id machine = 1; machine <= world->options.node_count; machine++) {
         if (host_excused(world, machine) || cluster_failed(world, machine))
