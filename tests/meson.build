@@ -41,7 +41,7 @@ unit_tests = {
   'engine': sim,
   'farm_schedule': farm,
   'files': sim,
-  'lull': sim,
+  'fault_free': sim,
   'gateway': [hook, server],
   'admission': [hook, server],
   'server': [hook, server, vfs],

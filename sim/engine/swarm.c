@@ -188,7 +188,7 @@ bool user_configure(struct octo_world *world)
     else if (user_claim()->made)
         case_not_judged(world, CHECK_AVAILABILITY);
     if (tuning_has(&world->options.tuning, OCTO_TUNE_LULL))
-        lull_draw(world);
+        fault_free_draw(world);
     return true;
 }
 

@@ -1,6 +1,6 @@
-/* The lull: half way faults pause.
+/* The fault-free interval: half way faults pause.
  *
- *     faults come and go ──> the lull ────────────────────────> faults come and go, as before
+ *     faults come and go ──> the fault-free interval ─────────> faults come and go, as before
  *                            all is healed, clients wait; the
  *                            cluster comes to rest, and is judged
  *
@@ -9,7 +9,7 @@
  */
 #include "sim/workload/clients.h"
 
-#define LULL_PPM 125000u /* of the seeds that nobody has told anything */
+#define FAULT_FREE_PPM 125000u /* of the seeds that nobody has told anything */
 
 /* Runs in which all is judged, and nobody waits for what a scenario wants to happen. */
 static bool usual(const struct octo_world *world)
@@ -21,7 +21,7 @@ static bool usual(const struct octo_world *world)
            options->crash_cycles == 0;
 }
 
-void lull_draw(struct octo_world *world)
+void fault_free_draw(struct octo_world *world)
 {
     const struct octo_key key = {.purpose = OCTO_DECIDE_LULL};
     const struct octo_sim_tuning *tuning = &world->options.tuning;
@@ -29,43 +29,43 @@ void lull_draw(struct octo_world *world)
     const uint64_t before = world->options.operations - world->permanent.kept;
     uint64_t bits;
 
-    world->lull = (struct octo_lull){.drawn = false};
+    world->fault_free = (struct octo_fault_free){.drawn = false};
     if (world->options.unbounded || before < 2 ||
         (tuning->unjudged >> OCTO_PROPERTY_LIVENESS & 1) ||
-        !world_chance(world, &key, usual(world) ? LULL_PPM : 0, wanted, &bits))
+        !world_chance(world, &key, usual(world) ? FAULT_FREE_PPM : 0, wanted, &bits))
         return;
     const uint64_t part =
         wanted ? tuning->values[OCTO_TUNE_LULL] : 250000 + octo_range(octo_mix(bits), 500001);
-    world->lull.drawn = true;
+    world->fault_free.drawn = true;
     const int64_t drawn = (int64_t)octo_max_u64(before * part / 1000000, 1);
-    world->lull.operations =
+    world->fault_free.operations =
         (uint32_t)world_value_in(world, VALUE_OPERATIONS, drawn, 1, (int64_t)before - 1);
 }
 
-bool lull_due(const struct octo_world *world)
+bool fault_free_due(const struct octo_world *world)
 {
-    return lull_ahead(world) && !world->lull.on && world->steps.left == 0 &&
-           (clients_ended(world) >= world->lull.operations ||
+    return fault_free_ahead(world) && !world->fault_free.on && world->steps.left == 0 &&
+           (clients_ended(world) >= world->fault_free.operations ||
             world->now >= world->swarm.faults_end_ns / 2);
 }
 
-void lull_begin(struct octo_world *world)
+void fault_free_begin(struct octo_world *world)
 {
-    world->lull.on = true;
+    world->fault_free.on = true;
     world_calm_follow(world);
-    world->lull.began = world->now;
+    world->fault_free.began = world->now;
     finish_calm_begins(world);
-    world->lull.operations =
+    world->fault_free.operations =
         world->clients->begun; /* fewer, if it is for the time that has passed */
     schedule_heal(world, UINT32_MAX);
     text_calm(world);
 }
 
-void lull_end(struct octo_world *world)
+void fault_free_end(struct octo_world *world)
 {
-    world->lull.on = false;
+    world->fault_free.on = false;
     world_calm_follow(world);
-    world->lull.over = true;
-    world->lull.ended = world->now;
+    world->fault_free.over = true;
+    world->fault_free.ended = world->now;
     world->engine->clients_continue(world);
 }

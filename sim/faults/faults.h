@@ -135,20 +135,20 @@ bool fault_is_permanent(enum octo_fault fault);
 /* permanent_vacuous returns true if the run was to have the phase, and no operation ended in it. */
 bool permanent_vacuous(const struct octo_world *world);
 
-/* ---- The fault-free interval, or lull (fault_free.c) ----------------------------------------- */
+/* ---- The fault-free interval (fault_free.c) -------------------------------------------------- */
 
-struct octo_lull {
+struct octo_fault_free {
     bool drawn, on, over;
     uint32_t operations; /* This many begin before the interval. */
     octo_time_ns began, ended;
 };
 
-/* lull_draw follows permanent_draw. lull_begin is called once lull_due returns true, and lull_end
- * when the cluster has come to rest. */
-void lull_draw(struct octo_world *world);
-bool lull_due(const struct octo_world *world);
-void lull_begin(struct octo_world *world);
-void lull_end(struct octo_world *world);
+/* fault_free_draw follows permanent_draw. fault_free_begin is called once fault_free_due returns
+ * true, and fault_free_end when the cluster has come to rest. */
+void fault_free_draw(struct octo_world *world);
+bool fault_free_due(const struct octo_world *world);
+void fault_free_begin(struct octo_world *world);
+void fault_free_end(struct octo_world *world);
 
 /* ---- The steps of a scenario (scripted.c) ---------------------------------------------------- */
 

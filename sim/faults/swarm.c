@@ -448,5 +448,5 @@ void swarm_draw_phases(struct octo_world *world)
 {
     budget_draw(world);
     permanent_draw(world);
-    lull_draw(world);
+    fault_free_draw(world);
 }

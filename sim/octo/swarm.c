@@ -263,7 +263,7 @@ static bool overload_drawn(struct octo_world *world)
     }
     return memchr(world->swarm.on, true, sizeof world->swarm.on) == NULL &&
            replicas->config.segment_bytes >= 32 * replicas->config.sector_bytes &&
-           !world->permanent.drawn && !world->lull.drawn && world->swarm.founders >= 3 &&
+           !world->permanent.drawn && !world->fault_free.drawn && world->swarm.founders >= 3 &&
            world->options.operations >= OVERLOAD_OPERATIONS &&
            feature_drawn(world, FEATURE_OVERLOAD, 3, &replicas->overload_bits);
 }

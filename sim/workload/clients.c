@@ -240,7 +240,8 @@ uint32_t clients_allowed(const struct octo_world *world)
     const bool kept = world->permanent.drawn && !world->permanent.begun && !world->quiet;
     const uint32_t allowed = world->options.operations - (kept ? world->permanent.kept : 0);
 
-    return lull_ahead(world) ? world->lull.operations : allowed + world->clients->probe.count;
+    return fault_free_ahead(world) ? world->fault_free.operations
+                                   : allowed + world->clients->probe.count;
 }
 
 octo_time_ns clients_waiting(const struct octo_world *world)
@@ -257,8 +258,9 @@ octo_time_ns clients_waiting(const struct octo_world *world)
 
 bool clients_done(const struct octo_world *world)
 {
-    return clients_ended(world) ==
-           (world->lull.on || world->strict ? clients_allowed(world) : world->options.operations);
+    return clients_ended(world) == (world->fault_free.on || world->strict
+                                        ? clients_allowed(world)
+                                        : world->options.operations);
 }
 
 octo_time_ns clients_progress(const struct octo_world *world)

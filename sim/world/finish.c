@@ -202,12 +202,12 @@ static void look_quiet(struct octo_world *world)
     look_strict(world);
 }
 
-static void look_lull(struct octo_world *world)
+static void look_fault_free(struct octo_world *world)
 {
-    if (!comes_to_rest(world, world->lull.began))
+    if (!comes_to_rest(world, world->fault_free.began))
         return;
     if (end_judged(world, true))
-        lull_end(world);
+        fault_free_end(world);
     else
         world->over = true;
 }
@@ -218,7 +218,7 @@ static void look_lull(struct octo_world *world)
 static bool faults_over(const struct octo_world *world)
 {
     const octo_time_ns end = world->swarm.faults_end_ns;
-    const octo_time_ns waits_from = octo_max_u64(end, world->lull.ended);
+    const octo_time_ns waits_from = octo_max_u64(end, world->fault_free.ended);
 
     if (world->swarm.timed_clients)
         return world->now >= end;
@@ -259,8 +259,8 @@ static bool permanent_due(const struct octo_world *world)
 
 static void look_loud(struct octo_world *world)
 {
-    if (lull_due(world)) {
-        lull_begin(world);
+    if (fault_free_due(world)) {
+        fault_free_begin(world);
         return;
     }
     const bool quiet = quiet_due(world);
@@ -290,8 +290,8 @@ void finish_look(struct octo_world *world)
         look_strict(world);
     else if (world->quiet)
         look_quiet(world);
-    else if (world->lull.on)
-        look_lull(world);
+    else if (world->fault_free.on)
+        look_fault_free(world);
     else
         look_loud(world);
     vacuous_chances_follow(world);

@@ -7,7 +7,7 @@ void stall_report(struct octo_world *world, const char *symptom, octo_time_ns si
 {
     const struct octo_engine_checks *const checks = world->engine->checks;
     const char *const slow = finish_too_slow(world);
-    const octo_time_ns calm_since = world->quiet ? world->quiet_since : world->lull.began;
+    const octo_time_ns calm_since = world->quiet ? world->quiet_since : world->fault_free.began;
     struct stall_cause cause = {.since = since + (world->now - since) / 2};
     char nodes[OCTO_WHY_BYTES / 2] = "";
     char seen[OCTO_WHY_BYTES];

@@ -208,7 +208,7 @@ bool vacuous_judge_asked(struct octo_world *world)
                     (unsigned long long)(world->steps.missed / OCTO_MS));
     else if (unmet != NULL)
         world_break(world, OCTO_PROPERTY_NON_VACUOUS, "%s", unmet);
-    else if (tuning_has(&world->options.tuning, OCTO_TUNE_LULL) && !world->lull.over)
+    else if (tuning_has(&world->options.tuning, OCTO_TUNE_LULL) && !world->fault_free.over)
         world_break(
             world, OCTO_PROPERTY_NON_VACUOUS,
             "the scenario wants a " SAY_REWORDED(

@@ -66,7 +66,7 @@ struct octo_world {
     struct octo_schedule schedule;
     struct octo_fault_budget budget;
     struct octo_permanent_phase permanent;
-    struct octo_lull lull;
+    struct octo_fault_free fault_free;
     struct octo_catching_up catching_up;
     struct octo_steps steps;
 
@@ -110,7 +110,7 @@ struct octo_world *world_create(void *block, size_t size, const struct world_eng
 /* world_rests returns true in the fault-free interval and in the healing phase. */
 static inline bool world_rests(const struct octo_world *world)
 {
-    return world->quiet || world->lull.on;
+    return world->quiet || world->fault_free.on;
 }
 
 /* world_healed returns true if the transient faults that were injected have been ended. */
@@ -131,10 +131,12 @@ static inline bool world_calm(const struct octo_world *world)
     return world->now >= world->faults_until || world->now < world->swarm.faults_from_ns;
 }
 
-/* lull_ahead returns true if operations are held back until the fault-free interval is over. */
-static inline bool lull_ahead(const struct octo_world *world)
+/* fault_free_ahead returns true if operations are held back until the fault-free interval is
+ * over. */
+static inline bool fault_free_ahead(const struct octo_world *world)
 {
-    return world->lull.drawn && !world->lull.over && !world->quiet && !world->permanent.begun;
+    return world->fault_free.drawn && !world->fault_free.over && !world->quiet &&
+           !world->permanent.begun;
 }
 
 /* permanent_fault_on returns true if the node has this permanent fault now. */

@@ -344,7 +344,7 @@ Test(engine, suffers_exactly_the_faults_that_it_claims_to_survive)
                      result.verdict.why);
         cr_assert(!result.verdict.undecided);
         cr_assert_eq(result.acked + result.unknown, options.operations);
-        intervals += world->lull.over;
+        intervals += world->fault_free.over;
         for (uint32_t fault = 0; fault < OCTO_FAULT_COUNT; fault++)
             faults[fault] += result.faults[fault];
     }

@@ -78,7 +78,7 @@ void capacity_item(struct octo_world *world, octo_node_id id)
 {
     const struct octo_host_node *host = &world->hosts[id];
 
-    if (world->lull.on)
+    if (world->fault_free.on)
         world_at(world, world->now + EACH_NS, OCTO_ITEM_CAPACITY, id, 0);
     else if (host->up && host->formatted && !world_healed(world))
         (void)capacity_raise(world, id);

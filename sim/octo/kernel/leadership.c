@@ -25,7 +25,8 @@ void leadership_item(struct octo_world *world, uint32_t number, uint64_t what)
 
     if (world->quiet)
         return;
-    if (!world->lull.on && node != 0 && world->hosts[node].up && !host_is_paused(world, node)) {
+    if (!world->fault_free.on && node != 0 && world->hosts[node].up &&
+        !host_is_paused(world, node)) {
         replicas_of(world)->elections_asked++;
         kernel_step(world, node, &event);
     }

@@ -120,7 +120,7 @@ void membership_item(struct octo_world *world, uint64_t turn)
 
     if (world->quiet)
         return;
-    if (leader != 0 && !host_is_paused(world, leader) && !world->lull.on)
+    if (leader != 0 && !host_is_paused(world, leader) && !world->fault_free.on)
         change_ask(world, leader, turn);
     if (!world->over)
         world_at(world, world->now + kernel_of(world)->churn_ns, OCTO_ITEM_MEMBERSHIP, 0, turn + 1);

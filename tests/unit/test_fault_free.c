@@ -1,4 +1,5 @@
-/* The lull: faults pause half way, the cluster comes to rest and is judged, and then they go on. */
+/* The fault-free interval: faults pause half way, the cluster comes to rest and is judged, and then
+ * they go on. */
 #include <criterion/criterion.h>
 #include <sys/mman.h>
 
@@ -35,26 +36,26 @@ static uint64_t faults_of(const struct octo_world *world)
     return faults;
 }
 
-static bool run_to_lull(struct octo_world *world)
+static bool run_to_fault_free(struct octo_world *world)
 {
-    while (!world->lull.on && octo_world_step(world)) {
+    while (!world->fault_free.on && octo_world_step(world)) {
     }
-    return world->lull.on;
+    return world->fault_free.on;
 }
 
-Test(lull, no_fault_or_operation_begins_in_it_and_the_run_resumes_after_it)
+Test(fault_free, no_fault_or_operation_begins_in_it_and_the_run_resumes_after_it)
 {
     uint64_t later = 0;
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct octo_world *const world = world_make(seed, 0);
-        cr_assert(run_to_lull(world), "seed %u", (unsigned)seed);
+        cr_assert(run_to_fault_free(world), "seed %u", (unsigned)seed);
         const uint64_t faults = faults_of(world);
         const uint32_t begun = world->clients->begun;
         cr_assert_leq(begun, 80);
-        while (world->lull.on && octo_world_step(world)) {
+        while (world->fault_free.on && octo_world_step(world)) {
         }
-        cr_assert(world->lull.over, "seed %u", (unsigned)seed);
+        cr_assert(world->fault_free.over, "seed %u", (unsigned)seed);
         cr_assert_eq(faults_of(world), faults, "seed %u", (unsigned)seed);
         cr_assert_eq(world->clients->begun, begun);
         cr_assert_eq(clients_ended(world), begun);
@@ -69,17 +70,17 @@ Test(lull, no_fault_or_operation_begins_in_it_and_the_run_resumes_after_it)
 }
 
 /* Nobody has time to come to rest: who is not there yet has failed, long before the end. */
-Test(lull, a_cluster_that_does_not_come_to_rest_is_broken_there)
+Test(fault_free, a_cluster_that_does_not_come_to_rest_is_broken_there)
 {
     uint32_t broken = 0;
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct octo_world *const world = world_make(seed, 0);
-        cr_assert(run_to_lull(world));
+        cr_assert(run_to_fault_free(world));
         world->swarm.heal_ns = 0;
-        while (world->lull.on && octo_world_step(world)) {
+        while (world->fault_free.on && octo_world_step(world)) {
         }
-        if (world->lull.over)
+        if (world->fault_free.over)
             continue;
         broken++;
         cr_assert_eq(octo_oracles_verdict(replicas_of(world)->oracles)->property,
@@ -88,16 +89,16 @@ Test(lull, a_cluster_that_does_not_come_to_rest_is_broken_there)
     cr_assert_gt(broken, 0);
 }
 
-Test(lull, members_change_behind_it)
+Test(fault_free, members_change_behind_it)
 {
     uint64_t later = 0;
 
     for (uint64_t seed = 1; seed <= 4 * SEEDS; seed++) {
         struct octo_world *const world = world_make(seed, 3);
-        cr_assert(run_to_lull(world));
-        while (world->lull.on && octo_world_step(world)) {
+        cr_assert(run_to_fault_free(world));
+        while (world->fault_free.on && octo_world_step(world)) {
         }
-        if (world->now - world->lull.began <= kernel_of(world)->churn_ns)
+        if (world->now - world->fault_free.began <= kernel_of(world)->churn_ns)
             continue; /* no change need have been due in it */
         struct octo_members first, last;
         octo_node_members(replicas_of(world)->nodes[host_leader(world)].node, &first);
