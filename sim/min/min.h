@@ -208,8 +208,9 @@ void min_programs(struct min_search *search);
  * fault. */
 void min_fewer_commands(struct min_search *search);
 
-/* min_reseed looks for a smaller run with the same failure: with other luck under the same swarm
- * configuration, and under other seeds. If it finds one, that becomes best, and it returns true. */
+/* min_reseed looks for a smaller run with the same failure: with other schedule seed under the same
+ * swarm configuration, and under other seeds. If it finds one, that becomes best, and it returns
+ * true. */
 bool min_reseed(struct min_search *search);
 
 /* ---- The point of no return ------------------------------------------------------------------ */

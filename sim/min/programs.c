@@ -1,12 +1,12 @@
 /* The search for a plan of unmodified programs. A replay takes seconds, so it tries few candidates.
- * Any change shifts the order of threads, so each is tried with several values of luck. */
+ * Any change shifts the order of threads, so each is tried with several values of schedule seed. */
 #include "sim/scenario/programs.h"
 #include "sim/min/min.h"
 
-#define LUCKS          3u
+#define SCHEDULE_SEEDS 3u
 #define FIRST_FAULT_NS (2 * OCTO_SECOND)
 
-/* A list has one change, and its candidates differ in their luck. */
+/* A list has one change, and its candidates differ in their schedule seed. */
 struct change {
     const struct min_search *search;
     bool (*apply)(const struct change *change,
@@ -15,11 +15,11 @@ struct change {
     uint64_t value;
 };
 
-static bool with_luck(void *context, uint32_t number, struct octo_plan *plan)
+static bool with_schedule_seed(void *context, uint32_t number, struct octo_plan *plan)
 {
     const struct change *const change = context;
 
-    if (number >= LUCKS || !octo_plan_copy(plan, &change->search->best))
+    if (number >= SCHEDULE_SEEDS || !octo_plan_copy(plan, &change->search->best))
         return false;
     plan->luck += number;
     if (change->apply(change, plan))
@@ -31,8 +31,8 @@ static bool with_luck(void *context, uint32_t number, struct octo_plan *plan)
 static bool try(struct min_search *search, struct change change, const char *phase)
 {
     change.search = search;
-    const bool taken =
-        !min_stop && min_take_first(search, with_luck, &change, min_bound(search)) != UINT32_MAX;
+    const bool taken = !min_stop && min_take_first(search, with_schedule_seed, &change,
+                                                   min_bound(search)) != UINT32_MAX;
 
     min_progress(search, phase);
     return taken;

@@ -1,5 +1,5 @@
-/* Looks for a smaller run with the same failure. It has other luck under the given seed, which
- * keeps the swarm configuration, or else another seed. */
+/* Looks for a smaller run with the same failure. It has other schedule seed under the given seed,
+ * which keeps the swarm configuration, or else another seed. */
 #include "sim/min/min.h"
 
 #define RESEED_EVENTS 200000u
@@ -17,8 +17,8 @@ struct size {
     uint32_t rounds;
 };
 
-/* A steady world first: what breaks it needs no luck with delays, and so fewer lines. One node
- * before two, two before three: fewer messages. The given size comes last, because a run with
+/* A steady world first: what breaks it needs no schedule seed with delays, and so fewer lines. One
+ * node before two, two before three: fewer messages. The given size comes last, because a run with
  * hundreds of operations is the hardest to shrink. */
 static const struct size sizes[] = {
     {OCTO_BASE_STEADY, 1, 8, 2},   {OCTO_BASE_STEADY, 1, 40, 2},  {OCTO_BASE_STEADY, 1, 200, 1},

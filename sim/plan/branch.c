@@ -119,7 +119,7 @@ void branches_record(struct octo_plan *plan, const struct octo_world *world)
 
     for (uint32_t i = 0; i < branches->count; i++) {
         struct octo_plan_line line = branches->lines[i];
-        line.key.detail = PLAN_BRANCH_LUCK;
+        line.key.detail = PLAN_BRANCH_SCHEDULE_SEED;
         const bool added = octo_plan_add(plan, &line);
         octo_assert(added); /* out of memory: an incomplete recording would mislead */
     }

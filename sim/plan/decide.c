@@ -86,11 +86,11 @@ static bool base_is_calm(const struct octo_world *world, const struct octo_key *
     return world->plan->base == OCTO_BASE_CALM || !octo_key_strikes(key);
 }
 
-/* What the seed says. Its swarm configuration stays whatever the luck is. */
+/* What the seed says. Its swarm configuration stays whatever the schedule seed is. */
 static uint64_t seeded_bits(const struct octo_world *world, const struct octo_key *key)
 {
     const bool other = world->plan != NULL && key->purpose != OCTO_DECIDE_DRAWING;
-    const uint64_t seed = world->options.seed ^ (other ? world->plan->luck : 0);
+    const uint64_t seed = world->options.seed ^ (other ? world->plan->schedule_seed : 0);
 
     return octo_base_seeded(is_branched(world, key) ? plan_branch_seed(world, seed) : seed, key);
 }
@@ -347,8 +347,8 @@ void octo_plan_record_end(struct octo_plan *plan, const struct octo_world *world
     plan->options.timing = false;
     (void)snprintf(plan->machine, sizeof plan->machine, "%s", world->machine->name);
     plan->base = OCTO_BASE_CALM;
-    if (world->options.host == OCTO_SIM_HOST_PROGRAMS) { /* No line records their luck. */
-        plan->luck = world->plan != NULL ? world->plan->luck : 0;
+    if (world->options.host == OCTO_SIM_HOST_PROGRAMS) { /* No line records their schedule seed. */
+        plan->luck = world->plan != NULL ? world->plan->schedule_seed : 0;
         if (world->plan != NULL)
             branches_record(plan, world);
     }

@@ -101,7 +101,7 @@ const char *plan_key_detail_word(const struct octo_key *key, uint8_t detail)
     else if (key->purpose == OCTO_DECIDE_CRASH_AT_IO)
         word = octo_disk_kind_text((enum octo_disk_kind)detail);
     else if (key->purpose == OCTO_DECIDE_BRANCH)
-        word = detail == PLAN_BRANCH_LUCK ? "luck" : NULL;
+        word = detail == PLAN_BRANCH_SCHEDULE_SEED ? "luck" : NULL;
     else if (key->purpose == OCTO_DECIDE_CRASH)
         word = crash_word(detail);
     else if ((key->purpose == OCTO_DECIDE_CLIENT_COMMAND || key->purpose == OCTO_PLAN_OP) &&

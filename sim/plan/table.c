@@ -112,7 +112,7 @@ bool plan_install(struct octo_world *world, const struct octo_plan *plan)
         return false;
     *table = (struct octo_world_plan){
         .base = plan->base,
-        .luck = plan->luck,
+        .schedule_seed = plan->luck,
         .quiet_ns = plan->quiet_ns,
         .stage_ns = plan->stage_ns,
         .mask = slots - 1,

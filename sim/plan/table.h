@@ -34,7 +34,7 @@ struct plan_branches {
 
 struct octo_world_plan {
     enum octo_plan_base base;
-    uint64_t luck;
+    uint64_t schedule_seed;
     octo_time_ns quiet_ns, stage_ns;
     uint32_t mask;
     bool marks[OCTO_MARK_COUNT]; /* that must be hit */

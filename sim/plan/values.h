@@ -187,9 +187,9 @@ void plan_settings_list(struct plan_settings *list);
 
 /* These are the details of a `branch` line. Each concerns the virtual time after its `from=`. */
 enum plan_branch_detail {
-    PLAN_BRANCH_ALL = 0,       /* The line's seed decides, and the other lines are ignored. */
-    PLAN_BRANCH_LUCK = 1,      /* Its seed decides only what no line can record: see `luck`. */
-    PLAN_BRANCH_NO_RETURN = 2, /* The trace marks this time. As text, the line is a header. */
+    PLAN_BRANCH_ALL = 0,           /* The line's seed decides, and the other lines are ignored. */
+    PLAN_BRANCH_SCHEDULE_SEED = 1, /* Its seed decides only what no line can record: see `luck`. */
+    PLAN_BRANCH_NO_RETURN = 2,     /* The trace marks this time. As text, the line is a header. */
 };
 
 /* plan_branch makes the plan follow `seed` after the virtual time `from_ns`. The plan then expects
@@ -205,7 +205,7 @@ static inline bool plan_line_is_branch(const struct octo_plan_line *line,
     return line->key.purpose == OCTO_DECIDE_BRANCH && line->key.detail == detail;
 }
 
-/* ---- Commands as text (command.c) ------------------------------------------------------- */
+/* ---- Commands as text (command.c) ------------------------------------------------------------ */
 
 /* plan_command_text writes the text of a command, without a terminating '\0', and returns its size.
  * The size is 0 if the state machine has no text for it. A running world passes itself as `world`,

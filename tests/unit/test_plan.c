@@ -85,7 +85,7 @@ Test(plan, calm_base_without_lines_has_no_faults)
     free(block);
 }
 
-Test(plan, luck_draws_decisions_anew_under_the_same_swarm)
+Test(plan, schedule_seed_draws_decisions_anew_under_the_same_swarm)
 {
     struct octo_plan plan = {.options = octo_sim_options_default(), .base = OCTO_BASE_STEADY};
     struct octo_plan recorded = {0};

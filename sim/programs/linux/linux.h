@@ -3,7 +3,8 @@
  * sim/programs/tracer/, and time, links and faults only through the world.
  *
  * The order of threads, the latency of the network and all random bytes follow from the seed and
- * the plan's luck. They are not lines of a plan, because they shift when a fault is removed.
+ * the plan's schedule seed. They are not lines of a plan, because they shift when a fault is
+ * removed.
  */
 #ifndef OCTO_SIM_PROGRAMS_LINUX_LINUX_H
 #define OCTO_SIM_PROGRAMS_LINUX_LINUX_H
@@ -105,7 +106,7 @@ const char *linux_refused(const struct linux_model *model, uint32_t computer, oc
  * scenario's own if `top` is set, or else one below it. */
 bool linux_lists(const char *name, bool top);
 
-/* ---- Inspection (inspect.c) ---- */
+/* ---- Inspection (inspect.c) ------------------------------------------------------------------ */
 
 /* linux_memory_hash hashes the memory of all processes that have exited or that linux_kill has
  * ended, and of those that run. It needs settings.hashes_memory. */

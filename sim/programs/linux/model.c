@@ -179,7 +179,8 @@ struct linux_model *linux_create(struct octo_world *world, const struct linux_se
         return NULL;
     model->world = world;
     model->settings = *settings;
-    model->seed = octo_mix(world->options.seed) ^ (world->plan != NULL ? world->plan->luck : 0);
+    model->seed =
+        octo_mix(world->options.seed) ^ (world->plan != NULL ? world->plan->schedule_seed : 0);
     model->tracer = tracer_create(settings->hashes_memory);
     bool made = model->tracer != NULL;
     for (uint32_t number = 1; made && number <= LINUX_CLIENT + settings->clients; number++)

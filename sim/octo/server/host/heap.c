@@ -91,7 +91,7 @@ static struct heap_block *block_of(void *bytes, size_t size)
     return block;
 }
 
-/* A block always moves, so that a pointer into the old one is never valid by luck. */
+/* A block always moves, so that a pointer into the old one is never valid by schedule seed. */
 static void *resize(void *context, void *old, size_t old_size, size_t size)
 {
     struct heap *const heap = context;
