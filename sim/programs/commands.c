@@ -21,10 +21,10 @@ static void command_start(struct octo_world *world, uint32_t computer, enum prog
 {
     struct programs_run *const run = run_of(world);
 
-    run->stations[computer].life++;
-    run->stations[computer].last_line[0] = '\0';
-    run->stations[computer].command = command;
-    run->stations[computer].started = world->now;
+    run->computers[computer].life++;
+    run->computers[computer].last_line[0] = '\0';
+    run->computers[computer].command = command;
+    run->computers[computer].started = world->now;
     char *text;
     const int size =
         asprintf(&text, "%s%s", command == PROGRAMS_CHECK_NODE ? "exec <" LINUX_OUTPUT "; " : "",
@@ -70,7 +70,7 @@ static void work_begin_maybe(struct octo_world *world)
     struct programs_run *const run = run_of(world);
 
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (!run->stations[id].set_up)
+        if (!run->computers[id].set_up)
             return;
     }
     phase_begin(world, PHASE_WORK);
@@ -89,7 +89,7 @@ static bool directory_prepare(struct octo_world *world, octo_node_id id)
     if (has(world, PROGRAMS_SETUP_ONCE) && !setup_load(world, id))
         return false;
     if (!has(world, PROGRAMS_SETUP)) {
-        run->stations[id].set_up = true;
+        run->computers[id].set_up = true;
         linux_sync(run->model, id);
     }
     return true;
@@ -98,21 +98,21 @@ static bool directory_prepare(struct octo_world *world, octo_node_id id)
 void node_start(struct octo_world *world, octo_node_id id)
 {
     struct programs_run *const run = run_of(world);
-    struct station *const station = &run->stations[id];
+    struct computer_state *const computer_state = &run->computers[id];
 
     if (world->events++ == 0)
         text_request(world, 0, "programs", "nodes=%u clients=%u file-system=%s",
                      world->options.node_count, run->clients, run->file_system);
     world->hosts[id].ready_seen = true;
     output_trace(world, id, "boot", "incarnation=%u", world->hosts[id].incarnation);
-    station->set_up |= !has(world, PROGRAMS_SETUP) && !has(world, PROGRAMS_SETUP_ONCE);
-    if (!station->set_up && !directory_prepare(world, id))
+    computer_state->set_up |= !has(world, PROGRAMS_SETUP) && !has(world, PROGRAMS_SETUP_ONCE);
+    if (!computer_state->set_up && !directory_prepare(world, id))
         return;
-    const bool checks = has(world, PROGRAMS_CHECK_NODE) && station->life > 0;
+    const bool checks = has(world, PROGRAMS_CHECK_NODE) && computer_state->life > 0;
     command_start(world, id,
-                  !station->set_up ? PROGRAMS_SETUP
-                  : checks         ? PROGRAMS_CHECK_NODE
-                                   : PROGRAMS_NODE);
+                  !computer_state->set_up ? PROGRAMS_SETUP
+                  : checks                ? PROGRAMS_CHECK_NODE
+                                          : PROGRAMS_NODE);
     if (run->phase == PHASE_SETUP)
         work_begin_maybe(world);
 }
@@ -120,28 +120,28 @@ void node_start(struct octo_world *world, octo_node_id id)
 void node_stop(struct octo_world *world, octo_node_id id, bool power_loss)
 {
     struct programs_run *const run = run_of(world);
-    struct station *const station = &run->stations[id];
+    struct computer_state *const computer_state = &run->computers[id];
 
-    station->stop_by = 0;
+    computer_state->stop_by = 0;
     linux_kill(run->model, id);
-    if (power_loss || station->powerless)
+    if (power_loss || computer_state->powerless)
         linux_power_off(run->model, id);
-    station->powerless = false;
+    computer_state->powerless = false;
 }
 
 void node_power_fails(struct octo_world *world, octo_node_id id, octo_time_ns down)
 {
-    struct station *const station = &run_of(world)->stations[id];
+    struct computer_state *const computer_state = &run_of(world)->computers[id];
 
-    station->powerless = true;
-    station->down_ns = down;
-    world_at(world, world->now, ITEM_POWER, id, station->life);
+    computer_state->powerless = true;
+    computer_state->down_ns = down;
+    world_at(world, world->now, ITEM_POWER, id, computer_state->life);
 }
 
 static void power_cut(struct octo_world *world, octo_node_id id)
 {
     host_crash(world, id, true, OCTO_FAULT_CRASH_AT_IO);
-    world_at(world, world->now + run_of(world)->stations[id].down_ns, OCTO_ITEM_START, id,
+    world_at(world, world->now + run_of(world)->computers[id].down_ns, OCTO_ITEM_START, id,
              world->hosts[id].incarnation);
 }
 
@@ -149,7 +149,7 @@ static void node_stopped(struct octo_world *world, octo_node_id id, const char *
 {
     output_trace(world, id, "exit", "%s", how);
     host_end(world, id, false);
-    world_at(world, world->now + (world->quiet ? 0 : run_of(world)->stations[id].down_ns),
+    world_at(world, world->now + (world->quiet ? 0 : run_of(world)->computers[id].down_ns),
              OCTO_ITEM_START, id, world->hosts[id].incarnation);
 }
 
@@ -173,12 +173,12 @@ static void terminate_maybe(struct octo_world *world, uint64_t tick)
         leader != 0 && octo_strikes(target, 500000)
             ? leader
             : 1 + (octo_node_id)octo_range(octo_mix(target), world->options.node_count);
-    struct station *const station = &run_of(world)->stations[id];
-    if (!world->hosts[id].up || host_is_paused(world, id) || station->stop_by != 0)
+    struct computer_state *const computer_state = &run_of(world)->computers[id];
+    if (!world->hosts[id].up || host_is_paused(world, id) || computer_state->stop_by != 0)
         return;
     record_fault(world, OCTO_FAULT_TERMINATE, id, 0, world->hosts[id].incarnation);
-    station->stop_by = world->now + NODE_STOP_NS;
-    station->down_ns = crash_down(world, octo_mix(bits + 2));
+    computer_state->stop_by = world->now + NODE_STOP_NS;
+    computer_state->down_ns = crash_down(world, octo_mix(bits + 2));
     linux_signal(run_of(world)->model, id, SIGTERM);
 }
 
@@ -197,7 +197,7 @@ static void exit_break(struct octo_world *world, const struct linux_exit *exit,
                        enum octo_property property, const char *who)
 {
     const struct programs_run *const run = run_of(world);
-    const char *const line = run->stations[exit->computer].last_line;
+    const char *const line = run->computers[exit->computer].last_line;
     const char *const refused = linux_refused(run->model, exit->computer,
                                               world->now - octo_min_u64(world->now, REFUSED_NS));
     const char *const signal =
@@ -236,23 +236,23 @@ static void exit_break(struct octo_world *world, const struct linux_exit *exit,
 static bool node_exited(struct octo_world *world, const struct linux_exit *exit)
 {
     const struct programs_run *const run = run_of(world);
-    const struct station *const station = &run->stations[exit->computer];
+    const struct computer_state *const computer_state = &run->computers[exit->computer];
     const bool failed = exit->first && exit->status != 0;
-    const bool checks = station->command == PROGRAMS_CHECK_NODE;
+    const bool checks = computer_state->command == PROGRAMS_CHECK_NODE;
 
-    if (station->set_up && linux_disk_failed(run->model, exit->computer))
+    if (computer_state->set_up && linux_disk_failed(run->model, exit->computer))
         return failed || exit->last || (checks && exit->first);
-    if (is_rotten(world, exit->computer) && !checks && station->stop_by == 0)
+    if (is_rotten(world, exit->computer) && !checks && computer_state->stop_by == 0)
         return failed || is_crash(exit->status) || (exit->last && !works_alone(world));
     if (is_crash(exit->status))
         exit_break(world, exit, OCTO_PROPERTY_CRASH, exit->name);
-    else if (station->stop_by != 0 && station->set_up)
+    else if (computer_state->stop_by != 0 && computer_state->set_up)
         return exit->last;
-    else if (failed && !station->set_up)
+    else if (failed && !computer_state->set_up)
         exit_break(world, exit, OCTO_PROPERTY_CRASH, setup_name(world));
     else if (failed && checks)
         exit_break(world, exit, OCTO_PROPERTY_ALWAYS, "the command 'check-node'");
-    else if (checks || !station->set_up)
+    else if (checks || !computer_state->set_up)
         return exit->first;
     else if (failed || (exit->last && !works_alone(world)))
         exit_break(world, exit, OCTO_PROPERTY_CRASH, "the command 'node'");
@@ -276,7 +276,7 @@ void command_exited(struct octo_world *world, const struct linux_exit *exit)
 {
     if (!world->over && (exit->computer <= LINUX_CLIENT ? node_exited : client_exited)(world, exit))
         world_at(world, world->now, ITEM_ENDED, exit->computer,
-                 run_of(world)->stations[exit->computer].life);
+                 run_of(world)->computers[exit->computer].life);
 }
 
 /* Without a client, a check that passes counts as an operation. */
@@ -291,33 +291,35 @@ static void check_passed(struct octo_world *world, enum programs_check check)
 static void command_ended(struct octo_world *world, uint32_t computer)
 {
     struct programs_run *const run = run_of(world);
-    struct station *const station = &run->stations[computer];
+    struct computer_state *const computer_state = &run->computers[computer];
 
-    if (computer <= LINUX_CLIENT && (!world->hosts[computer].up || station->powerless))
+    if (computer <= LINUX_CLIENT && (!world->hosts[computer].up || computer_state->powerless))
         return;
     linux_kill(run->model, computer);
     if (computer > LINUX_CLIENT) {
         check_passed(world, PROGRAMS_CHECKED_COMMAND);
         phase_begin(world, PHASE_DONE);
     } else if (run->programs->makes_images) {
-        station->set_up = true;
+        computer_state->set_up = true;
         setup_save(world, computer);
-    } else if (!station->set_up) {
-        station->set_up = true;
+    } else if (!computer_state->set_up) {
+        computer_state->set_up = true;
         linux_sync(run->model, computer);
         command_start(world, computer, PROGRAMS_NODE);
         work_begin_maybe(world);
-    } else if (station->stop_by != 0) {
+    } else if (computer_state->stop_by != 0) {
         node_stopped(world, computer, "it has stopped in good order");
-    } else if (is_rotten(world, computer) && world->quiet && station->command == PROGRAMS_NODE) {
+    } else if (is_rotten(world, computer) && world->quiet &&
+               computer_state->command == PROGRAMS_NODE) {
         output_trace(world, computer, "exit", "it has ended on a rotten disk, and stays down");
-    } else if (linux_disk_failed(run->model, computer) || station->command == PROGRAMS_NODE) {
-        station->down_ns = RESTART_NS;
+    } else if (linux_disk_failed(run->model, computer) ||
+               computer_state->command == PROGRAMS_NODE) {
+        computer_state->down_ns = RESTART_NS;
         node_stopped(world, computer, "it has ended after a disk error");
     } else {
         output_trace(world, computer, "exit", "the command 'check-node' passes");
         check_passed(world, PROGRAMS_CHECKED_NODE);
-        station->command = PROGRAMS_NODE;
+        computer_state->command = PROGRAMS_NODE;
         if (!run->last_check || has(world, PROGRAMS_CHECK))
             command_start(world, computer, PROGRAMS_NODE);
     }
@@ -337,8 +339,9 @@ static bool clients_run(const struct programs_run *run)
 static bool nodes_are_back(const struct octo_world *world)
 {
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (!world->hosts[id].up || run_of(world)->stations[id].stop_by != 0 ||
-            run_of(world)->stations[id].command == PROGRAMS_CHECK_NODE || host_is_paused(world, id))
+        if (!world->hosts[id].up || run_of(world)->computers[id].stop_by != 0 ||
+            run_of(world)->computers[id].command == PROGRAMS_CHECK_NODE ||
+            host_is_paused(world, id))
             return false;
     }
     return true;
@@ -372,9 +375,10 @@ static bool nodes_checked(struct octo_world *world)
 static void node_checks_look(struct octo_world *world)
 {
     for (octo_node_id id = 1; id <= world->options.node_count && world->quiet; id++) {
-        const struct station *const station = &run_of(world)->stations[id];
-        const octo_time_ns lasted = world->now - octo_max_u64(station->started, world->quiet_since);
-        if (station->command == PROGRAMS_CHECK_NODE && lasted > recovery_ns(world))
+        const struct computer_state *const computer_state = &run_of(world)->computers[id];
+        const octo_time_ns lasted =
+            world->now - octo_max_u64(computer_state->started, world->quiet_since);
+        if (computer_state->command == PROGRAMS_CHECK_NODE && lasted > recovery_ns(world))
             world_break(world, OCTO_PROPERTY_LIVENESS,
                         "the command 'check-node' does not end; it has run on n%u for %" PRIu64
                         " ms",
@@ -465,17 +469,17 @@ void commands_item(struct octo_world *world, const struct octo_item *item)
     const struct programs_run *const run = run_of(world);
 
     if (item->kind == ITEM_POWER) {
-        if (run->stations[item->subject].powerless)
+        if (run->computers[item->subject].powerless)
             power_cut(world, item->subject);
         return;
     }
     if (item->kind == ITEM_ENDED) {
-        if (item->token == run->stations[item->subject].life)
+        if (item->token == run->computers[item->subject].life)
             command_ended(world, item->subject);
         return;
     }
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
-        if (run->stations[id].stop_by != 0 && world->now >= run->stations[id].stop_by)
+        if (run->computers[id].stop_by != 0 && world->now >= run->computers[id].stop_by)
             node_stopped(world, id, "it is killed, because it has not stopped after SIGTERM");
     }
     terminate_maybe(world, item->token);

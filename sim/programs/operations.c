@@ -78,7 +78,7 @@ static struct history_process *process_of(struct programs_run *run, uint32_t com
                                           uint64_t printed)
 {
     struct printed_history *const history = &run->history;
-    const uint32_t life = run->stations[computer].life;
+    const uint32_t life = run->computers[computer].life;
 
     for (size_t i = history->process_count; i-- > 0;) {
         struct history_process *const process = &history->processes[i];

@@ -41,17 +41,17 @@ static const char *kept_path(const char *name, const char *suffix, char path[PAT
 
 static void line_keep(struct octo_world *world, uint32_t computer, const char *text, size_t size)
 {
-    struct station *const station = &run_of(world)->stations[computer];
+    struct computer_state *const computer_state = &run_of(world)->computers[computer];
     char path[PATH_MAX];
 
-    if (station->log == NULL &&
-        (station->log = fopen(kept_path(linux_name(run_of(world)->model, computer), ".log", path),
-                              "we")) == NULL) {
+    if (computer_state->log == NULL &&
+        (computer_state->log = fopen(
+             kept_path(linux_name(run_of(world)->model, computer), ".log", path), "we")) == NULL) {
         inspection_fail(path, errno);
         return;
     }
-    (void)fwrite(text, 1, size, station->log);
-    (void)fputc('\n', station->log);
+    (void)fwrite(text, 1, size, computer_state->log);
+    (void)fputc('\n', computer_state->log);
 }
 
 void output_keep(struct octo_world *world)
@@ -61,7 +61,7 @@ void output_keep(struct octo_world *world)
     char path[PATH_MAX];
 
     for (uint32_t computer = 0; computer < LINUX_COMPUTERS; computer++) {
-        if (run->stations[computer].log != NULL && fclose(run->stations[computer].log) != 0)
+        if (run->computers[computer].log != NULL && fclose(run->computers[computer].log) != 0)
             inspection_fail(kept_path(linux_name(run->model, computer), ".log", path), errno);
     }
     if (programs_inspection.keep == NULL)
@@ -142,12 +142,12 @@ void output_line(struct octo_world *world, uint32_t computer, char *text, size_t
     if (programs_inspection.keep != NULL)
         line_keep(world, computer, text, size);
     if (run->programs->texts[PROGRAMS_CHECK_NODE] != NULL && computer <= LINUX_CLIENT &&
-        run->stations[computer].command == PROGRAMS_NODE)
+        run->computers[computer].command == PROGRAMS_NODE)
         linux_output_add(run->model, computer, text, size);
     line_clean(text, size);
     if (*text == '\0' || operations_take(world, computer, text))
         return;
-    (void)snprintf(run->stations[computer].last_line, LAST_LINE_BYTES, "%s", text);
+    (void)snprintf(run->computers[computer].last_line, LAST_LINE_BYTES, "%s", text);
     output_trace(world, computer, "log", "%s", text);
     leader_follow(world, computer, text);
     const char *const probe = after(text, "octo: reached ");

@@ -21,7 +21,7 @@ enum phase {
 };
 
 /* What the engine knows of one computer. */
-struct station {
+struct computer_state {
     bool set_up;                /* `setup` has ended on this node, or there is none. */
     enum programs_text command; /* It runs this one, or has run it last. */
     octo_time_ns started;       /* That began then. */
@@ -79,7 +79,7 @@ struct programs_run {
     uint64_t output_bytes;
     char shown[2048]; /* as in struct linux_settings */
     uint64_t probes[OCTO_OWN_MARKS_MAX];
-    struct station stations[LINUX_COMPUTERS];
+    struct computer_state computers[LINUX_COMPUTERS];
     struct printed_history history;
 };
 
@@ -91,7 +91,7 @@ static inline struct programs_run *run_of(const struct octo_world *world)
 /* programs_configure is `configure` of the engine (swarm.c). */
 bool programs_configure(struct octo_world *world);
 
-/* ---- availability.c: the first three are members of the engine's checks ---- */
+/* ---- availability.c: the first three are members of the engine's checks ---------------------- */
 
 void programs_survey(struct octo_world *world, struct octo_quorums *quorums);
 octo_time_ns programs_answer_bound(const struct octo_world *world);
@@ -99,7 +99,7 @@ bool programs_check_waited(struct octo_world *world, octo_time_ns waited);
 /* programs_client_printed follows each line about an operation, once the history has it. */
 void programs_client_printed(struct octo_world *world, uint32_t computer, bool answered);
 
-/* ---- commands.c: the commands of a scenario, from their start to their end ---- */
+/* ---- commands.c: the commands of a scenario, from their start to their end ------------------- */
 
 void commands_begin(struct octo_world *world);
 void node_start(struct octo_world *world, octo_node_id id);
@@ -108,7 +108,7 @@ void node_power_fails(struct octo_world *world, octo_node_id id, octo_time_ns do
 void commands_item(struct octo_world *world, const struct octo_item *item);
 void command_exited(struct octo_world *world, const struct linux_exit *exit);
 
-/* ---- setup.c: the command `setup-once` ---- */
+/* ---- setup.c: the command `setup-once` ------------------------------------------------------- */
 
 bool setup_prepare(struct programs *programs);
 /* setup_begin makes the images unless they exist, and ends the run if the command fails. setup_load
@@ -117,7 +117,7 @@ void setup_begin(struct octo_world *world);
 bool setup_load(struct octo_world *world, octo_node_id id);
 void setup_save(struct octo_world *world, octo_node_id id);
 
-/* ---- output.c ---- */
+/* ---- output.c -------------------------------------------------------------------------------- */
 
 void output_line(struct octo_world *world, uint32_t computer, char *text, size_t size);
 /* output_trace writes a line of the trace about a node or a client. */
@@ -129,7 +129,7 @@ __attribute__((format(printf, 4, 5))) void output_trace(const struct octo_world 
 void output_keep(struct octo_world *world);
 void inspection_fail(const char *path, int error);
 
-/* ---- operations.c ---- */
+/* ---- operations.c ---------------------------------------------------------------------------- */
 
 /* operations_take returns false if a line is not about an operation. */
 bool operations_take(struct octo_world *world, uint32_t computer, const char *text);
