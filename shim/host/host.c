@@ -103,7 +103,7 @@ static void execute(void *context, const struct octo_server_effect *effect)
         break;
     case OCTO_SERVER_LANE_MESSAGE:
     case OCTO_SERVER_LANE_STATE:
-        octo_tenants_effect(host, effect);
+        octo_lane_handlers_effect(host, effect);
         break;
     case OCTO_SERVER_LOG:
         octo_log(effect->log.level, effect->log.event, "%s", effect->log.fields);
@@ -206,7 +206,8 @@ static void on_due(uv_timer_t *timer)
 /* The timers of libuv count milliseconds. The loop wakes up to one late, and never early. */
 static void timer_arm(struct octo_host *host)
 {
-    const octo_time_ns due = octo_min_u64(host->effects.deadline, octo_tenants_deadline(host));
+    const octo_time_ns due =
+        octo_min_u64(host->effects.deadline, octo_lane_handlers_deadline(host));
     const octo_time_ns now = octo_clock();
 
     uv_update_time(&host->loop);
@@ -322,7 +323,7 @@ static enum octo_err server_start(struct octo_host *host, uint32_t clients_max, 
                                       .redis = clients_max > 0,
                                       .callers_max = clients_max,
                                       .calls_max = calls_max,
-                                      .lanes = octo_tenants_lanes(host)};
+                                      .lanes = octo_lane_handlers_lanes(host)};
     struct octo_server_event event = {.kind = OCTO_SERVER_START};
 
     octo_key_random(setup.random, sizeof setup.random);

@@ -25,7 +25,7 @@ struct octo_host {
     uv_loop_t loop;
     /* Set these two before octo_host_open. */
     struct octo_host_program program;
-    struct octo_tenant tenants[OCTO_LANE_COUNT];
+    struct octo_lane_handler lane_handlers[OCTO_LANE_COUNT];
     const char *sentinel_listen; /* This may be set as well: see octo_host_serve. */
 
     struct octo_server *server;

@@ -3,89 +3,92 @@
 #include "shim/host/host.h"
 #include "shim/system/clock.h"
 
-/* The tenants that there are, by lane: begin with the first one. NULL: no more. */
-static const struct octo_tenant *next(const struct octo_host *host, const struct octo_tenant *last)
+/* The handlers that there are, by lane: begin with the first one. NULL: no more. */
+static const struct octo_lane_handler *next(const struct octo_host *host,
+                                            const struct octo_lane_handler *last)
 {
-    const struct octo_tenant *tenant = last == NULL ? host->tenants : last + 1;
-    const struct octo_tenant *end = host->tenants + OCTO_LANE_COUNT;
+    const struct octo_lane_handler *lane_handler = last == NULL ? host->lane_handlers : last + 1;
+    const struct octo_lane_handler *end = host->lane_handlers + OCTO_LANE_COUNT;
 
-    while (tenant < end && tenant->context == NULL)
-        tenant++;
-    return tenant < end ? tenant : NULL;
+    while (lane_handler < end && lane_handler->context == NULL)
+        lane_handler++;
+    return lane_handler < end ? lane_handler : NULL;
 }
 
-void octo_tenants_effect(const struct octo_host *host, const struct octo_server_effect *effect)
+void octo_lane_handlers_effect(const struct octo_host *host,
+                               const struct octo_server_effect *effect)
 {
-    const struct octo_tenant *tenant = &host->tenants[effect->lane.lane];
+    const struct octo_lane_handler *lane_handler = &host->lane_handlers[effect->lane.lane];
 
     if (effect->kind == OCTO_SERVER_LANE_MESSAGE)
-        tenant->message(tenant->context, octo_clock(), effect->lane.node, effect->lane.bytes,
-                        effect->lane.size);
+        lane_handler->message(lane_handler->context, octo_clock(), effect->lane.node,
+                              effect->lane.bytes, effect->lane.size);
     else
-        tenant->up(tenant->context, octo_clock(), effect->lane.node, effect->lane.up);
+        lane_handler->up(lane_handler->context, octo_clock(), effect->lane.node, effect->lane.up);
 }
 
-uint32_t octo_tenants_lanes(const struct octo_host *host)
+uint32_t octo_lane_handlers_lanes(const struct octo_host *host)
 {
     uint32_t lanes = 0;
 
-    for (const struct octo_tenant *tenant = next(host, NULL); tenant != NULL;
-         tenant = next(host, tenant))
-        lanes |= 1u << (tenant - host->tenants);
+    for (const struct octo_lane_handler *lane_handler = next(host, NULL); lane_handler != NULL;
+         lane_handler = next(host, lane_handler))
+        lanes |= 1u << (lane_handler - host->lane_handlers);
     return lanes;
 }
 
-void octo_tenants_turn(const struct octo_host *host, octo_time_ns now)
+void octo_lane_handlers_turn(const struct octo_host *host, octo_time_ns now)
 {
-    for (const struct octo_tenant *tenant = next(host, NULL); tenant != NULL;
-         tenant = next(host, tenant))
-        tenant->turn(tenant->context, now);
+    for (const struct octo_lane_handler *lane_handler = next(host, NULL); lane_handler != NULL;
+         lane_handler = next(host, lane_handler))
+        lane_handler->turn(lane_handler->context, now);
 }
 
-octo_time_ns octo_tenants_deadline(const struct octo_host *host)
+octo_time_ns octo_lane_handlers_deadline(const struct octo_host *host)
 {
     octo_time_ns due = OCTO_NEVER;
 
-    for (const struct octo_tenant *tenant = next(host, NULL); tenant != NULL;
-         tenant = next(host, tenant))
-        due = octo_min_u64(due, tenant->deadline(tenant->context));
+    for (const struct octo_lane_handler *lane_handler = next(host, NULL); lane_handler != NULL;
+         lane_handler = next(host, lane_handler))
+        due = octo_min_u64(due, lane_handler->deadline(lane_handler->context));
     return due;
 }
 
-void octo_tenants_stop(const struct octo_host *host)
+void octo_lane_handlers_stop(const struct octo_host *host)
 {
-    for (const struct octo_tenant *tenant = next(host, NULL); tenant != NULL;
-         tenant = next(host, tenant)) {
-        if (tenant->stop != NULL)
-            tenant->stop(tenant->context);
+    for (const struct octo_lane_handler *lane_handler = next(host, NULL); lane_handler != NULL;
+         lane_handler = next(host, lane_handler)) {
+        if (lane_handler->stop != NULL)
+            lane_handler->stop(lane_handler->context);
     }
 }
 
-bool octo_tenants_quiet(const struct octo_host *host)
+bool octo_lane_handlers_quiet(const struct octo_host *host)
 {
     bool quiet = true;
 
-    for (const struct octo_tenant *tenant = next(host, NULL); tenant != NULL;
-         tenant = next(host, tenant))
-        quiet = (tenant->quiet == NULL || tenant->quiet(tenant->context)) && quiet;
+    for (const struct octo_lane_handler *lane_handler = next(host, NULL); lane_handler != NULL;
+         lane_handler = next(host, lane_handler))
+        quiet =
+            (lane_handler->quiet == NULL || lane_handler->quiet(lane_handler->context)) && quiet;
     return quiet;
 }
 
-void octo_tenants_end(const struct octo_host *host)
+void octo_lane_handlers_end(const struct octo_host *host)
 {
-    for (const struct octo_tenant *tenant = next(host, NULL); tenant != NULL;
-         tenant = next(host, tenant)) {
-        if (tenant->end != NULL)
-            tenant->end(tenant->context);
+    for (const struct octo_lane_handler *lane_handler = next(host, NULL); lane_handler != NULL;
+         lane_handler = next(host, lane_handler)) {
+        if (lane_handler->end != NULL)
+            lane_handler->end(lane_handler->context);
     }
 }
 
-void octo_tenants_free(struct octo_host *host)
+void octo_lane_handlers_free(struct octo_host *host)
 {
     for (uint32_t lane = 0; lane < OCTO_LANE_COUNT; lane++) {
-        struct octo_tenant *tenant = &host->tenants[lane];
-        if (tenant->context != NULL && tenant->free != NULL)
-            tenant->free(tenant->context);
-        tenant->context = NULL;
+        struct octo_lane_handler *lane_handler = &host->lane_handlers[lane];
+        if (lane_handler->context != NULL && lane_handler->free != NULL)
+            lane_handler->free(lane_handler->context);
+        lane_handler->context = NULL;
     }
 }

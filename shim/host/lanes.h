@@ -9,9 +9,9 @@ struct octo_host;
 struct octo_service;
 
 /* Called by the loop, but for `free`. The last four may be NULL. */
-struct octo_tenant {
+struct octo_lane_handler {
     void *context; /* NULL: nobody, and the lane is not there */
-    /* A message of another node's tenant; valid during the call. */
+    /* A message of another node's handler; valid during the call. */
     void (*message)(void *context, octo_time_ns now, octo_node_id from, const uint8_t *bytes,
                     uint32_t size);
     /* Messages to the node go out from now on (octo_server_send), or no more. */
@@ -24,20 +24,21 @@ struct octo_tenant {
     void (*free)(void *context);                   /* after the loop */
 };
 
-/* These functions apply to all tenants of a host. octo_tenants_effect takes LANE_MESSAGE and
- * LANE_STATE. octo_tenants_lanes returns the lanes that have a tenant, as bits. */
-void octo_tenants_effect(const struct octo_host *host, const struct octo_server_effect *effect);
-uint32_t octo_tenants_lanes(const struct octo_host *host);
-void octo_tenants_turn(const struct octo_host *host, octo_time_ns now);
-octo_time_ns octo_tenants_deadline(const struct octo_host *host);
-void octo_tenants_stop(const struct octo_host *host);
-bool octo_tenants_quiet(const struct octo_host *host);
-void octo_tenants_end(const struct octo_host *host);
-void octo_tenants_free(struct octo_host *host);
+/* These functions apply to all handlers of a host. octo_lane_handlers_effect takes LANE_MESSAGE and
+ * LANE_STATE. octo_lane_handlers_lanes returns the lanes that have a handler, as bits. */
+void octo_lane_handlers_effect(const struct octo_host *host,
+                               const struct octo_server_effect *effect);
+uint32_t octo_lane_handlers_lanes(const struct octo_host *host);
+void octo_lane_handlers_turn(const struct octo_host *host, octo_time_ns now);
+octo_time_ns octo_lane_handlers_deadline(const struct octo_host *host);
+void octo_lane_handlers_stop(const struct octo_host *host);
+bool octo_lane_handlers_quiet(const struct octo_host *host);
+void octo_lane_handlers_end(const struct octo_host *host);
+void octo_lane_handlers_free(struct octo_host *host);
 
-/* octo_service_tenant is the context of the lane's tenant in a service; NULL: there is none.
+/* octo_service_lane_handler is the context of the lane's handler in a service; NULL: there is none.
  * octo_service_wake has the loop take a turn; from any thread. */
-void *octo_service_tenant(const struct octo_service *service, enum octo_lane lane);
+void *octo_service_lane_handler(const struct octo_service *service, enum octo_lane lane);
 void octo_service_wake(struct octo_service *service);
 
 #endif

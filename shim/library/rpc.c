@@ -59,7 +59,7 @@ struct post *post_make(const struct post *like, const uint8_t *bytes, uint32_t s
 
 static struct octo_rpc_endpoint *endpoint_of(const struct octo_service *service)
 {
-    return octo_service_tenant(service, OCTO_LANE_RPC);
+    return octo_service_lane_handler(service, OCTO_LANE_RPC);
 }
 
 /* Under the lock: whether another one may wait. */

@@ -200,7 +200,7 @@ static void tell_counts(struct octo_rpc_endpoint *endpoint)
     pthread_mutex_unlock(&endpoint->lock);
 }
 
-/* ---- The tenant ------------------------------------------------------------------------------ */
+/* ---- The handler ----------------------------------------------------------------------------- */
 
 static void on_message(void *context, octo_time_ns now, octo_node_id from, const uint8_t *bytes,
                        uint32_t size)
@@ -310,15 +310,15 @@ static void on_free(void *context)
     free(endpoint);
 }
 
-struct octo_tenant octo_rpc_endpoint_tenant(struct octo_rpc_endpoint *endpoint)
+struct octo_lane_handler octo_rpc_lane_handler(struct octo_rpc_endpoint *endpoint)
 {
-    return (struct octo_tenant){.context = endpoint,
-                                .message = on_message,
-                                .up = on_up,
-                                .turn = on_turn,
-                                .deadline = on_deadline,
-                                .stop = on_stop,
-                                .quiet = on_quiet,
-                                .end = on_end,
-                                .free = on_free};
+    return (struct octo_lane_handler){.context = endpoint,
+                                      .message = on_message,
+                                      .up = on_up,
+                                      .turn = on_turn,
+                                      .deadline = on_deadline,
+                                      .stop = on_stop,
+                                      .quiet = on_quiet,
+                                      .end = on_end,
+                                      .free = on_free};
 }

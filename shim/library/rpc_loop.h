@@ -1,4 +1,4 @@
-/* The tenant of the lane RPC: requests between nodes, from the program's threads to the loop, and
+/* The handler of the lane RPC: requests between nodes, from the program's threads to the loop, and
  * their ends back. Private to shim/.
  *
  * What the program wants is a *post*, which waits for the loop. A request's post stays until it has
@@ -70,10 +70,10 @@ void post_add(struct posts *posts, struct post *post);
 struct post *post_take(struct posts *posts); /* NULL: there is none */
 
 /* octo_rpc_endpoint_open adds an endpoint to a host that is not open yet. RANGE, FULL: `why` says
- * what is wrong. octo_rpc_endpoint_tenant is what it does for the host. */
+ * what is wrong. octo_rpc_lane_handler is what it does for the host. */
 enum octo_err octo_rpc_endpoint_open(struct octo_service *service, struct octo_host *host,
                                      const struct octo_rpc_options *options, char *why,
                                      size_t why_bytes) OCTO_MUST_USE;
-struct octo_tenant octo_rpc_endpoint_tenant(struct octo_rpc_endpoint *endpoint);
+struct octo_lane_handler octo_rpc_lane_handler(struct octo_rpc_endpoint *endpoint);
 
 #endif

@@ -85,9 +85,9 @@ enum octo_err octo_rpc_endpoint_open(struct octo_service *service, struct octo_h
             (void)snprintf(why, why_bytes, "requests between nodes: %s", octo_err_text(err));
     }
     if (err != OCTO_ERR_OK) {
-        octo_rpc_endpoint_tenant(endpoint).free(endpoint);
+        octo_rpc_lane_handler(endpoint).free(endpoint);
         return err;
     }
-    host->tenants[OCTO_LANE_RPC] = octo_rpc_endpoint_tenant(endpoint);
+    host->lane_handlers[OCTO_LANE_RPC] = octo_rpc_lane_handler(endpoint);
     return OCTO_ERR_OK;
 }

@@ -132,9 +132,9 @@ enum octo_err octo_service_ask(struct octo_service *service, enum octo_ask how,
     return err;
 }
 
-void *octo_service_tenant(const struct octo_service *service, enum octo_lane lane)
+void *octo_service_lane_handler(const struct octo_service *service, enum octo_lane lane)
 {
-    return service->host->tenants[lane].context;
+    return service->host->lane_handlers[lane].context;
 }
 
 void octo_service_wake(struct octo_service *service)
@@ -330,8 +330,8 @@ static bool on_turn(void *context)
     begin_all(service, waiting);
     if (to_stop)
         octo_host_stop(service->host, "asked by the program");
-    octo_tenants_turn(service->host, octo_clock());
-    return service->stopping && !octo_tenants_quiet(service->host);
+    octo_lane_handlers_turn(service->host, octo_clock());
+    return service->stopping && !octo_lane_handlers_quiet(service->host);
 }
 
 static void on_effect(void *context, const struct octo_server_effect *effect)
@@ -355,7 +355,7 @@ static void on_effect(void *context, const struct octo_server_effect *effect)
         pthread_mutex_lock(&service->lock);
         service->closed = true;
         pthread_mutex_unlock(&service->lock);
-        octo_tenants_stop(service->host);
+        octo_lane_handlers_stop(service->host);
     }
 }
 
@@ -381,7 +381,7 @@ static void end(struct octo_service *service)
     struct request *waiting = waiting_take(service);
     pthread_mutex_unlock(&service->lock);
     begin_all(service, waiting); /* The server has exited, so they are refused. */
-    octo_tenants_end(host);
+    octo_lane_handlers_end(host);
     measure(service);
     octo_host_close(host);
     service->over = true;
@@ -402,7 +402,7 @@ static void *run(void *context)
 static void destroy(struct octo_service *service)
 {
     if (service->host != NULL) {
-        octo_tenants_free(service->host);
+        octo_lane_handlers_free(service->host);
         octo_host_free(service->host);
     }
     for (uint32_t i = 0; service->requests != NULL && i < service->options.requests_max; i++)

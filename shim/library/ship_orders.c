@@ -93,7 +93,7 @@ static enum octo_err source_open(const struct octo_ships *ships,
 enum octo_err octo_service_ship(struct octo_service *service, const struct octo_ship_source *source,
                                 octo_service_shipped *done, void *context, octo_shipment *shipment)
 {
-    struct octo_ships *const ships = octo_service_tenant(service, OCTO_LANE_SHIP);
+    struct octo_ships *const ships = octo_service_lane_handler(service, OCTO_LANE_SHIP);
     struct cargo *cargo = NULL;
 
     *shipment = 0;
@@ -151,7 +151,7 @@ enum octo_err octo_service_ship_accept(struct octo_service *service, octo_shipme
                                        const struct octo_ship_target *target,
                                        octo_service_shipped *done, void *context)
 {
-    struct octo_ships *const ships = octo_service_tenant(service, OCTO_LANE_SHIP);
+    struct octo_ships *const ships = octo_service_lane_handler(service, OCTO_LANE_SHIP);
     enum octo_err err = OCTO_ERR_OK;
 
     if (ships == NULL)
@@ -177,7 +177,7 @@ enum octo_err octo_service_ship_accept(struct octo_service *service, octo_shipme
 
 static void end_order(struct octo_service *service, octo_shipment shipment, bool declines)
 {
-    struct octo_ships *const ships = octo_service_tenant(service, OCTO_LANE_SHIP);
+    struct octo_ships *const ships = octo_service_lane_handler(service, OCTO_LANE_SHIP);
 
     if (ships == NULL)
         return;
@@ -204,7 +204,7 @@ void octo_service_ship_cancel(struct octo_service *service, octo_shipment shipme
 bool octo_service_ship_progress(struct octo_service *service, octo_shipment shipment,
                                 uint64_t *taken, uint64_t *size)
 {
-    struct octo_ships *const ships = octo_service_tenant(service, OCTO_LANE_SHIP);
+    struct octo_ships *const ships = octo_service_lane_handler(service, OCTO_LANE_SHIP);
 
     *taken = *size = 0;
     if (ships == NULL)

@@ -421,12 +421,12 @@ enum octo_err octo_ships_open(struct octo_service *service, struct octo_host *ho
         on_free(ships);
         return err;
     }
-    host->tenants[OCTO_LANE_SHIP] = (struct octo_tenant){.context = ships,
-                                                         .message = on_message,
-                                                         .up = on_up,
-                                                         .turn = on_turn,
-                                                         .deadline = on_deadline,
-                                                         .end = on_end,
-                                                         .free = on_free};
+    host->lane_handlers[OCTO_LANE_SHIP] = (struct octo_lane_handler){.context = ships,
+                                                                     .message = on_message,
+                                                                     .up = on_up,
+                                                                     .turn = on_turn,
+                                                                     .deadline = on_deadline,
+                                                                     .end = on_end,
+                                                                     .free = on_free};
     return OCTO_ERR_OK;
 }

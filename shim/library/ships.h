@@ -1,4 +1,4 @@
-/* The tenant of the lane for shipments: shim/ship.h, within the loop. Private to shim/. */
+/* The handler of the lane for shipments: shim/ship.h, within the loop. Private to shim/. */
 #ifndef OCTO_SHIM_LIBRARY_SHIPS_H
 #define OCTO_SHIM_LIBRARY_SHIPS_H
 

@@ -163,7 +163,7 @@ Test(service_members, node_17_is_asked_and_shipped_to_by_that_number)
     const struct octo_rpc_served handler = {1, asker_tell, NULL};
     const struct octo_rpc_options rpc = {.handlers = &handler, .handler_count = 1};
     const struct octo_ships_options ships = {.context = (void *)&offering, .offered = offered};
-    const struct octo_service_options tenants = {.rpc = &rpc, .ships = &ships};
+    const struct octo_service_options lane_handlers = {.rpc = &rpc, .ships = &ships};
     struct newcomer newcomer;
     uint8_t bytes[4] = {0};
     struct octo_buffer answer = {.bytes = bytes, .capacity = sizeof bytes};
@@ -171,7 +171,7 @@ Test(service_members, node_17_is_asked_and_shipped_to_by_that_number)
 
     nodes_make(&nodes, 1);
     const char *first = nodes.options[0].directory;
-    struct octo_service *one = started(&nodes.options[0], &tenants);
+    struct octo_service *one = started(&nodes.options[0], &lane_handlers);
     newcomer_make(&newcomer, &nodes);
     struct octo_shim_node *node = &newcomer.both[1];
     for (;;) {
@@ -181,7 +181,7 @@ Test(service_members, node_17_is_asked_and_shipped_to_by_that_number)
         SOON(octo_shim_change(first, OCTO_MEMBERS_REMOVE, node->id, why, sizeof why) == OCTO_ERR_OK)
     }
     cr_assert_eq(node->id, 17);
-    struct octo_service *two = newcomer_start(&newcomer, &nodes, &tenants);
+    struct octo_service *two = newcomer_start(&newcomer, &nodes, &lane_handlers);
     SOON(octo_service_reaches(one, 17) && octo_service_reaches(two, 1))
     cr_assert(!octo_service_reaches(one, 2));
     cr_assert_eq(octo_service_call_node(one, 17, 1, NULL, 0, 10000, &answer), OCTO_RPC_ANSWERED);
