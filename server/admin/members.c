@@ -79,7 +79,7 @@ static bool newcomer_admit(struct octo_server *server, struct admin_connection *
         return false;
     }
     const octo_node_id twin =
-        octo_roster_twin(&server->membership.table, octo_members_all(members), node);
+        octo_peer_table_duplicate(&server->membership.table, octo_members_all(members), node);
     if (twin == 0)
         return true;
     (void)snprintf(
@@ -92,13 +92,14 @@ static bool newcomer_admit(struct octo_server *server, struct admin_connection *
 
 /* The log does not describe the initial members until the first change. A member whose address is
  * too long for the log stays known through the settings alone. */
-static void known_fill(const struct octo_roster *table, const struct octo_members *members,
+static void known_fill(const struct octo_peer_table *table, const struct octo_members *members,
                        struct octo_member known[OCTO_NODES_MAX])
 {
     for (uint32_t i = 0; i < OCTO_NODES_MAX; i++) {
         struct octo_shim_node node = table->nodes[i];
         known[i].about_size = 0;
-        if (!octo_roster_has(table, members->items[i].id) || octo_about_encode(&node, &known[i]))
+        if (!octo_peer_table_has(table, members->items[i].id) ||
+            octo_about_encode(&node, &known[i]))
             continue;
         node.client_address = NULL;
         (void)octo_about_encode(&node, &known[i]);

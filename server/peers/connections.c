@@ -40,9 +40,9 @@ static octo_connection number_of(const struct octo_server *server,
 
 static const char *address_of(const struct octo_server *server, octo_node_id node)
 {
-    const struct octo_roster *table = &server->membership.table;
+    const struct octo_peer_table *table = &server->membership.table;
 
-    return octo_roster_has(table, node) ? table->nodes[octo_slot(node) - 1].address : "";
+    return octo_peer_table_has(table, node) ? table->nodes[octo_slot(node) - 1].address : "";
 }
 
 /* ---- Closing --------------------------------------------------------------------------------- */

@@ -5,7 +5,7 @@
 
 void server_membership_init(struct octo_server *server)
 {
-    octo_roster_init(&server->membership.table, &server->options);
+    octo_peer_table_init(&server->membership.table, &server->options);
 }
 
 /* ---- Introductions --------------------------------------------------------------------------- */
@@ -54,7 +54,7 @@ bool server_membership_frame(struct octo_server *server, octo_node_id from, cons
     }
     if (!server_introduction_decode(bytes, size, &members))
         return false;
-    octo_roster_introduce(&server->membership.table, &members);
+    octo_peer_table_introduce(&server->membership.table, &members);
     server->membership.table_changed = true;
     relay_keep(&server->membership.relay, &members);
     return true;
@@ -119,7 +119,7 @@ void server_membership_follow_log(struct octo_server *server)
     if (!membership->log_changed)
         return;
     octo_node_members(server->kernel.node, &members);
-    octo_roster_log(&membership->table, &members);
+    octo_peer_table_log(&membership->table, &members);
     membership->log_changed = false;
     membership->changed_ever = membership->changed_ever || members.index != 0;
     membership->table_changed = true;
@@ -168,8 +168,8 @@ static void removals_follow(struct octo_server *server)
         if (id == 0 || id == server->options.node_id || id == server->kernel.view.leader ||
             !octo_node_removed(server->kernel.node, id) || farewell(server, slot, id))
             continue;
-        octo_roster_remove(&membership->table, id);
-        octo_assert(!octo_roster_has(&membership->table, id)); /* Or the loop would not end. */
+        octo_peer_table_remove(&membership->table, id);
+        octo_assert(!octo_peer_table_has(&membership->table, id)); /* Or the loop would not end. */
         membership->table_changed = true;
         slot = 0; /* It may have hidden an earlier node with the same key, which has left too. */
     }
@@ -187,7 +187,7 @@ bool server_membership_ended(const struct octo_server *server)
 void server_membership_rekey(struct octo_server *server, const struct octo_shim_options *options)
 {
     for (uint32_t i = 0; i < options->node_count; i++) {
-        if (octo_roster_rekey(&server->membership.table, &options->nodes[i])) {
+        if (octo_peer_table_rekey(&server->membership.table, &options->nodes[i])) {
             server->membership.table_changed = true;
             server_log(server, OCTO_SHIM_INFO, "key-changed", "node=%u", options->nodes[i].id);
         }

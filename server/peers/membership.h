@@ -24,7 +24,7 @@ struct server_membership {
     struct server_farewell farewells[OCTO_NODES_MAX]; /* The index is slot - 1. */
     octo_time_ns due;                                 /* A farewell or a relay is due then. */
     octo_node_id removed_by; /* This peer has said that this node was removed. */
-    struct octo_roster table;
+    struct octo_peer_table table;
     struct server_founders founders;
     struct server_relay relay;
     bool log_changed;      /* The kernel may have another configuration. */

@@ -60,141 +60,143 @@ bool octo_about_decode(const struct octo_member *member, struct octo_shim_node *
     return node_ok(node);
 }
 
-/* ---- The roster ------------------------------------------------------------------------------ */
+/* ---- The peer table -------------------------------------------------------------------------- */
 
 static bool same_key(const struct octo_shim_node *a, const struct octo_shim_node *b)
 {
     return memcmp(a->public_key, b->public_key, OCTO_SHIM_KEY_BYTES) == 0;
 }
 
-octo_node_id octo_roster_twin(const struct octo_roster *roster, uint32_t among,
-                              const struct octo_shim_node *node)
+octo_node_id octo_peer_table_duplicate(const struct octo_peer_table *peer_table, uint32_t among,
+                                       const struct octo_shim_node *node)
 {
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
-        const struct octo_shim_node *other = &roster->nodes[slot - 1];
-        if ((among & roster->present & octo_members_bit(slot)) != 0 &&
+        const struct octo_shim_node *other = &peer_table->nodes[slot - 1];
+        if ((among & peer_table->present & octo_members_bit(slot)) != 0 &&
             (same_key(other, node) || strcmp(other->address, node->address) == 0))
             return other->id;
     }
     return 0;
 }
 
-static bool known(const struct octo_roster *roster, uint32_t slot)
+static bool known(const struct octo_peer_table *peer_table, uint32_t slot)
 {
-    const uint32_t named = roster->configured | roster->introduced | roster->logged;
+    const uint32_t named = peer_table->configured | peer_table->introduced | peer_table->logged;
 
-    return roster->nodes[slot - 1].id == roster->self ||
+    return peer_table->nodes[slot - 1].id == peer_table->self ||
            ((named & octo_members_bit(slot)) != 0 &&
-            roster->nodes[slot - 1].id > roster->gone[slot - 1]);
+            peer_table->nodes[slot - 1].id > peer_table->gone[slot - 1]);
 }
 
 /* A machine may come back under a new number, with the key that it had. Whoever has
  * not heard yet that the old number is gone knows it by that. */
-static bool superseded(const struct octo_roster *roster, const struct octo_shim_node *node)
+static bool superseded(const struct octo_peer_table *peer_table, const struct octo_shim_node *node)
 {
-    for (uint32_t slot = 1; node->id != roster->self && slot <= OCTO_NODES_MAX; slot++) {
-        const struct octo_shim_node *other = &roster->nodes[slot - 1];
-        if (known(roster, slot) && same_key(other, node) &&
-            (other->id == roster->self || other->id > node->id))
+    for (uint32_t slot = 1; node->id != peer_table->self && slot <= OCTO_NODES_MAX; slot++) {
+        const struct octo_shim_node *other = &peer_table->nodes[slot - 1];
+        if (known(peer_table, slot) && same_key(other, node) &&
+            (other->id == peer_table->self || other->id > node->id))
             return true;
     }
     return false;
 }
 
-static void present_find(struct octo_roster *roster)
+static void present_find(struct octo_peer_table *peer_table)
 {
-    roster->present = 0;
+    peer_table->present = 0;
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
-        if (known(roster, slot) && !superseded(roster, &roster->nodes[slot - 1]))
-            roster->present |= octo_members_bit(slot);
+        if (known(peer_table, slot) && !superseded(peer_table, &peer_table->nodes[slot - 1]))
+            peer_table->present |= octo_members_bit(slot);
     }
 }
 
 /* Takes what `members` says of `wanted`, where no better source has; of whom it has said it. */
-static uint32_t take(struct octo_roster *roster, const struct octo_members *members,
+static uint32_t take(struct octo_peer_table *peer_table, const struct octo_members *members,
                      uint32_t wanted)
 {
     uint32_t taken = 0;
 
-    wanted &= ~octo_members_bit(octo_slot(roster->self));
+    wanted &= ~octo_members_bit(octo_slot(peer_table->self));
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
         const struct octo_member *member = &members->items[slot - 1];
-        struct octo_shim_node *node = &roster->nodes[slot - 1];
+        struct octo_shim_node *node = &peer_table->nodes[slot - 1];
         const uint32_t bit = octo_members_bit(slot);
-        const bool better = ((roster->configured | roster->introduced) & bit) != 0;
+        const bool better = ((peer_table->configured | peer_table->introduced) & bit) != 0;
         if ((wanted & bit) == 0 || (better && node->id >= member->id))
             continue;
         /* The membership that a restore begins with has no addresses, and erases none. */
         if (member->id == node->id && member->about_size == 0)
             continue;
-        roster->configured &= ~bit;
-        roster->introduced &= ~bit;
-        roster->logged &= ~bit;
-        if (octo_about_decode(member, node, roster->texts[slot - 1]))
+        peer_table->configured &= ~bit;
+        peer_table->introduced &= ~bit;
+        peer_table->logged &= ~bit;
+        if (octo_about_decode(member, node, peer_table->texts[slot - 1]))
             taken |= bit;
         node->id = member->id;
     }
     return taken;
 }
 
-void octo_roster_init(struct octo_roster *roster, const struct octo_shim_options *options)
+void octo_peer_table_init(struct octo_peer_table *peer_table,
+                          const struct octo_shim_options *options)
 {
-    *roster = (struct octo_roster){.self = options->node_id};
+    *peer_table = (struct octo_peer_table){.self = options->node_id};
     for (uint32_t i = 0; i < options->node_count; i++) {
         const uint32_t slot = octo_slot(options->nodes[i].id);
-        roster->nodes[slot - 1] = options->nodes[i];
-        roster->configured |= octo_members_bit(slot);
+        peer_table->nodes[slot - 1] = options->nodes[i];
+        peer_table->configured |= octo_members_bit(slot);
     }
-    roster->present = roster->configured;
+    peer_table->present = peer_table->configured;
 }
 
 /* Who is being removed stays until that is committed; whose entry was truncated goes. */
-void octo_roster_log(struct octo_roster *roster, const struct octo_members *members)
+void octo_peer_table_log(struct octo_peer_table *peer_table, const struct octo_members *members)
 {
-    const uint32_t taken = take(roster, members, octo_members_all(members));
+    const uint32_t taken = take(peer_table, members, octo_members_all(members));
 
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
-        if (roster->nodes[slot - 1].id > members->id_last)
-            roster->logged &= ~octo_members_bit(slot);
+        if (peer_table->nodes[slot - 1].id > members->id_last)
+            peer_table->logged &= ~octo_members_bit(slot);
     }
-    roster->logged |= taken;
-    present_find(roster);
+    peer_table->logged |= taken;
+    present_find(peer_table);
 }
 
 /* Whoever introduces may be behind this node's log. */
-void octo_roster_introduce(struct octo_roster *roster, const struct octo_members *members)
+void octo_peer_table_introduce(struct octo_peer_table *peer_table,
+                               const struct octo_members *members)
 {
     uint32_t wanted = octo_members_voting(members);
 
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
-        if (members->items[slot - 1].id < octo_roster_at(roster, slot))
+        if (members->items[slot - 1].id < octo_peer_table_at(peer_table, slot))
             wanted &= ~octo_members_bit(slot);
     }
-    const uint32_t taken = take(roster, members, wanted);
-    roster->introduced |= taken;
-    present_find(roster);
+    const uint32_t taken = take(peer_table, members, wanted);
+    peer_table->introduced |= taken;
+    present_find(peer_table);
 }
 
-void octo_roster_remove(struct octo_roster *roster, octo_node_id id)
+void octo_peer_table_remove(struct octo_peer_table *peer_table, octo_node_id id)
 {
     octo_assert(id != 0);
-    octo_node_id *gone = &roster->gone[octo_slot(id) - 1];
+    octo_node_id *gone = &peer_table->gone[octo_slot(id) - 1];
 
     *gone = id > *gone ? id : *gone;
-    present_find(roster);
+    present_find(peer_table);
 }
 
-bool octo_roster_rekey(struct octo_roster *roster, const struct octo_shim_node *node)
+bool octo_peer_table_rekey(struct octo_peer_table *peer_table, const struct octo_shim_node *node)
 {
-    if (node->id == roster->self || !octo_roster_has(roster, node->id))
+    if (node->id == peer_table->self || !octo_peer_table_has(peer_table, node->id))
         return false;
     for (uint32_t slot = 1; slot <= OCTO_NODES_MAX; slot++) {
-        if (known(roster, slot) && same_key(&roster->nodes[slot - 1], node))
+        if (known(peer_table, slot) && same_key(&peer_table->nodes[slot - 1], node))
             return false;
     }
-    memcpy(roster->nodes[octo_slot(node->id) - 1].public_key, node->public_key,
+    memcpy(peer_table->nodes[octo_slot(node->id) - 1].public_key, node->public_key,
            OCTO_SHIM_KEY_BYTES);
-    roster->configured |= octo_members_bit(octo_slot(node->id));
-    present_find(roster);
+    peer_table->configured |= octo_members_bit(octo_slot(node->id));
+    present_find(peer_table);
     return true;
 }

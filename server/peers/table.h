@@ -18,7 +18,7 @@
 #include "server/options.h"
 
 /* Sets of nodes are bits, 1 << slot. It points into itself, and stays where it is. */
-struct octo_roster {
+struct octo_peer_table {
     uint32_t present;                            /* who is talked to, and this node */
     struct octo_shim_node nodes[OCTO_NODES_MAX]; /* [slot - 1], of those */
 
@@ -29,33 +29,37 @@ struct octo_roster {
     char texts[OCTO_NODES_MAX][OCTO_SHIM_ADDRESSES_MAX + 1];
 };
 
-/* octo_roster_at: who is present in a slot; 0: nobody. */
-static inline octo_node_id octo_roster_at(const struct octo_roster *roster, uint32_t slot)
+/* octo_peer_table_at: who is present in a slot; 0: nobody. */
+static inline octo_node_id octo_peer_table_at(const struct octo_peer_table *peer_table,
+                                              uint32_t slot)
 {
-    return (roster->present & octo_members_bit(slot)) != 0 ? roster->nodes[slot - 1].id : 0;
+    return (peer_table->present & octo_members_bit(slot)) != 0 ? peer_table->nodes[slot - 1].id : 0;
 }
 
-static inline bool octo_roster_has(const struct octo_roster *roster, octo_node_id id)
+static inline bool octo_peer_table_has(const struct octo_peer_table *peer_table, octo_node_id id)
 {
-    return id != 0 && octo_roster_at(roster, octo_slot(id)) == id;
+    return id != 0 && octo_peer_table_at(peer_table, octo_slot(id)) == id;
 }
 
-/* octo_roster_init begins with the nodes of options, whose strings outlive the roster. */
-void octo_roster_init(struct octo_roster *roster, const struct octo_shim_options *options);
+/* octo_peer_table_init begins with the nodes of options, whose strings outlive the peer table. */
+void octo_peer_table_init(struct octo_peer_table *peer_table,
+                          const struct octo_shim_options *options);
 
-/* octo_roster_log takes the members of this node's log, octo_roster_introduce those of another's.
- * octo_roster_remove: that node is no member any more, for good. */
-void octo_roster_log(struct octo_roster *roster, const struct octo_members *members);
-void octo_roster_introduce(struct octo_roster *roster, const struct octo_members *members);
-void octo_roster_remove(struct octo_roster *roster, octo_node_id id);
+/* octo_peer_table_log takes the members of this node's log, octo_peer_table_introduce those of
+ * another's. octo_peer_table_remove: that node is no member any more, for good. */
+void octo_peer_table_log(struct octo_peer_table *peer_table, const struct octo_members *members);
+void octo_peer_table_introduce(struct octo_peer_table *peer_table,
+                               const struct octo_members *members);
+void octo_peer_table_remove(struct octo_peer_table *peer_table, octo_node_id id);
 
-/* octo_roster_rekey takes a peer's key from new settings, and returns true if it has changed. It
- * ignores a node that is no peer, and a key that another node has. */
-bool octo_roster_rekey(struct octo_roster *roster, const struct octo_shim_node *node);
+/* octo_peer_table_rekey takes a peer's key from new settings, and returns true if it has changed.
+ * It ignores a node that is no peer, and a key that another node has. */
+bool octo_peer_table_rekey(struct octo_peer_table *peer_table, const struct octo_shim_node *node);
 
-/* octo_roster_twin: the node of `among` that has the key or the address of `node`; 0: none. */
-octo_node_id octo_roster_twin(const struct octo_roster *roster, uint32_t among,
-                              const struct octo_shim_node *node);
+/* octo_peer_table_duplicate: the node of `among` that has the key or the address of `node`; 0:
+ * none. */
+octo_node_id octo_peer_table_duplicate(const struct octo_peer_table *peer_table, uint32_t among,
+                                       const struct octo_shim_node *node);
 
 /* octo_about_encode writes key and addresses of a node into member's `about`. False, and it is
  * empty: there is no key, an address is none, or they are longer than OCTO_SHIM_ADDRESSES_MAX. */

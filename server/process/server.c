@@ -306,7 +306,7 @@ const struct octo_node *octo_server_kernel(const struct octo_server *server)
 
 octo_node_id octo_server_peer(const struct octo_server *server, uint32_t slot)
 {
-    return octo_roster_at(&server->membership.table, slot);
+    return octo_peer_table_at(&server->membership.table, slot);
 }
 
 const char *octo_server_unhealthy(const struct octo_server *server)

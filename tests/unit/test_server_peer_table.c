@@ -6,7 +6,7 @@
 
 #define BIT octo_members_bit
 
-static struct octo_roster roster;
+static struct octo_peer_table peer_table;
 
 /* Node 1, whose settings name node 2 as well; and the three that began its cluster. */
 static struct octo_members begin(void)
@@ -15,8 +15,8 @@ static struct octo_members begin(void)
                                                   {.id = 1, .address = "one:1", .public_key = {1}}};
     struct octo_members members;
 
-    octo_roster_init(&roster,
-                     &(struct octo_shim_options){.node_id = 1, .nodes = nodes, .node_count = 2});
+    octo_peer_table_init(
+        &peer_table, &(struct octo_shim_options){.node_id = 1, .nodes = nodes, .node_count = 2});
     octo_members_first(&members, 3);
     return members;
 }
@@ -38,14 +38,14 @@ Test(server_peer_table, settings_go_before_the_log)
     const struct octo_members members =
         with(with(begin(), 2, true, "far:2", 2), 3, true, "three:3", 3);
 
-    octo_roster_log(&roster, &members);
-    cr_assert_eq(roster.present, BIT(1) | BIT(2) | BIT(3));
-    cr_assert_str_eq(roster.nodes[1].address, "two:2");
-    cr_assert_str_eq(roster.nodes[2].address, "three:3");
-    octo_roster_remove(&roster, 1);
-    octo_roster_remove(&roster, 2);
-    octo_roster_introduce(&roster, &members);
-    cr_assert_eq(roster.present, BIT(1) | BIT(3));
+    octo_peer_table_log(&peer_table, &members);
+    cr_assert_eq(peer_table.present, BIT(1) | BIT(2) | BIT(3));
+    cr_assert_str_eq(peer_table.nodes[1].address, "two:2");
+    cr_assert_str_eq(peer_table.nodes[2].address, "three:3");
+    octo_peer_table_remove(&peer_table, 1);
+    octo_peer_table_remove(&peer_table, 2);
+    octo_peer_table_introduce(&peer_table, &members);
+    cr_assert_eq(peer_table.present, BIT(1) | BIT(3));
 }
 
 Test(server_peer_table, a_learner_whose_entry_is_lost_makes_way)
@@ -54,17 +54,17 @@ Test(server_peer_table, a_learner_whose_entry_is_lost_makes_way)
     const struct octo_members lost = with(first, 4, false, "lost:4", 40);
     const struct octo_members kept = with(first, 4, true, "kept:4", 41);
 
-    octo_roster_introduce(&roster, &lost);
-    cr_assert(!octo_roster_has(&roster, 4));
-    octo_roster_log(&roster, &lost);
-    cr_assert(octo_roster_has(&roster, 4));
-    octo_roster_log(&roster, &first);
-    cr_assert(!octo_roster_has(&roster, 4));
-    octo_roster_log(&roster, &lost);
-    octo_roster_introduce(&roster, &kept);
-    octo_roster_log(&roster, &lost);
-    cr_assert(octo_roster_has(&roster, 4));
-    cr_assert_str_eq(roster.nodes[3].address, "kept:4");
+    octo_peer_table_introduce(&peer_table, &lost);
+    cr_assert(!octo_peer_table_has(&peer_table, 4));
+    octo_peer_table_log(&peer_table, &lost);
+    cr_assert(octo_peer_table_has(&peer_table, 4));
+    octo_peer_table_log(&peer_table, &first);
+    cr_assert(!octo_peer_table_has(&peer_table, 4));
+    octo_peer_table_log(&peer_table, &lost);
+    octo_peer_table_introduce(&peer_table, &kept);
+    octo_peer_table_log(&peer_table, &lost);
+    cr_assert(octo_peer_table_has(&peer_table, 4));
+    cr_assert_str_eq(peer_table.nodes[3].address, "kept:4");
 }
 
 /* The membership that a restore begins with has no addresses. */
@@ -73,10 +73,10 @@ Test(server_peer_table, an_introduction_without_addresses_erases_none)
     const struct octo_members restored = begin();
     const struct octo_members logged = with(restored, 3, true, "three:3", 3);
 
-    octo_roster_log(&roster, &logged);
-    octo_roster_introduce(&roster, &restored);
-    cr_assert(octo_roster_has(&roster, 3));
-    cr_assert_str_eq(roster.nodes[2].address, "three:3");
+    octo_peer_table_log(&peer_table, &logged);
+    octo_peer_table_introduce(&peer_table, &restored);
+    cr_assert(octo_peer_table_has(&peer_table, 3));
+    cr_assert_str_eq(peer_table.nodes[2].address, "three:3");
 }
 
 Test(server_peer_table, a_key_stands_for_its_newest_number_or_for_this_node)
@@ -84,8 +84,8 @@ Test(server_peer_table, a_key_stands_for_its_newest_number_or_for_this_node)
     const struct octo_members members =
         with(with(begin(), 4, true, "two:2", 2), 5, true, "one:1", 1);
 
-    octo_roster_introduce(&roster, &members);
-    cr_assert_eq(roster.present, BIT(1) | BIT(4));
+    octo_peer_table_introduce(&peer_table, &members);
+    cr_assert_eq(peer_table.present, BIT(1) | BIT(4));
 }
 
 Test(server_peer_table, of_two_with_one_slot_the_later_one_counts)
@@ -94,19 +94,20 @@ Test(server_peer_table, of_two_with_one_slot_the_later_one_counts)
     const struct octo_members later =
         with(with(first, 17, true, "two:17", 17), 18, true, "three:18", 3);
 
-    octo_roster_log(&roster, &later);
-    octo_roster_introduce(&roster, &first);
-    octo_roster_remove(&roster, 3);
-    cr_assert(octo_roster_has(&roster, 17) && octo_roster_has(&roster, 18));
-    cr_assert(!octo_roster_has(&roster, 2) && !octo_roster_has(&roster, 3));
-    cr_assert_str_eq(roster.nodes[1].address, "two:17", "whatever the settings say of node 2");
-    octo_roster_introduce(&roster, &later);
-    octo_roster_log(&roster, &first);
-    cr_assert(octo_roster_has(&roster, 18), "a log that is behind does not bring node 3 back");
+    octo_peer_table_log(&peer_table, &later);
+    octo_peer_table_introduce(&peer_table, &first);
+    octo_peer_table_remove(&peer_table, 3);
+    cr_assert(octo_peer_table_has(&peer_table, 17) && octo_peer_table_has(&peer_table, 18));
+    cr_assert(!octo_peer_table_has(&peer_table, 2) && !octo_peer_table_has(&peer_table, 3));
+    cr_assert_str_eq(peer_table.nodes[1].address, "two:17", "whatever the settings say of node 2");
+    octo_peer_table_introduce(&peer_table, &later);
+    octo_peer_table_log(&peer_table, &first);
+    cr_assert(octo_peer_table_has(&peer_table, 18),
+              "a log that is behind does not bring node 3 back");
 
     const struct octo_members without = with(later, 31, true, "one:31", 31);
-    octo_roster_introduce(&roster, &without);
-    cr_assert(octo_roster_has(&roster, 1), "this node keeps its own slot");
+    octo_peer_table_introduce(&peer_table, &without);
+    cr_assert(octo_peer_table_has(&peer_table, 1), "this node keeps its own slot");
 }
 
 Test(server_peer_table, a_node_stays_until_its_removal_is_committed)
@@ -115,13 +116,13 @@ Test(server_peer_table, a_node_stays_until_its_removal_is_committed)
         struct octo_members members =
             with(with(begin(), 4, true, "four:4", 4), 5, true, "five:5", 5);
 
-        octo_roster_log(&roster, &members);
+        octo_peer_table_log(&peer_table, &members);
         members.voters &= ~BIT(id);
         members.items[id - 1] = (struct octo_member){.id = 0};
-        octo_roster_log(&roster, &members);
-        cr_assert(octo_roster_has(&roster, id), "node %u", id);
-        octo_roster_remove(&roster, id);
-        cr_assert_not(octo_roster_has(&roster, id), "node %u", id);
+        octo_peer_table_log(&peer_table, &members);
+        cr_assert(octo_peer_table_has(&peer_table, id), "node %u", id);
+        octo_peer_table_remove(&peer_table, id);
+        cr_assert_not(octo_peer_table_has(&peer_table, id), "node %u", id);
     }
 }
 
@@ -132,10 +133,10 @@ Test(server_peer_table, a_node_without_an_address_does_not_inherit_that_of_its_s
         const struct octo_members first = with(begin(), 3, true, "three:3", 3);
         struct octo_members later = with(first, id + OCTO_NODES_MAX, true, "new:1", 9);
 
-        (source == 1 ? octo_roster_introduce : octo_roster_log)(&roster, &first);
+        (source == 1 ? octo_peer_table_introduce : octo_peer_table_log)(&peer_table, &first);
         later.items[id - 1].about_size = 0;
-        octo_roster_log(&roster, &later);
-        cr_assert_eq(octo_roster_at(&roster, id), 0, "source %u", source);
+        octo_peer_table_log(&peer_table, &later);
+        cr_assert_eq(octo_peer_table_at(&peer_table, id), 0, "source %u", source);
     }
 }
 
@@ -152,12 +153,12 @@ Test(server_peer_table, only_a_peer_gets_a_new_key_and_only_an_unused_one)
         const struct octo_members members = with(begin(), 3, true, "three:3", 3);
         const struct octo_shim_node node = {.id = rows[i].id, .public_key = {rows[i].key}};
 
-        octo_roster_log(&roster, &members);
-        cr_assert_eq(octo_roster_rekey(&roster, &node), rows[i].changes, "row %u", i);
-        octo_roster_log(&roster, &members);
-        cr_assert_eq(roster.present, BIT(1) | BIT(2) | BIT(3), "row %u", i);
+        octo_peer_table_log(&peer_table, &members);
+        cr_assert_eq(octo_peer_table_rekey(&peer_table, &node), rows[i].changes, "row %u", i);
+        octo_peer_table_log(&peer_table, &members);
+        cr_assert_eq(peer_table.present, BIT(1) | BIT(2) | BIT(3), "row %u", i);
         for (octo_node_id id = 1; id <= 3; id++)
-            cr_assert_eq(roster.nodes[id - 1].public_key[0],
+            cr_assert_eq(peer_table.nodes[id - 1].public_key[0],
                          rows[i].changes && id == rows[i].id ? rows[i].key : id, "row %u", i);
     }
 }
