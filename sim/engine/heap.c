@@ -193,7 +193,7 @@ static bool allocation_fails(struct octo_at *at)
                                  .identity = {at->allocations++}};
     uint64_t bits;
 
-    if (world->swarm.allocation_ppm == 0 || world_calm(world) ||
+    if (world->swarm.allocation_ppm == 0 || world_faults_off(world) ||
         !world_chance(world, &key, world->swarm.allocation_ppm, false, &bits))
         return false;
     record_fault(world, OCTO_FAULT_ALLOCATION_FAILED, at->id, 0, key.identity[0]);

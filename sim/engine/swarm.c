@@ -272,7 +272,7 @@ void user_ticks_begin(struct octo_world *world)
 
 void user_ticks_item(struct octo_world *world, uint64_t tick)
 {
-    if (!world_calm(world))
+    if (!world_faults_off(world))
         tick_inject(world, tick);
     if (!world->quiet)
         world_at(world, world->now + tick_ns(world), ITEM_TICK, 0, tick + 1);

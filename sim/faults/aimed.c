@@ -52,7 +52,7 @@ bool aimed_decide(struct octo_world *world, const struct octo_key *key)
     struct octo_aimed *const aimed = &world->schedule.aimed;
     uint64_t bits;
 
-    if (aimed->target != 0 || world_calm(world) || aim_pick(world, 0) == AIM_COUNT ||
+    if (aimed->target != 0 || world_faults_off(world) || aim_pick(world, 0) == AIM_COUNT ||
         !world_chance(world, key, AIMED_PPM, false, &bits))
         return false;
     const uint64_t offset = schedule_part(bits, PART_OFFSET);
@@ -97,7 +97,7 @@ void aimed_inject(struct octo_world *world)
     struct octo_plan_line line = plan_timed_line(family, fault, aimed.target);
 
     world->schedule.aimed.target = 0;
-    if (world_calm(world) || !world->swarm.on[fault] || !host->up ||
+    if (world_faults_off(world) || !world->swarm.on[fault] || !host->up ||
         (!host->ready_seen && !world->swarm.on[OCTO_FAULT_CRASH_IN_RECOVERY]))
         return;
     plan_line_set(&line, family == OCTO_DECIDE_CRASH ? VALUE_DOWN : VALUE_FOR, aimed.length_ns);

@@ -343,7 +343,7 @@ void crash_format_inject(struct octo_world *world, uint64_t token)
 void crash_soon(struct octo_world *world, const struct octo_key *key, uint32_t ppm,
                 octo_time_ns within)
 {
-    if (ppm == 0 || world_calm(world))
+    if (ppm == 0 || world_faults_off(world))
         return;
     uint64_t bits;
     if (!world_chance(world, key, ppm, false, &bits))

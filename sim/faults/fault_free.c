@@ -52,19 +52,19 @@ bool fault_free_due(const struct octo_world *world)
 void fault_free_begin(struct octo_world *world)
 {
     world->fault_free.on = true;
-    world_calm_follow(world);
+    world_faults_update(world);
     world->fault_free.began = world->now;
-    finish_calm_begins(world);
+    finish_faults_end(world);
     world->fault_free.operations =
         world->clients->begun; /* fewer, if it is for the time that has passed */
     schedule_heal(world, UINT32_MAX);
-    text_calm(world);
+    text_faults_end(world);
 }
 
 void fault_free_end(struct octo_world *world)
 {
     world->fault_free.on = false;
-    world_calm_follow(world);
+    world_faults_update(world);
     world->fault_free.over = true;
     world->fault_free.ended = world->now;
     world->engine->clients_continue(world);

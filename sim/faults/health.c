@@ -124,7 +124,7 @@ void health_look(struct octo_world *world)
             harms_add(world, id, HARM_HINDERED, world->now);
     }
     world->engine->checks->survey(world, &quorums);
-    if (world->swarm.crash_elected_ppm >= CERTAIN_PPM && !world_calm(world))
+    if (world->swarm.crash_elected_ppm >= CERTAIN_PPM && !world_faults_off(world))
         quorums.candidates = 0; /* A fault that hits every new leader spares no majority. */
     if (memcmp(&quorums, &health->quorums, sizeof quorums) != 0) {
         health->quorums_since = octo_min_u64(health_since(world, 0, 0), world->now);

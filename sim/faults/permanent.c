@@ -279,7 +279,7 @@ void permanent_begin(struct octo_world *world)
     octo_assert(permanent->drawn);
     octo_assert(!permanent->begun);
     permanent->begun = true;
-    world_calm_follow(world);
+    world_faults_update(world);
     permanent->began = world->now;
     permanent->ended_before = clients_ended(world);
     permanent->core = ((2u << world->options.node_count) - 2) & ~outside;

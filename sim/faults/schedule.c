@@ -201,9 +201,9 @@ static void window_begin(struct octo_world *world)
 
     schedule->window++;
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
-        schedule->lived[id] += !world_calm(world) && has_data(world, id);
+        schedule->lived[id] += !world_faults_off(world) && has_data(world, id);
     for (uint32_t i = 0; i < FAMILIES; i++) {
-        if (world_calm(world) || !family_decide(world, &families[i], bits[i], kinds[i]))
+        if (world_faults_off(world) || !family_decide(world, &families[i], bits[i], kinds[i]))
             continue;
         const uint64_t part_bits = schedule_part(*bits[i], PART_OFFSET);
         const octo_time_ns left = world->swarm.faults_to_ns - world->now;
@@ -405,7 +405,7 @@ static bool timed_inject(struct octo_world *world, const struct plan_entry *entr
         plan_injected(world, line);
         return false;
     }
-    if (world_calm(world)) {
+    if (world_faults_off(world)) {
         plan_stale(world, entry, "no faults are injected at that time");
         return false;
     }
@@ -473,7 +473,7 @@ static void drawn_item(struct octo_world *world, uint32_t window, uint64_t token
     const bool injects =
         what != WHAT_WINDOW && what != WHAT_FLAP && what != WHAT_HEAL && what != WHAT_AIMED;
 
-    if (world->quiet || (injects && world_calm(world)))
+    if (world->quiet || (injects && world_faults_off(world)))
         return;
     switch (what) {
     case WHAT_WINDOW:
@@ -551,12 +551,12 @@ void schedule_end(struct octo_world *world)
 {
     octo_assert(!world->quiet);
     world->quiet = true;
-    world_calm_follow(world);
+    world_faults_update(world);
     world->quiet_since = world->now;
-    finish_calm_begins(world);
+    finish_faults_end(world);
     for (octo_node_id id = 1; id <= world->options.node_count; id++)
         host_clock_away(world, id, 0);
     schedule_heal(world, UINT32_MAX);
-    text_calm(world);
+    text_faults_end(world);
     world->engine->clients_continue(world);
 }

@@ -73,7 +73,7 @@ static void crash_body(struct octo_at *at, void *context)
     const octo_time_ns down = disk->doomed_ns;
 
     disk->doomed_ns = 0;
-    if (world_calm(at->world) || !octo_at_may_crash(at->world, at->id))
+    if (world_faults_off(at->world) || !octo_at_may_crash(at->world, at->id))
         return;
     text_request(at->world, at->id, "  file", "acknowledged");
     octo_at_crash(at, OCTO_FAULT_CRASH_AT_IO, down);

@@ -53,7 +53,7 @@ bool simfs_crashes(struct fs_volume *volume, uint32_t detail, const char *path,
     struct octo_world *const world = volume->world;
     uint64_t bits;
 
-    if (world->swarm.crash_at_io_ppm == 0 || world_calm(world) ||
+    if (world->swarm.crash_at_io_ppm == 0 || world_faults_off(world) ||
         !host_may_crash(world, volume->host->id))
         return false;
     const struct octo_key key = simfs_key(volume, OCTO_DECIDE_CRASH_AT_IO, detail, path);

@@ -277,7 +277,7 @@ void rot_read_back(struct octo_world *world, octo_node_id id, const struct octo_
     const uint32_t ppm = read_back_ppm(&world->options);
 
     if ((op->file.kind != OCTO_FILE_MAIN && op->file.kind != OCTO_FILE_RECOVERY) || ppm == 0 ||
-        world_calm(world) || schedule_disk_spared(world, id) ||
+        world_faults_off(world) || schedule_disk_spared(world, id) ||
         read_back_kind(world, id, 0) == OCTO_FAULT_COUNT)
         return;
     /* One damaged sector per segment is enough: the retries that it causes must not add more. */

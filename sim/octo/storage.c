@@ -61,7 +61,7 @@ static void install_stall(struct octo_host_node *host, const struct octo_disk_op
     const struct octo_node *node = replicas->nodes[host->id].node;
 
     if (replicas->load_stall_ns == 0 || op->file.kind != OCTO_FILE_SNAPSHOT ||
-        op->file.number == 0 || node == NULL || world_calm(world))
+        op->file.number == 0 || node == NULL || world_faults_off(world))
         return;
     const bool loads = !octo_node_readable(node);
     if (loads && op->offset != 0)
@@ -79,7 +79,7 @@ static void write_queue(struct octo_host_node *host, const struct octo_disk_op *
     octo_time_ns *const busy = &replicas->nodes[host->id].disk_busy_until;
     uint64_t bytes = 0;
 
-    if (world_calm(world))
+    if (world_faults_off(world))
         return;
     for (uint32_t i = 0; i < op->length; i++)
         bytes += op->data[i] != 0;

@@ -165,7 +165,7 @@ static void terminate_maybe(struct octo_world *world, uint64_t tick)
         2 * world->now >= swarm->faults_from_ns + swarm->faults_to_ns;
     uint64_t bits;
 
-    if (world_calm(world) || !world_chance(world, &key, swarm->terminate_ppm, due, &bits))
+    if (world_faults_off(world) || !world_chance(world, &key, swarm->terminate_ppm, due, &bits))
         return;
     const uint64_t target = octo_mix(bits + 1);
     const octo_node_id leader = host_leader(world);

@@ -134,7 +134,7 @@ void client_operation_begin(struct octo_world *world, uint32_t number)
     client->sequence++;
     client->attempt = client->redirects = 0;
     client->give_up_at = world->now + world->swarm.give_up_ns;
-    if (!world_calm(world))
+    if (!world_faults_off(world))
         clients->begun_loud = clients->begun;
 }
 
@@ -179,7 +179,7 @@ void client_back_off(struct octo_world *world, uint32_t number)
 static bool client_fault_occurs(struct octo_world *world, uint32_t number, enum octo_fault fault,
                                 const struct octo_key *key, uint32_t ppm, uint64_t *bits)
 {
-    if (world_calm(world) || !world->swarm.on[fault])
+    if (world_faults_off(world) || !world->swarm.on[fault])
         return false;
     const uint32_t operation = world->clients->clients[number].operation;
     const bool due = operation >= clients_force_from(world) && world->faults[fault] == 0;

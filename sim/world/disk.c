@@ -17,7 +17,7 @@ static inline bool stalls(const struct octo_world *world, octo_node_id id, uint6
 {
     const uint32_t ppm = world->swarm.disk_stall_ppm;
 
-    return ppm > 0 && !world_calm(world) && octo_strikes(octo_mix(bits), ppm) &&
+    return ppm > 0 && !world_faults_off(world) && octo_strikes(octo_mix(bits), ppm) &&
            !schedule_disk_spared(world, id);
 }
 
@@ -206,7 +206,7 @@ static uint64_t answer_rate(struct octo_world *world, octo_node_id id,
         dead(world, id))
         return 1;
     const uint32_t ppm = world->swarm.disk_ppm[kind];
-    if (ppm == 0 || world_calm(world) || schedule_disk_spared(world, id))
+    if (ppm == 0 || world_faults_off(world) || schedule_disk_spared(world, id))
         return 0; /* before a key is made */
     const struct octo_key key = question_key(world, id, question);
     uint64_t bits;
@@ -270,7 +270,7 @@ __attribute__((always_inline)) static inline uint64_t disk_usual(
         return 0;
     const struct octo_key key = question_key(world, host->id, latency);
     const struct octo_key_stem stem = octo_stem_of(world->options.seed, &key);
-    if (!world_calm(world) && any_fault_occurs(&world->swarm, &stem, kinds))
+    if (!world_faults_off(world) && any_fault_occurs(&world->swarm, &stem, kinds))
         return 0;
     const uint64_t bits = octo_stem_seeded(&stem, OCTO_DECIDE_DISK, OCTO_CHANCE_LATENCY);
     return stalls(world, host->id, bits) ? 0
@@ -327,7 +327,7 @@ __attribute__((noinline)) static void crash_at_io_inject(struct octo_host_node *
 bool host_crash_at_io(struct octo_host_node *host, const struct octo_disk_op *op, uint32_t weight)
 {
     struct octo_world *const world = host->world;
-    if (world->swarm.crash_at_io_ppm == 0 || world_calm(world))
+    if (world->swarm.crash_at_io_ppm == 0 || world_faults_off(world))
         return false;
     struct octo_key key = {
         .purpose = OCTO_DECIDE_CRASH_AT_IO,

@@ -123,7 +123,7 @@ static octo_time_ns caught_up_at(struct octo_world *world)
     return up->at;
 }
 
-void finish_calm_begins(struct octo_world *world)
+void finish_faults_end(struct octo_world *world)
 {
     struct octo_catching_up *up = &world->catching_up;
 
@@ -142,11 +142,11 @@ static octo_time_ns grace_ns(const struct octo_world *world)
 /* Whether the cluster has come to rest, now that no fault affects it. What takes too long ends the
  * run.
  */
-static bool comes_to_rest(struct octo_world *world, octo_time_ns calm_since)
+static bool comes_to_rest(struct octo_world *world, octo_time_ns faults_off_since)
 {
     const octo_time_ns progress = octo_max_u64(clients_progress(world), caught_up_at(world));
     const octo_time_ns late = octo_max_u64(host_late(world), world->catching_up.disks_until);
-    const octo_time_ns since = octo_max_u64(octo_max_u64(calm_since, late), progress);
+    const octo_time_ns since = octo_max_u64(octo_max_u64(faults_off_since, late), progress);
     const octo_time_ns due = since + world->swarm.heal_ns;
     char why[OCTO_WHY_BYTES / 2];
 

@@ -97,7 +97,7 @@ __attribute__((noinline)) static void wall_step(struct octo_world *world, octo_n
     }
     const uint64_t window = 1 + world->now / swarm->window_ns;
     host->clock_window_end = window * swarm->window_ns;
-    if (world_calm(world))
+    if (world_faults_off(world))
         return;
     const struct octo_key key = {.purpose = OCTO_DECIDE_CLOCK,
                                  .detail = CLOCK_STEP,

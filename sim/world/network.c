@@ -217,7 +217,7 @@ octo_time_ns network_latency(struct octo_world *world, const struct octo_key *ke
 bool network_fault_occurs(struct octo_world *world, struct octo_key *key,
                           enum octo_decision purpose, uint32_t ppm, uint64_t *bits)
 {
-    if (ppm == 0 || world_calm(world))
+    if (ppm == 0 || world_faults_off(world))
         return false;
     key->purpose = (uint8_t)purpose;
     return world_chance(world, key, ppm, false, bits);
@@ -248,7 +248,7 @@ static octo_time_ns bandwidth_wait(struct octo_world *world, const struct octo_k
                                    uint32_t size)
 {
     const struct octo_swarm *const swarm = &world->swarm;
-    if (swarm->bandwidth_bytes == 0 || world_calm(world) || endpoint(key->actor) == 0 ||
+    if (swarm->bandwidth_bytes == 0 || world_faults_off(world) || endpoint(key->actor) == 0 ||
         endpoint(key->target) == 0)
         return 0;
     octo_time_ns *const busy = &world->network->busy_until[key->actor][key->target];
@@ -340,7 +340,7 @@ static octo_time_ns usual_of(const struct octo_world *world, const struct octo_k
 
     if (!world->seeded || swarm->bandwidth_bytes != 0)
         return 0;
-    if (!world_calm(world) &&
+    if (!world_faults_off(world) &&
         (seed_injects(&stem, OCTO_DECIDE_MESSAGE_LOST, type, network_loss(world, key)) ||
          seed_injects(&stem, OCTO_DECIDE_MESSAGE_DELAYED, type, swarm->delay_ppm) ||
          seed_injects(&stem, OCTO_DECIDE_MESSAGE_DUPLICATED, type, swarm->duplicate_ppm) ||

@@ -168,7 +168,7 @@ static uint32_t trickle(struct octo_world *world, struct socket *from, const uin
     const uint64_t piece = bandwidth * TRICKLE_NS / OCTO_SECOND;
     uint32_t sent = 0;
 
-    if (piece == 0 || from->stream->path != STREAM_PEER || world_calm(world))
+    if (piece == 0 || from->stream->path != STREAM_PEER || world_faults_off(world))
         return 0;
     for (; size - sent > piece; sent += (uint32_t)piece) {
         const octo_time_ns rest = (size - sent - piece) * OCTO_SECOND / bandwidth;

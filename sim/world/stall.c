@@ -7,7 +7,8 @@ void stall_report(struct octo_world *world, const char *symptom, octo_time_ns si
 {
     const struct octo_engine_checks *const checks = world->engine->checks;
     const char *const slow = finish_too_slow(world);
-    const octo_time_ns calm_since = world->quiet ? world->quiet_since : world->fault_free.began;
+    const octo_time_ns faults_off_since =
+        world->quiet ? world->quiet_since : world->fault_free.began;
     struct stall_cause cause = {.since = since + (world->now - since) / 2};
     char nodes[OCTO_WHY_BYTES / 2] = "";
     char seen[OCTO_WHY_BYTES];
@@ -20,7 +21,7 @@ void stall_report(struct octo_world *world, const char *symptom, octo_time_ns si
                    "%.300s%s" SAY_DETAIL(", %" PRIu64 " ms after faults stopped and %" PRIu64
                                          " ms after the last progress"),
                    symptom, slow != NULL ? slow : "",
-                   (uint64_t)((world->now - calm_since) / OCTO_MS),
+                   (uint64_t)((world->now - faults_off_since) / OCTO_MS),
                    (uint64_t)((world->now - since) / OCTO_MS));
     if (cause.suffices)
         world_break(world, OCTO_PROPERTY_LIVENESS,

@@ -62,7 +62,7 @@ void text_dump(const struct octo_world *world, const struct octo_watch *watch,
  * interrupted. */
 void text_fault(struct octo_world *world, enum octo_fault fault, octo_node_id a, octo_node_id b,
                 uint64_t detail);
-void text_calm(const struct octo_world *world);
+void text_faults_end(const struct octo_world *world);
 void text_interrupted(struct octo_world *world, octo_node_id id);
 
 #endif

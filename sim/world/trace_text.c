@@ -180,7 +180,7 @@ void text_interrupted(struct octo_world *world, octo_node_id id)
         world->engine->text->interrupted(world, id);
 }
 
-void text_calm(const struct octo_world *world)
+void text_faults_end(const struct octo_world *world)
 {
     struct text_line line;
     if (!text_watched(world))

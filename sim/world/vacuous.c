@@ -45,7 +45,7 @@ static uint64_t added(uint64_t before, uint64_t now)
 void vacuous_chances_follow(struct octo_world *world)
 {
     struct octo_schedule *const schedule = &world->schedule;
-    const bool spared = world_calm(world);
+    const bool spared = world_faults_off(world);
 
     if (spared == schedule->spared)
         return;

@@ -75,7 +75,7 @@ static bool parts_make(struct octo_world *world)
     if (world->queue == NULL || world->attempts == NULL || world->network == NULL ||
         world->harms == NULL || world->before_strict == NULL || !world->engine->configure(world))
         return false;
-    world_calm_follow(world);
+    world_faults_update(world);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         if (!host_create(world, id))
             return false;
@@ -149,7 +149,7 @@ static void life_dispatch(struct octo_world *world, const struct octo_item *item
     } else if (item->kind == OCTO_ITEM_RESUME) {
         if (host->up && host->paused && !host_is_paused(world, id))
             host_resume(world, id);
-    } else if (host->up && meant && !world_calm(world) && host_may_crash(world, id)) {
+    } else if (host->up && meant && !world_faults_off(world) && host_may_crash(world, id)) {
         host_stop(world, id, true);
     }
 }

@@ -119,14 +119,15 @@ static inline bool world_healed(const struct octo_world *world)
     return world_rests(world) || world->permanent.begun;
 }
 
-/* world_calm_follow must be called whenever the result of world_healed changes. */
-static inline void world_calm_follow(struct octo_world *world)
+/* world_faults_update must be called whenever the result of world_healed changes. */
+static inline void world_faults_update(struct octo_world *world)
 {
     world->faults_until = world_healed(world) ? 0 : world->swarm.faults_to_ns;
 }
 
-/* world_calm returns true if no new fault may be injected now. Earlier ones may still last. */
-static inline bool world_calm(const struct octo_world *world)
+/* world_faults_off returns true if no new fault may be injected now. Earlier ones may still
+ * last. */
+static inline bool world_faults_off(const struct octo_world *world)
 {
     return world->now >= world->faults_until || world->now < world->swarm.faults_from_ns;
 }
@@ -209,10 +210,10 @@ __attribute__((format(printf, 3, 4))) void world_break(struct octo_world *world,
                                                        enum octo_property property,
                                                        const char *format, ...);
 
-/* finish_look handles OCTO_ITEM_FINISH. finish_calm_begins is called when the fault-free interval
+/* finish_look handles OCTO_ITEM_FINISH. finish_faults_end is called when the fault-free interval
  * or the healing phase begins. */
 void finish_look(struct octo_world *world);
-void finish_calm_begins(struct octo_world *world);
+void finish_faults_end(struct octo_world *world);
 /* finish_stuck ends a run that cannot end by itself. finish_endless ends one that has taken too
  * many items; the result is undecided if the retries of its clients are the cause. */
 void finish_stuck(struct octo_world *world, const char *why);

@@ -79,7 +79,7 @@ static void damage_judge(struct sweep_run *run)
 
     (void)inject(run, damage->file, damage);
     if (damage->twin.kind != OCTO_FILE_NONE) {
-        sweep_world_calm(world);
+        sweep_world_stop_faults(world);
         sweep_world_run(world);
         if (world->judge.verdict != SWEEP_HELD)
             return;

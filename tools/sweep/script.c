@@ -9,7 +9,7 @@
 #define ENDING                                                                              \
     {SWEEP_ACT_LAST, 0, 0}, {SWEEP_ACT_SETTLE, 0, 0}, {SWEEP_ACT_POWER_ALL, 0, 0},          \
         {SWEEP_ACT_SEND, 3, SWEEP_SMALL}, {SWEEP_ACT_WAIT, 0, 0}, {SWEEP_ACT_SETTLE, 0, 0}, \
-        {SWEEP_ACT_END, 0, 0}, /* what follows, only sweep_world_calm asks for */           \
+        {SWEEP_ACT_END, 0, 0}, /* what follows, only sweep_world_stop_faults asks for */    \
         {SWEEP_ACT_SETTLE, 0, 0}, {SWEEP_ACT_PAUSE, 100, 0}, {SWEEP_ACT_SETTLE, 0, 0},      \
     {                                                                                       \
         SWEEP_ACT_END, 0, 0                                                                 \
@@ -377,7 +377,7 @@ void sweep_world_shorten(struct sweep_world *world)
     world->act_began = world->now;
 }
 
-void sweep_world_calm(struct sweep_world *world)
+void sweep_world_stop_faults(struct sweep_world *world)
 {
     world->over = false;
     world->act = 0;

@@ -118,7 +118,7 @@ static inline bool packet_lost(struct octo_world *world, const struct way *way)
     if (network_is_cut(world, way->from, way->to))
         return true;
     const uint32_t loss_ppm = network_loss(world, way->key);
-    if (loss_ppm == 0 || world_calm(world))
+    if (loss_ppm == 0 || world_faults_off(world))
         return false;
     uint64_t bits;
     way->key->purpose = OCTO_DECIDE_MESSAGE_LOST;
@@ -137,7 +137,7 @@ __attribute__((always_inline)) static inline octo_time_ns packet_travel(struct o
     octo_time_ns late = permanent_message_delay(world, way->from);
     uint64_t bits;
 
-    if (swarm->delay_ppm != 0 && !world_calm(world)) {
+    if (swarm->delay_ppm != 0 && !world_faults_off(world)) {
         key->purpose = OCTO_DECIDE_MESSAGE_DELAYED;
         if (world_chance_stem(world, key, &way->stem, swarm->delay_ppm, &bits)) {
             const octo_time_ns delay =

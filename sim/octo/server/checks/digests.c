@@ -38,7 +38,7 @@ void digests_process_begins(struct machine *machine)
 
     if (corruption->machine == machine->id)
         corruption->lasts = false;
-    if (compared->diverged && (compared->stops >= 2 || world_calm(machine->world)))
+    if (compared->diverged && (compared->stops >= 2 || world_faults_off(machine->world)))
         machine->process.settings.options.digest_check = OCTO_DIGEST_ALARM;
 }
 
@@ -165,10 +165,10 @@ uint64_t digests_compute(void *context, const struct octo_node *node)
     const uint64_t digest = octo_node_digest(node, machine->process.settings.options.machine);
     struct octo_node_view view;
 
-    if (!world_calm(world) && corruption_begins(machine))
+    if (!world_faults_off(world) && corruption_begins(machine))
         corrupt(machine);
     const bool wrong = corruption->machine == machine->id && corruption->lasts &&
-                       (!world_calm(world) || corruption->strict);
+                       (!world_faults_off(world) || corruption->strict);
     if (wrong && corruption->samples++ > 0)
         rounds_judge(machine, node);
     octo_node_look(node, &view);

@@ -205,7 +205,7 @@ static void on_window(struct octo_world *world, void *context)
     if (world->quiet)
         return;
     timer_set(world, &intruder->timer, world->now + world->swarm.window_ns);
-    if (!world_calm(world) && world_chance(world, &key, VISIT_PPM, false, &bits))
+    if (!world_faults_off(world) && world_chance(world, &key, VISIT_PPM, false, &bits))
         visit(world, intruder, bits);
 }
 

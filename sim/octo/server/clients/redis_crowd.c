@@ -28,7 +28,7 @@ static void on_window(struct octo_world *world, void *context)
     if (world->quiet)
         return;
     timer_set(world, &crowds->timer, world->now + world->swarm.window_ns);
-    if (world_calm(world) || world->permanent.begun || leader == 0 ||
+    if (world_faults_off(world) || world->permanent.begun || leader == 0 ||
         !redis_has_space(world, leader) || !world_chance(world, &key, CROWD_PPM, false, &bits))
         return;
     for (uint32_t i = 0; i < CROWD_SIZE; i++) {

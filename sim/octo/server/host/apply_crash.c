@@ -42,7 +42,7 @@ octo_time_ns apply_crash_stopwatch(void *context)
         if (effect->kind != OCTO_EFFECT_TRACE || effect->trace.kind != OCTO_TRACE_APPLY)
             continue;
         if (crash->dying == 0 && effect->trace.words[0] >= crash->target &&
-            !world_calm(machine->world)) {
+            !world_faults_off(machine->world)) {
             crash->dying = crash->target = effect->trace.words[0];
             crash->at_death = crash->record;
         }

@@ -283,7 +283,7 @@ static void look_up_begin(struct connection *connection, const struct octo_addre
     connection->address = (uint8_t)key.identity[0];
     connection->stale = servers_of(world)->obsolete_addresses;
     key.attempt = world_attempt(world, &key);
-    if (ppm > 0 && !world_calm(world) && world_chance(world, &key, ppm, false, &bits)) {
+    if (ppm > 0 && !world_faults_off(world) && world_chance(world, &key, ppm, false, &bits)) {
         const uint64_t drawn = octo_range(octo_mix(bits), 16 * LOOK_UP_FAILOVER + 1) / 16;
         const uint64_t how = world_value(world, VALUE_HOW, drawn);
         if (how == LOOK_UP_FAILS)

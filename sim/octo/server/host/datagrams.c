@@ -173,7 +173,7 @@ static uint32_t path_bytes(struct machine *from, octo_node_id to)
                                  .identity = {world->now / period_ns}};
     uint64_t bits;
 
-    if (world->swarm.loss_ppm == 0 || world_calm(world))
+    if (world->swarm.loss_ppm == 0 || world_faults_off(world))
         return OCTO_DATAGRAM_BYTES_MAX;
     if (world->now >= limit->until) {
         *limit = (struct path_limit){(key.identity[0] + 1) * period_ns, OCTO_DATAGRAM_BYTES_MAX};

@@ -45,7 +45,7 @@ static bool allocation_fails(struct heap *heap, size_t size)
                                  .identity = {size, heap->allocations++}};
     uint64_t bits;
 
-    if (ppm == 0 || heap->reliable || world_calm(world)) {
+    if (ppm == 0 || heap->reliable || world_faults_off(world)) {
         heap->failing = 0;
         return false;
     }

@@ -37,7 +37,7 @@ static void open_begin(struct machine *machine)
                            .incarnation = machine->host->incarnation};
     key.attempt = world_attempt(world, &key);
     process->open_failed = process->unreadable = false;
-    if (ppm > 0 && !world_calm(world) && world_chance(world, &key, ppm, false, &bits)) {
+    if (ppm > 0 && !world_faults_off(world) && world_chance(world, &key, ppm, false, &bits)) {
         const bool drawn = (octo_mix(bits) & 1) != 0;
         process->unreadable = world_value(world, VALUE_HOW, drawn) != 0 && machine->host->formatted;
         process->open_failed = !process->unreadable;
@@ -48,7 +48,7 @@ static void open_begin(struct machine *machine)
 
 static void identity_read_fail(struct machine *machine, struct octo_event *completion)
 {
-    if (completion->disk.id != machine->process.identity_read || world_calm(machine->world))
+    if (completion->disk.id != machine->process.identity_read || world_faults_off(machine->world))
         return;
     harms_add(machine->world, machine->id, HARM_DISK_ERROR, machine->world->now);
     completion->disk.result = OCTO_ERR_IO;

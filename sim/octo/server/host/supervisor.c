@@ -77,7 +77,7 @@ static void on_terminated(struct octo_world *world, void *context)
 {
     struct machine *const machine = context;
 
-    if (world_calm(world) || machine_defers(machine, &machine->terminated))
+    if (world_faults_off(world) || machine_defers(machine, &machine->terminated))
         return;
     if (machine->impatient && machine->process.stop_requests == 0)
         timer_set(world, &machine->terminated, world->now + OCTO_MS);
@@ -169,7 +169,7 @@ static void log_erase_draw(const struct machine *machine)
                                  .incarnation = machine->host->incarnation};
     uint64_t bits;
 
-    if (world->options.faults == OCTO_SIM_FAULTS_SWARM && !world_calm(world) &&
+    if (world->options.faults == OCTO_SIM_FAULTS_SWARM && !world_faults_off(world) &&
         world->swarm.on[OCTO_FAULT_DISK_ROT_DOUBLE] && machine->host->formatted &&
         !machine->rollback.active && (world->budget.out & 1u << machine->id) == 0 &&
         budget_allows_double(world, machine->id) &&
@@ -211,7 +211,7 @@ static octo_time_ns pause_after_exit(struct machine *machine)
     if (status != OCTO_EXIT_STOPPED)
         return operator_exit_handle(world, machine->id);
     case_judged(world, CHECK_EXIT);
-    return world_calm(world) ? RESTART_NS : machine->down_ns;
+    return world_faults_off(world) ? RESTART_NS : machine->down_ns;
 }
 
 void supervisor_exited(struct machine *machine)
