@@ -212,7 +212,7 @@ struct octo_step host_begin(struct wal_host *host)
         .config = &host->config,
         .effects = &host->effects,
         .now = host->now,
-        .marks = host->marks,
+        .probes = host->probes,
         .next_op = &host->next_op,
     };
 }

@@ -28,7 +28,7 @@ struct wal_host {
     struct octo_wal *wal;
     struct octo_effect items[HOST_EFFECTS];
     struct octo_effects effects;
-    uint32_t marks[OCTO_MARK_COUNT];
+    uint32_t probes[OCTO_MARK_COUNT];
     uint64_t next_op;
     octo_time_ns now, deadline;
     struct octo_disk_op ops[HOST_OPS];

@@ -134,10 +134,10 @@ static void print_counts(const struct sweep_row *row)
     printf(
         " power-loss %llu kill %llu damage %llu\n  marks:", (unsigned long long)row->power_losses,
         (unsigned long long)row->kills, (unsigned long long)row->damaged);
-    for (uint32_t mark = OCTO_MARK_FLUSH_FAILED; mark < OCTO_MARK_COUNT; mark++) {
-        if (row->marks[mark] > 0)
-            printf(" %s %llu", octo_mark_text((enum octo_mark)mark),
-                   (unsigned long long)row->marks[mark]);
+    for (uint32_t probe = OCTO_MARK_FLUSH_FAILED; probe < OCTO_MARK_COUNT; probe++) {
+        if (row->probes[probe] > 0)
+            printf(" %s %llu", octo_mark_text((enum octo_mark)probe),
+                   (unsigned long long)row->probes[probe]);
     }
     printf(" halt %llu\n", (unsigned long long)row->halts);
 }
@@ -201,8 +201,8 @@ static void print_json_row(struct octo_json *list, const struct sweep_row *row)
                          row->faults[kind]);
     octo_json_close(&counts);
     counts = octo_json_open(&object, "marks");
-    for (uint32_t mark = 0; mark < OCTO_MARK_COUNT; mark++)
-        octo_json_number(&counts, octo_mark_text((enum octo_mark)mark), row->marks[mark]);
+    for (uint32_t probe = 0; probe < OCTO_MARK_COUNT; probe++)
+        octo_json_number(&counts, octo_mark_text((enum octo_mark)probe), row->probes[probe]);
     octo_json_close(&counts);
     octo_json_close(&object);
 }

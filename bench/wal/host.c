@@ -38,7 +38,7 @@ static struct octo_step step_begin(struct host *host)
         .config = &host->config,
         .effects = &host->effects,
         .now = bench_wal_now(),
-        .marks = host->marks,
+        .probes = host->probes,
         .next_op = &host->next_op,
     };
 }

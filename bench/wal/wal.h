@@ -27,7 +27,7 @@ uint64_t bench_wal_percentile(uint64_t *samples, size_t count, uint32_t percent)
 /* bench_wal_noise fills size bytes with what does not compress. */
 void bench_wal_noise(uint8_t *bytes, size_t size);
 
-/* ---- The log and its host (host.c) --------------------------------------------------------- */
+/* ---- The log and its host (host.c) ----------------------------------------------------------- */
 
 #define SECTOR_BYTES 4096u
 #define HOST_EFFECTS 128u
@@ -47,7 +47,7 @@ struct host {
     size_t block_bytes;
     struct octo_effect items[HOST_EFFECTS];
     struct octo_effects effects;
-    uint32_t marks[OCTO_MARK_COUNT];
+    uint32_t probes[OCTO_MARK_COUNT];
     uint64_t next_op;
     uint32_t in_flight;
     uint32_t written_segment; /* the last one with a WRITE */
@@ -80,7 +80,7 @@ bool host_settle(struct host *host);
  * lie one after the other. Unless the host keeps them all, durable ones make room where needed. */
 bool host_append(struct host *host, const uint8_t *commands, uint32_t size, uint32_t count);
 
-/* ---- The floor (floor.c) ------------------------------------------------------------------- */
+/* ---- The floor (floor.c) --------------------------------------------------------------------- */
 
 struct floor;
 

@@ -23,7 +23,7 @@ struct octo_step {
     struct octo_effects *effects;
     octo_time_ns now;
     octo_time_ns wall;                /* the host's wall clock; 0: it has none */
-    uint32_t *marks;                  /* OCTO_MARK_COUNT counters of the node */
+    uint32_t *probes;                 /* OCTO_MARK_COUNT counters of the node */
     uint64_t *next_op;                /* the node's counter of disk operations */
     struct octo_directory *directory; /* likewise; NULL: nobody else is there */
     bool halfway;                     /* the event is a success of the log that ends no batch */
@@ -87,9 +87,9 @@ void octo_step_abandoned(struct octo_step *step, octo_term term);
 /* octo_step_deadline lowers the node's next deadline to at. */
 void octo_step_deadline(struct octo_step *step, octo_time_ns at);
 
-static inline void octo_step_mark(struct octo_step *step, enum octo_mark mark)
+static inline void octo_step_probe(struct octo_step *step, enum octo_mark probe)
 {
-    step->marks[mark]++;
+    step->probes[probe]++;
 }
 
 #endif

@@ -1,10 +1,10 @@
 /* Names of trace records and marks, from the tables in trace.h. */
 #include "kernel/trace.h"
 
-static const char *const mark_texts[OCTO_MARK_COUNT] = {
-#define MARK_TEXT(name, text) [OCTO_MARK_##name] = text,
-    OCTO_MARKS(MARK_TEXT)
-#undef MARK_TEXT
+static const char *const probe_texts[OCTO_MARK_COUNT] = {
+#define PROBE_TEXT(name, text) [OCTO_MARK_##name] = text,
+    OCTO_MARKS(PROBE_TEXT)
+#undef PROBE_TEXT
 };
 
 static const char *const trace_texts[OCTO_TRACE_COUNT][5] = {
@@ -14,9 +14,9 @@ static const char *const trace_texts[OCTO_TRACE_COUNT][5] = {
 #undef TRACE_TEXT
 };
 
-const char *octo_mark_text(enum octo_mark mark)
+const char *octo_mark_text(enum octo_mark probe)
 {
-    return (uint32_t)mark < OCTO_MARK_COUNT ? mark_texts[mark] : "unknown";
+    return (uint32_t)probe < OCTO_MARK_COUNT ? probe_texts[probe] : "unknown";
 }
 
 const char *octo_trace_text(enum octo_trace_kind kind)

@@ -1,7 +1,7 @@
 /* What committed entries do, in log order and alike on every node. */
 #include "kernel/node/state.h"
 
-/* ---- Commands ------------------------------------------------------------------------------ */
+/* ---- Commands -------------------------------------------------------------------------------- */
 
 /* A kept result is copied: another command of the same session may be recorded over it before the
  * host has read the reply. */
@@ -21,16 +21,16 @@ struct octo_outcome octo_node_kept(struct octo_step *step, enum octo_session_ver
     case OCTO_SESSION_NEW:
         break;
     case OCTO_SESSION_DUPLICATE:
-        octo_step_mark(step, OCTO_MARK_DUPLICATE_COMMAND);
+        octo_step_probe(step, OCTO_MARK_DUPLICATE_COMMAND);
         return (struct octo_outcome){.result = result_copy(step, result, size), .size = size};
     case OCTO_SESSION_STALE:
-        octo_step_mark(step, OCTO_MARK_STALE_COMMAND);
+        octo_step_probe(step, OCTO_MARK_STALE_COMMAND);
         return (struct octo_outcome){.status = OCTO_ERR_STALE};
     case OCTO_SESSION_FULL:
-        octo_step_mark(step, OCTO_MARK_SESSIONS_FULL);
+        octo_step_probe(step, OCTO_MARK_SESSIONS_FULL);
         return (struct octo_outcome){.status = OCTO_ERR_SESSIONS_FULL};
     case OCTO_SESSION_GONE:
-        octo_step_mark(step, OCTO_MARK_SESSION_GONE);
+        octo_step_probe(step, OCTO_MARK_SESSION_GONE);
         return (struct octo_outcome){.status = OCTO_ERR_SESSION_GONE};
     }
     octo_assert(false); /* it is to be applied */
@@ -70,7 +70,7 @@ static struct octo_outcome command_apply(struct octo_node *node, struct octo_ste
     return octo_node_kept(step, verdict, result, size);
 }
 
-/* ---- Sessions and limits ------------------------------------------------------------------- */
+/* ---- Sessions and limits --------------------------------------------------------------------- */
 
 static void session_apply(struct octo_node *node, struct octo_step *step,
                           const struct octo_entry *entry, bool awaited)
@@ -84,8 +84,8 @@ static void session_apply(struct octo_node *node, struct octo_step *step,
     else if (!opens && !octo_sessions_close(node->sessions, client))
         err = OCTO_ERR_SESSION_GONE;
     if (opens)
-        octo_step_mark(step,
-                       err == OCTO_ERR_OK ? OCTO_MARK_SESSION_OPENED : OCTO_MARK_SESSIONS_FULL);
+        octo_step_probe(step,
+                        err == OCTO_ERR_OK ? OCTO_MARK_SESSION_OPENED : OCTO_MARK_SESSIONS_FULL);
     if (awaited)
         octo_step_session(step, opens ? entry->client : 0, err, 0,
                           err == OCTO_ERR_SESSIONS_FULL ? 0 : client);
@@ -115,12 +115,12 @@ static void limits_apply(struct octo_node *node, struct octo_step *step,
     octo_assert(err == OCTO_ERR_OK); /* limits_judge */
     limits = *octo_sessions_limits(node->sessions);
     octo_allocator_grow(node->machine.allocator, octo_limits_memory(&limits));
-    octo_step_mark(step, OCTO_MARK_LIMITS_RAISED);
+    octo_step_probe(step, OCTO_MARK_LIMITS_RAISED);
     octo_step_trace(step, OCTO_TRACE_LIMITS, limits.sessions_max, limits.result_bytes_max,
                     octo_limits_memory(&limits), limits.session_idle_ns);
 }
 
-/* ---- The log ------------------------------------------------------------------------------- */
+/* ---- The log --------------------------------------------------------------------------------- */
 
 static void entry_apply(struct octo_node *node, struct octo_step *step,
                         const struct octo_entry *entry)
@@ -133,7 +133,7 @@ static void entry_apply(struct octo_node *node, struct octo_step *step,
                     entry->sequence);
     octo_node_time_apply(node, step, entry);
     node->newer = node->newer || entry->kind > OCTO_ENTRY_COMMAND;
-    step->marks[OCTO_MARK_SESSION_EXPIRED] += octo_sessions_advance(node->sessions, entry->time);
+    step->probes[OCTO_MARK_SESSION_EXPIRED] += octo_sessions_advance(node->sessions, entry->time);
     switch (entry->kind) {
     case OCTO_ENTRY_NOOP:
     case OCTO_ENTRY_TICK:
@@ -188,7 +188,7 @@ static void work_add(struct octo_node *node, struct octo_step *step, const struc
     struct octo_apply_work *work = &node->work;
 
     if (reached(took_ns, config->apply_ns_max)) {
-        octo_step_mark(step, OCTO_MARK_APPLY_SLOW);
+        octo_step_probe(step, OCTO_MARK_APPLY_SLOW);
         octo_step_trace(step, OCTO_TRACE_SLOW_APPLY, entry->index, took_ns, entry->size, 0);
     }
     work->took_ns += took_ns;
@@ -197,7 +197,7 @@ static void work_add(struct octo_node *node, struct octo_step *step, const struc
                   reached(work->keys, config->apply_keys_max) ||
                   reached(STEP_PARTS * work->took_ns, config->apply_ns_max);
     if (work->spent)
-        octo_step_mark(step, OCTO_MARK_APPLY_LIMITED);
+        octo_step_probe(step, OCTO_MARK_APPLY_LIMITED);
 }
 
 /* Returns the index at which this step stops applying, at the latest. */
@@ -258,7 +258,7 @@ enum octo_err octo_node_apply(struct octo_node *node, struct octo_step *step)
             return OCTO_ERR_OK;
     }
     if (node->applied < node->raft.commit) {
-        octo_step_mark(step, OCTO_MARK_APPLY_PAGED);
+        octo_step_probe(step, OCTO_MARK_APPLY_PAGED);
         octo_step_deadline(step, octo_node_apply_at(node));
     }
     return OCTO_ERR_OK;

@@ -69,7 +69,7 @@ void octo_node_lead_follow(struct octo_node *node, struct octo_step *step)
         return;
     }
     if (status == OCTO_ERR_OK)
-        octo_step_mark(step, OCTO_MARK_TRANSFER_MADE);
+        octo_step_probe(step, OCTO_MARK_TRANSFER_MADE);
     octo_step_lead(step, handover->id, status, node->raft.leader);
     handover->id = 0;
 }

@@ -9,9 +9,9 @@ static void machine_call(struct octo_node *node, struct octo_step *step)
     const uint32_t capacity = octo_sessions_limits(node->sessions)->result_bytes_max;
     struct octo_buffer result = {.bytes = octo_step_bytes(step, capacity), .capacity = capacity};
 
-    octo_step_mark(step, OCTO_MARK_MACHINE_DUE);
+    octo_step_probe(step, OCTO_MARK_MACHINE_DUE);
     if (node->machine.frozen != NULL)
-        octo_step_mark(step, OCTO_MARK_FROZEN_EXPIRED);
+        octo_step_probe(step, OCTO_MARK_FROZEN_EXPIRED);
     step->effects->machine->apply(&node->machine, NULL, 0, &result);
     octo_assert(result.size <= capacity);
     step->effects->bytes_used = used;

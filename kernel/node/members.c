@@ -12,7 +12,7 @@
  */
 #include "kernel/node/state.h"
 
-/* ---- Judging ------------------------------------------------------------------------------- */
+/* ---- Judging --------------------------------------------------------------------------------- */
 
 /* Whether the others can read such an entry. Once there was one they can. Before, a majority has to
  * have said so, and nobody the contrary: who is away for good must not keep itself from being
@@ -107,7 +107,7 @@ static enum octo_err voters_judge(const struct octo_node *node, const struct oct
     return OCTO_ERR_OK;
 }
 
-/* ---- Going on ------------------------------------------------------------------------------ */
+/* ---- Going on -------------------------------------------------------------------------------- */
 
 static enum octo_err members_propose(struct octo_node *node, struct octo_step *step,
                                      const struct octo_members *next)
@@ -132,9 +132,9 @@ static void change_refuse(const struct octo_node *node, struct octo_step *step, 
 {
     const octo_node_id leader = err == OCTO_ERR_NOT_LEADER ? node->raft.leader : 0;
 
-    octo_step_mark(step, OCTO_MARK_CHANGE_REFUSED);
+    octo_step_probe(step, OCTO_MARK_CHANGE_REFUSED);
     if (err == OCTO_ERR_NO_MAJORITY || err == OCTO_ERR_NO_CANDIDATE)
-        octo_step_mark(step, OCTO_MARK_CHANGE_UNSAFE);
+        octo_step_probe(step, OCTO_MARK_CHANGE_UNSAFE);
     octo_step_members_refuse(step, token, err, leader, nodes);
 }
 

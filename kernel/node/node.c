@@ -21,7 +21,7 @@
  * SLOW_APPLY. */
 #define NODE_ITEMS 14u
 
-/* ---- Memory and limits --------------------------------------------------------------------- */
+/* ---- Memory and limits ----------------------------------------------------------------------- */
 
 static size_t node_struct_bytes(void)
 {
@@ -119,7 +119,7 @@ static void node_disk(struct octo_node *node, struct octo_step *step)
         octo_step_deadline(step, octo_node_apply_at(node));
 }
 
-/* ---- Events -------------------------------------------------------------------------------- */
+/* ---- Events ---------------------------------------------------------------------------------- */
 
 static bool addressed(const struct octo_node *node, const struct octo_message *message)
 {
@@ -143,7 +143,7 @@ static void node_message(struct octo_node *node, struct octo_step *step,
     if (err == OCTO_ERR_OK)
         err = octo_raft_message(&node->raft, step, &message);
     if (err != OCTO_ERR_OK) { /* K5 */
-        octo_step_mark(step, OCTO_MARK_MESSAGE_REFUSED);
+        octo_step_probe(step, OCTO_MARK_MESSAGE_REFUSED);
         octo_node_refuse(step, err, OCTO_EVENT_MESSAGE);
     }
 }
@@ -207,7 +207,7 @@ static void node_event(struct octo_node *node, struct octo_step *step,
     }
 }
 
-/* ---- The step ------------------------------------------------------------------------------ */
+/* ---- The step -------------------------------------------------------------------------------- */
 
 static void node_halt(struct octo_node *node, struct octo_step *step, enum octo_err reason)
 {
@@ -285,7 +285,7 @@ static struct octo_step step_begin(struct octo_node *node, const struct octo_eve
         .effects = effects,
         .now = event->now,
         .wall = octo_min_u64(event->wall, OCTO_FORMAT_NUMBER_MAX / 2),
-        .marks = node->marks,
+        .probes = node->probes,
         .next_op = &node->next_op,
         .directory = &node->directory,
     };
@@ -356,7 +356,7 @@ void octo_node_step(struct octo_node *node, const struct octo_event *event,
     octo_raft_check(&node->raft);
 }
 
-/* ---- The declared view --------------------------------------------------------------------- */
+/* ---- The declared view ----------------------------------------------------------------------- */
 
 const char *octo_role_text(enum octo_role role)
 {
@@ -449,7 +449,7 @@ void octo_node_members(const struct octo_node *node, struct octo_members *member
 
 const uint32_t *octo_node_marks(const struct octo_node *node)
 {
-    return node->marks;
+    return node->probes;
 }
 
 void octo_node_check(const struct octo_node *node)

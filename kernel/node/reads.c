@@ -52,7 +52,7 @@ static struct octo_read read_take(struct octo_node *node)
     return read;
 }
 
-/* ---- The event ----------------------------------------------------------------------------- */
+/* ---- The event ------------------------------------------------------------------------------- */
 
 /* Why a read cannot wait here; OK if it can. */
 static enum octo_err read_refusal(const struct octo_node *node, const struct octo_step *step,
@@ -83,12 +83,12 @@ void octo_node_read(struct octo_node *node, struct octo_step *step, const struct
     const enum octo_err err = read_refusal(node, step, event);
 
     if (err != OCTO_ERR_OK) {
-        octo_step_mark(step, OCTO_MARK_READ_REFUSED);
+        octo_step_probe(step, OCTO_MARK_READ_REFUSED);
         octo_step_read_refuse(step, id, err, err == OCTO_ERR_NOT_LEADER ? node->raft.leader : 0);
         return;
     }
     if (node->reads_count > 0)
-        octo_step_mark(step, OCTO_MARK_READS_SHARED);
+        octo_step_probe(step, OCTO_MARK_READS_SHARED);
     struct octo_read *read = read_at(node, node->reads_count);
     node->reads_count++;
     node->reads_follow = node->raft.role != OCTO_ROLE_LEADER;
@@ -97,7 +97,7 @@ void octo_node_read(struct octo_node *node, struct octo_step *step, const struct
         return;
     }
     if (node->raft.commit < node->raft.term_first)
-        octo_step_mark(step, OCTO_MARK_READ_WAITED_TERM);
+        octo_step_probe(step, OCTO_MARK_READ_WAITED_TERM);
     *read = (struct octo_read){
         .id = id,
         .round = octo_raft_read_round(&node->raft, step->now),
@@ -105,13 +105,13 @@ void octo_node_read(struct octo_node *node, struct octo_step *step, const struct
     };
 }
 
-/* ---- What follows every event -------------------------------------------------------------- */
+/* ---- What follows every event ---------------------------------------------------------------- */
 
 static void reads_abandon(struct octo_node *node, struct octo_step *step)
 {
     while (node->reads_count > 0) {
         const struct octo_read read = read_take(node);
-        octo_step_mark(step, OCTO_MARK_READ_REFUSED);
+        octo_step_probe(step, OCTO_MARK_READ_REFUSED);
         octo_step_read_refuse(step, read.id, OCTO_ERR_NOT_LEADER, node->raft.leader);
     }
 }
@@ -134,11 +134,11 @@ static void reads_serve(struct octo_node *node, struct octo_step *step)
     while (node->reads_count > 0 && read_confirmed(node, step, 0) &&
            read_at(node, 0)->index <= node->applied) {
         const struct octo_read read = read_take(node);
-        octo_step_mark(step, OCTO_MARK_READ_SERVED);
+        octo_step_probe(step, OCTO_MARK_READ_SERVED);
         if (node->reads_follow)
-            octo_step_mark(step, OCTO_MARK_READ_FOLLOWED);
+            octo_step_probe(step, OCTO_MARK_READ_FOLLOWED);
         else if (read.round > node->raft.confirmed)
-            octo_step_mark(step, OCTO_MARK_READ_LEASED);
+            octo_step_probe(step, OCTO_MARK_READ_LEASED);
         octo_step_read(step, read.id, node->applied, octo_node_time_ask(node).time);
     }
     /* Those behind one that waits are told apart, too, before the next answer comes. */
@@ -164,7 +164,7 @@ __attribute__((noinline)) static void reads_follow(struct octo_node *node, struc
     if (node->reads_count == 0)
         return;
     if (read_confirmed(node, step, 0))
-        octo_step_mark(step, OCTO_MARK_READ_WAITED_APPLY);
+        octo_step_probe(step, OCTO_MARK_READ_WAITED_APPLY);
     else if (octo_raft_confirm_waits(&node->raft))
         octo_step_deadline(step, step->now); /* its lease has ended: it asks after all */
 }
@@ -177,7 +177,7 @@ void octo_node_reads_follow(struct octo_node *node, struct octo_step *step)
         reads_follow(node, step, leads);
 }
 
-/* ---- The answer ---------------------------------------------------------------------------- */
+/* ---- The answer ------------------------------------------------------------------------------ */
 
 bool octo_node_readable(const struct octo_node *node)
 {

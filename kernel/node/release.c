@@ -63,7 +63,7 @@ void octo_node_release(struct octo_node *node, struct octo_step *step)
 {
     if (frozen_release(node, step->effects) ||
         (node->config.log_growth > 1 && log_release(node, step->effects))) {
-        octo_step_mark(step, OCTO_MARK_MEMORY_RELEASED);
+        octo_step_probe(step, OCTO_MARK_MEMORY_RELEASED);
         octo_step_deadline(step, step->now + node->config.heartbeat_ns);
     }
 }

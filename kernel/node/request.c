@@ -110,7 +110,7 @@ static enum octo_err propose(struct octo_node *node, struct octo_step *step,
     octo_index *newest = proposal_newest(node, entry);
 
     if (proposal_waits(node, entry, *newest)) {
-        octo_step_mark(step, OCTO_MARK_DUPLICATE_COMMAND);
+        octo_step_probe(step, OCTO_MARK_DUPLICATE_COMMAND);
         return OCTO_ERR_OK;
     }
     const enum octo_err err = octo_raft_propose(&node->raft, step, entry, frees);
@@ -122,7 +122,7 @@ static enum octo_err propose(struct octo_node *node, struct octo_step *step,
     return OCTO_ERR_OK;
 }
 
-/* ---- Commands ------------------------------------------------------------------------------ */
+/* ---- Commands -------------------------------------------------------------------------------- */
 
 static bool request_valid(const struct octo_node *node, const struct octo_event *event)
 {
@@ -171,7 +171,7 @@ static struct octo_outcome request_judge(struct octo_node *node, struct octo_ste
     outcome.status = propose(node, step, &command, event->request.frees);
     *appended = outcome.status == OCTO_ERR_OK;
     if (outcome.status == OCTO_ERR_FULL)
-        octo_step_mark(step, OCTO_MARK_LOG_FULL);
+        octo_step_probe(step, OCTO_MARK_LOG_FULL);
     return outcome;
 }
 
@@ -192,13 +192,13 @@ OCTO_FLAT void octo_node_request(struct octo_node *node, struct octo_step *step,
     if (appended)
         return;
     if (outcome.status != OCTO_ERR_OK)
-        octo_step_mark(step, OCTO_MARK_REQUEST_REFUSED);
+        octo_step_probe(step, OCTO_MARK_REQUEST_REFUSED);
     const octo_node_id hint = outcome.status == OCTO_ERR_NOT_LEADER ? node->raft.leader : 0;
     octo_step_reply(step, event->request.client, event->request.sequence, outcome.status, hint,
                     outcome.result, outcome.size);
 }
 
-/* ---- Sessions ------------------------------------------------------------------------------ */
+/* ---- Sessions -------------------------------------------------------------------------------- */
 
 /* OK: the answer will come with the entry. */
 static enum octo_err session_judge(struct octo_node *node, struct octo_step *step,
@@ -231,7 +231,7 @@ void octo_node_session(struct octo_node *node, struct octo_step *step,
         err = session_judge(node, step, event);
     if (err == OCTO_ERR_OK)
         return;
-    octo_step_mark(step, OCTO_MARK_REQUEST_REFUSED);
+    octo_step_probe(step, OCTO_MARK_REQUEST_REFUSED);
     octo_step_session(step, event->session.token, err,
                       err == OCTO_ERR_NOT_LEADER ? node->raft.leader : 0, event->session.close);
 }

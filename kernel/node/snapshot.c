@@ -151,7 +151,7 @@ static bool log_due(struct octo_node *node, struct octo_step *step, octo_index s
                                         many ? 0 : config->snapshot_log_bytes);
     const bool due = log_reaches(node, snapshot, staggered(bytes, phase));
     if (counted && !due)
-        octo_step_mark(step, OCTO_MARK_SNAPSHOT_DEFERRED);
+        octo_step_probe(step, OCTO_MARK_SNAPSHOT_DEFERRED);
     return due;
 }
 
@@ -197,7 +197,7 @@ void octo_node_snapshot_consider(struct octo_node *node, struct octo_step *step)
         return;
     node->snapshot_waits_until = 0;
     if (asked)
-        octo_step_mark(step, OCTO_MARK_SNAPSHOT_ASKED);
+        octo_step_probe(step, OCTO_MARK_SNAPSHOT_ASKED);
     const struct octo_position position = octo_log_position(log, node->applied);
     octo_snapshots_take(node->snapshots, step, &position);
 }

@@ -85,7 +85,7 @@ struct octo_node {
     uint64_t next_op;      /* id of the next disk operation */
     struct octo_directory directory;
     bool booted;
-    uint32_t marks[OCTO_MARK_COUNT];
+    uint32_t probes[OCTO_MARK_COUNT];
     struct octo_proposals *proposals; /* request.c */
     uint64_t limits_round;     /* confirm round that tells whether the limits may rise; 0: none */
     octo_index limits_index;   /* of the last LIMITS entry that this leader appended */

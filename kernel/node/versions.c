@@ -16,7 +16,7 @@
     2u /* A poll takes two round trips, and lasts this many election timeouts. \
         */
 
-/* ---- Applying ------------------------------------------------------------------------------ */
+/* ---- Applying -------------------------------------------------------------------------------- */
 
 enum octo_err octo_node_version_judge(struct octo_node *node, const struct octo_step *step,
                                       const struct octo_entry *entry)
@@ -37,7 +37,7 @@ void octo_node_version_apply(struct octo_node *node, struct octo_step *step,
     if (node->version.recorded && version <= node->machine.version)
         return;
     if (version > node->machine.version)
-        octo_step_mark(step, OCTO_MARK_VERSION_RAISED);
+        octo_step_probe(step, OCTO_MARK_VERSION_RAISED);
     node->machine.version = version;
     node->version.recorded = true;
     /* After a snapshot, no later code has to apply the earlier commands again, and code that is too
@@ -46,7 +46,7 @@ void octo_node_version_apply(struct octo_node *node, struct octo_step *step,
         node->snapshot_asked = entry->index;
 }
 
-/* ---- The leader ---------------------------------------------------------------------------- */
+/* ---- The leader ------------------------------------------------------------------------------ */
 
 static void upgrade_end(struct octo_upgrade *upgrade, enum octo_err outcome, uint32_t blocking)
 {
@@ -97,7 +97,7 @@ static void leader_yield(struct octo_node *node, struct octo_step *step, uint32_
     }
     node->upgrade.yielded = true;
     if (octo_raft_transfer(raft, step, raft->members.items[best - 1].id) == OCTO_ERR_OK)
-        octo_step_mark(step, OCTO_MARK_VERSION_YIELDED);
+        octo_step_probe(step, OCTO_MARK_VERSION_YIELDED);
 }
 
 static void version_append(struct octo_node *node, struct octo_step *step, uint32_t version)
@@ -111,7 +111,7 @@ static void version_append(struct octo_node *node, struct octo_step *step, uint3
         return;
     node->upgrade.index = octo_wal_last(node->wal);
     if (node->upgrade.requested)
-        octo_step_mark(step, OCTO_MARK_VERSION_ASKED);
+        octo_step_probe(step, OCTO_MARK_VERSION_ASKED);
 }
 
 /* Acts on a poll that every member has answered. */
@@ -137,7 +137,7 @@ static void poll_conclude(struct octo_node *node, struct octo_step *step,
     const uint32_t blocking = poll->unversioned | octo_raft_poll_below(raft, poll->highest) |
                               (own < poll->highest ? octo_members_bit(raft->slot) : 0);
     if (blocking != 0)
-        octo_step_mark(step, OCTO_MARK_VERSION_BLOCKED);
+        octo_step_probe(step, OCTO_MARK_VERSION_BLOCKED);
     upgrade_end(upgrade, blocking != 0 ? OCTO_ERR_OLD_RELEASE : OCTO_ERR_OK, blocking);
 }
 

@@ -41,11 +41,11 @@ static enum octo_err entry_put(struct octo_raft *raft, struct octo_step *step,
         entry_encroaches(log, entry, commit) ? OCTO_ERR_FULL : octo_wal_append(raft->wal, entry);
     raft->crowded = err != OCTO_ERR_OK;
     if (err != OCTO_ERR_OK) {
-        octo_step_mark(step, OCTO_MARK_LOG_FULL);
+        octo_step_probe(step, OCTO_MARK_LOG_FULL);
         return err;
     }
     if (entry->index <= last) {
-        octo_step_mark(step, OCTO_MARK_LOG_TRUNCATED);
+        octo_step_probe(step, OCTO_MARK_LOG_TRUNCATED);
         octo_step_trace(step, OCTO_TRACE_TRUNCATE, entry->index, last, octo_raft_term(raft), 0);
         /* No correct leader replaces what it had us verify; whoever does must not confuse us. */
         raft->verified = octo_min_u64(raft->verified, entry->index - 1);
@@ -85,7 +85,7 @@ OCTO_FLAT static octo_index entries_take(struct octo_raft *raft, struct octo_ste
         /* Only a *different* entry in its place truncates: an old message that overlaps must not
          * remove what came after it (section 5.3, B6). */
         if (entry_present(raft, &entry)) {
-            octo_step_mark(step, OCTO_MARK_APPEND_OVERLAPPED);
+            octo_step_probe(step, OCTO_MARK_APPEND_OVERLAPPED);
         } else {
             const enum octo_err put = entry_put(raft, step, &entry, message->append_request.commit);
             if (put == OCTO_ERR_MALFORMED)
@@ -141,9 +141,9 @@ enum octo_err octo_raft_append_request(struct octo_raft *raft, struct octo_step 
     if (err != OCTO_ERR_OK)
         return err;
     if (octo_snapshots_restoring(raft->snapshots))
-        octo_step_mark(step, OCTO_MARK_APPEND_WHILE_LOADING);
+        octo_step_probe(step, OCTO_MARK_APPEND_WHILE_LOADING);
     if (!prev_matches(raft, request)) {
-        octo_step_mark(step, OCTO_MARK_APPEND_REJECTED);
+        octo_step_probe(step, OCTO_MARK_APPEND_REJECTED);
         octo_raft_append_refuse(raft, step, message);
         return OCTO_ERR_OK;
     }

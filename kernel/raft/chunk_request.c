@@ -10,7 +10,7 @@
  * and after that once a heartbeat round. */
 #include "kernel/raft/parts.h"
 
-/* ---- The leader ---------------------------------------------------------------------------- */
+/* ---- The leader ------------------------------------------------------------------------------ */
 
 /* Sends a chunk; none: a heartbeat, which asks how far the follower is. */
 static void request_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer,
@@ -40,7 +40,7 @@ static void request_send(struct octo_raft *raft, struct octo_step *step, struct 
         message.bytes = chunk->bytes;
         message.bytes_size = chunk->size;
         if (chunk->last)
-            octo_step_mark(step, OCTO_MARK_SNAPSHOT_SENT);
+            octo_step_probe(step, OCTO_MARK_SNAPSHOT_SENT);
     }
     const uint32_t size = octo_message_encode(&message, config->cluster_id, out, capacity);
     octo_assert(size > 0); /* octo_config_check: a chunk fits into a message */
@@ -107,7 +107,7 @@ void octo_raft_chunks_send(struct octo_raft *raft, struct octo_step *step, struc
     octo_wal_past_touch(raft->wal, step->now);
 }
 
-/* ---- The follower -------------------------------------------------------------------------- */
+/* ---- The follower ---------------------------------------------------------------------------- */
 
 enum octo_err octo_raft_chunk_request(struct octo_raft *raft, struct octo_step *step,
                                       const struct octo_message *message)
@@ -135,7 +135,7 @@ enum octo_err octo_raft_chunk_request(struct octo_raft *raft, struct octo_step *
     raft->receiving = chunk.position;
     raft->receiving_content = chunk.content;
     if (octo_snapshots_frozen(raft->snapshots))
-        octo_step_mark(step, OCTO_MARK_FROZEN_OFFERED);
+        octo_step_probe(step, OCTO_MARK_FROZEN_OFFERED);
     if (request->index <= raft->commit || chunk.size == 0) {
         raft->snapshot_ack_due = true;
         return OCTO_ERR_OK;

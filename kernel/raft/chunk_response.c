@@ -59,7 +59,7 @@ static void losses_look(const struct octo_raft *raft, struct octo_step *step,
     } else {
         return;
     }
-    octo_step_mark(step, OCTO_MARK_CHUNK_RESENT);
+    octo_step_probe(step, OCTO_MARK_CHUNK_RESENT);
 }
 
 enum octo_err octo_raft_chunk_response(struct octo_raft *raft, struct octo_step *step,
@@ -93,7 +93,7 @@ enum octo_err octo_raft_chunk_response(struct octo_raft *raft, struct octo_step 
         snapshot->had = 0;
     octo_raft_snapshot_had(raft, step, peer, offset);
     if (!snapshot->told && offset > 0)
-        octo_step_mark(step, OCTO_MARK_SNAPSHOT_RESUMED);
+        octo_step_probe(step, OCTO_MARK_SNAPSHOT_RESUMED);
     if (snapshot->told && offset < snapshot->offset && snapshot->setbacks < UINT8_MAX)
         snapshot->setbacks++;
     if (!snapshot->told || offset < snapshot->offset)

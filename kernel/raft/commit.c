@@ -58,7 +58,7 @@ void octo_raft_commit_count(struct octo_raft *raft, struct octo_step *step)
     /* By counting, only entries of its own term are committed; earlier ones with them (section
      * 5.4.2, figure 8, B1). */
     if (octo_log_term(octo_raft_log(raft), match) != octo_raft_term(raft)) {
-        octo_step_mark(step, OCTO_MARK_COMMIT_WAITED_TERM);
+        octo_step_probe(step, OCTO_MARK_COMMIT_WAITED_TERM);
         return;
     }
     octo_raft_commit_raise(raft, step, match);

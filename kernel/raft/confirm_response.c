@@ -100,7 +100,7 @@ void octo_raft_confirm_count(struct octo_raft *raft, struct octo_step *step)
         return;
     if (raft->confirmed == 0 && octo_raft_clock_doubts(raft, step, confirmed))
         return;
-    octo_step_mark(step, OCTO_MARK_LEAD_CONFIRMED);
+    octo_step_probe(step, OCTO_MARK_LEAD_CONFIRMED);
     octo_step_trace(step, OCTO_TRACE_CONFIRMED, confirmed, octo_raft_term(raft), 0, 0);
     raft->confirmed = confirmed;
     octo_raft_clock_learn(raft, step);

@@ -102,7 +102,7 @@ enum octo_err octo_raft_stand(struct octo_raft *raft, struct octo_step *step)
         return OCTO_ERR_NOT_LEADER;
     if (raft->role == OCTO_ROLE_CANDIDATE)
         return OCTO_ERR_OK; /* it does */
-    octo_step_mark(step, OCTO_MARK_CAMPAIGN_ASKED);
+    octo_step_probe(step, OCTO_MARK_CAMPAIGN_ASKED);
     raft->cause = OCTO_CAUSE_ASKED;
     stand(raft, step);
     return OCTO_ERR_OK;
@@ -115,7 +115,7 @@ static void quorum_timeout(struct octo_raft *raft, struct octo_step *step)
     const uint32_t self = octo_raft_bit(raft->slot);
 
     if (!octo_members_majority(&raft->members, raft->active | self)) {
-        octo_step_mark(step, OCTO_MARK_STEPPED_DOWN_QUORUM);
+        octo_step_probe(step, OCTO_MARK_STEPPED_DOWN_QUORUM);
         raft->in_vain++;
         octo_raft_follow(raft, step, 0);
         return;
@@ -145,13 +145,13 @@ void octo_raft_timer(struct octo_raft *raft, struct octo_step *step)
     octo_raft_lease_ask(raft, step);
 }
 
-/* ---- Candidates ---------------------------------------------------------------------------- */
+/* ---- Candidates ------------------------------------------------------------------------------ */
 
 void octo_raft_campaign(struct octo_raft *raft, struct octo_step *step)
 {
     const octo_node_id self = raft->config->node_id;
 
-    octo_step_mark(step, OCTO_MARK_ELECTION_STARTED);
+    octo_step_probe(step, OCTO_MARK_ELECTION_STARTED);
     raft->in_vain++;
     octo_raft_vote_set(raft, step, octo_raft_term(raft) + 1, self);
     octo_raft_role_set(raft, step, OCTO_ROLE_CANDIDATE, 0);
@@ -222,7 +222,7 @@ void octo_raft_lead(struct octo_raft *raft, struct octo_step *step)
     const struct octo_log *log = octo_raft_log(raft);
 
     octo_assert(raft->role == OCTO_ROLE_CANDIDATE);
-    octo_step_mark(step, OCTO_MARK_ELECTION_WON);
+    octo_step_probe(step, OCTO_MARK_ELECTION_WON);
     octo_raft_role_set(raft, step, OCTO_ROLE_LEADER, raft->config->node_id);
     octo_raft_peers_reset(raft, step);
     octo_raft_confirm_reset(raft);
@@ -239,5 +239,5 @@ void octo_raft_lead(struct octo_raft *raft, struct octo_step *step)
     raft->term_first = log->last + 1;
     octo_raft_timers_begin(raft, step);
     if (!octo_raft_noop_append(raft, step))
-        octo_step_mark(step, OCTO_MARK_LOG_FULL);
+        octo_step_probe(step, OCTO_MARK_LOG_FULL);
 }

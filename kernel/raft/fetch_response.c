@@ -19,7 +19,7 @@ static void recovered(struct octo_raft *raft, struct octo_step *step, octo_index
 {
     const struct octo_log *log = octo_raft_log(raft);
 
-    octo_step_mark(step, OCTO_MARK_FETCHED);
+    octo_step_probe(step, OCTO_MARK_FETCHED);
     octo_step_trace(step, OCTO_TRACE_APPEND, first, log->last, octo_log_term(log, log->last), 0);
 }
 

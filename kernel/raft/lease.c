@@ -126,7 +126,7 @@ enum octo_err octo_raft_lease_response(struct octo_raft *raft, struct octo_step 
     const octo_time_ns shown = octo_max_u64(sample.clock, peer->older.clock) - peer->older.clock;
     const octo_time_ns least = octo_max_u64(sample.asked, peer->older.heard) - peer->older.heard;
     if (!plausible(raft, shown, least, sample.heard - peer->older.asked)) {
-        octo_step_mark(step, OCTO_MARK_LEASE_DOUBTED);
+        octo_step_probe(step, OCTO_MARK_LEASE_DOUBTED);
         peer->older = peer->newer = sample;
         peer->until = 0;
         return OCTO_ERR_OK;

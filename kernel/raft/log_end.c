@@ -64,7 +64,7 @@ enum octo_err octo_raft_log_end(struct octo_raft *raft, struct octo_step *step,
         return OCTO_ERR_OK;
     const struct octo_position bound = {
         .index = end->last_index, .term = end->last_term, .chain = end->chain};
-    octo_step_mark(step, OCTO_MARK_FLOOR_LEARNED);
+    octo_step_probe(step, OCTO_MARK_FLOOR_LEARNED);
     octo_wal_floor_learn(raft->wal, &bound);
     return OCTO_ERR_OK;
 }

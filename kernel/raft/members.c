@@ -7,7 +7,7 @@
  */
 #include "kernel/raft/parts.h"
 
-/* ---- Of the log ---------------------------------------------------------------------------- */
+/* ---- Of the log ------------------------------------------------------------------------------ */
 
 void octo_raft_members_start(struct octo_raft *raft, const struct octo_members *members)
 {
@@ -23,7 +23,7 @@ static void newcomers_meet(struct octo_raft *raft, struct octo_step *step)
         if (id == 0 || id == raft->peers[slot - 1].id)
             continue;
         if (raft->peers[slot - 1].id != 0)
-            octo_step_mark(step, OCTO_MARK_SLOT_TAKEN_OVER);
+            octo_step_probe(step, OCTO_MARK_SLOT_TAKEN_OVER);
         octo_raft_peer_reset(raft, step, slot);
         raft->lease.peers[slot - 1] = (struct octo_lease_peer){.until = 0};
         raft->active_before &= ~octo_raft_bit(slot);
@@ -110,7 +110,7 @@ __attribute__((noinline)) static void members_follow(struct octo_raft *raft, str
     members_take(raft, grown ? seen : octo_max_u64(log->base.index, *raft->applied), last);
     if (raft->members.index == before)
         return;
-    octo_step_mark(step, OCTO_MARK_MEMBERS_CHANGED);
+    octo_step_probe(step, OCTO_MARK_MEMBERS_CHANGED);
     octo_step_trace(step, OCTO_TRACE_MEMBERS, raft->members.index, raft->members.voters,
                     raft->members.outgoing, raft->members.learners);
     if (raft->role == OCTO_ROLE_LEADER)
@@ -128,7 +128,7 @@ void octo_raft_members_follow(struct octo_raft *raft, struct octo_step *step)
         members_follow(raft, step, grown);
 }
 
-/* ---- Who is who ---------------------------------------------------------------------------- */
+/* ---- Who is who ------------------------------------------------------------------------------ */
 
 uint32_t octo_raft_others(const struct octo_raft *raft)
 {
@@ -216,11 +216,11 @@ void octo_raft_members_leave(struct octo_raft *raft, struct octo_step *step)
         return;
     if (raft->transfer.failed == OCTO_ERR_OK && octo_raft_transfer(raft, step, 0) == OCTO_ERR_OK)
         return;
-    octo_step_mark(step, OCTO_MARK_STEPPED_DOWN_MEMBER);
+    octo_step_probe(step, OCTO_MARK_STEPPED_DOWN_MEMBER);
     octo_raft_follow(raft, step, 0);
 }
 
-/* ---- Responsiveness ------------------------------------------------------------------------ */
+/* ---- Responsiveness -------------------------------------------------------------------------- */
 
 static bool responds(const struct octo_raft *raft, const struct octo_peer *peer, octo_time_ns now,
                      uint64_t round)
@@ -251,7 +251,7 @@ uint32_t octo_raft_eligible(const struct octo_raft *raft)
     return raft->config->never_leads ? set & ~octo_raft_bit(raft->slot) : set;
 }
 
-/* ---- Learners ------------------------------------------------------------------------------ */
+/* ---- Learners -------------------------------------------------------------------------------- */
 
 void octo_raft_learners_watch(struct octo_raft *raft, const struct octo_step *step)
 {

@@ -43,7 +43,7 @@ void octo_raft_pre_vote_request(struct octo_raft *raft, struct octo_step *step,
                          octo_raft_candidate_current(raft, request->last_term, request->last_index);
 
     if (!granted)
-        octo_step_mark(step, OCTO_MARK_PRE_VOTE_REFUSED);
+        octo_step_probe(step, OCTO_MARK_PRE_VOTE_REFUSED);
     if (!granted && !octo_raft_leader_alive(raft, step))
         octo_raft_election_awaited(raft, step, message->from);
     if (!octo_raft_candidate_current(raft, request->last_term, request->last_index))
@@ -81,7 +81,7 @@ void octo_raft_pre_vote_response(struct octo_raft *raft, struct octo_step *step,
     if (raft->role != OCTO_ROLE_PRE_CANDIDATE)
         return; /* the question is settled; this is no vote (A6) */
     if (granted && message->term != term + 1) {
-        octo_step_mark(step, OCTO_MARK_STALE_MESSAGE);
+        octo_step_probe(step, OCTO_MARK_STALE_MESSAGE);
         return;
     }
     if (!granted)

@@ -70,7 +70,7 @@ octo_index octo_raft_log_term_search(const struct octo_raft *raft, octo_index in
     return low;
 }
 
-/* ---- Roles and terms ----------------------------------------------------------------------- */
+/* ---- Roles and terms ------------------------------------------------------------------------- */
 
 void octo_raft_role_set(struct octo_raft *raft, struct octo_step *step, enum octo_role role,
                         octo_node_id leader)
@@ -115,7 +115,7 @@ void octo_raft_term_raise(struct octo_raft *raft, struct octo_step *step, octo_t
 {
     octo_assert(term > octo_raft_term(raft));
     if (raft->role == OCTO_ROLE_LEADER)
-        octo_step_mark(step, OCTO_MARK_STEPPED_DOWN_TERM);
+        octo_step_probe(step, OCTO_MARK_STEPPED_DOWN_TERM);
     octo_raft_vote_set(raft, step, term, 0);
     octo_raft_follow(raft, step, 0);
 }
@@ -134,7 +134,7 @@ void octo_raft_follow(struct octo_raft *raft, struct octo_step *step, octo_node_
         octo_raft_election_reset(raft, step);
 }
 
-/* ---- Messages ------------------------------------------------------------------------------ */
+/* ---- Messages -------------------------------------------------------------------------------- */
 
 void octo_raft_reply(struct octo_raft *raft, struct octo_step *step, struct octo_message *message,
                      octo_node_id to)
@@ -175,7 +175,7 @@ enum octo_err octo_raft_message(struct octo_raft *raft, struct octo_step *step,
     if (!term_ok(message))
         return OCTO_ERR_RANGE;
     if (octo_raft_disturbs(raft, message)) { /* its term is not taken over either */
-        octo_step_mark(step, OCTO_MARK_NOT_A_MEMBER);
+        octo_step_probe(step, OCTO_MARK_NOT_A_MEMBER);
         return OCTO_ERR_OK;
     }
 
@@ -185,7 +185,7 @@ enum octo_err octo_raft_message(struct octo_raft *raft, struct octo_step *step,
                           message->type == OCTO_MESSAGE_FETCH_RESPONSE;
     if (message->type == OCTO_MESSAGE_VOTE_REQUEST && octo_raft_lease_binds(raft, step) &&
         !(message->term == octo_raft_term(raft) && octo_wal_vote(raft->wal) == message->from)) {
-        octo_step_mark(step, OCTO_MARK_VOTE_REFUSED_LEASE);
+        octo_step_probe(step, OCTO_MARK_VOTE_REFUSED_LEASE);
         return OCTO_ERR_OK; /* nor is its term taken over: the lead would end by that */
     }
     /* Pre-votes never raise the term by themselves (A22): their term is hypothetical. Nor does a
@@ -194,7 +194,7 @@ enum octo_err octo_raft_message(struct octo_raft *raft, struct octo_step *step,
         if (message->term > octo_raft_term(raft))
             octo_raft_term_raise(raft, step, message->term);
         if (message->term < octo_raft_term(raft))
-            octo_step_mark(step, OCTO_MARK_STALE_MESSAGE);
+            octo_step_probe(step, OCTO_MARK_STALE_MESSAGE);
     }
     if (raft->config->detects_rollback && (octo_raft_rollback_ignores(raft, message->from) ||
                                            octo_raft_commit_conflicts(raft, step, message)))
@@ -266,7 +266,7 @@ enum octo_err octo_raft_message(struct octo_raft *raft, struct octo_step *step,
     return OCTO_ERR_WRONG_TYPE;
 }
 
-/* ---- What follows every event -------------------------------------------------------------- */
+/* ---- What follows every event ---------------------------------------------------------------- */
 
 static void durable_look(struct octo_raft *raft, struct octo_step *step)
 {
@@ -365,7 +365,7 @@ enum octo_err octo_raft_propose(struct octo_raft *raft, struct octo_step *step,
     return OCTO_ERR_OK;
 }
 
-/* ---- Limits and invariants ----------------------------------------------------------------- */
+/* ---- Limits and invariants ------------------------------------------------------------------- */
 
 void octo_raft_limits(const struct octo_config *config, uint64_t *items, uint64_t *bytes)
 {

@@ -124,7 +124,7 @@ void octo_raft_read_index_request(struct octo_raft *raft, struct octo_step *step
     raft->asked_by |= octo_raft_bit(slot);
     const bool vouched = vouches(raft, message->from);
     if (vouched)
-        octo_step_mark(step, OCTO_MARK_READ_VOUCHED);
+        octo_step_probe(step, OCTO_MARK_READ_VOUCHED);
     *asked = (struct octo_asked){
         .number = number,
         .round = vouched ? raft->confirmed : octo_raft_read_round(raft, step->now),

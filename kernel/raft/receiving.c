@@ -13,13 +13,13 @@ void octo_raft_receiving(struct octo_raft *raft, struct octo_step *step, octo_no
     if (from == 0 || from == raft->config->node_id || octo_raft_rollback_ignores(raft, from))
         return;
     if (raft->role == OCTO_ROLE_LEADER && from == octo_raft_id(raft, octo_slot(from))) {
-        octo_step_mark(step, OCTO_MARK_RECEIVING);
+        octo_step_probe(step, OCTO_MARK_RECEIVING);
         octo_raft_peer_heard(raft, step, from);
         raft->in_transit++;
     }
     if (raft->role != OCTO_ROLE_FOLLOWER || from != raft->leader)
         return;
-    octo_step_mark(step, OCTO_MARK_RECEIVING);
+    octo_step_probe(step, OCTO_MARK_RECEIVING);
     octo_raft_election_reset(raft, step);
     raft->leader_heard = step->now;
     if (step->now < raft->receiving_at || !octo_wal_vote_saved(raft->wal))

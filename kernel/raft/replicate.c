@@ -50,7 +50,7 @@ void octo_raft_peers_reset(struct octo_raft *raft, const struct octo_step *step)
         octo_raft_peer_reset(raft, step, slot);
 }
 
-/* ---- Sending ------------------------------------------------------------------------------- */
+/* ---- Sending --------------------------------------------------------------------------------- */
 
 /* Encodes the entries from `next` on, at most `count` of them and as many as fit, straight to where
  * the message has them: each byte is copied once. Returns how many there are. */
@@ -174,9 +174,9 @@ static bool next_ready(struct octo_raft *raft, struct octo_step *step, const str
         !octo_raft_recent(raft, peer->heard_at, step->now) ||
         !octo_wal_past_seek(raft->wal, peer->id, peer->next, peer->match + 1, step->now))
         return false;
-    octo_step_mark(step, OCTO_MARK_ENTRIES_READ_BACK);
+    octo_step_probe(step, OCTO_MARK_ENTRIES_READ_BACK);
     if (peer->next < raft->term_first)
-        octo_step_mark(step, OCTO_MARK_READ_BACK_OLD_TERM);
+        octo_step_probe(step, OCTO_MARK_READ_BACK_OLD_TERM);
     return true;
 }
 
@@ -186,7 +186,7 @@ static void entries_send(struct octo_raft *raft, struct octo_step *step, struct 
 
     for (uint32_t sent = 0; peer->next <= last && sent < OCTO_RAFT_SENDS_MAX; sent++) {
         if (peer->inflight_count == raft->config->inflight_max) {
-            octo_step_mark(step, OCTO_MARK_WINDOW_FULL);
+            octo_step_probe(step, OCTO_MARK_WINDOW_FULL);
             return;
         }
         if (!next_ready(raft, step, peer))
@@ -270,7 +270,7 @@ void octo_raft_heartbeat(struct octo_raft *raft, const struct octo_step *step)
     }
 }
 
-/* ---- Answers ------------------------------------------------------------------------------- */
+/* ---- Answers --------------------------------------------------------------------------------- */
 
 void octo_raft_peer_matched(struct octo_raft *raft, struct octo_peer *peer, octo_index index)
 {
@@ -327,8 +327,8 @@ void octo_raft_peer_refused(struct octo_raft *raft, struct octo_step *step, stru
     if (peer->mode == OCTO_PEER_PROBE && refusal->index != peer->next - 1)
         return;
     if (refusal->index <= peer->match)
-        octo_step_mark(step, OCTO_MARK_SERVED_BELOW_MATCH);
-    octo_step_mark(step, OCTO_MARK_PROBE_AFTER_REJECT);
+        octo_step_probe(step, OCTO_MARK_SERVED_BELOW_MATCH);
+    octo_step_probe(step, OCTO_MARK_PROBE_AFTER_REJECT);
     /* No entry of ours above this one has a term as low as the follower's at its hint. */
     const octo_index hint =
         octo_raft_log_term_search(raft, refusal->hint_index, refusal->hint_term);

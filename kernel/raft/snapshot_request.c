@@ -5,7 +5,7 @@
 
 #define NEEDED_TIMEOUTS 4u /* A follower may be silent for this many election timeouts. */
 
-/* ---- The leader ---------------------------------------------------------------------------- */
+/* ---- The leader ------------------------------------------------------------------------------ */
 
 /* Sends a chunk; none: a heartbeat. */
 static void request_send(struct octo_raft *raft, struct octo_step *step, struct octo_peer *peer,
@@ -34,7 +34,7 @@ static void request_send(struct octo_raft *raft, struct octo_step *step, struct 
         message.bytes = chunk->bytes;
         message.bytes_size = chunk->size;
         if (chunk->last)
-            octo_step_mark(step, OCTO_MARK_SNAPSHOT_SENT);
+            octo_step_probe(step, OCTO_MARK_SNAPSHOT_SENT);
     }
     const uint32_t size = octo_message_encode(&message, config->cluster_id, out, capacity);
     octo_assert(size > 0); /* octo_config_check: a chunk fits into a message */
@@ -126,7 +126,7 @@ void octo_raft_snapshot_retain(struct octo_raft *raft, const struct octo_step *s
         octo_snapshots_release(raft->snapshots);
 }
 
-/* ---- The follower -------------------------------------------------------------------------- */
+/* ---- The follower ---------------------------------------------------------------------------- */
 
 /* Its sender learns our term and steps down. */
 void octo_raft_snapshot_refuse(struct octo_raft *raft, struct octo_step *step,
@@ -180,7 +180,7 @@ void octo_raft_installed(struct octo_raft *raft, struct octo_step *step,
                          const struct octo_position *position)
 {
     if (octo_raft_log(raft)->last > position->index)
-        octo_step_mark(step, OCTO_MARK_SNAPSHOT_OVER_LONGER);
+        octo_step_probe(step, OCTO_MARK_SNAPSHOT_OVER_LONGER);
     octo_wal_install(raft->wal, step, position);
     const octo_index last = octo_raft_log(raft)->last;
     raft->verified = octo_min_u64(raft->verified, last);

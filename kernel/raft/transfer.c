@@ -75,7 +75,7 @@ enum octo_err octo_raft_transfer(struct octo_raft *raft, struct octo_step *step,
     const enum octo_err err = refusal(raft, to);
 
     if (err != OCTO_ERR_OK) {
-        octo_step_mark(step, OCTO_MARK_TRANSFER_REFUSED);
+        octo_step_probe(step, OCTO_MARK_TRANSFER_REFUSED);
         (void)octo_raft_confirm(raft); /* what they told of their disks may be old */
         return err;
     }
@@ -84,7 +84,7 @@ enum octo_err octo_raft_transfer(struct octo_raft *raft, struct octo_step *step,
         .until = step->now + raft->config->election_timeout_ns,
         .floor = octo_raft_log(raft)->last,
     };
-    octo_step_mark(step, OCTO_MARK_TRANSFER_BEGUN);
+    octo_step_probe(step, OCTO_MARK_TRANSFER_BEGUN);
     return OCTO_ERR_OK;
 }
 
@@ -97,7 +97,7 @@ bool octo_raft_transfer_holds(const struct octo_raft *raft)
 
 static void give_up(struct octo_raft *raft, struct octo_step *step, enum octo_err why)
 {
-    octo_step_mark(step, OCTO_MARK_TRANSFER_FAILED);
+    octo_step_probe(step, OCTO_MARK_TRANSFER_FAILED);
     raft->transfer = (struct octo_transfer){.failed = why};
 }
 
@@ -211,5 +211,5 @@ void octo_raft_prefer(struct octo_raft *raft, struct octo_step *step)
         return;
     preferred->since = step->now;
     if (octo_raft_transfer(raft, step, id) == OCTO_ERR_OK)
-        octo_step_mark(step, OCTO_MARK_TRANSFER_PREFERRED);
+        octo_step_probe(step, OCTO_MARK_TRANSFER_PREFERRED);
 }

@@ -48,12 +48,12 @@ void octo_raft_vote_request(struct octo_raft *raft, struct octo_step *step,
         return;
     }
     if (!vote_free(raft, message->from)) {
-        octo_step_mark(step, OCTO_MARK_ELECTION_CONTESTED);
+        octo_step_probe(step, OCTO_MARK_ELECTION_CONTESTED);
         vote_refuse(raft, step, message->from);
         return;
     }
     if (!octo_raft_candidate_current(raft, request->last_term, request->last_index)) {
-        octo_step_mark(step, OCTO_MARK_VOTE_REFUSED_LOG);
+        octo_step_probe(step, OCTO_MARK_VOTE_REFUSED_LOG);
         octo_raft_blocks(raft, false);
         vote_refuse(raft, step, message->from);
         return;

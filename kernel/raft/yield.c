@@ -91,7 +91,7 @@ void octo_raft_yield_consider(struct octo_raft *raft, struct octo_step *step)
         return;
     octo_raft_noops_commit(raft, step);
     if (!good && !needed && octo_members_majority(&raft->members, able(raft, step, false))) {
-        octo_step_mark(step, OCTO_MARK_STEPPED_DOWN_DISK);
+        octo_step_probe(step, OCTO_MARK_STEPPED_DOWN_DISK);
         octo_raft_follow(raft, step, 0);
         return;
     }

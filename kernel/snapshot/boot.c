@@ -9,7 +9,7 @@ void octo_snapshots_boot(struct octo_snapshots *snapshots, struct octo_step *ste
     octo_snapshot_boot_set(snapshots, OCTO_SNAPSHOT_LIST);
 }
 
-/* ---- Operations ---------------------------------------------------------------------------- */
+/* ---- Operations ------------------------------------------------------------------------------ */
 
 void octo_snapshot_boot_drive(struct octo_snapshots *snapshots, struct octo_step *step)
 {
@@ -44,7 +44,7 @@ void octo_snapshot_boot_drive(struct octo_snapshots *snapshots, struct octo_step
     octo_snapshot_submit(snapshots, step, op);
 }
 
-/* ---- What follows -------------------------------------------------------------------------- */
+/* ---- What follows ---------------------------------------------------------------------------- */
 
 static void tidy_next(struct octo_snapshots *snapshots)
 {
@@ -122,7 +122,7 @@ static void choose_goes_on(struct octo_snapshots *snapshots, struct octo_step *s
         return;
     }
     if (verdict == OCTO_SCAN_DAMAGED)
-        octo_step_mark(step, OCTO_MARK_SNAPSHOT_DAMAGED);
+        octo_step_probe(step, OCTO_MARK_SNAPSHOT_DAMAGED);
     snapshots->candidate--;
     snapshots->of[snapshots->candidate] =
         verdict == OCTO_SCAN_WHOLE ? snapshots->scan.header.position.index : 0;
@@ -135,7 +135,7 @@ static void listed(struct octo_snapshots *snapshots, struct octo_step *step,
     const uint32_t count = event->disk.length / (uint32_t)sizeof(uint32_t);
 
     if (event->disk.result != OCTO_ERR_OK) {
-        octo_step_mark(step, OCTO_MARK_READ_FAILED);
+        octo_step_probe(step, OCTO_MARK_READ_FAILED);
         octo_snapshot_refused(step, event->disk.result, OCTO_DISK_LIST);
         (void)octo_snapshot_retry(snapshots, step); /* for ever: the disk is waited for */
         return;
@@ -170,7 +170,7 @@ static void loaded(struct octo_snapshots *snapshots, struct octo_step *step)
     const struct octo_snapshot_scan *scan = &snapshots->scan;
     const uint32_t at = snapshots->candidate - 1;
 
-    octo_step_mark(step, OCTO_MARK_SNAPSHOT_RESTORED);
+    octo_step_probe(step, OCTO_MARK_SNAPSHOT_RESTORED);
     snapshots->newest = (struct octo_snapshot_file){
         .number = scan->number,
         .position = scan->header.position,
@@ -197,7 +197,7 @@ static void load_goes_on(struct octo_snapshots *snapshots, struct octo_step *ste
         loaded(snapshots, step);
         break;
     case OCTO_SCAN_DAMAGED:
-        octo_step_mark(step, OCTO_MARK_SNAPSHOT_DAMAGED);
+        octo_step_probe(step, OCTO_MARK_SNAPSHOT_DAMAGED);
         snapshots->candidate--;
         candidate_next(snapshots, step);
         break;

@@ -8,7 +8,7 @@ void octo_snapshot_stream_begin(struct octo_snapshots *snapshots)
     octo_hash_begin(&snapshots->hash);
 }
 
-/* ---- Versions ------------------------------------------------------------------------------ */
+/* ---- Versions -------------------------------------------------------------------------------- */
 
 uint32_t octo_snapshot_version_written(const struct octo_snapshots *snapshots,
                                        const struct octo_step *step)
@@ -63,11 +63,11 @@ static enum octo_err machine_write(struct octo_snapshots *snapshots, const struc
     /* The first release's format has no place for a second version. */
     *content->newer = *content->newer || header->in_force < octo_machine_oldest(machine);
     if (last && header->machine_version < machine->version)
-        step->marks[OCTO_MARK_SNAPSHOT_OLDER]++;
+        step->probes[OCTO_MARK_SNAPSHOT_OLDER]++;
     return err;
 }
 
-/* ---- Out ----------------------------------------------------------------------------------- */
+/* ---- Out ------------------------------------------------------------------------------------- */
 
 /* The part MEMBERS; none if they are those that the cluster was formatted with. */
 static uint32_t members_bytes(const struct octo_members *members,
@@ -160,7 +160,7 @@ bool octo_snapshot_stream_read(struct octo_snapshots *snapshots, const struct oc
     return stream->part == OCTO_SNAPSHOT_PART_END;
 }
 
-/* ---- In ------------------------------------------------------------------------------------ */
+/* ---- In -------------------------------------------------------------------------------------- */
 
 void octo_snapshots_state_destroy(struct octo_snapshots *snapshots,
                                   const struct octo_machine *machine)

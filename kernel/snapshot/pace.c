@@ -94,7 +94,7 @@ bool octo_snapshots_applied(struct octo_snapshots *snapshots, struct octo_step *
     if (!octo_snapshots_frozen(snapshots))
         return true;
     const bool full = octo_snapshots_holds(snapshots);
-    octo_step_mark(step, full ? OCTO_MARK_FROZEN_FULL : OCTO_MARK_FROZEN_APPLIED);
+    octo_step_probe(step, full ? OCTO_MARK_FROZEN_FULL : OCTO_MARK_FROZEN_APPLIED);
     if (full && snapshots->failures == 0) /* The clients gain nothing from a pause now. */
         snapshots->retry_at = 0;
     return !full;
@@ -139,7 +139,7 @@ void octo_snapshot_pause(struct octo_snapshots *snapshots, struct octo_step *ste
 {
     if (!paced(snapshots, step->now))
         return;
-    octo_step_mark(step, OCTO_MARK_SNAPSHOT_PACED);
+    octo_step_probe(step, OCTO_MARK_SNAPSHOT_PACED);
     snapshots->retry_at =
         octo_max_u64(snapshots->retry_at, step->now + snapshots->config->snapshot_pause_ns);
 }

@@ -18,7 +18,7 @@ void octo_snapshots_preload_drop(struct octo_snapshots *snapshots, struct octo_s
     if (snapshots->preload.stage == OCTO_PRELOAD_NONE)
         return;
     octo_assert(*snapshots->content.applied == 0);
-    octo_step_mark(step, OCTO_MARK_PRELOAD_DROPPED);
+    octo_step_probe(step, OCTO_MARK_PRELOAD_DROPPED);
     snapshots->preload = (struct octo_snapshot_preload){.stage = OCTO_PRELOAD_NONE};
     state_empty(snapshots, step);
 }
@@ -77,6 +77,6 @@ bool octo_snapshot_preload_end(struct octo_snapshots *snapshots, struct octo_ste
 
     snapshots->preload = (struct octo_snapshot_preload){.stage = OCTO_PRELOAD_NONE};
     if (loaded)
-        octo_step_mark(step, OCTO_MARK_SNAPSHOT_PRELOADED);
+        octo_step_probe(step, OCTO_MARK_SNAPSHOT_PRELOADED);
     return loaded;
 }

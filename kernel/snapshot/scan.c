@@ -76,7 +76,7 @@ static enum octo_scan_verdict damage(struct octo_snapshots *snapshots)
 static void verified(struct octo_snapshot_scan *scan, struct octo_step *step, uint32_t bytes)
 {
     if (scan->reread)
-        octo_step_mark(step, OCTO_MARK_DAMAGE_REREAD);
+        octo_step_probe(step, OCTO_MARK_DAMAGE_REREAD);
     scan->reread = false;
     scan->offset += bytes;
     scan->have -= bytes;
@@ -199,7 +199,7 @@ static void read_failed(struct octo_snapshots *snapshots, struct octo_step *step
     struct octo_snapshot_scan *scan = &snapshots->scan;
     const bool single = scan->offset + scan->have + scan->asked <= sector_end(snapshots);
 
-    octo_step_mark(step, OCTO_MARK_READ_FAILED);
+    octo_step_probe(step, OCTO_MARK_READ_FAILED);
     octo_snapshot_refused(step, err, OCTO_DISK_READ);
     (void)octo_snapshot_retry(snapshots, step);
     scan->failures++;
@@ -217,7 +217,7 @@ static enum octo_scan_verdict probed(struct octo_snapshots *snapshots, struct oc
         (void)octo_snapshot_retry(snapshots, step);
         return OCTO_SCAN_GOES_ON;
     }
-    octo_step_mark(step, OCTO_MARK_SECTOR_UNREADABLE);
+    octo_step_probe(step, OCTO_MARK_SECTOR_UNREADABLE);
     return OCTO_SCAN_DAMAGED;
 }
 

@@ -95,7 +95,7 @@ bool octo_snapshot_send_completion(struct octo_snapshots *snapshots, struct octo
     send->op = 0;
     if (event->disk.result != OCTO_ERR_OK) { /* the peer is served again at the next heartbeat */
         send->again_at = step->now + snapshots->config->disk_retry_ns;
-        octo_step_mark(step, OCTO_MARK_READ_FAILED);
+        octo_step_probe(step, OCTO_MARK_READ_FAILED);
         octo_snapshot_refused(step, event->disk.result, OCTO_DISK_READ);
         if (++send->failures == OCTO_READ_FAILURES_MAX) { /* it will never be whole there */
             send->failures = 0;
@@ -144,7 +144,7 @@ bool octo_snapshot_being_read(const struct octo_snapshots *snapshots, uint32_t n
 
 void octo_snapshots_doubt(struct octo_snapshots *snapshots, struct octo_step *step, uint32_t number)
 {
-    octo_step_mark(step, OCTO_MARK_SNAPSHOT_DOUBTED);
+    octo_step_probe(step, OCTO_MARK_SNAPSHOT_DOUBTED);
     if (number == snapshots->newest.number)
         snapshots->doubted = number;
     else

@@ -57,7 +57,7 @@ void octo_snapshots_limits(const struct octo_config *config, uint64_t *items)
     *items += ITEMS + octo_config_slots(config); /* a read for each peer */
 }
 
-/* ---- What the parts share ------------------------------------------------------------------ */
+/* ---- What the parts share -------------------------------------------------------------------- */
 
 void octo_snapshot_submit(struct octo_snapshots *snapshots, struct octo_step *step,
                           struct octo_disk_op op)
@@ -79,7 +79,7 @@ bool octo_snapshot_retry(struct octo_snapshots *snapshots, struct octo_step *ste
 void octo_snapshot_refused(struct octo_step *step, enum octo_err err, enum octo_disk_kind kind)
 {
     if (err == OCTO_ERR_NO_SPACE) {
-        octo_step_mark(step, OCTO_MARK_NO_SPACE);
+        octo_step_probe(step, OCTO_MARK_NO_SPACE);
         octo_step_trace(step, OCTO_TRACE_NO_SPACE, OCTO_FILE_SNAPSHOT, 0, 0, 0);
         return;
     }
@@ -110,7 +110,7 @@ void octo_snapshot_boot_set(struct octo_snapshots *snapshots, enum octo_snapshot
     snapshots->failures = 0;
 }
 
-/* ---- Events -------------------------------------------------------------------------------- */
+/* ---- Events ---------------------------------------------------------------------------------- */
 
 bool octo_snapshots_completion(struct octo_snapshots *snapshots, struct octo_step *step,
                                const struct octo_event *event)
@@ -154,7 +154,7 @@ void octo_snapshots_drive(struct octo_snapshots *snapshots, struct octo_step *st
         octo_snapshot_write_drive(snapshots, step);
 }
 
-/* ---- Questions ----------------------------------------------------------------------------- */
+/* ---- Questions ------------------------------------------------------------------------------- */
 
 enum octo_snapshots_stage octo_snapshots_stage(const struct octo_snapshots *snapshots)
 {

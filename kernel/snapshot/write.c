@@ -4,7 +4,7 @@
 #define RECYCLE_TRIES 3u
 #define PAUSES        8u /* of disk_retry_ns after a failed attempt */
 
-/* ---- Beginning ----------------------------------------------------------------------------- */
+/* ---- Beginning ------------------------------------------------------------------------------- */
 
 void octo_snapshot_prepare(struct octo_snapshots *snapshots)
 {
@@ -57,7 +57,7 @@ void octo_snapshots_take(struct octo_snapshots *snapshots, struct octo_step *ste
     octo_snapshot_stream_begin(snapshots);
 }
 
-/* ---- Blocks -------------------------------------------------------------------------------- */
+/* ---- Blocks ---------------------------------------------------------------------------------- */
 
 static void header_make(struct octo_snapshots *snapshots, const struct octo_step *step)
 {
@@ -137,7 +137,7 @@ static bool write_due(struct octo_snapshots *snapshots, struct octo_step *step,
     return true;
 }
 
-/* ---- Operations ---------------------------------------------------------------------------- */
+/* ---- Operations ------------------------------------------------------------------------------ */
 
 bool octo_snapshots_take_directory(struct octo_snapshots *snapshots, struct octo_step *step)
 {
@@ -204,16 +204,16 @@ void octo_snapshot_write_drive(struct octo_snapshots *snapshots, struct octo_ste
     octo_snapshot_submit(snapshots, step, op);
 }
 
-/* ---- What follows -------------------------------------------------------------------------- */
+/* ---- What follows ---------------------------------------------------------------------------- */
 
 /* Ends the attempt. */
 static void job_fail(struct octo_snapshots *snapshots, struct octo_step *step, enum octo_err err)
 {
-    octo_step_mark(step, OCTO_MARK_SNAPSHOT_FAILED);
+    octo_step_probe(step, OCTO_MARK_SNAPSHOT_FAILED);
     octo_step_trace(step, OCTO_TRACE_SNAPSHOT_FAILED, snapshots->job.position.index,
                     (uint64_t) - (int64_t)err, snapshots->job.number, 0);
     if (octo_snapshots_frozen(snapshots))
-        octo_step_mark(step, OCTO_MARK_FROZEN_ABANDONED);
+        octo_step_probe(step, OCTO_MARK_FROZEN_ABANDONED);
     octo_snapshot_thaw(snapshots, step->effects->machine);
     snapshots->job.active = false;
     snapshots->kept_over = snapshots->kept_over || err == OCTO_ERR_NO_SPACE;
@@ -267,7 +267,7 @@ static void allocated(struct octo_snapshots *snapshots, struct octo_step *step, 
         octo_snapshot_refused(step, err, OCTO_DISK_ALLOCATE);
         snapshots->grow_at = step->now + PAUSES * snapshots->config->election_timeout_ns;
     } else if (snapshots->spare_allocated) {
-        octo_step_mark(step, OCTO_MARK_SPARE_GROWN);
+        octo_step_probe(step, OCTO_MARK_SPARE_GROWN);
         snapshots->spare_grown += snapshots->config->snapshot_reserve_bytes;
     } else {
         snapshots->spare_allocated = true;
@@ -307,7 +307,7 @@ static void written(struct octo_snapshots *snapshots, struct octo_step *step,
 static void synced(struct octo_snapshots *snapshots, struct octo_step *step, enum octo_err err)
 {
     if (err == OCTO_ERR_OK && snapshots->work == OCTO_SNAPSHOT_SYNC_PART) {
-        octo_step_mark(step, OCTO_MARK_SNAPSHOT_PART_SYNCED);
+        octo_step_probe(step, OCTO_MARK_SNAPSHOT_PART_SYNCED);
         snapshots->job.synced = snapshots->job.offset;
         octo_snapshot_work_set(snapshots, OCTO_SNAPSHOT_WRITE);
         octo_snapshot_pause(snapshots, step);
@@ -385,7 +385,7 @@ static void installed(struct octo_snapshots *snapshots, struct octo_step *step)
 {
     const struct octo_snapshot_file *newest = &snapshots->newest;
 
-    octo_step_mark(step, OCTO_MARK_SNAPSHOT_INSTALLED);
+    octo_step_probe(step, OCTO_MARK_SNAPSHOT_INSTALLED);
     octo_step_trace(step, OCTO_TRACE_SNAPSHOT_INSTALLED, newest->position.index,
                     newest->position.term, newest->number, newest->bytes);
     snapshots->job.active = false;
@@ -407,7 +407,7 @@ static void name_synced(struct octo_snapshots *snapshots, struct octo_step *step
     }
     snapshots->old = snapshots->newest.number;
     if (keeps(snapshots, step->now)) {
-        octo_step_mark(step, OCTO_MARK_SNAPSHOT_KEPT);
+        octo_step_probe(step, OCTO_MARK_SNAPSHOT_KEPT);
         snapshots->kept = snapshots->newest;
         snapshots->kept_over = false;
         snapshots->old = 0;
@@ -421,7 +421,7 @@ static void name_synced(struct octo_snapshots *snapshots, struct octo_step *step
         .versioned = snapshots->scan.header.versioned,
     };
     if (job->leader != 0 && job->position.index > *snapshots->content.applied) {
-        octo_step_mark(step, OCTO_MARK_SNAPSHOT_LOADING);
+        octo_step_probe(step, OCTO_MARK_SNAPSHOT_LOADING);
         if (octo_snapshot_preload_end(snapshots, step)) {
             installed(snapshots, step);
             return;
@@ -432,7 +432,7 @@ static void name_synced(struct octo_snapshots *snapshots, struct octo_step *step
             octo_snapshot_fail(snapshots, err);
         return;
     }
-    octo_step_mark(step, OCTO_MARK_SNAPSHOT_SAVED);
+    octo_step_probe(step, OCTO_MARK_SNAPSHOT_SAVED);
     octo_step_trace(step, OCTO_TRACE_SNAPSHOT_SAVED, job->position.index, job->position.term,
                     job->number, job->offset);
     job->active = false;

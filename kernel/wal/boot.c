@@ -108,7 +108,7 @@ void octo_wal_boot(struct octo_wal *wal, struct octo_step *step, bool format)
     identity_want(wal);
 }
 
-/* ---- Formatting ---------------------------------------------------------------------------- */
+/* ---- Formatting ------------------------------------------------------------------------------ */
 
 /* Where the steps that begin at `first` end. */
 static uint32_t format_end(uint32_t first)
@@ -226,7 +226,7 @@ void octo_wal_boot_completion(struct octo_wal *wal, struct octo_step *step,
         opened(wal);
 }
 
-/* ---- The way to READY ---------------------------------------------------------------------- */
+/* ---- The way to READY ------------------------------------------------------------------------ */
 
 /* What looks damaged is read a second time: the read may have gone astray. What cannot be read was
  * tried often enough. */
@@ -236,7 +236,7 @@ static bool read_again(struct octo_wal *wal, struct octo_step *step, bool damage
     const bool again = damaged && !wal->boot.again && reader->have > 0 && reader->given == 0;
 
     if (wal->boot.again && !damaged)
-        octo_step_mark(step, OCTO_MARK_DAMAGE_REREAD);
+        octo_step_probe(step, OCTO_MARK_DAMAGE_REREAD);
     wal->boot.again = again;
     return again;
 }

@@ -98,9 +98,9 @@ static void put(struct octo_wal *wal, struct wal_batch *batch, const struct octo
                                       wal_record_seed(wal, batch->place + batch->used));
 }
 
-static void put_mark(struct octo_wal *wal, struct wal_batch *batch, uint8_t type,
-                     octo_sequence sequence, const struct octo_position *at,
-                     const struct octo_position *floor)
+static void put_position(struct octo_wal *wal, struct wal_batch *batch, uint8_t type,
+                         octo_sequence sequence, const struct octo_position *at,
+                         const struct octo_position *floor)
 {
     put(wal, batch,
         &(struct octo_record){
@@ -121,15 +121,15 @@ static void put_heads(struct octo_wal *wal, struct wal_batch *batch)
 
     if (flush->cut_due) {
         const struct octo_position end = octo_log_position(&wal->log, wal->log.last);
-        put_mark(wal, batch, OCTO_RECORD_CUT, flush->cut_at, &end, &none);
+        put_position(wal, batch, OCTO_RECORD_CUT, flush->cut_at, &end, &none);
         flush->cut_due = false;
     }
     if (flush->base_due) {
         /* F2: the sequence is new even if a boot writes this in place of an unmarked record. That
          * may be an entry or an older base, and a later boot would skip this as its duplicate. */
         const octo_sequence sequence = ++flush->submitted;
-        put_mark(wal, batch, OCTO_RECORD_BASE, sequence, &flush->base_at, &none);
-        batch->last = (struct wal_mark){sequence, flush->base_at};
+        put_position(wal, batch, OCTO_RECORD_BASE, sequence, &flush->base_at, &none);
+        batch->last = (struct wal_position){sequence, flush->base_at};
         flush->base_due = false;
         flush->base_awaited = sequence;
     }
@@ -142,8 +142,8 @@ static void put_heads(struct octo_wal *wal, struct wal_batch *batch)
         batch->has_marker = true;
         batch->marker = flush->due.sequence;
         batch->floor = below ? wal->floor : none;
-        put_mark(wal, batch, OCTO_RECORD_MARKER, flush->due.sequence, &flush->due.at,
-                 &batch->floor);
+        put_position(wal, batch, OCTO_RECORD_MARKER, flush->due.sequence, &flush->due.at,
+                     &batch->floor);
         flush->marker_sent = true;
         flush->marker_last = flush->due.sequence;
     }
@@ -184,8 +184,8 @@ OCTO_FLAT static uint32_t put_entries(struct octo_wal *wal, struct wal_batch *ba
     const uint32_t count = (uint32_t)(index - flush->submitted_index);
     flush->submitted_index = index;
     if (count > 0)
-        batch->last = (struct wal_mark){octo_log_sequence(&wal->log, index),
-                                        octo_log_position(&wal->log, index)};
+        batch->last = (struct wal_position){octo_log_sequence(&wal->log, index),
+                                            octo_log_position(&wal->log, index)};
     return count;
 }
 
@@ -208,11 +208,11 @@ bool octo_wal_fill(struct octo_wal *wal, struct octo_step *step, struct wal_batc
     batch->synced = 0;
     batch->used = 0;
     batch->has_marker = false;
-    batch->last = (struct wal_mark){0};
+    batch->last = (struct wal_position){0};
     batch->place = octo_segment_place(wal_segment_current(wal)->number, flush->append_offset);
     put_heads(wal, batch);
     if (most != 0 && put_entries(wal, batch, most) > 1)
-        octo_step_mark(step, OCTO_MARK_GROUP_COMMIT);
+        octo_step_probe(step, OCTO_MARK_GROUP_COMMIT);
     octo_assert(batch->used > 0);
     batch->bytes = (uint32_t)octo_align_up(batch->used, wal->config.sector_bytes);
     octo_assert(batch->bytes <= segment_room(wal));

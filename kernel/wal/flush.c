@@ -40,7 +40,7 @@ bool octo_wal_flush_settled(const struct octo_wal *wal)
     return wal->flush.count == 0 && !octo_wal_fill_waits(wal);
 }
 
-/* ---- Disk operations ----------------------------------------------------------------------- */
+/* ---- Disk operations ------------------------------------------------------------------------- */
 
 OCTO_FLAT static void batch_write(struct octo_wal *wal, struct octo_step *step,
                                   struct wal_batch *batch)
@@ -140,7 +140,7 @@ void octo_wal_flush_drive(struct octo_wal *wal, struct octo_step *step)
     if (octo_wal_fill_waits(wal) && may_begin(wal) && !marker_put_off(wal, step) &&
         octo_wal_fill(wal, step, batch_at(flush, flush->count))) {
         if (flush->count > 0)
-            octo_step_mark(step, OCTO_MARK_PIPELINED);
+            octo_step_probe(step, OCTO_MARK_PIPELINED);
         flush->count++;
     }
     if (flush->count == 0)
@@ -189,7 +189,7 @@ __attribute__((noinline)) static void batch_done(struct octo_wal *wal, struct oc
                                                  const struct wal_batch *batch)
 {
     struct wal_flush *flush = &wal->flush;
-    const struct wal_mark *last = &batch->last;
+    const struct wal_position *last = &batch->last;
 
     if (last->sequence > flush->due.sequence) {
         flush->due = *last;
@@ -201,7 +201,7 @@ __attribute__((noinline)) static void batch_done(struct octo_wal *wal, struct oc
         last->at.index > wal->log.base.index &&
         (!octo_log_has(&wal->log, last->at.index) ||
          octo_log_sequence(&wal->log, last->at.index) != last->sequence))
-        octo_step_mark(step, OCTO_MARK_STALE_COMPLETION);
+        octo_step_probe(step, OCTO_MARK_STALE_COMPLETION);
     if (batch->has_marker) {
         octo_assert(batch->marker >= flush->marked);
         flush->marked = batch->marker;
@@ -211,7 +211,7 @@ __attribute__((noinline)) static void batch_done(struct octo_wal *wal, struct oc
                 (void)octo_wal_reclaim(wal);
         }
         if (wal->floor.index != 0 && batch->floor.index == 0) { /* and it says so for good */
-            octo_step_mark(step, OCTO_MARK_RECOVERED);
+            octo_step_probe(step, OCTO_MARK_RECOVERED);
             octo_step_trace(step, OCTO_TRACE_RECOVERED, wal->log.last,
                             octo_log_term(&wal->log, wal->log.last), 0, 0);
             wal->floor = (struct octo_position){0};
@@ -248,7 +248,7 @@ static void all_again(struct octo_wal *wal, struct octo_step *step)
 {
     struct wal_flush *flush = &wal->flush;
 
-    octo_step_mark(step, OCTO_MARK_FLUSH_FAILED);
+    octo_step_probe(step, OCTO_MARK_FLUSH_FAILED);
     flush->failed = false;
     memset(flush->unsynced, 0, sizeof flush->unsynced);
     flush->not_before = step->now + wal->config.disk_retry_ns;
@@ -332,7 +332,7 @@ bool octo_wal_flush_completion(struct octo_wal *wal, struct octo_step *step,
     return false;
 }
 
-/* ---- Truncation and invariants ------------------------------------------------------------- */
+/* ---- Truncation and invariants --------------------------------------------------------------- */
 
 void octo_wal_flush_truncate(struct octo_wal *wal, octo_index from)
 {

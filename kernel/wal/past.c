@@ -334,9 +334,9 @@ bool octo_wal_past_drive(struct octo_wal *wal, struct octo_step *step)
     if (!past->kept)
         return false;
     if (past->rescued)
-        octo_step_mark(step, OCTO_MARK_READ_BACK_OTHER_COPY);
+        octo_step_probe(step, OCTO_MARK_READ_BACK_OTHER_COPY);
     if (past->lost)
-        octo_step_mark(step, OCTO_MARK_READ_BACK_FAILED);
+        octo_step_probe(step, OCTO_MARK_READ_BACK_FAILED);
     past->rescued = past->lost = false;
     past->over = ends(wal, step->now);
     /* The first waiter's time comes first, and then that of the others. */

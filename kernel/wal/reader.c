@@ -84,7 +84,7 @@ static void sector_give_up(struct octo_step *step, struct wal_reader *reader)
 {
     const uint32_t length = sector_rest(step, reader);
 
-    octo_step_mark(step, OCTO_MARK_SECTOR_UNREADABLE);
+    octo_step_probe(step, OCTO_MARK_SECTOR_UNREADABLE);
     memset(reader->buffer + reader->have, 0, length);
     if (reader->unread != NULL)
         reader->unread[reader->have / step->config->sector_bytes] |= reader->mark;
@@ -105,7 +105,7 @@ static bool given_before(const struct octo_step *step, const struct wal_reader *
 
 static void read_failed(struct octo_step *step, struct wal_reader *reader, enum octo_err err)
 {
-    octo_step_mark(step, OCTO_MARK_READ_FAILED);
+    octo_step_probe(step, OCTO_MARK_READ_FAILED);
     octo_wal_refused(step, err, reader->list ? OCTO_DISK_LIST : OCTO_DISK_READ,
                      (enum octo_file_kind)reader->file.kind);
     reader->retry_at = step->now + (reader->behind ? 0 : step->config->disk_retry_ns);

@@ -26,7 +26,7 @@ void octo_wal_recovery_start(struct octo_wal *wal)
     scan->seen = 0;
     scan->base_sequence = 0;
     scan->marked = false;
-    scan->marker = (struct wal_mark){0};
+    scan->marker = (struct wal_position){0};
     scan->floor = (struct octo_position){0};
     scan->marker_topics = 0;
     scan->used = false;
@@ -35,7 +35,7 @@ void octo_wal_recovery_start(struct octo_wal *wal)
     scan->torn = false;
     scan->lost = false;
     scan->stranded = 0;
-    scan->unreached = (struct wal_mark){0};
+    scan->unreached = (struct wal_position){0};
     scan->passed = 0;
     scan->other_last = 0;
     scan->rescan = false;
@@ -121,10 +121,10 @@ static void unreached_found(struct wal_scan *scan, const struct octo_record *rec
 
     records_pass(scan, record->sequence, record->index);
     if (record->sequence > scan->unreached.sequence)
-        scan->unreached = (struct wal_mark){record->sequence,
-                                            {.index = entry.index,
-                                             .term = entry.term,
-                                             .chain = octo_entry_chain(record->chain, &entry)}};
+        scan->unreached = (struct wal_position){record->sequence,
+                                                {.index = entry.index,
+                                                 .term = entry.term,
+                                                 .chain = octo_entry_chain(record->chain, &entry)}};
 }
 
 static void entry_found(struct octo_wal *wal, const struct octo_record *record)
@@ -304,7 +304,7 @@ static bool marked_is_there(const struct octo_wal *wal, octo_index tail)
  * the marker's term is in the marker's log, and one of a later term is not. */
 static void uncovered_drop(struct octo_wal *wal)
 {
-    const struct wal_mark *marker = &wal->scan.marker;
+    const struct wal_position *marker = &wal->scan.marker;
     struct octo_log *log = &wal->log;
 
     if (wal->scan.accepted >= marker->sequence)
@@ -378,21 +378,21 @@ static void flush_begin(struct octo_wal *wal, octo_index tail)
     }
 }
 
-static void marks(const struct octo_wal *wal, struct octo_step *step, octo_index tail)
+static void probes(const struct octo_wal *wal, struct octo_step *step, octo_index tail)
 {
     const struct wal_scan *scan = &wal->scan;
     const struct octo_log *log = &wal->log;
     struct octo_position floor;
 
     if (tail <= log->last)
-        octo_step_mark(step, OCTO_MARK_TAIL_KEPT);
+        octo_step_probe(step, OCTO_MARK_TAIL_KEPT);
     if (scan->torn)
-        octo_step_mark(step, OCTO_MARK_TAIL_TORN);
+        octo_step_probe(step, OCTO_MARK_TAIL_TORN);
     if (scan->marker.sequence > 0 && scan->marker_topics != WAL_BOTH)
-        octo_step_mark(step, OCTO_MARK_MARKER_ONE_TOPIC);
+        octo_step_probe(step, OCTO_MARK_MARKER_ONE_TOPIC);
     if (!octo_wal_floor(wal, &floor))
         return;
-    octo_step_mark(step, OCTO_MARK_RECOVERING);
+    octo_step_probe(step, OCTO_MARK_RECOVERING);
     octo_step_trace(step, OCTO_TRACE_RECOVERING, log->last + 1, floor.term, floor.index, 0);
 }
 
@@ -404,5 +404,5 @@ void octo_wal_recovery_end(struct octo_wal *wal, struct octo_step *step)
     floor_find(wal, tail);
     tail = (octo_index)octo_min_u64(tail, wal->log.last + 1);
     flush_begin(wal, tail);
-    marks(wal, step, tail);
+    probes(wal, step, tail);
 }

@@ -123,8 +123,8 @@ void octo_wal_repair_completion(struct octo_wal *wal, struct octo_step *step,
         break;
     case OCTO_DISK_WRITE:
         if (err == OCTO_ERR_OK) {
-            octo_step_mark(step, OCTO_MARK_RECORD_REWRITTEN);
-            octo_step_mark(step, OCTO_MARK_TOPIC_REPAIRED);
+            octo_step_probe(step, OCTO_MARK_RECORD_REWRITTEN);
+            octo_step_probe(step, OCTO_MARK_TOPIC_REPAIRED);
             repair->touched |= 1u << repair->topic;
         }
         repair->sector += repair->count;

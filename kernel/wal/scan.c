@@ -284,10 +284,10 @@ static bool pass_end(struct octo_wal *wal, struct octo_step *step)
     if (octo_wal_end_advance(wal))
         return false;
     if (octo_wal_end_refuted(wal)) {
-        octo_step_mark(step, OCTO_MARK_DAMAGE_REREAD);
+        octo_step_probe(step, OCTO_MARK_DAMAGE_REREAD);
         scan->repairing = false;
     } else if (scan->rescan) { /* once for all the cuts that this pass has found */
-        octo_step_mark(step, OCTO_MARK_CUT_OBEYED);
+        octo_step_probe(step, OCTO_MARK_CUT_OBEYED);
     } else if (scan->lacked <= limit && !scan->repairing) {
         scan->repairing = true;
         scan->repair_limit = limit;
@@ -311,7 +311,7 @@ bool octo_wal_scan_read(struct octo_wal *wal, struct octo_step *step)
         if (wal->stage == OCTO_WAL_FAILED)
             return false;
         if (scan->rescan && scan->repairing) { /* nothing is repaired by what may be void */
-            octo_step_mark(step, OCTO_MARK_CUT_OBEYED);
+            octo_step_probe(step, OCTO_MARK_CUT_OBEYED);
             octo_wal_scan_start(wal);
             return false;
         }
@@ -320,7 +320,7 @@ bool octo_wal_scan_read(struct octo_wal *wal, struct octo_step *step)
             return false;
         }
         if (scan->rereads > 0 && !scan->suspicious)
-            octo_step_mark(step, OCTO_MARK_DAMAGE_REREAD);
+            octo_step_probe(step, OCTO_MARK_DAMAGE_REREAD);
         scan->window_over = true;
         scan->repair.sector = 0;
     }

@@ -229,7 +229,7 @@ bool octo_wal_segments_roll(struct octo_wal *wal, struct octo_step *step, uint32
     segments->kept = !reserve;
     segments->need_bytes = 0;
     wal->flush.append_offset = 0;
-    octo_step_mark(step, OCTO_MARK_SEGMENT_ROLLED);
+    octo_step_probe(step, OCTO_MARK_SEGMENT_ROLLED);
     return true;
 }
 
@@ -341,14 +341,14 @@ static void prepare_choose(struct octo_wal *wal, struct octo_step *step)
         const uint32_t bytes = spare_bytes(wal);
         if (segments->old_count > 0) {
             const uint32_t from = old_take(segments);
-            octo_step_mark(step, OCTO_MARK_SEGMENT_RECYCLED);
+            octo_step_probe(step, OCTO_MARK_SEGMENT_RECYCLED);
             prepare_begin(segments, WAL_PREPARE_RECYCLE, number, bytes);
             segments->prepare.from = from;
         } else {
             prepare_begin(segments, WAL_PREPARE_FRESH, number, bytes);
         }
     } else if (segments->old_count > OLD_KEPT) {
-        octo_step_mark(step, OCTO_MARK_SEGMENT_REMOVED);
+        octo_step_probe(step, OCTO_MARK_SEGMENT_REMOVED);
         prepare_begin(segments, WAL_PREPARE_REMOVE, old_take(segments), 0);
         segments->prepare.step = REMOVE_FIRST;
     }
@@ -408,7 +408,7 @@ static void prepare_done(struct octo_wal *wal, struct octo_step *step)
             (struct wal_segment){.number = prepare->number, .bytes = prepare->bytes};
     }
     if (segments->no_space)
-        octo_step_mark(step, OCTO_MARK_SPACE_RETURNED);
+        octo_step_probe(step, OCTO_MARK_SPACE_RETURNED);
     segments->no_space = false;
     octo_step_trace(step, OCTO_TRACE_SEGMENT, prepare->number, prepare->bytes,
                     mode == WAL_PREPARE_RECYCLE, 0);
@@ -463,7 +463,7 @@ static void prepare_failed(struct octo_wal *wal, struct octo_step *step, enum oc
         prepare_again(prepare);
     if (err == OCTO_ERR_NO_SPACE) {
         if (!segments->no_space) {
-            octo_step_mark(step, OCTO_MARK_NO_SPACE);
+            octo_step_probe(step, OCTO_MARK_NO_SPACE);
             octo_step_trace(step, OCTO_TRACE_NO_SPACE, OCTO_FILE_MAIN, 0, 0, 0);
         }
         segments->no_space = true;

@@ -204,7 +204,7 @@ static void pair_judge(struct wal_votes *votes, struct octo_step *step, uint32_t
     good[1] = !good[0];
     votes->first[pair] = slots->found[2 * pair];
     if (!whole)
-        octo_step_mark(step, OCTO_MARK_VOTE_COPY_TORN);
+        octo_step_probe(step, OCTO_MARK_VOTE_COPY_TORN);
 }
 
 /* Takes the newest, and decides which pair is written next. */
@@ -349,7 +349,7 @@ void octo_wal_votes_completion(struct octo_wal *wal, struct octo_step *step,
     octo_assert(votes->stage != WAL_VOTE_IDLE);
     votes->op = 0;
     if (err != OCTO_ERR_OK) {
-        octo_step_mark(step, OCTO_MARK_VOTE_WRITE_FAILED);
+        octo_step_probe(step, OCTO_MARK_VOTE_WRITE_FAILED);
         octo_wal_refused(step, err, syncing ? OCTO_DISK_SYNC : OCTO_DISK_WRITE, OCTO_FILE_VOTE);
         votes->stage = WAL_VOTE_IDLE;
         votes->not_before = step->now + wal->config.disk_retry_ns;

@@ -40,14 +40,14 @@ enum { WAL_MAIN = 0, WAL_RECOVERY = 1, WAL_TOPICS = 2 };
 #define WAL_SPARES      3u /* segments kept prepared; entries leave the last one alone */
 
 /* The log as of a sequence: what a marker says. Sequence 0: before the first record. */
-struct wal_mark {
+struct wal_position {
     octo_sequence sequence;
     struct octo_position at;
 };
 
 #define WAL_UNREAD_BEFORE 4u
 
-/* ---- Reading (reader.c) -------------------------------------------------------------------- */
+/* ---- Reading (reader.c) ---------------------------------------------------------------------- */
 
 struct wal_reader {
     struct octo_file file;
@@ -73,7 +73,7 @@ struct wal_reader {
                         window was read before, and one failure is enough now */
 };
 
-/* ---- Segments (segments.c) ----------------------------------------------------------------- */
+/* ---- Segments (segments.c) ------------------------------------------------------------------- */
 
 struct wal_segment {
     uint32_t number;
@@ -118,7 +118,7 @@ struct wal_segments {
     struct wal_prepare prepare;
 };
 
-/* ---- Recovery (scan.c, recovery.c) --------------------------------------------------------- */
+/* ---- Recovery (scan.c, recovery.c) ----------------------------------------------------------- */
 
 struct wal_cut {
     uint64_t place;
@@ -167,7 +167,7 @@ struct wal_scan {
     octo_sequence base_sequence; /* of the last base record that was taken, or entry at or below the
                                     base; 0 if none */
     bool marked;                 /* a marker was found */
-    struct wal_mark marker;      /* the one that counts */
+    struct wal_position marker;  /* the one that counts */
     struct octo_position floor;  /* that it carries; index 0: none */
     uint32_t marker_topics;      /* where it stands */
     uint32_t used_segment;       /* the last one with a record, one that does not count included */
@@ -180,7 +180,7 @@ struct wal_scan {
     octo_index other_last;         /* its end; 0: there is none */
     bool lost;                     /* what the marker covers is not all there */
     octo_sequence stranded;        /* the highest one of an entry that the log does not reach */
-    struct wal_mark unreached;     /* the newest entry that did not connect to the log */
+    struct wal_position unreached; /* the newest entry that did not connect to the log */
     octo_sequence passed;          /* If this is above `accepted`, the records up to it, */
     octo_index spared;             /* lost or not, have replaced no entry up to this index. */
     bool torn;                     /* damage after the last accepted record */
@@ -201,7 +201,7 @@ struct wal_end {
     uint32_t refutations; /* how often the scan began anew for that */
 };
 
-/* ---- Writing the log (flush.c, fill.c) ----------------------------------------------------- */
+/* ---- Writing the log (flush.c, fill.c) ------------------------------------------------------- */
 
 enum wal_batch_stage {
     WAL_BATCH_FILLED = 1, /* waits to be written, at not_before */
@@ -221,7 +221,7 @@ struct wal_batch {
     uint8_t *buffer;            /* flush_bytes_max; unchanged while writes are outstanding */
     octo_sequence marker;       /* covered by the batch's marker */
     struct octo_position floor; /* that the marker carries */
-    struct wal_mark last;       /* of the batch's last entry or base; sequence 0 if it has none */
+    struct wal_position last;   /* of the batch's last entry or base; sequence 0 if it has none */
 };
 
 struct wal_sync {
@@ -242,7 +242,7 @@ struct wal_flush {
     uint32_t append_offset;       /* in the last live segment: past everything ever submitted */
     octo_sequence submitted;      /* highest one ever given out */
     octo_index submitted_index;   /* last index of the log in memory that was put into a batch */
-    struct wal_mark due;          /* durable in both topics */
+    struct wal_position due;      /* durable in both topics */
     bool marker_sent;             /* a batch has had a marker with the present floor */
     octo_sequence marker_last;    /* the newest of those */
     octo_sequence marked;         /* covered by a marker that is durable in both topics */
@@ -264,7 +264,7 @@ struct wal_flush {
     struct octo_position base_at; /* and what it says */
 };
 
-/* ---- Term and vote (vote.c) ---------------------------------------------------------------- */
+/* ---- Term and vote (vote.c) ------------------------------------------------------------------ */
 
 struct wal_ballot {
     uint64_t generation;
@@ -299,7 +299,7 @@ struct wal_votes {
     uint8_t *buffer; /* OCTO_VOTE_SLOTS sectors */
 };
 
-/* ---- Boot (boot.c) ------------------------------------------------------------------------- */
+/* ---- Boot (boot.c) --------------------------------------------------------------------------- */
 
 enum wal_boot_stage {
     WAL_BOOT_IDLE = 0,
@@ -335,7 +335,7 @@ struct wal_boot {
     struct octo_identity own; /* what it says */
 };
 
-/* ---- What memory has dropped (past.c) ------------------------------------------------------ */
+/* ---- What memory has dropped (past.c) -------------------------------------------------------- */
 
 /* The retained entries may be of this many terms. Leaders that keep crashing add dozens. */
 #define WAL_RUNS_MAX 256u
@@ -381,7 +381,7 @@ struct wal_past {
     struct wal_run runs[WAL_RUNS_MAX];
 };
 
-/* ---- Progress (health.c) ------------------------------------------------------------------- */
+/* ---- Progress (health.c) --------------------------------------------------------------------- */
 
 struct wal_health {
     octo_time_ns looked;      /* of the last look */
@@ -414,7 +414,7 @@ struct octo_wal {
     struct wal_past past;
 };
 
-/* ---- health.c ------------------------------------------------------------------------------ */
+/* ---- health.c -------------------------------------------------------------------------------- */
 
 /* octo_wal_health_look follows what the disk does; at the end of every step of a READY log. */
 void octo_wal_health_look(struct octo_wal *wal, octo_time_ns now);
@@ -422,7 +422,7 @@ void octo_wal_health_look(struct octo_wal *wal, octo_time_ns now);
 /* octo_wal_health_pass is the same where a batch is on its way, and nothing but time has passed. */
 void octo_wal_health_pass(struct octo_wal *wal, octo_time_ns now);
 
-/* ---- past.c -------------------------------------------------------------------------------- */
+/* ---- past.c ---------------------------------------------------------------------------------- */
 
 /* octo_wal_past_note: memory is about to drop all up to index. */
 void octo_wal_past_note(struct octo_wal *wal, octo_index index);
@@ -431,7 +431,7 @@ void octo_wal_past_note(struct octo_wal *wal, octo_index index);
  * longer kept for it. */
 bool octo_wal_past_drive(struct octo_wal *wal, struct octo_step *step);
 
-/* ---- wal.c --------------------------------------------------------------------------------- */
+/* ---- wal.c ----------------------------------------------------------------------------------- */
 
 /* octo_wal_refused traces a failed operation. */
 void octo_wal_refused(struct octo_step *step, enum octo_err err, enum octo_disk_kind operation,
@@ -458,7 +458,7 @@ static inline uint64_t wal_record_seed(const struct octo_wal *wal, uint64_t plac
     return octo_format_seed(wal->config.cluster_id, wal->config.node_id, OCTO_FILE_MAIN, place);
 }
 
-/* ---- reader.c ------------------------------------------------------------------------------ */
+/* ---- reader.c -------------------------------------------------------------------------------- */
 
 /* octo_wal_reader_start wants bytes [offset, offset + want) of file in buffer. When `active` is
  * false again, `have` of them are there; fewer than want only if the file ended. What a disk that
@@ -474,7 +474,7 @@ void octo_wal_reader_drive(struct octo_step *step, struct wal_reader *reader);
 void octo_wal_reader_completion(struct octo_step *step, struct wal_reader *reader,
                                 const struct octo_event *event);
 
-/* ---- segments.c ---------------------------------------------------------------------------- */
+/* ---- segments.c ------------------------------------------------------------------------------ */
 
 /* Numbers that a boot may find. Beside the segments there are old files, which wait for their
  * removal, and crashes that leave one segment under two numbers, in one topic each. */
@@ -542,7 +542,7 @@ static inline uint64_t wal_grain_end(const struct octo_wal *wal, uint64_t offset
     return (offset | (wal->grain - 1)) + 1;
 }
 
-/* ---- flush.c, fill.c ----------------------------------------------------------------------- */
+/* ---- flush.c, fill.c ------------------------------------------------------------------------- */
 
 void octo_wal_flush_drive(struct octo_wal *wal, struct octo_step *step);
 
@@ -572,7 +572,7 @@ bool octo_wal_fill(struct octo_wal *wal, struct octo_step *step, struct wal_batc
 bool octo_wal_fill_move(struct octo_wal *wal, struct octo_step *step, struct wal_batch *batch,
                         bool alone);
 
-/* ---- vote.c -------------------------------------------------------------------------------- */
+/* ---- vote.c ---------------------------------------------------------------------------------- */
 
 /* octo_wal_votes_format puts the four slots of a new directory into the buffer. */
 void octo_wal_votes_format(struct octo_wal *wal);
@@ -595,7 +595,7 @@ void octo_wal_votes_completion(struct octo_wal *wal, struct octo_step *step,
 bool octo_wal_votes_are_saved(const struct octo_wal *wal);
 void octo_wal_votes_check(const struct octo_wal *wal);
 
-/* ---- identity.c ---------------------------------------------------------------------------- */
+/* ---- identity.c ------------------------------------------------------------------------------ */
 
 /* octo_identity_encode fills sector_bytes at `at`. */
 void octo_identity_encode(uint8_t *at, const struct octo_config *config,
@@ -612,7 +612,7 @@ enum octo_err octo_identity_check(const uint8_t *at, uint32_t size,
                                   const struct octo_config *config,
                                   struct octo_identity *identity) OCTO_MUST_USE;
 
-/* ---- boot.c -------------------------------------------------------------------------------- */
+/* ---- boot.c ---------------------------------------------------------------------------------- */
 
 void octo_wal_boot_drive(struct octo_wal *wal, struct octo_step *step);
 void octo_wal_boot_completion(struct octo_wal *wal, struct octo_step *step,

@@ -76,24 +76,24 @@ static void put_role(struct octo_buffer *out, const struct octo_node_view *view)
 }
 
 static void put_elections(struct octo_buffer *out, const struct octo_server *server,
-                          const uint32_t *marks)
+                          const uint32_t *probes)
 {
     const struct octo_meter *meter = &server->meter;
 
     counter(out, "octo_elections_started_total",
-            octo_meter_mark(meter, marks, OCTO_MARK_ELECTION_STARTED),
+            octo_meter_probe(meter, probes, OCTO_MARK_ELECTION_STARTED),
             "Elections that this node began.");
     octo_put_metric_header(out, "octo_election_causes_total", "counter", "Why it began them.");
     for (uint32_t cause = 0; cause < OCTO_CAUSE_COUNT; cause++)
         labelled(out, "octo_election_causes_total", "cause",
                  octo_cause_text((enum octo_cause)cause), meter->elections[cause]);
-    counter(out, "octo_elections_won_total", octo_meter_mark(meter, marks, OCTO_MARK_ELECTION_WON),
-            "Elections that it won.");
+    counter(out, "octo_elections_won_total",
+            octo_meter_probe(meter, probes, OCTO_MARK_ELECTION_WON), "Elections that it won.");
     octo_put_metric_header(out, "octo_leads_lost_total", "counter",
                            "How often this node stopped leading, by reason.");
     for (uint32_t i = 0; i < SERVER_STEP_DOWN_CAUSES; i++)
         labelled(out, "octo_leads_lost_total", "reason", server_step_downs[i].word,
-                 octo_meter_mark(meter, marks, server_step_downs[i].mark));
+                 octo_meter_probe(meter, probes, server_step_downs[i].probe));
 }
 
 static void put_peers(struct octo_buffer *out, const struct octo_server *server,
@@ -220,7 +220,7 @@ static void put_disk(struct octo_buffer *out, const struct octo_server *server,
 
 void octo_server_metrics_page(const struct octo_server *server, struct octo_buffer *out)
 {
-    const uint32_t *marks =
+    const uint32_t *probes =
         server->kernel.node == NULL ? NULL : octo_node_marks(server->kernel.node);
     struct octo_node_report report;
 
@@ -239,7 +239,7 @@ void octo_server_metrics_page(const struct octo_server *server, struct octo_buff
     octo_put(out, "octo_log_time_ahead_seconds ");
     octo_put_seconds(out, server->diagnostics.ahead_ns);
     octo_put(out, "\n");
-    put_elections(out, server, marks);
+    put_elections(out, server, probes);
     counter(out, "octo_restarts_total", server->life.restarts,
             "How often the node began anew within the process, after its disk had failed.");
     put_peers(out, server, &report);

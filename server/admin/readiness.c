@@ -61,7 +61,7 @@ void admin_readiness_turn(struct octo_server *server)
 {
     struct admin_readiness *state = &server->admin.readiness;
     const struct octo_node *node = server->kernel.node;
-    const uint64_t no_space = octo_meter_mark(
+    const uint64_t no_space = octo_meter_probe(
         &server->meter, node == NULL ? NULL : octo_node_marks(node), OCTO_MARK_NO_SPACE);
 
     if (no_space != state->no_space_count)

@@ -13,7 +13,7 @@ const struct server_step_down server_step_downs[SERVER_STEP_DOWN_CAUSES] = {
 };
 
 static const struct {
-    enum octo_mark mark;
+    enum octo_mark probe;
     const char *word, *text;
 } repairs[SERVER_REPAIR_KINDS] = {
     {OCTO_MARK_RECORD_REWRITTEN, "log", "damaged records were rewritten from the other log copy"},
@@ -24,12 +24,12 @@ static const struct {
 };
 
 /* Returns how often a coverage probe was hit since *logged, and updates that. */
-static uint64_t news(const struct octo_server *server, enum octo_mark mark, uint64_t *logged)
+static uint64_t news(const struct octo_server *server, enum octo_mark probe, uint64_t *logged)
 {
     const struct octo_node *node = server->kernel.node;
     const uint64_t before = *logged;
 
-    *logged = octo_meter_mark(&server->meter, node == NULL ? NULL : octo_node_marks(node), mark);
+    *logged = octo_meter_probe(&server->meter, node == NULL ? NULL : octo_node_marks(node), probe);
     return *logged - before;
 }
 
@@ -41,7 +41,7 @@ void server_diagnostics_role(struct octo_server *server, const struct octo_trace
     if (trace->words[0] != OCTO_ROLE_LEADER || trace->words[1] == OCTO_ROLE_LEADER)
         return;
     for (uint32_t i = 0; i < SERVER_STEP_DOWN_CAUSES; i++) {
-        if (news(server, server_step_downs[i].mark, &server->diagnostics.step_downs[i]) > 0) {
+        if (news(server, server_step_downs[i].probe, &server->diagnostics.step_downs[i]) > 0) {
             word = server_step_downs[i].word;
             text = server_step_downs[i].text;
         }
@@ -53,7 +53,7 @@ void server_diagnostics_role(struct octo_server *server, const struct octo_trace
 static void repairs_check(struct octo_server *server)
 {
     for (uint32_t i = 0; i < SERVER_REPAIR_KINDS; i++) {
-        const uint64_t count = news(server, repairs[i].mark, &server->diagnostics.repairs[i]);
+        const uint64_t count = news(server, repairs[i].probe, &server->diagnostics.repairs[i]);
         if (count > 0)
             server_log(
                 server, OCTO_SHIM_WARNING, "repaired",

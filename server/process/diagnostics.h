@@ -10,7 +10,7 @@
 
 /* A leader stops leading for one of these reasons, each of which has a coverage probe. */
 struct server_step_down {
-    enum octo_mark mark;
+    enum octo_mark probe;
     const char *word, *text;
 };
 

@@ -138,14 +138,15 @@ void octo_meter_trace(struct octo_meter *meter, octo_time_ns now, const struct o
 
 /* ---- Marks ----------------------------------------------------------------------------------- */
 
-void octo_meter_ended(struct octo_meter *meter, const uint32_t *marks)
+void octo_meter_ended(struct octo_meter *meter, const uint32_t *probes)
 {
     for (uint32_t i = 0; i < OCTO_MARK_COUNT; i++)
-        meter->marks[i] += marks[i];
+        meter->probes[i] += probes[i];
 }
 
-uint64_t octo_meter_mark(const struct octo_meter *meter, const uint32_t *marks, enum octo_mark mark)
+uint64_t octo_meter_probe(const struct octo_meter *meter, const uint32_t *probes,
+                          enum octo_mark probe)
 {
-    octo_assert((uint32_t)mark < OCTO_MARK_COUNT);
-    return meter->marks[mark] + (marks == NULL ? 0 : marks[mark]);
+    octo_assert((uint32_t)probe < OCTO_MARK_COUNT);
+    return meter->probes[probe] + (probes == NULL ? 0 : probes[probe]);
 }

@@ -25,7 +25,7 @@ struct octo_meter {
     uint64_t fates[OCTO_FATE_COUNT]; /* what became of this node's clients' requests */
     uint64_t elections[OCTO_CAUSE_COUNT]; /* that this node began */
     uint64_t disk_errors;
-    uint64_t marks[OCTO_MARK_COUNT]; /* of earlier incarnations in this process */
+    uint64_t probes[OCTO_MARK_COUNT]; /* of earlier incarnations in this process */
 
     /* Its own. */
     octo_term led; /* the term that the node leads; 0: none */
@@ -52,10 +52,10 @@ octo_time_ns octo_meter_oldest_sync(const struct octo_meter *meter);
 /* octo_meter_trace learns of entries, of their commitment and of the node's role. */
 void octo_meter_trace(struct octo_meter *meter, octo_time_ns now, const struct octo_trace *trace);
 
-/* octo_meter_ended keeps the marks of an incarnation that is over; octo_meter_mark is a mark's sum,
- * `marks` being the present one's (NULL: there is none). */
-void octo_meter_ended(struct octo_meter *meter, const uint32_t *marks);
-uint64_t octo_meter_mark(const struct octo_meter *meter, const uint32_t *marks,
-                         enum octo_mark mark);
+/* octo_meter_ended keeps the marks of an incarnation that is over; octo_meter_probe is a mark's
+ * sum, `probes` being the present one's (NULL: there is none). */
+void octo_meter_ended(struct octo_meter *meter, const uint32_t *probes);
+uint64_t octo_meter_probe(const struct octo_meter *meter, const uint32_t *probes,
+                          enum octo_mark probe);
 
 #endif

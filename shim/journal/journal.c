@@ -34,7 +34,7 @@ static struct octo_step step_begin(struct octo_journal *journal)
         .config = &journal->config,
         .effects = &journal->effects,
         .now = octo_clock(),
-        .marks = journal->marks,
+        .probes = journal->probes,
         .next_op = &journal->next_op,
     };
 }

@@ -16,7 +16,7 @@ struct octo_journal {
     void *block;
     struct octo_wal *wal;
     struct octo_effects effects;
-    uint32_t marks[OCTO_MARK_COUNT];
+    uint32_t probes[OCTO_MARK_COUNT];
     uint64_t next_op;
     octo_time_ns deadline;
     octo_term term; /* of records to come */

@@ -169,9 +169,9 @@ static const char *octo_setting(const struct octo_sim_options *options)
              tune == OCTO_TUNE_READ_BACK_ROT || tune == OCTO_TUNE_FOLLOWER_READS))
             return keys[tune][1];
     }
-    for (enum octo_mark mark = 0; mark < OCTO_MARK_COUNT; mark++) {
-        if (tuning->required_marks[mark] > 0)
-            return octo_mark_text(mark);
+    for (enum octo_mark probe = 0; probe < OCTO_MARK_COUNT; probe++) {
+        if (tuning->required_marks[probe] > 0)
+            return octo_mark_text(probe);
     }
     if (tuning->pre_vote != 0 || tuning->check_quorum != 0)
         return "consensus";

@@ -20,12 +20,12 @@ static const char *fault_name(size_t at)
     return octo_fault_text((enum octo_fault)at);
 }
 
-static const char *mark_name(size_t at)
+static const char *probe_name(size_t at)
 {
     return octo_mark_text((enum octo_mark)at);
 }
 
-static size_t own_mark_count(void)
+static size_t own_probe_count(void)
 {
     uint32_t count = 0;
     while (octo_own_mark_text(count) != NULL)
@@ -33,7 +33,7 @@ static size_t own_mark_count(void)
     return count;
 }
 
-static const char *own_mark_name(size_t at)
+static const char *own_probe_name(size_t at)
 {
     return octo_own_mark_text((uint32_t)at);
 }
@@ -52,7 +52,7 @@ bool farm_counts_agree(struct farm_store *store)
     } kinds[] = {
         {"features", sim_feature_text, SIM_FEATURE_COUNT},
         {"faults", fault_name, OCTO_FAULT_COUNT},
-        {"marks", mark_name, OCTO_MARK_COUNT},
+        {"marks", probe_name, OCTO_MARK_COUNT},
         {"excuses", excuse_name, OCTO_EXCUSE_COUNT},
         {"checks", counted_check_text, COUNTED_CHECK_COUNT},
     };
@@ -63,8 +63,8 @@ bool farm_counts_agree(struct farm_store *store)
         if (!farm_store_agree(store, kinds[i].key, text))
             return false;
     }
-    names_text(text, sizeof text, own_mark_count(), own_mark_name);
-    return own_mark_count() == 0 || farm_store_agree(store, "own_marks", text);
+    names_text(text, sizeof text, own_probe_count(), own_probe_name);
+    return own_probe_count() == 0 || farm_store_agree(store, "own_marks", text);
 }
 
 /* ---- Counts ------------------------------------------------------------------------------------
@@ -90,13 +90,13 @@ static void bind_counts(sqlite3_stmt *put, int column, const uint64_t *counts, s
 }
 
 /* Those of the machine's own tests come behind a '|', where who does not know them stops. */
-static void bind_marks(sqlite3_stmt *put, int column, const struct octo_sim_result *result)
+static void bind_probes(sqlite3_stmt *put, int column, const struct octo_sim_result *result)
 {
     char text[COUNTS_BYTES] = "";
     add_counts(text, result->marks, OCTO_MARK_COUNT);
-    if (own_mark_count() > 0)
+    if (own_probe_count() > 0)
         memcpy(text + strlen(text), " |", 3);
-    add_counts(text, result->own_marks, own_mark_count());
+    add_counts(text, result->own_marks, own_probe_count());
     (void)sqlite3_bind_text(put, column, text, -1, SQLITE_TRANSIENT);
 }
 
@@ -133,6 +133,6 @@ static void bind_faults(sqlite3_stmt *put, int column, const struct sim_outcome 
 void farm_counts_bind(sqlite3_stmt *put, int column, const struct sim_outcome *outcome)
 {
     bind_faults(put, column, outcome);
-    bind_marks(put, column + 1, &outcome->result);
+    bind_probes(put, column + 1, &outcome->result);
     bind_counts(put, column + 2, outcome->excuses, OCTO_EXCUSE_COUNT);
 }

@@ -240,7 +240,7 @@ void farm_html_write(FILE *out, const struct farm_summary *summary, struct farm_
     if (summary->cases.count != 0)
         fputs("<a href=\"#checks\">checks</a> ", out);
     fputs("<a href=\"#rate\">speed</a> ", out);
-    if (summary->names[FARM_OWN_MARKS].count > 0)
+    if (summary->names[FARM_OWN_PROBES].count > 0)
         fputs("<a href=\"#own_marks\">marks of the machine</a> ", out);
     fputs("<a href=\"#faults\">faults</a> <a href=\"#marks\">marks</a> ", out);
     fputs("<a href=\"#slowest\">slowest</a> <a href=\"#farm\">this farm</a></nav>\n"

@@ -10,7 +10,7 @@ static void put_counts(struct octo_json *object, const struct farm_summary *summ
     uint64_t values[FARM_NAMES_MAX];
     const struct farm_names *names = &summary->names[kind];
     const uint32_t count = farm_counts_split(text, values);
-    if (kind == FARM_OWN_MARKS && names->count == 0)
+    if (kind == FARM_OWN_PROBES && names->count == 0)
         return;
     struct octo_json map = octo_json_open(object, farm_kind_text(kind));
     for (uint32_t i = 0; i < count && i < names->count; i++)

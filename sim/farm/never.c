@@ -88,11 +88,11 @@ static void names_read(struct farm_store *store, const char *query, const char *
 void farm_never_read(struct farm_summary *summary, const struct farm_coverage *coverage,
                      struct farm_store *store)
 {
-    const struct farm_names *const probes = &summary->names[FARM_OWN_MARKS];
+    const struct farm_names *const probes = &summary->names[FARM_OWN_PROBES];
     struct farm_never *const never = &summary->never;
 
     for (uint32_t i = 0; i < probes->count; i++) {
-        if (coverage->of[summary->scenario_count][FARM_OWN_MARKS].sums[i] == 0)
+        if (coverage->of[summary->scenario_count][FARM_OWN_PROBES].sums[i] == 0)
             name_add(never->probes, sizeof never->probes, ", ", probes->name[i]);
     }
     if (farm_store_has_table(store, "main", "warning"))

@@ -112,7 +112,7 @@ static struct words words_of(enum farm_kind kind)
         return (struct words){"Faults",
                               "In how many runs of each scenario each kind of fault occurred.",
                               "faults-map", "Faults by scenario"};
-    if (kind == FARM_MARKS)
+    if (kind == FARM_PROBES)
         return (struct words){"Marks",
                               "States of the protocol, and rare paths of the program: in how many "
                               "runs of each scenario each came about.",

@@ -40,7 +40,7 @@ static void run_add(struct table *table, const struct farm_summary *summary,
         if ((features & 1) != 0)
             present[count++] = trait;
     }
-    for (enum farm_kind kind = FARM_FAULTS; kind <= FARM_OWN_MARKS; kind++) {
+    for (enum farm_kind kind = FARM_FAULTS; kind <= FARM_OWN_PROBES; kind++) {
         uint64_t values[FARM_NAMES_MAX];
         const uint32_t known = farm_counts_split(run->counts[kind], values);
         for (uint32_t i = 0; i < summary->names[kind].count; i++, trait++) {
@@ -148,8 +148,8 @@ void farm_pairs_write(FILE *out, const struct farm_summary *summary, struct farm
     }
     names_add(table, "feature", &summary->features);
     names_add(table, "fault", &summary->names[FARM_FAULTS]);
-    names_add(table, "mark", &summary->names[FARM_MARKS]);
-    names_add(table, "own-mark", &summary->names[FARM_OWN_MARKS]);
+    names_add(table, "mark", &summary->names[FARM_PROBES]);
+    names_add(table, "own-mark", &summary->names[FARM_OWN_PROBES]);
     runs_read(table, summary, store);
     pairs_read(table, store);
     if (!store->failed)

@@ -52,7 +52,7 @@ static void print_counts(FILE *out, const struct farm_summary *summary, enum far
     bool any = false;
     if (names->count == 0)
         return;
-    if (kind == FARM_OWN_MARKS)
+    if (kind == FARM_OWN_PROBES)
         fprintf(out, "\nmarks of %s\n", summary->machine);
     else
         fprintf(out, "\n%s\n", farm_kind_text(kind));

@@ -10,7 +10,7 @@
 #include "sim/farm/baseline.h"
 #include "sim/farm/rows.h"
 
-const enum farm_kind farm_kind_order[FARM_KIND_COUNT] = {FARM_OWN_MARKS, FARM_FAULTS, FARM_MARKS,
+const enum farm_kind farm_kind_order[FARM_KIND_COUNT] = {FARM_OWN_PROBES, FARM_FAULTS, FARM_PROBES,
                                                          FARM_EXCUSES};
 
 const char *farm_kind_text(enum farm_kind kind)

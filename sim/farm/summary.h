@@ -10,8 +10,8 @@
 /* What is counted by name. */
 enum farm_kind {
     FARM_FAULTS,
-    FARM_MARKS,
-    FARM_OWN_MARKS, /* of the machine's own tests; there may be none */
+    FARM_PROBES,
+    FARM_OWN_PROBES, /* of the machine's own tests; there may be none */
     FARM_EXCUSES,
     FARM_KIND_COUNT,
 };

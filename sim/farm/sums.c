@@ -32,7 +32,7 @@ bool farm_sums_keep(struct farm_store *store, const struct octo_scenario *scenar
 static bool count_of(const struct farm_summary *summary, const struct farm_counts *counts,
                      const char *name, uint64_t *count)
 {
-    for (enum farm_kind kind = FARM_FAULTS; kind <= FARM_OWN_MARKS; kind++) {
+    for (enum farm_kind kind = FARM_FAULTS; kind <= FARM_OWN_PROBES; kind++) {
         for (uint32_t i = 0; i < summary->names[kind].count; i++) {
             if (strcmp(summary->names[kind].name[i], name) != 0)
                 continue;

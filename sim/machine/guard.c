@@ -531,10 +531,10 @@ void guard_verdict(const struct octo_world *world, struct octo_verdict *verdict)
         growth_judge(&world->guard->growth, world->events, verdict);
 }
 
-void guard_marks(const struct octo_world *world, uint64_t marks[OCTO_OWN_MARKS_MAX])
+void guard_probes(const struct octo_world *world, uint64_t probes[OCTO_OWN_MARKS_MAX])
 {
     if (world->guard != NULL)
-        memcpy(marks, world->guard->own.marks, sizeof world->guard->own.marks);
+        memcpy(probes, world->guard->own.probes, sizeof world->guard->own.probes);
 }
 
 const struct octo_machine *guard_machine(const struct octo_world *world)

@@ -67,9 +67,9 @@ bool guard_blames(const char *assertion, char why[VERDICT_REPORT_BYTES]);
  * another version, or a restore. */
 void guard_verdict(const struct octo_world *world, struct octo_verdict *verdict);
 
-/* guard_marks: how often each of the tests' marks was reached. guard_hash covers what all replicas
+/* guard_probes: how often each of the tests' marks was reached. guard_hash covers what all replicas
  * have made of all commands; 0 without guard. */
-void guard_marks(const struct octo_world *world, uint64_t marks[OCTO_OWN_MARKS_MAX]);
+void guard_probes(const struct octo_world *world, uint64_t probes[OCTO_OWN_MARKS_MAX]);
 uint64_t guard_hash(const struct octo_world *world);
 
 /* For lines of a trace: guard_applied is what the node whose step has just ended made of the entry

@@ -13,7 +13,7 @@
 static struct octo_machine_tests used; /* size 0: none */
 
 /* Names of marks are keys in scenarios, and words in databases. */
-static void marks_check(const struct octo_machine_tests *tests)
+static void probes_check(const struct octo_machine_tests *tests)
 {
     for (uint32_t i = 0; i < OCTO_OWN_MARKS_MAX && tests->marks[i] != NULL; i++) {
         const size_t size = strlen(tests->marks[i]);
@@ -32,7 +32,7 @@ void octo_machine_tests_use(const struct octo_machine_tests *tests)
     octo_assert(tests->size >= offsetof(struct octo_machine_tests, part));
     octo_assert(tests->size <= sizeof used); /* else the library is older than the header */
     memcpy(&used, tests, tests->size);
-    marks_check(&used);
+    probes_check(&used);
 }
 
 const struct octo_machine_tests *octo_machine_tests(void)
@@ -45,7 +45,7 @@ const char *octo_own_mark_text(uint32_t mark)
     return mark < OCTO_OWN_MARKS_MAX ? used.marks[mark] : NULL;
 }
 
-uint32_t own_mark_add(const char *name)
+uint32_t own_probe_add(const char *name)
 {
     static char names[OCTO_OWN_MARKS_MAX][MARK_BYTES + 1];
     const size_t size = strlen(name);
@@ -132,14 +132,14 @@ void own_before(struct own *own, const struct octo_machine_context *context)
         memcpy(own->before, context->state, own->tests->before_bytes);
 }
 
-static void marks_count(struct own *own, const struct octo_applied *applied)
+static void probes_count(struct own *own, const struct octo_applied *applied)
 {
     if (own->tests->reached == NULL)
         return;
     guard_calls("'reached'");
     const uint32_t reached = own->tests->reached(applied);
     for (uint32_t i = 0; i < OCTO_OWN_MARKS_MAX; i++)
-        own->marks[i] += reached >> i & 1;
+        own->probes[i] += reached >> i & 1;
 }
 
 bool own_judge(struct own *own, uint64_t entry, struct octo_applied *applied,
@@ -152,7 +152,7 @@ bool own_judge(struct own *own, uint64_t entry, struct octo_applied *applied,
     if (own->foreign)
         return models_apply(&own->models, entry, applied, why);
     applied->before = tests->before_bytes > 0 ? own->before : NULL;
-    marks_count(own, applied);
+    probes_count(own, applied);
     guard_calls("'invariant'");
     const char *wrong = tests->invariant != NULL ? tests->invariant(applied) : NULL;
     if (wrong == NULL)

@@ -24,7 +24,7 @@ struct own {
     void *before; /* tests->before_bytes */
     bool foreign; /* The replica runs the previous release, whose state the tests cannot read. */
     struct models models;
-    uint64_t marks[OCTO_OWN_MARKS_MAX];
+    uint64_t probes[OCTO_OWN_MARKS_MAX];
 };
 
 /* own_create makes it in the world's memory. False: there is none. */
@@ -37,8 +37,8 @@ void own_before(struct own *own, const struct octo_machine_context *context);
 bool own_judge(struct own *own, uint64_t entry, struct octo_applied *applied,
                char why[OCTO_WHY_BYTES]) OCTO_MUST_USE;
 
-/* own_mark_add returns the number of a coverage probe, which it adds if it is new. It returns
+/* own_probe_add returns the number of a coverage probe, which it adds if it is new. It returns
  * OCTO_OWN_MARKS_MAX if the name is invalid or there are too many. */
-uint32_t own_mark_add(const char *name);
+uint32_t own_probe_add(const char *name);
 
 #endif

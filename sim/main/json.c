@@ -18,9 +18,9 @@ static const char *fault_text(size_t fault)
     return octo_fault_text((enum octo_fault)fault);
 }
 
-static const char *mark_text(size_t mark)
+static const char *probe_text(size_t probe)
 {
-    return octo_mark_text((enum octo_mark)mark);
+    return octo_mark_text((enum octo_mark)probe);
 }
 
 static const char *excuse_text(size_t excuse)
@@ -28,11 +28,11 @@ static const char *excuse_text(size_t excuse)
     return sim_excuse_text((enum octo_excuse)excuse);
 }
 
-static void put_maps(struct octo_json *object, const uint64_t *faults, const uint64_t *marks,
+static void put_maps(struct octo_json *object, const uint64_t *faults, const uint64_t *probes,
                      const uint64_t *excuses)
 {
     put_map(object, "faults", OCTO_FAULT_COUNT, fault_text, faults);
-    put_map(object, "marks", OCTO_MARK_COUNT, mark_text, marks);
+    put_map(object, "marks", OCTO_MARK_COUNT, probe_text, probes);
     put_map(object, "excuses", OCTO_EXCUSE_COUNT, excuse_text, excuses);
 }
 
@@ -60,7 +60,7 @@ static void put_availability(struct octo_json *object, const struct octo_sim_ava
     octo_json_close(&inner);
 }
 
-static void put_own_marks(struct octo_json *object, const uint64_t *counts)
+static void put_own_probes(struct octo_json *object, const uint64_t *counts)
 {
     if (octo_own_mark_text(0) == NULL)
         return;
@@ -171,7 +171,7 @@ void sim_json_run(const struct sim_program *program, const struct sim_outcome *o
     octo_json_number(&object, "lies_told", result->lies_told);
     octo_json_number(&object, "lies_ended", result->lies_ended);
     put_maps(&object, result->faults, result->marks, outcome->excuses);
-    put_own_marks(&object, result->own_marks);
+    put_own_probes(&object, result->own_marks);
     put_availability(&object, &result->availability);
     put_cases(&object, &outcome->cases);
     octo_json_number(&object, "failover_permille", outcome->cases.failover_permille);
@@ -211,8 +211,8 @@ void sim_json_sums(const struct sim_program *program, const struct sim_sums *sum
     octo_json_number(&object, "impaired", sums->impaired);
     octo_json_number(&object, "lies_told", sums->lies_told);
     octo_json_number(&object, "lies_ended", sums->lies_ended);
-    put_maps(&object, sums->faults, sums->marks, sums->excuses);
-    put_own_marks(&object, sums->own_marks);
+    put_maps(&object, sums->faults, sums->probes, sums->excuses);
+    put_own_probes(&object, sums->own_probes);
     put_commands(&object, &sums->kinds);
     put_availability(&object, &sums->availability);
     put_cases(&object, &sums->cases);

@@ -87,8 +87,8 @@ static void add(struct sim_sums *sums, const struct sim_outcome *outcome)
     sums->lies_ended += result->lies_ended;
     add_availability(&sums->availability, &result->availability);
     add_all(sums->faults, result->faults, OCTO_FAULT_COUNT);
-    add_all(sums->marks, result->marks, OCTO_MARK_COUNT);
-    add_all(sums->own_marks, result->own_marks, OCTO_OWN_MARKS_MAX);
+    add_all(sums->probes, result->marks, OCTO_MARK_COUNT);
+    add_all(sums->own_probes, result->own_marks, OCTO_OWN_MARKS_MAX);
     add_all(sums->excuses, outcome->excuses, OCTO_EXCUSE_COUNT);
     add_all(sums->cases.judged, outcome->cases.judged, COUNTED_CHECK_COUNT);
     add_all(sums->cases.exempted, outcome->cases.exempted, COUNTED_CHECK_COUNT);
@@ -157,8 +157,8 @@ static void judge_sums(const struct sim_program *program, struct sim_sums *sums)
     for (uint32_t i = 0; i < scenario->sum_count; i++) {
         const struct octo_scenario_sum *sum = &scenario->sums[i];
         const uint64_t count = sum->what < OCTO_FAULT_COUNT ? sums->faults[sum->what]
-                               : sum->what < own ? sums->marks[sum->what - OCTO_FAULT_COUNT]
-                                                 : sums->own_marks[sum->what - own];
+                               : sum->what < own ? sums->probes[sum->what - OCTO_FAULT_COUNT]
+                                                 : sums->own_probes[sum->what - own];
         if (octo_scenario_sum_holds(sum, octo_scenario_sum_text(sum), count, sums->runs, why))
             continue;
         if (sums->unmet[0] == '\0')

@@ -16,8 +16,8 @@ struct sim_sums {
     uint64_t acked, failed, unknown, elections, crashes, restarts;
     uint64_t impaired, lies_told, lies_ended;
     uint64_t faults[OCTO_FAULT_COUNT];
-    uint64_t marks[OCTO_MARK_COUNT];
-    uint64_t own_marks[OCTO_OWN_MARKS_MAX];
+    uint64_t probes[OCTO_MARK_COUNT];
+    uint64_t own_probes[OCTO_OWN_MARKS_MAX];
     struct command_kinds kinds;
     uint64_t excuses[OCTO_EXCUSE_COUNT];
     struct case_counts cases;

@@ -63,13 +63,13 @@ static void counted_add(struct recorder *recorder, const struct octo_world *worl
     uint64_t counts[SIM_TRAIT_COUNT] = {0};
 
     memcpy(counts + SIM_TRAIT_FAULTS, world->faults, sizeof world->faults);
-    world_marks(world, counts + SIM_TRAIT_MARKS);
-    guard_marks(world, counts + SIM_TRAIT_OWN_MARKS);
+    world_probes(world, counts + SIM_TRAIT_PROBES);
+    guard_probes(world, counts + SIM_TRAIT_OWN_PROBES);
     if (world->engine->checks->result != NULL) { /* A user's engine counts its probes itself. */
         struct octo_sim_result result = {.hash = 0};
-        guard_marks(world, result.own_marks);
+        guard_probes(world, result.own_marks);
         world->engine->checks->result(world, &result);
-        memcpy(counts + SIM_TRAIT_OWN_MARKS, result.own_marks, sizeof result.own_marks);
+        memcpy(counts + SIM_TRAIT_OWN_PROBES, result.own_marks, sizeof result.own_marks);
     }
     for (uint32_t trait = SIM_TRAIT_FAULTS; trait < SIM_TRAIT_COUNT; trait++) {
         if (counts[trait] > recorder->counts[trait]) {

@@ -301,23 +301,23 @@ static void sum_faults(const struct sim_program *program, const struct sim_sums 
     row(program, "runs without a fault", sums->calm);
 }
 
-static void sum_marks(const struct sim_program *program, const struct sim_sums *sums)
+static void sum_probes(const struct sim_program *program, const struct sim_sums *sums)
 {
     struct never never = {.program = program};
     fprintf(program->out, "  marks\n");
-    for (size_t mark = 0; mark < OCTO_MARK_COUNT; mark++) {
-        if (sums->marks[mark] != 0)
-            inner_row(program, octo_mark_text((enum octo_mark)mark), sums->marks[mark]);
+    for (size_t probe = 0; probe < OCTO_MARK_COUNT; probe++) {
+        if (sums->probes[probe] != 0)
+            inner_row(program, octo_mark_text((enum octo_mark)probe), sums->probes[probe]);
     }
-    for (size_t mark = 0; mark < OCTO_MARK_COUNT; mark++) {
-        if (sums->marks[mark] == 0)
-            never_name(&never, octo_mark_text((enum octo_mark)mark));
+    for (size_t probe = 0; probe < OCTO_MARK_COUNT; probe++) {
+        if (sums->probes[probe] == 0)
+            never_name(&never, octo_mark_text((enum octo_mark)probe));
     }
     never_end(&never);
 }
 
 /* Those of the machine's own tests. */
-static void sum_own_marks(const struct sim_program *program, const struct sim_sums *sums)
+static void sum_own_probes(const struct sim_program *program, const struct sim_sums *sums)
 {
     const struct octo_machine_tests *tests = octo_machine_tests();
     struct never never = {.program = program};
@@ -326,11 +326,11 @@ static void sum_own_marks(const struct sim_program *program, const struct sim_su
         return;
     fprintf(program->out, "  marks of %s\n", program->machine->name);
     for (size_t i = 0; i < OCTO_OWN_MARKS_MAX && tests->marks[i] != NULL; i++) {
-        if (sums->own_marks[i] != 0)
-            inner_row(program, tests->marks[i], sums->own_marks[i]);
+        if (sums->own_probes[i] != 0)
+            inner_row(program, tests->marks[i], sums->own_probes[i]);
     }
     for (size_t i = 0; i < OCTO_OWN_MARKS_MAX && tests->marks[i] != NULL; i++) {
-        if (sums->own_marks[i] == 0)
+        if (sums->own_probes[i] == 0)
             never_name(&never, tests->marks[i]);
     }
     never_end(&never);
@@ -349,7 +349,7 @@ static void sum_never(const struct sim_program *program, const struct sim_sums *
     struct never kinds = {.program = program, .heading = "  commands that never succeeded: "};
 
     for (uint32_t i = 0; octo_own_mark_text(i) != NULL; i++) {
-        if (sums->own_marks[i] == 0)
+        if (sums->own_probes[i] == 0)
             never_name(&probes, octo_own_mark_text(i));
     }
     never_end(&probes);
@@ -413,9 +413,9 @@ void sim_report_sums(const struct sim_program *program, const struct sim_sums *s
         check_rows(program, sums->engine_checks);
     } else {
         sum_excuses(program, sums);
-        sum_marks(program, sums);
+        sum_probes(program, sums);
     }
-    sum_own_marks(program, sums);
+    sum_own_probes(program, sums);
     case_rows(program, &sums->cases);
     seconds_row(program, "virtual time", sums->virtual_ns);
     seconds_row(program, "wall time", sums->wall_ns);

@@ -140,11 +140,11 @@ bool replicas_at_rest(const struct octo_world *world, char *why, size_t size)
     return leader_at_rest(world, leader, why, size);
 }
 
-static void marks(const struct octo_world *world, uint64_t counts[OCTO_MARK_COUNT])
+static void probes(const struct octo_world *world, uint64_t counts[OCTO_MARK_COUNT])
 {
     const struct octo_replicas *const replicas = replicas_of(world);
 
-    memcpy(counts, replicas->marks, sizeof replicas->marks);
+    memcpy(counts, replicas->probes, sizeof replicas->probes);
     for (octo_node_id id = 1; id <= world->options.node_count; id++) {
         const struct replica *const replica = &replicas->nodes[id];
         if (replica->node == NULL)
@@ -171,7 +171,7 @@ static bool check_end(struct octo_world *world, bool rests)
         case_judged(world, CHECK_HALT);
         repairs_follow(world, id);
     }
-    marks(world, counts);
+    probes(world, counts);
     return latency_judge(world, counts) &&
            octo_oracles_finish(replicas->oracles, world->events, nodes, &replicas->images) &&
            repairs_explained(world);
@@ -263,7 +263,7 @@ const struct octo_engine_checks replicas_checks = {
     .undecided = undecided,
     .check_end = check_end,
     .check_coverage = check_coverage,
-    .marks = marks,
+    .probes = probes,
     .describe = describe,
     .explain = explain,
     .healing_began = healing_began,

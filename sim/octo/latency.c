@@ -40,23 +40,23 @@ void latency_answered(struct octo_world *world, uint32_t number)
 }
 
 /* A lease that is never granted costs each read only one round trip. */
-static bool lease_judge(struct octo_world *world, const uint64_t marks[OCTO_MARK_COUNT])
+static bool lease_judge(struct octo_world *world, const uint64_t probes[OCTO_MARK_COUNT])
 {
     const struct octo_replicas *const replicas = replicas_of(world);
 
     if (replicas->config.lease_drift_ppm == 0 || world->elections != 1 ||
         replicas->latencies.settled_reads < ANSWERS_ENOUGH ||
-        marks[OCTO_MARK_TRANSFER_BEGUN] + marks[OCTO_MARK_READ_FOLLOWED] +
-                marks[OCTO_MARK_READ_LEASED] !=
+        probes[OCTO_MARK_TRANSFER_BEGUN] + probes[OCTO_MARK_READ_FOLLOWED] +
+                probes[OCTO_MARK_READ_LEASED] !=
             0 ||
-        marks[OCTO_MARK_READ_SERVED] < ANSWERS_ENOUGH)
+        probes[OCTO_MARK_READ_SERVED] < ANSWERS_ENOUGH)
         return true;
     world_break(world, OCTO_PROPERTY_AVAILABILITY,
                 ABOUT_READ "nothing failed, and no read used the lease");
     return false;
 }
 
-bool latency_judge(struct octo_world *world, const uint64_t marks[OCTO_MARK_COUNT])
+bool latency_judge(struct octo_world *world, const uint64_t probes[OCTO_MARK_COUNT])
 {
     const struct latencies *const latencies = &replicas_of(world)->latencies;
 
@@ -80,5 +80,5 @@ bool latency_judge(struct octo_world *world, const uint64_t marks[OCTO_MARK_COUN
             LATE_NS / 1000, LOW_LATENCY_NS / 1000);
         return false;
     }
-    return lease_judge(world, marks);
+    return lease_judge(world, probes);
 }

@@ -55,23 +55,23 @@ void moments_draw(struct octo_world *world, uint64_t bits)
 
     for (uint32_t i = 0; i < sizeof MOMENTS; i++) {
         if (octo_range(octo_mix(bits + i), sizeof MOMENTS - i) < MOMENTS_MAX - moments->count)
-            moments->items[moments->count++] = (struct moment){.mark = MOMENTS[i]};
+            moments->items[moments->count++] = (struct moment){.probe = MOMENTS[i]};
     }
 }
 
 void moments_look(struct octo_world *world, octo_node_id id)
 {
     struct octo_replicas *const replicas = replicas_of(world);
-    const uint32_t *const marks = replicas->nodes[id].marks;
+    const uint32_t *const probes = replicas->nodes[id].probes;
 
     for (uint32_t i = 0; i < replicas->moments.count; i++) {
         struct moment *const moment = &replicas->moments.items[i];
-        const uint32_t count = marks[moment->mark];
+        const uint32_t count = probes[moment->probe];
         if (count == moment->seen[id])
             continue;
         moment->seen[id] = count;
         const struct octo_key key = {.purpose = OCTO_DECIDE_AIMED,
-                                     .detail = moment->mark + 1,
+                                     .detail = moment->probe + 1,
                                      .actor = (uint8_t)id,
                                      .incarnation = world->hosts[id].incarnation,
                                      .identity = {count}};

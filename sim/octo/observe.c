@@ -8,7 +8,7 @@
 #define ELECTED_CRASH_NS   (10 * OCTO_MS)
 #define TRUNCATED_CRASH_NS (4 * OCTO_MS)
 
-static const uint32_t NO_MARKS[OCTO_MARK_COUNT];
+static const uint32_t NO_PROBES[OCTO_MARK_COUNT];
 
 /* ---- The life of a kernel -------------------------------------------------------------------- */
 
@@ -21,7 +21,7 @@ void replica_begin(struct octo_world *world, octo_node_id id, const struct octo_
     octo_assert(!replica->booted);
     replica->release = release;
     replica->node = node;
-    replica->marks = release == &octo_release_present ? octo_node_marks(node) : NO_MARKS;
+    replica->probes = release == &octo_release_present ? octo_node_marks(node) : NO_PROBES;
     replica->booted = true;
     replica->began = world->now;
     replica->asked_until = 0;
@@ -41,9 +41,9 @@ void replica_end(struct octo_world *world, octo_node_id id)
     if (view.role != OCTO_ROLE_HALTED)
         case_judged(world, CHECK_HALT);
     repairs_follow(world, id);
-    const uint32_t *const marks = replica->release->marks(replica->node);
+    const uint32_t *const probes = replica->release->marks(replica->node);
     for (uint32_t i = 0; i < OCTO_MARK_COUNT; i++)
-        replicas->marks[i] += marks[i];
+        replicas->probes[i] += probes[i];
     replica->node = NULL;
 }
 
@@ -350,8 +350,8 @@ const struct octo_effects *replica_step(struct octo_host_node *host, const struc
     struct octo_world *const world = host->world;
     struct octo_replicas *const replicas = replicas_of(world);
     const struct replica *const replica = &replicas->nodes[host->id];
-    const uint32_t refused = replica->marks[OCTO_MARK_MESSAGE_REFUSED];
-    const uint32_t yields = replica->marks[OCTO_MARK_STEPPED_DOWN_DISK];
+    const uint32_t refused = replica->probes[OCTO_MARK_MESSAGE_REFUSED];
+    const uint32_t yields = replica->probes[OCTO_MARK_STEPPED_DOWN_DISK];
 
     world->events++;
     wall_note(&replicas->locks, event->wall - world->now);
@@ -370,14 +370,14 @@ const struct octo_effects *replica_step(struct octo_host_node *host, const struc
     record_event(world, host, event, seen);
     oracles_look(host, event, seen);
     promises_look(world, host->id, event, seen);
-    if (replica->marks[OCTO_MARK_MESSAGE_REFUSED] != refused ||
+    if (replica->probes[OCTO_MARK_MESSAGE_REFUSED] != refused ||
         (seen->count == 0 &&
          (event->kind == OCTO_EVENT_REQUEST || event->kind == OCTO_EVENT_SESSION)))
         refusal_judge(world, host->id, event, seen);
-    else if (event->kind == OCTO_EVENT_MESSAGE && replica->marks != NO_MARKS)
+    else if (event->kind == OCTO_EVENT_MESSAGE && replica->probes != NO_PROBES)
         case_judged(world, CHECK_REFUSAL);
     leaders_follow(world, host->id, event, seen,
-                   replica->marks[OCTO_MARK_STEPPED_DOWN_DISK] != yields);
+                   replica->probes[OCTO_MARK_STEPPED_DOWN_DISK] != yields);
     if (replicas->transfers != 0 || event->kind == OCTO_EVENT_DISK)
         transfers_look(world, host->id, event, seen);
     if (replicas->moments.count != 0)

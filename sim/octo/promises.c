@@ -78,8 +78,8 @@ static void mark_judge(const struct look *look)
 {
     const struct octo_node_view view = view_of(look);
 
-    if (view.floor_index != 0 &&
-        ahead(view.floor_term, view.floor_index, look->writes->mark_term, look->writes->mark_index))
+    if (view.floor_index != 0 && ahead(view.floor_term, view.floor_index, look->writes->marker_term,
+                                       look->writes->marker_index))
         BROKEN(look, DURABLE_ACK,
                ABOUT_DISK SAY_NODE " has lost entries up to index " SAY_ENTRY " (term %" PRIu64
                                    "), and its latest commit marker does not say so",
@@ -92,8 +92,8 @@ static void marker_written(const struct look *look, const uint8_t *record)
         ahead(octo_get_u64(record + AT_FLOOR_TERM), octo_get_u64(record + AT_FLOOR_INDEX),
               octo_get_u64(record + AT_TERM), octo_get_u64(record + AT_INDEX));
 
-    look->writes->mark_term = octo_get_u64(record + (floor ? AT_FLOOR_TERM : AT_TERM));
-    look->writes->mark_index = octo_get_u64(record + (floor ? AT_FLOOR_INDEX : AT_INDEX));
+    look->writes->marker_term = octo_get_u64(record + (floor ? AT_FLOOR_TERM : AT_TERM));
+    look->writes->marker_index = octo_get_u64(record + (floor ? AT_FLOOR_INDEX : AT_INDEX));
     if (look->writes->ready)
         mark_judge(look);
 }

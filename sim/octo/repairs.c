@@ -10,7 +10,7 @@
  * node, or one of `anywhere` at any node. A failed write or sync leaves traces as a power loss
  * does, which a later incarnation may find. */
 static const struct repair {
-    enum octo_mark mark;
+    enum octo_mark probe;
     uint32_t now, ever, anywhere;
 } REPAIRS[] = {
     {OCTO_MARK_NO_SPACE, HARM_DISK_FULL, 0, 0},
@@ -47,12 +47,12 @@ void repairs_spare_disks(struct octo_world *world)
     }
 }
 
-static void unexplained_note(struct octo_replicas *replicas, octo_node_id id, enum octo_mark mark)
+static void unexplained_note(struct octo_replicas *replicas, octo_node_id id, enum octo_mark probe)
 {
     if (replicas->unexplained_at != 0)
         return;
     replicas->unexplained_at = id;
-    replicas->unexplained = mark;
+    replicas->unexplained = probe;
 }
 
 void repairs_follow(struct octo_world *world, octo_node_id id)
@@ -62,18 +62,18 @@ void repairs_follow(struct octo_world *world, octo_node_id id)
     bool explained = false;
 
     for (uint32_t i = 0; i < sizeof REPAIRS / sizeof *REPAIRS; i++) {
-        if (replica->marks[REPAIRS[i].mark] == 0)
+        if (replica->probes[REPAIRS[i].probe] == 0)
             continue;
         explained = harmed(world, 1u << id, REPAIRS[i].now, replica->began) ||
                     harmed(world, 1u << id, REPAIRS[i].ever, 0) ||
                     harmed(world, EVERY_NODE, REPAIRS[i].anywhere, 0);
         if (!explained) {
-            unexplained_note(replicas, id, REPAIRS[i].mark);
+            unexplained_note(replicas, id, REPAIRS[i].probe);
             break;
         }
     }
     for (uint32_t i = 0; i < sizeof EPISODES / sizeof *EPISODES; i++) {
-        if (replica->marks[EPISODES[i].ends] > replica->marks[EPISODES[i].begins])
+        if (replica->probes[EPISODES[i].ends] > replica->probes[EPISODES[i].begins])
             unexplained_note(replicas, id, EPISODES[i].ends);
     }
     if (replica->release != &octo_release_present)

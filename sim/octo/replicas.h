@@ -21,12 +21,12 @@
 struct replica {
     const struct octo_release *release; /* All calls of the kernel go through this. */
     struct octo_node *node;             /* This is NULL while the host runs no kernel. */
-    const uint32_t *marks; /* These are its coverage probes, or zeros for an older release. */
-    bool booted;           /* A kernel has started in this incarnation. It may have halted since. */
-    uint64_t lies_before;  /* This is host_lies at the time of that start. */
-    octo_time_ns began;    /* That start was at this time. */
-    octo_time_ns elected;  /* It last became the leader at this time. */
-    bool reduced;          /* It gave a bare kernel less than the run's full capacity. */
+    const uint32_t *probes; /* These are its coverage probes, or zeros for an older release. */
+    bool booted;          /* A kernel has started in this incarnation. It may have halted since. */
+    uint64_t lies_before; /* This is host_lies at the time of that start. */
+    octo_time_ns began;   /* That start was at this time. */
+    octo_time_ns elected; /* It last became the leader at this time. */
+    bool reduced;         /* It gave a bare kernel less than the run's full capacity. */
     /* The disk had no damage left when the kernel that began at this time was ready. */
     octo_time_ns intact_since;
     octo_time_ns asked_until;     /* By its clock, a request lets it hand over until then. */
@@ -63,13 +63,13 @@ struct replica {
     /* This is what the incarnation has done to its disk (promises.c). */
     struct replica_writes {
         bool ready;
-        bool refused;        /* The disk has refused the latest space for a segment. */
-        uint64_t preparing;  /* This operation creates or allocates a segment. */
-        uint32_t segment;    /* The latest batch is in this segment, */
-        uint64_t end;        /* and ends at this offset. */
-        uint64_t sequence;   /* No entry has had a higher sequence number. */
-        octo_term mark_term; /* The latest commit marker vouches for this position. */
-        octo_index mark_index;
+        bool refused;          /* The disk has refused the latest space for a segment. */
+        uint64_t preparing;    /* This operation creates or allocates a segment. */
+        uint32_t segment;      /* The latest batch is in this segment, */
+        uint64_t end;          /* and ends at this offset. */
+        uint64_t sequence;     /* No entry has had a higher sequence number. */
+        octo_term marker_term; /* The latest commit marker vouches for this position. */
+        octo_index marker_index;
         bool spare;                /* It has asked for the space of the next snapshot, */
         octo_time_ns spare_due_at; /* which it has had to since this time. */
     } writes;
@@ -95,7 +95,7 @@ struct client_locks {
 struct moments {
     uint32_t count;
     struct moment {
-        uint8_t mark, faults;
+        uint8_t probe, faults;
         uint32_t seen[OCTO_SIM_NODES_MAX + 1];
     } items[MOMENTS_MAX];
 };
@@ -192,13 +192,13 @@ struct octo_replicas {
     octo_time_ns room_from_ns; /* Nodes that start after this time have their full capacity. */
     uint64_t room_apart;       /* These bits select each node's capacity until then. */
 
-    uint32_t outdated;               /* Bit n is set while node n runs the first release. */
-    uint32_t transfers;              /* Bit n is set while node n has a `transfer`. */
-    uint32_t elections_asked;        /* This counts the requests for a transfer or a campaign. */
-    octo_time_ns change_asked_at;    /* A request or setting last called for a leader or member. */
-    uint32_t longest_command;        /* No request that a kernel has got had more bytes. */
-    uint64_t marks[OCTO_MARK_COUNT]; /* These are the coverage probes of kernels that are gone. */
-    octo_node_id unexplained_at;     /* This node has made the first repair that had no cause. */
+    uint32_t outdated;                /* Bit n is set while node n runs the first release. */
+    uint32_t transfers;               /* Bit n is set while node n has a `transfer`. */
+    uint32_t elections_asked;         /* This counts the requests for a transfer or a campaign. */
+    octo_time_ns change_asked_at;     /* A request or setting last called for a leader or member. */
+    uint32_t longest_command;         /* No request that a kernel has got had more bytes. */
+    uint64_t probes[OCTO_MARK_COUNT]; /* These are the coverage probes of kernels that are gone. */
+    octo_node_id unexplained_at;      /* This node has made the first repair that had no cause. */
     enum octo_mark unexplained;
     uint64_t double_rot[4]; /* The latest double rot had this time, node, segment and sector. */
     octo_index catch_up_to; /* This was committed when the clients had finished, or it is 0. */
@@ -346,7 +346,7 @@ void locks_confirmed(struct octo_world *world, octo_node_id leader, uint64_t rou
  * slow. */
 void latency_prepare(struct octo_world *world, uint64_t bits);
 void latency_answered(struct octo_world *world, uint32_t number);
-bool latency_judge(struct octo_world *world, const uint64_t marks[OCTO_MARK_COUNT]);
+bool latency_judge(struct octo_world *world, const uint64_t probes[OCTO_MARK_COUNT]);
 
 /* repairs_spare_disks turns off I/O errors and corruption. repairs_follow looks for a repair of a
  * kernel that no fault explains. repairs_explained returns false, and records a violation, if any

@@ -26,7 +26,7 @@ static bool leader_has_kept(const struct octo_world *world, octo_node_id leader)
         octo_simdisk_files(world->hosts[leader].disk, OCTO_FILE_SNAPSHOT, &first, 1);
 
     return count > (first == 0 ? 2u : 1u) && /* File 0 is the spare. */
-           replicas_of(world)->nodes[leader].marks[OCTO_MARK_SNAPSHOT_KEPT] != 0;
+           replicas_of(world)->nodes[leader].probes[OCTO_MARK_SNAPSHOT_KEPT] != 0;
 }
 
 /* A faulty disk makes the leader drop its log or its snapshot, or the follower need that again. The

@@ -52,7 +52,7 @@ octo_time_ns plan_permanent_ns(const struct octo_world *world);
 #define PLAN_STALE "the plan is stale: "
 
 /* plan_wants returns true if the plan is stale unless the run reaches the coverage probe. */
-bool plan_wants(const struct octo_world *world, enum octo_mark mark);
+bool plan_wants(const struct octo_world *world, enum octo_mark probe);
 
 /* plan_setting returns the value that a `setting` line gives for `detail` (enum
  * plan_setting_detail), or else `drawn`. A value outside least .. most makes the plan stale. */

@@ -109,18 +109,18 @@ static bool named_take(struct named *named, struct octo_plan *plan,
     return true;
 }
 
-static bool marks_take(char *value, struct octo_plan *plan, char error[OCTO_PLAN_ERROR_BYTES])
+static bool probes_take(char *value, struct octo_plan *plan, char error[OCTO_PLAN_ERROR_BYTES])
 {
     char *rest = value;
 
     for (char *word = strtok_r(value, " \t", &rest); word != NULL;
          word = strtok_r(NULL, " \t", &rest)) {
-        uint32_t mark = 0;
-        while (mark < OCTO_MARK_COUNT && strcmp(word, octo_mark_text((enum octo_mark)mark)) != 0)
-            mark++;
-        if (mark == OCTO_MARK_COUNT)
+        uint32_t probe = 0;
+        while (probe < OCTO_MARK_COUNT && strcmp(word, octo_mark_text((enum octo_mark)probe)) != 0)
+            probe++;
+        if (probe == OCTO_MARK_COUNT)
             return plan_refuse(error, word, "marks wants names of marks, as octo-sim prints them");
-        plan->marks[mark] = true;
+        plan->marks[probe] = true;
     }
     return true;
 }
@@ -219,7 +219,7 @@ static int header_parse(const char *text, struct octo_plan *plan, octo_time_ns *
     if (strncmp(text, "marks ", 6) == 0) {
         char words[TEXT_BYTES];
         (void)text_take(value, words, sizeof words);
-        return marks_take(words, plan, error) ? 1 : -1;
+        return probes_take(words, plan, error) ? 1 : -1;
     }
     if (is_header(text, "expect"))
         return value[0] != '\0' && text_take(value, plan->expect, sizeof plan->expect)

@@ -127,7 +127,7 @@ bool plan_install(struct octo_world *world, const struct octo_plan *plan)
     memset(table->slots, 0, slots * sizeof *table->slots);
     if (plan->data_size > 0)
         memcpy(table->data, plan->data, plan->data_size);
-    memcpy(table->marks, plan->marks, sizeof table->marks);
+    memcpy(table->probes, plan->marks, sizeof table->probes);
     world->plan = table;
     return branches_install(world, plan) && lines_install(world, plan, all + operations + faults);
 }
@@ -137,9 +137,9 @@ bool plan_calm(const struct octo_world *world)
     return world->plan != NULL && world->plan->base == OCTO_BASE_CALM;
 }
 
-bool plan_wants(const struct octo_world *world, enum octo_mark mark)
+bool plan_wants(const struct octo_world *world, enum octo_mark probe)
 {
-    return world->plan != NULL && world->plan->marks[mark];
+    return world->plan != NULL && world->plan->probes[probe];
 }
 
 octo_time_ns plan_quiet_ns(const struct octo_world *world)

@@ -37,7 +37,7 @@ struct octo_world_plan {
     uint64_t schedule_seed;
     octo_time_ns quiet_ns, stage_ns;
     uint32_t mask;
-    bool marks[OCTO_MARK_COUNT]; /* that must be hit */
+    bool probes[OCTO_MARK_COUNT]; /* that must be hit */
     struct plan_slot *slots;
     uint8_t *data;
     struct plan_entry *faults; /* the timed ones, by time and then by line */

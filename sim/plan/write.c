@@ -1,14 +1,14 @@
 /* Writes plans as text: docs/failures.md. */
 #include "sim/plan/parse.h"
 
-static void marks_write(const struct octo_plan *plan, FILE *file)
+static void probes_write(const struct octo_plan *plan, FILE *file)
 {
     const char *before = "marks ";
 
-    for (uint32_t mark = 0; mark < OCTO_MARK_COUNT; mark++) {
-        if (!plan->marks[mark])
+    for (uint32_t probe = 0; probe < OCTO_MARK_COUNT; probe++) {
+        if (!plan->marks[probe])
             continue;
-        fprintf(file, "%s%s", before, octo_mark_text((enum octo_mark)mark));
+        fprintf(file, "%s%s", before, octo_mark_text((enum octo_mark)probe));
         before = " ";
     }
     if (before[1] == '\0')
@@ -151,7 +151,7 @@ bool octo_plan_write(const struct octo_plan *plan, FILE *file, const char *build
         fprintf(file, "bug %s\n", plan->bug);
     if (plan->expect[0] != '\0')
         fprintf(file, "expect %s\n", plan->expect);
-    marks_write(plan, file);
+    probes_write(plan, file);
     fputc('\n', file);
     lines_write(plan, file);
     return fflush(file) == 0 && ferror(file) == 0;

@@ -467,7 +467,7 @@ static bool refuse_unknown(const struct apply *apply)
 /* The probes of programs have the names that their scenario requires. */
 static bool require_probe(const struct apply *apply)
 {
-    const uint32_t probe = own_mark_add(apply->entry->key);
+    const uint32_t probe = own_probe_add(apply->entry->key);
 
     if (probe < OCTO_OWN_MARKS_MAX)
         return require_read(apply->entries, apply->entry,

@@ -56,8 +56,8 @@ struct octo_engine_checks {
     /* check_coverage judges whether a run that has ended did enough to prove something. */
     bool (*check_coverage)(struct octo_world *world);
     /* marks returns how often each coverage probe was reached. */
-    void (*marks)(const struct octo_world *world, uint64_t counts[OCTO_MARK_COUNT]);
-    /* result fills in the members of *result that only this engine knows, such as own_marks. */
+    void (*probes)(const struct octo_world *world, uint64_t counts[OCTO_MARK_COUNT]);
+    /* result fills in the members of *result that only this engine knows, such as own_probes. */
     void (*result)(const struct octo_world *world, struct octo_sim_result *result);
     /* describe writes the state of the nodes, for the end of a liveness message. */
     void (*describe)(const struct octo_world *world, char *text, size_t size);

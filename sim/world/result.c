@@ -2,11 +2,11 @@
 #include "sim/machine/guard.h"
 #include "sim/workload/clients.h"
 
-void world_marks(const struct octo_world *world, uint64_t marks[OCTO_MARK_COUNT])
+void world_probes(const struct octo_world *world, uint64_t probes[OCTO_MARK_COUNT])
 {
-    memset(marks, 0, OCTO_MARK_COUNT * sizeof marks[0]);
-    if (world->engine->checks->marks != NULL)
-        world->engine->checks->marks(world, marks);
+    memset(probes, 0, OCTO_MARK_COUNT * sizeof probes[0]);
+    if (world->engine->checks->probes != NULL)
+        world->engine->checks->probes(world, probes);
 }
 
 /* The strict phase counts towards nothing that a scenario requires. */
@@ -48,8 +48,8 @@ void octo_world_result(const struct octo_world *world, struct octo_sim_result *r
     guard_verdict(world, &result->verdict);
     clients_count(world, &result->acked, &result->failed, &result->unknown);
     memcpy(result->faults, world->faults, sizeof result->faults);
-    world_marks(world, result->marks);
-    guard_marks(world, result->own_marks);
+    world_probes(world, result->marks);
+    guard_probes(world, result->own_marks);
     if (world->engine->checks->result != NULL)
         world->engine->checks->result(world, result);
     if (world->strict)

@@ -134,11 +134,12 @@ static struct required required_at(const struct octo_world *world,
     if (at < OCTO_FAULT_COUNT)
         return (struct required){octo_fault_text((enum octo_fault)at), tuning->required_faults[at],
                                  tuning->most_faults[at], world->faults[at]};
-    const uint32_t mark = at - OCTO_FAULT_COUNT;
-    if (mark < OCTO_MARK_COUNT)
-        return (struct required){octo_mark_text((enum octo_mark)mark), tuning->required_marks[mark],
-                                 tuning->most_marks[mark], result->marks[mark]};
-    const uint32_t own = mark - OCTO_MARK_COUNT;
+    const uint32_t probe = at - OCTO_FAULT_COUNT;
+    if (probe < OCTO_MARK_COUNT)
+        return (struct required){octo_mark_text((enum octo_mark)probe),
+                                 tuning->required_marks[probe], tuning->most_marks[probe],
+                                 result->marks[probe]};
+    const uint32_t own = probe - OCTO_MARK_COUNT;
     return (struct required){octo_own_mark_text(own), tuning->required_own[own],
                              tuning->most_own[own], result->own_marks[own]};
 }
@@ -150,9 +151,9 @@ static bool required_judge(const struct octo_world *world, bool exceeded, struct
 {
     struct octo_sim_result result;
 
-    world_marks(world, result.marks);
+    world_probes(world, result.marks);
     memset(result.own_marks, 0, sizeof result.own_marks);
-    guard_marks(world, result.own_marks);
+    guard_probes(world, result.own_marks);
     if (world->engine->checks->result != NULL)
         world->engine->checks->result(world, &result);
     for (uint32_t i = 0; i < REQUIRED_COUNT; i++) {
@@ -266,13 +267,13 @@ static bool did_something(struct octo_world *world)
 }
 
 /* The run must reach the coverage probes that its plan lists. */
-static bool marks_hit(struct octo_world *world)
+static bool probes_hit(struct octo_world *world)
 {
-    uint64_t marks[OCTO_MARK_COUNT];
+    uint64_t probes[OCTO_MARK_COUNT];
 
-    world_marks(world, marks);
+    world_probes(world, probes);
     for (uint32_t i = 0; i < OCTO_MARK_COUNT; i++) {
-        if (marks[i] != 0 || !plan_wants(world, (enum octo_mark)i))
+        if (probes[i] != 0 || !plan_wants(world, (enum octo_mark)i))
             continue;
         world_break(world, OCTO_PROPERTY_NON_VACUOUS,
                     ABOUT_PLAN PLAN_STALE "its run does not " SAY_REWORDED(
@@ -285,5 +286,5 @@ static bool marks_hit(struct octo_world *world)
 
 bool vacuous_judge(struct octo_world *world)
 {
-    return marks_hit(world) && (plan_calm(world) || did_something(world));
+    return probes_hit(world) && (plan_calm(world) || did_something(world));
 }

@@ -228,7 +228,7 @@ __attribute__((cold)) void stall_count(struct octo_world *world, const struct oc
 void stall_endless(const struct octo_world *world, char *why, size_t size);
 
 /* These return the members of struct octo_sim_result with the same names. */
-void world_marks(const struct octo_world *world, uint64_t marks[OCTO_MARK_COUNT]);
+void world_probes(const struct octo_world *world, uint64_t probes[OCTO_MARK_COUNT]);
 uint64_t world_culprit(const struct octo_world *world);
 uint64_t world_symptom(const struct octo_world *world);
 /* symptom_difference returns world->difference for the texts of two results. */

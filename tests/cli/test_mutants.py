@@ -38,7 +38,7 @@ class Rules(unittest.TestCase):
 
     def test_what_is_left_alone(self):
         self.assertEqual(changed('/* a < b; */\n#if A < \\\n B\n#endif\n octo_assert(a < b); octo_wal_check(p);'
-                                 'octo_step_mark(p, 1); return "a < b";'), set())
+                                 'octo_step_probe(p, 1); return "a < b";'), set())
         self.assertEqual(list(rules.mutants_of("kernel/f.c", "void f_check(const int *a) { g(); }")), [])
 
     def test_sample_is_stable(self):

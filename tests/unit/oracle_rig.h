@@ -30,7 +30,7 @@ struct octo_node {
     uint64_t generation;
     uint32_t incarnation;
     octo_term led; /* as of the last step; 0: none */
-    uint32_t marks[OCTO_MARK_COUNT];
+    uint32_t probes[OCTO_MARK_COUNT];
 };
 
 static octo_time_ns rig_election_ns; /* of the next cluster; 0: steady-lead is not judged */
@@ -106,7 +106,7 @@ void octo_node_check(const struct octo_node *node)
 
 const uint32_t *octo_node_marks(const struct octo_node *node)
 {
-    return node->marks;
+    return node->probes;
 }
 
 const char *octo_role_text(enum octo_role role)

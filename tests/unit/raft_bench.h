@@ -55,7 +55,7 @@ static inline void bench_free(struct bench *bench)
     free(bench);
 }
 
-/* ---- Steps --------------------------------------------------------------------------------- */
+/* ---- Steps ----------------------------------------------------------------------------------- */
 
 static inline const uint8_t *bench_keep(struct bench *bench, const uint8_t *bytes, uint32_t size)
 {
@@ -199,12 +199,12 @@ static inline struct octo_node_view bench_view(const struct bench *bench)
     return view;
 }
 
-static inline uint32_t bench_mark(const struct bench *bench, enum octo_mark mark)
+static inline uint32_t bench_probe(const struct bench *bench, enum octo_mark probe)
 {
-    return octo_node_marks(bench->node)[mark];
+    return octo_node_marks(bench->node)[probe];
 }
 
-/* ---- What it is told ----------------------------------------------------------------------- */
+/* ---- What it is told ------------------------------------------------------------------------- */
 
 static inline void bench_bytes(struct bench *bench, const uint8_t *bytes, uint32_t size)
 {
@@ -331,7 +331,7 @@ static inline void bench_request(struct bench *bench, octo_client_id client, uin
     bench_step(bench, &event);
 }
 
-/* ---- What it said -------------------------------------------------------------------------- */
+/* ---- What it said ---------------------------------------------------------------------------- */
 
 /* bench_sent gives the last message of a type that was sent to a node since bench_forget (to 0: to
  * anybody) and returns how many there were. */
@@ -394,7 +394,7 @@ static inline uint32_t bench_traced(const struct bench *bench, enum octo_trace_k
     return count;
 }
 
-/* ---- Ways to a state ----------------------------------------------------------------------- */
+/* ---- Ways to a state ------------------------------------------------------------------------- */
 
 /* bench_campaign makes a candidate whose requests are out, by the pre-votes of all others. */
 static inline void bench_campaign(struct bench *bench)

@@ -27,7 +27,7 @@ struct node {
     struct octo_snapshots *snapshots;
     octo_index applied;
     void *block;
-    uint32_t marks[OCTO_MARK_COUNT];
+    uint32_t probes[OCTO_MARK_COUNT];
     uint32_t disk_errors, no_spaces; /* as traced */
     uint64_t next_op;
     struct octo_effects effects;
@@ -101,7 +101,7 @@ static inline void node_free(struct node *node)
     free(node);
 }
 
-/* ---- Steps --------------------------------------------------------------------------------- */
+/* ---- Steps ----------------------------------------------------------------------------------- */
 
 static inline struct octo_step step_begin(struct node *node)
 {
@@ -110,7 +110,7 @@ static inline struct octo_step step_begin(struct node *node)
     return (struct octo_step){.config = &node->config,
                               .effects = &node->effects,
                               .now = node->now,
-                              .marks = node->marks,
+                              .probes = node->probes,
                               .next_op = &node->next_op};
 }
 
@@ -247,7 +247,7 @@ static inline void reference_make(void)
     snapdisk_free(disk);
 }
 
-/* ---- Taking under faults -------------------------------------------------------------------- */
+/* ---- Taking under faults --------------------------------------------------------------------- */
 
 #define NO_LIMIT UINT64_MAX
 

@@ -88,9 +88,9 @@ Test(adopt, a_snapshot_is_taken_when_it_is_asked_for_and_not_twice)
     cr_assert_eq(bench_view(bench).snapshot, 0);
     snapshot_ask(bench);
     cr_assert_eq(bench_view(bench).snapshot, 6);
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_SNAPSHOT_ASKED), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_SNAPSHOT_ASKED), 1);
     snapshot_ask(bench); /* nothing was applied since */
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_SNAPSHOT_ASKED), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_SNAPSHOT_ASKED), 1);
     bench_free(bench);
 }
 

@@ -38,7 +38,7 @@ static octo_node_id after(octo_node_id id)
     return id % 3 + 1;
 }
 
-static uint32_t mark_of(const struct world *world, octo_node_id id, enum octo_mark mark)
+static uint32_t probe_of(const struct world *world, octo_node_id id, enum octo_mark mark)
 {
     return octo_node_marks(world->cluster.nodes[id].node)[mark];
 }
@@ -151,7 +151,7 @@ Test(availability, a_node_that_never_leads_passes_on_the_latest_log)
     pass(world, 12 * TIMEOUT_NS);
     cr_assert_eq(leader_of(world), other);
     cr_assert_gt(view_of(world, other).commit, last);
-    cr_assert_eq(mark_of(world, 3, OCTO_MARK_TRANSFER_PREFERRED), 1);
+    cr_assert_eq(probe_of(world, 3, OCTO_MARK_TRANSFER_PREFERRED), 1);
     world_free(world);
 }
 
@@ -238,7 +238,7 @@ Test(availability, a_healed_node_takes_over)
         cr_assert_neq(view_of(world, healed).floor_index, 0);
         pass(world, TIMEOUT_NS);
         cr_assert_eq(view_of(world, healed).floor_index, 0);
-        cr_assert_eq(mark_of(world, healed, OCTO_MARK_RECOVERED), 1);
+        cr_assert_eq(probe_of(world, healed, OCTO_MARK_RECOVERED), 1);
         cr_assert_eq(leader_of(world), leader);
         world->cluster.nodes[leader].away = true;
         if (again == 1)
@@ -275,9 +275,9 @@ Test(availability, an_answer_to_another_incarnation_bounds_no_loss)
     while (view_of(world, healed).leader == 0)
         world_turn(world);
     log_end_deliver(world, healed, leader, 12345);
-    cr_assert_eq(mark_of(world, healed, OCTO_MARK_FLOOR_LEARNED), 0);
+    cr_assert_eq(probe_of(world, healed, OCTO_MARK_FLOOR_LEARNED), 0);
     pass(world, TIMEOUT_NS);
-    cr_assert_eq(mark_of(world, healed, OCTO_MARK_FLOOR_LEARNED), 1);
+    cr_assert_eq(probe_of(world, healed, OCTO_MARK_FLOOR_LEARNED), 1);
     world_free(world);
 }
 
@@ -377,7 +377,7 @@ Test(availability, bytes_keys_and_time_bound_a_step)
             member->config.apply_ns_max = cases[i].ns;
         }
         cr_assert_eq(applied_at_once(world, &clock), cases[i].entries, "case %u", i);
-        cr_assert_eq(mark_of(world, leader_of(world), OCTO_MARK_APPLY_SLOW), cases[i].slow);
+        cr_assert_eq(probe_of(world, leader_of(world), OCTO_MARK_APPLY_SLOW), cases[i].slow);
         world_free(world);
     }
 }

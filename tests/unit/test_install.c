@@ -39,9 +39,9 @@ static void commands(struct world *world, uint64_t sequence)
     }
 }
 
-static uint32_t mark_of(const struct world *world, octo_node_id id, enum octo_mark mark)
+static uint32_t probe_of(const struct world *world, octo_node_id id, enum octo_mark probe)
 {
-    return octo_node_marks(world->cluster.nodes[id].node)[mark];
+    return octo_node_marks(world->cluster.nodes[id].node)[probe];
 }
 
 Test(install, a_follower_that_was_away_is_sent_the_snapshot)
@@ -64,7 +64,7 @@ Test(install, a_follower_that_was_away_is_sent_the_snapshot)
         cr_assert_gt(view_of(world, leader_of(world)).base, last);
         world->cluster.nodes[away].away = false;
         caught_up_await(world);
-        cr_assert_geq(mark_of(world, away, OCTO_MARK_SNAPSHOT_INSTALLED), 1);
+        cr_assert_geq(probe_of(world, away, OCTO_MARK_SNAPSHOT_INSTALLED), 1);
         cr_assert_gt(view_of(world, away).base, last);
         cr_assert_geq(view_of(world, away).snapshot, view_of(world, away).base);
         commands(world, 130); /* and it goes on, taking its own */
@@ -96,8 +96,8 @@ Test(install, a_snapshot_over_a_longer_log_that_lost)
     commands(world, 60);
     world->cluster.nodes[away].away = false;
     caught_up_await(world);
-    cr_assert_eq(mark_of(world, away, OCTO_MARK_SNAPSHOT_INSTALLED), 1);
-    cr_assert_eq(mark_of(world, away, OCTO_MARK_SNAPSHOT_OVER_LONGER), 1);
+    cr_assert_eq(probe_of(world, away, OCTO_MARK_SNAPSHOT_INSTALLED), 1);
+    cr_assert_eq(probe_of(world, away, OCTO_MARK_SNAPSHOT_OVER_LONGER), 1);
     world_free(world);
 }
 
@@ -144,8 +144,8 @@ static void rotted_at_the_leader(uint32_t from)
     caught_up_await(world);
     cr_assert_eq(leader_of(world), leader);
     cr_assert_eq(view_of(world, leader).last, last);
-    cr_assert_geq(mark_of(world, away, OCTO_MARK_SNAPSHOT_INSTALLED), 1);
-    cr_assert_geq(mark_of(world, leader, OCTO_MARK_SNAPSHOT_DOUBTED), 1);
+    cr_assert_geq(probe_of(world, away, OCTO_MARK_SNAPSHOT_INSTALLED), 1);
+    cr_assert_geq(probe_of(world, leader, OCTO_MARK_SNAPSHOT_DOUBTED), 1);
     world_free(world);
 }
 
@@ -170,8 +170,8 @@ Test(install, the_follower_dies_at_every_operation)
         world->cluster.nodes[away].away = false;
         world->members[away].dies = world->members[away].disk->operations + dies;
         caught_up_await(world);
-        installed += mark_of(world, away, OCTO_MARK_SNAPSHOT_INSTALLED);
-        restored += mark_of(world, away, OCTO_MARK_SNAPSHOT_RESTORED);
+        installed += probe_of(world, away, OCTO_MARK_SNAPSHOT_INSTALLED);
+        restored += probe_of(world, away, OCTO_MARK_SNAPSHOT_RESTORED);
         cr_assert_geq(view_of(world, away).snapshot, view_of(world, away).base);
         world_free(world);
     }
@@ -191,7 +191,7 @@ Test(install, a_cluster_lives_on_its_snapshots)
         const octo_node_id dies = (octo_node_id)(round % NODES) + 1;
         world->members[dies].dies = world->members[dies].disk->operations + 1 + round * 7 % 90;
         commands(world, round * 12);
-        restored += mark_of(world, dies, OCTO_MARK_SNAPSHOT_RESTORED);
+        restored += probe_of(world, dies, OCTO_MARK_SNAPSHOT_RESTORED);
     }
     caught_up_await(world);
     cr_assert_gt(restored, 10);
@@ -243,7 +243,7 @@ Test(install, an_answer_about_an_earlier_snapshot)
         cr_assert_eq(leader_of(world), leader);
         cr_assert(late.bytes != NULL);
         cr_assert_geq(view_of(world, away).applied, sequence, "%u", (unsigned)sequence);
-        cr_assert_eq(mark_of(world, away, OCTO_MARK_SNAPSHOT_INSTALLED), sequence / 90);
+        cr_assert_eq(probe_of(world, away, OCTO_MARK_SNAPSHOT_INSTALLED), sequence / 90);
     }
     free(late.bytes);
     world_free(world);

@@ -125,7 +125,7 @@ Test(lease, reads_cost_no_question_while_it_lasts)
     read_ask(bench, 2);
     cr_assert(read_served(bench, 2));
     cr_assert_eq(bench_count(bench, OCTO_MESSAGE_CONFIRM_REQUEST, 0), 0);
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_READ_LEASED), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_READ_LEASED), 1);
     /* Two clocks that differ as much as they may: the promise ends a little early. */
     bench->now = promised + timeout - timeout / 1000000 * 2 * DRIFT - 2;
     bench_forget(bench);
@@ -153,7 +153,7 @@ Test(lease, none_from_a_clock_that_breaks_its_bound)
         lead_on(bench, &other, 20 * bench->config.election_timeout_ns);
         read_ask(bench, 2);
         cr_assert_eq(read_served(bench, 2), rows[i].leased, "%d ppm", (int)rows[i].fast_ppm);
-        cr_assert_eq(bench_mark(bench, OCTO_MARK_LEASE_DOUBTED) == 0, rows[i].leased);
+        cr_assert_eq(bench_probe(bench, OCTO_MARK_LEASE_DOUBTED) == 0, rows[i].leased);
         bench_free(bench);
     }
 }
@@ -168,7 +168,7 @@ Test(lease, ends_at_once_when_the_other_clock_jumps)
         cr_assert(read_served(bench, 2));
         other.since += (octo_time_ns)(sign * 100) * OCTO_MS;
         lead_on(bench, &other, bench->config.heartbeat_ns);
-        cr_assert_eq(bench_mark(bench, OCTO_MARK_LEASE_DOUBTED), 1);
+        cr_assert_eq(bench_probe(bench, OCTO_MARK_LEASE_DOUBTED), 1);
         read_ask(bench, 3);
         cr_assert_not(read_served(bench, 3), "its earlier promises count no longer");
         bench_free(bench);
@@ -235,8 +235,8 @@ Test(lease, who_has_promised_votes_for_nobody_and_keeps_its_term)
     bench_pre_vote_request(bench, 2, 6, 0, 0);
     bench_settle(bench);
     cr_assert_eq(bench_view(bench).term, 1);
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_VOTE_REFUSED_LEASE), 1);
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_PRE_VOTE_REFUSED), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_VOTE_REFUSED_LEASE), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_PRE_VOTE_REFUSED), 1);
     bench->now += 1;
     bench_vote_request(bench, 2, 5, 0, 0);
     bench_settle(bench);
@@ -313,7 +313,7 @@ Test(read_index, a_follower_answers_when_it_holds_what_the_leader_says)
     cr_assert(read_served(bench, 7));
     index_is(bench, number + 1, 2);
     cr_assert_eq(reads(bench, &status, &id), 2);
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_READ_FOLLOWED), 2);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_READ_FOLLOWED), 2);
     bench_free(bench);
 }
 

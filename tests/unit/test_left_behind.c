@@ -38,7 +38,7 @@ Test(left_behind, the_consistency_check_reaches_back_to_the_base)
             bench_append(bench, &(struct bench_append){
                                     .from = 2, .term = 2, .prev_index = prev, .prev_term = term});
             bench_settle(bench);
-            cr_assert_eq(bench_mark(bench, OCTO_MARK_APPEND_REJECTED), prev >= 10 && term != 1,
+            cr_assert_eq(bench_probe(bench, OCTO_MARK_APPEND_REJECTED), prev >= 10 && term != 1,
                          "index %lu, term %lu", prev, term);
             bench_free(bench);
         }
@@ -185,7 +185,7 @@ Test(left_behind, only_a_later_round_shows_that_a_follower_has_rejected_the_file
 
         offset_report(bench, request.snapshot_request.round + later, 0);
         offset_report(bench, request.snapshot_request.round + later, request.bytes_size);
-        cr_assert_eq(bench_mark(bench, OCTO_MARK_SNAPSHOT_DOUBTED), later);
+        cr_assert_eq(bench_probe(bench, OCTO_MARK_SNAPSHOT_DOUBTED), later);
         bench_free(bench);
     }
 }
@@ -203,7 +203,7 @@ Test(left_behind, a_file_that_is_reported_in_both_protocols_was_received_once)
     cr_assert_gt(bench_sent(bench, OCTO_MESSAGE_CHUNK_REQUEST, 3, &request), 0);
     (void)chunks_after(bench, &request, 0, 0);
     (void)chunks_after(bench, &request, bytes, bytes);
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_SNAPSHOT_DOUBTED), 0);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_SNAPSHOT_DOUBTED), 0);
     bench_free(bench);
 }
 
@@ -224,12 +224,12 @@ Test(left_behind, entries_are_read_back_only_for_a_follower_that_answers)
     bench_ack(bench, 2, 1, bench_view(bench).last);
     bench_settle(bench);
     cr_assert_eq(bench_view(bench).role, OCTO_ROLE_LEADER);
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_ENTRIES_READ_BACK), 0);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_ENTRIES_READ_BACK), 0);
 
     bench_forget(bench);
     bench_ack(bench, 3, 1, 10);
     bench_settle(bench);
-    cr_assert_gt(bench_mark(bench, OCTO_MARK_ENTRIES_READ_BACK), 0);
+    cr_assert_gt(bench_probe(bench, OCTO_MARK_ENTRIES_READ_BACK), 0);
     cr_assert_gt(bench_sent(bench, OCTO_MESSAGE_APPEND_REQUEST, 3, &request), 0);
     cr_assert_gt(request.append_request.entry_count, 0);
     bench_free(bench);

@@ -29,7 +29,7 @@ Test(members_elections, a_leader_that_is_in_neither_half_does_not_wait_to_end_th
         bench_ack(bench, id, bench_view(bench).term, 4);
     bench_settle(bench);
     cr_assert_eq(bench_view(bench).applied, 4);
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_TRANSFER_BEGUN), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_TRANSFER_BEGUN), 1);
     bench_free(bench);
 }
 

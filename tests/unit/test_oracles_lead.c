@@ -98,7 +98,7 @@ Test(oracles_lead, who_is_answered_does_not_give_up)
     rig_close();
 
     lead();
-    rig.nodes[1].marks[OCTO_MARK_STEPPED_DOWN_DISK]++; /* it says why */
+    rig.nodes[1].probes[OCTO_MARK_STEPPED_DOWN_DISK]++; /* it says why */
     cr_assert(give_up(1));
     is_right();
     rig_close();
@@ -201,9 +201,9 @@ Test(oracles_lead, a_lease_counts_from_the_request)
 {
     lease();
     rig.event += ELECTION_MS - 4;
-    rig.nodes[1].marks[OCTO_MARK_READ_LEASED]++;
+    rig.nodes[1].probes[OCTO_MARK_READ_LEASED]++;
     cr_assert(rig_step(1));
-    rig.nodes[1].marks[OCTO_MARK_READ_LEASED]++;
+    rig.nodes[1].probes[OCTO_MARK_READ_LEASED]++;
     cr_assert_not(rig_step(1));
     rig_broke(LINEARIZABLE);
 }

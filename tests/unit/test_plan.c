@@ -389,7 +389,7 @@ Test(plan, every_form_repeats_the_run)
 
 /* What a run must show, and the bug that it is about, survive text; a mark that is missed is said.
  */
-Test(plan, marks_are_judged)
+Test(plan, probes_are_judged)
 {
     struct octo_plan plan = {
         .options = octo_sim_options_default(), .base = OCTO_BASE_CALM, .quiet_ns = OCTO_SECOND};

@@ -3,7 +3,7 @@
 
 #include <criterion/criterion.h>
 
-/* ---- Pre-vote (thesis 9.6) ----------------------------------------------------------------- */
+/* ---- Pre-vote (thesis 9.6) ------------------------------------------------------------------- */
 
 Test(raft, a_timeout_asks_before_it_raises_the_term)
 {
@@ -137,7 +137,7 @@ Test(raft, grants_and_refusals_are_traced_and_repeated_grants_are_not)
     bench_free(bench);
 }
 
-/* ---- Votes --------------------------------------------------------------------------------- */
+/* ---- Votes ----------------------------------------------------------------------------------- */
 
 Test(raft, a_candidate_asks_once_its_own_vote_is_saved)
 {
@@ -297,7 +297,7 @@ Test(raft, a_candidate_names_the_term_of_its_last_entry)
     bench_free(bench);
 }
 
-/* ---- Following ----------------------------------------------------------------------------- */
+/* ---- Following ------------------------------------------------------------------------------- */
 
 Test(raft, an_acknowledgement_waits_for_the_disk)
 {
@@ -366,7 +366,7 @@ Test(raft, only_a_different_entry_truncates)
                             .from = 2, .term = 2, .prev_index = 1, .prev_term = 1, .terms = "11"});
     cr_assert_eq(bench_view(bench).last, 6, "B6: an old message that overlaps");
     cr_assert_eq(bench_view(bench).durable, 6);
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_APPEND_OVERLAPPED), 2);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_APPEND_OVERLAPPED), 2);
     bench_sent(bench, OCTO_MESSAGE_APPEND_RESPONSE, 2, &response);
     cr_assert_eq(response.append_response.index, 6, "and is answered with all that is verified");
 
@@ -374,7 +374,7 @@ Test(raft, only_a_different_entry_truncates)
                             .from = 3, .term = 3, .prev_index = 2, .prev_term = 1, .terms = "13"});
     cr_assert_eq(bench_view(bench).last, 4);
     cr_assert_eq(bench_view(bench).durable, 3, "the third was there, the fourth is another");
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_LOG_TRUNCATED), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_LOG_TRUNCATED), 1);
     bench_forget(bench);
     bench_settle(bench);
     cr_assert_eq(bench_sent(bench, OCTO_MESSAGE_APPEND_RESPONSE, 3, &response), 2,
@@ -502,7 +502,7 @@ Test(raft, an_old_leader_learns_the_term)
     bench_free(bench);
 }
 
-/* ---- Input that is not trusted (K5) --------------------------------------------------------- */
+/* ---- Input that is not trusted (K5) ---------------------------------------------------------- */
 
 Test(raft, bad_messages_are_counted_and_without_effect)
 {
@@ -527,7 +527,7 @@ Test(raft, bad_messages_are_counted_and_without_effect)
     for (size_t i = 0; i < 8; i++) {
         const uint32_t size = octo_message_encode(&bad[i], BENCH_CLUSTER, bytes, sizeof bytes);
         bench_bytes(bench, bytes, size);
-        cr_assert_eq(bench_mark(bench, OCTO_MARK_MESSAGE_REFUSED), ++refused, "case %zu", i);
+        cr_assert_eq(bench_probe(bench, OCTO_MARK_MESSAGE_REFUSED), ++refused, "case %zu", i);
     }
     const uint32_t size = octo_message_encode(&good, BENCH_CLUSTER + 1, bytes, sizeof bytes);
     bench_bytes(bench, bytes, size);
@@ -535,7 +535,7 @@ Test(raft, bad_messages_are_counted_and_without_effect)
     for (uint32_t cut = 0; cut < size; cut++)
         bench_bytes(bench, bytes, cut);
     refused += 1 + size;
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_MESSAGE_REFUSED), refused);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_MESSAGE_REFUSED), refused);
     cr_assert_eq(bench_traced(bench, OCTO_TRACE_REFUSE), refused);
     cr_assert_eq(bench_view(bench).term, 0);
     cr_assert_eq(bench->disk->op_count, 0);
@@ -550,7 +550,7 @@ Test(raft, a_second_leader_in_a_term_is_refused)
 
     bench_append(bench, &(struct bench_append){.from = 2, .term = 1, .terms = "1"});
     bench_append(bench, &(struct bench_append){.from = 3, .term = 1, .terms = "11"});
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_MESSAGE_REFUSED), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_MESSAGE_REFUSED), 1);
     cr_assert_eq(bench_view(bench).last, 1);
     cr_assert_eq(bench_view(bench).leader, 2);
     bench_settle(bench);
@@ -560,7 +560,7 @@ Test(raft, a_second_leader_in_a_term_is_refused)
     bench_vote(bench, 2, 2, true);
     cr_assert_eq(bench_view(bench).role, OCTO_ROLE_LEADER);
     bench_append(bench, &(struct bench_append){.from = 3, .term = 2, .terms = "2"});
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_MESSAGE_REFUSED), 2);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_MESSAGE_REFUSED), 2);
     cr_assert_eq(bench_view(bench).role, OCTO_ROLE_LEADER);
     bench_free(bench);
 }
@@ -595,7 +595,7 @@ Test(raft, a_replacement_of_a_committed_entry_is_refused)
                      &(struct bench_append){.from = 2, .term = 3, .commit = 2, .terms = "1111"});
         bench_settle(bench);
         bench_append(bench, &(struct bench_append){.from = 2, .term = 3, .terms = rows[i].terms});
-        cr_assert_eq(bench_mark(bench, OCTO_MARK_MESSAGE_REFUSED), rows[i].refused, "row %zu", i);
+        cr_assert_eq(bench_probe(bench, OCTO_MARK_MESSAGE_REFUSED), rows[i].refused, "row %zu", i);
         cr_assert_eq(bench_view(bench).last, rows[i].last, "row %zu", i);
         bench_free(bench);
     }

@@ -3,7 +3,7 @@
 
 #include <criterion/criterion.h>
 
-/* ---- Leading ------------------------------------------------------------------------------- */
+/* ---- Leading --------------------------------------------------------------------------------- */
 
 Test(raft_leader, opens_its_term_with_a_no_op_sent_to_all_at_once)
 {
@@ -41,7 +41,7 @@ Test(raft_leader, counts_only_entries_of_its_own_term)
     bench_ack(bench, 4, 4, 2);
     bench_ack(bench, 5, 4, 2);
     cr_assert_eq(bench_view(bench).commit, 0, "index 2 is of term 2");
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_COMMIT_WAITED_TERM), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_COMMIT_WAITED_TERM), 1);
     bench_ack(bench, 4, 4, 3);
     cr_assert_eq(bench_view(bench).commit, 0);
     bench_ack(bench, 5, 4, 3);
@@ -83,9 +83,9 @@ Test(raft_leader, believes_only_answers_to_its_own_term)
     cr_assert_eq(bench_view(bench).term, 3);
     bench_ack(bench, 2, 1, 2); /* B14 */
     cr_assert_eq(bench_view(bench).commit, 0);
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_STALE_MESSAGE), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_STALE_MESSAGE), 1);
     bench_ack(bench, 2, 3, 3); /* more than there is: no correct node says so */
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_MESSAGE_REFUSED), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_MESSAGE_REFUSED), 1);
     cr_assert_eq(bench_view(bench).commit, 0);
     bench_ack(bench, 2, 3, 2);
     cr_assert_eq(bench_view(bench).commit, 2);
@@ -114,7 +114,7 @@ Test(raft_leader, steps_down_when_it_hears_no_majority)
     }
     cr_assert_geq(bench->now, alone + timeout / 2);
     cr_assert_leq(bench->now, alone + 2 * timeout);
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_STEPPED_DOWN_QUORUM), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_STEPPED_DOWN_QUORUM), 1);
     cr_assert_eq(bench_view(bench).role, OCTO_ROLE_FOLLOWER);
     cr_assert_eq(bench_view(bench).term, 1);
     cr_assert_eq(bench_view(bench).vote, 1, "A1");
@@ -129,11 +129,11 @@ Test(raft_leader, steps_down_for_a_higher_term)
     bench_answer(bench, 3, 9, (struct octo_append_response){.granted = 0});
     cr_assert_eq(bench_view(bench).role, OCTO_ROLE_FOLLOWER);
     cr_assert_eq(bench_view(bench).term, 9);
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_STEPPED_DOWN_TERM), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_STEPPED_DOWN_TERM), 1);
     bench_free(bench);
 }
 
-/* ---- Replication --------------------------------------------------------------------------- */
+/* ---- Replication ----------------------------------------------------------------------------- */
 
 /* Hands out numbers until the window of every peer is full. */
 static void window_fill(struct bench *bench)
@@ -200,7 +200,7 @@ Test(raft_leader, a_full_window_that_is_lost_is_found_and_filled_again)
     bench_lead(bench);
     bench_ack(bench, 2, 1, 1);
     window_fill(bench);
-    cr_assert_gt(bench_mark(bench, OCTO_MARK_WINDOW_FULL), 0);
+    cr_assert_gt(bench_probe(bench, OCTO_MARK_WINDOW_FULL), 0);
     cr_assert_eq(bench_sent(bench, OCTO_MESSAGE_APPEND_REQUEST, 2, &request),
                  1 + bench->config.inflight_max);
     const octo_index sent = request.append_request.prev_index + request.append_request.entry_count;
@@ -445,7 +445,7 @@ Test(raft_leader, a_follower_without_room_is_asked_again_once_a_round)
     bench_free(bench);
 }
 
-/* ---- Clients ------------------------------------------------------------------------------- */
+/* ---- Clients --------------------------------------------------------------------------------- */
 
 Test(raft_leader, refuses_what_it_cannot_take)
 {
@@ -504,7 +504,7 @@ Test(raft_leader, a_command_takes_effect_once_however_often_it_is_sent)
     bench_request(bench, 7, 1, 10); /* and after: from the session, at once */
     cr_assert_eq(bench_status(bench), OCTO_ERR_OK);
     cr_assert_eq(bench_view(bench).last, 2);
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_DUPLICATE_COMMAND), 2);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_DUPLICATE_COMMAND), 2);
     bench_request(bench, 7, 2, 10);
     bench_settle(bench);
     bench_ack(bench, 2, 1, 3);
@@ -597,7 +597,7 @@ Test(raft_leader, a_retry_needs_no_entry)
         bench_settle(bench);
         cr_assert_eq(bench_view(bench).last, first + 2 * clients);
     }
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_DUPLICATE_COMMAND), 4 * clients);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_DUPLICATE_COMMAND), 4 * clients);
     bench_request(bench, 128, 2, 1);
     cr_assert_eq(bench_view(bench).last, first + 2 * clients + 1, "another command is none");
     bench_free(bench);
@@ -625,7 +625,7 @@ Test(raft_leader, applies_a_page_at_a_time)
     bench_free(bench);
 }
 
-/* ---- The node ------------------------------------------------------------------------------ */
+/* ---- The node -------------------------------------------------------------------------------- */
 
 Test(node, counts_the_crashes_in_an_entry_until_it_is_applied)
 {
@@ -667,14 +667,14 @@ Test(node, releases_what_a_growing_log_has_dropped)
         bench_boot(bench);
         bench_settle(bench);
         bench_lead(bench);
-        cr_assert_eq(bench_mark(bench, OCTO_MARK_MEMORY_RELEASED), 0);
+        cr_assert_eq(bench_probe(bench, OCTO_MARK_MEMORY_RELEASED), 0);
         for (uint64_t sequence = 1; sequence <= 60; sequence++) {
             bench_forget(bench);
             bench_request(bench, 7, sequence, 1024);
             cr_assert_leq(bench->effects.unused_bytes, 4096);
             bench_settle(bench);
         }
-        const uint32_t pieces = bench_mark(bench, OCTO_MARK_MEMORY_RELEASED);
+        const uint32_t pieces = bench_probe(bench, OCTO_MARK_MEMORY_RELEASED);
         cr_assert(growth == 1 ? pieces == 0 : pieces >= 10 && pieces <= 17, "%u pieces", pieces);
         bench_free(bench);
     }

@@ -81,7 +81,7 @@ static struct bench *leader(void)
     return bench;
 }
 
-/* ---- Who answers --------------------------------------------------------------------------- */
+/* ---- Who answers ----------------------------------------------------------------------------- */
 
 Test(reads, the_only_node_answers_at_once)
 {
@@ -146,7 +146,7 @@ Test(reads, no_more_wait_than_may)
     bench_free(bench);
 }
 
-/* ---- What confirms ------------------------------------------------------------------------- */
+/* ---- What confirms --------------------------------------------------------------------------- */
 
 Test(reads, only_answers_to_a_question_that_came_after)
 {
@@ -167,7 +167,7 @@ Test(reads, only_answers_to_a_question_that_came_after)
     confirm(bench, 3, 1, 2); /* of the question before the second read */
     cr_assert_eq(reads_answered(bench), 0, "E2");
     confirm(bench, 3, 1, 4); /* nobody asked */
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_MESSAGE_REFUSED), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_MESSAGE_REFUSED), 1);
     confirm(bench, 3, 1, 3);
     read_is(bench, 8, OCTO_ERR_OK, 1);
     bench_free(bench);
@@ -210,7 +210,7 @@ Test(reads, a_majority_confirms)
     bench_free(bench);
 }
 
-/* ---- What the state must hold -------------------------------------------------------------- */
+/* ---- What the state must hold ---------------------------------------------------------------- */
 
 Test(reads, wait_for_an_entry_of_the_leader_s_own_term)
 {
@@ -224,7 +224,7 @@ Test(reads, wait_for_an_entry_of_the_leader_s_own_term)
     confirm(bench, 3, 2, 1);
     confirm(bench, 3, 2, 2);
     cr_assert_eq(reads_answered(bench), 0, "E1");
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_READ_WAITED_TERM), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_READ_WAITED_TERM), 1);
     bench_ack(bench, 3, 2, 3);
     cr_assert_eq(reads_answered(bench), 0);
     bench_ack(bench, 3, 2, 4);
@@ -232,7 +232,7 @@ Test(reads, wait_for_an_entry_of_the_leader_s_own_term)
     bench_free(bench);
 }
 
-/* ---- The end of a lead --------------------------------------------------------------------- */
+/* ---- The end of a lead ----------------------------------------------------------------------- */
 
 Test(reads, who_leads_no_more_says_so)
 {
@@ -255,7 +255,7 @@ Test(reads, who_leads_no_more_says_so)
     bench_free(bench);
 }
 
-/* ---- Followers ----------------------------------------------------------------------------- */
+/* ---- Followers ------------------------------------------------------------------------------- */
 
 Test(reads, a_follower_confirms_in_a_saved_term)
 {
@@ -280,6 +280,6 @@ Test(reads, a_follower_confirms_in_a_saved_term)
     cr_assert_eq(answer.confirm_response.round, 0, "a leader of both terms counts anew in each");
     cr_assert_eq(bench_view(bench).leader, 2);
     confirm_ask(bench, 3, 5, 1); /* a second leader in one term: no correct node is */
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_MESSAGE_REFUSED), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_MESSAGE_REFUSED), 1);
     bench_free(bench);
 }

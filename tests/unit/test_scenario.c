@@ -55,7 +55,7 @@ Test(scenario, every_built_in_one_loads_by_number_and_by_name)
 }
 
 /* `require` names faults and marks alike. */
-Test(scenario, no_fault_is_called_as_a_mark)
+Test(scenario, no_fault_is_called_as_a_probe)
 {
     for (uint32_t i = 0; i < OCTO_FAULT_COUNT; i++) {
         for (uint32_t k = 0; k < OCTO_MARK_COUNT; k++)

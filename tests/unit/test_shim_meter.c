@@ -67,18 +67,18 @@ Test(shim_meter, syncs_are_timed_and_errors_counted)
     cr_assert_eq(meter.disk_errors, 1);
 }
 
-Test(shim_meter, marks_add_up_over_incarnations_and_change_nothing_else)
+Test(shim_meter, probes_add_up_over_incarnations_and_change_nothing_else)
 {
-    uint32_t marks[OCTO_MARK_COUNT + 1];
+    uint32_t probes[OCTO_MARK_COUNT + 1];
 
     for (uint32_t i = 0; i <= OCTO_MARK_COUNT; i++)
-        marks[i] = i + 1;
+        probes[i] = i + 1;
     trace(0, OCTO_TRACE_ROLE, OCTO_ROLE_CANDIDATE, OCTO_ROLE_LEADER, 2);
-    octo_meter_ended(&meter, marks);
-    octo_meter_ended(&meter, marks);
+    octo_meter_ended(&meter, probes);
+    octo_meter_ended(&meter, probes);
     for (uint32_t i = 0; i < OCTO_MARK_COUNT; i++) {
-        cr_assert_eq(octo_meter_mark(&meter, NULL, i), 2 * marks[i]);
-        cr_assert_eq(octo_meter_mark(&meter, marks, i), 3 * marks[i]);
+        cr_assert_eq(octo_meter_probe(&meter, NULL, i), 2 * probes[i]);
+        cr_assert_eq(octo_meter_probe(&meter, probes, i), 3 * probes[i]);
     }
     cr_assert_eq(meter.led, 2);
 }

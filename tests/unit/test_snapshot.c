@@ -11,8 +11,8 @@ static uint64_t operations_of_a_run(void)
     cr_assert(node_ready(node));
     node_work(node, NO_LIMIT);
     const uint64_t operations = disk->operations;
-    cr_assert_eq(node->marks[OCTO_MARK_SNAPSHOT_SAVED], ROUNDS);
-    cr_assert_eq(node->marks[OCTO_MARK_SNAPSHOT_FAILED], 0);
+    cr_assert_eq(node->probes[OCTO_MARK_SNAPSHOT_SAVED], ROUNDS);
+    cr_assert_eq(node->probes[OCTO_MARK_SNAPSHOT_FAILED], 0);
     node_free(node);
     snapdisk_free(disk);
     return operations;
@@ -127,8 +127,8 @@ Test(snapshot, full_disk_and_space_again)
     for (uint32_t i = 0; i < 50; i++)
         node_work(node, disk->operations + 10);
     cr_assert_eq(node->saved, 0);
-    cr_assert_gt(node->marks[OCTO_MARK_SNAPSHOT_FAILED], 3);
-    cr_assert_geq(node->no_spaces, node->marks[OCTO_MARK_SNAPSHOT_FAILED]);
+    cr_assert_gt(node->probes[OCTO_MARK_SNAPSHOT_FAILED], 3);
+    cr_assert_geq(node->no_spaces, node->probes[OCTO_MARK_SNAPSHOT_FAILED]);
     cr_assert_eq(node->disk_errors, 0);
     disk->full = false;
     node_work(node, NO_LIMIT);

@@ -106,8 +106,8 @@ static void sent_and_installed(enum sends sends)
     transfer(pair.leader, pair.follower, NO_LIMIT, sends);
     cr_assert_eq(pair.follower->saved, pair.leader->saved);
     cr_assert_eq(pair.follower->applied, pair.leader->saved);
-    cr_assert_eq(pair.follower->marks[OCTO_MARK_SNAPSHOT_INSTALLED], 1);
-    cr_assert_eq(pair.follower->marks[OCTO_MARK_SNAPSHOT_FAILED], 0);
+    cr_assert_eq(pair.follower->probes[OCTO_MARK_SNAPSHOT_INSTALLED], 1);
+    cr_assert_eq(pair.follower->probes[OCTO_MARK_SNAPSHOT_FAILED], 0);
     cr_assert_eq(octo_snapshots_newest(pair.follower->snapshots)->bytes,
                  octo_snapshots_newest(pair.leader->snapshots)->bytes);
     while (node_turn(pair.follower)) /* it makes a spare */
@@ -168,7 +168,7 @@ Test(snapshot_transfer, gone_on_with_by_another_leader)
         }
         transfer(pair.leader, pair.follower, NO_LIMIT, SENDS_FREELY);
         cr_assert_eq(pair.follower->saved, pair.leader->saved);
-        cr_assert_eq(pair.follower->marks[OCTO_MARK_SNAPSHOT_FAILED], 0);
+        cr_assert_eq(pair.follower->probes[OCTO_MARK_SNAPSHOT_FAILED], 0);
         pair_free(&pair);
     }
 }
@@ -184,7 +184,7 @@ Test(snapshot_transfer, not_restored_over_a_newer_state)
     cr_assert_eq(pair.follower->saved, pair.leader->saved);
     cr_assert_eq(pair.follower->applied, ENTRIES);
     cr_assert_eq(state_digest(pair.follower), digests[ENTRIES]);
-    cr_assert_eq(pair.follower->marks[OCTO_MARK_SNAPSHOT_INSTALLED], 0);
+    cr_assert_eq(pair.follower->probes[OCTO_MARK_SNAPSHOT_INSTALLED], 0);
     pair_free(&pair);
 }
 
@@ -195,7 +195,7 @@ Test(snapshot_transfer, garbled_chunks_are_not_installed)
     cr_assert(node_ready(pair.follower));
     transfer(pair.leader, pair.follower, NO_LIMIT, SENDS_GARBLED);
     cr_assert_eq(pair.follower->saved, pair.leader->saved);
-    cr_assert_gt(pair.follower->marks[OCTO_MARK_SNAPSHOT_FAILED], 0);
+    cr_assert_gt(pair.follower->probes[OCTO_MARK_SNAPSHOT_FAILED], 0);
     cr_assert_eq(state_digest(pair.follower), digests[pair.follower->applied]);
     pair_free(&pair);
 }

@@ -8,7 +8,7 @@
 struct fixture {
     struct octo_effect items[ITEMS];
     uint8_t bytes[BYTES];
-    uint32_t marks[OCTO_MARK_COUNT];
+    uint32_t probes[OCTO_MARK_COUNT];
     struct octo_effects effects;
     uint64_t next_op;
     struct octo_step step;
@@ -17,7 +17,7 @@ struct fixture {
 static void fixture_init(struct fixture *fixture)
 {
     memset(fixture, 0xee, sizeof *fixture);
-    memset(fixture->marks, 0, sizeof fixture->marks);
+    memset(fixture->probes, 0, sizeof fixture->probes);
     fixture->effects = (struct octo_effects){
         .items = fixture->items,
         .capacity = ITEMS,
@@ -28,7 +28,7 @@ static void fixture_init(struct fixture *fixture)
     fixture->step = (struct octo_step){
         .effects = &fixture->effects,
         .now = 5,
-        .marks = fixture->marks,
+        .probes = fixture->probes,
         .next_op = &fixture->next_op,
     };
     fixture->next_op = 9;
@@ -52,7 +52,7 @@ Test(step, effects_come_out_in_order)
     octo_step_disk(&f.step, &op);
     octo_step_reply(&f.step, 11, 12, OCTO_ERR_NOT_LEADER, 3, NULL, 0);
     octo_step_halt(&f.step, OCTO_ERR_DAMAGED);
-    octo_step_mark(&f.step, OCTO_MARK_LOG_FULL);
+    octo_step_probe(&f.step, OCTO_MARK_LOG_FULL);
     octo_step_deadline(&f.step, 100);
     octo_step_deadline(&f.step, 200);
 
@@ -69,7 +69,7 @@ Test(step, effects_come_out_in_order)
     cr_assert_eq(f.items[2].reply.leader, 3);
     cr_assert_null(f.items[2].reply.result);
     cr_assert_eq(f.items[3].halt.reason, OCTO_ERR_DAMAGED);
-    cr_assert_eq(f.marks[OCTO_MARK_LOG_FULL], 1);
+    cr_assert_eq(f.probes[OCTO_MARK_LOG_FULL], 1);
     cr_assert_eq(f.effects.deadline, 100);
 }
 

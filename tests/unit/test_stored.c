@@ -89,7 +89,7 @@ Test(stored, markers_hurry_where_somebody_waits_for_them)
 }
 
 /* A follower stores one entry. This returns true if it then writes the marker at once. */
-static bool marks_at_once(struct bench *bench, octo_index commit)
+static bool probes_at_once(struct bench *bench, octo_index commit)
 {
     const octo_index last = bench_view(bench).last;
 
@@ -116,11 +116,11 @@ Test(stored, markers_hurry_while_a_follower_catches_up)
 {
     struct bench *bench = bench_open(1, 3);
 
-    (void)marks_at_once(bench, 1);
-    cr_assert_not(marks_at_once(bench, 2), "the leader has no more committed entries");
+    (void)probes_at_once(bench, 1);
+    cr_assert_not(probes_at_once(bench, 2), "the leader has no more committed entries");
     for (octo_index index = 3; index < 6; index++)
-        cr_assert(marks_at_once(bench, 6));
-    cr_assert_not(marks_at_once(bench, 6), "it has caught up");
+        cr_assert(probes_at_once(bench, 6));
+    cr_assert_not(probes_at_once(bench, 6), "it has caught up");
     bench_free(bench);
 }
 
@@ -130,7 +130,7 @@ Test(stored, a_heartbeat_that_shows_more_committed_entries_ends_the_delay)
     for (octo_index commit = 2; commit <= 3; commit++) {
         struct bench *bench = bench_open(1, 3);
 
-        (void)marks_at_once(bench, 1);
+        (void)probes_at_once(bench, 1);
         bench_append(bench, &(struct bench_append){2, 1, 1, 1, 2, "1"});
         for (int operation = 0; operation < 2; operation++) {
             bench_disk(bench, OCTO_FILE_MAIN);

@@ -74,7 +74,7 @@ Test(transfer, the_other_one_leads_and_the_asker_hears_of_it)
     cr_assert_eq(answers(bench, &effect), 0, "nobody leads yet");
     bench_append(bench, &(struct bench_append){.from = 2, .term = 2});
     answer_is(bench, 5, OCTO_ERR_OK, 2);
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_TRANSFER_MADE), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_TRANSFER_MADE), 1);
     bench_free(bench);
 }
 
@@ -411,7 +411,7 @@ Test(priority, the_higher_one_leads_after_ten_time_outs_in_a_row)
     const octo_time_ns then = hands_over(bench, 1, since + 30 * timeout);
     cr_assert(then >= since + 10 * timeout, "after %u ms", (uint32_t)((then - since) / OCTO_MS));
     cr_assert(then <= since + 11 * timeout, "after %u ms", (uint32_t)((then - since) / OCTO_MS));
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_TRANSFER_PREFERRED), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_TRANSFER_PREFERRED), 1);
     bench_free(bench);
 }
 
@@ -423,13 +423,13 @@ Test(priority, what_a_follower_no_longer_repeats_is_forgotten)
 
     standing(bench, 2, 1, true);
     (void)hands_over(bench, 0, bench->now + 30 * timeout);
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_TRANSFER_PREFERRED), 0);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_TRANSFER_PREFERRED), 0);
     standing(bench, 2, 0, false);
     (void)hands_over(bench, 0, bench->now + 3 * timeout);
     lead_ask(bench, OCTO_EVENT_TRANSFER, 5, 2);
     answer_is(bench, 5, OCTO_ERR_CANNOT_LEAD, 0);
     (void)hands_over(bench, 0, bench->now + 2 * timeout);
     lead_ask(bench, OCTO_EVENT_TRANSFER, 6, 2);
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_TRANSFER_BEGUN), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_TRANSFER_BEGUN), 1);
     bench_free(bench);
 }

@@ -12,7 +12,7 @@
 
 #define SCHEDULES 2000u
 
-/* ---- Random schedules ---------------------------------------------------------------------- */
+/* ---- Random schedules ------------------------------------------------------------------------ */
 
 static void draw_disk(struct world *world)
 {
@@ -195,7 +195,7 @@ static void schedule(struct world *world, uint64_t seed)
 }
 
 /* Paths that the schedules must have taken, or they check less than they seem to. */
-static const enum octo_mark expected_marks[] = {
+static const enum octo_mark expected_probes[] = {
     OCTO_MARK_STALE_COMPLETION,  OCTO_MARK_GROUP_COMMIT,     OCTO_MARK_FLUSH_FAILED,
     OCTO_MARK_VOTE_WRITE_FAILED, OCTO_MARK_READ_FAILED,      OCTO_MARK_TAIL_TORN,
     OCTO_MARK_TAIL_KEPT,         OCTO_MARK_MARKER_ONE_TOPIC, OCTO_MARK_VOTE_COPY_TORN,
@@ -212,7 +212,7 @@ Test(wal, schedules)
     const uint64_t first = one != NULL ? strtoull(one, NULL, 0) : 1;
     const uint64_t count = one != NULL ? 1 : many != NULL ? strtoull(many, NULL, 0) : SCHEDULES;
     uint64_t readies = 0;
-    uint64_t marks[OCTO_MARK_COUNT] = {0};
+    uint64_t probes[OCTO_MARK_COUNT] = {0};
 
     for (uint64_t seed = first; seed < first + count; seed++) {
         schedule(world, seed);
@@ -221,15 +221,15 @@ Test(wal, schedules)
                   (unsigned long long)seed);
         readies += world->readies;
         for (uint32_t i = 0; i < OCTO_MARK_COUNT; i++)
-            marks[i] += world->marks[i];
+            probes[i] += world->probes[i];
     }
     for (uint32_t i = 0; i < OCTO_MARK_COUNT; i++)
-        if (many != NULL && marks[i] > 0)
+        if (many != NULL && probes[i] > 0)
             fprintf(stderr, "%s %llu\n", octo_mark_text((enum octo_mark)i),
-                    (unsigned long long)marks[i]);
-    for (size_t i = 0; one == NULL && i < sizeof expected_marks / sizeof expected_marks[0]; i++)
-        cr_assert(marks[expected_marks[i]] > 0, "never seen: %s",
-                  octo_mark_text(expected_marks[i]));
+                    (unsigned long long)probes[i]);
+    for (size_t i = 0; one == NULL && i < sizeof expected_probes / sizeof expected_probes[0]; i++)
+        cr_assert(probes[expected_probes[i]] > 0, "never seen: %s",
+                  octo_mark_text(expected_probes[i]));
     cr_assert(one != NULL || readies >= 2 * count, "only %llu recoveries",
               (unsigned long long)readies);
     free(world);
@@ -347,7 +347,7 @@ Test(wal, pipelining)
     cr_assert(count_ops(world, OCTO_DISK_WRITE) == 2);
     complete_all(world, OCTO_DISK_WRITE);
     cr_assert(count_ops(world, OCTO_DISK_SYNC) == 2); /* one at a time */
-    cr_assert(world->marks[OCTO_MARK_PIPELINED] == 1);
+    cr_assert(world->probes[OCTO_MARK_PIPELINED] == 1);
     world_settle(world);
     cr_assert(octo_wal_durable(world->wal) == 4);
     cr_assert(world->model.complaint == NULL, "%s", world->model.complaint);
@@ -457,7 +457,7 @@ Test(wal, snapshot_over_later_term)
     free(world);
 }
 
-/* ---- Refusals ------------------------------------------------------------------------------ */
+/* ---- Refusals -------------------------------------------------------------------------------- */
 
 enum damage {
     DAMAGE_NONE,
@@ -569,8 +569,8 @@ Test(wal, unreadable_and_unknown)
     for (uint32_t i = 0; i < 1000; i++)
         cr_assert(world_event(world, 0));
     cr_assert(octo_wal_stage(world->wal) == OCTO_WAL_OPENING);
-    cr_assert(world->marks[OCTO_MARK_READ_FAILED] > 100);
-    cr_assert(world->marks[OCTO_MARK_SECTOR_UNREADABLE] == 0);
+    cr_assert(world->probes[OCTO_MARK_READ_FAILED] > 100);
+    cr_assert(world->probes[OCTO_MARK_SECTOR_UNREADABLE] == 0);
     world->rates[OCTO_CHANCE_READ_ERROR] = 0;
     world_settle(world);
     cr_assert(octo_wal_stage(world->wal) == OCTO_WAL_READY);

@@ -182,19 +182,19 @@ static uint64_t boot_after_copies(struct world *world, uint32_t times)
     life_install(world, &step, &(struct life_act){LIFE_INSTALL, 4, 0});
     world_power_loss(world, LOSE_ALL); /* before the log says so */
     world_boot(world, false);
-    const uint32_t before = world->marks[OCTO_MARK_FLUSH_FAILED];
+    const uint32_t before = world->probes[OCTO_MARK_FLUSH_FAILED];
     world->injection = (struct world_injection){.operation = world->operations + 1,
                                                 .more = UINT32_MAX,
                                                 .kind = OCTO_CHANCE_SYNC_ERROR,
                                                 .answer = 2};
-    for (uint32_t i = 0; world->marks[OCTO_MARK_FLUSH_FAILED] - before < times; i++)
+    for (uint32_t i = 0; world->probes[OCTO_MARK_FLUSH_FAILED] - before < times; i++)
         cr_assert(i < 50000 && world_event(world, 0));
     world_kill(world);
     world_faultless(world);
     const uint64_t reads = octo_simdisk_stats(world->disk)->reads;
     boot(world);
     cr_assert(world->model.complaint == NULL, "%s: %u copies", world->model.complaint, times);
-    cr_assert_gt(world->marks[OCTO_MARK_CUT_OBEYED], 0);
+    cr_assert_gt(world->probes[OCTO_MARK_CUT_OBEYED], 0);
     return octo_simdisk_stats(world->disk)->reads - reads;
 }
 
@@ -227,12 +227,12 @@ Test(wal_boots, the_log_goes_on_behind_an_empty_segment)
 
     lived(world, 11);
     boot(world);
-    const uint32_t rolled = world->marks[OCTO_MARK_SEGMENT_ROLLED];
+    const uint32_t rolled = world->probes[OCTO_MARK_SEGMENT_ROLLED];
     world->rates[OCTO_CHANCE_SYNC_ERROR] = 1000000;
     struct octo_step step = world_step_begin(world);
     cr_assert(world_append(world, octo_wal_last(world->wal) + 1, 100) == OCTO_ERR_OK);
     world_step_end(world, &step);
-    while (world->marks[OCTO_MARK_SEGMENT_ROLLED] < rolled + 2)
+    while (world->probes[OCTO_MARK_SEGMENT_ROLLED] < rolled + 2)
         cr_assert(world_event(world, 0));
     world_faultless(world);
     world_settle(world);

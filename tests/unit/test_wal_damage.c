@@ -453,7 +453,7 @@ Test(wal_damage, unreadable_topics)
             boot(world);
             cr_assert(world->model.complaint == NULL, "%s: age %zu", world->model.complaint, i);
             cr_assert(ready(world));
-            cr_assert(world->marks[OCTO_MARK_SECTOR_UNREADABLE] > 0);
+            cr_assert(world->probes[OCTO_MARK_SECTOR_UNREADABLE] > 0);
             world->unreadable = 0;
             boot(world);
             cr_assert(world->model.complaint == NULL, "%s: age %zu", world->model.complaint, i);
@@ -661,7 +661,7 @@ Test(wal_damage, vote_copies)
                 cr_assert_str_eq(world->model.complaint, octo_err_text(OCTO_ERR_VOTE_UNKNOWN));
                 continue;
             }
-            cr_assert(world->marks[OCTO_MARK_VOTE_COPY_TORN] > 0);
+            cr_assert(world->probes[OCTO_MARK_VOTE_COPY_TORN] > 0);
             life_finish(world);
             cr_assert(world->model.complaint == NULL, "%s: slots %x", world->model.complaint,
                       slots);

@@ -28,7 +28,7 @@ static uint32_t each_pair(struct world *world, const struct world *saved, uint64
         world_rule(world, !model_position_ahead(&promised, &now), "a silent loss");
         cr_assert(world->model.complaint == NULL, "%s: reads %u and %u astray by %lu sectors",
                   world->model.complaint, first, first + 1, sectors);
-        noticed += world->marks[OCTO_MARK_DAMAGE_REREAD] > saved->marks[OCTO_MARK_DAMAGE_REREAD];
+        noticed += world->probes[OCTO_MARK_DAMAGE_REREAD] > saved->probes[OCTO_MARK_DAMAGE_REREAD];
     }
     return noticed;
 }
@@ -70,7 +70,7 @@ Test(wal_misread, the_whole_log)
         boot(world);
         cr_assert(world->model.complaint == NULL, "%s: %u", world->model.complaint, first);
         cr_assert(!octo_wal_floor(world->wal, &floor));
-        noticed += world->marks[OCTO_MARK_DAMAGE_REREAD] > 0;
+        noticed += world->probes[OCTO_MARK_DAMAGE_REREAD] > 0;
     }
     cr_assert_gt(noticed, 0);
     free(world);
@@ -125,9 +125,9 @@ Test(wal_misread, one_topic_is_read_again_and_not_repaired)
             .operation = world->operations + at, .kind = OCTO_CHANCE_MISDIRECTED_READ, .answer = 1};
         boot(world);
         cr_assert(world->model.complaint == NULL, "%s: %u", world->model.complaint, at);
-        cr_assert_eq(world->marks[OCTO_MARK_TOPIC_REPAIRED],
-                     saved->marks[OCTO_MARK_TOPIC_REPAIRED]);
-        noticed += world->marks[OCTO_MARK_DAMAGE_REREAD] > saved->marks[OCTO_MARK_DAMAGE_REREAD];
+        cr_assert_eq(world->probes[OCTO_MARK_TOPIC_REPAIRED],
+                     saved->probes[OCTO_MARK_TOPIC_REPAIRED]);
+        noticed += world->probes[OCTO_MARK_DAMAGE_REREAD] > saved->probes[OCTO_MARK_DAMAGE_REREAD];
     }
     cr_assert_geq(noticed, 2);
     free(world);
@@ -142,12 +142,12 @@ Test(wal_misread, a_second_reading_does_not_insist_on_an_unreadable_sector)
     for (uint32_t topic = 0; topic < WAL_TOPICS; topic++) {
         lived(world, 1);
         cr_assert_eq(inject(world, topic, &(struct place){1, 0, OCTO_DAMAGE_UNREADABLE}), 1);
-        memset(world->marks, 0, sizeof world->marks);
+        memset(world->probes, 0, sizeof world->probes);
         boot(world);
         cr_assert(world->model.complaint == NULL, "%s", world->model.complaint);
-        cr_assert_geq(world->marks[OCTO_MARK_SECTOR_UNREADABLE], 2);
-        cr_assert_lt(world->marks[OCTO_MARK_READ_FAILED],
-                     world->marks[OCTO_MARK_SECTOR_UNREADABLE] * OCTO_READ_FAILURES_MAX);
+        cr_assert_geq(world->probes[OCTO_MARK_SECTOR_UNREADABLE], 2);
+        cr_assert_lt(world->probes[OCTO_MARK_READ_FAILED],
+                     world->probes[OCTO_MARK_SECTOR_UNREADABLE] * OCTO_READ_FAILURES_MAX);
     }
     free(world);
 }

@@ -304,8 +304,8 @@ Test(wal_past, each_copy_supplies_what_the_other_has_lost)
         payload_damage(world, OCTO_FILE_MAIN, VICTIM, damages[i]);
         payload_damage(world, OCTO_FILE_RECOVERY, VICTIM + 2, damages[i]);
         cr_assert_eq(read_all(world, &committed), LONG_ENTRIES, "damage %d", damages[i]);
-        cr_assert_eq(world->marks[OCTO_MARK_READ_BACK_OTHER_COPY], 2);
-        cr_assert_eq(world->marks[OCTO_MARK_READ_BACK_FAILED], 0);
+        cr_assert_eq(world->probes[OCTO_MARK_READ_BACK_OTHER_COPY], 2);
+        cr_assert_eq(world->probes[OCTO_MARK_READ_BACK_FAILED], 0);
         cr_assert(octo_wal_retains(world->wal));
     }
     free(world);
@@ -321,7 +321,7 @@ Test(wal_past, reading_ends_at_an_entry_that_both_copies_have_lost)
         payload_damage(world, OCTO_FILE_MAIN, VICTIM, damages[i]);
         payload_damage(world, OCTO_FILE_RECOVERY, VICTIM, damages[i]);
         cr_assert_eq(read_all(world, &committed), VICTIM - 1, "damage %d", damages[i]);
-        cr_assert_eq(world->marks[OCTO_MARK_READ_BACK_FAILED], 1);
+        cr_assert_eq(world->probes[OCTO_MARK_READ_BACK_FAILED], 1);
         cr_assert_not(octo_wal_retains(world->wal));
     }
     free(world);

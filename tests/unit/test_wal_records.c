@@ -7,8 +7,8 @@
 static const struct octo_position NOTHING = {.index = 0};
 static const struct octo_position INSTALLED = {.index = 106, .term = 7, .chain = 99};
 
-static void mark_read(struct world *world, uint8_t type, octo_sequence sequence,
-                      struct octo_position at)
+static void probe_read(struct world *world, uint8_t type, octo_sequence sequence,
+                       struct octo_position at)
 {
     const struct octo_record record = {
         .type = type, .sequence = sequence, .index = at.index, .term = at.term, .chain = at.chain};
@@ -33,11 +33,11 @@ static struct octo_position floor_after_boot(struct octo_position snapshot)
     world_settle(world);
     world->wal->scan.snapshot = snapshot;
     octo_wal_recovery_start(world->wal);
-    mark_read(world, OCTO_RECORD_BASE, 1, INSTALLED);
+    probe_read(world, OCTO_RECORD_BASE, 1, INSTALLED);
     octo_wal_recovery_record(world->wal, &record, record.sequence, WAL_BOTH);
     cr_assert_eq(world->wal->log.last, record.index);
-    mark_read(world, OCTO_RECORD_MARKER, 2, octo_log_position(&world->wal->log, record.index));
-    mark_read(world, OCTO_RECORD_BASE, 3, NOTHING);
+    probe_read(world, OCTO_RECORD_MARKER, 2, octo_log_position(&world->wal->log, record.index));
+    probe_read(world, OCTO_RECORD_BASE, 3, NOTHING);
     struct octo_step step = world_step_begin(world);
     octo_wal_recovery_end(world->wal, &step);
     cr_assert(octo_wal_floor(world->wal, &floor));

@@ -62,7 +62,7 @@ Test(yield, a_leader_whose_disk_stands_still_gives_up_if_others_can_do_better)
         const octo_time_ns began = bench->now;
         lead_on(bench, row, began + 10 * timeout);
         cr_assert_eq(bench_view(bench).role == OCTO_ROLE_LEADER, row->stays, "%s", row->what);
-        cr_assert_eq(bench_mark(bench, OCTO_MARK_STEPPED_DOWN_DISK), row->stays ? 0 : 1);
+        cr_assert_eq(bench_probe(bench, OCTO_MARK_STEPPED_DOWN_DISK), row->stays ? 0 : 1);
         if (!row->stays)
             cr_assert_leq(bench->now, began + 2 * timeout, "within about an election time-out");
         bench_free(bench);
@@ -117,7 +117,7 @@ Test(yield, a_new_leader_with_a_full_log_commits_it_first)
         bench_timer(bench);
         confirm(bench, OCTO_DISK_STATE_GOOD, OCTO_DISK_STATE_GOOD);
     }
-    cr_assert_eq(bench_mark(bench, OCTO_MARK_STEPPED_DOWN_DISK), 1);
+    cr_assert_eq(bench_probe(bench, OCTO_MARK_STEPPED_DOWN_DISK), 1);
     bench_free(bench);
 }
 

@@ -40,7 +40,7 @@ struct world {
     struct octo_wal *wal;
     uint64_t next_op;
     struct octo_effects effects;
-    uint32_t marks[OCTO_MARK_COUNT];
+    uint32_t probes[OCTO_MARK_COUNT];
     octo_time_ns now;
     octo_time_ns deadline;
     uint64_t random;
@@ -183,7 +183,7 @@ static inline struct octo_step world_step_begin(struct world *world)
         .config = &world->config,
         .effects = &world->effects,
         .now = world->now,
-        .marks = world->marks,
+        .probes = world->probes,
         .next_op = &world->next_op,
     };
 }

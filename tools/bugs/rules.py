@@ -16,7 +16,7 @@ ASSIGNMENTS = {"=", "+=", "-=", "*=", "/=", "%=", "&=", "|=", "^=", "<<=", ">>="
 OPERAND_ENDS = {"||", "?", ":", ",", ";", "return", *ASSIGNMENTS}
 RESET = re.compile(r" = (0u?|false|NULL|OCTO_NEVER|\w+_NONE|'\\0'|\(.*\) \{ 0 \})$|&= ~|^memset \(.* , 0 ,")
 # Assertions, coverage probes and the kernel's checks of invariants are the detectors, not the code under test.
-DETECTORS = {"octo_assert", "static_assert", "_Static_assert", "octo_step_mark"}
+DETECTORS = {"octo_assert", "static_assert", "_Static_assert", "octo_step_probe"}
 INVARIANT_CHECK = re.compile(r"\b(void|uint32_t) \w+_check \( const ")
 
 

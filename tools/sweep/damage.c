@@ -34,10 +34,10 @@ static const char *how_text(enum octo_disk_damage how)
 
 static uint64_t recoverings(const struct sweep_world *world)
 {
-    uint64_t marks[OCTO_MARK_COUNT] = {0};
+    uint64_t probes[OCTO_MARK_COUNT] = {0};
 
-    sweep_world_marks(world, marks);
-    return marks[OCTO_MARK_RECOVERING];
+    sweep_world_probes(world, probes);
+    return probes[OCTO_MARK_RECOVERING];
 }
 
 /* Damages a sector of the size that the node is configured for, and returns whether that changed

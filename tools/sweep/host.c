@@ -175,10 +175,10 @@ struct octo_simdisk *sweep_host_disk(struct sweep_host *host)
 
 static void host_stop(struct sweep_host *host)
 {
-    const uint32_t *marks = octo_node_marks(host->node);
+    const uint32_t *probes = octo_node_marks(host->node);
 
     for (uint32_t i = 0; i < OCTO_MARK_COUNT; i++)
-        host->marks[i] += marks[i];
+        host->probes[i] += probes[i];
     host->up = false;
     host->deadline = OCTO_NEVER;
     host->ready_by = OCTO_NEVER;

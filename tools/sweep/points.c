@@ -57,7 +57,7 @@ static void sums_of(const struct sweep_world *world, struct sweep_sums *sums)
         for (uint32_t kind = 0; kind < OCTO_CHANCE_COUNT; kind++)
             sums->faults[kind] += stats->faults[kind];
     }
-    sweep_world_marks(world, sums->marks);
+    sweep_world_probes(world, sums->probes);
 }
 
 /* What happened in this run, from the fault on. */
@@ -72,8 +72,8 @@ static void count_up(struct sweep_row *row, const struct sweep_sums *from,
     row->halts += to.halts - from->halts;
     for (uint32_t kind = 0; kind < OCTO_CHANCE_COUNT; kind++)
         row->faults[kind] += to.faults[kind] - from->faults[kind];
-    for (uint32_t mark = 0; mark < OCTO_MARK_COUNT; mark++)
-        row->marks[mark] += to.marks[mark] - from->marks[mark];
+    for (uint32_t probe = 0; probe < OCTO_MARK_COUNT; probe++)
+        row->probes[probe] += to.probes[probe] - from->probes[probe];
 }
 
 static void progress(const struct sweep_run *run)

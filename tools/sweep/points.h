@@ -17,7 +17,7 @@ enum sweep_copy {
 struct sweep_sums {
     uint64_t crashes, kills, halts;
     uint64_t faults[OCTO_CHANCE_COUNT];
-    uint64_t marks[OCTO_MARK_COUNT];
+    uint64_t probes[OCTO_MARK_COUNT];
 };
 
 /* A set of keys with a value each. Zeroed is empty. */

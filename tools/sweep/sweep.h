@@ -162,7 +162,7 @@ struct sweep_host {
     uint64_t ops;         /* disk operations submitted since the world began */
     octo_term saved_term; /* the newest durable promise */
     octo_node_id saved_vote;
-    uint64_t marks[OCTO_MARK_COUNT]; /* of incarnations that have ended */
+    uint64_t probes[OCTO_MARK_COUNT]; /* of incarnations that have ended */
     uint32_t pending_count;
     struct sweep_pending pending[SWEEP_PENDING_MAX];
 };
@@ -255,8 +255,8 @@ void sweep_world_shorten(struct sweep_world *world);
 /* sweep_world_stop_faults: nothing is to be done but to settle. */
 void sweep_world_stop_faults(struct sweep_world *world);
 
-/* sweep_world_marks adds up the marks of all nodes. */
-void sweep_world_marks(const struct sweep_world *world, uint64_t *marks);
+/* sweep_world_probes adds up the marks of all nodes. */
+void sweep_world_probes(const struct sweep_world *world, uint64_t *probes);
 
 /* sweep_host_disk returns the disk for a change. */
 struct octo_simdisk *sweep_host_disk(struct sweep_host *host);
@@ -345,7 +345,7 @@ struct sweep_row {
     uint64_t out, lost, diverged, broken;
     uint64_t faults[OCTO_CHANCE_COUNT]; /* that occurred, by kind, the script's own included */
     uint64_t power_losses, kills, halts, damaged;
-    uint64_t marks[OCTO_MARK_COUNT];
+    uint64_t probes[OCTO_MARK_COUNT];
     double seconds;
 };
 

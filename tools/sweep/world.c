@@ -328,12 +328,12 @@ void sweep_world_restore(struct sweep_world *world, const void *copy)
     world_copy(world, copy);
 }
 
-void sweep_world_marks(const struct sweep_world *world, uint64_t *marks)
+void sweep_world_probes(const struct sweep_world *world, uint64_t *probes)
 {
     for (uint32_t i = 0; i < world->scenario->nodes; i++) {
         const struct sweep_host *host = &world->hosts[i];
         const uint32_t *present = octo_node_marks(host->node);
-        for (uint32_t mark = 0; mark < OCTO_MARK_COUNT; mark++)
-            marks[mark] += host->marks[mark] + (host->up ? present[mark] : 0);
+        for (uint32_t probe = 0; probe < OCTO_MARK_COUNT; probe++)
+            probes[probe] += host->probes[probe] + (host->up ? present[probe] : 0);
     }
 }
